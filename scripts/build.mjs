@@ -6,6 +6,7 @@ import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { buildPage } from './build-page.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 // CommonJS packages inside an ES module bundle still ask for Node's built-ins with require().
@@ -115,6 +116,8 @@ for (const name of ['ordinal', 'inner-server', 'image-program']) {
   const call = `require('./run-program.cjs').runProgram('${name}', { folder: __dirname, mark: '${mark}' });\n`;
   writeFileSync(join(root, staging, `${name}.cjs`), call);
 }
+
+await buildPage(root, join(root, staging, 'ui'));
 
 // What the demo's pods run: one file each, delivered to them in a ConfigMap.
 await build({

@@ -18,6 +18,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   workload: ['base', 'api', 'client'],
   controllers: ['base', 'api', 'client', 'workload'],
   explain: ['base', 'api', 'client', 'workload', 'controllers'],
+  ui: ['base', 'api', 'client', 'workload', 'controllers', 'explain'],
   node: ['base', 'api', 'client'],
   dns: ['base', 'api', 'client'],
   proxy: ['base', 'api', 'client'],
@@ -116,5 +117,5 @@ export const bannedCalls: readonly BannedCall[] = [
   { what: 'console', pattern: /(?<![.\w])console\./ },
 ];
 
-/** Rooms that are the door to them. */
-export const bannedCallsAllowed = /^src\/(base|host|cmd)\//;
+/** Rooms that are the door to them, and the one file that is it in a browser. */
+export const bannedCallsAllowed = /^src\/(base|host|cmd)\/|^src\/ui\/page\/browser-clock\.ts$/;

@@ -30,10 +30,10 @@ export function at(path: string): string {
   return posix.join(root, path);
 }
 
-/** The program text of the project: every .ts, .mjs and .js file. */
+/** The program text of the project: every .ts, .tsx, .mjs and .js file. */
 export function sourceFiles(): readonly SourceFile[] {
   return projectFiles()
-    .filter((path) => /\.(ts|mjs|js)$/.test(path))
+    .filter((path) => /\.(tsx?|mjs|js)$/.test(path))
     .map((path) => {
       const text = readFileSync(at(path), 'utf8');
       return { path, text, lines: text.split('\n'), isTest: TEST_SUPPORT.test(path) };

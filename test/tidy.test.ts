@@ -30,6 +30,7 @@ const entryPoints = [
   'scripts/generate-type-model.mjs',
   'scripts/image.mjs',
   'scripts/prepare.mjs',
+  'scripts/screenshots.mjs',
   'scripts/sim.mjs',
   'scripts/store-sim.mjs',
   'src/api/all-facts.ts',
@@ -42,6 +43,7 @@ const entryPoints = [
   'src/index.ts',
   'src/storage/testing/random-writer.ts',
   'src/testing.ts',
+  'src/ui/page/main.tsx',
   'test/exhaustive/exhaustive.mjs',
   'test/fuzz/fuzz.mjs',
   'test/fuzz/main.ts',
@@ -117,7 +119,7 @@ test('tests are neither skipped for good nor run alone', () => {
 
 test('files are named in kebab-case, for a concept', () => {
   const kebab =
-    /^([a-z0-9-]+\/|\.[a-z]+\/)*[a-z0-9]+(-[a-z0-9]+)*(\.(test|fixture|config))?\.(ts|mjs|js)$/;
+    /^([a-z0-9-]+\/|\.[a-z]+\/)*[a-z0-9]+(-[a-z0-9]+)*(\.(test|fixture|config))?\.(tsx?|mjs|js)$/;
   const attic = /(^|[/-])(utils?|helpers?|common|misc)([.-/]|$)/;
   const badly = files.filter(({ path }) => !kebab.test(path) || attic.test(path));
   expect(badly.map(({ path }) => path)).toEqual([]);

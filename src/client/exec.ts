@@ -126,7 +126,8 @@ async function sendInput(
   await send(CHANNEL.close, Buffer.of(CHANNEL.stdin));
 }
 
-async function socketOptions(connection: HttpConnection): Promise<ClientOptions> {
+/** How a connection of its own is made: by `ws`, or by `node:https`. */
+export async function socketOptions(connection: HttpConnection): Promise<ClientOptions> {
   const { ca, token, headers, insecureSkipTlsVerify, tlsServerName, server } = connection;
   const { cert, key } = (await connection.identity?.()) ?? connection;
   const bearer = typeof token === 'function' ? await token() : (token ?? '');

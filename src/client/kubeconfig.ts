@@ -18,6 +18,8 @@ import { yamlFault } from './connection/yaml-fault.ts';
 export interface KubeconfigConnection extends HttpConnection {
   /** The namespace of the context; `default` when it names none. */
   readonly namespace: string;
+  /** Its name; a pod's service account has none. */
+  readonly context?: string;
 }
 
 /** A named entry with the folder that its relative file names start from. */
@@ -69,6 +71,7 @@ export function loadKubeconfig({
       ? {}
       : userConnection(entryOf(config.users, 'user', user), { cluster, exec })),
     namespace: text(chosen, 'namespace') ?? 'default',
+    context: name,
   };
 }
 

@@ -23,6 +23,7 @@ import { restoreCommand } from './commands/restore.ts';
 import { runCommand } from './commands/run.ts';
 import { seeRootClusterCommand } from './commands/see-root-cluster.ts';
 import { statusCommand } from './commands/status.ts';
+import { uiCommand } from './commands/ui.ts';
 import { upCommand } from './commands/up.ts';
 import { whyCommand } from './commands/why.ts';
 
@@ -35,6 +36,7 @@ export function main(): Promise<void> {
     dfCommand(),
     logsCommand(),
     runCommand(),
+    uiCommand(),
     whyCommand(),
     planCommand(),
     backupCommand(),

@@ -1,0 +1,123 @@
+// What goes on for as long as somebody looks: the log of a container, and a terminal in one.
+import type { IncomingMessage, RequestOptions } from 'node:http';
+import { resourcePath } from '../api/resource-definition.ts';
+import { pods } from '../api/resources.ts';
+import type { HttpConnection } from './connection/http-transport.ts';
+import { socketOptions } from './exec.ts';
+
+export interface ContainerName {
+  readonly namespace: string;
+  readonly pod: string;
+  readonly container: string;
+}
+
+function urlOf({ server }: HttpConnection, target: ContainerName, subresource: string): URL {
+  const url = new URL(server);
+  const path = resourcePath(pods, { namespace: target.namespace, name: target.pod, subresource });
+  url.pathname = `${url.pathname.replace(/\/$/, '')}${path}`;
+  url.searchParams.set('container', target.container);
+  return url;
+}
+
+/** A program may never end its line. */
+const LINE_LENGTH_MAX = 16_384;
+
+export interface LogReading extends ContainerName {
+  /** As the API takes them: `follow`, `tailLines`. */
+  readonly query: Readonly<Record<string, string>>;
+  /** Longer lines are cut. */
+  readonly onLine: (line: string) => void;
+  readonly signal: AbortSignal;
+}
+
+/** Resolves at the end of the log. Throws with what the server says, and when it breaks off. */
+export async function readLogLines(connection: HttpConnection, reading: LogReading): Promise<void> {
+  const { query, onLine, signal } = reading;
+  const url = urlOf(connection, reading, 'log');
+  for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value);
+  const { get } =
+    url.protocol === 'https:' ? await import('node:https') : await import('node:http');
+  const options = { ...((await socketOptions(connection)) as RequestOptions), signal };
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    get(url, options, resolve).on('error', reject);
+  });
+  if (response.statusCode !== 200) throw await refusalOf(response);
+  let begun = '';
+  for await (const piece of response.setEncoding('utf8')) {
+    const lines = `${begun}${piece as string}`.split('\n');
+    begun = (lines.pop() ?? '').slice(0, LINE_LENGTH_MAX);
+    for (const line of lines) onLine(line.slice(0, LINE_LENGTH_MAX));
+  }
+  if (begun !== '') onLine(begun);
+}
+
+async function refusalOf(response: IncomingMessage): Promise<Error> {
+  let text = '';
+  for await (const piece of response.setEncoding('utf8')) text += piece as string;
+  return new Error(messageOf(text) ?? `the server answered ${response.statusCode}`);
+}
+
+/** Of a Status that tells of a failure. */
+function messageOf(text: string): string | undefined {
+  try {
+    return (JSON.parse(text) as { message?: string }).message;
+  } catch {
+    return undefined;
+  }
+}
+
+export interface TerminalRequest extends ContainerName {
+  readonly command: readonly string[];
+  /** The next piece comes when this one is taken. */
+  readonly onOutput: (bytes: Buffer) => Promise<void>;
+  readonly signal: AbortSignal;
+}
+
+export interface PodTerminal {
+  type(keys: string): void;
+  resize(size: { readonly columns: number; readonly rows: number }): void;
+  /** Throws when the command has failed, or the connection. */
+  readonly ended: Promise<void>;
+}
+
+const CHANNEL = { stdin: 0, stdout: 1, status: 3, size: 4 } as const;
+
+/** Resolves when it takes keys (API-737). Throws with what the server says against it. */
+export async function openTerminal(
+  connection: HttpConnection,
+  request: TerminalRequest,
+): Promise<PodTerminal> {
+  const { default: WebSocket } = await import('ws');
+  const url = urlOf(connection, request, 'exec');
+  for (const word of request.command) url.searchParams.append('command', word);
+  for (const name of ['stdin', 'stdout', 'tty']) url.searchParams.set(name, 'true');
+  const options = await socketOptions(connection);
+  request.signal.throwIfAborted();
+  const socket = new WebSocket(url, 'v4.channel.k8s.io', options);
+  request.signal.addEventListener('abort', () => socket.terminate(), { once: true });
+  const ended = new Promise<void>((resolve, reject) => {
+    let failure: string | undefined = 'the connection ended before the command';
+    socket.on('message', (frame: Buffer) => {
+      if (frame[0] === CHANNEL.status) failure = messageOf(frame.subarray(1).toString());
+      if (frame[0] !== CHANNEL.stdout || frame.length === 1) return;
+      socket.pause();
+      void request.onOutput(frame.subarray(1)).then(() => socket.resume());
+    });
+    socket.on('unexpected-response', (_, response) => {
+      void refusalOf(response)
+        .then(reject, reject)
+        .then(() => socket.terminate());
+    });
+    socket.on('error', reject);
+    socket.on('close', () => (failure === undefined ? resolve() : reject(new Error(failure))));
+  });
+  await Promise.race([new Promise((resolve) => socket.once('open', resolve)), ended]);
+  const send = (channel: number, text: string) =>
+    socket.send(Buffer.concat([Buffer.of(channel), Buffer.from(text)]), () => {});
+  return {
+    type: (keys) => send(CHANNEL.stdin, keys),
+    resize: ({ columns, rows }) =>
+      send(CHANNEL.size, JSON.stringify({ Width: columns, Height: rows })),
+    ended,
+  };
+}

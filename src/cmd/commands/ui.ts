@@ -1,0 +1,24 @@
+// `ordinal ui`: its words on the command line. What it does is in ../ui/ui.ts.
+import { Command } from 'commander';
+import { addClusterOptions, wholeNumber } from '../options.ts';
+import type { UiOptions } from '../ui/ui.ts';
+
+export function uiCommand(): Command {
+  const command = new Command('ui').description(
+    'see sets, their members and what they wait for in a browser, on any cluster',
+  );
+  addClusterOptions(command);
+  const namespace = command.options.find(({ long }) => long === '--namespace');
+  if (namespace) namespace.description = 'show only this one (default: all that you may see)';
+  return addPageOptions(command).action(async (options: UiOptions) => {
+    const { ui } = await import('../ui/ui.ts');
+    await ui(options);
+    process.exit();
+  });
+}
+
+function addPageOptions(command: Command): Command {
+  return command
+    .option('--port <n>', 'of the page, on 127.0.0.1; 0: any', wholeNumber(65_535), 0)
+    .option('--no-open', 'print the link, and open no browser');
+}

@@ -1,0 +1,229 @@
+// The commands for each button. Pure: nothing is asked or run here.
+import type { PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
+import { jsonText } from '../../api/meta/exact-json.ts';
+import { isJsonObject, nameOf, namespaceOf } from '../../api/meta/object.ts';
+import type { JsonObject, KubernetesObject } from '../../api/meta/object.ts';
+import { parseYaml } from '../../api/meta/parse-yaml.ts';
+import { createMergePatch } from '../../api/meta/patch/merge-patch.ts';
+import type { AnySet } from '../../api/ordinal/any-set.ts';
+import { BREAKAGES, BROKEN_TEXT, breakageNames } from '../../api/ordinal/breakage.ts';
+import { claimNames } from '../../controllers/statefulset/plan/claims.ts';
+import { ordinalOf } from '../../controllers/statefulset/plan/identity.ts';
+import { templateAtRevision } from '../../controllers/statefulset/plan/revisions.ts';
+import { kubectl, kubectlWords, wordsFor, type Command } from '../../explain/plan/command.ts';
+import { amountOf } from '../cluster/usage-history.ts';
+import type { Workload } from '../cluster/workloads.ts';
+import type { Action, ActionType } from '../protocol.ts';
+import { canRun, diagnose } from '../views/diagnosis.ts';
+import { revisionsOf, yamlOf } from '../views/revision-views.ts';
+import type { Job } from './job.ts';
+
+export interface Situation {
+  readonly object: KubernetesObject;
+  /** The one that the object is, or is a pod of. */
+  readonly workload: Workload | undefined;
+  readonly textOf: (command: Command) => string;
+}
+
+type Maker = (situation: Situation, value: string, other: string) => Job;
+
+/** Throws with a sentence for the user when what was typed will not do. */
+export function jobOfAction({ type, value = '', other = '' }: Action, situation: Situation): Job {
+  const make = Object.hasOwn(MAKERS, type) ? MAKERS[type] : undefined;
+  if (!make) throw new Error(`${type} is nothing that can be run.`);
+  return make(situation, type === 'edit' ? value : value.trim(), other);
+}
+
+function demand(holds: unknown, sentence: string): asserts holds {
+  if (!holds) throw new Error(sentence);
+}
+
+const NAME = /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/;
+const NAME_RULE = 'A name has lower-case letters, digits and dashes.';
+const ordinal = (...args: string[]): Command => ({ program: 'ordinal', args });
+const patch = (object: KubernetesObject, type: string, body: unknown) =>
+  kubectl('patch', object, `--type=${type}`, '-p', jsonText(body));
+
+const scale: Maker = ({ object, workload }, value) => {
+  demand(/^\d{1,9}$/.test(value), 'The number of members is a whole number, 0 or more.');
+  const commands = [kubectl('scale', object, `--replicas=${value}`)];
+  const spec = workload?.set?.spec;
+  if (!spec || Number(value) === spec.replicas) return { commands, note: '' };
+  if (Number(value) > (spec.replicas ?? 1)) {
+    return { commands, note: 'New members get the next numbers, and claims that were kept.' };
+  }
+  const fate =
+    spec.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete'
+      ? ' Their claims are deleted, with the data.'
+      : ' Their claims stay.';
+  const hasClaims = (spec.volumeClaimTemplates?.length ?? 0) > 0;
+  return { commands, note: `The members with the highest numbers go.${hasClaims ? fate : ''}` };
+};
+
+/** `kubectl rollout` knows built-in kinds only. `value` is the time. */
+const restart: Maker = ({ object, workload }, value) => {
+  const annotations = { 'kubectl.kubernetes.io/restartedAt': value };
+  const isByHand = workload?.set?.spec?.updateStrategy?.type === 'OnDelete';
+  return {
+    commands: [
+      object.kind === 'OrdinalSet'
+        ? patch(object, 'merge', { spec: { template: { metadata: { annotations } } } })
+        : kubectlWords('rollout', 'restart', ...wordsFor(object)),
+    ],
+    note: isByHand
+      ? 'Its strategy is OnDelete: a member restarts only when you delete its pod.'
+      : 'The pods are replaced as in an update. Their volumes stay.',
+  };
+};
+
+/** `value` is the number of a revision; without it, the one before. */
+const undo: Maker = ({ object, workload }, value) => {
+  const note = 'The pods get the earlier template, as in an update. Data are not turned back.';
+  const words = ['rollout', 'undo', ...wordsFor(object)];
+  if (!workload?.set) return { commands: [kubectlWords(...words)], note };
+  const revisions = revisionsOf(workload.set, workload.facts);
+  const wanted =
+    value === '' ? revisions.at(-2) : revisions.find(({ revision }) => `${revision}` === value);
+  demand(wanted, 'It has no earlier revision.');
+  const template = templateAtRevision(workload.set, wanted);
+  const command =
+    object.kind === 'OrdinalSet'
+      ? patch(object, 'json', [{ op: 'replace', path: '/spec/template', value: template }])
+      : kubectlWords(...words, `--to-revision=${wanted.revision}`);
+  return { commands: [command], note };
+};
+
+const replace: Maker = ({ object, workload }) => ({
+  commands: [kubectl('delete', object, '--wait=false')],
+  note: workload?.set
+    ? 'It comes back with the same name and the same volumes.'
+    : workload?.ref.kind === 'Pod'
+      ? 'No set, Deployment, DaemonSet or Job owns it: it may not come back.'
+      : 'Its owner makes another one, with another name.',
+});
+
+const renew: Maker = ({ object, workload }) => {
+  const claims = workload?.set ? claimNames(workload.set, ordinalOf(object as Pod)) : [];
+  demand(claims.length > 0, 'It has no volumes of its own.');
+  const words = [...claims.map((name) => `pvc/${name}`), '-n', namespaceOf(object)];
+  return {
+    commands: [
+      kubectlWords('delete', ...words, '--wait=false'),
+      kubectl('delete', object, '--wait=false'),
+    ],
+    note: `The data on ${claims.join(', ')} are lost. It comes back with empty volumes.`,
+  };
+};
+
+const grow: Maker = ({ object }, value) => {
+  demand(/^\d+(\.\d+)?([KMGTP]i|[kMGTP])$/.test(value), 'A size is written as 20Gi or 500Mi.');
+  const now = (object as PersistentVolumeClaim).status?.capacity?.['storage'];
+  demand(amountOf(value) > amountOf(now), `It has ${now}, and volumes do not shrink.`);
+  return {
+    commands: [patch(object, 'merge', { spec: { resources: { requests: { storage: value } } } })],
+    note: 'Its storage class has to allow it. Some volumes grow only when their pod starts again.',
+  };
+};
+
+const snapshot: Maker = ({ object }, value) => {
+  demand(NAME.test(value), NAME_RULE);
+  const stdin = yamlOf({
+    apiVersion: 'snapshot.storage.k8s.io/v1',
+    kind: 'VolumeSnapshot',
+    metadata: { name: value, namespace: namespaceOf(object) },
+    spec: { source: { persistentVolumeClaimName: nameOf(object) } },
+  });
+  const note = 'It has what is on the volume at this moment, and stays in the cluster.';
+  return { commands: [{ ...kubectlWords('create', '-f', '-'), stdin }], note };
+};
+
+function placeOf(value: string): string {
+  demand(value !== '', 'Name a file, a folder, or s3://bucket/prefix.');
+  demand(!value.startsWith('~'), 'Write the path out: no shell is there to read the ~.');
+  return value.startsWith('-') ? `./${value}` : value;
+}
+
+const backup: Maker = ({ object }, value) => ({
+  commands: [ordinal('backup', placeOf(value), ...wordsFor(object))],
+  note: 'The set with all that belongs to it and the data of its claims. A relative path starts where this page was started.',
+});
+
+const restore: Maker = ({ object }, value, other) => {
+  demand(NAME.test(other), NAME_RULE);
+  demand(other !== nameOf(object), 'The copy needs another name than the set has.');
+  return {
+    commands: [ordinal('restore', placeOf(value), ...wordsFor(object), '--new-name', other)],
+    note: `A second set with the data of the last backup. ${nameOf(object)} stays as it is.`,
+  };
+};
+
+const breakIt: Maker = ({ object }, value) => {
+  const how = breakageNames.find((name) => name === value && BREAKAGES[name] === object.kind);
+  demand(how, `A ${object.kind} can't be broken so.`);
+  return {
+    commands: [ordinal('break', ...wordsFor(object), `--${how}`)],
+    note: `${nameOf(object)} ${BROKEN_TEXT[how]} until you mend it. Only Ordinal's own nodes do that.`,
+  };
+};
+
+/** `value` is the edited text, `other` the text before. Only what differs is sent. */
+const edit: Maker = ({ object }, value, other) => ({
+  commands: [patch(object, 'merge', editedFields(object, { before: other, after: value }))],
+  note: 'Only the fields that you have changed are sent.',
+});
+
+export function editedFields(
+  object: KubernetesObject,
+  texts: { readonly before: string; readonly after: string },
+): JsonObject {
+  const [before, after] = [parseYaml(texts.before).value, parseYaml(texts.after).value];
+  demand(isJsonObject(before) && isJsonObject(after), 'The text is no object.');
+  // Lists are sent whole: they would undo what somebody else has changed in them.
+  const { generation, uid } = (before as unknown as AnySet).metadata;
+  const isSame = generation === object.metadata.generation && uid === object.metadata.uid;
+  demand(isSame, 'Somebody has changed it meanwhile: load it again.');
+  const { status: _, ...changes } = createMergePatch(before, after);
+  demand(Object.keys(changes).length > 0, 'Nothing is changed.');
+  return changes;
+}
+
+/** `value` is the text of a command that an explanation gives now: no other is run. */
+const advice: Maker = ({ workload, textOf }, value) => {
+  const steps = (workload ? diagnose(workload).findings : []).flatMap(({ reason }) => reason.opens);
+  const isMeant = (command: Command) => canRun(command) && textOf(command) === value;
+  const step = steps.find(({ commands }) => commands.some(isMeant));
+  demand(step, 'That is not advised any more.');
+  return { commands: step.commands.filter(isMeant), note: step.how.replace(/:$/, '') };
+};
+
+const forward: Maker = ({ object }, value) => {
+  demand(/^[1-9]\d{0,4}$/.test(value) && Number(value) < 65_536, 'A port is from 1 to 65535.');
+  return {
+    commands: [kubectl('port-forward', object, `:${value}`, '--address=127.0.0.1')],
+    note: 'Every program of this machine reaches the port, until you stop it or this page ends.',
+  };
+};
+
+const MAKERS: Partial<Record<ActionType, Maker>> = {
+  scale,
+  restart,
+  undo,
+  replace,
+  renew,
+  grow,
+  snapshot,
+  backup,
+  restore,
+  edit,
+  advice,
+  forward,
+  break: breakIt,
+  mend: ({ object }) => ({ commands: [ordinal('mend', ...wordsFor(object))], note: '' }),
+  discard: ({ object }) => ({
+    commands: [kubectl('delete', object, '--wait=false')],
+    note:
+      object.kind === 'PersistentVolume'
+        ? 'The cluster forgets the volume. Its storage may have to be removed where it lies.'
+        : 'Unless its volume is to be retained, the data are lost for good.',
+  }),
+};

@@ -1,0 +1,50 @@
+// Ports of pods and Services on this machine, each a `kubectl port-forward` that goes on.
+import type { Forward, Ref } from '../protocol.ts';
+import type { Invocation, Programs } from './job.ts';
+
+export class PortForwards {
+  readonly #open = new Map<Forward, AbortController>();
+  readonly #programs: Programs;
+  readonly #signal: AbortSignal;
+  readonly #onChange: () => void;
+
+  constructor(programs: Programs, options: { signal: AbortSignal; onChange: () => void }) {
+    this.#programs = programs;
+    this.#signal = options.signal;
+    this.#onChange = options.onChange;
+  }
+
+  list(): Forward[] {
+    return [...this.#open.keys()];
+  }
+
+  /** Resolves when the port is open, and throws with what kubectl says when it is not. */
+  open(target: Ref & { readonly port: number }, command: Invocation): Promise<Forward> {
+    const stopping = new AbortController();
+    const signal = AbortSignal.any([stopping.signal, this.#signal]);
+    return new Promise((resolve, reject) => {
+      let forward: Forward | undefined;
+      let said = '';
+      const onOutput = (text: string) => {
+        if (forward) return;
+        said += text;
+        const address = /Forwarding from (127\.0\.0\.1:\d+) /.exec(said)?.[1];
+        if (address === undefined) return;
+        forward = { ...target, url: `http://${address}/` };
+        this.#open.set(forward, stopping);
+        this.#onChange();
+        resolve(forward);
+      };
+      const onEnd = () => {
+        if (forward) this.#open.delete(forward);
+        this.#onChange();
+        reject(new Error(said.trim() || 'kubectl has ended'));
+      };
+      this.#programs.run(command, { onOutput, signal }).then(onEnd, onEnd);
+    });
+  }
+
+  stop(url: string): void {
+    for (const [forward, stopping] of this.#open) if (forward.url === url) stopping.abort();
+  }
+}

@@ -1,0 +1,151 @@
+// All that the views are made of, watched once for all pages; and whether the server answers.
+import { DEFAULT_VERSION } from '../../api/emulated-version.ts';
+import { controllerOf, isJsonObject, namespaceOf, nameOf } from '../../api/meta/object.ts';
+import type { Json, KubernetesObject } from '../../api/meta/object.ts';
+import { isForbidden } from '../../api/meta/status-error.ts';
+import { ordinalSets } from '../../api/ordinal/any-set.ts';
+import * as other from '../../api/other-resources.ts';
+import type { ResourceDefinition } from '../../api/resource-definition.ts';
+import * as builtin from '../../api/resources.ts';
+import { sleep } from '../../base/clock.ts';
+import { errorMessage } from '../../base/errors.ts';
+import { engineOptions } from '../../controllers/statefulset/engine-options.ts';
+import { parsePodName } from '../../controllers/statefulset/plan/identity.ts';
+import type { Ref } from '../protocol.ts';
+import { WatchedKind, type WatchOptions } from './watched-kind.ts';
+
+const PING_MS = 2000;
+const PING_TIMEOUT_MS = 10_000;
+/** Definitions are installed and rights are given while the page is open. */
+const PINGS_BETWEEN_RETRIES = 15;
+
+function watchedKinds(options: WatchOptions) {
+  const watch = <T extends KubernetesObject>(resource: ResourceDefinition<T>) =>
+    new WatchedKind(resource, options);
+  return {
+    pods: watch(builtin.pods),
+    statefulSets: watch(builtin.statefulSets),
+    ordinalSets: watch(ordinalSets),
+    deployments: watch(builtin.deployments),
+    replicaSets: watch(builtin.replicaSets),
+    daemonSets: watch(other.daemonSets),
+    jobs: watch(other.jobs),
+    revisions: watch(builtin.controllerRevisions),
+    claims: watch(builtin.persistentVolumeClaims),
+    volumes: watch(builtin.persistentVolumes),
+    storageClasses: watch(builtin.storageClasses),
+    nodes: watch(builtin.nodes),
+    services: watch(builtin.services),
+    events: watch(builtin.events),
+    quotas: watch(other.resourceQuotas),
+    budgets: watch(builtin.podDisruptionBudgets),
+  };
+}
+
+export class ClusterCache {
+  readonly kinds: ReturnType<typeof watchedKinds>;
+  readonly all: readonly WatchedKind<KubernetesObject>[];
+  /** How the StatefulSet controller there decides. */
+  engine = engineOptions({ featureGates: new Map(), emulatedVersion: DEFAULT_VERSION });
+  /** Why the server does not answer. */
+  lost: string | undefined;
+  readonly #options: WatchOptions;
+  readonly #listeners = new Set<() => void>();
+  readonly #stopping = new AbortController();
+
+  constructor(options: WatchOptions) {
+    this.#options = options;
+    this.kinds = watchedKinds(options);
+    this.all = Object.values(this.kinds) as unknown as WatchedKind<KubernetesObject>[];
+    const { pods, replicaSets, revisions, claims, events } = this.kinds;
+    const byOwner = (object: KubernetesObject) => [
+      controllerOf(object)?.uid ?? `none/${namespaceOf(object)}`,
+    ];
+    for (const kind of [pods, replicaSets, revisions]) kind.addIndex('owner', byOwner);
+    claims.addIndex('stem', (claim) => [
+      `${namespaceOf(claim)}/${parsePodName(nameOf(claim)).parent}`,
+    ]);
+    events.addIndex('about', (event) => [`${namespaceOf(event)}/${event.involvedObject.name}`]);
+    for (const kind of this.all) kind.listen(() => this.changed());
+  }
+
+  /** Half of the facts would give reasons that are none. */
+  get hasSynced(): boolean {
+    return this.all.every(({ isSettled }) => isSettled);
+  }
+
+  kindOf(kind: string): WatchedKind<KubernetesObject> | undefined {
+    return this.all.find(({ resource }) => resource.kind === kind);
+  }
+
+  find({ kind, namespace, name }: Ref): KubernetesObject | undefined {
+    return this.kindOf(kind)?.lister.get({ namespace, name });
+  }
+
+  /** Returns what ends it. */
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  /** Also for what others know beside the objects. */
+  changed(): void {
+    for (const listener of this.#listeners) listener();
+  }
+
+  /** Resolves when the server has answered, and throws when it does not. */
+  async start(): Promise<void> {
+    await this.#ping();
+    void this.#keepConnected();
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    await Promise.all(this.all.map((kind) => kind.stop()));
+  }
+
+  async #keepConnected(): Promise<void> {
+    const { signal } = this.#stopping;
+    for (let round = 0; !signal.aborted; round++) {
+      const isRetry = round % PINGS_BETWEEN_RETRIES === 0;
+      const due = this.all.filter(
+        ({ access }) => this.lost !== undefined || (isRetry && access !== 'watched'),
+      );
+      try {
+        if (round > 0) await this.#ping();
+        const results = await Promise.allSettled(
+          due.map((kind) => kind.connect(() => this.changed())),
+        );
+        const failed = results.find((result) => result.status === 'rejected');
+        this.lost = failed && errorMessage(failed.reason);
+      } catch (error) {
+        this.lost = errorMessage(error);
+      }
+      if (due.length > 0 || this.lost !== undefined) this.changed();
+      await sleep(this.#options.clock, PING_MS, signal);
+    }
+  }
+
+  async #ping(): Promise<void> {
+    const { client, clock } = this.#options;
+    const patience = new AbortController();
+    const timer = clock.schedule(PING_TIMEOUT_MS, () =>
+      patience.abort(new Error(`the API server has not answered for ${PING_TIMEOUT_MS / 1000} s`)),
+    );
+    try {
+      const request = { method: 'GET', path: '/version', signal: patience.signal } as const;
+      const emulatedVersion = minorOf(await client.transport.request(request));
+      this.engine = engineOptions({ featureGates: new Map(), emulatedVersion });
+    } catch (error) {
+      if (!isForbidden(error)) throw error;
+    } finally {
+      timer.cancel();
+    }
+  }
+}
+
+/** Some providers write `36+`. */
+function minorOf(version: Json): '1.36' | '1.37' {
+  const text = isJsonObject(version) ? version['minor'] : undefined;
+  return typeof text === 'string' && Number.parseInt(text, 10) >= 37 ? '1.37' : '1.36';
+}

@@ -1,0 +1,155 @@
+// The objects of one resource, as far as the user may list them, kept in step with the server.
+import { keyOf, uidOf, type KubernetesObject } from '../../api/meta/object.ts';
+import { isForbidden, isNotFound } from '../../api/meta/status-error.ts';
+import type { ResourceDefinition } from '../../api/resource-definition.ts';
+import type { InformerFactoryOptions } from '../../client/informer-factory.ts';
+import { ObjectCache } from '../../client/object-cache.ts';
+import { Reflector } from '../../client/reflector.ts';
+
+export interface WatchOptions extends InformerFactoryOptions {
+  /** Of the context: what is shown to a user who may not list all namespaces. */
+  readonly namespace: string;
+  /** The user has asked for that namespace alone. */
+  readonly isOneNamespace: boolean;
+}
+
+type Selection = { readonly namespace?: string };
+export type Listener<T> = (object: T, isGone: boolean) => void;
+
+/**
+ * An informer that can be started again with the objects that it has: after an outage its back-off
+ * would let the page wait for up to a minute.
+ */
+export class WatchedKind<T extends KubernetesObject> {
+  readonly resource: ResourceDefinition<T>;
+  access: 'unknown' | 'watched' | 'forbidden' | 'not served' = 'unknown';
+  /** Set when only one namespace is watched. */
+  namespace: string | undefined;
+  readonly #cache = new ObjectCache<T>();
+  readonly lister = this.#cache.lister;
+  readonly #options: WatchOptions;
+  readonly #listeners: Listener<T>[] = [];
+  readonly #byNamespace = new Map<string, readonly T[]>();
+  #reflector: Reflector<T> | undefined;
+  #isStopped = false;
+  #hasSynced = false;
+  #onSynced = () => {};
+
+  constructor(resource: ResourceDefinition<T>, options: WatchOptions) {
+    this.resource = resource;
+    this.#options = options;
+  }
+
+  /** True when there is nothing more to wait for. */
+  get isSettled(): boolean {
+    return this.access === 'watched' ? this.#hasSynced : this.access !== 'unknown';
+  }
+
+  addIndex(name: string, values: (object: T) => readonly string[]): void {
+    this.#cache.addIndex(name, values);
+  }
+
+  listen(listener: Listener<T>): void {
+    this.#listeners.push(listener);
+  }
+
+  /** The same list until something in it changes; of all namespaces for ''. */
+  list(namespace = ''): readonly T[] {
+    const list = this.#byNamespace.get(namespace) ?? this.lister.list(namespace);
+    this.#byNamespace.set(namespace, list);
+    return list;
+  }
+
+  /** Undefined where the user may not know: explanations then say less, not something wrong. */
+  known(namespace = ''): readonly T[] | undefined {
+    return this.access === 'watched' ? this.list(namespace) : undefined;
+  }
+
+  /** Finds out what may be listed, and watches that. Throws when the server does not answer. */
+  async connect(onSynced: () => void): Promise<void> {
+    const selection = await this.#permitted();
+    await this.#reflector?.stop();
+    if (this.#isStopped) return;
+    if (typeof selection === 'string') {
+      this.access = selection;
+      this.#replace([]);
+      return onSynced();
+    }
+    this.access = 'watched';
+    this.namespace = selection.namespace;
+    this.#onSynced = onSynced;
+    const { client, clock, random, logger } = this.#options;
+    this.#reflector = new Reflector<T>({
+      client,
+      clock,
+      random,
+      logger,
+      selection,
+      resource: this.resource,
+      sink: {
+        replace: (objects) => {
+          this.#replace(objects);
+          this.#hasSynced = true;
+          this.#onSynced();
+        },
+        apply: (type, object) => (type === 'DELETED' ? this.#remove(object) : this.#store(object)),
+        progress: () => {},
+      },
+    });
+    await this.#reflector.start();
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#reflector?.stop();
+  }
+
+  async #permitted(): Promise<Selection | 'forbidden' | 'not served'> {
+    const { client, namespace, isOneNamespace } = this.#options;
+    const own = this.resource.namespaced ? [{ namespace }] : [];
+    const selections: Selection[] = isOneNamespace && own.length > 0 ? own : [{}, ...own];
+    for (const selection of selections) {
+      try {
+        await client.resource(this.resource).list({ ...selection, limit: 1 });
+        return selection;
+      } catch (error) {
+        if (isNotFound(error)) return 'not served';
+        if (!isForbidden(error)) throw error;
+      }
+    }
+    return 'forbidden';
+  }
+
+  #replace(objects: readonly T[]): void {
+    const keys = new Set(objects.map(keyOf));
+    for (const known of this.lister.list()) if (!keys.has(keyOf(known))) this.#remove(known);
+    for (const object of objects) this.#store(object);
+  }
+
+  #store(whole: T): void {
+    const known = this.#cache.get(keyOf(whole));
+    if (known && uidOf(known) !== uidOf(whole)) this.#remove(known);
+    else if (known?.metadata.resourceVersion === whole.metadata.resourceVersion) return;
+    // They are half of a pod, and no view shows them.
+    const { managedFields: _, ...metadata } = whole.metadata;
+    const object = { ...whole, metadata };
+    this.#cache.set(object);
+    // Whoever owned it before has to hear of it, too.
+    const owners = (one: T) => one.metadata.ownerReferences?.[0]?.uid;
+    if (known && uidOf(known) === uidOf(object) && owners(known) !== owners(object)) {
+      this.#tell(known, true);
+    }
+    this.#tell(object, false);
+  }
+
+  #remove(object: T): void {
+    const known = this.#cache.delete(keyOf(object));
+    if (known) this.#tell(known, true);
+  }
+
+  #tell(object: T, isGone: boolean): void {
+    this.#byNamespace.delete('');
+    this.#byNamespace.delete(object.metadata.namespace ?? '');
+    for (const listener of this.#listeners) listener(object, isGone);
+  }
+}

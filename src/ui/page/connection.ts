@@ -1,0 +1,98 @@
+// The socket to the process. When it is lost it is made again, and views that are open go on.
+import { signal } from '@preact/signals';
+import { useEffect, useState } from 'preact/hooks';
+import type { PageMessage, ProcessMessage, TopicName, Topics } from '../protocol.ts';
+import { later } from './browser-clock.ts';
+
+type Params<Name extends TopicName> = Topics[Name]['params'];
+type Data<Name extends TopicName> = Topics[Name]['data'];
+
+interface Listener<Of> {
+  data(data: Of): void;
+  end?(error: string | undefined): void;
+}
+
+export interface Opened<Input> {
+  input(input: Input): void;
+  close(): void;
+}
+
+/** They do something: nobody wants that done twice. */
+const NOT_REPEATED: readonly TopicName[] = ['run', 'shell'];
+const RETRY_MS = 1000;
+const LOST = 'The connection to Ordinal is lost.';
+
+export const isConnected = signal(true);
+
+const topics = new Map<number, { name: TopicName; params: unknown; listener: Listener<unknown> }>();
+let lastId = 0;
+let socket = connect();
+
+function connect(): WebSocket {
+  const next = new WebSocket(new URL('socket', location.href).href.replace(/^http/, 'ws'));
+  next.onopen = () => {
+    isConnected.value = true;
+    for (const [id, { name, params }] of topics) send({ id, open: name, params });
+  };
+  next.onmessage = ({ data }: MessageEvent<string>) => {
+    const message = JSON.parse(data) as ProcessMessage;
+    if ('end' in message) end(message.id, message.error);
+    else topics.get(message.id)?.listener.data(message.data);
+  };
+  next.onclose = () => {
+    isConnected.value = false;
+    for (const [id, { name }] of topics) if (NOT_REPEATED.includes(name)) end(id, LOST);
+    later(RETRY_MS, () => (socket = connect()));
+  };
+  return next;
+}
+
+function send(message: PageMessage): void {
+  if (socket.readyState === WebSocket.OPEN) socket.send(JSON.stringify(message));
+}
+
+function end(id: number, error: string | undefined): void {
+  const topic = topics.get(id);
+  topics.delete(id);
+  topic?.listener.end?.(error);
+}
+
+export function open<Name extends TopicName>(
+  name: Name,
+  params: Params<Name>,
+  listener: Listener<Data<Name>>,
+): Opened<Topics[Name]['input']> {
+  const id = ++lastId;
+  topics.set(id, { name, params, listener });
+  if (!isConnected.peek() && NOT_REPEATED.includes(name)) end(id, LOST);
+  else send({ id, open: name, params });
+  return {
+    input: (input) => send({ id, input }),
+    close: () => void (topics.delete(id) && send({ id, close: true })),
+  };
+}
+
+export interface Answer<Of> {
+  readonly data: Of | undefined;
+  readonly error: string | undefined;
+  /** It answers earlier parameters: it is shown until the next one is there, but not acted on. */
+  readonly isStale: boolean;
+}
+
+/** The newest data of a topic, for as long as the component is there; none without `params`. */
+export function useTopic<Name extends TopicName>(
+  name: Name,
+  params: Params<Name> | undefined,
+): Answer<Data<Name>> {
+  const key = JSON.stringify(params);
+  const [last, setLast] = useState<{ key?: string; data?: Data<Name>; error?: string }>({});
+  useEffect(() => {
+    if (params === undefined) return setLast({});
+    const topic = open(name, params, {
+      data: (data) => setLast({ key, data }),
+      end: (error) => error !== undefined && setLast({ key, error }),
+    });
+    return () => topic.close();
+  }, [name, key]);
+  return { data: last.data, error: last.error, isStale: last.key !== key };
+}

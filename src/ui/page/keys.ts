@@ -1,0 +1,34 @@
+// The keys that work on every page.
+import { signal } from '@preact/signals';
+import { go } from './place.ts';
+import { switchTheme } from './theme.ts';
+
+export const showsHelp = signal(false);
+
+function step(by: number): void {
+  const stops = [...document.querySelectorAll<HTMLElement>('[data-stop]')];
+  const at = stops.findIndex((stop) => stop === document.activeElement);
+  stops[at < 0 ? 0 : at + by]?.focus();
+}
+
+export const KEYS: readonly (readonly [key: string, does: string, act: () => void])[] = [
+  ['/', 'Search', () => document.querySelector<HTMLElement>('#search')?.focus()],
+  ['j', 'Next set or member; Enter opens it', () => step(1)],
+  ['k', 'Previous set or member', () => step(-1)],
+  ['a', 'All sets', () => go('')],
+  ['v', 'Volumes', () => go('volumes')],
+  ['s', 'Services', () => go('services')],
+  ['p', 'Plan a manifest', () => go('plan')],
+  ['t', 'Dark or light', switchTheme],
+  ['?', 'This help', () => (showsHelp.value = true)],
+];
+
+export function onKey(event: KeyboardEvent): void {
+  const typing =
+    'input:not([type=checkbox], [type=range]), textarea, select, [contenteditable], dialog';
+  const isTyped = event.target instanceof Element && event.target.closest(typing) !== null;
+  const act = KEYS.find(([key]) => key === event.key)?.[2];
+  if (!act || isTyped || event.ctrlKey || event.metaKey || event.altKey) return;
+  event.preventDefault();
+  act();
+}

@@ -1,0 +1,151 @@
+// Where the page starts: the frame, and which page is in it.
+import { render } from 'preact';
+import { useEffect, useRef } from 'preact/hooks';
+import type { ClusterView } from '../protocol.ts';
+import { isConnected, useTopic } from './connection.ts';
+import { KEYS, onKey, showsHelp } from './keys.ts';
+import { OverviewPage } from './overview/overview-page.tsx';
+import { ServicesPage } from './overview/services-page.tsx';
+import { VolumesPage } from './overview/volumes-page.tsx';
+import { ActionDialog } from './parts/action-dialog.tsx';
+import { Forwards } from './parts/forwards.tsx';
+import { Modal } from './parts/modal.tsx';
+import { go, linkTo, place, search } from './place.ts';
+import { PlanPage } from './plan/plan-page.tsx';
+import { switchTheme, theme } from './theme.ts';
+import { WorkloadPage } from './workload/workload-page.tsx';
+
+const PAGES = { '': 'Sets', volumes: 'Volumes', services: 'Services', plan: 'Plan' };
+
+function App() {
+  const cluster = useTopic('cluster', {}).data;
+  const [first = '', namespace, name] = place.value;
+  const main = useRef<HTMLElement>(null);
+  const title = name ?? (PAGES as Record<string, string>)[first] ?? 'Sets';
+  useEffect(() => {
+    document.title = `${title} · ${cluster?.context ?? 'Ordinal'}`;
+  }, [title, cluster?.context]);
+  useEffect(() => {
+    if (document.activeElement?.id === 'search' && first === '') return;
+    search.value = '';
+    main.current?.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }, [first, namespace, name]);
+  return (
+    <>
+      <Header cluster={cluster} />
+      <main ref={main} tabIndex={-1}>
+        <Troubles cluster={cluster} />
+        <Forwards />
+        <Page />
+        <ActionDialog />
+      </main>
+      {showsHelp.value && <Help />}
+    </>
+  );
+}
+
+function Page() {
+  const [kind = '', namespace = '', name, tab] = place.value;
+  if (kind === 'volumes') return <VolumesPage />;
+  if (kind === 'services') return <ServicesPage />;
+  if (kind === 'plan') return <PlanPage key={place.value.join('/')} />;
+  if (name === undefined) return <OverviewPage />;
+  const key = `${kind}/${namespace}/${name}`;
+  return <WorkloadPage key={key} target={{ kind, namespace, name }} tab={tab} />;
+}
+
+function Header({ cluster }: { cluster: ClusterView | undefined }) {
+  const [first = ''] = place.value;
+  const onInput = (text: string) => {
+    if (!['', 'volumes', 'services'].includes(first)) go('');
+    search.value = text;
+  };
+  const onKeyDown = ({ key }: KeyboardEvent) => {
+    if (key === 'Enter') document.querySelector<HTMLElement>('[data-stop]')?.click();
+    if (key === 'Escape') document.querySelector('main')?.focus();
+  };
+  return (
+    <header class="top">
+      <b class="brand">Ordinal</b>
+      {cluster && <span class="chip">{cluster.context}</span>}
+      {cluster && <span class="chip wide">{cluster.namespace ?? 'all namespaces'}</span>}
+      <nav aria-label="Pages">
+        {Object.entries(PAGES).map(([word, label]) => (
+          <a key={word} href={linkTo(word)} aria-current={word === first ? 'page' : undefined}>
+            {label}
+          </a>
+        ))}
+      </nav>
+      <label class="search">
+        <input
+          id="search"
+          type="search"
+          aria-label="Search"
+          placeholder="Find by name"
+          autocomplete="off"
+          value={search.value}
+          onInput={({ currentTarget }) => onInput(currentTarget.value)}
+          onKeyDown={onKeyDown}
+        />
+        <kbd aria-hidden="true">/</kbd>
+      </label>
+      <button class="quiet" onClick={switchTheme}>
+        {theme.value === 'dark' ? 'Light' : 'Dark'}
+      </button>
+      <button class="quiet" onClick={() => (showsHelp.value = true)}>
+        Keys
+      </button>
+    </header>
+  );
+}
+
+function Troubles({ cluster }: { cluster: ClusterView | undefined }) {
+  const again = 'What you see may be old. The page tries again by itself.';
+  if (!isConnected.value) {
+    return (
+      <p class="banner bad" role="alert">
+        <b>The connection to Ordinal is lost.</b> {again} If you have ended it, start it again and
+        open its new link.
+      </p>
+    );
+  }
+  if (cluster?.lost !== undefined) {
+    return (
+      <p class="banner bad" role="alert">
+        <b>The cluster does not answer:</b> {cluster.lost}. {again}
+      </p>
+    );
+  }
+  if (!cluster || cluster.unread.length === 0) return null;
+  return (
+    <p class="soft">You may not list {cluster.unread.join(', ')}: what lies there is missing.</p>
+  );
+}
+
+function Help() {
+  return (
+    <Modal title="Keys" onClose={() => (showsHelp.value = false)}>
+      <dl class="keys">
+        {[...KEYS, ['Esc', 'Close a dialog, leave the search'], ['F2', 'Leave a shell']].map(
+          ([key, does]) => (
+            <div key={key}>
+              <dt>
+                <kbd>{key}</kbd>
+              </dt>
+              <dd>{does}</dd>
+            </div>
+          ),
+        )}
+      </dl>
+      <p class="buttons">
+        <button onClick={() => (showsHelp.value = false)}>Close</button>
+      </p>
+    </Modal>
+  );
+}
+
+addEventListener('keydown', onKey);
+const frame = document.querySelector('#app') ?? document.body;
+frame.replaceChildren();
+render(<App />, frame);

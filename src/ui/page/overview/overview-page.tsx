@@ -1,0 +1,147 @@
+// All sets on one page: what is wrong first, each with its reason in a line.
+import { computed, signal } from '@preact/signals';
+import type { Mini, Ref, Row, RowsPatch } from '../../protocol.ts';
+import { open } from '../connection.ts';
+import { Age, CommandLine, State } from '../parts/marks.tsx';
+import { linkTo, search, wordsOf } from '../place.ts';
+import { counted } from '../words.ts';
+import { LongList } from './long-list.tsx';
+import { Meters } from './meters.tsx';
+
+const keyOf = ({ namespace, name, kind }: Ref) => `${namespace} ${name} ${kind}`;
+const known = new Map<string, Row>();
+const state = signal({ isComplete: false });
+
+function take({ isFirst, isComplete, changed, removed }: RowsPatch): void {
+  if (isFirst) known.clear();
+  for (const ref of removed) known.delete(keyOf(ref));
+  for (const row of changed) known.set(keyOf(row), row);
+  state.value = { isComplete };
+}
+
+// Also while another page is shown: the way back takes no time.
+open('rows', {}, { data: take });
+
+const TONES = { bad: 0, wait: 1, ok: 2, rest: 3 };
+const isSet = ({ kind }: Ref) => kind === 'StatefulSet' || kind === 'OrdinalSet';
+const compare = (left: string, right: string) => (left < right ? -1 : left > right ? 1 : 0);
+
+const sorted = computed(() => ({
+  ...state.value,
+  rows: [...known.values()].sort(
+    (a, b) =>
+      TONES[a.tone] - TONES[b.tone] ||
+      Number(isSet(b)) - Number(isSet(a)) ||
+      compare(a.namespace, b.namespace) ||
+      compare(a.name, b.name),
+  ),
+}));
+
+/** By each word: of its name, namespace, kind or reason, or the name of one of its pods. */
+function found(rows: readonly Row[], text: string): readonly Row[] {
+  const words = text.toLowerCase().split(/\s+/).filter(Boolean);
+  if (words.length === 0) return rows;
+  return rows.filter(({ namespace, name, kind, line }) => {
+    const all = `${namespace}/${name} ${kind} ${line}`.toLowerCase();
+    return words.every((word) => all.includes(word) || word.startsWith(`${name}-`));
+  });
+}
+
+/** Below a longer list nobody would see the meters. */
+const SHORT_LIST_MAX = 8;
+
+export function OverviewPage() {
+  const { rows: all, isComplete } = sorted.value;
+  const rows = found(all, search.value);
+  const troubled = rows.filter(({ tone }) => TONES[tone] < TONES.ok);
+  const well = rows.slice(troubled.length);
+  const list = (label: string, items: readonly Row[]) =>
+    items.length > 0 && (
+      <LongList key={label} {...{ label, items, keyOf }} draw={(row) => <SetRow row={row} />} />
+    );
+  const parts = [list('Sets that are well', well), isComplete && <Meters key="meters" />];
+  const pods = all.reduce((sum, { ready }) => sum + ready, 0);
+  return (
+    <>
+      <h1 aria-live="polite">
+        {headline(all, isComplete)}
+        {all.length > 0 && (
+          <small aria-live="off">
+            {counted(all.length, 'workload')}, {counted(pods, 'pod')} ready
+          </small>
+        )}
+      </h1>
+      {isComplete && all.length === 0 && <Beginning />}
+      {all.length > 0 && rows.length === 0 && <p class="soft">Nothing has that name.</p>}
+      {list('Sets that wait', troubled)}
+      {well.length > SHORT_LIST_MAX ? parts.toReversed() : parts}
+    </>
+  );
+}
+
+function headline(rows: readonly Row[], isComplete: boolean): string {
+  const count = (tone: string) => rows.filter((row) => row.tone === tone).length;
+  const [bad, waiting] = [count('bad'), count('wait')];
+  if (!isComplete) return 'Reading the cluster…';
+  if (bad > 0) return bad === 1 ? 'One needs you' : `${bad} need you`;
+  if (waiting > 0) return waiting === 1 ? 'One is on its way' : `${waiting} are on their way`;
+  return rows.length === 0 ? 'Nothing runs here yet' : 'All is well';
+}
+
+function Beginning() {
+  return (
+    <section class="card stack">
+      <p>
+        <a href={linkTo('plan')}>Drop a manifest</a> to see what it would do, and apply it. This
+        writes one with three members:
+      </p>
+      <CommandLine text="ordinal example web >web.yaml" />
+    </section>
+  );
+}
+
+const WORDS = { bad: 'needs you', wait: 'on its way', ok: 'well', rest: 'at rest' };
+
+function SetRow({ row }: { row: Row }) {
+  const { name, namespace, kind, tone, line, sinceMs, minis, more, ready, wanted } = row;
+  return (
+    <a class="set" href={linkTo(...wordsOf(row))} data-stop>
+      <span class="who">
+        <b>{name}</b>
+        <span class="soft">
+          {namespace} · {kind}
+        </span>
+      </span>
+      <span class="line" title={line}>
+        <State tone={tone}>{WORDS[tone]}</State> {line}
+        {sinceMs !== undefined && [', for ', <Age key="age" sinceMs={sinceMs} />]}
+      </span>
+      <span class="minis">
+        {minis.map((mini) => (
+          <MiniBox key={mini.ordinal} mini={mini} />
+        ))}
+        {more > 0 && <span class="soft">+{more}</span>}
+        {!isSet(row) && wanted > 1 && (
+          <span class="soft">
+            {ready} of {wanted}, interchangeable
+          </span>
+        )}
+      </span>
+    </a>
+  );
+}
+
+function MiniBox({ mini: { ordinal, tone, full } }: { mini: Mini }) {
+  const label = `member ${ordinal}: ${WORDS[tone]}${full === undefined ? '' : `, ${full} % full`}`;
+  return (
+    <i
+      class={`mini ${tone}`}
+      role="img"
+      aria-label={label}
+      title={label}
+      style={{ '--full': `${full ?? 0}%` }}
+    >
+      {ordinal}
+    </i>
+  );
+}

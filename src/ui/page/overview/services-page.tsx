@@ -1,0 +1,67 @@
+// Services with who is behind them, and why a connection is refused.
+import type { ServiceRow } from '../../protocol.ts';
+import { useTopic } from '../connection.ts';
+import { ForwardButton } from '../parts/forwards.tsx';
+import { Failure, State } from '../parts/marks.tsx';
+import { Reason } from '../parts/reasons.tsx';
+import { linkTo, refOf, search } from '../place.ts';
+import { counted } from '../words.ts';
+
+export function ServicesPage() {
+  const { data, error } = useTopic('services', { search: search.value });
+  const { rows = [], total = 0 } = data ?? {};
+  const bad = rows.filter(({ tone }) => tone === 'bad').length;
+  return (
+    <>
+      <h1>
+        {bad === 0 ? 'Services' : `${counted(bad, 'Service')} ${bad === 1 ? 'needs' : 'need'} you`}
+        <small>
+          {total > rows.length
+            ? `the first ${rows.length} of ${total}: search finds the others`
+            : `${total} in all`}
+        </small>
+      </h1>
+      <Failure error={error} />
+      {rows.length > 0 && (
+        <ul class="card services">
+          {rows.map((row) => (
+            <Service key={`${row.namespace}/${row.name}`} row={row} />
+          ))}
+        </ul>
+      )}
+    </>
+  );
+}
+
+function Service({ row }: { row: ServiceRow }) {
+  const { name, namespace, address, ports, behind, more, waits, summary, tone } = row;
+  return (
+    <li>
+      <span class="who">
+        <b>{name}</b>
+        <span class="soft">
+          {[namespace, address, ports.map(({ text }) => text).join(', ')]
+            .filter(Boolean)
+            .join(' · ')}
+        </span>
+      </span>
+      <div class="stack">
+        <span class="behind">
+          {behind.length === 0 && <State tone={tone}>{summary}</State>}
+          {behind.map((pod) => (
+            <a key={pod.name} href={linkTo('Pod', namespace, pod.name)}>
+              <State tone={pod.isReady ? 'ok' : 'wait'}>
+                {pod.isReady ? pod.name : `${pod.name}, not ready`}
+              </State>
+            </a>
+          ))}
+          {more > 0 && <span class="soft">and {more} more</span>}
+        </span>
+        {waits.map((wait) => (
+          <Reason key={wait.message} wait={wait} />
+        ))}
+      </div>
+      {behind.length > 0 && <ForwardButton target={refOf(row)} port={ports[0]?.port} />}
+    </li>
+  );
+}

@@ -1,0 +1,84 @@
+// All volumes: whose, how old, how big; those that are left behind first.
+import type { VolumeRow } from '../../protocol.ts';
+import { useTopic } from '../connection.ts';
+import { ActionButton } from '../parts/action-dialog.tsx';
+import { ClaimButtons } from '../parts/claim-buttons.tsx';
+import { Age, Failure, Fill } from '../parts/marks.tsx';
+import { linkTo, refOf, search, wordsOf } from '../place.ts';
+import { bytesText, counted } from '../words.ts';
+
+export function VolumesPage() {
+  const { data, error } = useTopic('volumes', { search: search.value });
+  const { rows = [], total = 0 } = data ?? {};
+  const left = rows.filter(({ isLeft }) => isLeft);
+  const bytes = left.reduce((sum, { capacityBytes }) => sum + capacityBytes, 0);
+  const verdict = `${counted(left.length, 'volume')} left behind, ${bytesText(bytes)}`;
+  return (
+    <>
+      <h1>
+        {!data ? 'Volumes' : left.length === 0 ? 'No volume is left behind' : verdict}
+        <small>
+          {total > rows.length
+            ? `the first ${rows.length} of ${total}: search finds the others`
+            : `${total} in all`}
+        </small>
+      </h1>
+      <Failure error={error} />
+      <Table title="Left behind" rows={left} />
+      <Table title="In use" rows={rows.slice(left.length)} />
+    </>
+  );
+}
+
+function Table({ title, rows }: { title: string; rows: readonly VolumeRow[] }) {
+  if (rows.length === 0) return null;
+  return (
+    <section class="card">
+      <h2>{title}</h2>
+      <table class="volumes">
+        <thead>
+          <tr>
+            {['Volume', 'Whose', 'Age', 'Size', 'Actions'].map((head) => (
+              <th key={head}>{head}</th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((row) => (
+            <Volume key={wordsOf(row).join('/')} row={row} />
+          ))}
+        </tbody>
+      </table>
+    </section>
+  );
+}
+
+function Volume({ row }: { row: VolumeRow }) {
+  const { name, namespace, whose, set, createdMs, isLeft } = row;
+  return (
+    <tr>
+      <th scope="row" class="who">
+        <b>{name}</b>
+        <span class="soft">{namespace || 'PersistentVolume'}</span>
+      </th>
+      <td>{set ? <a href={linkTo(...wordsOf(set))}>{whose}</a> : whose}</td>
+      <td>{createdMs !== undefined && <Age sinceMs={createdMs} />}</td>
+      <td>
+        <Fill claim={row} />
+      </td>
+      <td>
+        <span class="tools">
+          {namespace !== '' && <ClaimButtons claim={row} namespace={namespace} />}
+          {isLeft && (
+            <ActionButton
+              action={{ type: 'discard', target: refOf(row) }}
+              title={`Delete ${name}`}
+              verb="Delete"
+              confirm={name}
+            />
+          )}
+        </span>
+      </td>
+    </tr>
+  );
+}

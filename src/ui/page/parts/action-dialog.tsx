@@ -1,0 +1,152 @@
+// Every button that changes something asks first, and shows the command that it is going to run.
+import { signal } from '@preact/signals';
+import { useState } from 'preact/hooks';
+import type { Action } from '../../protocol.ts';
+import { later } from '../browser-clock.ts';
+import { open, useTopic } from '../connection.ts';
+import { CommandLine, Failure } from './marks.tsx';
+import { Modal } from './modal.tsx';
+
+export interface Request {
+  readonly action: Action;
+  readonly title: string;
+  /** On the button that does it. */
+  readonly verb: string;
+  /** What the user may type, by the name that it has in the action. */
+  readonly fields?: { readonly value?: string; readonly other?: string };
+  /** Data are lost by it: this name has to be typed. */
+  readonly confirm?: string;
+  readonly onDone?: () => void;
+}
+
+const requested = signal<Request | undefined>(undefined);
+const outcome = signal('');
+const OUTCOME_MS = 8000;
+let forgetOutcome = () => {};
+
+function tell(text: string): void {
+  outcome.value = text;
+  forgetOutcome();
+  forgetOutcome = later(OUTCOME_MS, () => (outcome.value = ''));
+}
+
+/** Greyed out, with the reason, for a user who may not. */
+export function ActionButton(props: Request & { label?: string; isMain?: boolean }) {
+  const { type, target } = props.action;
+  const refusal = useTopic('refusal', { type, target }).data ?? undefined;
+  return (
+    <button
+      class={props.isMain ? 'main' : undefined}
+      aria-disabled={refusal !== undefined}
+      title={refusal}
+      onClick={() => (refusal === undefined ? (requested.value = props) : tell(refusal))}
+    >
+      {props.label ?? props.verb}
+    </button>
+  );
+}
+
+export function ActionDialog() {
+  const request = requested.value;
+  const close = () => (requested.value = undefined);
+  return (
+    <>
+      {request && (
+        <Modal title={request.title} onClose={close}>
+          <ActionForm request={request} close={close} />
+        </Modal>
+      )}
+      <div role="status">{outcome.value !== '' && <p class="toast">{outcome.value}</p>}</div>
+    </>
+  );
+}
+
+/** More than this is for reading: the dialog stays. */
+const TOAST_LINES_MAX = 4;
+
+function useRun(request: Request, close: () => void) {
+  const [state, set] = useState<{ output: string; isRunning?: boolean; error?: string }>({
+    output: '',
+  });
+  const run = (action: Action) => {
+    let output = '';
+    set({ output, isRunning: true });
+    open('run', action, {
+      data: (text) => set({ output: (output += text), isRunning: true }),
+      end(error) {
+        set({ output, ...(error === undefined ? {} : { error }) });
+        const isOpen = requested.peek() === request;
+        if (error === undefined) request.onDone?.();
+        const isLong = output.trim().split('\n').length > TOAST_LINES_MAX;
+        if (isOpen && (error !== undefined || isLong)) return;
+        tell(`${output.trim()} ${error ?? ''}`.trim() || 'Done.');
+        if (isOpen) close();
+      },
+    });
+  };
+  return { ...state, run, isDone: !state.isRunning && state.output !== '' && !state.error };
+}
+
+function ActionForm({ request, close }: { request: Request; close: () => void }) {
+  const { verb, fields = {}, confirm } = request;
+  const [action, setAction] = useState(request.action);
+  const [typed, setTyped] = useState('');
+  const { data: preview, error: fault, isStale } = useTopic('preview', action);
+  const { output, error, isRunning, isDone, run } = useRun(request, close);
+  const isReady = preview && !preview.refusal && !isStale && typed === (confirm ?? '');
+  const canRun = isReady === true && !isRunning && !isDone;
+  const submit = (event: Event) => {
+    event.preventDefault();
+    if (canRun) run(action);
+  };
+  return (
+    <form onSubmit={submit}>
+      {(['value', 'other'] as const).map(
+        (name) =>
+          fields[name] && (
+            <Field
+              key={name}
+              label={fields[name]}
+              value={action[name] ?? ''}
+              onInput={(text) => setAction({ ...action, [name]: text })}
+            />
+          ),
+      )}
+      {preview?.note && <p>{preview.note}</p>}
+      {preview?.commands.map((text) => (
+        <CommandLine key={text} text={text} />
+      ))}
+      {confirm && <Field label={`Type ${confirm} to confirm`} value={typed} onInput={setTyped} />}
+      {output !== '' && (
+        <pre class="output" tabIndex={0}>
+          {output}
+        </pre>
+      )}
+      <Failure error={fault ?? preview?.refusal ?? error} />
+      <p class="buttons">
+        <button type="button" onClick={close}>
+          {isRunning || isDone ? 'Close' : 'Cancel'}
+        </button>
+        <button class={confirm ? 'danger' : 'main'} aria-disabled={!canRun}>
+          {isRunning ? 'Running…' : verb}
+        </button>
+      </p>
+    </form>
+  );
+}
+
+function Field(props: { label: string; value: string; onInput: (text: string) => void }) {
+  return (
+    <label class="field">
+      {props.label}
+      <input
+        type="text"
+        value={props.value}
+        spellcheck={false}
+        autocomplete="off"
+        onFocus={({ currentTarget }) => currentTarget.select()}
+        onInput={({ currentTarget }) => props.onInput(currentTarget.value)}
+      />
+    </label>
+  );
+}

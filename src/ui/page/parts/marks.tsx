@@ -1,0 +1,62 @@
+// The small things that mean the same on every page. Colour never stands alone in them.
+import { useState } from 'preact/hooks';
+import type { ClaimView, Tone } from '../../protocol.ts';
+import { later, second } from '../browser-clock.ts';
+import { bytesText, durationText } from '../words.ts';
+
+export function State({ tone, children }: { tone: Tone; children: string }) {
+  return <span class={`state ${tone}`}>{children}</span>;
+}
+
+export function Age({ sinceMs }: { sinceMs: number }) {
+  return <>{durationText(second.value - sinceMs)}</>;
+}
+
+/** From here on a volume is worth a look. */
+const HIGH_PERCENT = 85;
+
+export function Fill({ claim }: { claim: ClaimView }) {
+  const { usedBytes, capacityBytes, full, fullInMs, phase } = claim;
+  const isHigh = (full ?? 0) >= HIGH_PERCENT;
+  const size = bytesText(capacityBytes);
+  return (
+    <span class="fill">
+      <span class={isHigh ? 'wait' : undefined}>
+        {usedBytes === undefined ? size : `${bytesText(usedBytes)} of ${size}`}
+        {isHigh && `, ${full} % full`}
+        {phase !== 'Bound' && `, ${phase.toLowerCase()}`}
+      </span>
+      <span class="disk">
+        <i class={isHigh ? 'high' : undefined} style={{ width: `${full ?? 0}%` }} />
+      </span>
+      {fullInMs !== undefined && (
+        <span class="soft">full in {durationText(fullInMs)} at this pace</span>
+      )}
+    </span>
+  );
+}
+
+export function CommandLine({ text }: { text: string }) {
+  const [isCopied, setCopied] = useState(false);
+  const copy = async () => {
+    await navigator.clipboard.writeText(text);
+    setCopied(true);
+    later(1500, () => setCopied(false));
+  };
+  return (
+    <span class="command">
+      <code tabIndex={text.length > 300 || text.includes('\n') ? 0 : undefined}>{text}</code>
+      <button type="button" class="quiet" onClick={() => void copy()}>
+        {isCopied ? 'Copied' : 'Copy'}
+      </button>
+    </span>
+  );
+}
+
+export function Failure({ error }: { error: string | undefined }) {
+  return error === undefined ? null : (
+    <p class="failure" role="alert">
+      {error}
+    </p>
+  );
+}

@@ -1,0 +1,51 @@
+// What something waits for: the sentence, since when, what frees it, and the command.
+import type { Advice, Ref, WaitView } from '../../protocol.ts';
+import { second } from '../browser-clock.ts';
+import { durationText, sentence } from '../words.ts';
+import { ActionButton } from './action-dialog.tsx';
+import { CommandLine } from './marks.tsx';
+
+/** With a `target`, commands that need nothing else can be run. */
+export function Reason({ wait, target }: { wait: WaitView; target?: Ref }) {
+  const { who, message, sinceMs, opensAtMs, byItself, waitsFor, advice } = wait;
+  const nowMs = second.value;
+  const when = [
+    sinceMs !== undefined && `For ${durationText(nowMs - sinceMs)}.`,
+    opensAtMs !== undefined && opensAtMs > nowMs
+      ? `It goes on in ${durationText(opensAtMs - nowMs)}.`
+      : byItself && waitsFor === undefined && 'It goes on by itself.',
+  ].filter(Boolean);
+  return (
+    <div class="reason">
+      <p class="says">
+        {who === '' ? sentence(message) : [<b key="who">{who}</b>, `: ${message}`]}
+      </p>
+      {when.length > 0 && <p class="soft">{when.join(' ')}</p>}
+      {waitsFor === undefined && <Steps advice={advice} target={target} />}
+    </div>
+  );
+}
+
+export function Steps({ advice, target }: { advice: readonly Advice[]; target?: Ref | undefined }) {
+  return (
+    <>
+      {advice.map(({ how, commands }) => (
+        <div key={how} class="advice">
+          <span>→ {how}</span>
+          {commands.map(({ text, canRun }) => (
+            <span key={text} class="run">
+              <CommandLine text={text} />
+              {canRun && target && (
+                <ActionButton
+                  action={{ type: 'advice', target, value: text }}
+                  title="Run this command"
+                  verb="Run"
+                />
+              )}
+            </span>
+          ))}
+        </div>
+      ))}
+    </>
+  );
+}

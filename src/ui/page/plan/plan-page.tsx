@@ -1,0 +1,88 @@
+// Plan before apply: drop or write a manifest, see what it would do, then apply it.
+import { useState } from 'preact/hooks';
+import type { PlannedObject } from '../../protocol.ts';
+import { useTopic } from '../connection.ts';
+import { Failure } from '../parts/marks.tsx';
+import { go, place } from '../place.ts';
+import { Workbench } from './workbench.tsx';
+
+/** More than a server takes of several objects. */
+const FILE_BYTES_MAX = 4 * 2 ** 20;
+const NO_TARGET = { kind: '', namespace: '', name: '' };
+
+export function PlanPage() {
+  const [, kind = '', namespace = '', name] = place.value;
+  const source = name === undefined ? undefined : { kind, namespace, name, asManifest: true };
+  const own = useTopic('yaml', source);
+  const [dropped, setDropped] = useState<{ text?: string; error?: string; round: number }>({
+    round: 0,
+  });
+  const take = async (files: FileList | null | undefined) => {
+    if (!files?.length) return;
+    try {
+      const texts = await Promise.all([...files].map(textOf));
+      setDropped({ text: texts.join('\n---\n'), round: dropped.round + 1 });
+    } catch (error) {
+      setDropped({ ...dropped, error: (error as Error).message });
+    }
+  };
+  const onDrop = (event: DragEvent) => {
+    if (event.dataTransfer?.files.length) event.preventDefault();
+    void take(event.dataTransfer?.files);
+  };
+  const initial = dropped.text ?? (source ? own.data : '');
+  return (
+    <div class="stack wide-gaps" onDragOver={(event) => event.preventDefault()} onDrop={onDrop}>
+      <div class="heading">
+        <h1>
+          Plan before apply <small>nothing changes until you say so</small>
+        </h1>
+        <label class="button">
+          Open files
+          <input
+            type="file"
+            class="unseen"
+            multiple
+            onChange={({ currentTarget }) => void take(currentTarget.files)}
+          />
+        </label>
+      </div>
+      <Failure error={dropped.error ?? own.error} />
+      {initial !== undefined && (
+        <Workbench
+          key={dropped.round}
+          initial={initial}
+          actionOf={(value) =>
+            value.trim() === '' ? undefined : { type: 'apply', target: NO_TARGET, value }
+          }
+          hint="Drop manifests here, or paste one: you see the steps, who is down when, and what remains."
+          verb="Apply"
+          onDone={showResult}
+        />
+      )}
+    </div>
+  );
+}
+
+/** As kubectl reads files: UTF-16 by its mark, which PowerShell writes, else UTF-8. */
+async function textOf(file: File): Promise<string> {
+  if (file.size > FILE_BYTES_MAX) throw new Error(`${file.name} is too large for a manifest.`);
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  const encoding = { '255,254': 'utf-16le', '254,255': 'utf-16be' }[bytes.slice(0, 2).join()];
+  try {
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes).replaceAll('\r\n', '\n');
+  } catch {
+    throw new Error(`${file.name} is no text in UTF-8 or UTF-16.`);
+  }
+}
+
+/** To the set that it changes, to see it happen. */
+function showResult(planned: readonly PlannedObject[]): void {
+  const sets = planned.filter(
+    ({ object, change }) =>
+      change !== 'none' && /^(StatefulSet|OrdinalSet|Deployment)\//.test(object),
+  );
+  const [kind = '', name = ''] = sets[0]?.object.split('/') ?? [];
+  if (sets.length === 1) go(kind, sets[0]?.namespace ?? '', name);
+  else go('');
+}

@@ -1,0 +1,30 @@
+// When a pod is going to be down, as bars in its lane.
+import type { StepView } from '../../protocol.ts';
+
+/** Steps that take no time have their order all the same. */
+const STEP_MS_MIN = 300;
+
+/** From `from` percent of the lane on. */
+export function PlannedBars(props: { steps: readonly StepView[]; pod: string; from: number }) {
+  const { steps, pod, from } = props;
+  const starts = [...new Set(steps.map(({ atMs }) => atMs))].sort((a, b) => a - b);
+  const startOf = ({ atMs }: StepView) => atMs + STEP_MS_MIN * starts.indexOf(atMs);
+  const endOf = (step: StepView) => startOf(step) + (step.takesMs ?? 0) + STEP_MS_MIN;
+  const totalMs = 1.15 * Math.max(...steps.map(endOf));
+  const bar = (look: string, fromMs: number, toMs: number) => {
+    const percent = (ms: number) => ((100 - from) * ms) / totalMs;
+    const style = { left: `${from + percent(fromMs)}%`, width: `${percent(toMs - fromMs)}%` };
+    return <i key={`${look} ${fromMs}`} class={`planned ${look}`} style={style} />;
+  };
+  return (
+    <>
+      {steps
+        .filter((step) => step.pod === pod)
+        .flatMap((step, at) => [
+          at === 0 && step.does !== 'start' && bar('old', 0, startOf(step)),
+          bar(step.does === 'resize' ? 'new' : 'down', startOf(step), endOf(step)),
+          step.does !== 'end' && bar('new', endOf(step), totalMs),
+        ])}
+    </>
+  );
+}

@@ -1,0 +1,124 @@
+// An editor, and beside it what its text would do to the cluster; then the button that does it.
+import { useEffect, useState } from 'preact/hooks';
+import type { Action, PlannedObject, StepView, Tone } from '../../protocol.ts';
+import { later } from '../browser-clock.ts';
+import { useTopic } from '../connection.ts';
+import { ActionButton } from '../parts/action-dialog.tsx';
+import { Failure, State } from '../parts/marks.tsx';
+import { onDemand } from '../parts/on-demand.tsx';
+import { Steps } from '../parts/reasons.tsx';
+import { durationText, sentence } from '../words.ts';
+import { PlannedBars } from './planned-bars.tsx';
+
+const Editor = onDemand(async () => (await import('./editor.tsx')).Editor);
+
+/** After the last key. */
+const CHECK_AFTER_MS = 400;
+
+interface Props {
+  readonly initial: string;
+  /** Undefined: there is nothing to check. */
+  readonly actionOf: (text: string) => Action | undefined;
+  readonly hint: string;
+  readonly verb: string;
+  readonly onDone: (planned: readonly PlannedObject[]) => void;
+}
+
+export function Workbench({ initial, actionOf, hint, verb, onDone }: Props) {
+  const [text, setText] = useState(initial);
+  const [settled, setSettled] = useState(initial);
+  useEffect(() => later(CHECK_AFTER_MS, () => setSettled(text)), [text]);
+  const action = actionOf(settled);
+  const { data: planned = [], error, isStale } = useTopic('check', action);
+  const changes = planned.map(({ change }) => change);
+  const isChecked = action && !isStale && text === settled && !changes.includes('refused');
+  return (
+    <div class="two even">
+      <Editor initial={initial} onChange={setText} />
+      <section class="stack" aria-label="What would happen" aria-live="polite">
+        {!action && <p class="card soft">{hint}</p>}
+        <Failure error={error} />
+        {planned.map((one, at) => (
+          <Planned key={at} planned={one} />
+        ))}
+        {isChecked && changes.some((change) => change !== 'none') && (
+          <p>
+            <ActionButton
+              {...{ action, verb }}
+              title={`${verb} it`}
+              onDone={() => onDone(planned)}
+              isMain
+            />
+          </p>
+        )}
+      </section>
+    </div>
+  );
+}
+
+const CHANGES: Readonly<Record<PlannedObject['change'], readonly [Tone, string]>> = {
+  none: ['rest', 'stays as it is'],
+  create: ['ok', 'is new'],
+  update: ['wait', 'changes'],
+  refused: ['bad', 'is refused'],
+};
+
+function Planned({ planned }: { planned: PlannedObject }) {
+  const { object, namespace, change, fields, steps, refusal, notes, advice } = planned;
+  const [tone, words] = CHANGES[change];
+  return (
+    <article class="card stack">
+      <div class="heading">
+        <h2>
+          {object} <span class="soft">{namespace}</span>
+        </h2>
+        <State tone={tone}>{words}</State>
+      </div>
+      {fields.map(({ field, from, to, isImmutable }) => (
+        <div key={field} class="diff">
+          <div>
+            {field} {isImmutable && <b>(immutable)</b>}
+          </div>
+          <div class="removed">- {from}</div>
+          <div class="added">+ {to}</div>
+        </div>
+      ))}
+      {refusal !== undefined && <p class="failure">{refusal}</p>}
+      <Steps advice={advice} />
+      {steps.length > 0 && <Order steps={steps} />}
+      {notes.map((note) => (
+        <p key={note}>{sentence(note)}.</p>
+      ))}
+    </article>
+  );
+}
+
+const STEPS_MAX = 20;
+const VERBS = { start: 'starts', restart: 'restarts', resize: 'is resized', end: 'ends' };
+
+function Order({ steps: all }: { steps: readonly StepView[] }) {
+  const steps = all.slice(0, STEPS_MAX);
+  const time = ({ does, takesMs }: StepView) =>
+    takesMs === undefined || takesMs < 1000
+      ? ''
+      : `${does === 'restart' ? ', down for' : ' in'} ${durationText(takesMs)}`;
+  return (
+    <>
+      <div class="film">
+        {steps.map((step, at) => [
+          <span key={at}>
+            {at + 1}. {step.pod}
+          </span>,
+          <span key={`${at} lane`} class="lane">
+            <PlannedBars steps={steps} pod={step.pod} from={0} />
+          </span>,
+          <span key={`${at} does`}>
+            {VERBS[step.does]}
+            {time(step)}
+          </span>,
+        ])}
+      </div>
+      {all.length > steps.length && <p class="soft">And {all.length - steps.length} steps more.</p>}
+    </>
+  );
+}

@@ -1,0 +1,18 @@
+// Dark or light: as the system has it, until the user chooses.
+import { effect, signal } from '@preact/signals';
+
+const system = matchMedia('(prefers-color-scheme: dark)');
+const chosen = () => localStorage.getItem('theme') ?? (system.matches ? 'dark' : 'light');
+
+export const theme = signal(chosen());
+system.addEventListener('change', () => (theme.value = chosen()));
+effect(() => void (document.documentElement.dataset['theme'] = theme.value));
+
+export function switchTheme(): void {
+  theme.value = theme.value === 'dark' ? 'light' : 'dark';
+  localStorage.setItem('theme', theme.value);
+}
+
+/** For what draws by itself and knows no style sheet. */
+export const colour = (name: string): string =>
+  getComputedStyle(document.documentElement).getPropertyValue(`--${name}`).trim();

@@ -1,0 +1,103 @@
+// The row of mailboxes: a fixed number, who is in it now, how full it is, and whom it waits for.
+import type { ComponentChild } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { MemberView } from '../../protocol.ts';
+import { Fill, State } from '../parts/marks.tsx';
+
+interface Props {
+  readonly members: readonly MemberView[];
+  readonly chosen?: string | undefined;
+  readonly onChoose: (name: string) => void;
+}
+
+const awaited = ({ waits }: MemberView) => waits.find(({ waitsFor }) => waitsFor)?.waitsFor;
+
+export function Mailboxes({ members, chosen, onChoose }: Props) {
+  const row = useRef<HTMLUListElement>(null);
+  const [arrows, setArrows] = useState('');
+  useLayoutEffect(() => {
+    const draw = () => setArrows(arrowsOf(members, [...(row.current?.children ?? [])]));
+    draw();
+    addEventListener('resize', draw);
+    return () => removeEventListener('resize', draw);
+  }, [members]);
+  if (members.length === 0) return <p class="soft">It has no members.</p>;
+  return (
+    <div class="mailboxes">
+      <svg class="arrows" aria-hidden="true">
+        <path d={arrows} />
+      </svg>
+      <ul ref={row} aria-label="Members">
+        {members.map((member) => (
+          <Mailbox key={member.name} {...{ member, onChoose }} isChosen={member.name === chosen} />
+        ))}
+      </ul>
+    </div>
+  );
+}
+
+/** Over the boxes, from who waits to whom it waits for. */
+function arrowsOf(members: readonly MemberView[], boxes: readonly Element[]): string {
+  const topOf = (at: number, share: number) => {
+    const { offsetLeft, offsetTop, offsetWidth } = boxes[at] as HTMLElement;
+    return [offsetLeft + share * offsetWidth, offsetTop] as const;
+  };
+  const paths = members.map((member, at) => {
+    const other = members.findIndex(({ name }) => name === awaited(member));
+    if (other < 0 || other === at) return '';
+    const [[x, y], [toX, toY]] = [topOf(at, other < at ? 0.25 : 0.75), topOf(other, 0.5)];
+    const head = `M${toX - 4},${toY - 7}L${toX},${toY - 1}L${toX + 4},${toY - 7}`;
+    const bend = Math.sign(toX - x) * 8;
+    const way = `V${y - 10}q0,-8 ${bend},-8H${toX - bend}q${bend},0 ${bend},8V${toY - 1}`;
+    return y === toY ? `M${x},${y}${way}${head}` : '';
+  });
+  return paths.join('');
+}
+
+function Mailbox(props: { member: MemberView; isChosen: boolean } & Pick<Props, 'onChoose'>) {
+  const { member, isChosen, onChoose } = props;
+  const { name, ordinal, tone, state, role, revision, node, address, restarts, claims, turn } =
+    member;
+  const facts: [string, ComponentChild][] = [
+    ['role', role],
+    [
+      'revision',
+      revision && <span class={`rev ${revision.isNew ? 'new' : 'old'}`}>{revision.label}</span>,
+    ],
+    ['node', node],
+    ['address', address],
+    ['restarts', restarts > 0 && restarts],
+  ];
+  const other = awaited(member);
+  const caption = [turn, other && other !== name && `waits for ${other}`].filter(Boolean);
+  return (
+    <li>
+      <button
+        class={`box ${tone}`}
+        aria-expanded={isChosen}
+        onClick={() => onChoose(name)}
+        data-stop
+      >
+        <span class="plate">
+          {ordinal !== undefined && <span class="number">{ordinal}</span>}
+          <State tone={tone}>{state}</State>
+        </span>
+        <b class="name" title={name}>
+          {name}
+        </b>
+        <span class="facts">
+          {facts.flatMap(([label, value]) =>
+            value ? [<span key={label}>{label}</span>, <span key={`${label}.`}>{value}</span>] : [],
+          )}
+        </span>
+        {claims.map((claim) => (
+          <span key={claim.name} class="claim">
+            <span class="soft name">{claim.name}</span>
+            <Fill claim={claim} />
+          </span>
+        ))}
+      </button>
+      <span class={`turn ${turn === 'now' ? 'wait' : ''}`}>{caption.join(' · ')}</span>
+    </li>
+  );
+}

@@ -1,0 +1,91 @@
+// The member that was chosen: what it waits for, and what can be done to it and to its volumes.
+import type { MemberView, Ref, WorkloadView } from '../../protocol.ts';
+import { ActionButton } from '../parts/action-dialog.tsx';
+import { ClaimButtons } from '../parts/claim-buttons.tsx';
+import { ForwardButton } from '../parts/forwards.tsx';
+import { Reason } from '../parts/reasons.tsx';
+import { linkTo, refOf, wordsOf } from '../place.ts';
+
+export function MemberPanel({ view, member }: { view: WorkloadView; member: MemberView }) {
+  const { namespace } = view;
+  const { name, hasPod, claims, node, waits } = member;
+  const breaker = (target: Ref, how: string, verb: string) => (
+    <BreakButton {...{ target, how, verb, member }} />
+  );
+  const nodeRef = { kind: 'Node', namespace: '', name: node ?? '' };
+  const isNodeBroken = member.broken.some(({ kind }) => kind === 'Node');
+  return (
+    <section class="card stack" aria-label={`Member ${name}`}>
+      {waits.map((wait) => (
+        <Reason key={wait.message} wait={wait} target={refOf(view)} />
+      ))}
+      {!hasPod && claims.length === 0 && <p>{name} has neither a pod nor a volume.</p>}
+      {hasPod && (
+        <div class="tools part" role="group" aria-label={name}>
+          <b>{name}</b>
+          <PodButtons view={view} member={member} />
+          {breaker({ kind: 'Pod', namespace, name }, 'freeze', 'Freeze')}
+        </div>
+      )}
+      {claims.map((claim) => (
+        <div key={claim.name} class="tools part" role="group" aria-label={claim.name}>
+          <b>{claim.name}</b>
+          <ClaimButtons claim={claim} namespace={namespace} />
+          {breaker(
+            { kind: 'PersistentVolumeClaim', namespace, name: claim.name },
+            'full',
+            'Fill up',
+          )}
+        </div>
+      ))}
+      {node && (
+        <div class="tools part" role="group" aria-label={node}>
+          <b>{node}</b>
+          {breaker(nodeRef, 'cut', 'Cut off')}
+          {!isNodeBroken && breaker(nodeRef, 'stop', 'Turn off')}
+        </div>
+      )}
+    </section>
+  );
+}
+
+function PodButtons({ view, member }: { view: WorkloadView; member: MemberView }) {
+  const { name, claims, ports } = member;
+  const target = { kind: 'Pod', namespace: view.namespace, name };
+  return (
+    <>
+      <a class="button" href={linkTo(...wordsOf(view), 'shell')}>
+        Open a shell
+      </a>
+      <ForwardButton target={target} port={ports[0]} />
+      <ActionButton action={{ type: 'replace', target }} title={`Replace ${name}`} verb="Replace" />
+      {view.isSet && claims.length > 0 && (
+        <ActionButton
+          action={{ type: 'renew', target }}
+          title={`Replace ${name} and its volumes`}
+          verb="Replace with empty volumes"
+          confirm={name}
+        />
+      )}
+    </>
+  );
+}
+
+/** Of what is broken already it is the button that mends. */
+function BreakButton(props: { target: Ref; how: string; verb: string; member: MemberView }) {
+  const { target, how, verb, member } = props;
+  return member.broken.some(({ kind, name }) => kind === target.kind && name === target.name) ? (
+    <ActionButton
+      action={{ type: 'mend', target }}
+      title={`Mend ${target.name}`}
+      verb="Mend"
+      isMain
+    />
+  ) : (
+    <ActionButton
+      action={{ type: 'break', target, value: how }}
+      title={`Break ${target.name} on purpose`}
+      verb={verb}
+    />
+  );
+}

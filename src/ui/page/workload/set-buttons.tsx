@@ -1,0 +1,52 @@
+// What can be done to a workload as a whole.
+import type { WorkloadView } from '../../protocol.ts';
+import { second } from '../browser-clock.ts';
+import { ActionButton } from '../parts/action-dialog.tsx';
+import { linkTo, refOf, wordsOf } from '../place.ts';
+
+export function SetButtons({ view }: { view: WorkloadView }) {
+  const { name, kind, isSet, wanted } = view;
+  const target = refOf(view);
+  if (kind === 'Job' || kind === 'Pod') return null;
+  return (
+    <span class="tools">
+      {kind !== 'DaemonSet' && (
+        <ActionButton
+          action={{ type: 'scale', target, value: `${wanted}` }}
+          title={`Scale ${name}`}
+          verb="Scale"
+          fields={{ value: 'Members' }}
+        />
+      )}
+      <ActionButton
+        action={{ type: 'restart', target, value: new Date(second.value).toISOString() }}
+        title={`Restart ${name}`}
+        verb="Restart"
+      />
+      <ActionButton
+        action={{ type: 'undo', target }}
+        title={`Undo the last update of ${name}`}
+        verb="Undo"
+      />
+      {isSet && (
+        <ActionButton
+          action={{ type: 'backup', target, value: 'backups/' }}
+          title={`Back up ${name}`}
+          verb="Back up"
+          fields={{ value: 'To a file, a folder or s3://bucket/prefix' }}
+        />
+      )}
+      {isSet && (
+        <ActionButton
+          action={{ type: 'restore', target, value: 'backups/', other: `${name}-copy` }}
+          title={`Restore a backup beside ${name}`}
+          verb="Restore beside"
+          fields={{ value: 'From', other: 'Name of the copy' }}
+        />
+      )}
+      <a class="button" href={linkTo('plan', ...wordsOf(view))}>
+        Plan a change
+      </a>
+    </span>
+  );
+}

@@ -1,0 +1,101 @@
+// A shell in any container.
+import { FitAddon } from '@xterm/addon-fit';
+import { Terminal } from '@xterm/xterm';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import type { Ref, WorkloadView } from '../../protocol.ts';
+import { open, useTopic } from '../connection.ts';
+import { Failure } from '../parts/marks.tsx';
+import { colour } from '../theme.ts';
+
+export function Shell({ view, first }: { view: WorkloadView; first: string | undefined }) {
+  const choices = view.members.flatMap(({ name, containers }) =>
+    containers.map((container) => `${name}/${container}`),
+  );
+  const initial = choices.find((choice) => choice.startsWith(`${first}/`)) ?? choices[0] ?? '';
+  const [chosen, setChosen] = useState(initial);
+  const [round, setRound] = useState(0);
+  useEffect(() => setChosen(initial), [first]);
+  const [name = '', container = ''] = chosen.split('/');
+  const target = { kind: 'Pod', namespace: view.namespace, name };
+  const { data: refusal, isStale } = useTopic('refusal', { type: 'shell', target });
+  return (
+    <section class="card stack">
+      <div class="heading">
+        <h2>
+          Shell <span class="soft">F2 leaves it</span>
+        </h2>
+        <span class="tools">
+          <select
+            id="container"
+            aria-label="Container"
+            value={chosen}
+            onChange={({ currentTarget }) => setChosen(currentTarget.value)}
+          >
+            {[...new Set([...choices, chosen])].map((choice) => (
+              <option key={choice}>{choice}</option>
+            ))}
+          </select>
+          <button onClick={() => setRound(round + 1)}>New shell</button>
+        </span>
+      </div>
+      <Failure error={chosen === '' ? 'It has no pod.' : (refusal ?? undefined)} />
+      {chosen !== '' && refusal === null && !isStale && (
+        <Screen key={`${chosen} ${round}`} target={{ ...target, container }} />
+      )}
+    </section>
+  );
+}
+
+function Screen({ target }: { target: Ref & { container: string } }) {
+  const screen = useRef<HTMLDivElement>(null);
+  const [end, setEnd] = useState<string>();
+  useEffect(() => (screen.current ? attach(screen.current, target, setEnd) : undefined), []);
+  return (
+    <>
+      <div ref={screen} class="screen" />
+      <p class="soft" role="status">
+        {end}
+      </p>
+    </>
+  );
+}
+
+/** Returns what ends it. */
+function attach(
+  screen: HTMLElement,
+  target: Ref & { container: string },
+  onEnd: (why: string) => void,
+) {
+  const terminal = new Terminal({
+    fontFamily: colour('mono'),
+    fontSize: 13,
+    screenReaderMode: true,
+    minimumContrastRatio: 4.5,
+    theme: { background: colour('screen'), foreground: '#e6eaf0' },
+  });
+  const fit = new FitAddon();
+  terminal.loadAddon(fit);
+  terminal.open(screen);
+  const shell = open('shell', target, {
+    data: (text) => terminal.write(Uint8Array.from(atob(text), (one) => one.charCodeAt(0))),
+    end: (error) =>
+      onEnd(error === undefined ? 'The shell has ended.' : `The shell has ended: ${error}`),
+  });
+  terminal.onData((keys) => shell.input({ keys }));
+  // Tab belongs to the shell.
+  terminal.attachCustomKeyEventHandler(({ key }) => {
+    if (key === 'F2') document.querySelector<HTMLElement>('#container')?.focus();
+    return key !== 'F2';
+  });
+  const sizes = new ResizeObserver(() => {
+    fit.fit();
+    shell.input({ columns: terminal.cols, rows: terminal.rows });
+  });
+  sizes.observe(screen);
+  terminal.focus();
+  return () => {
+    sizes.disconnect();
+    shell.close();
+    terminal.dispose();
+  };
+}

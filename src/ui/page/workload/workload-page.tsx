@@ -1,0 +1,145 @@
+// One set: a sentence on what is wrong, its mailboxes, and below them all there is to see of it.
+import { useState } from 'preact/hooks';
+import type { MemberView, Ref, WorkloadView } from '../../protocol.ts';
+import { useTopic } from '../connection.ts';
+import { Failure } from '../parts/marks.tsx';
+import { onDemand } from '../parts/on-demand.tsx';
+import { Reason } from '../parts/reasons.tsx';
+import { linkTo, refOf, wordsOf } from '../place.ts';
+import { Events } from './events.tsx';
+import { Film } from './film.tsx';
+import { Logs } from './logs.tsx';
+import { Mailboxes } from './mailboxes.tsx';
+import { MemberPanel } from './member-panel.tsx';
+import { SetButtons } from './set-buttons.tsx';
+import { YamlTab } from './yaml-tab.tsx';
+
+const Shell = onDemand(async () => (await import('./shell.tsx')).Shell);
+const Figures = onDemand(async () => (await import('./figures.tsx')).Figures);
+
+export function WorkloadPage({ target, tab }: { target: Ref; tab: string | undefined }) {
+  const [from, setFrom] = useState<number>();
+  const [chosen, setChosen] = useState<string>();
+  const { data: view, error } = useTopic(
+    'workload',
+    from === undefined ? target : { ...target, from },
+  );
+  const member = view?.members.find(({ name }) => name === chosen);
+  const choose = (name: string) => {
+    // The page stays, though another one may come to have the trouble.
+    setFrom(view?.page.from);
+    setChosen(name === chosen ? undefined : name);
+  };
+  return (
+    <>
+      <div class="heading">
+        <h1>
+          {target.name}
+          <small>
+            {[target.namespace, target.kind, view?.summary].filter(Boolean).join(' · ')}
+          </small>
+        </h1>
+        {view && <SetButtons view={view} />}
+      </div>
+      <Failure error={error} />
+      {view === null && (
+        <p class="card">
+          It is not there. What it has left is among the <a href={linkTo('volumes')}>volumes</a>.
+        </p>
+      )}
+      {view && (
+        <>
+          <Verdict view={view} />
+          <Mailboxes members={view.members} chosen={chosen} onChoose={choose} />
+          <Pager page={view.page} onTurn={setFrom} />
+          {member && <MemberPanel view={view} member={member} />}
+          <Tabs view={view} tab={tab} member={member} />
+        </>
+      )}
+    </>
+  );
+}
+
+/** It is always there: the mailboxes stay in their place while an update goes through them. */
+function Verdict({ view }: { view: WorkloadView }) {
+  const [worst, ...others] = view.waits;
+  const target = refOf(view);
+  const quiet = view.tone === 'wait' ? 'It is on its way' : 'Nothing waits';
+  return (
+    <section class={`verdict ${view.tone}`} aria-label="What it waits for">
+      {worst ? (
+        <Reason wait={worst} target={target} />
+      ) : (
+        <p class="says">
+          {quiet}: {view.summary}.{' '}
+          <span class="soft">Choose a member to see what you can do to it.</span>
+        </p>
+      )}
+      {others.length > 0 && (
+        <details>
+          <summary>
+            {others.length === 1 ? 'One more reason' : `${others.length} more reasons`}
+          </summary>
+          {others.map((wait) => (
+            <Reason key={`${wait.who} ${wait.message}`} wait={wait} target={target} />
+          ))}
+        </details>
+      )}
+    </section>
+  );
+}
+
+function Pager({ page, onTurn }: { page: WorkloadView['page']; onTurn: (from: number) => void }) {
+  const { from, size, total } = page;
+  if (total <= size) return null;
+  return (
+    <label class="pager">
+      <span>
+        {from + 1} to {Math.min(from + size, total)} of {total.toLocaleString('en')} members
+      </span>
+      <input
+        type="range"
+        min={0}
+        max={total - 1}
+        step={size}
+        value={from}
+        onInput={({ currentTarget }) => onTurn(currentTarget.valueAsNumber)}
+      />
+    </label>
+  );
+}
+
+const TABS = ['Rollout', 'Logs', 'Shell', 'Events', 'Figures', 'YAML'];
+
+function Tabs(props: {
+  view: WorkloadView;
+  tab: string | undefined;
+  member: MemberView | undefined;
+}) {
+  const { view, member } = props;
+  const target = refOf(view);
+  const tabs = view.isSet ? TABS : TABS.slice(1);
+  const tab = tabs.find((name) => name.toLowerCase() === props.tab) ?? tabs[0];
+  return (
+    <>
+      <nav class="tabs" aria-label={`More of ${view.name}`}>
+        {tabs.map((name) => (
+          <a
+            key={name}
+            href={linkTo(...wordsOf(view), name.toLowerCase())}
+            aria-current={name === tab ? 'page' : undefined}
+          >
+            {name}
+          </a>
+        ))}
+      </nav>
+      {tab === 'Rollout' && <Film target={target} />}
+      {tab === 'Rollout' && <Logs target={target} isShort />}
+      {tab === 'Logs' && <Logs target={target} />}
+      {tab === 'Shell' && <Shell view={view} first={member?.name} />}
+      {tab === 'Events' && <Events target={target} />}
+      {tab === 'Figures' && <Figures target={target} />}
+      {tab === 'YAML' && <YamlTab view={view} />}
+    </>
+  );
+}

@@ -1,0 +1,53 @@
+// An object as YAML. An edit is tried by the server before it can be saved.
+import { useState } from 'preact/hooks';
+import type { Ref, WorkloadView } from '../../protocol.ts';
+import { useTopic } from '../connection.ts';
+import { Failure } from '../parts/marks.tsx';
+import { refOf } from '../place.ts';
+import { Workbench } from '../plan/workbench.tsx';
+
+export function YamlTab({ view }: { view: WorkloadView }) {
+  const { namespace } = view;
+  const parts = view.members.flatMap(({ name, hasPod, claims }) => [
+    ...(hasPod ? [`Pod/${name}`] : []),
+    ...claims.map((claim) => `PersistentVolumeClaim/${claim.name}`),
+  ]);
+  const own = `${view.kind}/${view.name}`;
+  const [chosen, setChosen] = useState(own);
+  const [round, setRound] = useState(0);
+  const [kind = '', name = ''] = chosen.split('/');
+  const again = () => setRound(round + 1);
+  return (
+    <>
+      <span class="tools">
+        <select
+          aria-label="Object"
+          value={chosen}
+          onChange={({ currentTarget }) => setChosen(currentTarget.value)}
+        >
+          {[...new Set([own, ...parts, chosen])].map((choice) => (
+            <option key={choice}>{choice}</option>
+          ))}
+        </select>
+        <button onClick={again}>Load again</button>
+      </span>
+      <Edit key={`${chosen} ${round}`} target={refOf({ kind, namespace, name })} onSaved={again} />
+    </>
+  );
+}
+
+function Edit({ target, onSaved }: { target: Ref; onSaved: () => void }) {
+  const { data: before, error } = useTopic('yaml', { ...target, asManifest: false });
+  if (before === undefined) return <Failure error={error} />;
+  return (
+    <Workbench
+      initial={before}
+      actionOf={(value) =>
+        value === before ? undefined : { type: 'edit', target, value, other: before }
+      }
+      hint="Edit it: the server checks your change, and you see what it would do before you save."
+      verb="Save"
+      onDone={onSaved}
+    />
+  );
+}

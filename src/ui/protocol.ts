@@ -1,0 +1,335 @@
+// What the page and its process say to each other. The page gets views, never the cluster's objects
+// or credentials. Only types: both sides import this file.
+
+export interface Ref {
+  readonly kind: string;
+  /** Empty for objects of the cluster. */
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** `bad`: somebody has to act; `wait`: it goes on by itself; `rest`: nothing runs, as is meant. */
+export type Tone = 'ok' | 'wait' | 'bad' | 'rest';
+
+export interface ClusterView {
+  readonly context: string;
+  /** Set when only this one is shown. */
+  readonly namespace: string | undefined;
+  /** Why the API server does not answer. */
+  readonly lost: string | undefined;
+  /** Resources that the user may not list. */
+  readonly unread: readonly string[];
+  readonly hasLesson: boolean;
+}
+
+/** A mailbox in small. */
+export interface Mini {
+  readonly ordinal: number;
+  readonly tone: Tone;
+  /** Of its fullest volume, in percent. */
+  readonly full: number | undefined;
+}
+
+export interface Row extends Ref {
+  readonly tone: Tone;
+  readonly line: string;
+  readonly sinceMs: number | undefined;
+  readonly ready: number;
+  readonly wanted: number;
+  readonly minis: readonly Mini[];
+  /** Members that have no mini. */
+  readonly more: number;
+}
+
+export interface RowsPatch {
+  /** What the page has from an earlier connection is void. */
+  readonly isFirst: boolean;
+  /** False while rows are still to be made for the first time. */
+  readonly isComplete: boolean;
+  readonly changed: readonly Row[];
+  readonly removed: readonly Ref[];
+}
+
+export interface Advice {
+  readonly how: string;
+  readonly commands: readonly { readonly text: string; readonly canRun: boolean }[];
+}
+
+export interface WaitView {
+  /** Who waits; empty for the object itself. */
+  readonly who: string;
+  readonly message: string;
+  readonly sinceMs: number | undefined;
+  readonly opensAtMs: number | undefined;
+  /** The name of the pod that has to change first. */
+  readonly waitsFor: string | undefined;
+  readonly byItself: boolean;
+  readonly advice: readonly Advice[];
+}
+
+export interface ClaimView {
+  readonly name: string;
+  readonly phase: string;
+  readonly capacityBytes: number;
+  readonly usedBytes: number | undefined;
+  /** Of what programs can use, in percent. */
+  readonly full: number | undefined;
+  /** At the pace of the last minutes. */
+  readonly fullInMs: number | undefined;
+  readonly isBroken: boolean;
+}
+
+export interface RevisionMark {
+  readonly label: string;
+  readonly isNew: boolean;
+}
+
+export interface MemberView {
+  readonly name: string;
+  /** Absent for pods that are interchangeable. */
+  readonly ordinal: number | undefined;
+  readonly tone: Tone;
+  /** In a word or two: `ready`, `leaves`, `rests`. */
+  readonly state: string;
+  readonly hasPod: boolean;
+  readonly role: string | undefined;
+  readonly revision: RevisionMark | undefined;
+  readonly node: string | undefined;
+  readonly address: string | undefined;
+  readonly restarts: number;
+  readonly containers: readonly string[];
+  readonly ports: readonly number[];
+  readonly claims: readonly ClaimView[];
+  readonly waits: readonly WaitView[];
+  /** Its place in an update: `done`, `now`, `next`. */
+  readonly turn: string | undefined;
+  /** What was broken on purpose: its pod, its node or a claim. */
+  readonly broken: readonly Ref[];
+}
+
+export interface WorkloadView extends Ref {
+  readonly isSet: boolean;
+  readonly tone: Tone;
+  readonly summary: string;
+  readonly wanted: number;
+  /** The worst first. */
+  readonly waits: readonly WaitView[];
+  /** One page of them. */
+  readonly members: readonly MemberView[];
+  readonly page: { readonly from: number; readonly size: number; readonly total: number };
+}
+
+export type Phase = 'absent' | 'starting' | 'ready' | 'not ready' | 'ending' | 'ended';
+
+/** From a moment on, until the next scene of its lane. */
+export interface Scene {
+  readonly atMs: number;
+  readonly phase: Phase;
+  /** The name of a revision. */
+  readonly revision: string;
+}
+
+export interface RevisionView {
+  readonly name: string;
+  readonly number: number;
+  readonly label: string;
+  readonly isNew: boolean;
+  /** Its pod template. */
+  readonly yaml: string;
+}
+
+export interface StepView {
+  readonly pod: string;
+  readonly does: 'start' | 'restart' | 'resize' | 'end';
+  /** Counted from now. */
+  readonly atMs: number;
+  readonly takesMs?: number;
+}
+
+export interface FilmView {
+  readonly lanes: readonly { readonly pod: string; readonly scenes: readonly Scene[] }[];
+  /** Lanes that are left out. */
+  readonly more: number;
+  readonly planned: readonly StepView[];
+  readonly leastAvailable: number | undefined;
+  readonly revisions: readonly RevisionView[];
+}
+
+export interface Series {
+  readonly name: string;
+  readonly values: readonly (number | null)[];
+}
+
+export interface Chart {
+  readonly title: string;
+  readonly unit: 'cores' | 'bytes';
+  readonly series: readonly Series[];
+  /** The lowest limit that one of the series has. */
+  readonly limit: number | undefined;
+}
+
+export interface FiguresView {
+  readonly timesMs: readonly number[];
+  readonly charts: readonly Chart[];
+  /** Why there are none. */
+  readonly missing: string | undefined;
+}
+
+export interface Meter {
+  readonly values: readonly number[];
+  readonly capacity: number;
+}
+
+export interface MetersView {
+  readonly cpu: Meter;
+  readonly memory: Meter;
+  readonly volumes: { readonly usedBytes: number; readonly capacityBytes: number };
+  readonly fullest: ClaimView | undefined;
+  readonly left: { readonly count: number; readonly bytes: number };
+}
+
+export interface EventView {
+  readonly atMs: number;
+  readonly object: string;
+  readonly isWarning: boolean;
+  readonly reason: string;
+  readonly message: string;
+  readonly count: number;
+}
+
+export interface VolumeRow extends Ref, ClaimView {
+  readonly isLeft: boolean;
+  /** Whose it is or was, in words. */
+  readonly whose: string;
+  readonly set: Ref | undefined;
+  readonly createdMs: number | undefined;
+}
+
+export interface ServiceRow extends Ref {
+  readonly tone: Tone;
+  readonly summary: string;
+  readonly address: string;
+  readonly ports: readonly { readonly port: number; readonly text: string }[];
+  readonly behind: readonly { readonly name: string; readonly isReady: boolean }[];
+  readonly more: number;
+  readonly waits: readonly WaitView[];
+}
+
+/** Of a list that may be long: the first ones. */
+export interface Listed<T> {
+  readonly rows: readonly T[];
+  readonly total: number;
+}
+
+export interface LogLine {
+  /** RFC 3339 with nine digits of a second, so that it sorts as text. */
+  readonly time: string;
+  readonly pod: string;
+  readonly container: string;
+  readonly text: string;
+}
+
+export interface LogBatch {
+  readonly isFirst: boolean;
+  readonly lines: readonly LogLine[];
+  /** What the stream lacks. */
+  readonly notes: readonly string[];
+}
+
+export interface PlannedObject {
+  readonly object: string;
+  readonly namespace: string | undefined;
+  readonly change: 'none' | 'create' | 'update' | 'refused';
+  readonly fields: readonly { field: string; from: string; to: string; isImmutable: boolean }[];
+  readonly steps: readonly StepView[];
+  readonly refusal: string | undefined;
+  readonly notes: readonly string[];
+  readonly advice: readonly Advice[];
+}
+
+/** What a button does. `value` is what the user has typed or chosen. */
+export interface Action {
+  readonly type: ActionType;
+  readonly target: Ref;
+  readonly value?: string;
+  /** A second value: the name of a copy, the text before an edit. */
+  readonly other?: string;
+}
+
+export type ActionType =
+  | 'scale'
+  | 'restart'
+  | 'undo'
+  | 'replace'
+  | 'renew'
+  | 'grow'
+  | 'snapshot'
+  | 'backup'
+  | 'restore'
+  | 'break'
+  | 'mend'
+  | 'discard'
+  | 'apply'
+  | 'edit'
+  | 'advice'
+  | 'forward'
+  | 'shell'
+  | 'logs';
+
+export interface Preview {
+  /** As they would be typed. */
+  readonly commands: readonly string[];
+  /** What follows from it. */
+  readonly note: string;
+  /** Why the user can't do it. */
+  readonly refusal: string | undefined;
+}
+
+export interface Forward extends Ref {
+  readonly port: number;
+  readonly url: string;
+}
+
+interface Topic<Params, Data, Input = never> {
+  readonly params: Params;
+  readonly data: Data;
+  readonly input: Input;
+}
+
+type Nothing = Record<string, never>;
+
+export interface Topics {
+  readonly cluster: Topic<Nothing, ClusterView>;
+  readonly rows: Topic<Nothing, RowsPatch>;
+  readonly meters: Topic<Nothing, MetersView>;
+  readonly workload: Topic<Ref & { readonly from?: number }, WorkloadView | null>;
+  readonly film: Topic<Ref, FilmView | null>;
+  readonly figures: Topic<Ref, FiguresView | null>;
+  readonly events: Topic<Ref, readonly EventView[]>;
+  readonly volumes: Topic<{ readonly search: string }, Listed<VolumeRow>>;
+  readonly services: Topic<{ readonly search: string }, Listed<ServiceRow>>;
+  readonly logs: Topic<Ref & { readonly previous: boolean }, LogBatch>;
+  /** The output is in base64. */
+  readonly shell: Topic<Ref & { readonly container: string }, string, ShellInput>;
+  readonly yaml: Topic<Ref & { readonly asManifest: boolean }, string>;
+  readonly check: Topic<Action, readonly PlannedObject[]>;
+  readonly refusal: Topic<Action, string | null>;
+  readonly preview: Topic<Action, Preview>;
+  /** What the commands print. */
+  readonly run: Topic<Action, string>;
+  readonly forwards: Topic<Nothing, readonly Forward[], { readonly stop: string }>;
+}
+
+export type ShellInput =
+  { readonly keys: string } | { readonly columns: number; readonly rows: number };
+
+export type TopicName = keyof Topics;
+
+export type PageMessage =
+  | { readonly id: number; readonly open: TopicName; readonly params: unknown }
+  | { readonly id: number; readonly input: unknown }
+  | { readonly id: number; readonly close: true };
+
+export type ProcessMessage =
+  | { readonly id: number; readonly data: unknown }
+  | { readonly id: number; readonly end: true; readonly error?: string };

@@ -1,0 +1,113 @@
+// Serves the page's files and its socket on loopback, to whom the gate lets in.
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { gunzipSync } from 'node:zlib';
+import { WebSocketServer } from 'ws';
+import { OrdinalError, systemErrorCode } from '../../base/errors.ts';
+import type { Random } from '../../base/random.ts';
+import type { Handlers } from '../topics/topic.ts';
+import { Gate, isOwnAddress } from './gate.ts';
+import { servePage } from './page-socket.ts';
+
+export interface PageServerOptions {
+  /** 0: any. */
+  readonly port: number;
+  readonly random: Random;
+  readonly handlers: Handlers;
+  /** A file of the page, compressed with gzip. */
+  readonly readFile: (name: string) => Buffer | undefined;
+}
+
+export interface PageServer {
+  /** A link that lets one browser in. */
+  invite(): string;
+  stop(): Promise<void>;
+}
+
+/** Several manifests of the largest size that a server takes. */
+const MESSAGE_BYTES_MAX = 16 * 2 ** 20;
+
+const HEADERS = {
+  // The terminal and the editor write style sheets of their own; nothing can leave by them.
+  'content-security-policy':
+    "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self'; " +
+    "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+  'cross-origin-opener-policy': 'same-origin',
+  'cross-origin-resource-policy': 'same-origin',
+  'referrer-policy': 'no-referrer',
+  'x-content-type-options': 'nosniff',
+  'cache-control': 'no-store',
+};
+
+const TYPES: Readonly<Record<string, string>> = {
+  html: 'text/html; charset=utf-8',
+  js: 'text/javascript; charset=utf-8',
+  css: 'text/css; charset=utf-8',
+  svg: 'image/svg+xml',
+};
+
+/** Throws OrdinalError `ORD_UI_PORT`. */
+export async function startPageServer(options: PageServerOptions): Promise<PageServer> {
+  const gate = new Gate(options.random);
+  const server = createServer((request, response) => answer(request, response, { gate, options }));
+  const sockets = new WebSocketServer({ noServer: true, maxPayload: MESSAGE_BYTES_MAX });
+  server.on('upgrade', (request: IncomingMessage, socket, head: Buffer) => {
+    const { headers, url } = request;
+    const isOwn = headers.origin !== undefined && isOwnAddress(headers) && gate.knows(headers);
+    if (isOwn && url === `${gate.path}socket`) {
+      sockets.handleUpgrade(request, socket, head, (page) => servePage(page, options.handlers));
+      return;
+    }
+    socket.on('error', () => {});
+    socket.end('HTTP/1.1 403 Forbidden\r\nconnection: close\r\n\r\n', () => socket.destroy());
+  });
+  try {
+    await once(server.listen(options.port, '127.0.0.1'), 'listening');
+  } catch (cause) {
+    const why = systemErrorCode(cause) === 'EADDRINUSE' ? 'is taken' : "can't be used";
+    const action = 'choose another one with --port, or any with --port 0';
+    throw new OrdinalError('ORD_UI_PORT', `port ${options.port} ${why}`, { action, cause });
+  }
+  const { port } = server.address() as AddressInfo;
+  return {
+    invite: () => `http://127.0.0.1:${port}${gate.invite()}`,
+    async stop() {
+      for (const page of sockets.clients) page.terminate();
+      const closed = new Promise((resolve) => server.close(resolve));
+      server.closeAllConnections();
+      await closed;
+    },
+  };
+}
+
+function answer(
+  { headers, method, url = '' }: IncomingMessage,
+  response: ServerResponse,
+  { gate, options }: { gate: Gate; options: PageServerOptions },
+): void {
+  const refuse = (code: number, text: string) => {
+    response.writeHead(code, { ...HEADERS, 'content-type': 'text/plain' }).end(`${text}\n`);
+  };
+  if (!isOwnAddress(headers)) return refuse(403, 'This page is for its own address only.');
+  if (method !== 'GET') return refuse(405, 'Only GET is served.');
+  const [path = '', query] = url.split('?');
+  const token = new URLSearchParams(query).get('token');
+  const cookie = token === null ? undefined : gate.redeem(token);
+  if (cookie === undefined && !gate.knows(headers)) {
+    const again = 'A link opens once: press Enter there for another one.';
+    return refuse(401, `Open the link that Ordinal has printed in your terminal. ${again}`);
+  }
+  if (token !== null || !path.startsWith(gate.path)) {
+    const welcome = cookie === undefined ? {} : { 'set-cookie': cookie };
+    return void response.writeHead(303, { ...HEADERS, ...welcome, location: gate.path }).end();
+  }
+  const name = path.slice(gate.path.length) || 'index.html';
+  const type = TYPES[/^[\w-]+\.(html|js|css|svg)$/.exec(name)?.[1] ?? ''];
+  const file = type === undefined ? undefined : options.readFile(name);
+  if (!file) return refuse(404, 'There is no such file.');
+  const takesGzip = /\bgzip\b/.test(String(headers['accept-encoding']));
+  const encoding = takesGzip ? { 'content-encoding': 'gzip' } : {};
+  response.writeHead(200, { ...HEADERS, ...encoding, 'content-type': type });
+  response.end(takesGzip ? file : gunzipSync(file));
+}

@@ -1,0 +1,53 @@
+// One WebSocket for each page carries all its topics, told apart by numbers that the page gives.
+import type { WebSocket } from 'ws';
+import { errorMessage } from '../../base/errors.ts';
+import type { PageMessage, ProcessMessage } from '../protocol.ts';
+import type { Channel, Handlers } from '../topics/topic.ts';
+
+interface Open {
+  readonly closing: AbortController;
+  onInput?: (input: unknown) => void;
+}
+
+type AnyHandler = (params: unknown, channel: Channel<unknown, unknown>) => Promise<void>;
+
+export function servePage(socket: WebSocket, handlers: Handlers): void {
+  const topics = new Map<number, Open>();
+  const send = (message: ProcessMessage) =>
+    new Promise<void>((resolve) => socket.send(JSON.stringify(message), () => resolve()));
+
+  const open = async (id: number, name: string, params: unknown) => {
+    const topic: Open = { closing: new AbortController() };
+    topics.get(id)?.closing.abort();
+    topics.set(id, topic);
+    try {
+      if (!Object.hasOwn(handlers, name)) throw new Error(`there is no topic ${name}`);
+      await (handlers[name as keyof Handlers] as AnyHandler)(params, {
+        send: (data) => send({ id, data }),
+        onInput: (listener) => (topic.onInput = listener),
+        signal: topic.closing.signal,
+      });
+      await send({ id, end: true });
+    } catch (error) {
+      await send({ id, end: true, error: errorMessage(error) });
+    }
+    topic.closing.abort();
+    if (topics.get(id) === topic) topics.delete(id);
+  };
+
+  socket.on('message', (data: Buffer) => {
+    try {
+      const message = JSON.parse(data.toString()) as PageMessage;
+      if ('open' in message) void open(message.id, message.open, message.params);
+      else if ('input' in message) topics.get(message.id)?.onInput?.(message.input);
+      else topics.get(message.id)?.closing.abort();
+    } catch {
+      socket.close(1008, 'no message of the page');
+    }
+  });
+  // It is closed after an error, too.
+  socket.on('error', () => {});
+  socket.on('close', () => {
+    for (const { closing } of topics.values()) closing.abort();
+  });
+}

@@ -1,0 +1,53 @@
+// How full a claim's volume is, and when it will be full.
+import type { PersistentVolumeClaim } from '../../api/generated/types.ts';
+import { keyOf, nameOf } from '../../api/meta/object.ts';
+import { breakagesOf } from '../../api/ordinal/breakage.ts';
+import { amountOf, sum, type Usage } from '../cluster/usage-history.ts';
+import type { ClaimView } from '../protocol.ts';
+
+export function claimView(claim: PersistentVolumeClaim, usage: Usage): ClaimView {
+  const { spec, status } = claim;
+  const capacityBytes = amountOf(
+    status?.capacity?.['storage'] ?? spec?.resources?.requests?.['storage'],
+  );
+  const used = usage.values('disk', keyOf(claim));
+  const usedBytes = lastOf(used);
+  const room = lastOf(usage.values('room', keyOf(claim))) ?? Infinity;
+  // A volume that is a directory has the room of the whole disk: its claim is the measure then.
+  const roomBytes = Math.max(Math.min(room, capacityBytes - (usedBytes ?? 0)), 0);
+  const pace = bytesPerMs(usage.timesMs, used);
+  const fullInMs = pace > 0 && roomBytes > 0 ? roomBytes / pace : Infinity;
+  return {
+    name: nameOf(claim),
+    phase: claim.metadata.deletionTimestamp ? 'Terminating' : (status?.phase ?? 'Pending'),
+    capacityBytes,
+    usedBytes,
+    full:
+      usedBytes === undefined
+        ? undefined
+        : Math.round((100 * usedBytes) / Math.max(usedBytes + roomBytes, 1)),
+    fullInMs: fullInMs < FORECAST_MS_MAX ? Number(fullInMs.toPrecision(2)) : undefined,
+    isBroken: breakagesOf(claim).length > 0,
+  };
+}
+
+/** Minutes of figures say nothing about what is further away. */
+const FORECAST_MS_MAX = 30 * 86_400_000;
+/** One write is no pace. */
+const RISES_MIN = 3;
+
+export const lastOf = (values: readonly number[]): number | undefined =>
+  values.findLast((value) => !Number.isNaN(value));
+
+/** The slope of the line that fits best; 0 for what does not grow again and again. */
+function bytesPerMs(timesMs: readonly number[], values: readonly number[]): number {
+  const points = values
+    .map((bytes, at) => ({ bytes, ms: timesMs[at] ?? 0 }))
+    .filter(({ bytes }) => !Number.isNaN(bytes));
+  const rises = points.filter(({ bytes }, at) => bytes > (points[at - 1]?.bytes ?? Infinity));
+  if (rises.length < RISES_MIN) return 0;
+  const meanMs = sum(points.map(({ ms }) => ms)) / points.length;
+  const meanBytes = sum(points.map(({ bytes }) => bytes)) / points.length;
+  const together = sum(points.map(({ ms, bytes }) => (ms - meanMs) * (bytes - meanBytes)));
+  return together / sum(points.map(({ ms }) => (ms - meanMs) ** 2));
+}

@@ -1,0 +1,31 @@
+// The rollout of a set on one line of time: what was recorded, and what the engine is going to do.
+import type { Workload } from '../cluster/workloads.ts';
+import type { FilmView, Scene } from '../protocol.ts';
+import { revisionViews } from './revision-views.ts';
+import { byName, rolloutAhead } from './workload-view.ts';
+
+const LANES_MAX = 24;
+
+export function filmView(
+  workload: Workload,
+  recorded: ReadonlyMap<string, readonly Scene[]>,
+): FilmView | null {
+  const { set, facts } = workload;
+  if (!set) return null;
+  const rollout = rolloutAhead(set, workload);
+  const steps = rollout?.steps ?? [];
+  const lastMs = (pod: string) => recorded.get(pod)?.at(-1)?.atMs ?? 0;
+  const all = [...new Set([...recorded.keys(), ...steps.map(({ pod }) => pod)])];
+  // Of many, those to which something has happened last; the highest on top, as updates go.
+  const pods = all
+    .toSorted((left, right) => lastMs(right) - lastMs(left))
+    .slice(0, LANES_MAX)
+    .toSorted((left, right) => byName(right, left));
+  return {
+    lanes: pods.map((pod) => ({ pod, scenes: recorded.get(pod) ?? [] })),
+    more: all.length - pods.length,
+    planned: steps.filter(({ pod }) => pods.includes(pod)),
+    leastAvailable: steps.length > 0 ? rollout?.leastAvailable : undefined,
+    revisions: revisionViews(set, facts),
+  };
+}
