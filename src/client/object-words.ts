@@ -35,12 +35,14 @@ function unknown(text: string, resources: readonly ResourceDefinition[]): Ordina
   });
 }
 
-/** As kubectl knows them: `sts`, `statefulset`, `statefulsets`, `statefulsets.apps`. */
+/** As kubectl knows them: `sts`, `statefulset`, `statefulsets`, `statefulsets.v1.apps`. */
 export function isNamed(
-  { group, kind, resource, shortNames }: ResourceDefinition,
+  { group, version, kind, resource, shortNames }: ResourceDefinition,
   type: string,
 ): boolean {
-  const plain =
-    group !== '' && type.endsWith(`.${group}`) ? type.slice(0, -group.length - 1) : type;
-  return [resource, kind.toLowerCase(), ...shortNames].includes(plain);
+  const [plain = '', ...rest] = type.split('.');
+  // kubectl takes the beginning of a group, too: `ingresses.networking`.
+  const given = rest.join('.').replace(new RegExp(`^${version}\\.`), '');
+  const isOfGroup = given === '' || `${group}.`.startsWith(`${given}.`);
+  return isOfGroup && [resource, kind.toLowerCase(), ...shortNames].includes(plain);
 }

@@ -24,6 +24,7 @@ import { runCommand } from './commands/run.ts';
 import { seeRootClusterCommand } from './commands/see-root-cluster.ts';
 import { statusCommand } from './commands/status.ts';
 import { upCommand } from './commands/up.ts';
+import { watchCommand } from './commands/watch.ts';
 import { whyCommand } from './commands/why.ts';
 
 export function main(): Promise<void> {
@@ -36,6 +37,7 @@ export function main(): Promise<void> {
     logsCommand(),
     runCommand(),
     whyCommand(),
+    watchCommand(),
     planCommand(),
     backupCommand(),
     restoreCommand(),

@@ -1,4 +1,5 @@
 // Explanations for a terminal: a line for each member that is well, a few for each that waits.
+import { terminalLine } from '../base/terminal-text.ts';
 import { parseTime } from '../base/time.ts';
 import type { Explanation, MemberReport, Reason } from './written.ts';
 
@@ -14,20 +15,20 @@ export function explanationText(explanations: readonly Explanation[], nowMs: num
 
 function textOf(explanation: Explanation, nowMs: number): string {
   const { object, namespace, summary, waits, members } = explanation;
-  const name = `${object[0]?.toLowerCase()}${object.slice(1)}`.toLowerCase();
+  const place = namespace === '' ? '' : ` in ${namespace}`;
   const isQuiet = waits.length === 0 && members.every((member) => member.waits.length === 0);
   const end = isQuiet ? '; nothing waits' : '';
-  const lines = [`${name} in ${namespace}: ${summary}${end}`];
+  const lines = [`${object.toLowerCase()}${place}: ${summary}${end}`];
   lines.push(...waits.flatMap((reason) => reasonLines(reason, nowMs, '  ')));
-  if (isQuiet) return `${lines.join('\n')}\n`;
+  lines.push(...(explanation.notes ?? []).map((note) => `  note: ${note}`));
   const width = Math.max(...members.map((member) => nameOf(member).length));
-  for (const member of members) {
+  for (const member of isQuiet ? [] : members) {
     const how = `${member.state}${ageText(member.since, nowMs)}`;
     lines.push(`  ${nameOf(member).padEnd(width)}  ${how}`);
     const indent = ' '.repeat(width + 4);
     lines.push(...member.waits.flatMap((reason) => reasonLines(reason, nowMs, indent)));
   }
-  return `${lines.join('\n')}\n`;
+  return `${lines.map(terminalLine).join('\n')}\n`;
 }
 
 /** `web-2`, `web-3…9`. */
@@ -37,16 +38,19 @@ function nameOf({ object, ordinals: { first, last } }: MemberReport): string {
 }
 
 function reasonLines(reason: Reason, nowMs: number, indent: string): string[] {
-  const { message, opens, opensAt, waitsFor } = reason;
+  const { message, opens, opensAt, waitsFor, lastLines = [] } = reason;
   const leftMs = (parseTime(opensAt) ?? 0) - nowMs;
-  const when = leftMs > 0 ? `; goes on in ${durationText(leftMs)}` : '';
+  const when = leftMs >= 1000 ? `; goes on in ${durationText(leftMs)}` : '';
   // Who is waited for is in the message, and has lines of its own.
   const steps = waitsFor === undefined ? opens : [];
   const lines = steps.flatMap(({ how, commands }) => [
     `→ ${how}`,
     ...commands.map((command) => `  ${command}`),
   ]);
-  return [`${message}${when}`, ...lines].map((line) => `${indent}${line}`);
+  // A single line may be in the message already.
+  const isTold = lastLines.length === 1 && message.includes(lastLines[0]?.trim() ?? '');
+  const said = isTold ? [] : lastLines.map((line) => `│ ${line}`);
+  return [`${message}${when}`, ...said, ...lines].map((line) => `${indent}${line}`);
 }
 
 function ageText(since: string | undefined, nowMs: number): string {

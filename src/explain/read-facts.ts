@@ -18,7 +18,6 @@ import {
 import type { Client } from '../client/client.ts';
 import { listAll } from '../client/list-all.ts';
 import { engineOptions } from '../controllers/statefulset/engine-options.ts';
-import type { EngineOptions } from '../controllers/statefulset/plan/snapshot.ts';
 import type { Facts } from './plan/facts.ts';
 import { readLastWords } from './read-logs.ts';
 
@@ -29,6 +28,8 @@ export interface ReadContext {
   readonly nowMs: number;
   /** All about nodes and volumes, though no pod waits for them yet. */
   readonly forPodsToCome?: boolean;
+  /** The pods that are asked about: their logs are read first. */
+  readonly isWanted?: (pod: Pod) => boolean;
 }
 
 /** Facts, and the resources that the reader may not see. Throws StatusError if pods are such. */
@@ -42,9 +43,9 @@ export async function readFacts(
     unlessForbidden(unread, resource, async () => {
       return (await listAll(client.resource(resource), all ? {} : selection)).items;
     });
-  const [options, podList, claims, revisions, eventList, quotas, budgets, serviceList] =
+  const [server, podList, claims, revisions, eventList, quotas, budgets, serviceList] =
     await Promise.all([
-      readOptions(client, unread),
+      readServer(client, unread),
       listAll(client.resource(pods), selection),
       read(persistentVolumeClaims),
       read(controllerRevisions),
@@ -61,7 +62,7 @@ export async function readFacts(
     unplaced && namespace !== undefined ? read(pods, true) : podList.items,
     unplaced ? read(persistentVolumes) : undefined,
     unplaced || unbound ? read(storageClasses) : undefined,
-    readLastWords(client, podList.items),
+    readLastWords(client, podList.items, context.isWanted),
   ]);
   const ofNamespace = {
     claims,
@@ -73,12 +74,12 @@ export async function readFacts(
     logs,
   };
   const ofCluster = { nodes: nodeList, allPods, volumes, storageClasses: classes };
-  const facts = { nowMs, options, pods: podList.items, ...ofNamespace, ...ofCluster };
+  const facts = { nowMs, ...server, pods: podList.items, ...ofNamespace, ...ofCluster };
   return { facts, unread };
 }
 
 /** The result, or undefined and a note when it is forbidden. */
-async function unlessForbidden<T>(
+export async function unlessForbidden<T>(
   unread: string[],
   { resource }: Pick<ResourceDefinition, 'resource'>,
   read: () => Promise<T>,
@@ -121,8 +122,11 @@ async function readNodes(
 /** The newest minor version whose decisions differ here. */
 const NEWEST_MINOR = 37;
 
-/** How the controller of this cluster decides, by its version. */
-async function readOptions(client: Client, unread: string[]): Promise<EngineOptions> {
+/** How the controller of this cluster decides, by its version, and whether it is ours. */
+export async function readServer(
+  client: Client,
+  unread: string[] = [],
+): Promise<Pick<Facts, 'options' | 'isOrdinal'>> {
   const version = await unlessForbidden(unread, { resource: 'version' }, () =>
     client.transport.request({ method: 'GET', path: '/version' }),
   );
@@ -130,7 +134,11 @@ async function readOptions(client: Client, unread: string[]): Promise<EngineOpti
   const text = isJsonObject(version) ? version['minor'] : undefined;
   const minor = typeof text === 'string' ? Number.parseInt(text, 10) : 0;
   const emulatedVersion = minor >= NEWEST_MINOR ? '1.37' : '1.36';
-  return engineOptions({ featureGates: new Map(), emulatedVersion });
+  const name = isJsonObject(version) ? version['gitVersion'] : undefined;
+  return {
+    options: engineOptions({ featureGates: new Map(), emulatedVersion }),
+    isOrdinal: typeof name === 'string' && name.endsWith('+ordinal'),
+  };
 }
 
 /** The part of facts about all namespaces that one of them sees. */
@@ -147,6 +155,13 @@ export function factsOf(namespace: string, facts: Facts): Facts {
     quotas: own(facts.quotas),
     budgets: own(facts.budgets),
     services: own(facts.services),
+    deployments: own(facts.deployments),
+    daemonSets: own(facts.daemonSets),
+    jobs: own(facts.jobs),
+    cronJobs: own(facts.cronJobs),
+    ingresses: own(facts.ingresses),
+    networkPolicies: own(facts.networkPolicies),
+    autoscalers: own(facts.autoscalers),
   };
 }
 

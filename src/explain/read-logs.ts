@@ -1,11 +1,15 @@
 // The last words of containers that have crashed: mostly the reason stands there.
 import type { ContainerStatus, Pod } from '../api/generated/types.ts';
-import { nameOf, namespaceOf } from '../api/meta/object.ts';
+import { controllerOf, nameOf, namespaceOf, uidOf } from '../api/meta/object.ts';
 import type { Client } from '../client/client.ts';
+import { isRunningReady } from '../workload/plan/pod-state.ts';
+import { LOOP } from './plan/explain-crash.ts';
 import { logKey } from './plan/facts.ts';
 
 /** Of many that crash, most say the same. */
-const LOGS_MAX = 10;
+const LOGS_MAX = 20;
+/** A node that is lost does not answer. */
+const TIMEOUT_MS = 5000;
 const LINES = '20';
 
 interface Crash {
@@ -15,12 +19,24 @@ interface Crash {
   readonly previous: boolean;
 }
 
-/** By `logKey`. What can't be read is missing: the reader has no right to it, or it is gone. */
+/**
+ * By `logKey`. What can't be read is empty: the reader has no right to it, or it is gone. Of many,
+ * those are read first that are `wanted`, then one of each owner.
+ */
 export async function readLastWords(
   client: Client,
   pods: readonly Pod[],
+  isWanted: (pod: Pod) => boolean = () => false,
 ): Promise<ReadonlyMap<string, string>> {
-  const crashes = pods.flatMap(crashesOf).slice(0, LOGS_MAX);
+  const seen = new Map<string, number>();
+  const ranked = pods.flatMap(crashesOf).map((crash) => {
+    const owner = controllerOf(crash.pod)?.uid ?? uidOf(crash.pod);
+    const earlier = seen.get(owner) ?? 0;
+    seen.set(owner, earlier + 1);
+    const rank = earlier + (isWanted(crash.pod) ? 0 : LOGS_MAX) + Number(isRunningReady(crash.pod));
+    return { ...crash, rank };
+  });
+  const crashes = ranked.toSorted((left, right) => left.rank - right.rank).slice(0, LOGS_MAX);
   const texts = await Promise.all(crashes.map((crash) => readLog(client, crash)));
   return new Map(
     crashes.map(({ pod, container }, index) => [logKey(pod, container), texts[index] ?? '']),
@@ -34,16 +50,24 @@ function crashesOf(pod: Pod): Crash[] {
   });
 }
 
-function isCrashed({ state, lastState }: ContainerStatus): boolean {
-  const isOver = state?.running === undefined;
-  return isOver && ((state?.terminated ?? lastState?.terminated)?.exitCode ?? 0) !== 0;
+function isCrashed({ state, lastState, restartCount }: ContainerStatus): boolean {
+  if (state?.running)
+    return restartCount >= LOOP.restartsMin && lastState?.terminated !== undefined;
+  // One that waits for its next start should not have ended, whatever its exit code.
+  if (state?.waiting) return lastState?.terminated !== undefined;
+  return (state?.terminated?.exitCode ?? 0) !== 0;
 }
 
-async function readLog(client: Client, { pod, container, previous }: Crash): Promise<string> {
+/** Empty where it can't be read. */
+export async function readLog(
+  client: Client,
+  { pod, container, previous }: Crash,
+): Promise<string> {
   const path = `/api/v1/namespaces/${namespaceOf(pod)}/pods/${nameOf(pod)}/log`;
   const query = { container, tailLines: LINES, ...(previous ? { previous: 'true' } : {}) };
   try {
-    const text = await client.transport.request({ method: 'GET', path, query });
+    const signal = AbortSignal.timeout(TIMEOUT_MS);
+    const text = await client.transport.request({ method: 'GET', path, query, signal });
     return typeof text === 'string' ? text : '';
   } catch {
     return '';

@@ -1,99 +1,90 @@
-// What StatefulSets, pods and claims wait for: reads a cluster and explains it.
-import { DEFAULT_VERSION } from '../api/emulated-version.ts';
-import { nameOf, namespaceOf } from '../api/meta/object.ts';
-import { type AnySet, ordinalSets } from '../api/ordinal/any-set.ts';
-import { withDefaults } from '../api/ordinal/ordinalset-defaults.ts';
-import { isForbidden, isNotFound, notFound } from '../api/meta/status-error.ts';
-import { persistentVolumeClaims, pods, statefulSets } from '../api/resources.ts';
+// What objects wait for: reads a cluster and explains it.
+import { namespaceOf } from '../api/meta/object.ts';
+import { notFound } from '../api/meta/status-error.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Client } from '../client/client.ts';
-import { listAll } from '../client/list-all.ts';
-import type { Facts } from './plan/facts.ts';
 import {
-  explainClaimObject,
-  explainLonePod,
-  explainMemberOf,
-  setOfPod,
-} from './plan/explain-object.ts';
-import { explainOthers } from './plan/explain-others.ts';
-import { explainSet } from './plan/explain-set.ts';
-import type * as planned from './plan/reason.ts';
-import { factsOf, findNamed, readFacts } from './read-facts.ts';
+  EXPLAINED_KINDS,
+  explainNamespace,
+  explainObject,
+  isUnwell,
+  objectsOfKind,
+  worstFirst,
+  type ExplainedKind,
+} from './plan/explain-any.ts';
+import { explainMemberOf, setOfPod } from './plan/explain-object.ts';
+import type { Facts } from './plan/facts.ts';
+import type { Explained } from './plan/reason.ts';
+import { factsOf, findNamed } from './read-facts.ts';
+import { readForKind } from './read-for-kind.ts';
 import { writeExplanation, writeStep, type Explanation, type WriteStep } from './written.ts';
 
 export interface WhyOptions {
   readonly clock: Clock;
   /** Absent: all. */
   readonly namespace?: string;
-  /** Without an object: pods of no set, too, that somebody has to help. */
+  /** Without an object: besides the sets all else that is not well, the worst first. */
   readonly withOthers?: boolean;
   /** Makes text of what is to be done. Absent: for the current context of kubectl. */
   readonly writeStep?: WriteStep;
-  /** Absent: all sets. It needs a namespace. */
-  readonly object?: {
-    readonly kind: 'StatefulSet' | 'OrdinalSet' | 'Pod' | 'PersistentVolumeClaim';
-    readonly name: string;
-  };
+  /** Absent: all sets. Without a name: all of the kind. With one it needs a namespace. */
+  readonly object?: { readonly kind: ExplainedKind; readonly name?: string };
 }
 
 /** Explains with the rights of `client`. Throws StatusError: for what is not there, above all. */
 export async function why(client: Client, options: WhyOptions): Promise<Explanation[]> {
   const { clock, namespace, object, withOthers = false } = options;
-  const selection = namespace === undefined ? {} : { namespace };
-  const [sets, { facts: read, unread }] = await Promise.all([
-    listSets(client, selection),
-    readFacts({ client, namespace, nowMs: clock.now() }),
-  ]);
-  const facts = { ...read, sets };
-  const explained = object
-    ? [explainOne(object, sets, facts)]
-    : [
-        ...sets.map((set) => explainSet(set, factsOf(namespaceOf(set), facts))),
-        ...(withOthers ? othersByNamespace(facts) : []),
-      ];
+  const kind = object?.kind ?? (withOthers ? undefined : 'StatefulSet');
+  const question = { client, namespace, nowMs: clock.now(), kind, name: object?.name };
+  const { facts, unread } = await readForKind(question);
   const write = options.writeStep ?? writeStep;
-  return explained.map(({ object: name, namespace: place, summary, waits, members }) =>
-    writeExplanation({ object: name, namespace: place, summary, waits, members, unread }, write),
-  );
+  return explainAsked(options, facts).map((one) => {
+    const { object: name, namespace: place, severity, summary, waits, members, notes } = one;
+    const told = { object: name, namespace: place, severity, summary, waits, members, unread };
+    return writeExplanation(notes ? { ...told, notes } : told, write);
+  });
 }
 
-function othersByNamespace(facts: Facts): Omit<planned.Explanation, 'unread'>[] {
-  const namespaces = new Set(facts.pods.map(namespaceOf));
-  return [...namespaces].flatMap((name) => explainOthers(factsOf(name, facts)));
+function explainAsked({ object, withOthers }: WhyOptions, facts: Facts): Explained[] {
+  if (object?.name !== undefined) return [explainNamed(object.kind, object.name, facts)];
+  if (object) return worstFirst(explainKinds([object.kind], facts));
+  return withOthers ? explainAll(facts) : explainKinds(['StatefulSet', 'OrdinalSet'], facts);
 }
 
-/** Most clusters have no OrdinalSets, and then no right to them either. */
-async function listSets(client: Client, selection: { namespace?: string }): Promise<AnySet[]> {
-  const ordinal = listAll(client.resource(ordinalSets), selection).then(
-    ({ items }) =>
-      items.map(withDefaults({ featureGates: new Map(), emulatedVersion: DEFAULT_VERSION })),
-    (error: unknown) => {
-      if (isNotFound(error) || isForbidden(error)) return [];
-      throw error;
-    },
-  );
-  const { items } = await listAll(client.resource(statefulSets), selection);
-  return [...items, ...(await ordinal)];
+/** All sets, and all else that is not well, the worst first; of any number of namespaces. */
+export function explainAll(facts: Facts): Explained[] {
+  const kinds = Object.keys(EXPLAINED_KINDS) as ExplainedKind[];
+  const namespaced = kinds.filter((kind) => EXPLAINED_KINDS[kind].namespaced);
+  const names = new Set(namespaced.flatMap((kind) => objectsOfKind(kind, facts)).map(namespaceOf));
+  // Webhooks are looked at only when their definition is asked for.
+  const ofCluster = explainKinds(['Node', 'CustomResourceDefinition'], {
+    ...facts,
+    services: undefined,
+  });
+  return worstFirst([
+    ...ofCluster.filter(isUnwell),
+    ...[...names].toSorted().flatMap((name) => explainNamespace(factsOf(name, facts))),
+  ]);
 }
 
-function explainOne(
-  { kind, name }: NonNullable<WhyOptions['object']>,
-  sets: readonly AnySet[],
-  facts: Facts,
-): Omit<planned.Explanation, 'unread'> {
-  if (kind === 'StatefulSet' || kind === 'OrdinalSet') {
-    const set = sets.find((one) => one.kind === kind && nameOf(one) === name);
-    if (!set) throw notFound(kind === 'StatefulSet' ? statefulSets : ordinalSets, name);
-    return explainSet(set, facts);
-  }
-  if (kind === 'PersistentVolumeClaim') {
-    const claim = findNamed(facts.claims, name);
-    if (!claim) throw notFound(persistentVolumeClaims, name);
-    return explainClaimObject(claim, facts);
-  }
-  const pod = findNamed(facts.pods, name);
-  const set = setOfPod(name, { sets, pod });
-  if (set) return explainMemberOf(set, name, facts);
-  if (!pod) throw notFound(pods, name);
-  return explainLonePod(pod, facts);
+function explainKinds(kinds: readonly ExplainedKind[], facts: Facts): Explained[] {
+  const byNamespace = new Map([['', facts]]);
+  return kinds
+    .flatMap((kind) => objectsOfKind(kind, facts))
+    .flatMap((object) => {
+      const namespace = namespaceOf(object);
+      const own = byNamespace.get(namespace) ?? factsOf(namespace, facts);
+      byNamespace.set(namespace, own);
+      // A member is explained with its set; of all pods that would be the set again and again.
+      return explainObject(object, object.kind === 'Pod' ? { ...own, sets: [] } : own) ?? [];
+    });
+}
+
+function explainNamed(kind: ExplainedKind, name: string, facts: Facts): Explained {
+  const object = findNamed(objectsOfKind(kind, facts), name);
+  const explained = object && explainObject(object, facts);
+  if (explained) return explained;
+  const set = kind === 'Pod' && setOfPod(name, { sets: facts.sets ?? [], pod: undefined });
+  if (!set) throw notFound(EXPLAINED_KINDS[kind], name);
+  return explainMemberOf(set, name, facts);
 }

@@ -4,7 +4,13 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { clusterRoles, pods, roleBindings, statefulSets } from '../../src/api/resources.ts';
+import {
+  clusterRoles,
+  pods,
+  roleBindings,
+  services,
+  statefulSets,
+} from '../../src/api/resources.ts';
 import { systemClock } from '../../src/base/clock.ts';
 import { why } from '../../src/explain/why.ts';
 import type { Explanation } from '../../src/explain/plan/reason.ts';
@@ -102,9 +108,35 @@ test('a reader learns what may not be read, and the rest', async () => {
 });
 
 test('what can not be explained is an error', async () => {
-  const { code, stderr } = await ordinal(['why', 'service/web'], { env: environment });
+  const { code, stderr } = await ordinal(['why', 'configmap/web'], { env: environment });
   expect(code).toBe(1);
   expect(stderr).toContain('ORD_WHY_WHAT');
+});
+
+test.each([
+  ['svc/kubernetes', 'service/kubernetes in default: no selector'],
+  ['Services kubernetes', 'service/kubernetes in default'],
+  ['kubernetes', 'service/kubernetes in default'],
+  ['statefulsets.v1.apps/web', 'statefulset/web in default'],
+  ['crd/ordinalsets.apps.ordinal.dev', 'OrdinalSet is served'],
+  ['hpa', 'there are no horizontalpodautoscalers here'],
+])('why %s finds it', async (words, said) => {
+  const { stdout } = await ordinal(['why', ...words.split(' ')], { env: environment });
+  expect(stdout).toContain(said);
+});
+
+test('without an object it says what is wrong in the namespace', async () => {
+  await plane.client.resource(services).create({
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'front', namespace: 'default' },
+    spec: { selector: { app: 'wbe' }, ports: [{ port: 80 }] },
+  });
+  const { stdout } = await ordinal(['why', '-o', 'json'], { env: environment });
+  expect(JSON.parse(stdout)).toMatchObject([
+    { object: 'StatefulSet/web', severity: 'down' },
+    { object: 'Service/front', waits: [{ reason: 'SelectorMatchesNothing' }] },
+  ]);
 });
 
 test('the library explains with any client', async () => {

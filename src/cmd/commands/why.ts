@@ -1,14 +1,17 @@
-// `ordinal why`: its words on the command line. What it does is in ../why.ts.
+// `ordinal why`: its words on the command line. What it does is in ../explain/why.ts.
 import { Command } from 'commander';
 import { addClusterOptions, formatOption } from '../options.ts';
 import type { WhyCommandOptions } from '../explain/why.ts';
 
 export function whyCommand(): Command {
   const command = new Command('why')
-    .description('say what StatefulSets, pods and claims wait for, on any cluster')
-    .argument('[object...]', 'sts/web, pod/web-2 or pvc/data-web-2 (default: all StatefulSets)');
+    .description('say what is wrong and what it waits for, on any cluster')
+    .argument(
+      '[object...]',
+      'sts/web, deploy/api, svc/web, node/a, … (default: all that is wrong)',
+    );
   return addClusterOptions(command)
-    .option('-A, --all-namespaces', 'the sets of all namespaces', false)
+    .option('-A, --all-namespaces', 'in all namespaces', false)
     .option('-w, --watch', 'say it again whenever it changes', false)
     .addOption(formatOption())
     .action(async (words: string[], options: WhyCommandOptions) => {

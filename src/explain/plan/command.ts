@@ -35,6 +35,11 @@ export function logsCommand(pod: KubernetesObject, container: string, previous =
   return kubectl('logs', pod, '-c', container, ...(previous ? ['--previous'] : []));
 }
 
+/** `ordinal why deployment/api -n shop`. */
+export function whyCommand(object: KubernetesObject): Command {
+  return { program: 'ordinal', args: ['why', ...wordsFor(object)] };
+}
+
 /** Takes all finalizers off. */
 export function unfinalizeCommand(object: KubernetesObject): Command {
   return patchCommand(object, { metadata: { finalizers: null } });

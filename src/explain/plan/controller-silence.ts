@@ -6,7 +6,7 @@ import { kubectlWords } from './command.ts';
 import { makeReason, type Reason } from './reason.ts';
 
 /** A controller takes a moment, not longer. */
-const PATIENCE_MS = 15_000;
+export const PATIENCE_MS = 15_000;
 
 /** Set when the controller should have done something for longer than it takes. */
 export function explainSilence(snapshot: Snapshot): Reason | undefined {

@@ -1,6 +1,5 @@
 // What somebody has broken on purpose (`ordinal break`) is the reason, and can be mended.
 import type { Pod } from '../../api/generated/types.ts';
-import { claimNames } from '../../api/core/volume/claims-of-pod.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
 import { breakagesOf, BROKEN_TEXT } from '../../api/ordinal/breakage.ts';
 import type { Facts } from './facts.ts';
@@ -27,11 +26,4 @@ export function explainBrokenPlace(pod: Pod, { nodes = [] }: Facts): Reason[] {
     .filter((node) => own === '' || nameOf(node) === own)
     .flatMap((node) => explainBreakage(node, `${own === '' ? '' : 'its '}node ${nameOf(node)}`));
   return [...ofNodes, ...explainBreakage(pod, 'it')];
-}
-
-export function explainFullClaims(pod: Pod, { claims = [] }: Facts): Reason[] {
-  const names = claimNames(pod);
-  return claims
-    .filter((claim) => names.includes(nameOf(claim)))
-    .flatMap((claim) => explainBreakage(claim, `the volume of its claim ${nameOf(claim)}`));
 }

@@ -5,6 +5,7 @@ import { explainCrash, shortened } from './explain-crash.ts';
 import { newestEvent, newestWarning, type Facts } from './facts.ts';
 import { kubectl, kubectlWords, logsCommand } from './command.ts';
 import { suspectMachine } from './plain-process.ts';
+import { otherPort, probeCause, probeFailure } from './failed-probe.ts';
 import { makeReason, type Reason } from './reason.ts';
 
 /** One reason for each container that is in trouble; the pod's own when none is. */
@@ -146,18 +147,15 @@ const PREPARATION_FAULTS = [
 function explainProbe(pod: Pod, { name, state, started }: ContainerStatus, facts: Facts): Reason {
   const isStarting = started === false;
   const probe = isStarting ? 'startup' : 'readiness';
-  const unhealthy = newestEvent(
-    facts,
-    pod,
-    ({ reason, message = '' }) => reason === 'Unhealthy' && message.toLowerCase().includes(probe),
-  );
-  const said = unhealthy?.message?.replace(/^\w+ probe (failed|errored)[^:]*: /, '').trim();
+  const said = probeFailure(pod, probe, facts);
+  const port = said === undefined ? undefined : otherPort(pod, name, { probe, said });
+  const cause = probeCause(shortened(said ?? ''), port);
   return makeReason('ProbeFails', {
-    message: `the ${probe} probe of container ${name} does not succeed${said ? `: ${shortened(said)}` : ''}`,
+    message: `the ${probe} probe of container ${name} does not succeed${cause && `: ${cause}`}`,
     since: state?.running?.startedAt,
-    opens: 'its program has to answer; what it says:',
+    opens: `${port ? `${port.remedy}, or ` : ''}its program has to answer; what it says:`,
     // Without a failure so far it may only need some time.
-    byItself: unhealthy === undefined,
+    byItself: said === undefined,
     commands: [logsCommand(pod, name)],
     ofTemplate: true,
   });

@@ -1,7 +1,8 @@
 // Why a container ended: what its node wrote down, and what the program itself said last.
-import type { Container, ContainerStatus, Pod } from '../../api/generated/types.ts';
-import { claimNames } from '../../api/core/volume/claims-of-pod.ts';
+import type { ContainerStatus, Pod } from '../../api/generated/types.ts';
 import { formatTime, parseTime } from '../../base/time.ts';
+import { suspectedClaims } from './explain-full-volume.ts';
+import { containerOf, deadlyProbe, otherPort, probeCause } from './failed-probe.ts';
 import { logKey, type Facts } from './facts.ts';
 import { kubectl, logsCommand } from './command.ts';
 import { makeReason, type Reason } from './reason.ts';
@@ -22,14 +23,37 @@ export function explainCrash(pod: Pod, status: ContainerStatus, facts: Facts): R
   return makeReason(isNeverRan ? 'ContainerRefused' : 'ContainerCrashes', {
     message: `container ${name} ${howItEnded(pod, status, facts)}${times}`,
     ...remedyOf(pod, status, facts),
+    ...lastLinesOf(pod, status, facts),
     opensAt: nextStart(status),
     commands: isNeverRan ? [kubectl('describe', pod)] : logs,
     ofTemplate: true,
   });
 }
 
+/** Between two crashes a container runs, and without a probe it is ready, too. */
+export const LOOP = { restartsMin: 2, runsMs: 30_000 };
+
+export function explainCrashLoops(pod: Pod, facts: Facts): Reason[] {
+  return (pod.status?.containerStatuses ?? []).flatMap((status) => {
+    const { name, state, lastState, restartCount } = status;
+    const startedMs = parseTime(state?.running?.startedAt) ?? -Infinity;
+    const isFresh = facts.nowMs - startedMs < LOOP.runsMs && restartCount >= LOOP.restartsMin;
+    const ended = lastState?.terminated;
+    // `Unknown`: it went with its node.
+    if (!isFresh || !ended || ended.reason?.endsWith('Unknown')) return [];
+    if (ended.exitCode === 0 && !deadlyProbe(pod, status, facts)) return [];
+    return makeReason('ContainerRestarts', {
+      message: `container ${name} ${howItEnded(pod, status, facts)}; it runs again, after ${restartCount} restarts`,
+      since: ended.finishedAt,
+      ...remedyOf(pod, status, facts),
+      ...lastLinesOf(pod, status, facts),
+      commands: [logsCommand(pod, name, true)],
+    });
+  });
+}
+
 /** `ended with exit code 7: no such table`. */
-function howItEnded(pod: Pod, status: ContainerStatus, facts: Facts): string {
+export function howItEnded(pod: Pod, status: ContainerStatus, facts: Facts): string {
   const ended = status.state?.terminated ?? status.lastState?.terminated;
   const { reason = '', exitCode, message = '' } = ended ?? {};
   if (NEVER_RAN.includes(reason)) return `can't be started: ${shortened(message)}`;
@@ -37,22 +61,33 @@ function howItEnded(pod: Pod, status: ContainerStatus, facts: Facts): string {
     const limit = containerOf(pod, status.name)?.resources?.limits?.['memory'];
     return `was killed because it used more memory than its limit${limit ? ` of ${limit}` : ''}`;
   }
-  const said = message.trim() || lastWords(pod, status, facts);
+  const deadly = deadlyProbe(pod, status, facts);
+  if (deadly) {
+    const cause = probeCause(shortened(deadly.said), otherPort(pod, status.name, deadly));
+    return `was stopped because its ${deadly.probe} probe fails${cause && `: ${cause}`}`;
+  }
+  const said = message.trim() || (lastLinesOf(pod, status, facts).lastLines?.at(-1) ?? '');
   return `ended with exit code ${exitCode ?? '?'}${said && `: ${shortened(said)}`}`;
 }
 
-function containerOf({ spec }: Pod, name: string): Container | undefined {
-  const all = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])];
-  return all.find((container) => container.name === name);
+/** The cause mostly stands a few lines above the end. */
+const LAST_LINES = 8;
+
+/** To be spread into a reason: nothing where the log is empty, or was not read. */
+export function lastLinesOf(
+  pod: Pod,
+  { name }: ContainerStatus,
+  { logs }: Facts,
+): Pick<Reason, 'lastLines'> {
+  const lines = logs?.get(logKey(pod, name))?.split('\n') ?? [];
+  const last = lines.filter((line) => line.trim() !== '').slice(-LAST_LINES);
+  return last.length > 0 ? { lastLines: last.map((line) => cut(line.trimEnd())) } : {};
 }
 
-function lastWords(pod: Pod, { name }: ContainerStatus, { logs }: Facts): string {
-  const lines = logs?.get(logKey(pod, name))?.split('\n') ?? [];
-  return lines.findLast((line) => line.trim() !== '')?.trim() ?? '';
-}
+const cut = (line: string) => (line.length > MESSAGE_MAX ? `${line.slice(0, MESSAGE_MAX)}…` : line);
 
 /** What programs say whose fault lies outside of them, and what helps. */
-const OUTSIDE: readonly [RegExp, (pod: Pod) => string][] = [
+const OUTSIDE: readonly [RegExp, (suspects: () => string[]) => string][] = [
   [
     // Few say what they wanted to open; pods may have a million files, but few watchers of files.
     /inotify|too many open files|EMFILE|file watchers reached/i,
@@ -62,8 +97,8 @@ const OUTSIDE: readonly [RegExp, (pod: Pod) => string][] = [
   ],
   [
     /no space left on device|ENOSPC|disk full|disk is full/i,
-    (pod) => {
-      const claims = claimNames(pod);
+    (suspects) => {
+      const claims = suspects();
       const where =
         claims.length > 0 ? `the volume of its claim ${claims.join(' or ')}` : 'its disk';
       return `${where} is full: make room there, or let it grow (\`kubectl edit pvc\`); what it said last:`;
@@ -86,7 +121,12 @@ function remedyOf(pod: Pod, status: ContainerStatus, facts: Facts): { opens: str
   }
   const said = `${facts.logs?.get(logKey(pod, status.name)) ?? ''}\n${ended?.message ?? ''}`;
   const outside = OUTSIDE.find(([pattern]) => pattern.test(said));
-  if (outside) return { opens: outside[1](pod) };
+  if (outside) return { opens: outside[1](() => suspectedClaims(pod, said, facts)) };
+  const deadly = deadlyProbe(pod, status, facts);
+  if (deadly) {
+    const remedy = otherPort(pod, status.name, deadly)?.remedy ?? 'a probe that waits longer';
+    return { opens: `${remedy}, or its program has to answer; what it said last:` };
+  }
   if (ended?.exitCode === 0) {
     return { opens: 'its program has to keep running; what it said last:' };
   }
@@ -118,15 +158,23 @@ export function shortened(message: string): string {
     .replace(/^(ErrImagePull|Failed to pull image "[^"]*"): /, '')
     .replace(/^(rpc error: code = \w+ desc = |Error: )/, '')
     .replace(/^failed to create (?:containerd task|shim task): .*?(?=exec: )/s, '');
-  const line = cause.trim().split('\n', 1)[0] ?? '';
-  return line.length > MESSAGE_MAX ? `${line.slice(0, MESSAGE_MAX)}…` : line;
+  return cut(cause.trim().split('\n', 1)[0] ?? '');
 }
 
-/** The container of an ended pod that has failed, or the last one. */
-export function explainEndOf(pod: Pod, facts: Facts): string | undefined {
-  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
-  const failed = [...initContainerStatuses, ...containerStatuses].find(
+function failedContainer({ status }: Pod): ContainerStatus | undefined {
+  const { initContainerStatuses = [], containerStatuses = [] } = status ?? {};
+  return [...initContainerStatuses, ...containerStatuses].find(
     ({ state }) => (state?.terminated?.exitCode ?? 0) !== 0,
   );
+}
+
+/** The container of an ended pod that has failed. */
+export function explainEndOf(pod: Pod, facts: Facts): string | undefined {
+  const failed = failedContainer(pod);
   return failed && `container ${failed.name} ${howItEnded(pod, failed, facts)}`;
+}
+
+export function lastLinesOfEnd(pod: Pod, facts: Facts): Pick<Reason, 'lastLines'> {
+  const failed = failedContainer(pod);
+  return failed ? lastLinesOf(pod, failed, facts) : {};
 }

@@ -78,8 +78,22 @@ function explainQuota({ pod, claims }: Creation, facts: Facts): Reason | undefin
   return undefined;
 }
 
-function explainRefusal(set: AnySet, message: string, since: string): Reason {
-  const cause = message.replace(/^.*? failed error: /s, '');
+/** What the API server has answered to the controller of a workload that wanted to make a pod. */
+export function explainRefusal(
+  set: KubernetesObject,
+  message: string,
+  since: string | undefined,
+): Reason {
+  const cause = message.replace(/^(.*? failed error|Error creating): /s, '');
+  const [, quota, lack] = /exceeded quota: ([a-z0-9.-]+), (.*)/s.exec(cause) ?? [];
+  if (quota !== undefined) {
+    return makeReason('QuotaExceeded', {
+      message: `the quota ${quota} has no room: ${lack}`,
+      since,
+      opens: 'a larger quota, or less in the namespace',
+      commands: [kubectlWords('edit', `resourcequota/${quota}`, '-n', namespaceOf(set))],
+    });
+  }
   const webhook = /webhook "([^"]+)"/.exec(cause)?.[1];
   if (webhook !== undefined) {
     const isAnswer = cause.includes('denied the request');

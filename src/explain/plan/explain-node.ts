@@ -42,7 +42,7 @@ export function explainLostNode(pod: Pod, facts: Facts): Reason | undefined {
 }
 
 /** Tells the controllers that nothing runs there any more. */
-const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service=nodeshutdown:NoExecute';
+export const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service=nodeshutdown:NoExecute';
 
 /** A member of a set has a name and volumes that no two may have at once. */
 function noSecond(pod: Pod): string {

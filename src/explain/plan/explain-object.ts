@@ -2,26 +2,19 @@
 import type { PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { claimNames } from '../../api/core/volume/claims-of-pod.ts';
-import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
+import { nameOf, uidOf } from '../../api/meta/object.ts';
 import { parsePodName } from '../../controllers/statefulset/plan/identity.ts';
-import { explainBreakage } from './explain-breakage.ts';
 import { explainClaim } from './explain-claim.ts';
+import { explainFullClaim } from './explain-full-volume.ts';
 import { explainPod, stateOf } from './explain-pod.ts';
 import { explainSet } from './explain-set.ts';
 import type { Facts } from './facts.ts';
-import type { Explanation, MemberReport } from './reason.ts';
-
-type Explained = Omit<Explanation, 'unread'>;
+import { explained, type Explained, type MemberReport } from './reason.ts';
 
 /** A pod of no set, alone. */
 export function explainLonePod(pod: Pod, facts: Facts): Explained {
-  return {
-    object: `Pod/${nameOf(pod)}`,
-    namespace: namespaceOf(pod),
-    summary: stateOf(pod),
-    waits: explainPod(pod, facts),
-    members: [],
-  };
+  const summary = stateOf(pod);
+  return explained(pod, { summary, waits: explainPod(pod, facts), works: summary === 'ready' });
 }
 
 /** The member of the name, also one that is missing, and whom it waits for, directly or not. */
@@ -50,17 +43,18 @@ export function explainClaimObject(claim: PersistentVolumeClaim, facts: Facts): 
   // A claim that waits for its consumer waits for what that waits for.
   const ofUsers = own || isBound ? [] : users.flatMap((pod) => explainPod(pod, facts));
   const nobody = `not bound, and no pod uses it: its class binds when one does`;
-  return {
-    object: `PersistentVolumeClaim/${nameOf(claim)}`,
-    namespace: namespaceOf(claim),
+  return explained(claim, {
     summary: isBound
       ? `bound to ${claim.spec?.volumeName}, ${claim.status?.capacity?.['storage'] ?? ''}`
       : own || users.length > 0
         ? `${phase.toLowerCase()}${own ? '' : `; it gets a volume with the node of ${users.map(nameOf).join(', ')}`}`
         : nobody,
-    waits: [...explainBreakage(claim, 'its volume'), ...(own ? [own] : ofUsers)],
-    members: [],
-  };
+    waits: [
+      ...explainFullClaim(claim, 'its volume', users.length > 0 ? facts : {}),
+      ...(own ? [own] : ofUsers),
+    ],
+    works: isBound,
+  });
 }
 
 /** The set that a pod belongs to, or would belong to if it were there. */

@@ -1,17 +1,17 @@
-// Pods of no set that are in trouble: who asks what waits wants to hear of a crashing Deployment.
+// Pods in trouble that no workload tells of: those without owner, and those of kinds of others.
 import type { Pod } from '../../api/generated/types.ts';
 import { controllerOf, uidOf } from '../../api/meta/object.ts';
 import { isTerminal } from '../../workload/plan/pod-state.ts';
 import { explainLonePod } from './explain-object.ts';
 import type { Facts } from './facts.ts';
-import type { Explanation } from './reason.ts';
+import { workloadKeyOf, workloadKeysOf } from './owned-pods.ts';
+import type { Explained } from './reason.ts';
 
 /** One of each owner: the others mostly have the same reason. */
-export function explainOthers(facts: Facts): Omit<Explanation, 'unread'>[] {
-  const { pods, sets = [] } = facts;
-  const isOfSet = (pod: Pod) => sets.some((set) => uidOf(set) === controllerOf(pod)?.uid);
+export function explainOthers(facts: Facts): Explained[] {
+  const known = workloadKeysOf(facts);
   const groups = new Map<string, Pod[]>();
-  for (const pod of pods.filter((one) => !isOfSet(one))) {
+  for (const pod of facts.pods.filter((one) => !known.has(workloadKeyOf(one)))) {
     const owner = controllerOf(pod)?.uid ?? uidOf(pod);
     groups.set(owner, [...(groups.get(owner) ?? []), pod]);
   }

@@ -5,10 +5,11 @@ import { controllerOf, nameOf } from '../../api/meta/object.ts';
 import { secondsToMs } from '../../api/meta/duration.ts';
 import { formatTime, parseTime } from '../../base/time.ts';
 import { isRunningReady, isTerminal, isTerminating } from '../../workload/plan/pod-state.ts';
-import { explainBrokenPlace, explainFullClaims } from './explain-breakage.ts';
+import { explainBrokenPlace } from './explain-breakage.ts';
 import { explainClaim } from './explain-claim.ts';
 import { explainContainers } from './explain-containers.ts';
-import { explainEndOf } from './explain-crash.ts';
+import { explainCrashLoops, explainEndOf, lastLinesOfEnd } from './explain-crash.ts';
+import { explainFullClaims } from './explain-full-volume.ts';
 import { explainEviction, explainLostNode, explainSilentNode } from './explain-node.ts';
 import { explainPlacement } from './explain-placement.ts';
 import type { Facts } from './facts.ts';
@@ -46,13 +47,13 @@ export function explainPod(pod: Pod, facts: Facts): Reason[] {
   if (isTerminating(pod)) return [explainTermination(pod, facts)];
   const lost = explainLostNode(pod, facts);
   if (lost) return [lost];
-  const full = explainFullClaims(pod, facts);
-  if (!isRunningReady(pod)) return [...full, ...explainContainers(pod, facts)];
+  const faults = [...explainFullClaims(pod, facts), ...explainCrashLoops(pod, facts)];
+  if (!isRunningReady(pod)) return [...faults, ...explainContainers(pod, facts)];
   const own = claimNames(pod).flatMap((name) => {
     const claim = facts.claims?.find((candidate) => nameOf(candidate) === name);
     return (claim && explainClaim(claim, facts)) ?? [];
   });
-  return [full, explainEviction(pod, facts) ?? [], own].flat();
+  return [faults, explainEviction(pod, facts) ?? [], own].flat();
 }
 
 /** After the last container a node still has to clean up and to say so. */
@@ -98,6 +99,7 @@ function explainEnd(pod: Pod, facts: Facts): Reason {
   const said = message ?? explainEndOf(pod, facts);
   return makeReason(why === 'Evicted' ? 'PodEvicted' : 'PodEnded', {
     message: `it has ${isFailed ? 'failed' : 'ended'}${why && ` (${why})`}${said ? `: ${said}` : ''}`,
+    ...lastLinesOfEnd(pod, facts),
     ...successorOf(pod, isFailed),
   });
 }

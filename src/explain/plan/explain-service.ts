@@ -1,36 +1,188 @@
-// The Service that gives the members of a set their names: a misspelt one is noticed by nobody but
-// the members that look for each other.
-import type { Service } from '../../api/generated/types.ts';
-import { nameOf } from '../../api/meta/object.ts';
-import type { AnySet } from '../../api/ordinal/any-set.ts';
+// Why connections to a Service reach nobody.
+import { lastingPorts } from '../../api/core/pod/lasting-ports.ts';
+import type { Pod, PodTemplateSpec, Service, ServicePort } from '../../api/generated/types.ts';
+import { matches, selectorFromMap } from '../../api/meta/labels.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
+import { targetPortOf } from '../../controllers/endpointslice/plan/service-endpoints.ts';
+import { isRunningReady, isTerminal, isTerminating } from '../../workload/plan/pod-state.ts';
+import { kubectl, kubectlWords, patchCommand, whyCommand } from './command.ts';
+import { explainDeletion } from './explain-controller.ts';
+import { explainPolicies } from './explain-policies.ts';
 import type { Facts } from './facts.ts';
-import { kubectl } from './command.ts';
-import { makeReason, type Reason } from './reason.ts';
+import { portText } from './failed-probe.ts';
+import { explainPods } from './owned-pods.ts';
+import { counted, explained, listed, makeReason, type Explained, type Reason } from './reason.ts';
 
-/** `isQuiet`: nothing else is wrong. Many sets name a Service that they never use. */
-export function explainService(set: AnySet, facts: Facts, isQuiet: boolean): Reason | undefined {
-  const wanted = set.spec?.serviceName ?? '';
-  const { services } = facts;
-  if (wanted === '' || !services || services.some((one) => nameOf(one) === wanted)) {
-    return undefined;
+type Labels = Readonly<Record<string, string>>;
+
+export function explainService(service: Service, facts: Facts): Explained {
+  const { selector = {}, type, externalName, ports = [] } = service.spec ?? {};
+  const own = [...explainDeletion(service), ...explainAddress(service)];
+  if (type === 'ExternalName' || Object.keys(selector).length === 0) {
+    const summary = externalName
+      ? `another name for ${externalName}`
+      : 'no selector: it leads to the endpoints that somebody else writes';
+    return explained(service, { summary, waits: own, works: true });
   }
-  const own = services.find((service) => selects(service, set));
-  if (!own && !isQuiet) return undefined;
-  const isFixed = set.kind === 'StatefulSet';
-  return makeReason('ServiceMissing', {
-    message:
-      `there is no Service ${wanted}, so its pods have no names in DNS` +
-      (own ? `; its serviceName may mean ${nameOf(own)}, which selects them` : ''),
-    opens: isFixed
-      ? `make a headless Service ${wanted}. Or correct serviceName, which can't be changed in place: ` +
-        'delete the set without its pods, then apply it corrected:'
-      : `make a headless Service ${wanted}, or correct serviceName:`,
-    commands: [isFixed ? kubectl('delete', set, '--cascade=orphan') : kubectl('edit', set)],
+  const wanted = selectorFromMap(selector);
+  const pods = facts.pods.filter((pod) => !isTerminal(pod) && matches(wanted, pod.metadata.labels));
+  if (pods.length === 0) {
+    const waits = [explainNoPod(service, facts), ...own];
+    return explained(service, { summary: 'no pod is behind it', waits, works: false });
+  }
+  const ready = pods.filter((pod) => isRunningReady(pod) && !isTerminating(pod));
+  const isServed = ready.length > 0 || service.spec?.publishNotReadyAddresses === true;
+  const deadPorts = ports.flatMap((port) => explainPort(service, port, pods));
+  const policies = explainPolicies(service, pods, facts);
+  // Names lead to the pods of a headless one, whatever its ports say.
+  const hasPort = deadPorts.length < ports.length || service.spec?.clusterIP === 'None';
+  return explained(service, {
+    summary: `${ready.length} of ${counted(pods.length, 'pod')} ready`,
+    waits: [
+      ...deadPorts,
+      ...policies.waits,
+      ...(isServed ? [] : explainUnready(pods, facts)),
+      ...own,
+    ],
+    works: isServed && hasPort && !policies.stopsAll,
+    notes: [...policies.notes, ...(isServed ? unreadyNote(pods, ready) : [])],
   });
 }
 
-function selects({ spec }: Service, set: AnySet): boolean {
-  const selector = Object.entries(spec?.selector ?? {});
-  const labels = set.spec?.template.metadata?.labels ?? {};
-  return selector.length > 0 && selector.every(([key, value]) => labels[key] === value);
+function unreadyNote(pods: readonly Pod[], ready: readonly Pod[]): string[] {
+  const serving = new Set(ready);
+  const others = pods.filter((pod) => !serving.has(pod)).map(nameOf);
+  return others.length === 0 ? [] : [`not ready: ${listed(others)}`];
+}
+
+function explainUnready(pods: readonly Pod[], facts: Facts): Reason[] {
+  const causes = explainPods(pods, facts);
+  const reason = makeReason('NoPodReady', {
+    message: `no pod behind it is ready, so it leads nowhere: ${listed(pods.map(nameOf))}`,
+    opens: 'one of them gets ready',
+    byItself: causes.every(({ byItself }) => byItself),
+    ...(causes[0]?.about === undefined ? {} : { waitsFor: causes[0].about }),
+  });
+  return [reason, ...causes];
+}
+
+const labelText = (labels: Labels) =>
+  Object.entries(labels)
+    .map((pair) => pair.join('='))
+    .join(',');
+
+interface Workload extends KubernetesObject {
+  readonly spec?:
+    { readonly replicas?: number | undefined; readonly template: PodTemplateSpec } | undefined;
+}
+
+function explainNoPod(service: Service, facts: Facts): Reason {
+  const selector = service.spec?.selector ?? {};
+  const { sets = [], deployments = [], daemonSets = [] } = facts;
+  const workloads: readonly Workload[] = [...sets, ...deployments, ...daemonSets];
+  const maker = workloads.find(({ spec }) =>
+    matches(selectorFromMap(selector), spec?.template.metadata?.labels),
+  );
+  const nothing = `its selector ${labelText(selector)} matches no pod`;
+  if (maker) {
+    const isAtRest = maker.spec?.replicas === 0;
+    const name = `${maker.kind.toLowerCase()}/${nameOf(maker)}`;
+    return makeReason('NoPodYet', {
+      message: `${nothing}: ${name}, whose pods it would match, ${isAtRest ? 'is scaled to 0' : 'has none'}`,
+      opens: isAtRest ? 'give it a pod:' : 'what that waits for:',
+      commands: [isAtRest ? kubectl('scale', maker, '--replicas=1') : whyCommand(maker)],
+    });
+  }
+  const near = nearestPod(service, facts.pods);
+  const labels = near?.metadata.labels ?? {};
+  const differing = Object.keys(selector).filter((key) => labels[key] !== selector[key]);
+  const has = differing.map((key) => (key in labels ? `${key}=${labels[key]}` : `no label ${key}`));
+  const corrected = Object.fromEntries(differing.map((key) => [key, labels[key] ?? null]));
+  return makeReason('SelectorMatchesNothing', {
+    message: near
+      ? `${nothing}; the nearest is ${nameOf(near)}, which has ${has.join(', ')}`
+      : nothing,
+    opens: near ? 'if that one is meant:' : 'a selector with the labels that its pods have:',
+    commands: [
+      near
+        ? patchCommand(service, { spec: { selector: corrected } })
+        : kubectlWords('get', 'pods', '--show-labels', '-n', namespaceOf(service)),
+    ],
+  });
+}
+
+/** The pod whose labels are most like the selector; none where nothing is alike. */
+function nearestPod(service: Service, pods: readonly Pod[]): Pod | undefined {
+  const selector = Object.entries(service.spec?.selector ?? {});
+  let best: { pod?: Pod; score: number } = { score: ALIKE };
+  for (const pod of pods.filter((one) => !isTerminal(one))) {
+    const labels = pod.metadata.labels ?? {};
+    if (!selector.some(([key]) => key in labels)) continue;
+    const sum = selector.reduce((all, [key, value]) => all + likeness(value, labels[key]), 0);
+    const score =
+      sum / selector.length + (nameOf(pod).startsWith(`${nameOf(service)}-`) ? ALIKE : 0);
+    if (score > best.score || (score === best.score && !best.pod)) best = { pod, score };
+  }
+  return best.pod;
+}
+
+const ALIKE = 0.5;
+
+/** From 0 to 1: how much of the longer text is the same at their beginnings and ends. */
+function likeness(one: string, other: string | undefined): number {
+  if (other === undefined) return 0;
+  if (one === other) return 1;
+  const shorter = Math.min(one.length, other.length);
+  let [head, tail] = [0, 0];
+  while (head < shorter && one[head] === other[head]) head++;
+  while (head + tail < shorter && one.at(-1 - tail) === other.at(-1 - tail)) tail++;
+  return (head + tail) / Math.max(one.length, other.length);
+}
+
+/** A program may listen where its container names no port: pods that name none are believed. */
+function explainPort(service: Service, port: ServicePort, pods: readonly Pod[]): Reason[] {
+  const target = port.targetPort ?? port.port;
+  const isNumber = typeof target === 'number';
+  const protocol = port.protocol ?? 'TCP';
+  const leadsThere = (pod: Pod) => {
+    const [number, named] = [targetPortOf(port, pod), lastingPorts(pod)];
+    if (!isNumber) return number !== undefined;
+    const isIt = named.some(
+      (one) => one.containerPort === number && (one.protocol ?? 'TCP') === protocol,
+    );
+    return isIt || named.length === 0;
+  };
+  if (pods.some(leadsThere)) return [];
+  const named = pods.flatMap((pod) => lastingPorts(pod));
+  const texts = [...new Set(named.map(portText))];
+  const only =
+    texts.length === 1 && (named[0]?.protocol ?? 'TCP') === protocol ? named[0] : undefined;
+  const path = `/spec/ports/${service.spec?.ports?.indexOf(port)}/targetPort`;
+  const change = JSON.stringify([{ op: 'replace', path, value: only?.containerPort }]);
+  const unless = isNumber ? `unless a program listens at ${target} all the same, ` : '';
+  return [
+    makeReason('NoSuchPort', {
+      message:
+        `its port ${port.port} leads to port ${target}${protocol === 'TCP' ? '' : `/${protocol}`}, ` +
+        `and no pod has that port: they name ${texts.length > 0 ? listed(texts) : 'none'}`,
+      opens: `${unless}correct its targetPort:`,
+      commands: [
+        only ? kubectl('patch', service, '--type=json', '-p', change) : kubectl('edit', service),
+      ],
+    }),
+  ];
+}
+
+function explainAddress(service: Service): Reason[] {
+  const { spec, status, metadata } = service;
+  if (spec?.type !== 'LoadBalancer' || (status?.loadBalancer?.ingress ?? []).length > 0) return [];
+  return [
+    makeReason('NoLoadBalancer', {
+      message:
+        'no load balancer has given it an address; it is reached from inside, and at its node ports',
+      since: metadata.creationTimestamp,
+      opens: 'a controller of load balancers; what it says, if there is one:',
+      commands: [kubectl('describe', service)],
+    }),
+  ];
 }

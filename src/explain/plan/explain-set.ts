@@ -18,20 +18,23 @@ import { membersOf, snapshotOf } from './engine-view.ts';
 import { explainCreation } from './explain-creation.ts';
 import { explainGate, isOfOne } from './explain-gate.ts';
 import { explainPod, stateOf, stateSince } from './explain-pod.ts';
-import { explainService } from './explain-service.ts';
+import { explainSetService } from './explain-set-service.ts';
 import { explainWhole } from './explain-whole.ts';
 import type { Facts } from './facts.ts';
 import { mergeMembers } from './merge-members.ts';
 import { explainReplacement, isStuck } from './replacement.ts';
-import { makeReason, type Explanation, type MemberReport, type Reason } from './reason.ts';
+import {
+  makeReason,
+  severityOf,
+  type Explained,
+  type MemberReport,
+  type Reason,
+} from './reason.ts';
 import { kubectl } from './command.ts';
 import { placesOf } from '../../controllers/statefulset/plan/places.ts';
 
 /** All members with what they wait for; pure. */
-export function explainSet(
-  set: AnySet,
-  facts: Facts,
-): Omit<Explanation, 'unread'> & { readonly isSettled: boolean } {
+export function explainSet(set: AnySet, facts: Facts): Explained & { readonly isSettled: boolean } {
   const faults = set.kind === 'OrdinalSet' ? [...faultsOf(set), ...claimFaults(set, facts)] : [];
   if (faults.length > 0) return explainInvalid(set, faults, facts);
   const snapshot = snapshotOf(set, facts);
@@ -56,16 +59,22 @@ export function explainSet(
   const members = mergeMembers(reports);
   const whole = explainWhole(snapshot, decided);
   const isQuiet = whole.length === 0 && members.every((member) => member.waits.length === 0);
-  const service = explainService(set, facts, isQuiet);
+  const service = explainSetService(set, facts, isQuiet);
   const waits = service ? [...whole, service] : whole;
   return {
     object: `${set.kind}/${nameOf(set)}`,
     namespace: namespaceOf(set),
+    severity: severityOfSet(waits, members),
     summary: summaryOf(snapshot, reports),
     waits,
     members,
     isSettled: waits.length === 0 && members.every((member) => member.waits.length === 0),
   };
+}
+
+function severityOfSet(waits: readonly Reason[], members: readonly MemberReport[]) {
+  const all = [...waits, ...members.flatMap((member) => member.waits)];
+  return severityOf(all, members.length === 0 || members.some(({ state }) => state === 'ready'));
 }
 
 /** OS-409: two sets whose claims have the same names would share volumes. */
@@ -94,6 +103,7 @@ function explainInvalid(set: AnySet, faults: readonly string[], facts: Facts) {
   return {
     object: `${set.kind}/${nameOf(set)}`,
     namespace: namespaceOf(set),
+    severity: severityOfSet([reason], reports),
     summary: `${ready} of ${placesOf(set).count} ready`,
     waits: [reason],
     members: mergeMembers(reports.toSorted((a, b) => a.ordinals.first - b.ordinals.first)),

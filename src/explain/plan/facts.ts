@@ -1,7 +1,16 @@
 // What is known of a cluster when something is explained: objects, as a reader got them.
 import type {
   ControllerRevision,
+  CronJob,
+  CustomResourceDefinition,
+  DaemonSet,
+  Deployment,
   Event,
+  HorizontalPodAutoscaler,
+  Ingress,
+  IngressClass,
+  Job,
+  NetworkPolicy,
   Node,
   PersistentVolume,
   PersistentVolumeClaim,
@@ -20,7 +29,7 @@ export interface Facts {
   readonly nowMs: number;
   /** How the StatefulSet controller there decides. */
   readonly options: EngineOptions;
-  /** Of the namespace, as all up to the budgets. */
+  /** Of the namespace, as all up to the autoscalers. */
   readonly pods: readonly Pod[];
   readonly claims?: readonly PersistentVolumeClaim[] | undefined;
   readonly sets?: readonly AnySet[] | undefined;
@@ -28,15 +37,33 @@ export interface Facts {
   readonly events?: readonly Event[] | undefined;
   readonly quotas?: readonly ResourceQuota[] | undefined;
   readonly budgets?: readonly PodDisruptionBudget[] | undefined;
-  /** All nodes if a pod waits for one, otherwise at least those that pods are on. */
+  readonly deployments?: readonly Deployment[] | undefined;
+  readonly daemonSets?: readonly DaemonSet[] | undefined;
+  readonly jobs?: readonly Job[] | undefined;
+  readonly cronJobs?: readonly CronJob[] | undefined;
+  readonly ingresses?: readonly Ingress[] | undefined;
+  readonly networkPolicies?: readonly NetworkPolicy[] | undefined;
+  readonly autoscalers?: readonly HorizontalPodAutoscaler[] | undefined;
+  /** All if a pod waits for one or there are DaemonSets, else at least those that pods are on. */
   readonly nodes?: readonly Node[] | undefined;
   /** Pods of all namespaces, for what is free on the nodes. */
   readonly allPods?: readonly Pod[] | undefined;
   readonly volumes?: readonly PersistentVolume[] | undefined;
   readonly storageClasses?: readonly StorageClass[] | undefined;
   readonly services?: readonly Service[] | undefined;
+  readonly ingressClasses?: readonly IngressClass[] | undefined;
+  readonly definitions?: readonly CustomResourceDefinition[] | undefined;
+  /** The cluster is one of `ordinal up`: it is known what acts there, and what does not. */
+  readonly isOrdinal?: boolean | undefined;
+  /** How full the volumes of claims are, by `namespace/claim`. */
+  readonly fills?: ReadonlyMap<string, VolumeFill> | undefined;
   /** The end of what containers said that have crashed, by `logKey`. */
   readonly logs?: ReadonlyMap<string, string> | undefined;
+}
+
+export interface VolumeFill {
+  readonly capacityBytes: number;
+  readonly availableBytes: number;
 }
 
 /** `shop/web-0/main`. */

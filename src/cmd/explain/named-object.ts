@@ -1,0 +1,51 @@
+// What the words after `ordinal why` and `ordinal watch` name.
+import { isForbidden, isNotFound } from '../../api/meta/status-error.ts';
+import type { ResourceDefinition } from '../../api/resource-definition.ts';
+import { OrdinalError } from '../../base/errors.ts';
+import type { Client } from '../../client/client.ts';
+import { isNamed } from '../../client/object-words.ts';
+import { EXPLAINED_KINDS, type ExplainedKind } from '../../explain/plan/explain-any.ts';
+import type { WhyOptions } from '../../explain/why.ts';
+
+const KINDS = Object.keys(EXPLAINED_KINDS) as ExplainedKind[];
+
+const kindNamed = (type: string) =>
+  KINDS.find((kind) => isNamed(EXPLAINED_KINDS[kind], type.toLowerCase()));
+
+/** A single word stays one: the cluster has to tell what it names. */
+export function objectOf(words: readonly string[]): WhyOptions['object'] | string {
+  if (words.length === 0) return undefined;
+  const parts = words.flatMap((word) => word.split('/'));
+  const [name = '', type] = parts.toReversed();
+  const isName = /^[^.%\s][^%\s]*$/.test(name) && parts.length <= 2;
+  if (isName && type === undefined) return name;
+  const kind = kindNamed(type ?? '');
+  if (isName && kind) return { kind, name };
+  const types = KINDS.map((one) => EXPLAINED_KINDS[one].shortNames[0] ?? one.toLowerCase());
+  throw new OrdinalError('ORD_WHY_WHAT', `"${words.join(' ')}" is nothing that can be explained`, {
+    action: `name one object as TYPE/NAME, such as sts/web; types are ${types.join(', ')}`,
+  });
+}
+
+/** The object of the name, a set before all others; else all of the kind that has this name. */
+export async function findObject(
+  client: Client,
+  name: string,
+  namespace: string,
+): Promise<NonNullable<WhyOptions['object']>> {
+  const isThere = async (kind: ExplainedKind) => {
+    const resource: ResourceDefinition = EXPLAINED_KINDS[kind];
+    try {
+      await client.resource(resource).get({ name, ...(resource.namespaced ? { namespace } : {}) });
+      return true;
+    } catch (error) {
+      if (isNotFound(error) || isForbidden(error)) return false;
+      throw error;
+    }
+  };
+  if (await isThere('StatefulSet')) return { kind: 'StatefulSet', name };
+  const all = kindNamed(name);
+  if (all) return { kind: all };
+  const there = await Promise.all(KINDS.map(isThere));
+  return { kind: KINDS.find((_, index) => there[index]) ?? 'StatefulSet', name };
+}

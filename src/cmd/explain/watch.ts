@@ -1,0 +1,62 @@
+// `ordinal watch`: a line for each thing that happens, until Ctrl-C.
+import { systemClock } from '../../base/clock.ts';
+import { systemRandom } from '../../base/random.ts';
+import { terminalLine } from '../../base/terminal-text.ts';
+import type { ClusterOptions } from '../../client/open-cluster.ts';
+import type { Happening } from '../../explain/plan/happening.ts';
+import { watch as follow } from '../../explain/watch.ts';
+import type { WhyOptions } from '../../explain/why.ts';
+import { openCluster } from '../../host/cluster/open-cluster.ts';
+import { untilInterrupted } from '../until-interrupted.ts';
+import { findObject, objectOf } from './named-object.ts';
+
+export interface WatchCommandOptions extends ClusterOptions {
+  readonly allNamespaces: boolean;
+  readonly output: 'text' | 'json';
+}
+
+/** `words` as those of `ordinal why`; what they name need not be there yet. */
+export async function watch(words: readonly string[], options: WatchCommandOptions): Promise<void> {
+  const named = objectOf(words);
+  const { client, namespace } = openCluster(options);
+  const object = typeof named === 'string' ? await findObject(client, named, namespace) : named;
+  const { allNamespaces } = options;
+  const what = object ? [object.kind.toLowerCase(), object.name ?? 'objects'].join(' ') : 'all';
+  const where = allNamespaces ? 'all namespaces' : `namespace ${namespace}`;
+  // Who has read enough, as `head` and `grep -m` do, is told no more.
+  process.stdout.once('error', () => process.exit());
+  await follow(client, {
+    clock: systemClock,
+    random: systemRandom,
+    signal: untilInterrupted(),
+    ...(allNamespaces ? {} : { namespace }),
+    begun(unread) {
+      const blind = unread.length > 0 ? `; you may not read ${unread.join(', ')}` : '';
+      process.stderr.write(
+        `${terminalLine(`watching ${what} in ${where}, until Ctrl-C${blind}`)}\n`,
+      );
+    },
+    tell(happening, atMs) {
+      if (concerns(happening, object))
+        process.stdout.write(`${lineOf(happening, atMs, options)}\n`);
+    },
+  });
+}
+
+function concerns({ object, owners }: Happening, wanted: WhyOptions['object']): boolean {
+  if (!wanted || object === '') return true;
+  const { kind, name } = wanted;
+  return [object, ...owners].some((one) =>
+    name === undefined ? one.startsWith(`${kind}/`) : one === `${kind}/${name}`,
+  );
+}
+
+function lineOf(happening: Happening, atMs: number, options: WatchCommandOptions): string {
+  const time = new Date(atMs);
+  if (options.output === 'json') return JSON.stringify({ time: time.toISOString(), ...happening });
+  const { namespace, message, isTrouble } = happening;
+  const place = options.allNamespaces && namespace !== '' ? `${namespace}: ` : '';
+  // With tenths of a second: a whole set starts in less than one.
+  const clock = `${time.toTimeString().slice(0, 8)}.${Math.floor(time.getMilliseconds() / 100)}`;
+  return terminalLine(`${clock} ${isTrouble ? '!' : ' '} ${place}${message}`);
+}

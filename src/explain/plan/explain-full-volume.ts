@@ -1,0 +1,60 @@
+// Volumes without room, by the names of their claims.
+import { claimNames } from '../../api/core/volume/claims-of-pod.ts';
+import type { PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
+import { keyOf, nameOf, namespaceOf } from '../../api/meta/object.ts';
+import { parseQuantity, quantityToNumber } from '../../api/meta/quantity.ts';
+import { patchCommand } from './command.ts';
+import { explainBreakage } from './explain-breakage.ts';
+import type { Facts, VolumeFill } from './facts.ts';
+import { makeReason, type Reason } from './reason.ts';
+
+const MIB = 2 ** 20;
+/** A file system refuses before its last block is used; of a large one, a share is still much. */
+const FULL = { share: 0.02, bytes: 16 * MIB };
+
+function isFull(fill: VolumeFill | undefined): boolean {
+  if (!fill || fill.capacityBytes === 0) return false;
+  return fill.availableBytes <= Math.min(fill.capacityBytes * FULL.share, FULL.bytes);
+}
+
+/** `what`: `its volume`. */
+export function explainFullClaim(
+  claim: PersistentVolumeClaim,
+  what: string,
+  { fills }: Pick<Facts, 'fills'>,
+): Reason[] {
+  const broken = explainBreakage(claim, what);
+  if (broken.length > 0 || !isFull(fills?.get(keyOf(claim)))) return broken;
+  const size = claim.status?.capacity?.['storage'] ?? '0';
+  const twiceMib = Math.ceil((2 * quantityToNumber(parseQuantity(size))) / MIB);
+  const storage = twiceMib % 1024 === 0 ? `${twiceMib / 1024}Gi` : `${twiceMib}Mi`;
+  return [
+    makeReason('VolumeFull', {
+      message: `${what} is full: all of its ${size} are used`,
+      opens: 'make room there, or let it grow:',
+      commands: [patchCommand(claim, { spec: { resources: { requests: { storage } } } })],
+    }),
+  ];
+}
+
+export function explainFullClaims(pod: Pod, facts: Facts): Reason[] {
+  const names = claimNames(pod);
+  return (names.length === 0 ? [] : (facts.claims ?? []))
+    .filter((claim) => names.includes(nameOf(claim)))
+    .flatMap((claim) => explainFullClaim(claim, `the volume of its claim ${nameOf(claim)}`, facts));
+}
+
+/** Of a program that `said` it has no room: the claims that are full, or whose paths it names. */
+export function suspectedClaims(pod: Pod, said: string, { fills }: Facts): string[] {
+  const all = claimNames(pod);
+  const full = all.filter((name) => isFull(fills?.get(`${namespaceOf(pod)}/${name}`)));
+  if (full.length > 0) return full;
+  const { containers = [], initContainers = [], volumes = [] } = pod.spec ?? {};
+  const mounts = [...containers, ...initContainers].flatMap(
+    ({ volumeMounts = [] }) => volumeMounts,
+  );
+  const named = volumes
+    .filter(({ name }) => mounts.some((one) => one.name === name && said.includes(one.mountPath)))
+    .flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
+  return named.length > 0 ? named : all;
+}

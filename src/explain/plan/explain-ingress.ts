@@ -1,0 +1,109 @@
+// Why requests to an Ingress reach nobody: no controller takes it, or its Services lead nowhere.
+import type { Ingress, IngressServiceBackend } from '../../api/generated/types.ts';
+import { nameOf } from '../../api/meta/object.ts';
+import { kubectl, kubectlWords, patchCommand } from './command.ts';
+import { explainDeletion } from './explain-controller.ts';
+import { explainService } from './explain-service.ts';
+import type { Facts } from './facts.ts';
+import {
+  explained,
+  listed,
+  makeReason,
+  reasonAbout,
+  type Explained,
+  type Reason,
+} from './reason.ts';
+
+const DEFAULT_CLASS = 'ingressclass.kubernetes.io/is-default-class';
+const OLD_CLASS = 'kubernetes.io/ingress.class';
+
+export function explainIngress(ingress: Ingress, facts: Facts): Explained {
+  const addresses = (ingress.status?.loadBalancer?.ingress ?? []).flatMap(
+    ({ ip, hostname }) => ip ?? hostname ?? [],
+  );
+  const routes = backendsOf(ingress).map((backend) => explainBackend(ingress, backend, facts));
+  const untaken = addresses.length > 0 ? [] : [explainController(ingress, facts)];
+  // A Service may be behind several paths and ports.
+  const reasons = new Map(routes.flat().map((reason) => [reason.message, reason]));
+  return explained(ingress, {
+    summary: addresses.length > 0 ? `at ${listed(addresses)}` : 'no address',
+    waits: [...explainDeletion(ingress), ...reasons.values(), ...untaken],
+    works: addresses.length > 0 && (routes.length === 0 || routes.some((one) => one.length === 0)),
+  });
+}
+
+function backendsOf({ spec }: Ingress): IngressServiceBackend[] {
+  const paths = (spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? []);
+  const backends = [spec?.defaultBackend, ...paths.map(({ backend }) => backend)];
+  return backends.flatMap((backend) => backend?.service ?? []);
+}
+
+function explainBackend(
+  ingress: Ingress,
+  { name, port }: IngressServiceBackend,
+  facts: Facts,
+): Reason[] {
+  if (!facts.services) return [];
+  const commands = [kubectl('edit', ingress)];
+  const service = facts.services.find((one) => nameOf(one) === name);
+  if (!service) {
+    const others = facts.services.map(nameOf).filter((other) => other !== 'kubernetes');
+    const known = others.length > 0 ? ` (there is ${listed(others)})` : '';
+    const message = `it leads to the Service ${name}, which is not there`;
+    return [
+      makeReason('ServiceMissing', {
+        message,
+        opens: `make it, or name another${known}:`,
+        commands,
+      }),
+    ];
+  }
+  const ports = service.spec?.ports ?? [];
+  const isThere = ports.some((one) =>
+    port?.name ? one.name === port.name : one.port === port?.number,
+  );
+  if (!isThere && service.spec?.type !== 'ExternalName') {
+    const has = listed(ports.map((one) => `${one.port}${one.name ? ` (${one.name})` : ''}`));
+    const message = `it leads to port ${port?.name || port?.number} of the Service ${name}, which has ${has || 'none'}`;
+    return [makeReason('NoSuchPort', { message, opens: 'name a port of the Service:', commands })];
+  }
+  const { severity, waits } = explainService(service, facts);
+  if (severity === 'well') return [];
+  const own = waits.filter(({ reason }) => reason !== 'NoLoadBalancer');
+  return own.map((reason) => reasonAbout(service, `service ${name}`, reason));
+}
+
+function explainController(ingress: Ingress, { ingressClasses: classes }: Facts): Reason {
+  const since = ingress.metadata.creationTimestamp;
+  const wanted = ingress.spec?.ingressClassName ?? ingress.metadata.annotations?.[OLD_CLASS];
+  const own = classes?.find((one) =>
+    wanted === undefined
+      ? one.metadata.annotations?.[DEFAULT_CLASS] === 'true'
+      : nameOf(one) === wanted,
+  );
+  if (!classes || own) {
+    return makeReason('NoAddress', {
+      message: `its controller${own ? ` ${own.spec?.controller}` : ''} has given it no address`,
+      since,
+      opens: 'that controller, if it runs; what it says:',
+      commands: [kubectl('describe', ingress)],
+    });
+  }
+  const [first] = classes;
+  if (!first) {
+    return makeReason('NoIngressController', {
+      message: 'there is no Ingress controller (no IngressClass), so nothing leads to it',
+      since,
+      opens: 'install one; until then `kubectl port-forward` reaches its Services',
+      commands: [kubectlWords('get', 'ingressclasses')],
+    });
+  }
+  return makeReason('NoSuchClass', {
+    message: wanted
+      ? `it wants the IngressClass ${wanted}, which is not there`
+      : 'it names no IngressClass, and none is the default',
+    since,
+    opens: `name one that is there (${listed(classes.map(nameOf))}):`,
+    commands: [patchCommand(ingress, { spec: { ingressClassName: nameOf(first) } })],
+  });
+}

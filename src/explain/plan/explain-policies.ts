@@ -1,0 +1,152 @@
+// What NetworkPolicies do to connections to a Service. Policies add up: a pod that one of them
+// selects is open to what any of them allows, and to nothing else.
+import type {
+  NetworkPolicy,
+  NetworkPolicyPeer,
+  NetworkPolicyPort,
+  Pod,
+  Service,
+  ServicePort,
+} from '../../api/generated/types.ts';
+import { formatSelector, matches, selectorFromObject } from '../../api/meta/labels.ts';
+import { nameOf } from '../../api/meta/object.ts';
+import { targetPortOf } from '../../controllers/endpointslice/plan/service-endpoints.ts';
+import { kubectl } from './command.ts';
+import type { Facts } from './facts.ts';
+import { listed, makeReason, type Reason } from './reason.ts';
+
+interface PolicyFindings {
+  readonly waits: readonly Reason[];
+  readonly notes: readonly string[];
+  /** No connection gets through at any port. */
+  readonly stopsAll: boolean;
+}
+
+const NOT_ENFORCED = 'this cluster does not enforce policies, so here they get through';
+
+/** `pods`: those behind the Service. */
+export function explainPolicies(
+  service: Service,
+  pods: readonly Pod[],
+  facts: Facts,
+): PolicyFindings {
+  const { networkPolicies = [], isOrdinal = false } = facts;
+  const ports = networkPolicies.length === 0 ? [] : (service.spec?.ports ?? []);
+  const verb = isOrdinal ? 'would stop' : 'stops';
+  const here = isOrdinal ? `; ${NOT_ENFORCED}` : '';
+  const waits: Reason[] = [];
+  const notes: string[] = [];
+  for (const port of ports) {
+    const { policies, peers } = admitted(port, pods, networkPolicies);
+    const [first] = policies;
+    const stop = `the NetworkPolicy ${listed(policies.map(nameOf))} ${verb}`;
+    const from = listed([...new Set(peers?.map(peerText))]);
+    if (first && peers?.every((peer) => isNobody(peer, facts.pods))) {
+      const but = peers.length > 0 ? `: it admits only ${from}, and there are none` : '';
+      waits.push(
+        makeReason('PolicyStops', {
+          message: `${stop} all connections to its port ${port.port}${but}${here}`,
+          opens: 'a rule that admits its clients at the port of the pods:',
+          commands: [kubectl('edit', first)],
+        }),
+      );
+    } else if (first && peers) {
+      notes.push(`${stop} connections to its port ${port.port} from all but ${from}${here}`);
+    }
+    const held = heldClients(port, pods, facts).map(nameOf);
+    if (held.length > 0) {
+      notes.push(
+        `an egress NetworkPolicy ${verb} connections of ${listed(held)} to its port ${port.port}${here}`,
+      );
+    }
+  }
+  return {
+    waits,
+    notes,
+    stopsAll: !isOrdinal && waits.length > 0 && waits.length === ports.length,
+  };
+}
+
+function selecting(pod: Pod, type: 'Ingress' | 'Egress', policies: readonly NetworkPolicy[]) {
+  return policies.filter(
+    ({ spec }) =>
+      (spec?.policyTypes ?? ['Ingress']).includes(type) &&
+      matches(selectorFromObject(spec?.podSelector ?? {}), pod.metadata.labels),
+  );
+}
+
+/** Who may reach any of the pods at the port; `peers` is undefined when everybody may. */
+function admitted(
+  port: ServicePort,
+  pods: readonly Pod[],
+  all: readonly NetworkPolicy[],
+): { policies: NetworkPolicy[]; peers?: NetworkPolicyPeer[] } {
+  const policies = new Set<NetworkPolicy>();
+  const peers = new Set<NetworkPolicyPeer>();
+  for (const pod of pods) {
+    const own = selecting(pod, 'Ingress', all);
+    const rules = own
+      .flatMap(({ spec }) => spec?.ingress ?? [])
+      .filter((rule) => coversPort(rule.ports, port, pod));
+    if (own.length === 0 || rules.some(({ from = [] }) => from.length === 0))
+      return { policies: [] };
+    for (const policy of own) policies.add(policy);
+    for (const peer of rules.flatMap(({ from = [] }) => from)) peers.add(peer);
+  }
+  return { policies: [...policies], peers: [...peers] };
+}
+
+/** Policies name the port of the pod, not that of the Service. */
+function coversPort(
+  ports: readonly NetworkPolicyPort[] = [],
+  port: ServicePort,
+  pod: Pod,
+): boolean {
+  const number = targetPortOf(port, pod) ?? -1;
+  const covers = ({ protocol = 'TCP', port: first, endPort }: NetworkPolicyPort) => {
+    if (protocol !== (port.protocol ?? 'TCP')) return false;
+    if (typeof first === 'number') return first <= number && number <= (endPort ?? first);
+    return first === undefined || targetPortOf({ ...port, targetPort: first }, pod) === number;
+  };
+  return ports.length === 0 || ports.some(covers);
+}
+
+/** Of other namespaces and of addresses nothing is known: somebody may be there. */
+function isNobody(peer: NetworkPolicyPeer, pods: readonly Pod[]): boolean {
+  if (peer.namespaceSelector || !peer.podSelector) return false;
+  const selector = selectorFromObject(peer.podSelector);
+  return !pods.some((pod) => matches(selector, pod.metadata.labels));
+}
+
+/** Other pods of the namespace that may surely not connect to those behind the Service. */
+function heldClients(port: ServicePort, behind: readonly Pod[], facts: Facts): Pod[] {
+  const servers = new Set(behind);
+  const closed = new Set(
+    facts.networkPolicies?.filter(
+      ({ spec }) =>
+        !spec?.egress?.some(({ ports, to = [] }) => {
+          const reached = behind.filter((pod) => coversPort(ports, port, pod));
+          return (
+            reached.length > 0 && (to.length === 0 || to.some((one) => !isNobody(one, reached)))
+          );
+        }),
+    ),
+  );
+  return facts.pods.filter((pod) => {
+    const own = servers.has(pod) ? [] : selecting(pod, 'Egress', facts.networkPolicies ?? []);
+    return own.length > 0 && own.every((policy) => closed.has(policy));
+  });
+}
+
+function peerText({ ipBlock, podSelector, namespaceSelector }: NetworkPolicyPeer): string {
+  if (ipBlock) return ipBlock.cidr;
+  const labels = formatSelector(selectorFromObject(podSelector ?? {}));
+  const places = namespaceSelector && formatSelector(selectorFromObject(namespaceSelector));
+  const where =
+    places === undefined
+      ? 'this namespace'
+      : places
+        ? `namespaces with ${places}`
+        : 'any namespace';
+  return `pods ${labels && `with ${labels} `}of ${where}`;
+}

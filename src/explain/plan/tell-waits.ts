@@ -1,0 +1,91 @@
+// Waiting as something that happens: who waits for whom in a set, and for what anything else waits.
+// Each has a key that stays while it lasts, so that it is told once.
+import { nameOf, namespaceOf } from '../../api/meta/object.ts';
+import type { AnySet } from '../../api/ordinal/any-set.ts';
+import { faultsOf } from '../../api/ordinal/ordinalset-validation.ts';
+import type { GateName } from '../../controllers/statefulset/plan/gates.ts';
+import { ordinalOf, parsePodName, podNameOf } from '../../controllers/statefulset/plan/identity.ts';
+import { plan } from '../../controllers/statefulset/plan/plan.ts';
+import { isTerminating } from '../../workload/plan/pod-state.ts';
+import { snapshotOf } from './engine-view.ts';
+import type { Facts } from './facts.ts';
+import { subjectOf, type Happening } from './happening.ts';
+import type { Explained, Reason } from './reason.ts';
+
+/** Of the gates that make the order: which end of a range is next, and what is awaited. */
+const TURNS: Partial<Record<GateName, { next: 'first' | 'last'; what: string; until: string }>> = {
+  EarlierSlot: { next: 'first', what: 'waits', until: 'is ready' },
+  SlotsFirst: { next: 'last', what: 'waits to go', until: 'is ready' },
+  HigherCondemned: { next: 'last', what: 'waits to go', until: 'is gone' },
+  UpdateOrder: { next: 'last', what: 'waits for the new template', until: 'is ready with it' },
+  UpdateBudget: { next: 'last', what: 'waits for the new template', until: 'is ready' },
+  RecreateOldPods: { next: 'first', what: 'waits', until: 'is gone' },
+};
+
+/** Who is next in a set, and for whom it waits. It needs only the set's pods and revisions. */
+export function tellTurns(set: AnySet, facts: Facts): Map<string, Happening> {
+  const told = new Map<string, Happening>();
+  const isInvalid = set.kind === 'OrdinalSet' && faultsOf(set).length > 0;
+  if (isInvalid || set.metadata.deletionTimestamp !== undefined) return told;
+  const snapshot = snapshotOf(set, facts);
+  const going = new Set(snapshot.pods.filter(isTerminating).map(ordinalOf));
+  for (const { gate, object, ordinals, waitsFor } of plan(snapshot).waits) {
+    const turn = TURNS[gate];
+    if (!turn || !waitsFor.object.startsWith('Pod/')) continue;
+    const ordinal = ordinals?.[turn.next] ?? parsePodName(subjectOf(object)).ordinal;
+    const [name, other] = [podNameOf(set, ordinal), subjectOf(waitsFor.object)];
+    const key = `${turn.what} ${other}`;
+    if (name === other || going.has(ordinal) || told.has(key)) continue;
+    told.set(key, {
+      object: `Pod/${name}`,
+      namespace: namespaceOf(set),
+      owners: [`${set.kind}/${nameOf(set)}`],
+      reason: gate,
+      message: `${name} ${turn.what} until ${other} ${turn.until}`,
+      isTrouble: false,
+    });
+  }
+  return told;
+}
+
+/** Told when they happen (tell-change.ts), or the usual course of things. */
+const UNTOLD = new Set(
+  (
+    'ContainerCrashes ContainerRestarts PodEnded PodEvicted JobFailed Cordoned PodStops JobRuns ' +
+    'ContainerStarting PodStarting AboutToBeCreated RollingOut BeingDeleted Scaling NotSeenYet'
+  ).split(' '),
+);
+
+function isWorthTelling({ reason, waitsFor, byItself }: Reason): boolean {
+  // A probe that has not failed yet is a program that starts.
+  return !UNTOLD.has(reason) && waitsFor === undefined && !(reason === 'ProbeFails' && byItself);
+}
+
+/** All else that the object and its members wait for. */
+export function tellWaits({
+  object,
+  namespace,
+  waits,
+  members,
+}: Explained): Map<string, Happening> {
+  const told = new Map<string, Happening>();
+  const parts = [{ object, waits }, ...members];
+  for (const part of parts) {
+    for (const wait of part.waits.filter(isWorthTelling)) {
+      const { reason, message, byItself, about } = wait;
+      if (reason === 'NodeLost' && object.startsWith('Node/')) continue;
+      // Numbers in it count on, and of several pods any may stand for the others.
+      const cause = about === undefined ? message : message.slice(message.indexOf(': ') + 2);
+      const gist = cause.split(/[:,]/, 1)[0]?.replace(/\b[0-9]+\b/g, '');
+      told.set(`${namespace} ${part.object} ${reason} ${byItself} ${gist}`, {
+        object: part.object,
+        namespace,
+        owners: part.object === object ? [] : [object],
+        reason,
+        message: `${subjectOf(part.object)}: ${message}`,
+        isTrouble: !byItself,
+      });
+    }
+  }
+  return told;
+}
