@@ -25,6 +25,7 @@ import { seeRootClusterCommand } from './commands/see-root-cluster.ts';
 import { statusCommand } from './commands/status.ts';
 import { uiCommand } from './commands/ui.ts';
 import { upCommand } from './commands/up.ts';
+import { watchCommand } from './commands/watch.ts';
 import { whyCommand } from './commands/why.ts';
 
 export function main(): Promise<void> {
@@ -38,6 +39,7 @@ export function main(): Promise<void> {
     runCommand(),
     uiCommand(),
     whyCommand(),
+    watchCommand(),
     planCommand(),
     backupCommand(),
     restoreCommand(),
