@@ -56,7 +56,8 @@ async function visit(page) {
     await page.getByText(text).first().waitFor();
   };
   await open('StatefulSet/shop/db', 'at this pace');
-  await page.getByText('No space left').first().waitFor();
+  await page.getByText('is full').first().waitFor();
+  await page.getByText('Pale:').waitFor();
   await take(page, 'set');
   await page.getByRole('button', { name: /^2 / }).click();
   await page.getByRole('button', { name: 'Grow' }).click();

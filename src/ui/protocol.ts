@@ -64,6 +64,8 @@ export interface WaitView {
   /** The name of the pod that has to change first. */
   readonly waitsFor: string | undefined;
   readonly byItself: boolean;
+  /** Of a program that has crashed. */
+  readonly lastLines: readonly string[];
   readonly advice: readonly Advice[];
 }
 
@@ -197,6 +199,13 @@ export interface EventView {
   readonly count: number;
 }
 
+/** A sentence of `ordinal watch`. */
+export interface HappeningView {
+  readonly atMs: number;
+  readonly message: string;
+  readonly isTrouble: boolean;
+}
+
 export interface VolumeRow extends Ref, ClaimView {
   readonly isLeft: boolean;
   /** Whose it is or was, in words. */
@@ -213,6 +222,7 @@ export interface ServiceRow extends Ref {
   readonly behind: readonly { readonly name: string; readonly isReady: boolean }[];
   readonly more: number;
   readonly waits: readonly WaitView[];
+  readonly notes: readonly string[];
 }
 
 /** Of a list that may be long: the first ones. */
@@ -306,6 +316,7 @@ export interface Topics {
   readonly film: Topic<Ref, FilmView | null>;
   readonly figures: Topic<Ref, FiguresView | null>;
   readonly events: Topic<Ref, readonly EventView[]>;
+  readonly happenings: Topic<Ref, readonly HappeningView[]>;
   readonly volumes: Topic<{ readonly search: string }, Listed<VolumeRow>>;
   readonly services: Topic<{ readonly search: string }, Listed<ServiceRow>>;
   readonly logs: Topic<Ref & { readonly previous: boolean }, LogBatch>;

@@ -1,16 +1,18 @@
 // All that the views are made of, watched once for all pages; and whether the server answers.
 import { DEFAULT_VERSION } from '../../api/emulated-version.ts';
-import { controllerOf, isJsonObject, namespaceOf, nameOf } from '../../api/meta/object.ts';
-import type { Json, KubernetesObject } from '../../api/meta/object.ts';
-import { isForbidden } from '../../api/meta/status-error.ts';
+import { controllerOf, namespaceOf, nameOf } from '../../api/meta/object.ts';
+import type { KubernetesObject } from '../../api/meta/object.ts';
 import { ordinalSets } from '../../api/ordinal/any-set.ts';
 import * as other from '../../api/other-resources.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import * as builtin from '../../api/resources.ts';
 import { sleep } from '../../base/clock.ts';
-import { errorMessage } from '../../base/errors.ts';
+import { errorMessage, OrdinalError } from '../../base/errors.ts';
+import { unlessAborted } from '../../client/abort.ts';
 import { engineOptions } from '../../controllers/statefulset/engine-options.ts';
 import { parsePodName } from '../../controllers/statefulset/plan/identity.ts';
+import type { Facts } from '../../explain/plan/facts.ts';
+import { readServer } from '../../explain/read-facts.ts';
 import type { Ref } from '../protocol.ts';
 import { WatchedKind, type WatchOptions } from './watched-kind.ts';
 
@@ -30,6 +32,7 @@ function watchedKinds(options: WatchOptions) {
     replicaSets: watch(builtin.replicaSets),
     daemonSets: watch(other.daemonSets),
     jobs: watch(other.jobs),
+    networkPolicies: watch(other.networkPolicies),
     revisions: watch(builtin.controllerRevisions),
     claims: watch(builtin.persistentVolumeClaims),
     volumes: watch(builtin.persistentVolumes),
@@ -45,8 +48,9 @@ function watchedKinds(options: WatchOptions) {
 export class ClusterCache {
   readonly kinds: ReturnType<typeof watchedKinds>;
   readonly all: readonly WatchedKind<KubernetesObject>[];
-  /** How the StatefulSet controller there decides. */
-  engine = engineOptions({ featureGates: new Map(), emulatedVersion: DEFAULT_VERSION });
+  server: Pick<Facts, 'options' | 'isOrdinal'> = {
+    options: engineOptions({ featureGates: new Map(), emulatedVersion: DEFAULT_VERSION }),
+  };
   /** Why the server does not answer. */
   lost: string | undefined;
   readonly #options: WatchOptions;
@@ -129,23 +133,14 @@ export class ClusterCache {
   async #ping(): Promise<void> {
     const { client, clock } = this.#options;
     const patience = new AbortController();
+    const silence = `the API server has not answered for ${PING_TIMEOUT_MS / 1000} s`;
     const timer = clock.schedule(PING_TIMEOUT_MS, () =>
-      patience.abort(new Error(`the API server has not answered for ${PING_TIMEOUT_MS / 1000} s`)),
+      patience.abort(new OrdinalError('ORD_CONNECTION', silence)),
     );
     try {
-      const request = { method: 'GET', path: '/version', signal: patience.signal } as const;
-      const emulatedVersion = minorOf(await client.transport.request(request));
-      this.engine = engineOptions({ featureGates: new Map(), emulatedVersion });
-    } catch (error) {
-      if (!isForbidden(error)) throw error;
+      this.server = await unlessAborted(readServer(client), patience.signal);
     } finally {
       timer.cancel();
     }
   }
-}
-
-/** Some providers write `36+`. */
-function minorOf(version: Json): '1.36' | '1.37' {
-  const text = isJsonObject(version) ? version['minor'] : undefined;
-  return typeof text === 'string' && Number.parseInt(text, 10) >= 37 ? '1.37' : '1.36';
 }

@@ -2,8 +2,8 @@
 import type { Pod } from '../../api/generated/types.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Runnable } from '../../base/runnable.ts';
-import { isRunningReady } from '../../workload/plan/pod-state.ts';
 import type { Ref } from '../protocol.ts';
+import { Chronicle } from './chronicle.ts';
 import { ClusterCache } from './cluster-cache.ts';
 import { FilmRecorder } from './film-recorder.ts';
 import { LastWords } from './last-words.ts';
@@ -16,6 +16,7 @@ export class ClusterState implements Runnable {
   readonly cache: ClusterCache;
   readonly usage: UsageHistory;
   readonly film = new FilmRecorder();
+  readonly chronicle: Chronicle;
   readonly #lastWords: LastWords;
   readonly #wordListeners: ((pod: Pod) => void)[] = [];
   readonly #stopping = new AbortController();
@@ -29,8 +30,9 @@ export class ClusterState implements Runnable {
       for (const listener of this.#wordListeners) listener(pod);
       this.cache.changed();
     });
+    this.chronicle = new Chronicle(this.cache, () => this.circumstances());
     const { pods } = this.cache.kinds;
-    pods.listen((pod, isGone) => {
+    pods.listen(({ object: pod, isGone }) => {
       this.film.note(pod, { isGone, atMs: pods.isSettled ? clock.now() : undefined });
       if (isGone) this.#lastWords.forget(pod);
     });
@@ -57,12 +59,12 @@ export class ClusterState implements Runnable {
   }
 
   circumstances(): Circumstances {
-    return { nowMs: this.clock.now(), logs: this.#lastWords.logs };
+    return { nowMs: this.clock.now(), logs: this.#lastWords.logs, fills: this.usage.fills };
   }
 
   workload(ref: Ref): Workload | undefined {
     const workload = findWorkload(this.cache, ref, this.circumstances());
-    for (const pod of workload?.pods ?? []) if (!isRunningReady(pod)) this.#lastWords.want(pod);
+    for (const pod of workload?.pods ?? []) this.#lastWords.want(pod);
     return workload;
   }
 }

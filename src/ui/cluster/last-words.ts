@@ -48,7 +48,7 @@ export class LastWords {
 function crashOf(pod: Pod): string | undefined {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   const ends = [...initContainerStatuses, ...containerStatuses]
-    .filter(({ state, lastState }) => (state?.terminated ?? lastState?.terminated)?.exitCode)
+    .filter(({ state, lastState }) => state?.terminated?.exitCode || lastState?.terminated)
     .map(({ restartCount, state }) => `${restartCount} ${Object.keys(state ?? {}).join()}`);
   return ends.length === 0 ? undefined : `${uidOf(pod)} ${ends.join()}`;
 }

@@ -5,6 +5,7 @@ import { podMetrics } from '../../api/metrics/metrics-resources.ts';
 import { sleep, type Clock } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';
 import type { Client } from '../../client/client.ts';
+import type { VolumeFill } from '../../explain/plan/facts.ts';
 import type { ClusterCache } from './cluster-cache.ts';
 
 const PERIOD_MS = 5000;
@@ -41,6 +42,8 @@ export class UsageHistory implements Usage {
   readonly timesMs: number[] = [];
   /** Of all pods together. */
   readonly totals = { cpu: [] as number[], memory: [] as number[] };
+  /** As of the last sample, by `namespace/claim`. */
+  fills: ReadonlyMap<string, VolumeFill> = new Map();
   /** Why nothing is known. */
   missing: string | undefined;
   readonly #series = new Map<string, number[]>();
@@ -66,6 +69,7 @@ export class UsageHistory implements Usage {
         if (value !== undefined) sample.set(`${figure} ${key}`, Number(value));
       });
       this.#add(sample);
+      this.fills = fillsOf(sample);
       cache.changed();
       const rounds = Math.ceil(Math.min(cache.kinds.nodes.list().length, NODES_MAX) / 25);
       await sleep(clock, PERIOD_MS * Math.max(rounds, 1), signal);
@@ -142,6 +146,17 @@ export class UsageHistory implements Usage {
     append(this.totals.cpu, totals.cpu);
     append(this.totals.memory, totals.memory);
   }
+}
+
+function fillsOf(sample: ReadonlyMap<string, number>): Map<string, VolumeFill> {
+  const fills = new Map<string, VolumeFill>();
+  for (const [key, availableBytes] of sample) {
+    if (!key.startsWith('room ')) continue;
+    const claim = key.slice('room '.length);
+    const capacityBytes = availableBytes + (sample.get(`disk ${claim}`) ?? 0);
+    fills.set(claim, { capacityBytes, availableBytes });
+  }
+  return fills;
 }
 
 export const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);

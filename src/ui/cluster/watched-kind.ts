@@ -14,7 +14,16 @@ export interface WatchOptions extends InformerFactoryOptions {
 }
 
 type Selection = { readonly namespace?: string };
-export type Listener<T> = (object: T, isGone: boolean) => void;
+
+export interface Change<T> {
+  /** Of one that is gone, its last state. */
+  readonly object: T;
+  readonly isGone: boolean;
+  /** Undefined for one that is new. */
+  readonly before: T | undefined;
+}
+
+type Listener<T> = (change: Change<T>) => void;
 
 /**
  * An informer that can be started again with the objects that it has: after an outage its back-off
@@ -133,23 +142,17 @@ export class WatchedKind<T extends KubernetesObject> {
     // They are half of a pod, and no view shows them.
     const { managedFields: _, ...metadata } = whole.metadata;
     const object = { ...whole, metadata };
-    this.#cache.set(object);
-    // Whoever owned it before has to hear of it, too.
-    const owners = (one: T) => one.metadata.ownerReferences?.[0]?.uid;
-    if (known && uidOf(known) === uidOf(object) && owners(known) !== owners(object)) {
-      this.#tell(known, true);
-    }
-    this.#tell(object, false);
+    this.#tell({ object, isGone: false, before: this.#cache.set(object) });
   }
 
   #remove(object: T): void {
     const known = this.#cache.delete(keyOf(object));
-    if (known) this.#tell(known, true);
+    if (known) this.#tell({ object: known, isGone: true, before: known });
   }
 
-  #tell(object: T, isGone: boolean): void {
+  #tell(change: Change<T>): void {
     this.#byNamespace.delete('');
-    this.#byNamespace.delete(object.metadata.namespace ?? '');
-    for (const listener of this.#listeners) listener(object, isGone);
+    this.#byNamespace.delete(change.object.metadata.namespace ?? '');
+    for (const listener of this.#listeners) listener(change);
   }
 }

@@ -1,13 +1,12 @@
 // What runs pods, with its pods and the facts that explain it, out of the cache.
-import { DEFAULT_VERSION } from '../../api/emulated-version.ts';
 import type { PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
 import { controllerOf, nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import type { KubernetesObject } from '../../api/meta/object.ts';
 import { claimNames } from '../../api/core/volume/claims-of-pod.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
-import { withDefaults } from '../../api/ordinal/ordinalset-defaults.ts';
 import { membersOf } from '../../explain/plan/engine-view.ts';
 import type { Facts } from '../../explain/plan/facts.ts';
+import { withSetDefaults } from '../../explain/read-for-kind.ts';
 import type { Ref } from '../protocol.ts';
 import type { ClusterCache } from './cluster-cache.ts';
 
@@ -47,15 +46,13 @@ export function workloadRefOf(cache: ClusterCache, object: KubernetesObject): Re
   return cache.find(ref)?.metadata.uid === owner.uid ? ref : refOf(object);
 }
 
-const defaulted = withDefaults({ featureGates: new Map(), emulatedVersion: DEFAULT_VERSION });
-
 export function asSet(object: KubernetesObject): AnySet | undefined {
-  if (object.kind === 'OrdinalSet') return defaulted(object as AnySet);
+  if (object.kind === 'OrdinalSet') return withSetDefaults(object as AnySet);
   return object.kind === 'StatefulSet' ? (object as AnySet) : undefined;
 }
 
 /** What no object says. */
-export type Circumstances = Pick<Facts, 'nowMs' | 'logs'>;
+export type Circumstances = Pick<Facts, 'nowMs' | 'logs' | 'fills'>;
 
 export function findWorkload(
   cache: ClusterCache,
@@ -110,7 +107,7 @@ export function setsIn(cache: ClusterCache, namespace: string): readonly AnySet[
   const plain = cache.kinds.statefulSets.list(namespace);
   const ordinal = cache.kinds.ordinalSets.list(namespace);
   const byOrdinal = setLists.get(plain) ?? new WeakMap<object, readonly AnySet[]>();
-  const sets = byOrdinal.get(ordinal) ?? [...plain, ...ordinal.map(defaulted)];
+  const sets = byOrdinal.get(ordinal) ?? [...plain, ...ordinal.map(withSetDefaults)];
   setLists.set(plain, byOrdinal.set(ordinal, sets));
   return sets;
 }
@@ -124,7 +121,7 @@ export function factsIn(
   const { kinds } = cache;
   return {
     ...circumstances,
-    options: cache.engine,
+    ...cache.server,
     pods: kinds.pods.list(namespace),
     claims: kinds.claims.known(namespace),
     sets: setsIn(cache, namespace),
@@ -133,6 +130,10 @@ export function factsIn(
     quotas: kinds.quotas.known(namespace),
     budgets: kinds.budgets.known(namespace),
     services: kinds.services.known(namespace),
+    deployments: kinds.deployments.known(namespace),
+    daemonSets: kinds.daemonSets.known(namespace),
+    jobs: kinds.jobs.known(namespace),
+    networkPolicies: kinds.networkPolicies.known(namespace),
     nodes: kinds.nodes.known(),
     allPods: kinds.pods.namespace === undefined ? kinds.pods.known() : undefined,
     volumes: kinds.volumes.known(),

@@ -1,9 +1,10 @@
 // The rows of the first page. Only those are made again to which something has happened, a few at
 // a time, and a page is sent only what has changed: ten thousand pods cost what one set does.
-import { namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
+import type { KubernetesObject } from '../../api/meta/object.ts';
 import { steadyMs } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
+import type { Change } from '../cluster/watched-kind.ts';
 import { OWNER_KINDS, refKey, refOf, workloadRefOf } from '../cluster/workloads.ts';
 import type { Ref, Row, RowsPatch } from '../protocol.ts';
 import { overviewRow } from '../views/overview-row.ts';
@@ -38,8 +39,13 @@ export class Overview {
       const refs = [workloadRefOf(cache, object), refOf(object)];
       for (const ref of refs) this.#stale.set(refKey(ref), ref);
     };
-    for (const kind of [pods, revisions, replicaSets]) kind.listen(touch);
-    for (const kind of OWNER_KINDS) cache.kindOf(kind)?.listen(touch);
+    const onChange = ({ object, before }: Change<KubernetesObject>) => {
+      touch(object);
+      // It may have had another owner.
+      if (before) touch(before);
+    };
+    for (const kind of [pods, revisions, replicaSets]) kind.listen(onChange);
+    for (const kind of OWNER_KINDS) cache.kindOf(kind)?.listen(onChange);
     state.onLastWords(touch);
   }
 
@@ -98,7 +104,7 @@ export class Overview {
   }
 
   #isLone(pod: KubernetesObject): boolean {
-    return namespaceOf(pod) !== '' && workloadRefOf(this.#state.cache, pod).kind === 'Pod';
+    return workloadRefOf(this.#state.cache, pod).kind === 'Pod';
   }
 
   #make(key: string, { kind, namespace, name }: Ref): void {

@@ -22,7 +22,7 @@ type Names = 'cluster' | 'rows' | 'meters' | 'workload' | 'film' | 'figures' | '
 export function viewTopics(
   state: ClusterState,
   { write, ...about }: Pick<ClusterView, 'context' | 'hasLesson'> & { write: WriteStep },
-): Handlers<Names | 'volumes' | 'services'> {
+): Handlers<Names | 'happenings' | 'volumes' | 'services'> {
   const { cache, usage } = state;
   const overview = new Overview(state);
   const show = <Data>(channel: Channel<Data>, view: () => Data) =>
@@ -50,6 +50,7 @@ export function viewTopics(
       showOf(ref, channel, (workload) => filmView(workload, state.film.lanesOf(ref))),
     figures: (ref, channel) => showOf(ref, channel, (workload) => figuresView(workload, usage)),
     events: (ref, channel) => show(channel, () => eventViews(eventsOf(state, ref))),
+    happenings: (ref, channel) => show(channel, () => state.chronicle.of(ref)),
     volumes: ({ search }, channel) =>
       show(channel, () =>
         listed(allVolumes(state).filter((row) => has(`${row.namespace}/${row.name}`, search))),

@@ -16,7 +16,7 @@ export function claimView(claim: PersistentVolumeClaim, usage: Usage): ClaimView
   // A volume that is a directory has the room of the whole disk: its claim is the measure then.
   const roomBytes = Math.max(Math.min(room, capacityBytes - (usedBytes ?? 0)), 0);
   const pace = bytesPerMs(usage.timesMs, used);
-  const fullInMs = pace > 0 && roomBytes > 0 ? roomBytes / pace : Infinity;
+  const fullInMs = pace > 0 && roomBytes > capacityBytes / 100 ? roomBytes / pace : Infinity;
   return {
     name: nameOf(claim),
     phase: claim.metadata.deletionTimestamp ? 'Terminating' : (status?.phase ?? 'Pending'),

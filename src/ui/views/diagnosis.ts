@@ -1,16 +1,16 @@
 // What a workload waits for, in the sentences of `ordinal why`, the worst first.
 import type { DaemonSet, Deployment, Job, Pod } from '../../api/generated/types.ts';
 import { isConditionTrue } from '../../api/meta/conditions.ts';
-import { nameOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { parseTime } from '../../base/time.ts';
 import { placesOf } from '../../controllers/statefulset/plan/places.ts';
 import type { Command } from '../../explain/plan/command.ts';
-import { explainPod } from '../../explain/plan/explain-pod.ts';
+import { explainObject } from '../../explain/plan/explain-any.ts';
+import { explainLonePod } from '../../explain/plan/explain-object.ts';
 import { explainSet } from '../../explain/plan/explain-set.ts';
 import type { MemberReport, Reason, Step } from '../../explain/plan/reason.ts';
 import type { WriteStep } from '../../explain/written.ts';
-import { isRunningReady, isTerminal, isTerminating } from '../../workload/plan/pod-state.ts';
+import { isRunningReady, isTerminating } from '../../workload/plan/pod-state.ts';
 import type { Workload } from '../cluster/workloads.ts';
 import type { Advice, Tone, WaitView } from '../protocol.ts';
 
@@ -37,32 +37,34 @@ export function diagnose(workload: Workload): Diagnosis {
   const { summary, waits, members } = explainSet(set, facts);
   const findings = worstFirst([
     ...waits.map((reason) => ({ who: '', reason })),
-    ...members.flatMap((member) => member.waits.map((reason) => ({ who: whoOf(member), reason }))),
+    ...members.flatMap((member) =>
+      member.waits.map((reason) => ({ who: whoOf(member), reason: dated(reason, member) })),
+    ),
   ]);
   const wanted = placesOf(set).count;
   const tone = toneOf(findings, { ready, wanted });
   return { tone, summary, ready, wanted, findings, reports: members };
 }
 
-/** Of many pods that are alike, most have the same reason. */
-const PODS_EXPLAINED_MAX = 20;
-
-function diagnoseOther({ object, pods, facts }: Workload, ready: number): Diagnosis {
+function diagnoseOther({ object, facts }: Workload, ready: number): Diagnosis {
   const isDone =
     object.kind === 'Job'
       ? isConditionTrue((object as Job).status?.conditions, 'Complete')
       : object.kind === 'Pod' && (object as Pod).status?.phase === 'Succeeded';
   if (isDone) return { tone: 'rest', summary: 'done', ready, wanted: 0, findings: [], reports: [] };
-  const living = pods.filter((pod) => !isTerminal(pod));
-  const findings = worstFirst(
-    (living.length > 0 ? living : pods)
-      .filter((pod) => !isRunningReady(pod) || pods.length <= PODS_EXPLAINED_MAX)
-      .slice(0, PODS_EXPLAINED_MAX)
-      .flatMap((pod) => explainPod(pod, facts).map((reason) => ({ who: nameOf(pod), reason }))),
-  );
+  const { summary = '', waits = [] } =
+    (object.kind === 'Pod' ? explainLonePod(object as Pod, facts) : explainObject(object, facts)) ??
+    {};
+  const findings = worstFirst(waits.map((reason) => ({ who: '', reason })));
   const wanted = wantedOf(object);
-  const tone = toneOf(findings, { ready, wanted });
-  return { tone, summary: `${ready} of ${wanted} ready`, ready, wanted, findings, reports: [] };
+  return {
+    tone: toneOf(findings, { ready, wanted }),
+    summary,
+    ready,
+    wanted,
+    findings,
+    reports: [],
+  };
 }
 
 function wantedOf(object: Workload['object']): number {
@@ -70,6 +72,10 @@ function wantedOf(object: Workload['object']): number {
   if (object.kind === 'DaemonSet') return (object as DaemonSet).status?.desiredNumberScheduled ?? 0;
   return object.kind === 'Job' ? ((object as Job).status?.active ?? 0) : 1;
 }
+
+/** A reason that tells no time has lasted as long as the state of its member. */
+const dated = (reason: Reason, { since }: MemberReport): Reason =>
+  since === undefined ? reason : { since, ...reason };
 
 function whoOf({ object, ordinals: { first, last } }: MemberReport): string {
   const name = object.slice(object.indexOf('/') + 1);
@@ -92,7 +98,7 @@ function toneOf(findings: readonly Finding[], counts: { ready: number; wanted: n
 }
 
 export function waitView({ who, reason }: Finding, write: WriteStep): WaitView {
-  const { message, since, opensAt, waitsFor, byItself, opens } = reason;
+  const { message, since, opensAt, waitsFor, byItself, opens, lastLines = [] } = reason;
   return {
     who,
     message,
@@ -100,6 +106,7 @@ export function waitView({ who, reason }: Finding, write: WriteStep): WaitView {
     opensAtMs: parseTime(opensAt),
     waitsFor: waitsFor?.slice(waitsFor.indexOf('/') + 1),
     byItself,
+    lastLines,
     advice: opens.map((step) => adviceOf(step, write)),
   };
 }
@@ -110,7 +117,18 @@ function adviceOf(step: Step, write: WriteStep): Advice {
   return { how, commands: commands.map((text, at) => ({ text, canRun: runnable[at] === true })) };
 }
 
-const RUNNABLE = ['delete', 'patch', 'rollout', 'uncordon', 'describe', 'get', 'logs', 'mend'];
+const RUNNABLE = [
+  'delete',
+  'patch',
+  'scale',
+  'why',
+  'rollout',
+  'uncordon',
+  'describe',
+  'get',
+  'logs',
+  'mend',
+];
 
 /** It needs no terminal, no file, and nothing to be filled in: that is written in capitals. */
 export function canRun({ args, ordinals }: Command): boolean {

@@ -67,7 +67,7 @@ function ownership(
         };
   }
   if (ordinal < 0 || !parent.includes('-')) return { isLeft: true, whose: 'no pod uses it' };
-  // The name is TEMPLATE-SET-N, and both may have dashes: a label of the set's selector often tells.
+  // The name is TEMPLATE-SET-N, and both may have dashes: a label often tells the set.
   const labelled = Object.values(claim.metadata.labels ?? {}).find((value) =>
     parent.endsWith(`-${value}`),
   );

@@ -3,6 +3,7 @@ import type { Pod } from '../../api/generated/types.ts';
 import { nameOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { breakagesOf } from '../../api/ordinal/breakage.ts';
+import { formatTime } from '../../base/time.ts';
 import { leads } from '../../controllers/statefulset/plan/hooks.ts';
 import { revisionOf } from '../../controllers/statefulset/plan/identity.ts';
 import { forecastSet, type Rollout } from '../../explain/plan/forecast-set.ts';
@@ -112,13 +113,24 @@ function roleOf(pod: Pod, set: AnySet | undefined): string | undefined {
 /** To foresee a rollout takes a plan for each member. */
 const FORESEEN_MEMBERS_MAX = 100;
 
-/** What the engine is still going to do to the members. */
+/** What the engine is still going to do to the members, once those that it has updated are ready. */
 export function rolloutAhead(set: AnySet, { pods, facts }: Workload): Rollout | undefined {
   const isDone = pods.length === set.spec?.replicas && !isUpdating(set, pods);
   const size = Math.max(pods.length, set.spec?.replicas ?? 1);
   const isInvalid = set.status?.conditions?.some(({ reason }) => reason === 'InvalidSpec');
   if (isDone || isInvalid || size > FORESEEN_MEMBERS_MAX) return undefined;
-  return forecastSet({ live: set, wanted: set }, facts).rollout;
+  const holdsUp = (pod: Pod) =>
+    revisionOf(pod) === updateRevisionOf(set) &&
+    pod.status?.phase === 'Running' &&
+    !isRunningReady(pod);
+  const conditions = [
+    { type: 'Ready', status: 'True', lastTransitionTime: formatTime(facts.nowMs) },
+  ];
+  const hoped = facts.pods.map((pod) =>
+    holdsUp(pod) ? { ...pod, status: { phase: 'Running', conditions } } : pod,
+  );
+  return forecastSet({ live: set, wanted: set }, { ...facts, pods: hoped, fills: undefined })
+    .rollout;
 }
 
 const isUpdating = (set: AnySet, pods: readonly Pod[]) =>

@@ -67,6 +67,7 @@ export function OverviewPage() {
         {headline(all, isComplete)}
         {all.length > 0 && (
           <small aria-live="off">
+            {' '}
             {counted(all.length, 'workload')}, {counted(pods, 'pod')} ready
           </small>
         )}

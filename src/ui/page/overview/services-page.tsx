@@ -16,6 +16,7 @@ export function ServicesPage() {
       <h1>
         {bad === 0 ? 'Services' : `${counted(bad, 'Service')} ${bad === 1 ? 'needs' : 'need'} you`}
         <small>
+          {' '}
           {total > rows.length
             ? `the first ${rows.length} of ${total}: search finds the others`
             : `${total} in all`}
@@ -59,6 +60,11 @@ function Service({ row }: { row: ServiceRow }) {
         </span>
         {waits.map((wait) => (
           <Reason key={wait.message} wait={wait} />
+        ))}
+        {row.notes.map((note) => (
+          <p key={note} class="soft">
+            {note}
+          </p>
         ))}
       </div>
       {behind.length > 0 && <ForwardButton target={refOf(row)} port={ports[0]?.port} />}

@@ -18,6 +18,7 @@ export function VolumesPage() {
       <h1>
         {!data ? 'Volumes' : left.length === 0 ? 'No volume is left behind' : verdict}
         <small>
+          {' '}
           {total > rows.length
             ? `the first ${rows.length} of ${total}: search finds the others`
             : `${total} in all`}

@@ -12,7 +12,7 @@ export function Reason({ wait, target }: { wait: WaitView; target?: Ref }) {
   const when = [
     sinceMs !== undefined && `For ${durationText(nowMs - sinceMs)}.`,
     opensAtMs !== undefined && opensAtMs > nowMs
-      ? `It goes on in ${durationText(opensAtMs - nowMs)}.`
+      ? `It ${byItself ? 'goes on' : 'is tried again'} in ${durationText(opensAtMs - nowMs)}.`
       : byItself && waitsFor === undefined && 'It goes on by itself.',
   ].filter(Boolean);
   return (
@@ -20,6 +20,7 @@ export function Reason({ wait, target }: { wait: WaitView; target?: Ref }) {
       <p class="says">
         {who === '' ? sentence(message) : [<b key="who">{who}</b>, `: ${message}`]}
       </p>
+      {wait.lastLines.length > 1 && <pre class="output soft">{wait.lastLines.join('\n')}</pre>}
       {when.length > 0 && <p class="soft">{when.join(' ')}</p>}
       {waitsFor === undefined && <Steps advice={advice} target={target} />}
     </div>

@@ -1,4 +1,4 @@
-// The events of a workload, its pods and its claims.
+// What has happened to a workload, its pods and its claims: in words, and as the cluster notes it.
 import type { Ref } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { Failure, State } from '../parts/marks.tsx';
@@ -27,6 +27,27 @@ export function Events({ target }: { target: Ref }) {
           ))}
         </tbody>
       </table>
+    </section>
+  );
+}
+
+/** The sentences of `ordinal watch`, the last ones of them. */
+export function Happenings({ target, count }: { target: Ref; count: number }) {
+  const { data: happenings } = useTopic('happenings', target);
+  return (
+    <section class="card stack" aria-label="What happens">
+      <h2>What happens</h2>
+      {happenings?.length === 0 && <p class="soft">Nothing, since Ordinal began to look.</p>}
+      <div class="log" role="log" tabIndex={0} aria-label="Sentences" aria-live="off">
+        {happenings?.slice(-count).map(({ atMs, message, isTrouble }, at) => (
+          <div key={at}>
+            <span class="soft">{clockText(atMs)}</span>
+            <span class="told">
+              {isTrouble && <State tone="bad">trouble</State>} {message}
+            </span>
+          </div>
+        ))}
+      </div>
     </section>
   );
 }

@@ -1,4 +1,4 @@
-// The film of a rollout: past, now and what is planned on one line of time, to go back and forth in.
+// The film of a rollout: past, now and plan on one line of time, to go back and forth in.
 import { useEffect, useState } from 'preact/hooks';
 import type { FilmView, Phase, Ref, Scene } from '../../protocol.ts';
 import { later, second } from '../browser-clock.ts';
@@ -80,7 +80,7 @@ function Projector({ film }: { film: FilmView }) {
         <i class="new" /> new revision <i class="old" /> earlier <i class="down" /> not ready. Long
         pauses are drawn shorter. Of the time before Ordinal looked, only today's pods tell.
         {leastAvailable !== undefined &&
-          ` Pale: still to come, as planned; at the worst moment ${leastAvailable} are available.`}
+          ` Pale: still to come, if all get ready; at the worst moment ${leastAvailable} are available.`}
         {more > 0 && ` ${more} members are left out.`}
       </p>
     </section>

@@ -6,7 +6,7 @@ import { Failure } from '../parts/marks.tsx';
 import { onDemand } from '../parts/on-demand.tsx';
 import { Reason } from '../parts/reasons.tsx';
 import { linkTo, refOf, wordsOf } from '../place.ts';
-import { Events } from './events.tsx';
+import { Events, Happenings } from './events.tsx';
 import { Film } from './film.tsx';
 import { Logs } from './logs.tsx';
 import { Mailboxes } from './mailboxes.tsx';
@@ -36,6 +36,7 @@ export function WorkloadPage({ target, tab }: { target: Ref; tab: string | undef
         <h1>
           {target.name}
           <small>
+            {' '}
             {[target.namespace, target.kind, view?.summary].filter(Boolean).join(' · ')}
           </small>
         </h1>
@@ -134,9 +135,15 @@ function Tabs(props: {
         ))}
       </nav>
       {tab === 'Rollout' && <Film target={target} />}
-      {tab === 'Rollout' && <Logs target={target} isShort />}
+      {tab === 'Rollout' && (
+        <div class="two">
+          <Logs target={target} isShort />
+          <Happenings target={target} count={8} />
+        </div>
+      )}
       {tab === 'Logs' && <Logs target={target} />}
       {tab === 'Shell' && <Shell view={view} first={member?.name} />}
+      {tab === 'Events' && <Happenings target={target} count={Infinity} />}
       {tab === 'Events' && <Events target={target} />}
       {tab === 'Figures' && <Figures target={target} />}
       {tab === 'YAML' && <YamlTab view={view} />}

@@ -1,0 +1,279 @@
+// `ordinal ui` in a real browser, against a control plane with real pods. The tests build on each other.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Browser } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { startBrowser, startPage, type StartedPage } from '../../scripts/open-page.mjs';
+import { noBrowser, PATIENCE, TestPage } from './browser.ts';
+import { describeUnless, noPods, TestServer } from './server.ts';
+
+const MARKUP = '<img src=x onerror=alert(1)>';
+
+const manifest = (colour: string) => `apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: db }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: db } }
+  template:
+    metadata: { labels: { app: db, role: copy } }
+    spec:
+      terminationGracePeriodSeconds: 0
+      containers:
+        - name: main
+          image: host
+          command: [sh, -c, 'echo "$(hostname) is ${colour} ${MARKUP}"; exec sleep infinity']
+          resources: { limits: { memory: 256Mi } }
+          volumeMounts: [{ name: data, mountPath: /data }]
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 64Mi } } }
+`;
+
+const OTHERS = `apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: sick }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: sick } }
+  template:
+    metadata: { labels: { app: sick } }
+    spec:
+      terminationGracePeriodSeconds: 0
+      containers:
+        - name: main
+          image: host
+          command: [sh, -c, 'echo no such database; exit 3']
+          readinessProbe: { exec: { command: ['false'] } }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: api }
+spec:
+  selector: { matchLabels: { app: api } }
+  template:
+    metadata: { labels: { app: api } }
+    spec:
+      terminationGracePeriodSeconds: 0
+      containers:
+        - name: main
+          image: host
+          command: [node, -e, "require('http').createServer((q, r) => r.end('cookie: ' + q.headers.cookie)).listen(8080)"]
+          ports: [{ containerPort: 8080 }]
+          readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1 }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: api }
+spec: { selector: { app: api }, ports: [{ port: 80, targetPort: 8080 }] }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: astray }
+spec: { selector: { app: nobody }, ports: [{ port: 80 }] }
+`;
+
+describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
+  const server = new TestServer();
+  let folder: string;
+  let ui: StartedPage;
+  let browser: Browser;
+  let at: TestPage;
+
+  beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'ordinal-ui-'));
+    await server.start();
+    await server.apply(OTHERS);
+    const env = { ...process.env, ...server.environment };
+    [ui, browser] = await Promise.all([startPage(['ui'], { env, cwd: folder }), startBrowser()]);
+    at = await TestPage.open(browser, ui.link);
+  });
+
+  afterEach(() => expect(at.faults).toEqual([]));
+
+  afterAll(async () => {
+    await browser?.close();
+    await ui?.stop();
+    await server.dispose();
+    rmSync(folder, { recursive: true });
+  });
+
+  const group = (name: string) => at.page.getByRole('group', { name, exact: true });
+  const uidOf = (object: string) => server.field(object, '{.metadata.uid}', '--ignore-not-found');
+  const settled = async () => {
+    await server.kubectl('rollout', 'status', 'sts/db');
+    await at.sees('Nothing waits');
+  };
+
+  test('a manifest in UTF-16 with CRLF is planned, changes nothing, and is applied', async () => {
+    await at.go('plan');
+    const buffer = Buffer.from(`\uFEFF${manifest('blue').replaceAll('\n', '\r\n')}`, 'utf16le');
+    await at.page.getByLabel('Open files').setInputFiles({ name: 'db.yaml', mimeType: '', buffer });
+    await at.sees(/is new 1\. db-0 starts 2\. db-1 starts .*New claims: data-db-0, data-db-1/);
+    expect(await uidOf('sts/db')).toBe('');
+    await at.isAccessible();
+    await at.act(at.button('Apply'), /^kubectl --context ordinal apply -f - <<'EOF' apiVersion/);
+    await at.sees('db default · StatefulSet · 2 of 2 ready');
+  });
+
+  test('the first page has what is wrong first, with its reason, and is used by keys', async () => {
+    await at.page.keyboard.press('a');
+    await at.sees(/One needs you.* sick .*sick-0: .*no such database.* db .*2 of 2 ready.* api /);
+    await at.sees(/CPU of pods \S+ of \d+ cores/);
+    await at.isAccessible();
+    await at.fitsSmallWindow();
+    await at.page.keyboard.press('?');
+    await at.sees('Dark or light', at.page.getByRole('dialog'));
+    for (const key of ['Escape', '/', ...'sick-1'.split(''), 'Enter'])
+      await at.page.keyboard.press(key);
+    await at.sees('sick default · StatefulSet');
+  });
+
+  test('a set draws who waits for whom, and has the log of a crashed container', async () => {
+    await at.sees(/^1 waits sick-1 waits for sick-0/, at.mailbox('sick-1'));
+    expect(await at.page.locator('.arrows path').getAttribute('d')).toMatch(/^M/);
+    await at.sees(
+      /no such database.* For \d+ (s|min).*kubectl --context ordinal /,
+      at.page.locator('.verdict'),
+    );
+    await at.page.getByRole('link', { name: 'Logs' }).click();
+    await at.page.getByLabel('Of the previous containers').check();
+    await at.sees('sick-0 no such database', at.page.getByRole('log'));
+    await server.kubectl('delete', 'sts/sick', '--wait=false');
+    await at.sees('It is not there');
+  });
+
+  test('mailboxes tell of their members; logs of all are one stream, and stay text', async () => {
+    await at.go('StatefulSet/default/db/logs');
+    const facts =
+      /^1 ready db-1 role copy revision #1 node \S+ address 10\.\S+ data-db-1 .* of 64 Mi/;
+    await at.sees(facts, at.mailbox('db-1'));
+    const log = at.page.getByRole('log');
+    await at.sees(/db-0 db-0 is blue <img src=x onerror=alert\(1\)> .*db-1 db-1 is blue/, log);
+    expect(await at.page.locator('main img').count()).toBe(0);
+    await at.page.getByLabel('Search the logs').fill('1 IS');
+    await at.sees(/^\S+ db-1 db-1 is blue [^:]*$/, log);
+  });
+
+  test('a shell runs in the container that is chosen', async () => {
+    await at.page.getByRole('link', { name: 'Shell', exact: true }).click();
+    await at.page.getByLabel('Container').selectOption('db-1/main');
+    await at.sees(/[#$]\s*$/, at.page.locator('.xterm-rows'));
+    await at.page.keyboard.type('echo kept >/data/note; echo "$(hostname):$((6*7))"\n');
+    await at.sees('db-1:42', at.page.locator('.xterm-rows'));
+    await at.page.keyboard.type('exit\n');
+    await at.sees('The shell has ended.');
+  });
+
+  test('figures stand beside their limits', async () => {
+    await at.page.getByRole('link', { name: 'Figures' }).click();
+    await at.sees(/Memory limit 256 Mi db-0 \S+ [KM]i \d+ % db-1 .*Disk limit 64 Mi data-db-0/);
+    await at.fitsSmallWindow();
+  });
+
+  test('an edit is checked by the server before it is saved', async () => {
+    await at.page.getByRole('link', { name: 'YAML' }).click();
+    const editor = at.page.getByRole('textbox', { name: 'YAML' });
+    const append = async (text: string) => {
+      await editor.press('Control+Home');
+      await editor.press('ArrowDown');
+      await editor.press('ArrowDown');
+      await editor.press('End');
+      await at.page.keyboard.insertText(text);
+    };
+    await at.sees(/^apiVersion: apps\/v1 kind: StatefulSet metadata:/, editor);
+    await append('\n  labels: { tier: not valid }');
+    await at.sees(/is refused .*metadata\.labels: Invalid value/);
+    expect(await at.button('Save').count()).toBe(0);
+    await editor.press('Control+z');
+    await append('\n  labels: { tier: gold }');
+    await at.act(
+      at.button('Save'),
+      /patch statefulset\/db .* '\{"metadata":\{"labels":\{"tier":"gold"\}\}\}'$/,
+    );
+    expect(await server.field('sts/db', '{.metadata.labels.tier}')).toBe('gold');
+  });
+
+  test('an update is a film with the difference beside it, and can be undone', async () => {
+    await at.page.getByRole('link', { name: 'Rollout' }).click();
+    await server.apply(manifest('green'));
+    await settled();
+    const film = at.page.getByRole('region', { name: 'Film of the rollout' });
+    await at.sees(/db-1 ready #2 db-0 ready #2/, film);
+    await at.sees(/- .* is blue .* \+ .* is green/, at.page.locator('pre.diff'));
+    await at.sees(
+      /db-1 is ready.*db-0 is ready/,
+      at.page.getByRole('region', { name: 'What happens' }),
+    );
+    await at.isAccessible();
+    await at.fitsSmallWindow();
+    const frames: string[] = [];
+    while (!frames.at(-1)?.includes('db-1 ready #1') && frames.length < 20) {
+      await at.button('Back').click();
+      frames.push((await film.innerText()).replaceAll(/\s+/g, ' '));
+    }
+    expect(frames.join()).toMatch(/db-1 ready #2 db-0 ready #1.*db-1 ready #1 db-0 ready #1/);
+    await at.act(at.button('Undo'), /rollout undo statefulset\/db -n default --to-revision=1$/);
+    await at.sees(/ready db-0 role copy revision #3/, at.mailbox('db-0'));
+    await settled();
+  });
+
+  test('a member is replaced, broken and mended; its volume grows and gets a snapshot', async () => {
+    const before = await uidOf('pod/db-0');
+    await at.mailbox('db-0').getByRole('button').click();
+    await at.act(at.button('Replace'), /delete pod\/db-0 -n default/);
+    await expect.poll(() => uidOf('pod/db-0'), PATIENCE).not.toBeOneOf(['', before]);
+    await settled();
+    await at.act(at.button('Freeze'), / break pod\/db-0 -n default --freeze --context ordinal$/);
+    await at.sees(/db-0: .*frozen/, at.page.locator('.verdict'));
+    await at.act(at.button('Run', at.page.locator('.verdict')).first(), / mend pod\/db-0/);
+    await at.sees('Nothing waits');
+    await at.act(at.button('Snapshot', group('data-db-0')), /kind: VolumeSnapshot/, {
+      Name: 'one',
+    });
+    await server.untilField('volumesnapshot/one', '{.status.readyToUse}', { is: 'true' });
+    await at.act(at.button('Grow', group('data-db-0')), /"storage":"80Mi"/, { size: '80Mi' });
+    expect(await server.field('pvc/data-db-0', '{.spec.resources.requests.storage}')).toBe('80Mi');
+  });
+
+  test('a set is backed up and restored beside itself, with its data', async () => {
+    await at.act(at.button('Back up'), / backup backups\/ statefulset\/db -n default/);
+    await at.act(
+      at.button('Restore beside'),
+      / restore backups\/ statefulset\/db .*--new-name db-copy/,
+    );
+    await server.kubectl('rollout', 'status', 'sts/db-copy');
+    expect(await server.kubectl('exec', 'db-copy-1', '--', 'cat', '/data/note')).toBe('kept\n');
+  });
+
+  test('who is scaled away rests, and its volume is left behind until it is deleted', async () => {
+    await at.act(at.button('Scale'), /scale statefulset\/db -n default --replicas=1$/, {
+      Members: '1',
+    });
+    await at.sees(/^1 rests db-1 data-db-1/, at.mailbox('db-1'));
+    await at.page.getByRole('link', { name: 'Events' }).click();
+    await at.sees(/statefulset db is scaled from 2 to 1.*SuccessfulDelete delete Pod db-1/);
+    await at.go('volumes');
+    await at.sees(
+      /1 volume left behind, 64 Mi .* data-db-1 default of db-1, which was scaled away/,
+    );
+    await at.isAccessible();
+    await at.act(at.button('Delete'), /delete persistentvolumeclaim\/data-db-1/, {
+      confirm: 'data-db-1',
+    });
+    await at.sees('No volume is left behind');
+  });
+
+  test("Services say who is behind them; a forwarded port doesn't get the page's cookie", async () => {
+    await at.go('services');
+    await at.sees(/astray .*selector app=nobody matches no pod.* api .*80 → 8080 api-\w+-\w+/);
+    await at.isAccessible();
+    await at.act(at.button('Forward a port'), /port-forward service\/api -n default :80 /);
+    const link = await at.page.getByRole('link', { name: /^http:/ }).getAttribute('href');
+    const other = await at.page.context().request.get(link ?? '');
+    expect(await other.text()).toBe('cookie: undefined');
+    await at.button('Stop').click();
+    await at.sees(/^$/, at.page.locator('.banner'));
+  });
+});
