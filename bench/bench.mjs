@@ -164,6 +164,7 @@ try {
   runProgram('snapshots.mjs');
   runProgram('backup.mjs');
   runProgram('memory.mjs');
+  runProgram('ui.mjs');
   row('bare Node.js start', `${bareNodeMs().toFixed(0)} ms`);
   await startUp();
   await convergence();

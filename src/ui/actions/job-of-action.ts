@@ -11,10 +11,11 @@ import { claimNames } from '../../controllers/statefulset/plan/claims.ts';
 import { ordinalOf } from '../../controllers/statefulset/plan/identity.ts';
 import { templateAtRevision } from '../../controllers/statefulset/plan/revisions.ts';
 import { kubectl, kubectlWords, wordsFor, type Command } from '../../explain/plan/command.ts';
+import type { Reason } from '../../explain/plan/reason.ts';
 import { amountOf } from '../cluster/usage-history.ts';
 import type { Workload } from '../cluster/workloads.ts';
 import type { Action, ActionType } from '../protocol.ts';
-import { canRun, diagnose } from '../views/diagnosis.ts';
+import { canRun } from '../views/diagnosis.ts';
 import { revisionsOf, yamlOf } from '../views/revision-views.ts';
 import type { Job } from './job.ts';
 
@@ -22,6 +23,8 @@ export interface Situation {
   readonly object: KubernetesObject;
   /** The one that the object is, or is a pod of. */
   readonly workload: Workload | undefined;
+  /** What the object waits for now. */
+  readonly reasons: () => readonly Reason[];
   readonly textOf: (command: Command) => string;
 }
 
@@ -188,8 +191,8 @@ export function editedFields(
 }
 
 /** `value` is the text of a command that an explanation gives now: no other is run. */
-const advice: Maker = ({ workload, textOf }, value) => {
-  const steps = (workload ? diagnose(workload).findings : []).flatMap(({ reason }) => reason.opens);
+const advice: Maker = ({ reasons, textOf }, value) => {
+  const steps = reasons().flatMap(({ opens }) => opens);
   const isMeant = (command: Command) => canRun(command) && textOf(command) === value;
   const step = steps.find(({ commands }) => commands.some(isMeant));
   demand(step, 'That is not advised any more.');

@@ -5,6 +5,8 @@ import { persistentVolumeClaims, pods, selfSubjectAccessReviews } from '../../ap
 import { volumeSnapshots } from '../../api/snapshot/snapshot-resources.ts';
 import { steadyMs, type Clock } from '../../base/clock.ts';
 import type { Client } from '../../client/client.ts';
+import { isNamed } from '../../client/object-words.ts';
+import type { Command } from '../../explain/plan/command.ts';
 import type { Action } from '../protocol.ts';
 
 export type Need = ResourceAttributes;
@@ -50,6 +52,28 @@ export function neededRights(
     default:
       return itself('patch');
   }
+}
+
+const ADVISED: Readonly<Record<string, Action['type']>> = {
+  delete: 'discard',
+  scale: 'scale',
+  logs: 'logs',
+  patch: 'edit',
+  rollout: 'undo',
+  mend: 'mend',
+};
+
+/** Of a command as explanations write it: `VERB KIND/NAME -n NAMESPACE`. */
+export function rightsForAdvice(
+  { args }: Command,
+  resources: readonly ResourceDefinition[],
+): Need[] {
+  const type = ADVISED[args[0] ?? ''];
+  const [word = '', name = ''] = args.find((one) => one.includes('/'))?.split('/') ?? [];
+  const resource = resources.find((one) => isNamed(one, word));
+  const namespace = args.includes('-n') ? (args[args.indexOf('-n') + 1] ?? '') : '';
+  if (!type || !resource) return [];
+  return neededRights({ type, target: { kind: resource.kind, namespace, name } }, resource);
 }
 
 const REMEMBERED_MS = 30_000;

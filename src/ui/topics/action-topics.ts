@@ -8,15 +8,17 @@ import { forecast, type Forecast } from '../../explain/forecast.ts';
 import { lastApplied } from '../../explain/plan/apply-patch.ts';
 import { changedFields } from '../../explain/plan/changed-fields.ts';
 import { kubectlWords } from '../../explain/plan/command.ts';
+import { explainObject } from '../../explain/plan/explain-any.ts';
 import { forecastSet } from '../../explain/plan/forecast-set.ts';
 import { writeForecast, type WriteStep } from '../../explain/written.ts';
 import { editedFields, jobOfAction } from '../actions/job-of-action.ts';
 import type { Job, Programs } from '../actions/job.ts';
-import { neededRights, Rights } from '../actions/needed-rights.ts';
+import { neededRights, Rights, rightsForAdvice, type Need } from '../actions/needed-rights.ts';
 import { PortForwards } from '../actions/port-forwards.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
-import { asSet, workloadRefOf } from '../cluster/workloads.ts';
+import { asSet, factsIn, workloadRefOf } from '../cluster/workloads.ts';
 import type { Action, Ref } from '../protocol.ts';
+import { diagnose } from '../views/diagnosis.ts';
 import { plannedObject } from '../views/planned-object.ts';
 import { yamlOf } from '../views/revision-views.ts';
 import { keepFresh, type Handlers } from './topic.ts';
@@ -40,7 +42,7 @@ export function actionTopics(tools: ActionTools): Handlers<Names> {
   const forwards = new PortForwards(programs, { signal, onChange: () => state.cache.changed() });
   const refusalOf = async (action: Action) =>
     (BY_OURSELVES.includes(action.type) ? undefined : programs.missing('kubectl')) ??
-    (await rights.refusal(neededRights(action, state.cache.kindOf(action.target.kind)?.resource)));
+    (await rights.refusal(needsOf(action, tools)));
   return {
     async yaml({ asManifest, ...ref }, channel) {
       const object = objectOf(state, ref);
@@ -78,6 +80,14 @@ export function actionTopics(tools: ActionTools): Handlers<Names> {
 /** What needs no kubectl. */
 const BY_OURSELVES = ['backup', 'restore', 'break', 'mend', 'shell', 'logs'];
 
+function needsOf(action: Action, tools: ActionTools): Need[] {
+  const { cache } = tools.state;
+  if (action.type !== 'advice')
+    return neededRights(action, cache.kindOf(action.target.kind)?.resource);
+  const resources = cache.all.map(({ resource }) => resource);
+  return jobOf(action, tools).commands.flatMap((command) => rightsForAdvice(command, resources));
+}
+
 function objectOf({ cache }: ClusterState, ref: Ref): KubernetesObject {
   const object = cache.find(ref);
   if (!object) throw new Error(`${ref.kind} ${ref.name} is not there any more.`);
@@ -93,7 +103,13 @@ function jobOf(action: Action, { state, cluster, programs, isOneNamespace }: Act
   const object = objectOf(state, action.target);
   const ref = action.type === 'advice' ? action.target : workloadRefOf(state.cache, object);
   const textOf = (command: Job['commands'][number]) => programs.text(command);
-  return jobOfAction(action, { object, workload: state.workload(ref), textOf });
+  const workload = state.workload(ref);
+  const reasons = () =>
+    workload
+      ? diagnose(workload).findings.map(({ reason }) => reason)
+      : (explainObject(object, factsIn(state.cache, ref.namespace, state.circumstances()))?.waits ??
+        []);
+  return jobOfAction(action, { object, workload, reasons, textOf });
 }
 
 const cleaned = (text = '') => text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n');

@@ -39,15 +39,15 @@ const RISES_MIN = 3;
 export const lastOf = (values: readonly number[]): number | undefined =>
   values.findLast((value) => !Number.isNaN(value));
 
-/** The slope of the line that fits best; 0 for what does not grow again and again. */
+/** Without the largest step, which may be one import; 0 for what does not grow again and again. */
 function bytesPerMs(timesMs: readonly number[], values: readonly number[]): number {
-  const points = values
-    .map((bytes, at) => ({ bytes, ms: timesMs[at] ?? 0 }))
+  const steps = values
+    .map((bytes, at) => ({
+      bytes: bytes - (values[at - 1] ?? NaN),
+      ms: (timesMs[at] ?? 0) - (timesMs[at - 1] ?? 0),
+    }))
     .filter(({ bytes }) => !Number.isNaN(bytes));
-  const rises = points.filter(({ bytes }, at) => bytes > (points[at - 1]?.bytes ?? Infinity));
-  if (rises.length < RISES_MIN) return 0;
-  const meanMs = sum(points.map(({ ms }) => ms)) / points.length;
-  const meanBytes = sum(points.map(({ bytes }) => bytes)) / points.length;
-  const together = sum(points.map(({ ms, bytes }) => (ms - meanMs) * (bytes - meanBytes)));
-  return together / sum(points.map(({ ms }) => (ms - meanMs) ** 2));
+  if (steps.filter(({ bytes }) => bytes > 0).length < RISES_MIN) return 0;
+  const usual = steps.toSorted((left, right) => left.bytes - right.bytes).slice(0, -1);
+  return sum(usual.map(({ bytes }) => bytes)) / sum(usual.map(({ ms }) => ms));
 }

@@ -130,10 +130,15 @@ const RUNNABLE = [
   'mend',
 ];
 
-/** It needs no terminal, no file, and nothing to be filled in: that is written in capitals. */
+/**
+ * It needs no terminal, no file, and nothing to be filled in, which is written in capitals. What may
+ * cost data is left to be typed: deleting anything but a pod, or that by force.
+ */
 export function canRun({ args, ordinals }: Command): boolean {
   const hasBlank = args.some((word) => /\b[A-Z]{3,}\b/.test(word));
-  return ordinals === undefined && !hasBlank && RUNNABLE.includes(args[0] ?? '');
+  const [verb = '', object = ''] = args;
+  if (verb === 'delete' && (!object.startsWith('pod/') || args.includes('--force'))) return false;
+  return ordinals === undefined && !hasBlank && RUNNABLE.includes(verb);
 }
 
 /** The name of the revision that members are to have. */

@@ -59,7 +59,7 @@ function Service({ row }: { row: ServiceRow }) {
           {more > 0 && <span class="soft">and {more} more</span>}
         </span>
         {waits.map((wait) => (
-          <Reason key={wait.message} wait={wait} />
+          <Reason key={wait.message} wait={wait} target={refOf(row)} />
         ))}
         {row.notes.map((note) => (
           <p key={note} class="soft">

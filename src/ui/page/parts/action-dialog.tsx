@@ -33,7 +33,9 @@ function tell(text: string): void {
 /** Greyed out, with the reason, for a user who may not. */
 export function ActionButton(props: Request & { label?: string; isMain?: boolean }) {
   const { type, target } = props.action;
-  const refusal = useTopic('refusal', { type, target }).data ?? undefined;
+  // Only the rights for an advice depend on its value; that of others changes with each key.
+  const asked = type === 'advice' ? props.action : { type, target };
+  const refusal = useTopic('refusal', asked).data ?? undefined;
   return (
     <button
       class={props.isMain ? 'main' : undefined}

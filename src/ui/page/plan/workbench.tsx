@@ -86,9 +86,7 @@ function Planned({ planned }: { planned: PlannedObject }) {
       {refusal !== undefined && <p class="failure">{refusal}</p>}
       <Steps advice={advice} />
       {steps.length > 0 && <Order steps={steps} />}
-      {notes.map((note) => (
-        <p key={note}>{sentence(note)}.</p>
-      ))}
+      {notes.length > 0 && <p>{notes.map((note) => `${sentence(note)}.`).join(' ')}</p>}
     </article>
   );
 }

@@ -9,6 +9,7 @@ import { bytesText, clockText, coresText } from '../words.ts';
 import { colourOf } from './logs.tsx';
 
 const HEIGHT_PX = 170;
+const POWERS_OF_TWO = Array.from({ length: 56 }, (_, power) => 2 ** power);
 const DASHES = [[], [7, 3], [2, 3]];
 /** Further above what is used, a limit would press all lines to the ground. */
 const LIMIT_DRAWN_FACTOR = 20;
@@ -95,7 +96,12 @@ function draw(element: HTMLElement, chart: Chart, timesMs: readonly number[]): U
     },
     axes: [
       { ...axis, space: 90, size: 28, values: (_, ticks) => ticks.map(clockText) },
-      { ...axis, size: 62, values: (_, ticks) => ticks.map(textOf(chart)) },
+      {
+        ...axis,
+        ...(chart.unit === 'bytes' && { incrs: POWERS_OF_TWO }),
+        size: 62,
+        values: (_, ticks) => ticks.map(textOf(chart)),
+      },
     ],
     series: [
       {},

@@ -16,9 +16,6 @@ export function MemberPanel({ view, member }: { view: WorkloadView; member: Memb
   const isNodeBroken = member.broken.some(({ kind }) => kind === 'Node');
   return (
     <section class="card stack" aria-label={`Member ${name}`}>
-      {waits.map((wait) => (
-        <Reason key={wait.message} wait={wait} target={refOf(view)} />
-      ))}
       {!hasPod && claims.length === 0 && <p>{name} has neither a pod nor a volume.</p>}
       {hasPod && (
         <div class="tools part" role="group" aria-label={name}>
@@ -45,6 +42,11 @@ export function MemberPanel({ view, member }: { view: WorkloadView; member: Memb
           {!isNodeBroken && breaker(nodeRef, 'stop', 'Turn off')}
         </div>
       )}
+      {waits
+        .filter(({ message }) => message !== view.waits[0]?.message)
+        .map((wait) => (
+          <Reason key={wait.message} wait={wait} target={refOf(view)} />
+        ))}
     </section>
   );
 }
