@@ -15,6 +15,7 @@ import { guardCommand } from './commands/guard.ts';
 import { imageCommand } from './commands/image.ts';
 import { installCommand } from './commands/install.ts';
 import { kubeconfigCommand } from './commands/kubeconfig.ts';
+import { learnCommand } from './commands/learn.ts';
 import { logsCommand } from './commands/logs.ts';
 import { lsCommand } from './commands/ls.ts';
 import { mendCommand } from './commands/mend.ts';
@@ -47,6 +48,7 @@ export function main(): Promise<void> {
     installCommand(),
     imageCommand(),
     exampleCommand(),
+    learnCommand(),
     kubeconfigCommand(),
     controllerCommand(),
     doctorCommand(),

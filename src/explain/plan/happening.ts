@@ -14,6 +14,8 @@ import { workloadKeyOf } from './owned-pods.ts';
 export interface Happening {
   /** `Pod/web-1`. */
   readonly object: string;
+  /** Where the object itself has changed: it tells a pod from its successor. */
+  readonly uid?: string;
   /** Empty for nodes. */
   readonly namespace: string;
   /** What the object belongs to: `StatefulSet/web`. */

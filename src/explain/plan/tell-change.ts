@@ -47,6 +47,7 @@ export function tellChange<T extends KubernetesObject>(
     : [{ reason: 'Gone', text: 'is gone' }];
   return told.map(({ text, isTrouble = false, ...rest }) => ({
     object: name,
+    uid: uidOf(object),
     namespace: namespaceOf(object),
     owners: ownersOf(object, facts),
     ...rest,

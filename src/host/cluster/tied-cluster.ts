@@ -19,6 +19,8 @@ export interface TiedCluster {
   readonly client: Client;
   readonly kubeconfig: string;
   readonly server: string;
+  /** What is put here goes with the cluster. */
+  readonly folder: string;
   stop(): Promise<void>;
 }
 
@@ -77,6 +79,7 @@ export async function startTiedCluster(
     client: createClient(transport),
     kubeconfig: readFileSync(ready.kubeconfig, 'utf8'),
     server: ready.server,
+    folder,
     async stop() {
       await transport.close();
       await stop();

@@ -1,0 +1,25 @@
+// `ordinal learn`: its words on the command line. What it does is in ../learn.
+import { Command, InvalidArgumentError, Option } from 'commander';
+import type { LearnOptions } from '../learn/in-terminal.ts';
+
+function stepNumber(text: string): number {
+  if (/^[1-7]$/.test(text)) return Number(text);
+  throw new InvalidArgumentError('must be a whole number from 1 to 7');
+}
+
+export function learnCommand(): Command {
+  return new Command('learn')
+    .description('a lesson on StatefulSets, live on a cluster that is thrown away afterwards')
+    .option('--terminal', 'the whole lesson as text, with guesses from standard input')
+    .option('--step <n>', 'where to begin', stepNumber, 1)
+    .addOption(
+      new Option('--runtime <runtime>', 'how pods are run')
+        .choices(['auto', 'sandbox', 'process'])
+        .default('auto')
+        .env('ORDINAL_RUNTIME'),
+    )
+    .action(async (options: LearnOptions) => {
+      const { learnInTerminal } = await import('../learn/in-terminal.ts');
+      process.exit(await learnInTerminal(options));
+    });
+}

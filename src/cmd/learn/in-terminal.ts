@@ -1,0 +1,90 @@
+// `ordinal learn --terminal`: the lesson as text, with guesses from standard input.
+import { systemClock } from '../../base/clock.ts';
+import { OrdinalError } from '../../base/errors.ts';
+import { shellWord } from '../../base/shell-words.ts';
+import { unlessAborted } from '../../client/abort.ts';
+import type { Lesson } from '../../lesson/lesson.ts';
+import { FAREWELL, STEPS, WELCOME } from '../../lesson/steps.ts';
+import { ordinalCommand } from '../pasteable.ts';
+import { untilInterrupted } from '../until-interrupted.ts';
+import { createLearner } from './learner.ts';
+import { startLessonCluster } from './lesson-cluster.ts';
+import { answerText, eventText, heading, paragraph, questionText } from './lesson-text.ts';
+
+export interface LearnOptions {
+  /** Where to begin, from 1. */
+  readonly step: number;
+  readonly runtime: string;
+}
+
+interface Progress {
+  step: number;
+  guesses: number;
+  right: number;
+  /** Claims that did not hold. */
+  readonly untrue: string[];
+}
+
+const write = (text: string) => void process.stdout.write(text);
+
+/** The exit code. Throws OrdinalError: as `ordinal up` does, and `ORD_LESSON_UNTRUE`. */
+export async function learnInTerminal({ step, runtime }: LearnOptions): Promise<number> {
+  const signal = untilInterrupted();
+  // Who has read enough, as `head` does, leaves the cluster to end by itself.
+  process.stdout.once('error', () => process.exit());
+  write(paragraph(WELCOME));
+  const running = await startLessonCluster(runtime);
+  const progress: Progress = { step, guesses: 0, right: 0, untrue: [] };
+  let isWhole = false;
+  try {
+    write(
+      `\n${paragraph('Lines with $ are commands. To try them again, type this in a second terminal:')}`,
+    );
+    write(
+      `  cd ${shellWord(running.folder)} && export KUBECONFIG=${shellWord(running.kubeconfigPath)}\n`,
+    );
+    isWhole = await unlessAborted(teach(running.lesson, progress, signal), signal);
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  } finally {
+    await running.stop();
+  }
+  const next = isWhole
+    ? `A cluster that stays: ${ordinalCommand('up', '--detach')}`
+    : `To go on from here: ${ordinalCommand('learn', '--terminal', '--step', String(progress.step))}`;
+  write(`\nThe cluster of the lesson is thrown away. ${next}\n`);
+  if (progress.untrue.length === 0) return signal.aborted ? INTERRUPTED : 0;
+  throw new OrdinalError('ORD_LESSON_UNTRUE', `not so this time: ${progress.untrue.join(' ')}`, {
+    action: 'unless you changed the cluster while an experiment ran, this is a bug of Ordinal',
+  });
+}
+
+/** What shells report of a program that Ctrl-C has ended. */
+const INTERRUPTED = 130;
+
+/** False: the learner has quit. */
+async function teach(lesson: Lesson, progress: Progress, signal: AbortSignal): Promise<boolean> {
+  const say = (text: string) => (signal.aborted ? undefined : write(text));
+  const learner = createLearner({ input: process.stdin, write: say, clock: systemClock });
+  for (const { title, experiments } of STEPS.slice(progress.step - 1)) {
+    say(heading(`Step ${progress.step} of ${STEPS.length}: ${title}`));
+    for (const experiment of experiments) {
+      // While the learner reads. What fails here fails again in `run`.
+      lesson.prepare(experiment.id).catch(() => {});
+      say(questionText(experiment));
+      const guess = await learner.guess(experiment.choices.length);
+      if (guess === 'quit') return false;
+      say('\n');
+      const findings = await lesson.run(experiment.id, (event) => say(eventText(event)));
+      say(answerText(experiment, guess, findings));
+      progress.guesses += Number(guess !== undefined);
+      progress.right += Number(guess === experiment.answer);
+      progress.untrue.push(...findings.filter(({ holds }) => !holds).map(({ claim }) => claim));
+      if ((await learner.pause()) === 'quit') return false;
+    }
+    progress.step++;
+  }
+  say(`${heading('That is all')}\n${paragraph(FAREWELL)}`);
+  if (progress.guesses > 0) say(`\nYou guessed ${progress.right} of ${progress.guesses} right.\n`);
+  return true;
+}

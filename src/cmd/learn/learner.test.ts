@@ -1,0 +1,35 @@
+import { PassThrough } from 'node:stream';
+import { expect, test } from 'vitest';
+import { ManualClock } from '../../base/manual-clock.ts';
+import { createLearner } from './learner.ts';
+
+function learnerAt(isTTY: boolean) {
+  const [input, clock] = [Object.assign(new PassThrough(), { isTTY }), new ManualClock()];
+  return { input, clock, learner: createLearner({ input, clock, write: () => {} }) };
+}
+
+test('a person is asked again after what is no choice, and is given time to read', async () => {
+  const { input, learner } = learnerAt(true);
+  input.write('4\nmaybe\n 2 \n\n\nQ\n');
+  expect(await learner.guess(3)).toBe(1);
+  expect(await learner.pause()).toBeUndefined();
+  expect(await learner.guess(3)).toBeUndefined();
+  expect(await learner.pause()).toBe('quit');
+});
+
+test('a script has one line for each question, and may end before the lesson does', async () => {
+  const { input, learner } = learnerAt(false);
+  input.end('maybe\n3\n');
+  expect(await learner.guess(3)).toBeUndefined();
+  expect(await learner.pause()).toBeUndefined();
+  expect(await learner.guess(3)).toBe(2);
+  expect(await learner.guess(3)).toBeUndefined();
+  expect(await learner.guess(3)).toBeUndefined();
+});
+
+test('a pipe that stays silent holds nothing up', async () => {
+  const { clock, learner } = learnerAt(false);
+  const guess = learner.guess(3);
+  await clock.advance(3000);
+  expect(await guess).toBeUndefined();
+});

@@ -1,0 +1,66 @@
+// Who takes the lesson, as far as standard input tells: a person, a script, or nobody.
+import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
+import { sleep, type Clock } from '../../base/clock.ts';
+
+/** Of a pipe that stays open, and may never bring anything. */
+const PIPE_PATIENCE_MS = 3000;
+
+export interface Learner {
+  /** The index of a choice; undefined: no guess. */
+  guess(choices: number): Promise<number | undefined | 'quit'>;
+  /** Lets a person read. */
+  pause(): Promise<'quit' | undefined>;
+}
+
+interface LearnerOptions {
+  readonly input: Readable & { readonly isTTY?: boolean };
+  readonly write: (text: string) => void;
+  readonly clock: Clock;
+}
+
+/** A script gives a line for each question, and is not asked to go on. */
+export function createLearner({ input, write, clock }: LearnerOptions): Learner {
+  // The terminal itself edits the line, and makes a signal of Ctrl-C.
+  const lines = createInterface({ input, terminal: false })[Symbol.asyncIterator]();
+  let isPerson = input.isTTY === true;
+  let isSilent = false;
+  let pending: Promise<string | undefined> | undefined;
+
+  async function nextLine(): Promise<string | undefined> {
+    pending ??= lines.next().then(
+      ({ done, value }) => (done ? undefined : value.trim().toLowerCase()),
+      () => undefined,
+    );
+    const late = isPerson ? [] : [sleep(clock, isSilent ? 0 : PIPE_PATIENCE_MS).then(() => null)];
+    const line = await Promise.race([pending, ...late]);
+    isSilent = line === null;
+    if (line === null) return undefined;
+    pending = undefined;
+    // Ctrl-D: the rest runs by itself.
+    isPerson &&= line !== undefined;
+    return line;
+  }
+
+  return {
+    async guess(choices) {
+      for (;;) {
+        write(`Your guess (1-${choices}; Enter: none, q: quit): `);
+        const line = await nextLine();
+        const number = /^[0-9]$/.test(line ?? '') ? Number(line) : 0;
+        const isChoice = number >= 1 && number <= choices;
+        if (!isPerson) write(`${isChoice ? number : ''}\n`);
+        if (isQuit(line)) return 'quit';
+        if (isChoice) return number - 1;
+        if (!isPerson || line === '') return undefined;
+      }
+    },
+    async pause() {
+      if (!isPerson) return undefined;
+      write('Enter goes on: ');
+      return isQuit(await nextLine()) ? 'quit' : undefined;
+    },
+  };
+}
+
+const isQuit = (line: string | undefined) => line === 'q' || line === 'quit';

@@ -1,0 +1,71 @@
+// The parts of the lesson as text for a terminal.
+import { terminalLine } from '../../base/terminal-text.ts';
+import type { Command } from '../../explain/plan/command.ts';
+import { commandText } from '../../explain/written.ts';
+import type { LessonEvent } from '../../lesson/bench.ts';
+import type { Experiment } from '../../lesson/experiment.ts';
+import type { Finding } from '../../lesson/lesson.ts';
+import { MANIFESTS } from '../../lesson/manifests.ts';
+import { ordinalCommand } from '../pasteable.ts';
+
+/** Longer lines are hard to read. */
+const WIDTH_MAX = 88;
+
+/** Broken between words; lines after the first stand below the end of `lead`. */
+export function paragraph(text: string, lead = ''): string {
+  const width = Math.min(process.stdout.columns || WIDTH_MAX, WIDTH_MAX) - lead.length;
+  const lines: string[] = [];
+  for (const word of text.split(' ')) {
+    const last = lines.at(-1);
+    if (last === undefined || last.length + word.length >= width) lines.push(word);
+    else lines[lines.length - 1] = `${last} ${word}`;
+  }
+  return `${lead}${lines.join(`\n${' '.repeat(lead.length)}`)}\n`;
+}
+
+export function heading(title: string): string {
+  return `\n${title}\n${'='.repeat(title.length)}\n`;
+}
+
+/** All that comes before the guess. */
+export function questionText({ words, intro, manifests, question, choices }: Experiment): string {
+  const width = Math.max(0, ...words.map(({ word }) => word.length));
+  const parts = [
+    words.map(({ word, meaning }) => paragraph(meaning, `  ${word.padEnd(width)}  `)).join(''),
+    ...manifests.map((name) => `${name}:\n${MANIFESTS[name].replace(/^(?=.)/gm, '  │ ')}`),
+    paragraph(intro),
+    paragraph(question) + choices.map((choice, at) => paragraph(choice, `  ${at + 1}) `)).join(''),
+  ];
+  return `\n${parts.filter((part) => part !== '').join('\n')}`;
+}
+
+function typed(command: Command): string {
+  return command.program === 'ordinal' ? ordinalCommand(...command.args) : commandText(command);
+}
+
+export function eventText(event: LessonEvent): string {
+  if (event.type === 'command') return `  $ ${typed(event.command)}\n`;
+  if (event.type === 'happening') return `      · ${terminalLine(event.happening.message)}\n`;
+  return event.lines.map((line) => `    ${terminalLine(line)}\n`).join('');
+}
+
+export function answerText(
+  { choices, answer, mistake, moral }: Experiment,
+  guess: number | undefined,
+  findings: readonly Finding[],
+): string {
+  const verdict =
+    guess === undefined ? 'The answer' : guess === answer ? 'Right' : `Not ${guess + 1}, but`;
+  const kinds = { belief: 'A belief that is wrong', habit: 'A habit that hurts' };
+  return [
+    '\n',
+    paragraph(`${verdict}: ${answer + 1}) ${choices[answer]}`),
+    ...findings.map(({ claim, holds }) =>
+      paragraph(claim, holds ? '  ✓ ' : '  ✗ Not so this time: '),
+    ),
+    '\n',
+    mistake ? paragraph(`${kinds[mistake.kind]}: ${mistake.text}.`) : '',
+    paragraph(moral),
+    '\n',
+  ].join('');
+}

@@ -1,0 +1,83 @@
+// The manifests of the lesson, as learners read them. They need no registry, and their pods run as
+// plain processes, too.
+
+export const CLAIM_SIZE = '16Mi';
+export const MEMBER_COUNT = 3;
+
+/** Of a pod template, up to where its container may say more. */
+const template = (app: string) => `  selector: # how it knows its pods: by this label
+    matchLabels: { app: ${app} }
+  template: # what each pod looks like
+    metadata:
+      labels: { app: ${app} }
+    spec:
+      terminationGracePeriodSeconds: 2 # time to stop
+      containers:
+        - name: main
+          image: host # programs of this machine; usually such as postgres:18
+          command: [sh, -c, 'trap exit TERM; sleep 86400 & wait'] # it only waits`;
+
+const MOUNT = `          volumeMounts:
+            - { name: data, mountPath: /data } # where the program sees its files`;
+
+const deployment = (name: string, volume: string) => `apiVersion: apps/v1
+kind: Deployment
+metadata: { name: ${name} }
+spec:
+  replicas: 1 # how many pods
+${template(name)}
+${MOUNT}
+      volumes:
+        - name: data
+          ${volume}
+`;
+
+const service = (name: string) => `apiVersion: v1
+kind: Service
+metadata: { name: ${name} }
+spec:
+  clusterIP: None # headless: a name for each pod
+  publishNotReadyAddresses: true # also before it is ready
+  selector: { app: ${name} }
+---`;
+
+const set = (name: string, policy = '') => `apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: ${name} }
+spec:
+  replicas: ${MEMBER_COUNT}
+  serviceName: ${name}${policy}
+${template(name)}`;
+
+const peers = (policy?: string) => `${service('peers')}
+${set('peers', policy)}
+          readinessProbe: # ready when it finds the last member, by its full name
+            exec: { command: [getent, hosts, peers-2.peers.default.svc.cluster.local.] }
+            periodSeconds: 1
+            timeoutSeconds: 10
+`;
+
+export const MANIFESTS = {
+  'shop.yaml': deployment('shop', 'emptyDir: {} # a folder that belongs to the pod'),
+  'notes.yaml': `apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: notes, labels: { app: notes } }
+spec:
+  accessModes: [ReadWriteOnce] # used on one node at a time
+  resources: { requests: { storage: ${CLAIM_SIZE} } } # how large
+---
+${deployment('notes', 'persistentVolumeClaim: { claimName: notes } # the claim above')}`,
+  'db.yaml': `${service('db')}
+${set('db')}
+${MOUNT}
+  volumeClaimTemplates: # what claims are made from
+    - metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: { requests: { storage: ${CLAIM_SIZE} } }
+`,
+  'peers.yaml': peers(),
+  'peers-parallel.yaml': peers('\n  podManagementPolicy: Parallel # the only difference'),
+} as const;
+
+export type ManifestName = keyof typeof MANIFESTS;
