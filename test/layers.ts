@@ -19,6 +19,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   controllers: ['base', 'api', 'client', 'workload'],
   explain: ['base', 'api', 'client', 'workload', 'controllers'],
   ui: ['base', 'api', 'client', 'workload', 'controllers', 'explain'],
+  lesson: ['base', 'api', 'client', 'workload', 'explain'],
   node: ['base', 'api', 'client'],
   dns: ['base', 'api', 'client'],
   proxy: ['base', 'api', 'client'],
