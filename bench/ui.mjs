@@ -28,7 +28,9 @@ async function populate({ target, nodes }) {
 /** Resolves in the frame in which the heading counts so many pods. */
 const counts = (page, pods) =>
   page.waitForFunction(
-    (text) => /^All is well/.test(document.querySelector('h1')?.textContent) && document.querySelector('h1').textContent.includes(text),
+    (text) =>
+      /^All is well/.test(document.querySelector('h1')?.textContent) &&
+      document.querySelector('h1').textContent.includes(text),
     ` ${pods.toLocaleString('en')} pods`,
     { timeout: 300_000 },
   );
@@ -70,16 +72,28 @@ async function measure(page, { kubeconfig, nodes }) {
       const paint = () => performance.getEntriesByName('first-contentful-paint')[0]?.startTime;
       paints.push(await (await page.waitForFunction(paint)).jsonValue());
     }
-    row('  reload to first paint, to the whole view', `${ms(median(paints))}, ${ms(median(views))}`);
+    row(
+      '  reload to first paint, to the whole view',
+      `${ms(median(paints))}, ${ms(median(views))}`,
+    );
     for (let round = 1; round <= ROUNDS; round++) updates.push(await updateMs(page, nodes, round));
     row('  scale a set to its new pod ready on the page', ms(median(updates)));
     const frames = await page.evaluate(scrolling);
-    row('  a frame while scrolling: median, 95th percentile', `${ms(frames[100])}, ${ms(frames[190])}`);
+    row(
+      '  a frame while scrolling: median, 95th percentile',
+      `${ms(frames[100])}, ${ms(frames[190])}`,
+    );
     const before = cpuSeconds(ui.pid);
     await page.waitForTimeout(REST_MS);
-    row('  CPU at rest', `${((1e5 * (cpuSeconds(ui.pid) - before)) / REST_MS).toFixed(0)} % of a core`);
+    row(
+      '  CPU at rest',
+      `${((1e5 * (cpuSeconds(ui.pid) - before)) / REST_MS).toFixed(0)} % of a core`,
+    );
     const heapMiB = (await page.evaluate(() => performance.memory.usedJSHeapSize)) / 2 ** 20;
-    row('  memory of the process, heap of the page', `${residentMiB(ui.pid).toFixed(0)} MiB, ${heapMiB.toFixed(0)} MiB`);
+    row(
+      '  memory of the process, heap of the page',
+      `${residentMiB(ui.pid).toFixed(0)} MiB, ${heapMiB.toFixed(0)} MiB`,
+    );
   } finally {
     await ui.stop();
   }

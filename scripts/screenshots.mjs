@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { startControlPlane } from '../dist/testing.js';
-import { startBrowser, startPage } from './open-page.mjs';
+import { startBrowser, startPage } from '../bench/open-page.mjs';
 
 const [folder] = process.argv.slice(2);
 const here = (path) => fileURLToPath(new URL(path, import.meta.url));
-const IN_DOCUMENTS = ['sets-light', 'set-light', 'set-dark', 'plan-light'];
+const IN_DOCUMENTS = ['sets-light', 'set-light', 'set-dark', 'plan-light', 'learn-light'];
 
 // Nothing else keeps this process while it waits for the cluster to end.
 const awake = setInterval(() => {}, 2 ** 30);
@@ -31,6 +31,7 @@ try {
   await page.goto(ui.link);
   stage();
   await visit(page);
+  await learn(page);
 } finally {
   await browser.close();
   await ui.stop();
@@ -79,6 +80,18 @@ async function visit(page) {
     await open(place, text);
     if (name === 'plan') await editManifest(page);
     await take(page, name);
+  }
+}
+
+async function learn(page) {
+  const lesson = await startPage(['learn', '--step', '3'], { env });
+  try {
+    await page.goto(lesson.link);
+    await page.locator('.choice').first().click();
+    await page.getByRole('link', { name: 'Next' }).waitFor();
+    await take(page, 'learn');
+  } finally {
+    await lesson.stop();
   }
 }
 

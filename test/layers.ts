@@ -18,7 +18,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   workload: ['base', 'api', 'client'],
   controllers: ['base', 'api', 'client', 'workload'],
   explain: ['base', 'api', 'client', 'workload', 'controllers'],
-  ui: ['base', 'api', 'client', 'workload', 'controllers', 'explain'],
+  ui: ['base', 'api', 'client', 'workload', 'controllers', 'explain', 'lesson'],
   lesson: ['base', 'api', 'client', 'workload', 'explain'],
   node: ['base', 'api', 'client'],
   dns: ['base', 'api', 'client'],

@@ -7,6 +7,7 @@ import type { Programs } from './actions/job.ts';
 import { ClusterState } from './cluster/cluster-state.ts';
 import { startPageServer, type PageServer, type PageServerOptions } from './server/page-server.ts';
 import { actionTopics } from './topics/action-topics.ts';
+import { lessonTopics, type LessonOnPage } from './topics/lesson-topics.ts';
 import { streamTopics } from './topics/stream-topics.ts';
 import { viewTopics } from './topics/view-topics.ts';
 
@@ -19,6 +20,8 @@ export interface DashboardOptions extends Omit<PageServerOptions, 'handlers'> {
   readonly clock: Clock;
   readonly programs: Programs;
   readonly write: WriteStep;
+  /** Only where the cluster is the lesson's own. */
+  readonly lesson: LessonOnPage | undefined;
 }
 
 /** Resolves when the page is served. Throws when the cluster does not answer. */
@@ -30,9 +33,10 @@ export async function startDashboard(options: DashboardOptions): Promise<PageSer
   const stopping = new AbortController();
   const { signal } = stopping;
   const handlers = {
-    ...viewTopics(state, { write, context, hasLesson: false }),
+    ...viewTopics(state, { write, context, hasLesson: options.lesson !== undefined }),
     ...actionTopics({ state, cluster, isOneNamespace, programs, write, signal }),
     ...streamTopics(state, connection),
+    ...lessonTopics(options.lesson),
   };
   const server = await startPageServer({ ...options, handlers });
   const stop = async () => {

@@ -300,6 +300,40 @@ export interface Forward extends Ref {
   readonly url: string;
 }
 
+export interface ExperimentView {
+  readonly id: string;
+  /** From 1. */
+  readonly step: number;
+  readonly words: readonly { readonly word: string; readonly meaning: string }[];
+  readonly manifests: readonly { readonly name: string; readonly text: string }[];
+  readonly intro: string;
+  readonly question: string;
+  readonly choices: readonly string[];
+  readonly answer: number;
+  readonly mistake: { readonly kind: 'belief' | 'habit'; readonly text: string } | undefined;
+  readonly moral: string;
+}
+
+export interface LessonView {
+  readonly welcome: string;
+  readonly farewell: string;
+  /** What points a terminal at the lesson's cluster. */
+  readonly entrance: string;
+  /** Of the steps. */
+  readonly titles: readonly string[];
+  readonly experiments: readonly ExperimentView[];
+}
+
+export interface TranscriptLine {
+  readonly type: 'command' | 'output' | 'happening';
+  readonly text: string;
+}
+
+export interface Finding {
+  readonly claim: string;
+  readonly holds: boolean;
+}
+
 interface Topic<Params, Data, Input = never> {
   readonly params: Params;
   readonly data: Data;
@@ -328,6 +362,12 @@ export interface Topics {
   readonly preview: Topic<Action, Preview>;
   /** What the commands print. */
   readonly run: Topic<Action, string>;
+  readonly lesson: Topic<Nothing, LessonView>;
+  readonly prepare: Topic<{ readonly id: string }, never>;
+  readonly experiment: Topic<
+    { readonly id: string },
+    { readonly line: TranscriptLine } | { readonly findings: readonly Finding[] }
+  >;
   readonly forwards: Topic<Nothing, readonly Forward[], { readonly stop: string }>;
 }
 

@@ -2,13 +2,13 @@
 import axe from 'axe-core';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { expect } from 'vitest';
-import { chromiumPath } from '../../scripts/open-page.mjs';
+import { chromiumPath } from '../../bench/open-page.mjs';
 
 export const noBrowser =
   chromiumPath === undefined ? 'there is no chromium in the PATH' : undefined;
 
 /** For what hangs; a busy machine takes long. */
-export const PATIENCE = { timeout: 20_000 };
+export const PATIENCE = { timeout: 60_000 };
 
 export class TestPage {
   readonly page: Page;

@@ -9,7 +9,7 @@ import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import WebSocket from 'ws';
 import { parse } from 'yaml';
-import { startBrowser, startPage, type StartedPage } from '../../scripts/open-page.mjs';
+import { startBrowser, startPage, type StartedPage } from '../../bench/open-page.mjs';
 import { roleBindings, statefulSets } from '../../src/api/resources.ts';
 import { startControlPlane, type ControlPlane } from '../../src/testing.ts';
 import { noBrowser, PATIENCE, TestPage } from './browser.ts';

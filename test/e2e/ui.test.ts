@@ -1,10 +1,10 @@
-// `ordinal ui` in a real browser, against a control plane with real pods. The tests build on each other.
+// `ordinal ui` in a real browser, against real pods. The tests build on each other.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { startBrowser, startPage, type StartedPage } from '../../scripts/open-page.mjs';
+import { startBrowser, startPage, type StartedPage } from '../../bench/open-page.mjs';
 import { noBrowser, PATIENCE, TestPage } from './browser.ts';
 import { describeUnless, noPods, TestServer } from './server.ts';
 
@@ -224,6 +224,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.mailbox('db-0').getByRole('button').click();
     await at.act(at.button('Replace'), /delete pod\/db-0 -n default/);
     await expect.poll(() => uidOf('pod/db-0'), PATIENCE).not.toBeOneOf(['', before]);
+    await server.kubectl('wait', '--for=condition=Ready', 'pod/db-0', '--timeout=60s');
     await settled();
     await at.act(at.button('Freeze'), / break pod\/db-0 -n default --freeze --context ordinal$/);
     await at.sees(/db-0: .*frozen/, at.page.locator('.verdict'));
@@ -253,7 +254,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     });
     await at.sees(/^1 rests db-1 data-db-1/, at.mailbox('db-1'));
     await at.page.getByRole('link', { name: 'Events' }).click();
-    await at.sees(/statefulset db is scaled from 2 to 1.*SuccessfulDelete delete Pod db-1/);
+    await at.sees(/statefulset db is scaled from 2 to 1.*SuccessfulDelete delete Pod db-1/i);
     await at.go('volumes');
     await at.sees(
       /1 volume left behind, 64 Mi .* data-db-1 default of db-1, which was scaled away/,

@@ -11,13 +11,13 @@ export function uiCommand(): Command {
   const namespace = command.options.find(({ long }) => long === '--namespace');
   if (namespace) namespace.description = 'show only this one (default: all that you may see)';
   return addPageOptions(command).action(async (options: UiOptions) => {
-    const { ui } = await import('../ui/ui.ts');
-    await ui(options);
+    const { servePage } = await import('../ui/ui.ts');
+    await servePage(options);
     process.exit();
   });
 }
 
-function addPageOptions(command: Command): Command {
+export function addPageOptions(command: Command): Command {
   return command
     .option('--port <n>', 'of the page, on 127.0.0.1; 0: any', wholeNumber(65_535), 0)
     .option('--no-open', 'print the link, and open no browser');

@@ -39,7 +39,7 @@ export function questionText({ words, intro, manifests, question, choices }: Exp
   return `\n${parts.filter((part) => part !== '').join('\n')}`;
 }
 
-function typed(command: Command): string {
+export function typed(command: Command): string {
   return command.program === 'ordinal' ? ordinalCommand(...command.args) : commandText(command);
 }
 

@@ -10,18 +10,27 @@ import type { KubeconfigConnection } from '../../client/kubeconfig.ts';
 import type { ClusterOptions } from '../../client/open-cluster.ts';
 import { openCluster } from '../../host/cluster/open-cluster.ts';
 import { startDashboard } from '../../ui/dashboard.ts';
+import type { LessonOnPage } from '../../ui/topics/lesson-topics.ts';
 import { stepWriter } from '../explain/write-step.ts';
 import { PROGRAM } from '../pasteable.ts';
 import { untilInterrupted } from '../until-interrupted.ts';
 import { clusterPrograms, isInPath } from './cluster-programs.ts';
 
-export interface UiOptions extends ClusterOptions {
+export interface PageOptions {
   readonly port: number;
   readonly open: boolean;
 }
 
-/** Resolves when it was interrupted. Throws OrdinalError, and StatusError for a stranger. */
-export async function ui(options: UiOptions): Promise<void> {
+export interface UiOptions extends ClusterOptions, PageOptions {}
+
+/**
+ * Resolves when it was interrupted; `place` is where on the page its links lead. Throws
+ * OrdinalError, and StatusError for a user whom the cluster does not know.
+ */
+export async function servePage(
+  options: UiOptions,
+  { lesson, place = '' }: { lesson?: LessonOnPage; place?: string } = {},
+): Promise<void> {
   const cluster = openCluster(options);
   // By its name: the current context may become another one while the page is open.
   const { context } = cluster.connection as KubeconfigConnection;
@@ -33,13 +42,15 @@ export async function ui(options: UiOptions): Promise<void> {
     port: options.port,
     clock: systemClock,
     random: systemRandom,
-    context: context ?? 'this cluster',
+    context: lesson ? 'your lesson' : (context ?? 'this cluster'),
+    lesson,
     isOneNamespace: options.namespace !== undefined,
     write: stepWriter(pinned),
     readFile,
   });
   const interrupted = untilInterrupted();
-  const link = dashboard.invite();
+  const invite = () => `${dashboard.invite()}${place}`;
+  const link = invite();
   process.stdout.write(`${link}\n`);
   // A job in the background would be stopped for reading its terminal.
   const takesEnter = process.stdin.isTTY && isInForeground();
@@ -47,7 +58,7 @@ export async function ui(options: UiOptions): Promise<void> {
   process.stderr.write(`The link opens once.${again} Ctrl-C ends the page.\n`);
   if (takesEnter) {
     const lines = createInterface({ input: process.stdin, terminal: false });
-    lines.on('line', () => process.stdout.write(`${dashboard.invite()}\n`));
+    lines.on('line', () => process.stdout.write(`${invite()}\n`));
   }
   if (options.open) openBrowser(link);
   await once(interrupted, 'abort');

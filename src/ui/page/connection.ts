@@ -18,7 +18,7 @@ export interface Opened<Input> {
 }
 
 /** They do something: nobody wants that done twice. */
-const NOT_REPEATED: readonly TopicName[] = ['run', 'shell'];
+const NOT_REPEATED: readonly TopicName[] = ['run', 'shell', 'experiment'];
 const RETRY_MS = 1000;
 const LOST = 'The connection to Ordinal is lost.';
 

@@ -10,12 +10,21 @@ import { VolumesPage } from './overview/volumes-page.tsx';
 import { ActionDialog } from './parts/action-dialog.tsx';
 import { Forwards } from './parts/forwards.tsx';
 import { Modal } from './parts/modal.tsx';
+import { onDemand } from './parts/on-demand.tsx';
 import { go, linkTo, place, search } from './place.ts';
 import { PlanPage } from './plan/plan-page.tsx';
 import { switchTheme, theme } from './theme.ts';
 import { WorkloadPage } from './workload/workload-page.tsx';
 
-const PAGES = { '': 'Sets', volumes: 'Volumes', services: 'Services', plan: 'Plan' };
+const LearnPage = onDemand(async () => (await import('./learn/learn-page.tsx')).LearnPage);
+
+const PAGES = {
+  learn: 'Lesson',
+  '': 'Sets',
+  volumes: 'Volumes',
+  services: 'Services',
+  plan: 'Plan',
+};
 
 function App() {
   const cluster = useTopic('cluster', {}).data;
@@ -47,6 +56,7 @@ function App() {
 
 function Page() {
   const [kind = '', namespace = '', name, tab] = place.value;
+  if (kind === 'learn') return <LearnPage />;
   if (kind === 'volumes') return <VolumesPage />;
   if (kind === 'services') return <ServicesPage />;
   if (kind === 'plan') return <PlanPage key={place.value.join('/')} />;
@@ -55,8 +65,12 @@ function Page() {
   return <WorkloadPage key={key} target={{ kind, namespace, name }} tab={tab} />;
 }
 
+/** The way back into the lesson leads to where the learner was. */
+let lessonLink = linkTo('learn');
+
 function Header({ cluster }: { cluster: ClusterView | undefined }) {
   const [first = ''] = place.value;
+  if (first === 'learn') lessonLink = linkTo(...place.value);
   const onInput = (text: string) => {
     if (!['', 'volumes', 'services'].includes(first)) go('');
     search.value = text;
@@ -69,13 +83,21 @@ function Header({ cluster }: { cluster: ClusterView | undefined }) {
     <header class="top">
       <b class="brand">Ordinal</b>
       {cluster && <span class="chip">{cluster.context}</span>}
-      {cluster && <span class="chip wide">{cluster.namespace ?? 'all namespaces'}</span>}
+      {cluster && !cluster.hasLesson && (
+        <span class="chip wide">{cluster.namespace ?? 'all namespaces'}</span>
+      )}
       <nav aria-label="Pages">
-        {Object.entries(PAGES).map(([word, label]) => (
-          <a key={word} href={linkTo(word)} aria-current={word === first ? 'page' : undefined}>
-            {label}
-          </a>
-        ))}
+        {Object.entries(PAGES)
+          .filter(([word]) => word !== 'learn' || cluster?.hasLesson)
+          .map(([word, label]) => (
+            <a
+              key={word}
+              href={word === 'learn' ? lessonLink : linkTo(word)}
+              aria-current={word === first ? 'page' : undefined}
+            >
+              {label}
+            </a>
+          ))}
       </nav>
       <label class="search">
         <input

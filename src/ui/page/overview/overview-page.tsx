@@ -1,41 +1,11 @@
 // All sets on one page: what is wrong first, each with its reason in a line.
-import { computed, signal } from '@preact/signals';
-import type { Mini, Ref, Row, RowsPatch } from '../../protocol.ts';
-import { open } from '../connection.ts';
+import type { Mini, Row } from '../../protocol.ts';
 import { Age, CommandLine, State } from '../parts/marks.tsx';
 import { linkTo, search, wordsOf } from '../place.ts';
 import { counted } from '../words.ts';
 import { LongList } from './long-list.tsx';
 import { Meters } from './meters.tsx';
-
-const keyOf = ({ namespace, name, kind }: Ref) => `${namespace} ${name} ${kind}`;
-const known = new Map<string, Row>();
-const state = signal({ isComplete: false });
-
-function take({ isFirst, isComplete, changed, removed }: RowsPatch): void {
-  if (isFirst) known.clear();
-  for (const ref of removed) known.delete(keyOf(ref));
-  for (const row of changed) known.set(keyOf(row), row);
-  state.value = { isComplete };
-}
-
-// Also while another page is shown: the way back takes no time.
-open('rows', {}, { data: take });
-
-const TONES = { bad: 0, wait: 1, ok: 2, rest: 3 };
-const isSet = ({ kind }: Ref) => kind === 'StatefulSet' || kind === 'OrdinalSet';
-const compare = (left: string, right: string) => (left < right ? -1 : left > right ? 1 : 0);
-
-const sorted = computed(() => ({
-  ...state.value,
-  rows: [...known.values()].sort(
-    (a, b) =>
-      TONES[a.tone] - TONES[b.tone] ||
-      Number(isSet(b)) - Number(isSet(a)) ||
-      compare(a.namespace, b.namespace) ||
-      compare(a.name, b.name),
-  ),
-}));
+import { isSet, keyOf, sorted, TONES } from './rows.ts';
 
 /** By each word: of its name, namespace, kind or reason, or the name of one of its pods. */
 function found(rows: readonly Row[], text: string): readonly Row[] {

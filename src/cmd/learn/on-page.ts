@@ -1,0 +1,22 @@
+// `ordinal learn`: the lesson in a browser, on the page of `ordinal ui`.
+import { shellWord } from '../../base/shell-words.ts';
+import { servePage, type PageOptions } from '../ui/ui.ts';
+import type { LearnOptions } from './in-terminal.ts';
+import { startLessonCluster } from './lesson-cluster.ts';
+import { typed } from './lesson-text.ts';
+
+/** Resolves when it was interrupted, and its cluster is gone. Throws as `ordinal up` does. */
+export async function learnOnPage(options: LearnOptions & PageOptions): Promise<void> {
+  const { step, runtime, port, open } = options;
+  const running = await startLessonCluster(runtime);
+  const { lesson, folder, kubeconfigPath } = running;
+  const entrance = `cd ${shellWord(folder)} && export KUBECONFIG=${shellWord(kubeconfigPath)}`;
+  try {
+    await servePage(
+      { kubeconfig: kubeconfigPath, namespace: 'default', port, open },
+      { lesson: { lesson, entrance, typed }, place: `#/learn/${step}` },
+    );
+  } finally {
+    await running.stop();
+  }
+}

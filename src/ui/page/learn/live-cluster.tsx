@@ -1,0 +1,38 @@
+// The lesson's cluster as it is at this moment: each workload as its row of mailboxes.
+import type { Ref } from '../../protocol.ts';
+import { useTopic } from '../connection.ts';
+import { sorted } from '../overview/rows.ts';
+import { go, refOf, wordsOf } from '../place.ts';
+import { Mailboxes } from '../workload/mailboxes.tsx';
+
+export function LiveCluster() {
+  // Not the worst first: nothing is to move but what has changed.
+  const rows = sorted.value.rows.toSorted((a, b) => a.name.localeCompare(b.name));
+  const volumes = useTopic('volumes', { search: '' }).data?.rows ?? [];
+  const left = volumes.filter(({ isLeft, set }) => isLeft && !set);
+  return (
+    <section class="stack live" aria-label="Your cluster">
+      <h2>Your cluster, live</h2>
+      {rows.length === 0 && <p class="card soft">Nothing runs in it.</p>}
+      {rows.map((row) => (
+        <Workload key={wordsOf(row).join('/')} target={refOf(row)} />
+      ))}
+      {left.length > 0 && (
+        <p class="card">Claims without a pod: {left.map(({ name }) => name).join(', ')}</p>
+      )}
+    </section>
+  );
+}
+
+function Workload({ target }: { target: Ref }) {
+  const { data: view } = useTopic('workload', target);
+  if (!view) return null;
+  return (
+    <div>
+      <p class="soft">
+        {view.kind} <b>{view.name}</b> · {view.summary}
+      </p>
+      <Mailboxes members={view.members} onChoose={() => go(...wordsOf(target))} />
+    </div>
+  );
+}

@@ -1,0 +1,33 @@
+// The rows of all workloads, the worst first. They are kept fresh on every page: the way back to
+// the first one takes no time.
+import { computed, signal } from '@preact/signals';
+import type { Ref, Row, RowsPatch } from '../../protocol.ts';
+import { open } from '../connection.ts';
+
+export const keyOf = ({ namespace, name, kind }: Ref) => `${namespace} ${name} ${kind}`;
+const known = new Map<string, Row>();
+const state = signal({ isComplete: false });
+
+function take({ isFirst, isComplete, changed, removed }: RowsPatch): void {
+  if (isFirst) known.clear();
+  for (const ref of removed) known.delete(keyOf(ref));
+  for (const row of changed) known.set(keyOf(row), row);
+  state.value = { isComplete };
+}
+
+open('rows', {}, { data: take });
+
+export const TONES = { bad: 0, wait: 1, ok: 2, rest: 3 };
+export const isSet = ({ kind }: Ref) => kind === 'StatefulSet' || kind === 'OrdinalSet';
+const compare = (left: string, right: string) => (left < right ? -1 : left > right ? 1 : 0);
+
+export const sorted = computed(() => ({
+  ...state.value,
+  rows: [...known.values()].sort(
+    (a, b) =>
+      TONES[a.tone] - TONES[b.tone] ||
+      Number(isSet(b)) - Number(isSet(a)) ||
+      compare(a.namespace, b.namespace) ||
+      compare(a.name, b.name),
+  ),
+}));

@@ -1,0 +1,59 @@
+// The lesson of `ordinal learn` for the page: what it says, and its experiments while they run.
+import type { Command } from '../../explain/plan/command.ts';
+import type { LessonEvent } from '../../lesson/bench.ts';
+import type { Lesson } from '../../lesson/lesson.ts';
+import { MANIFESTS } from '../../lesson/manifests.ts';
+import { FAREWELL, STEPS, WELCOME } from '../../lesson/steps.ts';
+import type { TranscriptLine } from '../protocol.ts';
+import type { Handlers } from './topic.ts';
+
+export interface LessonOnPage {
+  readonly lesson: Lesson;
+  /** What points a terminal at its cluster and its manifests. */
+  readonly entrance: string;
+  /** As it is typed there. */
+  readonly typed: (command: Command) => string;
+}
+
+/** Experiments delete and break things: without a cluster of the lesson's own there are none. */
+export function lessonTopics(
+  own: LessonOnPage | undefined,
+): Handlers<'lesson' | 'prepare' | 'experiment'> {
+  if (!own) {
+    const none = () =>
+      Promise.reject(new Error('The lesson has a cluster of its own: ordinal learn opens it.'));
+    return { lesson: none, prepare: none, experiment: none };
+  }
+  const { lesson, entrance, typed } = own;
+  const lineOf = (event: LessonEvent): TranscriptLine => {
+    if (event.type === 'command') return { type: 'command', text: typed(event.command) };
+    if (event.type === 'output') return { type: 'output', text: event.lines.join('\n') };
+    return { type: 'happening', text: event.happening.message };
+  };
+  const experiments = STEPS.flatMap((step, at) =>
+    step.experiments.map(
+      ({ id, words, intro, manifests, question, choices, answer, mistake, moral }) => ({
+        id,
+        step: at + 1,
+        words,
+        intro,
+        question,
+        choices,
+        answer,
+        mistake,
+        moral,
+        manifests: manifests.map((name) => ({ name, text: MANIFESTS[name] })),
+      }),
+    ),
+  );
+  const titles = STEPS.map(({ title }) => title);
+  return {
+    lesson: (_, channel) =>
+      channel.send({ welcome: WELCOME, farewell: FAREWELL, entrance, titles, experiments }),
+    prepare: ({ id }) => lesson.prepare(id),
+    async experiment({ id }, channel) {
+      const findings = await lesson.run(id, (event) => void channel.send({ line: lineOf(event) }));
+      await channel.send({ findings });
+    },
+  };
+}

@@ -1,0 +1,38 @@
+// The lesson in a real browser. That all its claims hold is shown in the terminal (learn.test.ts).
+import { existsSync } from 'node:fs';
+import { expect, onTestFinished, test } from 'vitest';
+import { startBrowser, startPage } from '../../bench/open-page.mjs';
+import { STEPS } from '../../src/lesson/steps.ts';
+import { noBrowser, TestPage } from './browser.ts';
+import { describeUnless } from './server.ts';
+
+describeUnless(noBrowser, 'ordinal learn', () => {
+  test('asks for a guess, does it live, and throws its cluster away', async () => {
+    const [ui, browser] = await Promise.all([startPage(['learn', '--step', '3']), startBrowser()]);
+    onTestFinished(async () => void (await Promise.all([browser.close(), ui.stop()])));
+    const at = await TestPage.open(browser, ui.link);
+    const [first, second] = STEPS.slice(2).flatMap(({ experiments }) => experiments);
+    const { question = '', choices = [], answer = 0, claims = {}, moral = '' } = first ?? {};
+    const cluster = at.page.getByRole('region', { name: 'Your cluster' });
+    await at.sees(question);
+    await at.sees(/StatefulSet db .* 0 ready db-0 .* 1 ready db-1 .* 2 ready db-2/, cluster);
+    expect(await at.page.locator('main').innerText()).not.toContain(moral);
+
+    await at.button(choices.find((_, index) => index !== answer) ?? '').click();
+    await at.sees(`Not quite. ${choices[answer]}`);
+    for (const claim of Object.values(claims)) await at.sees(`seen ${claim}`);
+    await at.sees(/kubectl delete pod.db-1.* db-1 is ready/, at.page.getByRole('log'));
+    await at.isAccessible();
+    await at.fitsSmallWindow();
+    const folder = /^cd (\S+)/.exec((await at.page.locator('code').textContent()) ?? '')?.[1] ?? '';
+    expect(existsSync(folder)).toBe(true);
+
+    await at.page.getByRole('link', { name: 'Next' }).click();
+    await at.button(second?.choices[second.answer] ?? '').click();
+    await at.sees('Right.');
+    await at.go('learn/end');
+    await at.sees('You guessed 1 of 2 right.');
+    expect(at.faults).toEqual([]);
+    expect([await ui.stop(), existsSync(folder)]).toEqual([0, false]);
+  });
+});
