@@ -29,7 +29,7 @@ async function populate({ target, nodes }) {
 const counts = (page, pods) =>
   page.waitForFunction(
     (text) =>
-      /^All is well/.test(document.querySelector('h1')?.textContent) &&
+      document.querySelector('h1')?.textContent.startsWith('All is well') &&
       document.querySelector('h1').textContent.includes(text),
     ` ${pods.toLocaleString('en')} pods`,
     { timeout: 300_000 },
@@ -104,7 +104,11 @@ else {
   await withControlPlane({ command }, CONTROLLERS, async (plane) => {
     await populate(plane);
     const browser = await startBrowser();
-    await measure(await browser.newPage(), plane).finally(() => browser.close());
+    try {
+      await measure(await browser.newPage(), plane);
+    } finally {
+      await browser.close();
+    }
   });
 }
 process.exit();

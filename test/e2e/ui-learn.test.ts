@@ -15,13 +15,13 @@ describeUnless(noBrowser, 'ordinal learn', () => {
     const { question = '', choices = [], answer = 0, claims = {}, moral = '' } = first ?? {};
     const cluster = at.page.getByRole('region', { name: 'Your cluster' });
     await at.sees(question);
-    await at.sees(/StatefulSet db .* 0 ready db-0 .* 1 ready db-1 .* 2 ready db-2/, cluster);
     expect(await at.page.locator('main').innerText()).not.toContain(moral);
 
     await at.button(choices.find((_, index) => index !== answer) ?? '').click();
-    await at.sees(`Not quite. ${choices[answer]}`);
+    await at.sees(`Not quite. The answer: ${choices[answer]}`);
     for (const claim of Object.values(claims)) await at.sees(`seen ${claim}`);
     await at.sees(/kubectl delete pod.db-1.* db-1 is ready/, at.page.getByRole('log'));
+    await at.sees(/StatefulSet db .* 0 ready db-0 .* 1 ready db-1 .* 2 ready db-2/, cluster);
     await at.isAccessible();
     await at.fitsSmallWindow();
     const folder = /^cd (\S+)/.exec((await at.page.locator('code').textContent()) ?? '')?.[1] ?? '';

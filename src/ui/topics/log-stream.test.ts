@@ -41,7 +41,7 @@ test('a log that breaks off goes on where it was: no line twice, in UTC, without
       signal: closing.signal,
     },
   );
-  const afterASecond = async () => (await clock.advance(1000), queries.length);
+  const afterASecond = () => (clock.advance(1000), queries.length);
   await expect.poll(afterASecond).toBeGreaterThan(3);
   closing.abort();
   await streaming;

@@ -51,7 +51,10 @@ export async function streamLogs(sources: LogSources, channel: Channel<LogBatch>
     for (const run of current.values()) {
       if (begun.has(run.key)) continue;
       begun.add(run.key);
-      const goesOn = () => current.get(run.key)?.status.state?.running !== undefined;
+      // A log that could not be read is asked for again, though its container has ended.
+      const goesOn = () =>
+        current.has(run.key) &&
+        (current.get(run.key)?.status.state?.running !== undefined || notes.has(run.key));
       void follow(run, { sources, signal, onLine, goesOn, notes });
     }
     return BATCH_MS;
@@ -107,11 +110,13 @@ async function follow({ key, pod, status }: Run, following: Following): Promise<
       last = time;
       onLine({ ...names, time, text });
     };
-    await sources
-      .read({ ...names, namespace: namespaceOf(pod), query, onLine: take, signal })
-      .catch((error: unknown) => notes.set(key, `${names.pod}: ${errorMessage(error)}`));
+    await sources.read({ ...names, namespace: namespaceOf(pod), query, onLine: take, signal }).then(
+      () => notes.delete(key),
+      (error: unknown) => notes.set(key, `${names.pod}: ${errorMessage(error)}`),
+    );
     await sleep(sources.clock, RETRY_MS, signal);
   } while (!signal.aborted && !sources.previous && goesOn());
+  if (!sources.previous) notes.delete(key);
 }
 
 /** Colours and moves of the cursor are for terminals. */

@@ -131,8 +131,8 @@ const RUNNABLE = [
 ];
 
 /**
- * It needs no terminal, no file, and nothing to be filled in, which is written in capitals. What may
- * cost data is left to be typed: deleting anything but a pod, or that by force.
+ * It needs no terminal, no file, and nothing to be filled in, which is written in capitals. What
+ * may cost data is left to be typed: deleting anything but a pod, or that by force.
  */
 export function canRun({ args, ordinals }: Command): boolean {
   const hasBlank = args.some((word) => /\b[A-Z]{3,}\b/.test(word));

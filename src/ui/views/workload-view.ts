@@ -113,7 +113,7 @@ function roleOf(pod: Pod, set: AnySet | undefined): string | undefined {
 /** To foresee a rollout takes a plan for each member. */
 const FORESEEN_MEMBERS_MAX = 100;
 
-/** What the engine is still going to do to the members, once those that it has updated are ready. */
+/** What the engine is still going to do, once the members that it has updated are ready. */
 export function rolloutAhead(set: AnySet, { pods, facts }: Workload): Rollout | undefined {
   const isDone = pods.length === set.spec?.replicas && !isUpdating(set, pods);
   const size = Math.max(pods.length, set.spec?.replicas ?? 1);

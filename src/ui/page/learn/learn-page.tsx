@@ -140,14 +140,16 @@ function Outcome(props: { experiment: ExperimentView; attempt: Attempt; next: st
   const { id, choices, answer, mistake, moral } = props.experiment;
   const { guess, findings, error } = props.attempt;
   const card = useRef<HTMLDivElement>(null);
-  useEffect(() => void card.current?.scrollIntoView({ block: 'nearest' }), [findings]);
+  useEffect(() => {
+    card.current?.scrollIntoView({ block: 'nearest' });
+  }, [findings]);
   if (!findings && error === undefined) return <p class="soft">It is being done, for real…</p>;
   return (
     <div ref={card} class={`verdict ${guess === answer ? 'ok' : 'wait'}`}>
       <Failure error={error} />
       {findings && (
         <p class="says">
-          <b>{guess === answer ? 'Right.' : 'Not quite.'}</b> {choices[answer]}
+          <b>{guess === answer ? 'Right.' : 'Not quite.'}</b> The answer: {choices[answer]}
         </p>
       )}
       {findings?.map(({ claim, holds }) => (
@@ -173,7 +175,9 @@ function Outcome(props: { experiment: ExperimentView; attempt: Attempt; next: st
 
 function Transcript({ attempt, entrance }: { attempt: Attempt | undefined; entrance: string }) {
   const box = useRef<HTMLDivElement>(null);
-  useEffect(() => box.current?.scrollTo({ top: box.current.scrollHeight }), [attempt?.lines]);
+  useEffect(() => {
+    box.current?.scrollTo({ top: box.current.scrollHeight });
+  }, [attempt?.lines]);
   if (!attempt) return null;
   return (
     <section class="card stack" aria-label="What was done">
