@@ -5,6 +5,8 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
   ls: ['list', 'clusters'],
   status: ['info', 'ps', 'state'],
   why: ['explain', 'reason'],
+  watch: ['events', 'follow', 'tail'],
+  learn: ['tutorial', 'tour', 'lesson'],
   plan: ['diff', 'preview'],
   mend: ['fix', 'heal', 'repair'],
   example: ['examples', 'sample', 'samples', 'template'],

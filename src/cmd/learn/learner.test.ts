@@ -30,6 +30,6 @@ test('a script has one line for each question, and may end before the lesson doe
 test('a pipe that stays silent holds nothing up', async () => {
   const { clock, learner } = learnerAt(false);
   const guess = learner.guess(3);
-  await clock.advance(3000);
+  clock.advance(3000);
   expect(await guess).toBeUndefined();
 });

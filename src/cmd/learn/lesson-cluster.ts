@@ -39,7 +39,11 @@ export async function startLessonCluster(runtime: string): Promise<RunningLesson
       },
     };
     const lesson = await startLesson(cluster, { clock: systemClock, random: systemRandom });
-    return { lesson, folder, kubeconfigPath, stop: () => lesson.stop().finally(() => tied.stop()) };
+    const stop = async () => {
+      await lesson.stop();
+      await tied.stop();
+    };
+    return { lesson, folder, kubeconfigPath, stop };
   } catch (error) {
     await tied.stop();
     throw error;
