@@ -5,14 +5,16 @@ import { once } from 'node:events';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { decode, encode, type Answer } from 'dns-packet';
 import { afterEach, describe, expect, test } from 'vitest';
-import { systemClock } from '../base/clock.ts';
+import { steadyMs, systemClock } from '../base/clock.ts';
 import { silentLogger } from '../base/logger.ts';
 import { ManualClock } from '../base/manual-clock.ts';
 import { systemRandom } from '../base/random.ts';
-import { createForwarder, type Resolver } from './forwarder.ts';
+import { readQuery, type Query } from './answer.ts';
+import { createForwarder, type Forwarder, type Resolver } from './forwarder.ts';
 import { hostsRecords } from './machine-names.ts';
 import { withHostsFile } from './machine-resolver.ts';
 import type { DnsRecord } from './record.ts';
+import { answerTo } from './resolve.ts';
 import { createDnsServer } from './server.ts';
 import { readMessages, withLength } from './tcp-messages.ts';
 import { Zone } from './zone.ts';
@@ -137,13 +139,12 @@ describe('names that are not ours', () => {
   test('a resolver that ignores questions for IPv6 keeps nobody waiting', async () => {
     const resolver = await startResolver((_, type) => (type === 'A' ? ['192.0.2.1'] : undefined));
     const { client } = await startServer([resolver]);
-    const beforeMs = performance.now();
     const both = [client.resolve4('web.test'), client.resolve6('web.test')];
+    // Who had waited for the resolver to the end would have got SERVFAIL.
     expect(await Promise.allSettled(both)).toMatchObject([
       { value: ['192.0.2.1'] },
       { reason: { code: 'ENODATA' } },
     ]);
-    expect(performance.now() - beforeMs).toBeLessThan(5000); // what programs wait themselves
   });
 
   test('an alias of ours is followed to where it leads', async () => {
@@ -212,4 +213,33 @@ test('a silent resolver costs time once, then the others are asked first', async
   expect(sent).toEqual([1, 2, 2, 1]);
   forwarder.stop();
   expect(await later).toBeUndefined();
+});
+
+test.each([
+  ['just before', -200, 'NOERROR', 1000],
+  ['meanwhile', 200, 'NOERROR', 1000],
+  ['only by the next resolver', 1600, 'NOERROR', 2000],
+  ['long ago', -5000, 'SERVFAIL', 6000],
+])('IPv6 is ignored, and another question answered %s', async (_, otherMs, rcode, afterMs) => {
+  const clock = new ManualClock();
+  const askedMs = steadyMs(clock);
+  const forwarder: Forwarder = {
+    forward: () => new Promise((end) => clock.schedule(6000, () => end(undefined))),
+    get answeredMs() {
+      return steadyMs(clock) >= askedMs + otherMs ? askedMs + otherMs : -Infinity;
+    },
+    stop: () => {},
+  };
+  const message = encode({ type: 'query', id: 5, questions: [{ name: 'web.test', type: 'AAAA' }] });
+  const options = { zone: new Zone('cluster.local'), forwarder, clock };
+  let answer: Buffer | undefined;
+  void answerTo(options, readQuery(message) as Query, { message, transport: 'udp' }).then(
+    (bytes) => (answer = bytes),
+  );
+  for (let step = 0; step < 100 && answer === undefined; step++) {
+    clock.advance(100);
+    await new Promise(setImmediate);
+  }
+  expect(steadyMs(clock) - askedMs).toBe(afterMs);
+  expect(decode(answer as Buffer)).toMatchObject({ rcode, answers: [] });
 });

@@ -66,7 +66,7 @@ class ResolverClient implements Forwarder {
   readonly #pending = new Map<number, Pending>();
   /** Until when resolvers are taken for dead. */
   readonly #silent = new Map<string, number>();
-  answeredMs = -1;
+  answeredMs = -Infinity;
 
   constructor(options: ForwarderOptions) {
     this.#options = options;

@@ -68,20 +68,25 @@ async function resolve(
   return known ?? errorResponse(query, 'SERVFAIL');
 }
 
-/** Gives up on an answer when the resolvers answer other questions meanwhile. */
+/**
+ * Gives up on an answer when the resolvers answer other questions. The one for IPv4 may have been
+ * answered just before this one came, or only by the next resolver.
+ */
 async function unlessIgnored(
   { clock, forwarder }: ResolveOptions,
   answer: Promise<Buffer | undefined>,
 ): Promise<Buffer | 'ignored' | undefined> {
-  const askedMs = steadyMs(clock);
-  let timer: Timer | undefined;
-  const patience = new Promise<'late'>((done) => {
-    timer = clock.schedule(IPV6_PATIENCE_MS, () => done('late'));
-  });
-  const first = await Promise.race([answer, patience]);
-  timer?.cancel();
-  if (first !== 'late') return first;
-  return (forwarder?.answeredMs ?? -1) >= askedMs ? 'ignored' : await answer;
+  const sinceMs = steadyMs(clock) - IPV6_PATIENCE_MS;
+  for (;;) {
+    let timer: Timer | undefined;
+    const patience = new Promise<'late'>((done) => {
+      timer = clock.schedule(IPV6_PATIENCE_MS, () => done('late'));
+    });
+    const first = await Promise.race([answer, patience]);
+    timer?.cancel();
+    if (first !== 'late') return first;
+    if (forwarder && forwarder.answeredMs >= sinceMs) return 'ignored';
+  }
 }
 
 async function followed(

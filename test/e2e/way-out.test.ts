@@ -119,9 +119,11 @@ describeWithPods('the way out', () => {
     test('a name whose IPv6 address nobody tells', async () => {
       pods.machine.resolvConf();
       await until('both are asked', async () => (await pods.addressOf('elsewhere.test')) === '');
-      const beforeMs = performance.now();
-      expect((await pods.exec(['getent', 'ahosts', 'no-ipv6.test'])).split(' ')[0]).toBe(WEB);
-      expect(performance.now() - beforeMs).toBeLessThan(5000); // what glibc would wait
+      // Who had waited for the resolvers to the end would have got SERVFAIL.
+      const program = `const dns = new (require('node:dns').promises.Resolver)({ timeout: 20_000 });
+        Promise.all([dns.resolve4('no-ipv6.test'), dns.resolve6('no-ipv6.test').catch((e) => e.code)])
+          .then((both) => console.log(both.join(' ')))`;
+      expect(await pods.exec([process.execPath, '--eval', program])).toBe(`${WEB} ENODATA\n`);
     });
 
     test('port 80 is free to who is not root', async () => {
