@@ -147,7 +147,8 @@ async function bringToSize(
 ): Promise<unknown> {
   const related = context.relatedPods(owner);
   const nowMs = context.clock.now();
-  const plan = planReplicas({ replicas: replicasOf(owner), active, related, nowMs });
+  const [replicas, minReadySeconds] = [replicasOf(owner), owner.spec?.minReadySeconds];
+  const plan = planReplicas({ replicas, active, related, minReadySeconds, nowMs });
   try {
     await carryOut(owner, plan, context);
     return undefined;

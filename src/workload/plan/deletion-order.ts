@@ -2,7 +2,7 @@
 import type { Pod } from '../../api/generated/types.ts';
 import { uidOf } from '../../api/meta/object.ts';
 import { parseTime } from '../../base/time.ts';
-import { isReady, readySinceMs } from './pod-state.ts';
+import { isAvailable, isReady, readySinceMs } from './pod-state.ts';
 
 const PHASES = ['Pending', 'Unknown', 'Running'];
 const COST_ANNOTATION = 'controller.kubernetes.io/pod-deletion-cost';
@@ -12,6 +12,8 @@ const COST_MAX = 2 ** 31 - 1;
 export interface DeletionContext {
   /** Absent: ages are compared to the second, not by magnitude. */
   readonly nowMs?: number | undefined;
+  /** Of the owner; counts only with `nowMs`. */
+  readonly minReadySeconds?: number | undefined;
   /** Pods of the same kind on the node of this one: where there are many, one goes first. */
   readonly neighbours?: (pod: Pod) => number;
 }
@@ -39,6 +41,10 @@ const ORDER: readonly Compare[] = [
   by((pod) => PHASES.indexOf(pod.status?.phase ?? 'Pending')),
   by((pod) => (isReady(pod) ? 1 : 0)),
   by(deletionCost),
+  // Kubernetes does not ask this, and may leave a Deployment fewer available pods than it allows.
+  by((pod, { nowMs, minReadySeconds = 0 }) =>
+    nowMs !== undefined && isAvailable(pod, { minReadySeconds, nowMs }) ? 1 : 0,
+  ),
   by((pod, { neighbours }) => -(neighbours?.(pod) ?? 0)),
   (left, right, { nowMs }) =>
     isReady(left) && isReady(right)

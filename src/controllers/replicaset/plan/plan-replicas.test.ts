@@ -74,6 +74,13 @@ test('where many pods of the same owner are, one goes first', () => {
   expect(removed([here, there], 1, [here, there, sibling])).toEqual(['there']);
 });
 
+test('a pod that is not available yet goes before one that is, wherever they are', () => {
+  const crowded = ['one', 'two'].map((name) => podOf(name, { readySeconds: 40 }));
+  const active = [...crowded, podOf('new', { readySeconds: 10, node: 'b' })];
+  const question = { replicas: 2, active, related: active, minReadySeconds: 30, nowMs: NOW_MS };
+  expect(planReplicas(question).remove.map(nameOf)).toEqual(['new']);
+});
+
 const set: ReplicaSet = {
   apiVersion: 'apps/v1',
   kind: 'ReplicaSet',

@@ -11,6 +11,7 @@ export interface ReplicaQuestion {
   readonly active: readonly Pod[];
   /** Pods of all replica sets of the same owner: an old one makes room where new ones are. */
   readonly related: readonly Pod[];
+  readonly minReadySeconds?: number | undefined;
   readonly nowMs: number;
 }
 
@@ -20,7 +21,7 @@ export interface ReplicaPlan {
 }
 
 export function planReplicas(question: ReplicaQuestion): ReplicaPlan {
-  const { replicas, active, related, nowMs } = question;
+  const { replicas, active, related, minReadySeconds, nowMs } = question;
   const missing = replicas - active.length;
   if (missing >= 0) return { create: Math.min(missing, BURST_MAX), remove: [] };
   const onNode = new Map<string, number>();
@@ -28,7 +29,7 @@ export function planReplicas(question: ReplicaQuestion): ReplicaPlan {
     onNode.set(nodeOf(pod), (onNode.get(nodeOf(pod)) ?? 0) + 1);
   }
   const neighbours = (pod: Pod) => onNode.get(nodeOf(pod)) ?? 0;
-  const ordered = inDeletionOrder(active, { nowMs, neighbours });
+  const ordered = inDeletionOrder(active, { nowMs, minReadySeconds, neighbours });
   return { create: 0, remove: ordered.slice(0, Math.min(-missing, BURST_MAX)) };
 }
 
