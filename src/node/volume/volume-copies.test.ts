@@ -49,7 +49,7 @@ test('none is begun that would fill the disk', async () => {
   const tool = (name: string, script: string) =>
     writeFileSync(join(tools, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   mkdirSync(tools);
-  tool('df', 'echo Avail; echo 2048');
+  tool('stat', 'echo 2048');
   tool('cp', '[ "$1" != --reflink=always ] && exec /bin/cp "$@"');
   write('one', 'x'.repeat(1.5 * 2 ** 20));
   const onFullDisk = volumeCopier(commandRunner(['env', `PATH=${tools}:${process.env['PATH']}`]));

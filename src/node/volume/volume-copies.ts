@@ -68,11 +68,23 @@ shares_blocks() {
   rm -rf "$1.new"
   return "$shared"
 }
-need() { needed=$((needed + $(du -sk "$3" | cut -f 1))); }
+keeps_holes() { cp --help 2>&1 | grep -q sparse; } # that of BusyBox fills them
+need() {
+  if [ "$1" = disk ] && ! keeps_holes; then needed=$((needed + $(stat -c %s "$3") / 1024))
+  else needed=$((needed + $(du -sk "$3" | cut -f 1))); fi
+}
+now_ms() {
+  ns=$(date +%s%N) # BusyBox may not know %N
+  case $ns in
+    ???????????????????) echo $((ns / 1000000));;
+    *) read -r up _ </proc/uptime && echo "\${up%.*}\${up#*.}0";;
+  esac
+}
 has_room() {
   needed=0
   shares_blocks "$4" || each need "$@"
-  free=$(df -k --output=avail "\${4%/*}" | tail -n 1)
+  free=$(stat -f -c '%a * %S / 1024' "\${4%/*}") || return 1
+  free=$(($free))
   [ "$needed" -gt $((free / 10 * 9)) ] || return 0
   echo "it takes $((needed / 1024)) MiB, and the machine's disk has only $((free / 1024)) MiB left" >&2
   return 1
@@ -87,11 +99,11 @@ trap 'each thaw "$@"' EXIT
 trap 'exit 1' HUP INT TERM
 has_room "$@" || exit 1 # a disk that is full to the brim harms all that write to it
 each flush "$@" # most of it while writers go on
-began=$(date +%s%N)
+began=$(now_ms)
 each freeze "$@" && each copy "$@" || exit 1
 each thaw "$@"
-ended=$(date +%s%N)
-each keep "$@" && echo $(((ended - began) / 1000000))`;
+ended=$(now_ms)
+each keep "$@" && echo $((ended - began))`;
 
 export type CopyVolumes = (copies: readonly VolumeCopy[]) => Promise<CopyReport>;
 
