@@ -119,6 +119,19 @@ describe('OS-410: volumes that grow only when their pods start anew', () => {
     expect([actions, reason]).toEqual([[], 'Updating']);
   });
 
+  it.each([
+    ['before it was held', 0],
+    ['after it was held', 3_601_000],
+  ])('a clock that was put back %s holds nothing up', (_, heldInMs) => {
+    const set = buildOrdinalSet({ replicas: 1 });
+    const claims = [held(0, { sinceMs: NOW_MS + heldInMs })];
+    const member = (ms: number) => [bornAt(buildMember(set, 0), ms)];
+    expect(grown(set, member(NOW_MS + 3_600_000), { claims }).actions).toEqual([
+      'delete web-0 (update)',
+    ]);
+    expect(grown(set, member(NOW_MS + 1000), { claims }).actions).toEqual([]);
+  });
+
   it('one that does not work is replaced at once, and none of a paused set', () => {
     const set = buildOrdinalSet();
     const pods = old(set).with(0, bornAt(buildMember(set, 0, { state: 'unready' }), 0));

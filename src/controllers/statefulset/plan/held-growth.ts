@@ -4,7 +4,7 @@ import type { PersistentVolumeClaim, Pod } from '../../../api/generated/types.ts
 import { findCondition } from '../../../api/meta/conditions.ts';
 import { nameOf } from '../../../api/meta/object.ts';
 import { LOCAL_PROVISIONER } from '../../../api/storage/volume-disk.ts';
-import { parseTime } from '../../../base/time.ts';
+import { liesAhead, parseTime } from '../../../base/time.ts';
 import { claimNames } from './claims.ts';
 import type { Snapshot } from './snapshot.ts';
 
@@ -18,21 +18,26 @@ export function isGrowthHeld({ status }: PersistentVolumeClaim): boolean {
 }
 
 /** From when on the claim is known to wait for a restart; undefined: its pod is new since. */
-function restartMs(claim: PersistentVolumeClaim, pod: Pod): number | undefined {
+function restartMs(claim: PersistentVolumeClaim, pod: Pod, nowMs: number): number | undefined {
   const held = findCondition(claim.status?.conditions, 'FileSystemResizePending');
   const heldMs = parseTime(held?.lastTransitionTime);
   const startMs = parseTime(pod.metadata.creationTimestamp);
-  if (heldMs === undefined || startMs === undefined || startMs > heldMs) return undefined;
+  if (heldMs === undefined || startMs === undefined) return undefined;
+  // What lies ahead was before the clock was put back, and so before all that does not.
+  const [isHeldOld, isPodOld] = [liesAhead(heldMs, nowMs), liesAhead(startMs, nowMs)];
+  if (isHeldOld === isPodOld ? startMs > heldMs : isHeldOld) return undefined;
+  if (isHeldOld) return nowMs;
   const isOurs = claim.metadata.annotations?.[PROVISIONER] === LOCAL_PROVISIONER;
   return isOurs ? heldMs : heldMs + OTHERS_MS;
 }
 
-function restartsOf({ set, heldGrowth = [] }: Snapshot, pod: Pod, ordinal: number): number[] {
+function restartsOf(snapshot: Snapshot, pod: Pod, ordinal: number): number[] {
+  const { set, heldGrowth = [], nowMs } = snapshot;
   if (heldGrowth.length === 0 || set.kind !== 'OrdinalSet') return [];
   const names = claimNames(set, ordinal);
   return heldGrowth
     .filter((claim) => names.includes(nameOf(claim)))
-    .map((claim) => restartMs(claim, pod))
+    .map((claim) => restartMs(claim, pod, nowMs))
     .filter((ms) => ms !== undefined);
 }
 

@@ -4,7 +4,7 @@ import type { Pod } from '../../../api/generated/types.ts';
 import { matches } from '../../../api/meta/labels.ts';
 import { nameOf, uidOf } from '../../../api/meta/object.ts';
 import type { AnySet } from '../../../api/ordinal/any-set.ts';
-import { parseTime } from '../../../base/time.ts';
+import { liesAhead, parseTime } from '../../../base/time.ts';
 import { isRunningReady } from '../../../workload/plan/pod-state.ts';
 import { parsedSelector } from '../../../workload/plan/selector.ts';
 import { ordinalOf } from './identity.ts';
@@ -70,5 +70,6 @@ function callsBefore({ set }: Snapshot, pod: Pod, why: Why): HookCall[] {
 function isDone({ nowMs }: Snapshot, { metadata }: Pod, { mark }: HookCall): boolean {
   if (metadata.annotations?.[HOOK_DONE] !== mark) return false;
   const doneMs = parseTime(metadata.annotations[HOOK_DONE_AT]);
-  return !mark.startsWith(HAND_OVER) || doneMs === undefined || nowMs - doneMs < HANDED_OVER_MS;
+  if (!mark.startsWith(HAND_OVER) || doneMs === undefined) return true;
+  return nowMs - doneMs < HANDED_OVER_MS && !liesAhead(doneMs, nowMs);
 }

@@ -189,6 +189,20 @@ describe('OS-312: scaling down', () => {
     },
   );
 
+  it('a member is broken after 30 s, or since before the clock was put back', () => {
+    const set = buildOrdinalSet({ replicas: 3 });
+    const unreadySince = (ms: number) => {
+      const pods = members(set, ['ready', 'unready', 'ready', 'ready']);
+      const lastTransitionTime = new Date(ms).toISOString();
+      const conditions = [{ type: 'Ready', status: 'False', lastTransitionTime }];
+      const broken = { ...(pods[1] as Pod), status: { phase: 'Running', conditions } };
+      return inTurn(set, pods.with(1, broken)).after;
+    };
+    expect(unreadySince(NOW_MS - 29_000)).toEqual([]);
+    expect(unreadySince(NOW_MS - 30_000)).toEqual(['evict web-3 (condemned)']);
+    expect(unreadySince(NOW_MS + 3_600_000)).toEqual(['evict web-3 (condemned)']);
+  });
+
   it('OS-322: the next one goes when the one before has gone, or its node is lost', () => {
     const set = buildOrdinalSet({ ...parallel, replicas: 3 });
     const pods = members(set, ['ready', 'ready', 'ready', 'ready', 'terminating']);

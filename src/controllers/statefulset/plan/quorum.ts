@@ -5,7 +5,7 @@ import type { Pod } from '../../../api/generated/types.ts';
 import { findCondition } from '../../../api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../../../api/meta/object.ts';
 import type { AnySet } from '../../../api/ordinal/any-set.ts';
-import { parseTime } from '../../../base/time.ts';
+import { liesAhead, parseTime } from '../../../base/time.ts';
 import { shareOf } from '../../../workload/plan/share.ts';
 import { heirWait } from './departures.ts';
 import { endPod, HOOK_DONE, isLeaving } from './hooks.ts';
@@ -100,7 +100,7 @@ export function keepQuorum(
   const isMissing = (other: Pod) => !well.some((member) => member.pod === other);
   const missing = outgoing.find((other) => isMissing(other) && !heirWait(snapshot, slots, other));
   const isShort = well.length <= atRest && outgoing.includes(pod) && !missing;
-  const brokenMs = isShort ? brokenAtMs(slots) : Infinity;
+  const brokenMs = isShort ? brokenAtMs(slots, snapshot.nowMs) : Infinity;
   const left = brokenMs <= snapshot.nowMs ? withoutNext : atRest;
   // Who leaves is not evicted: the budget counts it out before it begins.
   const leaves = first.actions[0]?.type === 'run-hook' && first.actions[0].call.mark === 'leave';
@@ -129,12 +129,13 @@ export function keepQuorum(
 }
 
 /** From when on nobody waits any more for the members that stay to get ready (OS-312). */
-function brokenAtMs(slots: readonly Slot[]): number {
+function brokenAtMs(slots: readonly Slot[], nowMs: number): number {
   const since = slots.map(({ pod, isGoing }) => {
     if (!pod || isGoing) return Infinity;
     const ready = findCondition(pod.status?.conditions, 'Ready');
     if (ready?.status === 'True') return -Infinity;
-    return parseTime(ready?.lastTransitionTime ?? pod.metadata.creationTimestamp) ?? -Infinity;
+    const sinceMs = parseTime(ready?.lastTransitionTime ?? pod.metadata.creationTimestamp);
+    return sinceMs === undefined || liesAhead(sinceMs, nowMs) ? -Infinity : sinceMs;
   });
   return Math.max(...since) + BROKEN_MS;
 }
