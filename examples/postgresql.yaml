@@ -89,6 +89,8 @@ spec:
       labels: { app: postgresql }
     spec:
       serviceAccountName: postgresql
+      # As process 1 Patroni 3.0 logs from a signal handler, and now and then hangs there for good.
+      shareProcessNamespace: true
       securityContext: # not root; fsGroupChangePolicy leaves the data to their owner alone
         { runAsUser: 65534, runAsGroup: 65534, fsGroup: 65534, fsGroupChangePolicy: OnRootMismatch }
       containers:
