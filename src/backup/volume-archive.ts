@@ -35,12 +35,21 @@ const piped = (first: string, second: string) =>
   `exec 4>&1; code=$( { { ${first}; echo $? >&3; } | ${second} >&4 || echo 1 >&3; } 3>&1 )
 set -- $code; [ "$1" = 0 ] && [ $# = 1 ]`;
 
+/** Asked before anything is read, or removed: the programs of BusyBox lack the options. */
+const NEEDS: Readonly<Record<VolumeFiles['kind'], string>> = {
+  tar: `case $(tar --version 2>&1) in *'GNU tar'*) ;; *)
+  echo 'there is no GNU tar (Alpine: apk add tar)' >&2; exit 127;; esac`,
+  raw: `case $(dd --help 2>&1) in *sparse*) ;; *)
+  echo 'there is no dd that leaves holes (Alpine: apk add coreutils)' >&2; exit 127;; esac`,
+};
+
 type Packing = Pick<VolumeFiles, 'kind' | 'compression'>;
 
 /** Writes the archive of the volume at `path` to standard output. */
 export function packScript(path: string, { kind, compression }: Packing): string {
-  const read = kind === 'raw' ? `cat ${path}` : `${TAR_CREATE} --file=- --directory=${path} .`;
-  return piped(read, COMPRESS[compression]);
+  if (kind === 'raw') return piped(`cat ${path}`, COMPRESS[compression]);
+  const read = `${TAR_CREATE} --file=- --directory=${path} .`;
+  return `${NEEDS.tar}\n${piped(read, COMPRESS[compression])}`;
 }
 
 /** Fills an empty volume with an archive from standard input, or `replaces` what is in one. */
@@ -55,6 +64,7 @@ export function unpackScript(
       ? [`${WRITE} of=${path}`, `sync ${path}`]
       : [`${TAR_EXTRACT} --file=- --directory=${path}`, `sync -f ${path}`];
   return `command -v ${program} >/dev/null || { echo 'there is no program ${program}' >&2; exit 127; }
+${NEEDS[kind]}
 ${kind === 'raw' ? wipe(path) : replaces ? empty(path) : ''}{ ${piped(DECOMPRESS[compression], write)}; } && ${flush}`;
 }
 
