@@ -37,15 +37,6 @@ COMP_WORDS=(ordinal ${list}); COMP_CWORD=${words.length}; _ordinal; printf '%s\\
   return stdout.split('\n').filter((line) => line !== '');
 }
 
-test('bash: commands, options, choices and files', () => {
-  expect(bash('')).toEqual(['up', 'shell', 'help', '--help', '--version']);
-  expect(bash('u')).toEqual(['up']);
-  expect(bash('up', '--d')).toEqual(['--data-dir', '--detach']);
-  expect(bash('up', '--runtime', '')).toEqual(['auto', 'process']);
-  expect(bash('up', '--data-dir', 'my')).toEqual(['my file']);
-  expect(bash('shell', 'a')).toEqual(['ash']);
-});
-
 const has = (shell: string) => run(shell, '-c', 'true').status === 0;
 
 /** Asks a shell that this machine may lack. */
@@ -55,6 +46,15 @@ function testIn(shell: string, name: string, body: () => void): void {
     process.stderr.write(`skipped: no ${shell}\n`);
   test.skipIf(!isThere && process.env['NOTHING_MISSING'] !== 'true')(`${shell}: ${name}`, body);
 }
+
+testIn('bash', 'commands, options, choices and files', () => {
+  expect(bash('')).toEqual(['up', 'shell', 'help', '--help', '--version']);
+  expect(bash('u')).toEqual(['up']);
+  expect(bash('up', '--d')).toEqual(['--data-dir', '--detach']);
+  expect(bash('up', '--runtime', '')).toEqual(['auto', 'process']);
+  expect(bash('up', '--data-dir', 'my')).toEqual(['my file']);
+  expect(bash('shell', 'a')).toEqual(['ash']);
+});
 
 testIn('fish', 'commands, options and choices', () => {
   const offered = (line: string) => {

@@ -4,7 +4,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { missingTools } from '../../src/node/runtime/command-runner.ts';
+import { skipWithout } from '../../src/node/runtime/needs-tools.fixture.ts';
 import { at } from '../source-files.ts';
 import { runCommand } from './kubectl.ts';
 import { describeWithKubectl, ordinal } from './server.ts';
@@ -12,6 +14,8 @@ import { until } from './until.ts';
 
 /** Another one than people have in use. */
 const PORT = 18_080;
+/** Where there is no bash, sh is that of BusyBox. */
+const SHELL = missingTools(['bash']).length > 0 ? 'sh' : 'bash';
 const LOOK = `echo "page of $(curl -s --retry 20 --retry-delay 1 --retry-all-errors localhost:${PORT})"`;
 
 /** The commands of a part of a document. */
@@ -36,7 +40,7 @@ describeWithKubectl('the first steps of the documents', () => {
     no_proxy: 'localhost,127.0.0.1',
   };
   const shell = async (script: string) => {
-    const words = ['bash', '-euo', 'pipefail', '-c', script];
+    const words = [SHELL, '-euo', 'pipefail', '-c', script];
     const { code, stdout, stderr } = await runCommand(words, {
       env,
       cwd: home,
@@ -46,6 +50,7 @@ describeWithKubectl('the first steps of the documents', () => {
     return stdout;
   };
 
+  beforeEach((context) => skipWithout(context, ['curl']));
   beforeAll(() => {
     mkdirSync(bin);
     const program = fileURLToPath(new URL('../../bin/ordinal.js', import.meta.url));

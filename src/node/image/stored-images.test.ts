@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { skipWithout } from '../runtime/needs-tools.fixture.ts';
 import { ManualClock } from '../../base/manual-clock.ts';
 import { present } from '../../base/assert.ts';
 import { silentLogger } from '../../base/logger.ts';
@@ -13,6 +14,8 @@ import type { StoredImage } from './store/image-records.ts';
 import { recordContainer } from './store/container-record.fixture.ts';
 import { openImageStore, type ImageStore } from './store/image-store.ts';
 import { createStoredImages } from './stored-images.ts';
+
+beforeEach((context) => skipWithout(context, ['tar']));
 
 const HOUR_MS = 3_600_000;
 

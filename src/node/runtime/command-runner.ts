@@ -122,7 +122,7 @@ export function shellExitCode(code: number | null, signal: string | null): numbe
 }
 
 /** Those of BusyBox have the names, but not the options that we need. */
-const NOT_OF_BUSYBOX = ['ip', 'nsenter', 'setpriv', 'tar', 'unshare'];
+const NOT_OF_BUSYBOX = ['fallocate', 'ip', 'nsenter', 'setpriv', 'tar', 'unshare'];
 
 /** The names among `tools` that no directory of the tool path has. */
 export function missingTools(tools: readonly string[]): string[] {

@@ -4,6 +4,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { ManualClock } from '../../base/manual-clock.ts';
 import { silentLogger } from '../../base/logger.ts';
 import { commandRunner } from './command-runner.ts';
+import { skipWithout } from './needs-tools.fixture.ts';
 import { ContainerLog } from './container-log.ts';
 import { temporaryDirectory, waitFor } from './runtime-test-kit.ts';
 
@@ -125,7 +126,8 @@ describe('ContainerLog', () => {
     again.close();
   });
 
-  test('gives disk space of consumed output back', async () => {
+  test('gives disk space of consumed output back', async (context) => {
+    skipWithout(context, ['fallocate']);
     const log = open();
     const file = join(dir, 'out');
     write('out', `${'x'.repeat(1023)}\n`.repeat(10 * 1024));

@@ -119,15 +119,15 @@ export function execTests(context: RuntimeTestContext): void {
 
   test('of many sizes that a terminal is given at once, the last one stays', async () => {
     const { runtime } = context;
-    const script = 'until stty size | grep "^1 "; do :; done; read line; stty size';
+    const script = 'until stty size | grep "^2 "; do :; done; read line; stty size';
     const argv = ['sh', '-c', script];
     const session = await runtime.exec(await running(), { argv, stdin: true, tty: true });
     const output = collected(session);
-    for (let rows = 12; rows >= 1; rows--) session.resize(80, rows);
-    await waitFor('the last size', () => output.stdout.includes('1 80'));
+    for (let rows = 13; rows >= 2; rows--) session.resize(80, rows);
+    await waitFor('the last size', () => output.stdout.includes('2 80'));
     session.stdin?.write('\n');
     await session.exitCode;
-    expect(output.stdout.trimEnd()).toMatch(/\n1 80$/);
+    expect(output.stdout.trimEnd()).toMatch(/\n2 80$/);
   });
 
   test('attach shows what comes from now on and writes to stdin', async () => {

@@ -91,7 +91,8 @@ function lifeTests(context: RuntimeTestContext): void {
 
   test('it starts in its working directory with SIGINT, SIGQUIT and SIGPIPE alive', async () => {
     const { runtime, pod, harness } = context;
-    const script = 'pwd; grep -E "SigIgn" /proc/self/status';
+    // The shell of BusyBox leaves SIGQUIT ignored for its last command.
+    const script = 'pwd; grep -E "SigIgn" /proc/self/status; exit';
     const config = shellContainer(harness.dir, script, { workingDir: '/usr/lib' });
     const { stdout } = await runToEnd(runtime, pod, config);
     expect(stdout).toMatch(/^\/usr\/lib\nSigIgn:\s+0+\n$/);

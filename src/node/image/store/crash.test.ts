@@ -5,7 +5,8 @@ import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
 import { sleep, systemClock, type Clock } from '../../../base/clock.ts';
 import { seededRandom } from '../../../base/random.ts';
 import { OCI_CONFIG, OCI_LAYER, startMockRegistry } from '../registry/testing/mock-registry.ts';
@@ -13,6 +14,8 @@ import { commandRunner } from '../../runtime/command-runner.ts';
 import { archive, buildImage, type BuiltImage } from './archive-builder.ts';
 import { openImageStore, type ImageStore } from './image-store.ts';
 import { layerBench, OWN_NAMESPACE } from './overlay-test-kit.ts';
+
+beforeEach((context) => skipWithout(context, ['tar']));
 
 const ROUNDS = 10;
 /** Processes that work at once on one store, each killed at a moment of its own. */

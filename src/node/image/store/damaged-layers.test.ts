@@ -2,12 +2,15 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { createGzip, gzipSync } from 'node:zlib';
-import { expect, onTestFinished, test } from 'vitest';
+import { beforeEach, expect, onTestFinished, test } from 'vitest';
+import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
 import { missingTools } from '../../runtime/command-runner.ts';
 import { archive } from './archive-builder.ts';
 import { sha256 } from './digest.ts';
 import type { NewLayer } from './image-import.ts';
 import { layerBench, OWN_NAMESPACE } from './overlay-test-kit.ts';
+
+beforeEach((context) => skipWithout(context, ['tar']));
 
 const MIB = 2 ** 20;
 const limits = { layerBytes: 8 * MIB, layerEntries: 100 };

@@ -1,11 +1,14 @@
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { beforeEach, expect, onTestFinished, test } from 'vitest';
+import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
 import { ManualClock } from '../../../base/manual-clock.ts';
 import { archive, buildImage, importImage } from './archive-builder.ts';
 import { sha256 } from './digest.ts';
 import { openImageStore, type ImageStore, type ImageStoreOptions } from './image-store.ts';
 import { layerBench, namesOfImage, overlayTest, OWN_NAMESPACE } from './overlay-test-kit.ts';
+
+beforeEach((context) => skipWithout(context, ['tar']));
 
 const testImage = await overlayTest();
 

@@ -2,11 +2,14 @@ import { createReadStream, mkdirSync, readdirSync, writeFileSync } from 'node:fs
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
-import { describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
+import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
 import { archive, buildImage, type BuiltEntry, type BuiltImage } from './archive-builder.ts';
 import { sha256 } from './digest.ts';
 import { loadArchive, type LoadOptions } from './load.ts';
 import { layerBench, OWN_NAMESPACE } from './overlay-test-kit.ts';
+
+beforeEach((context) => skipWithout(context, ['tar']));
 
 const bench = await layerBench(OWN_NAMESPACE);
 const image = buildImage([await archive(['a']), await archive(['b'])], { Cmd: ['one'] });

@@ -3,11 +3,14 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
 import { ManualClock } from '../../../base/manual-clock.ts';
 import { archive, buildImage, importImage } from './archive-builder.ts';
 import { recordContainer } from './container-record.fixture.ts';
 import { openImageStore, type ImageStore } from './image-store.ts';
 import { noteUse, registerCluster } from './store-users.ts';
+
+beforeEach((context) => skipWithout(context, ['tar']));
 
 const DAY_MS = 24 * 3_600_000;
 const ALL = { unusedMs: -1 };

@@ -1,10 +1,13 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
+import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
 import { hardLink, type Layer } from './archive-builder.ts';
 import { attributeSuite } from './attribute-suite.ts';
 import { mergeSuite } from './merge-suite.ts';
 import { OWN_NAMESPACE, layerBench, overlayRefusal } from './overlay-test-kit.ts';
+
+beforeEach((context) => skipWithout(context, ['tar']));
 
 const bench = await layerBench(OWN_NAMESPACE);
 const refusal = await overlayRefusal(bench);

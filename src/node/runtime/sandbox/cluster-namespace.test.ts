@@ -18,6 +18,7 @@ import { isAlive, processStat, readIdentity, sendSignal } from '../process-ident
 import { sleep, systemClock } from '../../../base/clock.ts';
 import type { ContainerStatus, PodSandbox } from '../runtime.ts';
 import { logText, temporaryDirectory, waitFor } from '../runtime-test-kit.ts';
+import { skipWithout } from '../needs-tools.fixture.ts';
 import {
   clusterNamespaceCommand,
   clusterNamespaceHolder,
@@ -200,7 +201,8 @@ describe('probe', () => {
     rmSync(dir, { recursive: true });
   });
 
-  test('a machine that refuses namespaces gets the reason', async () => {
+  test('a machine that refuses namespaces gets the reason', async (context) => {
+    skipWithout(context, ['ip', 'unshare', 'nsenter', 'setpriv']);
     const runner = {
       spawn: () => expect.unreachable(),
       start: () => expect.unreachable(),
