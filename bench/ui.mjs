@@ -14,6 +14,10 @@ const nameOf = (n) => `set-${String(n).padStart(5, '0')}`;
 const ms = (value) => `${value.toFixed(0)} ms`;
 
 async function populate({ target, nodes }) {
+  // Pods on a node that is not there would all have something to explain.
+  const status = { conditions: [{ type: 'Ready', status: 'True' }] };
+  const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'node' }, status };
+  await nodes.run({ method: 'POST', path: '/api/v1/nodes', type: 'application/json', body: node });
   const { settled, stop } = await watchSets(target, sets);
   const create = (_, n) => {
     const { spec, ...set } = setObject(nameOf(n), { replicas: members, policy: 'Parallel' }, 'one');
@@ -32,7 +36,7 @@ const counts = (page, pods) =>
       document.querySelector('h1')?.textContent.startsWith('All is well') &&
       document.querySelector('h1').textContent.includes(text),
     ` ${pods.toLocaleString('en')} pods`,
-    { timeout: 300_000 },
+    { timeout: 60_000 },
   );
 
 /** The times between frames while the list goes by, a window in ten frames. */
