@@ -164,6 +164,12 @@ test('a cluster that does not answer is an error, not an empty page', async () =
   expect([code, stdout, stderr]).toEqual([1, '', expect.stringContaining('[ORD_CONNECTION]')]);
 });
 
+test('who may list no pods is told so', async () => {
+  const file = changedKubeconfig('stranger', { user: { as: 'stranger' } });
+  const { code, stderr } = await ordinal(['ui', '--no-open', '--kubeconfig', file]);
+  expect([code, stderr]).toEqual([1, expect.stringMatching(/pods is forbidden.*ORD_UI_RIGHTS/)]);
+});
+
 test('all that the first page can load is less than 250 kB, compressed', () => {
   const built = new URL('../../dist/ui/', import.meta.url);
   const first = readdirSync(built).filter((name) => !/^(editor|shell|figures|LICENSES)/.test(name));
@@ -196,7 +202,7 @@ describeUnless(noBrowser ?? noKubectl, 'the page', () => {
     });
     const ui = await started(changedKubeconfig('reader', { user: { as: 'reader' } }));
     const at = await TestPage.open(browser, ui.link);
-    await at.sees(/You may not list .*nodes.* web default · StatefulSet/);
+    await at.sees(/not let you list .*nodes.* web default · StatefulSet/);
     await at.go('StatefulSet/default/web');
     const reason = 'You may not patch statefulsets/scale in default.';
     await expect.poll(() => at.button('Scale').getAttribute('title'), PATIENCE).toBe(reason);

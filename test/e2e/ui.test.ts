@@ -125,6 +125,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.fitsSmallWindow();
     await at.page.keyboard.press('?');
     await at.sees('Dark or light', at.page.getByRole('dialog'));
+    await at.isAccessible();
     for (const key of ['Escape', '/', ...'sick-1'.split(''), 'Enter'])
       await at.page.keyboard.press(key);
     await at.sees('sick default · StatefulSet');
@@ -162,6 +163,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.sees(/[#$]\s*$/, at.page.locator('.xterm-rows'));
     await at.page.keyboard.type('echo kept >/data/note; echo "$(hostname):$((6*7))"\n');
     await at.sees('db-1:42', at.page.locator('.xterm-rows'));
+    await at.isAccessible();
     await at.page.keyboard.type('exit\n');
     await at.sees('The shell has ended.');
   });
@@ -169,6 +171,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
   test('figures stand beside their limits', async () => {
     await at.page.getByRole('link', { name: 'Figures' }).click();
     await at.sees(/Memory limit 256 Mi db-0 \S+ [KM]i \d+ % db-1 .*Disk limit 64 Mi data-db-0/);
+    await at.isAccessible();
     await at.fitsSmallWindow();
   });
 
@@ -255,6 +258,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.sees(/^1 rests db-1 data-db-1/, at.mailbox('db-1'));
     await at.page.getByRole('link', { name: 'Events' }).click();
     await at.sees(/statefulset db is scaled from 2 to 1.*SuccessfulDelete delete Pod db-1/i);
+    await at.isAccessible();
     await at.go('volumes');
     await at.sees(
       /1 volume left behind, 64 Mi .* data-db-1 default of db-1, which was scaled away/,

@@ -165,7 +165,7 @@ const breakIt: Maker = ({ object }, value) => {
   demand(how, `A ${object.kind} can't be broken so.`);
   return {
     commands: [ordinal('break', ...wordsFor(object), `--${how}`)],
-    note: `${nameOf(object)} ${BROKEN_TEXT[how]} until you mend it. Only Ordinal's own nodes do that.`,
+    note: `${nameOf(object)} ${BROKEN_TEXT[how]} until you mend it.`,
   };
 };
 

@@ -16,6 +16,7 @@ import { readServer } from '../../explain/read-facts.ts';
 import type { Ref } from '../protocol.ts';
 import { WatchedKind, type WatchOptions } from './watched-kind.ts';
 
+const POLL_MS = 50;
 const PING_MS = 2000;
 const PING_TIMEOUT_MS = 10_000;
 /** Definitions are installed and rights are given while the page is open. */
@@ -97,9 +98,19 @@ export class ClusterCache {
     for (const listener of this.#listeners) listener();
   }
 
-  /** Resolves when the server has answered, and throws when it does not. */
+  /** Resolves when all is read, or at the signal. */
+  async synced(signal: AbortSignal): Promise<void> {
+    while (!this.hasSynced && !signal.aborted) await sleep(this.#options.clock, POLL_MS, signal);
+  }
+
+  /** Throws when the server does not answer, or shows no pods: every set would seem to be empty. */
   async start(): Promise<void> {
-    await this.#ping();
+    const { pods } = this.kinds;
+    await Promise.all([this.#ping(), pods.connect(this.#options, () => this.changed())]);
+    if (pods.access !== 'watched') {
+      const action = 'name a namespace whose pods you may list, with -n';
+      throw new OrdinalError('ORD_UI_RIGHTS', errorMessage(pods.refusal), { action });
+    }
     void this.#keepConnected();
   }
 
@@ -110,6 +121,8 @@ export class ClusterCache {
 
   async #keepConnected(): Promise<void> {
     const { signal } = this.#stopping;
+    // Nothing is shown of namespaces whose pods are not.
+    const scope = { ...this.#options, isOneNamespace: this.kinds.pods.namespace !== undefined };
     for (let round = 0; !signal.aborted; round++) {
       const isRetry = round % PINGS_BETWEEN_RETRIES === 0;
       const due = this.all.filter(
@@ -118,7 +131,7 @@ export class ClusterCache {
       try {
         if (round > 0) await this.#ping();
         const results = await Promise.allSettled(
-          due.map((kind) => kind.connect(() => this.changed())),
+          due.map((kind) => kind.connect(scope, () => this.changed())),
         );
         const failed = results.find((result) => result.status === 'rejected');
         this.lost = failed && errorMessage(failed.reason);

@@ -59,11 +59,8 @@ export class UsageHistory implements Usage {
 
   async run(signal: AbortSignal): Promise<void> {
     const { clock, cache } = this.#tools;
+    await cache.synced(signal);
     while (!signal.aborted) {
-      if (!cache.hasSynced) {
-        await sleep(clock, PERIOD_MS / 50, signal);
-        continue;
-      }
       const sample = new Map<string, number>();
       await this.#measure((figure, key, value) => {
         if (value !== undefined) sample.set(`${figure} ${key}`, Number(value));

@@ -1,17 +1,19 @@
 // The objects of one resource, as far as the user may list them, kept in step with the server.
 import { keyOf, uidOf, type KubernetesObject } from '../../api/meta/object.ts';
-import { isForbidden, isNotFound } from '../../api/meta/status-error.ts';
+import { isNotFound, StatusError } from '../../api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import type { InformerFactoryOptions } from '../../client/informer-factory.ts';
 import { ObjectCache } from '../../client/object-cache.ts';
 import { Reflector } from '../../client/reflector.ts';
 
-export interface WatchOptions extends InformerFactoryOptions {
+export interface Scope {
   /** Of the context: what is shown to a user who may not list all namespaces. */
   readonly namespace: string;
   /** The user has asked for that namespace alone. */
   readonly isOneNamespace: boolean;
 }
+
+export type WatchOptions = InformerFactoryOptions & Scope;
 
 type Selection = { readonly namespace?: string };
 
@@ -31,7 +33,9 @@ type Listener<T> = (change: Change<T>) => void;
  */
 export class WatchedKind<T extends KubernetesObject> {
   readonly resource: ResourceDefinition<T>;
-  access: 'unknown' | 'watched' | 'forbidden' | 'not served' = 'unknown';
+  access: 'unknown' | 'watched' | 'refused' | 'not served' = 'unknown';
+  /** What the server said when it is not watched. */
+  refusal: StatusError | undefined;
   /** Set when only one namespace is watched. */
   namespace: string | undefined;
   readonly #cache = new ObjectCache<T>();
@@ -42,7 +46,6 @@ export class WatchedKind<T extends KubernetesObject> {
   #reflector: Reflector<T> | undefined;
   #isStopped = false;
   #hasSynced = false;
-  #onSynced = () => {};
 
   constructor(resource: ResourceDefinition<T>, options: WatchOptions) {
     this.resource = resource;
@@ -71,22 +74,20 @@ export class WatchedKind<T extends KubernetesObject> {
 
   /** Undefined where the user may not know: explanations then say less, not something wrong. */
   known(namespace = ''): readonly T[] | undefined {
-    return this.access === 'watched' ? this.list(namespace) : undefined;
+    const isCovered = this.namespace === undefined || this.namespace === namespace;
+    return this.access === 'watched' && isCovered ? this.list(namespace) : undefined;
   }
 
-  /** Finds out what may be listed, and watches that. Throws when the server does not answer. */
-  async connect(onSynced: () => void): Promise<void> {
-    const selection = await this.#permitted();
+  /**
+   * Finds out what may be listed, and watches that; once watched, it begins again. Throws when the
+   * server does not answer.
+   */
+  async connect(scope: Scope, onSynced: () => void): Promise<void> {
+    if (this.access !== 'watched') await this.#findAccess(scope);
     await this.#reflector?.stop();
     if (this.#isStopped) return;
-    if (typeof selection === 'string') {
-      this.access = selection;
-      this.#replace([]);
-      return onSynced();
-    }
-    this.access = 'watched';
-    this.namespace = selection.namespace;
-    this.#onSynced = onSynced;
+    if (this.access !== 'watched') return onSynced();
+    const selection = this.namespace === undefined ? {} : { namespace: this.namespace };
     const { client, clock, random, logger } = this.#options;
     this.#reflector = new Reflector<T>({
       client,
@@ -99,7 +100,7 @@ export class WatchedKind<T extends KubernetesObject> {
         replace: (objects) => {
           this.#replace(objects);
           this.#hasSynced = true;
-          this.#onSynced();
+          onSynced();
         },
         apply: (type, object) => (type === 'DELETED' ? this.#remove(object) : this.#store(object)),
         progress: () => {},
@@ -113,20 +114,22 @@ export class WatchedKind<T extends KubernetesObject> {
     await this.#reflector?.stop();
   }
 
-  async #permitted(): Promise<Selection | 'forbidden' | 'not served'> {
-    const { client, namespace, isOneNamespace } = this.#options;
+  async #findAccess({ namespace, isOneNamespace }: Scope): Promise<void> {
     const own = this.resource.namespaced ? [{ namespace }] : [];
     const selections: Selection[] = isOneNamespace && own.length > 0 ? own : [{}, ...own];
     for (const selection of selections) {
       try {
-        await client.resource(this.resource).list({ ...selection, limit: 1 });
-        return selection;
+        await this.#options.client.resource(this.resource).list({ ...selection, limit: 1 });
+        this.access = 'watched';
+        this.namespace = selection.namespace;
+        return;
       } catch (error) {
-        if (isNotFound(error)) return 'not served';
-        if (!isForbidden(error)) throw error;
+        // Also one whose webhook is down: it must not keep the page from showing the others.
+        if (!(error instanceof StatusError) || error.code === 401) throw error;
+        this.refusal = error;
       }
     }
-    return 'forbidden';
+    this.access = isNotFound(this.refusal) ? 'not served' : 'refused';
   }
 
   #replace(objects: readonly T[]): void {

@@ -135,7 +135,7 @@ export function factsIn(
     jobs: kinds.jobs.known(namespace),
     networkPolicies: kinds.networkPolicies.known(namespace),
     nodes: kinds.nodes.known(),
-    allPods: kinds.pods.namespace === undefined ? kinds.pods.known() : undefined,
+    allPods: kinds.pods.known(),
     volumes: kinds.volumes.known(),
     storageClasses: kinds.storageClasses.known(),
   };

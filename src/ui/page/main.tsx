@@ -141,7 +141,9 @@ function Troubles({ cluster }: { cluster: ClusterView | undefined }) {
   }
   if (!cluster || cluster.unread.length === 0) return null;
   return (
-    <p class="soft">You may not list {cluster.unread.join(', ')}: what lies there is missing.</p>
+    <p class="soft">
+      The cluster does not let you list {cluster.unread.join(', ')}: what lies there is missing.
+    </p>
   );
 }
 

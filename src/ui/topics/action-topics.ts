@@ -41,10 +41,12 @@ export function actionTopics(tools: ActionTools): Handlers<Names> {
   const rights = new Rights({ client: cluster.client, clock: state.clock });
   const forwards = new PortForwards(programs, { signal, onChange: () => state.cache.changed() });
   const refusalOf = async (action: Action) =>
+    (action.type === 'break' && !state.cache.server.isOrdinal ? NOT_OURS : undefined) ??
     (BY_OURSELVES.includes(action.type) ? undefined : programs.missing('kubectl')) ??
     (await rights.refusal(needsOf(action, tools)));
   return {
     async yaml({ asManifest, ...ref }, channel) {
+      await state.cache.synced(channel.signal);
       const object = objectOf(state, ref);
       await channel.send(yamlOf(asManifest ? manifestOf(object) : object));
     },
@@ -76,6 +78,8 @@ export function actionTopics(tools: ActionTools): Handlers<Names> {
     },
   };
 }
+
+const NOT_OURS = 'Only clusters of ordinal up can be broken on purpose.';
 
 /** What needs no kubectl. */
 const BY_OURSELVES = ['backup', 'restore', 'break', 'mend', 'shell', 'logs'];

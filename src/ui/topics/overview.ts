@@ -13,10 +13,15 @@ import { repeat, type Channel } from './topic.ts';
 /** Then others have their turn. */
 const SLICE_MS = 50;
 const PAUSE_MS = 25;
-/** Nodes, claims, events and time change rows, too: all are made again so often. */
+/** Events, fill levels and time change rows, too: they are made again so often, at most. */
 const SWEEP_MS = 2000;
-/** With many rows less often: so long for each. */
-const SWEEP_MS_PER_ROW = 5;
+/** With many rows less often: so long for each. Those that are well seldom change by themselves. */
+const SWEEP_MS_PER_ROW = { soon: 5, atRest: 60 };
+
+/** So long rows are kept for a page that has gone: it may be loading again. */
+const RELOAD_MS = 30_000;
+
+const NEVER = { unwell: -Infinity, all: -Infinity };
 
 export class Overview {
   readonly #state: ClusterState;
@@ -26,20 +31,27 @@ export class Overview {
   readonly #swept = new Map<string, Ref>();
   /** For each page, the rows that it has not heard of. */
   readonly #untold = new Set<Map<string, Ref>>();
-  #sweptMs = -Infinity;
+  #sweptMs = NEVER;
+  /** Something has changed that any row may depend on. */
+  #isDisturbed = false;
+  /** When the last page went. */
+  #leftMs = -Infinity;
   #isComplete = false;
 
   constructor(state: ClusterState) {
     this.#state = state;
     const { cache } = state;
-    const { pods, revisions, replicaSets } = cache.kinds;
+    const { pods, revisions, replicaSets, nodes, claims, services } = cache.kinds;
     const touch = (object: KubernetesObject) => {
       // While nobody looks, the sweep for the next page will do.
-      if (this.#untold.size === 0 || !cache.hasSynced) return;
+      if (!this.#isLookedAt() || !cache.hasSynced) return;
       const refs = [workloadRefOf(cache, object), refOf(object)];
+
       for (const ref of refs) this.#stale.set(refKey(ref), ref);
     };
-    const onChange = ({ object, before }: Change<KubernetesObject>) => {
+    const onChange = ({ object, before, isGone }: Change<KubernetesObject>) => {
+      // When an owner comes or goes, its pods may have had rows of their own, or need them now.
+      if (object.kind !== 'Pod' && (isGone || !before)) this.#isDisturbed = true;
       touch(object);
       // It may have had another owner.
       if (before) touch(before);
@@ -47,10 +59,11 @@ export class Overview {
     for (const kind of [pods, revisions, replicaSets]) kind.listen(onChange);
     for (const kind of OWNER_KINDS) cache.kindOf(kind)?.listen(onChange);
     state.onLastWords(touch);
+    for (const kind of [nodes, claims, services]) kind.listen(() => (this.#isDisturbed = true));
   }
 
   async tell(channel: Channel<RowsPatch>): Promise<void> {
-    if (this.#untold.size === 0) this.#forget();
+    if (!this.#isLookedAt()) this.#forget();
     const untold = new Map([...this.#rows].map(([key, { row }]): [string, Ref] => [key, row]));
     this.#untold.add(untold);
     let [isFirst, wasComplete] = [true, false];
@@ -67,12 +80,19 @@ export class Overview {
       }
       if (hasMore) this.#state.cache.changed();
       return isComplete ? PAUSE_MS : 0;
-    }).finally(() => this.#untold.delete(untold));
+    }).finally(() => {
+      this.#untold.delete(untold);
+      this.#leftMs = steadyMs(this.#state.clock);
+    });
+  }
+
+  #isLookedAt(): boolean {
+    return this.#untold.size > 0 || steadyMs(this.#state.clock) - this.#leftMs < RELOAD_MS;
   }
 
   #forget(): void {
     this.#rows.clear();
-    this.#sweptMs = -Infinity;
+    this.#sweptMs = NEVER;
     this.#isComplete = false;
   }
 
@@ -80,11 +100,7 @@ export class Overview {
   #work(): boolean {
     const { clock } = this.#state;
     const startMs = steadyMs(clock);
-    const periodMs = Math.max(SWEEP_MS, SWEEP_MS_PER_ROW * this.#rows.size);
-    if (startMs - this.#sweptMs >= periodMs) {
-      this.#sweptMs = startMs;
-      for (const ref of this.#allRefs()) this.#swept.set(refKey(ref), ref);
-    }
+    this.#sweep(startMs);
     for (const queue of [this.#stale, this.#swept]) {
       for (const [key, ref] of queue) {
         if (steadyMs(clock) - startMs > SLICE_MS) return true;
@@ -96,11 +112,25 @@ export class Overview {
     return false;
   }
 
+  #sweep(nowMs: number): void {
+    const isDue = (lastMs: number, msPerRow: number) =>
+      nowMs - lastMs >= Math.max(SWEEP_MS, msPerRow * this.#rows.size);
+    if (!isDue(this.#sweptMs.unwell, SWEEP_MS_PER_ROW.soon)) return;
+    const isForAll = this.#isDisturbed || isDue(this.#sweptMs.all, SWEEP_MS_PER_ROW.atRest);
+    const rows = [...this.#rows.values()].map(({ row }) => row);
+    const refs = isForAll
+      ? [...this.#allRefs(), ...rows]
+      : rows.filter(({ tone }) => tone === 'bad' || tone === 'wait');
+    for (const ref of refs) this.#swept.set(refKey(ref), ref);
+    this.#sweptMs = { unwell: nowMs, all: isForAll ? nowMs : this.#sweptMs.all };
+    this.#isDisturbed = false;
+  }
+
   #allRefs(): Ref[] {
     const { cache } = this.#state;
     const owners = OWNER_KINDS.flatMap((kind) => cache.kindOf(kind)?.list() ?? []).map(refOf);
     const lone = cache.kinds.pods.list().filter((pod) => this.#isLone(pod));
-    return [...owners, ...lone.map(refOf), ...[...this.#rows.values()].map(({ row }) => row)];
+    return [...owners, ...lone.map(refOf)];
   }
 
   #isLone(pod: KubernetesObject): boolean {

@@ -1,5 +1,5 @@
 // The topics that only look: each is a pure view of what is known, sent again when it differs.
-import { keyOf, nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
+import { keyOf, nameOf, namespaceOf } from '../../api/meta/object.ts';
 import type { WriteStep } from '../../explain/written.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import { amountOf, sum } from '../cluster/usage-history.ts';
@@ -39,7 +39,8 @@ export function viewTopics(
         namespace: cache.kinds.pods.namespace,
         lost: cache.lost,
         unread: cache.all
-          .filter(({ access }) => access === 'forbidden')
+          // Most clusters have no OrdinalSets, and then no right to them either.
+          .filter(({ access, resource }) => access === 'refused' && resource.kind !== 'OrdinalSet')
           .map(({ resource }) => resource.resource),
       })),
     rows: (_, channel) => overview.tell(channel),
@@ -87,15 +88,10 @@ function eventsOf(state: ClusterState, ref: Ref) {
 
 function allVolumes({ cache, usage }: ClusterState): VolumeRow[] {
   const { claims, volumes, pods } = cache.kinds;
-  // Who can't see the pods would take every claim for one that nobody uses.
-  const known = pods.known() && claims.list().filter(isIn(pods.namespace));
   const released = pods.namespace === undefined ? volumes.list() : [];
-  const facts = { claims: known ?? [], volumes: released, pods: pods.list() };
+  const facts = { claims: claims.list(), volumes: released, pods: pods.list() };
   return volumeRows({ ...facts, sets: setsIn(cache, '') }, usage);
 }
-
-const isIn = (namespace: string | undefined) => (object: KubernetesObject) =>
-  namespace === undefined || namespaceOf(object) === namespace;
 
 function meters(state: ClusterState): MetersView {
   const nodes = state.cache.kinds.nodes.list();
