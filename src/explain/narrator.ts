@@ -112,7 +112,9 @@ export class Narrator {
     }
     this.#tellTurns(facts.sets ?? []);
     for (const [key, happening] of explainAll(facts).flatMap((one) => [...tellWaits(one)])) {
-      const { seen = 0, lastLook = 0 } = this.#waits.get(key) ?? {};
+      // At the first look all kinds are known equally well.
+      const unseen = { seen: this.#looks === 1 ? LOOKS_TO_TELL - 1 : 0, lastLook: 0 };
+      const { seen, lastLook } = this.#waits.get(key) ?? unseen;
       const counts = seen >= LOOKS_TO_TELL || lastLook === this.#looks - 1;
       const now = counts ? seen + 1 : 1;
       this.#waits.set(key, { seen: now, lastLook: this.#looks });

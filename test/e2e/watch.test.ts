@@ -120,6 +120,18 @@ test('of one object it tells that and its pods; for programs as JSON', async () 
   expect(following.output()).not.toContain('other');
 }, 120_000);
 
+test('what was wrong before is told, too', async () => {
+  await plane.client.resource(services).create({
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'early', namespace },
+    spec: { selector: { app: 'late' }, ports: [{ port: 80 }] },
+  });
+  const { following, says } = await watching('svc/early');
+  await says('! service early: its selector app=late matches no pod');
+  expect(following.output()).not.toContain('is made');
+}, 120_000);
+
 test('a cluster that does not answer at the start is an error', async () => {
   cut();
   const { code, stderr } = await ordinal(['watch'], { env });

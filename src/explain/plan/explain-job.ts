@@ -2,7 +2,7 @@
 import type { Job, JobCondition, Pod } from '../../api/generated/types.ts';
 import { isConditionTrue, findCondition } from '../../api/meta/conditions.ts';
 import { endOf } from '../../workload/plan/job-end.ts';
-import { isTerminal } from '../../workload/plan/pod-state.ts';
+import { isRunningReady, isTerminal } from '../../workload/plan/pod-state.ts';
 import { kubectl, kubectlWords, patchCommand } from './command.ts';
 import { explainDeletion, explainFailedCreate, explainUnseen } from './explain-controller.ts';
 import type { Facts } from './facts.ts';
@@ -39,7 +39,7 @@ export function explainJob(job: Job, facts: Facts): Explained {
   return explained(job, {
     summary: counts,
     waits,
-    works: succeeded > 0 || job.spec?.suspend === true,
+    works: succeeded > 0 || living.some(isRunningReady) || job.spec?.suspend === true,
   });
 }
 

@@ -93,6 +93,11 @@ describe('a Job', () => {
     ['waiting: JobRuns', job({}), [podNamed('a', { owner: job({}) })]],
     ['down: PodEnded, JobBacksOff', job({ failed: 1 }), [failed]],
     ['down: PodEnded, JobFailed', job(ended('Failed')), [failed]],
+    [
+      'degraded: PodEnded, JobRuns',
+      job({ failed: 1 }),
+      [failed, podNamed('b', { owner: job({}) })],
+    ],
     ['well', job(ended('Complete')), [failed]],
     ['degraded: Suspended', job({}, { suspend: true }), []],
     ['down: NoParallelism', job({}, { parallelism: 0 }), []],
