@@ -103,6 +103,7 @@ async function editManifest(page) {
 }
 
 async function take(page, name) {
+  await page.mouse.move(0, 0);
   const looks = { light: ['light', 1280], dark: ['dark', 1280], small: ['light', 400] };
   mkdirSync(folder ?? here('../docs/images'), { recursive: true });
   for (const [look, [colorScheme, width]] of Object.entries(looks).toReversed()) {

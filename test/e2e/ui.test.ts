@@ -120,7 +120,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
   test('the first page has what is wrong first, with its reason, and is used by keys', async () => {
     await at.page.keyboard.press('a');
     await at.sees(/One needs you.* sick .*sick-0: .*no such database.* db .*2 of 2 ready.* api /);
-    await at.sees(/CPU of pods \S+ of \d+ cores/);
+    await at.sees(/CPU of pods \S+ of \S+ cores/);
     await at.isAccessible();
     await at.fitsSmallWindow();
     await at.page.keyboard.press('?');

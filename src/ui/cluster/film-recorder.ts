@@ -13,6 +13,8 @@ const SETS_MAX = 20_000;
 
 export class FilmRecorder {
   readonly #sets = new Map<string, Map<string, Scene[]>>();
+  /** By the lanes of a set. */
+  readonly #lastMs = new WeakMap<object, number>();
 
   /** By the names of pods. */
   lanesOf({ namespace, name }: Ref): ReadonlyMap<string, readonly Scene[]> {
@@ -37,7 +39,10 @@ export class FilmRecorder {
     const phase = isGone ? 'absent' : phaseOf(pod, last?.phase);
     const revision = revisionOf(pod);
     if (last?.phase === phase && last.revision === revision) return;
-    if (scenes.push({ atMs, phase, revision }) > SCENES_MAX) scenes.shift();
+    // Changes that arrive together keep their order: each has a moment of its own.
+    const ownMs = Math.max(atMs, (this.#lastMs.get(lanes) ?? 0) + 1);
+    this.#lastMs.set(lanes, ownMs);
+    if (scenes.push({ atMs: ownMs, phase, revision }) > SCENES_MAX) scenes.shift();
   }
 }
 

@@ -1,4 +1,5 @@
 // One WebSocket for each page carries all its topics, told apart by numbers that the page gives.
+import { setMaxListeners } from 'node:events';
 import type { WebSocket } from 'ws';
 import { errorMessage } from '../../base/errors.ts';
 import type { PageMessage, ProcessMessage } from '../protocol.ts';
@@ -18,6 +19,8 @@ export function servePage(socket: WebSocket, handlers: Handlers): void {
 
   const open = async (id: number, name: string, params: unknown) => {
     const topic: Open = { closing: new AbortController() };
+    // The log of each container listens for the end.
+    setMaxListeners(0, topic.closing.signal);
     topics.get(id)?.closing.abort();
     topics.set(id, topic);
     try {

@@ -1,4 +1,5 @@
 // What has happened to a workload, its pods and its claims: in words, and as the cluster notes it.
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Ref } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { Failure, State } from '../parts/marks.tsx';
@@ -34,11 +35,15 @@ export function Events({ target }: { target: Ref }) {
 /** The sentences of `ordinal watch`, the last ones of them. */
 export function Happenings({ target, count }: { target: Ref; count: number }) {
   const { data: happenings } = useTopic('happenings', target);
+  const box = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    box.current?.scrollTo({ top: box.current.scrollHeight });
+  }, [happenings]);
   return (
     <section class="card stack" aria-label="What happens">
       <h2>What happens</h2>
       {happenings?.length === 0 && <p class="soft">Nothing, since Ordinal began to look.</p>}
-      <div class="log" role="log" tabIndex={0} aria-label="Sentences" aria-live="off">
+      <div ref={box} class="log" role="log" tabIndex={0} aria-label="Sentences" aria-live="off">
         {happenings?.slice(-count).map(({ atMs, message, isTrouble }, at) => (
           <div key={at}>
             <span class="soft">{clockText(atMs)}</span>

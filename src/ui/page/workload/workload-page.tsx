@@ -112,6 +112,13 @@ function Pager({ page, onTurn }: { page: WorkloadView['page']; onTurn: (from: nu
 
 const TABS = ['Rollout', 'Logs', 'Shell', 'Events', 'Figures', 'YAML'];
 
+/** Below many mailboxes, a tab would open out of sight. */
+function bringUp(tabs: HTMLElement): void {
+  if (tabs.getBoundingClientRect().top > innerHeight * 0.6) {
+    tabs.scrollIntoView({ block: 'center' });
+  }
+}
+
 function Tabs(props: {
   view: WorkloadView;
   tab: string | undefined;
@@ -123,7 +130,11 @@ function Tabs(props: {
   const tab = tabs.find((name) => name.toLowerCase() === props.tab) ?? tabs[0];
   return (
     <>
-      <nav class="tabs" aria-label={`More of ${view.name}`}>
+      <nav
+        class="tabs"
+        onClick={({ currentTarget }) => bringUp(currentTarget)}
+        aria-label={`More of ${view.name}`}
+      >
         {tabs.map((name) => (
           <a
             key={name}
@@ -134,19 +145,21 @@ function Tabs(props: {
           </a>
         ))}
       </nav>
-      {tab === 'Rollout' && <Film target={target} />}
-      {tab === 'Rollout' && (
-        <div class="two">
-          <Logs target={target} isShort />
-          <Happenings target={target} count={8} />
-        </div>
-      )}
-      {tab === 'Logs' && <Logs target={target} />}
-      {tab === 'Shell' && <Shell view={view} first={member?.name} />}
-      {tab === 'Events' && <Happenings target={target} count={Infinity} />}
-      {tab === 'Events' && <Events target={target} />}
-      {tab === 'Figures' && <Figures target={target} />}
-      {tab === 'YAML' && <YamlTab view={view} />}
+      <div class="stack wide-gaps tab">
+        {tab === 'Rollout' && <Film target={target} />}
+        {tab === 'Rollout' && (
+          <div class="two">
+            <Logs target={target} isShort />
+            <Happenings target={target} count={8} />
+          </div>
+        )}
+        {tab === 'Logs' && <Logs target={target} />}
+        {tab === 'Shell' && <Shell view={view} first={member?.name} />}
+        {tab === 'Events' && <Happenings target={target} count={Infinity} />}
+        {tab === 'Events' && <Events target={target} />}
+        {tab === 'Figures' && <Figures target={target} />}
+        {tab === 'YAML' && <YamlTab view={view} />}
+      </div>
     </>
   );
 }
