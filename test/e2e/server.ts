@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, test } from 'vitest';
+import { noGnuPrograms } from '../../src/node/runtime/needs-tools.fixture.ts';
 import { probeSandbox } from '../../src/node/runtime/sandbox/probe-sandbox.ts';
 import {
   follow,
@@ -254,7 +255,9 @@ export const noMounts =
 
 /** Why there are no pods with addresses and volumes of their own, or nobody to ask for them. */
 export const noPods =
-  missingKubectl ?? (sandbox.refusal && `pods can't be sandboxed here: ${sandbox.refusal}`);
+  missingKubectl ??
+  (sandbox.refusal && `pods can't be sandboxed here: ${sandbox.refusal}`) ??
+  noGnuPrograms;
 
 /** A suite that needs kubectl and pods with addresses and volumes of their own. */
 export function describeWithPods(name: string, body: () => void): void {

@@ -1,6 +1,15 @@
 // For tests of what is done with programs that not every machine has, or only as BusyBox has them.
+import { realpathSync } from 'node:fs';
 import type { TestContext } from 'vitest';
 import { missingTools } from './command-runner.ts';
+
+/**
+ * Why tests can't look into sandboxed pods, or make images of the machine's programs: they do that
+ * with options of GNU's. The demo and the README's commands do without.
+ */
+export const noGnuPrograms = /busybox/.test(realpathSync('/bin/sh'))
+  ? 'the scripts of these tests are for the programs of GNU, not of BusyBox'
+  : undefined;
 
 /** Skips a test, saying which of them it lacks; with `NOTHING_MISSING=true` it runs and fails. */
 export function skipWithout({ skip }: TestContext, tools: readonly string[]): void {

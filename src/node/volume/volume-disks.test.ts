@@ -53,7 +53,7 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
 
   const inside = async (script: string) => (await runner.run(['sh', '-c', script])).stdout.trim();
   const mebibytes = async (path: string) =>
-    Number(await inside(`df --block-size=1M --output=size ${path} | tail -1`));
+    Number(await inside(`df -Pm ${path} | awk 'END { print $2 }'`));
 
   test('is as large as asked for, empty, and keeps its data from pod to pod', async () => {
     const path = join(root, 'a');
@@ -63,9 +63,9 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
     await disks.attach(path, 'ext4', 'two');
     expect(await inside(`ls -A ${path}`)).toBe('');
     expect(await mebibytes(path)).toBe(32);
-    expect(await inside(`head -c 40M /dev/zero >${path}/big || echo full; rm ${path}/big`)).toBe(
-      'full',
-    );
+    expect(
+      await inside(`head -c ${40 * MIB} /dev/zero >${path}/big || echo full; rm ${path}/big`),
+    ).toBe('full');
     await inside(`echo kept >${path}/file`);
     await disks.release('one');
     expect(await inside(`cat ${path}/file`)).toBe('kept');

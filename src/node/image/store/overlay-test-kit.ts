@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, test } from 'vitest';
 import { commandRunner } from '../../runtime/command-runner.ts';
+import { noGnuPrograms } from '../../runtime/needs-tools.fixture.ts';
 import { archive, buildImage, importImage, type Layer } from './archive-builder.ts';
 import type { StoredImage } from './image-records.ts';
 import { openImageStore, type ImageStore, type ImageStoreOptions } from './image-store.ts';
@@ -64,6 +65,7 @@ export async function layerBench(
 /** Why overlays can't be tried here, if so. */
 export async function overlayRefusal(bench: LayerBench): Promise<string | undefined> {
   try {
+    if (noGnuPrograms) throw new Error(noGnuPrograms);
     await runInImage(bench, await bench.imageOf(['a']), ['true']);
     return undefined;
   } catch (error) {

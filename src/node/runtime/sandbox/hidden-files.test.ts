@@ -6,6 +6,7 @@ import { commandRunner } from '../command-runner.ts';
 import { HIDDEN_FILES, hideFiles } from './hidden-files.ts';
 
 const SPACE = ['unshare', '--mount', '--propagation', 'private'];
+const LIST = `cd "$1" && find . -type c -exec stat -c '%i %n' {} +`;
 const mounts = await commandRunner(SPACE).run(['mount', '-t', 'tmpfs', 'none', '/run']);
 const isRefused = process.getuid?.() !== 0 || mounts.exitCode !== 0;
 
@@ -21,12 +22,12 @@ test.skipIf(isRefused)(
     await once(holder.stdout, 'data');
     const runner = commandRunner(['nsenter', `--mount=/proc/${holder.pid}/ns/mnt`]);
     const look = async () => {
-      const found = await runner.run(['find', HIDDEN_FILES, '-type', 'c', '-printf', '%i %P\n']);
+      const found = await runner.run(['sh', '-c', LIST, 'sh', HIDDEN_FILES]);
       return found.stdout.split('\n').toSorted();
     };
     await Promise.all([1, 2, 3].map(() => hideFiles(runner)));
     const first = await look();
-    expect(first.some((line) => line.endsWith(' etc/shadow'))).toBe(true);
+    expect(first.some((line) => line.endsWith(' ./etc/shadow'))).toBe(true);
     // Containers that run have it below them: it is not touched.
     await hideFiles(runner);
     expect(await look()).toEqual(first);

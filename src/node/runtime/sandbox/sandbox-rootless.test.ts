@@ -1,4 +1,5 @@
 import { describe } from 'vitest';
+import { noGnuPrograms } from '../needs-tools.fixture.ts';
 import { probeSandbox } from './probe-sandbox.ts';
 import { sandboxSuite } from './sandbox-suite.ts';
 
@@ -14,7 +15,7 @@ function becomeOrdinaryUser(): void {
 }
 
 becomeOrdinaryUser();
-const { refusal } = await probeSandbox();
+const refusal = noGnuPrograms ?? (await probeSandbox()).refusal;
 if (refusal !== undefined) console.warn(`rootless sandbox tests can't run here: ${refusal}`);
 
 describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'true')(

@@ -1,8 +1,9 @@
 import { describe } from 'vitest';
+import { noGnuPrograms } from '../needs-tools.fixture.ts';
 import { probeSandbox } from './probe-sandbox.ts';
 import { sandboxSuite } from './sandbox-suite.ts';
 
-const { refusal } = await probeSandbox();
+const refusal = noGnuPrograms ?? (await probeSandbox()).refusal;
 if (refusal !== undefined) console.warn(`sandbox tests can't run here: ${refusal}`);
 
 // Where nothing may be missing, a machine that can't run them is a fault, not an excuse.
