@@ -15,6 +15,7 @@ import { guardCommand } from './commands/guard.ts';
 import { imageCommand } from './commands/image.ts';
 import { installCommand } from './commands/install.ts';
 import { kubeconfigCommand } from './commands/kubeconfig.ts';
+import { learnCommand } from './commands/learn.ts';
 import { logsCommand } from './commands/logs.ts';
 import { lsCommand } from './commands/ls.ts';
 import { mendCommand } from './commands/mend.ts';
@@ -24,6 +25,7 @@ import { runCommand } from './commands/run.ts';
 import { seeRootClusterCommand } from './commands/see-root-cluster.ts';
 import { statusCommand } from './commands/status.ts';
 import { upCommand } from './commands/up.ts';
+import { watchCommand } from './commands/watch.ts';
 import { whyCommand } from './commands/why.ts';
 
 export function main(): Promise<void> {
@@ -36,6 +38,7 @@ export function main(): Promise<void> {
     logsCommand(),
     runCommand(),
     whyCommand(),
+    watchCommand(),
     planCommand(),
     backupCommand(),
     restoreCommand(),
@@ -45,6 +48,7 @@ export function main(): Promise<void> {
     installCommand(),
     imageCommand(),
     exampleCommand(),
+    learnCommand(),
     kubeconfigCommand(),
     controllerCommand(),
     doctorCommand(),
