@@ -88,7 +88,7 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
       await hide(...['tc', 'nft'].filter((tool) => !missing(tool)));
       const { problem, ...rest } = await seen();
       expect(rest).toEqual({ packets: [], stdout: 'ECONNREFUSED\n' });
-      expect(problem).toMatch(/^neither tc nor nft works$|nft: not found/);
+      expect(problem).toMatch(/^neither tc nor nft works$|nft: (applet )?not found/);
     });
 
     test('is made once, and packets wait until somebody takes them', async () => {
