@@ -1,6 +1,7 @@
 // Runs a command in a container, over the WebSocket channel protocol (API-730 … API-736).
-import type { ClientOptions, WebSocket } from 'ws';
+import type { WebSocket } from 'ws';
 import type { HttpConnection } from './connection/http-transport.ts';
+import { socketOptions } from './connection/socket-options.ts';
 
 export interface ExecCommand {
   readonly namespace: string;
@@ -124,33 +125,6 @@ async function sendInput(
     }
   }
   await send(CHANNEL.close, Buffer.of(CHANNEL.stdin));
-}
-
-/** How a connection of its own is made: by `ws`, or by `node:https`. */
-export async function socketOptions(connection: HttpConnection): Promise<ClientOptions> {
-  const { ca, token, headers, insecureSkipTlsVerify, tlsServerName, server } = connection;
-  const { cert, key } = (await connection.identity?.()) ?? connection;
-  const bearer = typeof token === 'function' ? await token() : (token ?? '');
-  return {
-    ...(ca === undefined ? {} : { ca, allowPartialTrustChain: true }),
-    ...(cert === undefined ? {} : { cert }),
-    ...(key === undefined ? {} : { key }),
-    ...(tlsServerName === undefined ? {} : { servername: tlsServerName }),
-    headers: {
-      ...(headers as Record<string, string>),
-      ...(bearer === '' ? {} : { authorization: `Bearer ${bearer}` }),
-    },
-    rejectUnauthorized: insecureSkipTlsVerify !== true,
-    perMessageDeflate: false,
-    ...(await wayThroughProxy(connection.proxyUrl, server.startsWith('https:'))),
-  };
-}
-
-async function wayThroughProxy(proxyUrl: string | undefined, isSecure: boolean) {
-  if (proxyUrl === undefined) return {};
-  const { throughProxy } = await import('./connection/proxy-tunnel.ts');
-  // The types know no connection that comes later; Node.js does.
-  return { createConnection: throughProxy(new URL(proxyUrl), { isSecure }) as never };
 }
 
 function execUrl(server: string, command: ExecCommand): URL {

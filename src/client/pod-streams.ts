@@ -3,7 +3,7 @@ import type { IncomingMessage, RequestOptions } from 'node:http';
 import { resourcePath } from '../api/resource-definition.ts';
 import { pods } from '../api/resources.ts';
 import type { HttpConnection } from './connection/http-transport.ts';
-import { socketOptions } from './exec.ts';
+import { socketOptions } from './connection/socket-options.ts';
 
 export interface ContainerName {
   readonly namespace: string;

@@ -1,0 +1,29 @@
+// How a connection of its own is made to an API server: by `ws`, or by `node:https`.
+import type { ClientOptions } from 'ws';
+import type { HttpConnection } from './http-transport.ts';
+
+export async function socketOptions(connection: HttpConnection): Promise<ClientOptions> {
+  const { ca, token, headers, insecureSkipTlsVerify, tlsServerName, server } = connection;
+  const { cert, key } = (await connection.identity?.()) ?? connection;
+  const bearer = typeof token === 'function' ? await token() : (token ?? '');
+  return {
+    ...(ca === undefined ? {} : { ca, allowPartialTrustChain: true }),
+    ...(cert === undefined ? {} : { cert }),
+    ...(key === undefined ? {} : { key }),
+    ...(tlsServerName === undefined ? {} : { servername: tlsServerName }),
+    headers: {
+      ...(headers as Record<string, string>),
+      ...(bearer === '' ? {} : { authorization: `Bearer ${bearer}` }),
+    },
+    rejectUnauthorized: insecureSkipTlsVerify !== true,
+    perMessageDeflate: false,
+    ...(await wayThroughProxy(connection.proxyUrl, server.startsWith('https:'))),
+  };
+}
+
+async function wayThroughProxy(proxyUrl: string | undefined, isSecure: boolean) {
+  if (proxyUrl === undefined) return {};
+  const { throughProxy } = await import('./proxy-tunnel.ts');
+  // The types know no connection that comes later; Node.js does.
+  return { createConnection: throughProxy(new URL(proxyUrl), { isSecure }) as never };
+}
