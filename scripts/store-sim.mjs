@@ -1,7 +1,7 @@
 // `npm run sim:store`: a random writer on a model of a disk that is full, fails or loses power
 // (src/storage/testing/random-writer.ts).
 //   npm run sim:store -- SEED
-//   npm run sim:store -- --seeds N [--from SEED]
+//   npm run sim:store -- --seeds N [--from SEED] [--system linux|darwin|win32]
 import { rmSync } from 'node:fs';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -10,13 +10,22 @@ import { bundleProgram } from './bundle-program.mjs';
 const modelFiles = fileURLToPath(new URL('../src/storage/testing/model-files.ts', import.meta.url));
 const { values: options, positionals } = parseArgs({
   allowPositionals: true,
-  options: { seeds: { type: 'string' }, from: { type: 'string', default: '1' } },
+  options: {
+    seeds: { type: 'string' },
+    from: { type: 'string', default: '1' },
+    system: { type: 'string', default: 'linux' },
+  },
 });
+
+if (!['linux', 'darwin', 'win32'].includes(options.system)) {
+  throw new Error('--system must be linux, darwin or win32');
+}
 
 /** The store as it is, but for its disk; nobody else wants its directory. */
 const onModelDisk = {
   name: 'model-disk',
   setup(bundler) {
+    bundler.initialOptions.define = { 'process.platform': JSON.stringify(options.system) };
     bundler.onResolve({ filter: /^node:fs(\/promises)?$/ }, () => ({
       path: modelFiles,
     }));

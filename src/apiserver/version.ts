@@ -37,6 +37,6 @@ export function versionInfo(emulatedVersion: EmulatedVersion): VersionInfo {
     buildDate: '1970-01-01T00:00:00Z',
     goVersion: `node${process.version.slice(1)}`,
     compiler: 'node',
-    platform: `${process.platform}/${ARCHITECTURES[process.arch] ?? process.arch}`,
+    platform: `${process.platform === 'win32' ? 'windows' : process.platform}/${ARCHITECTURES[process.arch] ?? process.arch}`,
   };
 }

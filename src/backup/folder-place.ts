@@ -103,6 +103,7 @@ async function writeDurably(path: string, content: Buffer): Promise<void> {
 
 /** Without it a machine that loses its power may lose the names. */
 export async function syncFolder(path: string): Promise<void> {
+  if (process.platform === 'win32') return; // it has no such call
   const folder = await open(path, 'r');
   try {
     await folder.sync();

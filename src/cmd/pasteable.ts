@@ -1,12 +1,15 @@
 // Commands that we print work when they are pasted: whatever the path, and however this program was
 // started. `npx` puts no `ordinal` into the user's PATH, and `npx ordinal` fetches a package of
 // somebody else where ours is not installed: the name of ours is safe everywhere.
-import { readFileSync, realpathSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { shellWord as word } from '../base/shell-words.ts';
+import { shellOf } from './shell.ts';
 
-export { word };
+/** Of the user. */
+export const shell = shellOf(process.env, process.platform);
+
+export const word = (text: string): string => shell.word(text);
 
 /** Of this package. */
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
@@ -22,14 +25,24 @@ export function programWords(
   const program = join(root, 'bin/ordinal.js');
   const isOurs = (path: string) => isSame(path, program);
   const folders = (environment['PATH'] ?? '').split(delimiter).filter((path) => !isOfNpm(path));
-  if (folders.some((folder) => isOurs(join(folder, 'ordinal')))) return 'ordinal';
+  if (folders.some((folder) => isOurs(linkIn(folder, 'ordinal')))) return 'ordinal';
   const isByNpm = environment['npm_execpath'] !== undefined;
   const fetched = isByNpm ? fetchedPackage(root) : undefined;
   if (fetched !== undefined) return `npx ${word(fetched)}`;
   const isHere = parents(environment['INIT_CWD'] ?? cwd).some(
-    (folder) => isOurs(join(folder, 'node_modules', '.bin', PACKAGE)) || isSame(folder, root),
+    (folder) =>
+      isOurs(linkIn(join(folder, 'node_modules', '.bin'), PACKAGE)) || isSame(folder, root),
   );
   return isByNpm && isHere ? `npx ${PACKAGE}` : `node ${word(program)}`;
+}
+
+/** On Windows npm makes scripts in place of links: they call the package that lies near them. */
+function linkIn(folder: string, name: string): string {
+  if (process.platform !== 'win32' || !existsSync(join(folder, `${name}.cmd`))) {
+    return join(folder, name);
+  }
+  const packages = isOfNpm(folder) ? dirname(folder) : join(folder, 'node_modules');
+  return join(packages, PACKAGE, 'bin/ordinal.js');
 }
 
 /** What npm puts before the user's own PATH. */

@@ -5,6 +5,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { closeSync, openSync } from 'node:fs';
 import { Server, Socket, createServer, type AddressInfo } from 'node:net';
+import { parse } from 'node:path';
 import type { Readable } from 'node:stream';
 import { OrdinalError, errorMessage, systemErrorCode } from '../base/errors.ts';
 import { withToolPath } from '../node/runtime/command-runner.ts';
@@ -13,6 +14,7 @@ import type { LogSettings } from './console-logger.ts';
 import { MORE_AUTHORITIES } from './network/more-authorities.ts';
 import { NETWORK_PROCESS_FLAG } from './network/network-files.ts';
 import { serverEnvironment, serverFlags } from './process-settings.ts';
+import { IS_LINUX } from './process/known-process.ts';
 import { programPath } from './program-path.ts';
 import type { ServeOptions } from './serve-options.ts';
 import type { ReadyMessage } from './serve.ts';
@@ -66,6 +68,7 @@ export interface LaunchedServer {
 
 /** Resolves when the inner server is ready. Throws OrdinalError with its complaint otherwise. */
 export async function launch(options: LaunchOptions): Promise<LaunchedServer> {
+  if (!IS_LINUX) return await launchPlain(options);
   const sockets = await openSockets(options);
   const serve: ServeOptions = {
     ...options.serve,
@@ -107,6 +110,36 @@ export async function launch(options: LaunchOptions): Promise<LaunchedServer> {
     closeSync(options.lock);
   }
 }
+
+/** Where there are no namespaces the server opens its own sockets: Windows can't hand them on. */
+async function launchPlain(options: LaunchOptions): Promise<LaunchedServer> {
+  const { host, port, dnsPort, detachedLog } = options;
+  const serve: ServeOptions = {
+    ...options.serve,
+    listen: { host, port },
+    dnsListen: { address: host, port: dnsPort },
+    forwardFd: undefined,
+  };
+  const message: LaunchMessage = { serve, log: options.log, logFile: detachedLog };
+  const output = detachedLog === undefined ? 'inherit' : openSync(detachedLog, 'a', 0o600);
+  const unused = Array.from({ length: INHERITED.ready - 3 }, () => 'ignore' as const);
+  const child = spawn(process.execPath, serverArguments(), {
+    // Windows lets nobody remove a folder that a process stands in.
+    cwd: parse(process.execPath).root,
+    detached: true,
+    windowsHide: true,
+    env: { ...process.env, [LAUNCH_ENVIRONMENT]: JSON.stringify(message) },
+    stdio: ['ignore', output, output, ...unused, 'pipe'],
+  });
+  options.onStart(child);
+  try {
+    return { ready: await readyMessage(child), child };
+  } finally {
+    closeSync(options.lock);
+  }
+}
+
+const serverArguments = () => [...serverFlags(), ...process.execArgv, programPath('inner-server')];
 
 /** Node opens the channel of `process.send` on this descriptor. */
 const CHANNEL = 'NODE_CHANNEL_FD';
@@ -163,8 +196,7 @@ function outerCommand(options: LaunchOptions): { command: string; args: string[]
 
 /** In the foreground the server dies with the launcher, so that killing one is killing both. */
 function innerCommand({ detachedLog }: LaunchOptions): string[] {
-  const node = [process.execPath, ...serverFlags(), ...process.execArgv];
-  const server = [...node, programPath('inner-server')];
+  const server = [process.execPath, ...serverArguments()];
   return detachedLog === undefined ? ['setpriv', '--pdeathsig', 'KILL', ...server] : server;
 }
 

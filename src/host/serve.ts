@@ -5,7 +5,6 @@ import {
   mkdirSync,
   readFileSync,
   realpathSync,
-  renameSync,
   rmSync,
   statfsSync,
   writeFileSync,
@@ -35,7 +34,6 @@ import {
 } from '../node/runtime/cluster-network.ts';
 import { commandRunner } from '../node/runtime/command-runner.ts';
 import { connectTo } from '../node/runtime/connect-to.ts';
-import { ownIdentity } from '../node/runtime/process-identity.ts';
 import { dnsFile } from '../node/runtime/process/pod-programs.ts';
 import type { ContainerRuntime } from '../node/runtime/runtime.ts';
 import { endClusterNamespace } from '../node/runtime/sandbox/cluster-namespace.ts';
@@ -58,6 +56,8 @@ import {
   type ServerRecord,
 } from './directory/server-record.ts';
 import type { Outside, RuntimeChoice, ServeOptions } from './serve-options.ts';
+import { lockIdentities, thisProcess } from './process/known-process.ts';
+import { replaceFile } from './directory/replace-file.ts';
 import { announceShutdown } from './announce-shutdown.ts';
 import { heedStopRequests } from './stop-request.ts';
 import { stopPods, type StopPodsOptions } from './stop-pods.ts';
@@ -171,7 +171,7 @@ interface WatchedServer {
 /** Tells others that it runs, and stops it in good order. */
 function watchOver(watched: WatchedServer): RunningServer {
   const { embedded, ready, nodes, network, auditLog, keeper, directory, options, logger } = watched;
-  const record = { ...ready, process: ownIdentity(), version: VERSION, options: options.called };
+  const record = { ...ready, process: thisProcess(), version: VERSION, options: options.called };
   const tell = recordWriter(directory, record, logger);
   tell({});
   const requests = options.isOfSudo
@@ -265,7 +265,13 @@ async function createStore(
   }
   const { createDiskStore } = await import('../storage/disk-store.ts');
   const beforeWrite = () => keeper.assertOurs();
-  return createDiskStore({ directory: directory.store, logger, beforeWrite, isTakenOver });
+  return createDiskStore({
+    directory: directory.store,
+    logger,
+    beforeWrite,
+    isTakenOver,
+    identities: lockIdentities,
+  });
 }
 
 /** The nodes of this server with their runtimes (not started). */
@@ -404,7 +410,7 @@ function writeFileAtomically(path: string, text: string, mode: number): void {
   const staging = `${path}.${process.pid}.new`;
   try {
     writeFileSync(staging, text, { mode });
-    renameSync(staging, path);
+    replaceFile(staging, path);
   } catch (error) {
     rmSync(staging, { force: true });
     throw error;

@@ -26,6 +26,23 @@ interface Owner {
   readonly file?: string | undefined;
 }
 
+/** Tells processes from later ones with their pids. */
+export interface Identities {
+  own(): string;
+  isAlive(pid: number, identity: string): boolean;
+}
+
+export interface LockOptions {
+  readonly isTakenOver?: boolean | undefined;
+  /** For systems without /proc, where a pid would have to do otherwise. */
+  readonly identities?: Identities | undefined;
+}
+
+const BY_PROC: Identities = {
+  own: () => processIdentity(process.pid) ?? '',
+  isAlive: (pid, identity) => isRunning(pid) && (processIdentity(pid) ?? identity) === identity,
+};
+
 export interface DirectoryLock {
   release(): void;
 }
@@ -34,14 +51,17 @@ export interface DirectoryLock {
  * Takes the lock of a directory; throws StoreLockedError if a living process has it, unless it is
  * known to have lost it.
  */
-export function lockDirectory(directory: string, { isTakenOver = false } = {}): DirectoryLock {
+export function lockDirectory(
+  directory: string,
+  { isTakenOver = false, identities = BY_PROC }: LockOptions = {},
+): DirectoryLock {
   const claim = join(directory, `lock.claim.${process.pid}.${claimCount++}`);
-  const owner: Owner = { pid: process.pid, identity: processIdentity(process.pid) ?? '' };
+  const owner: Owner = { pid: process.pid, identity: identities.own() };
   try {
     writeFileSync(claim, '');
     writeFileSync(claim, JSON.stringify({ ...owner, file: fileId(claim) }));
     for (;;) {
-      const lock = tryLock(directory, { claim, isTakenOver });
+      const lock = tryLock(directory, { claim, isTakenOver, identities });
       if (lock) return lock;
     }
   } finally {
@@ -52,12 +72,17 @@ export function lockDirectory(directory: string, { isTakenOver = false } = {}): 
 /** One attempt; undefined when another process was faster and the state must be looked at again. */
 function tryLock(
   directory: string,
-  { claim, isTakenOver }: { claim: string; isTakenOver: boolean },
+  {
+    claim,
+    isTakenOver,
+    identities,
+  }: { claim: string; isTakenOver: boolean; identities: Identities },
 ): DirectoryLock | undefined {
   const highest = highestGeneration(directory);
   const last = join(directory, `lock.${highest}`);
   const holder = readOwner(last);
-  const isHeld = holder && isAlive(holder) && !isOfCopied(holder, last);
+  const isHeld =
+    holder && identities.isAlive(holder.pid, holder.identity) && !isOfCopied(holder, last);
   if (isHeld && !isTakenOver) throw new StoreLockedError(directory, holder.pid);
   const mine = highest + 1;
   const path = join(directory, `lock.${mine}`);
@@ -125,10 +150,6 @@ function removeLeftovers(directory: string, generation: number): void {
     const isAbandoned = claimant !== undefined && !isRunning(Number(claimant));
     if (isOld || isAbandoned) rmSync(join(directory, name), { force: true });
   }
-}
-
-function isAlive({ pid, identity }: Owner): boolean {
-  return isRunning(pid) && (processIdentity(pid) ?? identity) === identity;
 }
 
 function isRunning(pid: number): boolean {

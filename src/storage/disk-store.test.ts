@@ -189,11 +189,24 @@ test('files that were begun and stayed empty are no loss', async () => {
   expect(await readAll()).toHaveLength(contents.length + 1);
 });
 
-test('on a full disk, or one that fails or loses power, a random writer finds what it wrote', async () => {
-  const script = fileURLToPath(new URL('../../scripts/store-sim.mjs', import.meta.url));
-  const { stdout } = await promisify(execFile)(process.execPath, [script, '--seeds', '40']);
-  expect(stdout).toBe('40 seeds from 1: 0 failed\n');
-});
+test.each([
+  ['linux', 40],
+  ['darwin', 20],
+  ['win32', 20],
+])(
+  'on a full disk, or one that fails or loses power, a random writer finds what it wrote: with the flushes of %s',
+  async (system, seeds) => {
+    const script = fileURLToPath(new URL('../../scripts/store-sim.mjs', import.meta.url));
+    const { stdout } = await promisify(execFile)(process.execPath, [
+      script,
+      '--seeds',
+      `${seeds}`,
+      '--system',
+      system,
+    ]);
+    expect(stdout).toBe(`${seeds} seeds from 1: 0 failed\n`);
+  },
+);
 
 test('a directory that another store uses is refused', async () => {
   const store = await started();

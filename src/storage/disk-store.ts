@@ -1,6 +1,7 @@
 // The durable store: a directory with a log. See revisioned-store.ts for what a store does,
 // log-engine.ts for how it is kept.
 import type { Logger } from '../base/logger.ts';
+import type { Identities } from './directory-lock.ts';
 import { createLogEngine } from './log-engine.ts';
 import { RevisionedStore } from './revisioned-store.ts';
 import type { Store } from './store.ts';
@@ -17,6 +18,8 @@ export interface DiskStoreOptions {
   beforeWrite?: () => void;
   /** The directory was taken from a process that may live, and wake up in the middle of a write. */
   isTakenOver?: boolean;
+  /** Of those who lock the directory; default: by /proc. */
+  identities?: Identities | undefined;
 }
 
 /** A store whose acknowledged writes survive the end of the process and of the machine. */

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { present } from '../base/assert.ts';
 import { OrdinalError, systemErrorCode } from '../base/errors.ts';
 import { systemRandom, type Random } from '../base/random.ts';
-import type { DirectoryLock } from './directory-lock.ts';
+import type { DirectoryLock, LockOptions } from './directory-lock.ts';
 import { lockDirectory } from './directory-lock.ts';
 import { LogWriter } from './log-writer.ts';
 import { openLog } from './open-log.ts';
@@ -13,13 +13,12 @@ import { readLog } from './read-log.ts';
 import type { CommitGroup, StoreContents, StoreEngine } from './store-engine.ts';
 import { StoreOpenError } from './store-errors.ts';
 
-export interface LogEngineOptions {
+export interface LogEngineOptions extends LockOptions {
   readonly directory: string;
   readonly segmentBytes?: number | undefined;
   readonly random?: Random;
-  /** As DiskStoreOptions has them. */
+  /** As DiskStoreOptions has it. */
   readonly beforeWrite?: (() => void) | undefined;
-  readonly isTakenOver?: boolean | undefined;
 }
 
 /**
@@ -55,7 +54,7 @@ class LogEngine implements StoreEngine {
     const { isTakenOver = false, beforeWrite = () => {} } = this.#options;
     try {
       mkdirSync(directory, { recursive: true });
-      this.#lock = lock(directory, isTakenOver);
+      this.#lock = lock(directory, this.#options);
       const log = await openLog({ directory, segmentBytes, random, isTakenOver });
       this.#writer = new LogWriter(log, { directory, segmentBytes, beforeWrite });
       await this.#writer.begin();
@@ -85,12 +84,12 @@ class LogEngine implements StoreEngine {
 }
 
 /** On a disk without room for a lock the reserve makes it: the store has to start to make more. */
-function lock(directory: string, isTakenOver: boolean): DirectoryLock {
+function lock(directory: string, options: LockOptions): DirectoryLock {
   try {
-    return lockDirectory(directory, { isTakenOver });
+    return lockDirectory(directory, options);
   } catch (error) {
     if (systemErrorCode(error) !== 'ENOSPC') throw error;
     rmSync(join(directory, 'log.spare'), { force: true });
-    return lockDirectory(directory, { isTakenOver });
+    return lockDirectory(directory, options);
   }
 }

@@ -3,7 +3,7 @@
 import { readdirSync } from 'node:fs';
 import { open, rename, rm, stat, statfs, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
-import { syncDirectory } from './sync-directory.ts';
+import { flushName } from './flush.ts';
 
 /** Zeros are written in pieces of this size, with others' turns in between. */
 const PIECE_BYTES = 1024 * 1024;
@@ -83,7 +83,7 @@ export class LogReserve {
       this.#beforeWrite();
       await rename(join(this.#directory, name), path);
       this.#spares.pop();
-      await syncDirectory(this.#directory);
+      await flushName(path);
     });
   }
 
@@ -144,7 +144,7 @@ export class LogReserve {
       this.#beforeWrite();
       const name = this.#freeName();
       await rename(staging, join(this.#directory, name));
-      await syncDirectory(this.#directory);
+      await flushName(join(this.#directory, name));
       this.#spares.push(name);
       await this.#look();
     } catch (error) {

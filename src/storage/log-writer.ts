@@ -1,10 +1,11 @@
 // Adds frames to an open log. A frame is on disk when its write returns; one that failed leaves
 // nothing. What is still needed in the oldest segment is moved on, so that old files go: the log
 // never grows far beyond what it holds, and on a full disk it goes on in the files that it has.
-import { closeSync, constants, fstatSync, ftruncate, openSync, writev } from 'node:fs';
+import { closeSync, fstatSync, ftruncate, openSync, writev } from 'node:fs';
 import { promisify } from 'node:util';
 import { present } from '../base/assert.ts';
 import { systemErrorCode } from '../base/errors.ts';
+import { DURABLE_FLAGS, flushWritten } from './flush.ts';
 import type { KeptRecords, Segment } from './kept-records.ts';
 import {
   encodeSegmentHeader,
@@ -87,6 +88,8 @@ export class LogWriter {
 
   /** Comes before the first group. On a full disk it ends what the log died over. */
   async begin(): Promise<void> {
+    // The last writer may have been killed between a write and its flush.
+    if (flushWritten) await flushWritten(this.#descriptor);
     await this.#reserve.look();
     // What fails now is tried again with the first group.
     await this.#regainSpare().catch(() => {});
@@ -267,6 +270,7 @@ export class LogWriter {
       at += written;
       rest = written === bytesOf(rest) ? [] : [Buffer.concat(rest).subarray(written)];
     }
+    if (flushWritten) await flushWritten(this.#descriptor);
   }
 
   /** Removes what a failed write may have left, lest it be taken for a frame after a crash. */
@@ -304,7 +308,7 @@ export class LogWriter {
 
   #open(number: number): number {
     const path = segmentPath(this.#options.directory, number);
-    const descriptor = openSync(path, constants.O_RDWR | constants.O_DSYNC);
+    const descriptor = openSync(path, DURABLE_FLAGS);
     try {
       this.#taken = fstatSync(descriptor).size;
       return descriptor;

@@ -1,7 +1,7 @@
 // The log of a directory: the one that is there, one made from data of format 1, or a new one.
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { open, rename, rm, type FileHandle } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { systemErrorCode } from '../base/errors.ts';
 import type { Random } from '../base/random.ts';
 import { readLegacyStore } from './legacy-store.ts';
@@ -12,7 +12,7 @@ import { readLog, segmentNumbers, segmentPath, type LogState } from './read-log.
 import { EMPTY_HEAD } from './store-engine.ts';
 import type { StoreContents, StoreHead } from './store-engine.ts';
 import { StoreCorruptError } from './store-errors.ts';
-import { syncDirectory } from './sync-directory.ts';
+import { flushName } from './flush.ts';
 
 /**
  * Stands where the data of format 1 was: versions that know no other would take the directory for
@@ -131,8 +131,7 @@ async function replaceFile(
   } finally {
     await rm(staging, { force: true });
   }
-  // Its name, and that of its directory.
-  await Promise.all([dirname(path), dirname(dirname(path))].map(syncDirectory));
+  await flushName(path, { withFolder: true });
 }
 
 /** What the machine died over: segments that were removed, files that were being made. */

@@ -1,7 +1,8 @@
 // The commands of explanations as they have to be typed here, for the cluster that was asked for.
-import { commandText, type WriteStep } from '../../explain/written.ts';
+import type { Command } from '../../explain/plan/command.ts';
+import type { WriteStep } from '../../explain/written.ts';
 import type { ClusterOptions } from '../../client/open-cluster.ts';
-import { asCalledHere, ordinalCommand } from '../pasteable.ts';
+import { asCalledHere, ordinalCommand, shell, word } from '../pasteable.ts';
 
 export function stepWriter({ kubeconfig, context }: ClusterOptions): WriteStep {
   const cluster = [
@@ -16,4 +17,9 @@ export function stepWriter({ kubeconfig, context }: ClusterOptions): WriteStep {
         : commandText({ ...command, args: [...cluster, ...command.args] }),
     ),
   });
+}
+
+function commandText({ program, args, ordinals }: Command): string {
+  const argv = [program, ...args];
+  return ordinals ? shell.loop(ordinals, argv) : argv.map(word).join(' ');
 }

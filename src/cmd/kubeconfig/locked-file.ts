@@ -10,7 +10,6 @@ import {
   openSync,
   readFileSync,
   realpathSync,
-  renameSync,
   rmSync,
   statSync,
   writeSync,
@@ -19,6 +18,7 @@ import {
 import { dirname } from 'node:path';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { errorMessage, OrdinalError, systemErrorCode } from '../../base/errors.ts';
+import { replaceFile } from '../../host/directory/replace-file.ts';
 import { isOfCaller } from '../../host/directory/sudo-caller.ts';
 
 const LOOK_MS = 50;
@@ -106,7 +106,7 @@ function putInPlace(path: string, bytes: Buffer, like: Stats | undefined): void 
     } finally {
       closeSync(descriptor);
     }
-    renameSync(staging, path);
+    replaceFile(staging, path);
   } catch (error) {
     rmSync(staging, { force: true });
     throw error;

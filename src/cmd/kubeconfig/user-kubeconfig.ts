@@ -1,7 +1,7 @@
 // The context of a cluster in the kubeconfig of its user, as kind and minikube keep it: added by
 // `up`, taken out again by `down`, and nothing else is touched.
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { delimiter, dirname, join, resolve } from 'node:path';
+import { basename, delimiter, dirname, join, resolve } from 'node:path';
 import { isJsonObject } from '../../api/meta/object.ts';
 import { readEncodedText } from '../../api/meta/text-encoding.ts';
 import type { EncodedText } from '../../api/meta/text-encoding.ts';
@@ -30,7 +30,7 @@ export function userKubeconfigs(environment: NodeJS.ProcessEnv): string[] {
 }
 
 function isOfOrdinal(path: string): boolean {
-  return path.endsWith('/kubeconfig') && read(join(dirname(path), 'owner.json')) !== undefined;
+  return basename(path) === 'kubeconfig' && read(join(dirname(path), 'owner.json')) !== undefined;
 }
 
 /**

@@ -1,7 +1,7 @@
 // The ready line of `up`: for people, or as JSON for programs.
 import type { DataDirectory } from '../../host/directory/data-directory.ts';
 import type { AddedContext } from '../kubeconfig/user-kubeconfig.ts';
-import { word } from '../pasteable.ts';
+import { shell } from '../pasteable.ts';
 import type { ReadyMessage } from '../../host/serve.ts';
 
 export interface Announcement {
@@ -30,7 +30,7 @@ export function announce(announcement: Announcement): void {
   }
   const state = isOld ? `runs already (pid ${pid})` : `is ready after ${readyMs} ms`;
   process.stdout.write(`ordinal ${state}: ${describe(announcement)}`);
-  process.stdout.write(`; export KUBECONFIG=${word(kubeconfig)}\n`);
+  process.stdout.write(`; ${shell.setVariable('KUBECONFIG', kubeconfig)}\n`);
 }
 
 function describe({ ready, context, version }: Announcement): string {

@@ -19,6 +19,11 @@ export function assertStartsAtLogin(): void {
       action: 'leave sudo out',
     });
   }
+  if (process.platform === 'win32') {
+    throw new OrdinalError('ORD_AT_LOGIN', 'on Windows it does not start at login by itself', {
+      action: `have the Task Scheduler call ${ordinalCommand('up', '--detach')}`,
+    });
+  }
   const isMac = process.platform === 'darwin';
   if (isMac || !spawnSync('systemctl', ['--version'], { stdio: 'ignore' }).error) return;
   throw new OrdinalError('ORD_AT_LOGIN', 'this machine has no systemd to start it at login', {

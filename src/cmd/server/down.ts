@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { sleep, steadyMs, systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { commandRunner } from '../../node/runtime/command-runner.ts';
-import { isAlive, sendSignal } from '../../node/runtime/process-identity.ts';
+import { IS_LINUX, isRunning, signalProcess } from '../../host/process/known-process.ts';
 import { removeClusterNamespace } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { detachDevices } from '../../node/volume/loop-devices.ts';
 import { endAtLogin } from './at-login.ts';
@@ -18,7 +18,7 @@ import { releaseDirectory } from '../../host/directory/directory-owner.ts';
 import { drainLeftPods } from './drain.ts';
 import { endNetworkProcesses } from '../../host/network/network-files.ts';
 import { forgetPlace } from './known-places.ts';
-import { ordinalCommand } from '../pasteable.ts';
+import { ordinalCommand, shell } from '../pasteable.ts';
 import { placeArguments } from './place.ts';
 import { takeContextsOut } from './place-context.ts';
 import {
@@ -62,7 +62,8 @@ export async function down({ dataDir, wipe, now }: DownOptions): Promise<void> {
   endNetworkProcesses(directory.runtime);
   removeClusterNamespace(directory.runtime);
   // Mounts go with the namespace, the devices of raw volumes do not.
-  if (process.geteuid?.() === 0) await detachDevices(commandRunner(), directory.volumes);
+  if (IS_LINUX && process.geteuid?.() === 0)
+    await detachDevices(commandRunner(), directory.volumes);
   await takeContextsOut(directory);
   hideFromCaller(directory);
   if (endAtLogin(directory) && !wipe) {
@@ -111,9 +112,9 @@ async function stopServer(
   { directory, now }: { directory: DataDirectory; now: boolean },
 ): Promise<void> {
   // Version 0.1.0 has no options in its record, and no quick way to stop: its pods are ended later.
-  if (now) sendSignal(server.pid, options ? 'SIGUSR2' : 'SIGKILL');
+  if (now) signalProcess(server, options ? 'SIGUSR2' : 'SIGKILL');
   // A second signal would make it end without waiting for its pods.
-  else if (!stopping) sendSignal(server.pid, 'SIGTERM');
+  else if (!stopping) signalProcess(server, 'SIGTERM');
   const place = placeArguments(directory.root);
   process.once('SIGINT', () => {
     process.stderr.write(`ordinal: goes on stopping; see ${ordinalCommand('status', ...place)}\n`);
@@ -121,7 +122,7 @@ async function stopServer(
   });
   let deadlineMs = steadyMs(systemClock) + STOP_MS_MAX;
   let isSaid = now;
-  while (isAlive(server)) {
+  while (isRunning(server)) {
     const pods = readServerRecord(directory)?.record.stopping?.pods ?? [];
     if (pods.length > 0) {
       const leftMs = Math.max(...pods.map(({ untilMs }) => untilMs)) - systemClock.now();
@@ -133,7 +134,7 @@ async function stopServer(
     }
     if (steadyMs(systemClock) > deadlineMs) {
       throw new OrdinalError('ORD_STOP', `process ${server.pid} does not end`, {
-        action: `look at its log, or end it with kill -9 ${server.pid} and run down again`,
+        action: `look at its log, or end it with ${shell.kill(server.pid)} and run down again`,
       });
     }
     await sleep(systemClock, POLL_MS);
@@ -145,7 +146,7 @@ async function stopServer(
  * for the root of a user namespace.
  */
 async function wipePodFiles({ images, nodes, runtime, volumes }: DataDirectory): Promise<void> {
-  if (process.geteuid?.() === 0) return;
+  if (!IS_LINUX || process.geteuid?.() === 0) return;
   const remove = ['rm', '-rf', '--', images, nodes, runtime, volumes];
   // With all ids of this user, or the only one; where neither is allowed, pods had none either.
   for (const ids of [['--map-auto'], []]) {
@@ -159,7 +160,8 @@ function removeData(directory: DataDirectory): void {
   const { root, ownerFile } = directory;
   const names = readdirSync(root).filter((name) => isOurName(directory, name));
   for (const path of names.map((name) => join(root, name))) {
-    if (path !== ownerFile) rmSync(path, { recursive: true, force: true });
+    // Windows keeps the files of a process for a moment after its end.
+    if (path !== ownerFile) rmSync(path, { recursive: true, force: true, maxRetries: 5 });
   }
   rmSync(ownerFile, { force: true });
 }

@@ -7,6 +7,7 @@ import { isOurs } from '../../api/storage/volume-disk.ts';
 import { listObjects } from '../../apiserver/registry/object-store.ts';
 import { createDiskStore } from '../../storage/disk-store.ts';
 import type { DataDirectory } from '../../host/directory/data-directory.ts';
+import { lockIdentities } from '../../host/process/known-process.ts';
 
 /** More would be no help to anybody. */
 const NAMES_MAX = 20;
@@ -24,7 +25,7 @@ export async function describeVolumes(directory: DataDirectory): Promise<string 
 
 async function readVolumes(directory: DataDirectory): Promise<PersistentVolume[] | undefined> {
   if (!existsSync(directory.store)) return undefined;
-  const store = createDiskStore({ directory: directory.store });
+  const store = createDiskStore({ directory: directory.store, identities: lockIdentities });
   await store.start();
   try {
     return listObjects(store, persistentVolumes, '').filter(isOurs);

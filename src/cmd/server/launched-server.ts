@@ -8,6 +8,7 @@ import type { ReadyMessage } from '../../host/serve.ts';
 import { readServerRecord } from '../../host/directory/server-record.ts';
 import { hideFromCaller } from './show-caller.ts';
 import { removeUnusedNamespace } from '../../host/directory/unused-namespace.ts';
+import { signalProcess } from '../../host/process/known-process.ts';
 import { INTERRUPTED, onStopSignal } from '../../host/until-stopped.ts';
 
 export interface LaunchedServer {
@@ -51,7 +52,9 @@ export async function launchServer(
   try {
     const { ready, child } = await launch({ ...options, onStart });
     if (isAsked) {
-      child.kill('SIGTERM');
+      const record = readServerRecord(directory)?.record;
+      if (record?.process.witness) signalProcess(record.process, 'SIGTERM');
+      else child.kill('SIGTERM');
       await ended;
       await tidy(directory);
       process.exit(INTERRUPTED);

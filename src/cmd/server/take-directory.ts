@@ -3,7 +3,7 @@
 import { sleep, systemClock } from '../../base/clock.ts';
 import { OrdinalError, systemErrorCode, errorMessage } from '../../base/errors.ts';
 import { systemRandom } from '../../base/random.ts';
-import { sendSignal } from '../../node/runtime/process-identity.ts';
+import { signalProcess } from '../../host/process/known-process.ts';
 import type { DataDirectory } from '../../host/directory/data-directory.ts';
 import { acquireDirectory, type HeldDirectory } from '../../host/directory/directory-owner.ts';
 import { ordinalCommand } from '../pasteable.ts';
@@ -33,7 +33,7 @@ export async function takeDirectory(
     const found = readServerRecord(directory);
     const isStopping = found?.record.stopping !== undefined;
     if (found?.alive && !isStopping && !takeOver) return { running: found.record };
-    if (found?.alive && takeOver) sendSignal(found.record.process.pid, 'SIGKILL');
+    if (found?.alive && takeOver) signalProcess(found.record.process, 'SIGKILL');
     const held = found?.alive ? undefined : await acquire(directory, options);
     if (held) {
       settleDirectory(directory);

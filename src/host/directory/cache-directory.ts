@@ -16,6 +16,7 @@ import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 
+import { windowsData } from './data-directory.ts';
 import { isOfCaller, rootsHome } from './sudo-caller.ts';
 
 /** At the start of a file: a crash of the machine may leave another content. */
@@ -27,6 +28,8 @@ const FILES_MAX = 32;
 function cacheDirectory(): string | undefined {
   const xdg = process.env['XDG_CACHE_HOME'] ?? '';
   if (isAbsolute(xdg) && !isOfCaller(xdg)) return join(xdg, 'ordinal');
+  const local = windowsData(process.env);
+  if (local !== undefined) return join(local, 'ordinal.cache');
   try {
     const home = isOfCaller(homedir()) ? rootsHome() : homedir();
     return isAbsolute(home) ? join(home, '.cache', 'ordinal') : undefined;
@@ -47,7 +50,8 @@ export function readCache(name: string): Buffer | undefined {
     file = openSync(join(folder, name), 'r');
     const { uid, mode } = fstatSync(file);
     const isOurs = uid === process.geteuid?.() && (mode & OTHERS_MAY_WRITE) === 0;
-    if (!isOurs) return undefined;
+    // Windows has neither owners nor modes of that kind: a profile is its user's alone.
+    if (!isOurs && process.platform !== 'win32') return undefined;
     const bytes = readFileSync(file);
     const content = bytes.subarray(CHECKSUM_BYTES);
     return bytes.readUInt32LE() === crc32(content) ? content : undefined;

@@ -47,9 +47,17 @@ export function defaultDataDirectory(
 export function dataHome(environment: NodeJS.ProcessEnv): string {
   const xdg = environment['XDG_DATA_HOME'] ?? '';
   // A relative one is to be ignored, says its specification.
-  const usual = isAbsolute(xdg) ? xdg : join(homeFolder(), '.local', 'share');
+  const usual = isAbsolute(xdg)
+    ? xdg
+    : (windowsData(environment) ?? join(homeFolder(), '.local', 'share'));
   if (!isOfCaller(usual) || hasClustersOfRoot(usual)) return usual;
   return join(rootsHome(), '.local', 'share');
+}
+
+/** Where Windows has what stays on this machine; undefined on other systems. */
+export function windowsData(environment: NodeJS.ProcessEnv): string | undefined {
+  const folder = environment['LOCALAPPDATA'] ?? '';
+  return process.platform === 'win32' && isAbsolute(folder) ? folder : undefined;
 }
 
 /** Earlier releases put root's data into the home of who called sudo: there they stay. */
@@ -88,7 +96,7 @@ export function dataDirectory(path: string): DataDirectory {
 
 /** What a process of ours that was killed, or a log that was full, has left beside the rest. */
 const REMAINS =
-  /^(server\.json\.new|server\.log\.1|kubeconfig\.\d+\.new|owner\.json\.[0-9a-f-]{36}|last-up\.json\.tmp|probe-\w{6})$/;
+  /^(server\.json\.new|server\.log\.1|kubeconfig\.\d+\.new|owner\.(lock|json\.[0-9a-f-]{36})|last-up\.json\.tmp|probe-\w{6})$/;
 
 /** True for names in the root of a data directory that we give; others are the user's. */
 export function isOurName({ root, ...parts }: DataDirectory, name: string): boolean {

@@ -8,18 +8,24 @@ import {
   fsyncSync,
   openSync,
   readFileSync,
-  renameSync,
   statfsSync,
   statSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
 import { sleep, type Clock } from '../../base/clock.ts';
 import { OrdinalError, systemErrorCode } from '../../base/errors.ts';
-import { isAlive, sendSignal } from '../../node/runtime/process-identity.ts';
-import { hasOpenFiles } from '../../storage/open-files.ts';
+import {
+  declareUse,
+  IS_LINUX,
+  isRunning,
+  signalProcess,
+  usesDirectory,
+} from '../process/known-process.ts';
 import type { DataDirectory } from './data-directory.ts';
+import { withClaim } from './claim-lock.ts';
 import { lockDescriptor, type LockResult } from './kernel-lock.ts';
 import {
   decodeOwner,
@@ -28,6 +34,7 @@ import {
   ownRecord,
   type OwnerRecord,
 } from './owner-record.ts';
+import { replaceFile } from './replace-file.ts';
 
 /** What a process needs to know to go on as the owner, and to notice that it is no more. */
 export interface Ownership {
@@ -83,6 +90,15 @@ const LEAVE_LOOKS = 20;
  * it.
  */
 export async function acquireDirectory(
+  directory: DataDirectory,
+  options: AcquireOptions,
+): Promise<HeldDirectory | undefined> {
+  if (IS_LINUX) return await acquire(directory, options);
+  declareUse(directory.root);
+  return await withClaim(directory, () => acquire(directory, options));
+}
+
+async function acquire(
   { root, ownerFile }: DataDirectory,
   options: AcquireOptions,
 ): Promise<HeldDirectory | undefined> {
@@ -112,7 +128,8 @@ export async function acquireDirectory(
 
 /** True when the record came here with a copy of the directory that its process uses. */
 function isOfOriginal(owner: OwnerRecord | undefined, root: string): boolean {
-  return isAlive(owner?.process) && hasOpenFiles(owner?.process?.pid ?? 0, root) === false;
+  const known = owner?.process;
+  return known !== undefined && isRunning(known) && usesDirectory(known, root) === false;
 }
 
 /** Gives the directory back in good order. */
@@ -218,17 +235,19 @@ async function replace(
   const descriptor = openSync(staging, 'wx+', 0o600);
   const isLocked = (await disk.lock(descriptor)) === 'locked';
   const held = keep(descriptor, { ...claim, here: { ...here, isLocked } });
-  renameSync(staging, ownerFile);
+  // Windows replaces no file that is open; and only on Linux there is a lock to watch.
+  if (!IS_LINUX) closeSync(old.descriptor);
+  replaceFile(staging, ownerFile);
   const { process: owner, pidNamespace } = old.owner ?? {};
   // One that we can see is ended: it may be stopped, or busy.
-  if (owner && pidNamespace === here.pidNamespace && isAlive(owner)) {
-    sendSignal(owner.pid, 'SIGKILL');
+  if (owner && pidNamespace === here.pidNamespace && isRunning(owner)) {
+    signalProcess(owner, 'SIGKILL');
   }
   for (let look = 0; look < LEAVE_LOOKS; look++) {
-    if ((await disk.lock(old.descriptor)) === 'locked') break;
+    if (IS_LINUX && (await disk.lock(old.descriptor)) === 'locked') break;
     await sleep(clock, LOOK_MS);
   }
-  closeSync(old.descriptor);
+  if (IS_LINUX) closeSync(old.descriptor);
   // Where nothing can be locked, somebody else may have done the same at the same time.
   const ownership = { ...held.ownership, isTakenOver: true };
   if (ownerState(ownership) === 'ours') return { descriptor, ownership };
@@ -274,10 +293,12 @@ const LOCAL_DISKS: ReadonlySet<number> = new Set([
 
 /** No other machine can use it. */
 export function isLocalDisk(path: string): boolean {
+  // Other systems have no fixed numbers for them; their own disk has the temporary files.
+  if (!IS_LINUX) return statSync(path).dev === statSync(tmpdir(), { throwIfNoEntry: false })?.dev;
   return LOCAL_DISKS.has(statfsSync(path).type);
 }
 
 const DISK: DiskAbilities = {
   isLocal: isLocalDisk,
-  lock: lockDescriptor,
+  lock: IS_LINUX ? lockDescriptor : async () => 'unknown',
 };

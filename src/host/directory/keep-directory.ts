@@ -1,8 +1,10 @@
 // The owner's side of owner.json: gives the sign of life, and notices when the directory is another
 // server's, as it may be after this machine or container was suspended.
 import { closeSync, constants, fstatSync, fsyncSync, openSync } from 'node:fs';
+import { dirname } from 'node:path';
 import type { Clock, Timer } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
+import { declareUse } from '../process/known-process.ts';
 import { ownerState, readOwner, writeOwner, type Ownership } from './directory-owner.ts';
 import { ownRecord, type OwnerRecord } from './owner-record.ts';
 
@@ -30,6 +32,7 @@ export function keepDirectory(
   ownership: Ownership,
   { clock, onLost }: KeepOptions,
 ): DirectoryKeeper {
+  declareUse(dirname(ownership.path));
   let record = ownRecord(ownership);
   let timer: Timer | undefined;
   let isLost = false;

@@ -8,11 +8,11 @@ import {
   descendantPids,
   isAlive,
   isSameFile,
-  ownIdentity,
   readIdentity,
   sendSignal,
 } from '../../node/runtime/process-identity.ts';
 import { DEV_MOUNT, deviceTemplate } from '../../node/runtime/sandbox/cluster-namespace.ts';
+import { IS_LINUX, machineName } from '../process/known-process.ts';
 import type { DataDirectory } from './data-directory.ts';
 import { pidNamespace, type OwnerRecord } from './owner-record.ts';
 
@@ -29,14 +29,14 @@ export function leaveDirectory(
   { directory, inNamespace, logger }: LeaveOptions,
 ): never {
   const { host, process: other, pidNamespace: space } = successor ?? {};
-  const isNear = other?.bootId === ownIdentity().bootId && space === pidNamespace();
+  const isNear = other?.bootId === machineName() && space === pidNamespace();
   logger.error('the data directory is no longer ours: this server ends', {
     directory: directory.root,
     ...(other ? { host, pid: other.pid } : { reason: 'it was removed' }),
   });
   const own = inNamespace ? neighbours() : [];
   if (inNamespace && isReplaced(directory)) killAll(own);
-  else if (!isNear) killAll([...own, ...shims(directory.runtime)]);
+  else if (!isNear && IS_LINUX) killAll([...own, ...shims(directory.runtime)]);
   process.exit(1);
 }
 

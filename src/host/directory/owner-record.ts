@@ -2,7 +2,12 @@
 // the directory. The decision is pure; directory-owner.ts carries it out.
 import { readlinkSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { isAlive, ownIdentity, type ProcessIdentity } from '../../node/runtime/process-identity.ts';
+import {
+  isRunning,
+  machineName,
+  thisProcess,
+  type KnownProcess,
+} from '../process/known-process.ts';
 import { OWNER_MARK } from './directory-mark.ts';
 import type { LockResult } from './kernel-lock.ts';
 
@@ -11,7 +16,7 @@ export interface OwnerRecord {
   /** Of one server's ownership; absent when nobody has the directory. */
   readonly id?: string;
   readonly host?: string;
-  readonly process?: ProcessIdentity;
+  readonly process?: KnownProcess;
   /** Where its process id means something; `pid:[4026531836]`. */
   readonly pidNamespace?: string;
   /** False where the kernel could not lock the file. */
@@ -32,7 +37,7 @@ export function ownRecord({
     application: OWNER_MARK,
     id,
     host: hostname(),
-    process: ownIdentity(),
+    process: thisProcess(),
     pidNamespace: pidNamespace(),
     isLocked,
     device,
@@ -88,18 +93,20 @@ export function judgeOwner({ owner, lock, isLocalDisk, here }: OwnerEvidence): V
   // It may be taken by one that has not written its name yet: that is one of here.
   if (lock === 'taken') return isVisible || owner?.id === undefined ? 'here' : 'elsewhere';
   if (owner?.id === undefined) return 'free';
+  // A laptop changes its name with the network; who answers is here all the same.
+  if (owner.process?.witness && isRunning(owner.process)) return 'here';
   // The kernel knows of every lock on its own disks. On others it may know of those that its own
   // processes made through the same mount only.
   const isSameDisk = isLocalDisk || owner.device === here.device;
   const knowsLock = lock === 'locked' && owner.isLocked === true && isSameDisk;
   if (isSameKernel && knowsLock) return 'free';
-  if (isVisible) return isAlive(owner.process) ? 'here' : 'free';
+  if (isVisible) return isRunning(owner.process) ? 'here' : 'free';
   return isLocalDisk && !isSameKernel ? 'free' : 'unknown';
 }
 
 /** True for an owner whose process this one can't see, dead or alive. */
 export function isElsewhere(owner: OwnerRecord | undefined): boolean {
   if (owner?.process === undefined) return false;
-  const isSameKernel = owner.process.bootId === ownIdentity().bootId;
+  const isSameKernel = owner.process.bootId === machineName();
   return isSameKernel ? owner.pidNamespace !== pidNamespace() : owner.host !== hostname();
 }

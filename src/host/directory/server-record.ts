@@ -1,12 +1,12 @@
 // What a running server says of itself, in the data directory, to `up`, `down`, `status` and `ls`.
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { OrdinalError, systemErrorCode } from '../../base/errors.ts';
-import { isAlive, type ProcessIdentity } from '../../node/runtime/process-identity.ts';
-import { hasOpenFiles } from '../../storage/open-files.ts';
+import { isRunning, usesDirectory, type KnownProcess } from '../process/known-process.ts';
 import type { DataDirectory } from './data-directory.ts';
+import { replaceFile } from './replace-file.ts';
 
 export interface ServerRecord {
-  readonly process: ProcessIdentity;
+  readonly process: KnownProcess;
   readonly server: string;
   readonly kubeconfig: string;
   readonly runtime: 'sandbox' | 'process' | 'none';
@@ -35,7 +35,7 @@ export function writeServerRecord(directory: DataDirectory, record: ServerRecord
   const staging = `${directory.serverFile}.new`;
   try {
     writeFileSync(staging, `${JSON.stringify(record, undefined, 2)}\n`, { mode: 0o600 });
-    renameSync(staging, directory.serverFile);
+    replaceFile(staging, directory.serverFile);
   } catch (error) {
     rmSync(staging, { force: true });
     throw error;
@@ -62,7 +62,7 @@ export function readServerRecord(directory: DataDirectory): FoundServer | undefi
   }
   const record = parseRecord(text);
   if (!record) return undefined;
-  return { record, alive: isAlive(record.process) && !isServerOfOther(directory, record) };
+  return { record, alive: isRunning(record.process) && !isServerOfOther(directory, record) };
 }
 
 function notReadable(root: string, cause: unknown): OrdinalError {
@@ -78,8 +78,8 @@ function notReadable(root: string, cause: unknown): OrdinalError {
  * it ran. A process id alone is no identity.
  */
 export function isServerOfOther({ root, store }: DataDirectory, record: ServerRecord): boolean {
-  if (!isAlive(record.process)) return false;
-  const uses = [root, store].map((path) => hasOpenFiles(record.process.pid, path));
+  if (!isRunning(record.process)) return false;
+  const uses = [root, store].map((path) => usesDirectory(record.process, path));
   return uses.every((isUsed) => isUsed === false);
 }
 

@@ -30,12 +30,25 @@ function callSync<T>(name: string, work: (own: ModelDisk) => T): T {
   return work(disk);
 }
 
-export const constants = { O_RDWR: 2, O_DSYNC: 4096 };
+const O_DSYNC = 4096;
+const isWindows = process.platform === 'win32';
+
+export const constants = { O_RDWR: 2, ...(isWindows ? {} : { O_DSYNC }) };
+
+/** Descriptors whose writes are on the disk when they return: only Linux keeps that promise. */
+const writingThrough = new Set<number>();
 
 export const existsSync = (path: string) => callSync('exists', (own) => own.has(path));
 export const readdirSync = (path: string) => callSync('readdir', (own) => own.list(path));
 export const mkdirSync = (path: string) => callSync('mkdir', (own) => own.makeDirectory(path));
-export const openSync = (path: string) => callSync('open', (own) => own.openFile(path));
+export const openSync = (path: string, flags: number | string) =>
+  callSync('open', (own) => {
+    const descriptor = own.openFile(path);
+    const isThrough = process.platform === 'linux' && (Number(flags) & O_DSYNC) !== 0;
+    if (isThrough) writingThrough.add(descriptor);
+    else writingThrough.delete(descriptor);
+    return descriptor;
+  });
 export const rmSync = (path: string, { force = false } = {}) =>
   callSync('rm', (own) => own.remove(path, force));
 export const fstatSync = (descriptor: number) =>
@@ -72,7 +85,13 @@ export function ftruncate(descriptor: number, size: number, callback: Callback<v
   );
 }
 
-/** Synced, as the log opens its files. */
+export function fdatasync(descriptor: number, callback: Callback<void>): void {
+  answer(
+    call('fdatasync', (own) => own.sync(own.opened(descriptor))),
+    callback,
+  );
+}
+
 export function writev(
   descriptor: number,
   pieces: readonly Buffer[],
@@ -94,7 +113,7 @@ export function writev(
       throw error;
     }
     const count = own.write(file, bytes, at);
-    own.sync(file);
+    if (writingThrough.has(descriptor)) own.sync(file);
     return count;
   };
   answer(write(), callback);
@@ -108,10 +127,18 @@ export const truncate = (path: string, size: number) =>
 export const stat = (path: string) => call('stat', (own) => ({ blocks: own.blocks(path) }));
 export const statfs = () => call('statfs', (own) => own.space);
 
-/** A file that is written from its start, or a directory. */
+/** A file that is written from its start, one that is only flushed, or a directory. */
 export async function open(path: string, flags: string) {
   const own = disk;
-  const file = await call('open', () => (flags === 'w' ? own.create(path) : undefined));
+  const file = await call('open', () => {
+    if (flags === 'r') return undefined;
+    return flags === 'w' ? own.create(path) : own.at(path);
+  });
+  const sync = () => {
+    if (!file && isWindows) throw Object.assign(new Error('EPERM: fsync'), { code: 'EPERM' });
+    if (file) own.sync(file);
+    if (!file || isWindows) own.syncNames();
+  };
   return {
     writeFile: (data: Buffer | string) =>
       call('write', () => {
@@ -123,7 +150,7 @@ export async function open(path: string, flags: string) {
       }),
     stat: () => call('fstat', () => ({ size: file!.data.length })),
     truncate: (size: number) => call('ftruncate', () => own.truncate(file!, size)),
-    sync: () => call('fsync', () => (file ? own.sync(file) : own.syncNames())),
+    sync: () => call('fsync', sync),
     datasync: () => call('fdatasync', () => own.sync(file!)),
     close: () => Promise.resolve(),
   };

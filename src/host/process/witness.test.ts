@@ -1,0 +1,15 @@
+import { expect, test } from 'vitest';
+import { askWitness, ownWitness, testifyUse } from './witness.ts';
+
+test('a process answers while its main thread waits, with the places that it uses', () => {
+  testifyUse('1:2');
+  expect(askWitness(ownWitness())).toEqual({ state: 'there', places: ['1:2'] });
+});
+
+test('another process at its port is not taken for it', () => {
+  expect(askWitness({ ...ownWitness(), token: 'of-a-former-one' })).toEqual({ state: 'gone' });
+});
+
+test.each([0, NaN, 70_000])('nobody is at the port %d of a damaged record', (port) => {
+  expect(askWitness({ ...ownWitness(), port })).toEqual({ state: 'gone' });
+});

@@ -1,0 +1,31 @@
+// How bytes and names reach the disk on each system: docs/decisions/0027-other-systems.md.
+import { constants, fdatasync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { promisify } from 'node:util';
+
+/** Windows has no O_DSYNC; that of macOS ends in the cache of the drive. */
+const WRITES_THROUGH = process.platform === 'linux';
+
+/** Opens a file for writes that `flushWritten` makes durable. */
+export const DURABLE_FLAGS = constants.O_RDWR | (WRITES_THROUGH ? constants.O_DSYNC : 0);
+
+/** F_FULLFSYNC on macOS, FlushFileBuffers on Windows; undefined where writes need none. */
+export const flushWritten = WRITES_THROUGH ? undefined : promisify(fdatasync);
+
+/** Makes the name of a file durable, and with `withFolder` that of its new directory. */
+export async function flushName(path: string, { withFolder = false } = {}): Promise<void> {
+  // Folders can't be flushed there. A file is flushed with NTFS' journal of names, in its order.
+  if (process.platform === 'win32') return await flush(path, 'r+');
+  const folders = withFolder ? [dirname(path), dirname(dirname(path))] : [dirname(path)];
+  await Promise.all(folders.map((folder) => flush(folder, 'r')));
+}
+
+async function flush(path: string, flags: string): Promise<void> {
+  const handle = await open(path, flags);
+  try {
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
+}
