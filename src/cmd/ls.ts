@@ -3,6 +3,8 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { OrdinalError } from '../base/errors.ts';
+import { readContainerRecord, type ContainerRecord } from '../host/container/container-record.ts';
+import { lookAt } from '../host/container/container-state.ts';
 import { dataDirectory, dataHome, DEFAULT_NAME } from '../host/directory/data-directory.ts';
 import { isOurs } from '../host/directory/directory-mark.ts';
 import { knownPlaces } from './server/known-places.ts';
@@ -18,14 +20,14 @@ interface Cluster {
   readonly dataDir: string;
 }
 
-export function ls({ output }: { output: 'text' | 'json' }): void {
-  const clusters = listClusters(dataHome(process.env), knownPlaces());
+export async function ls({ output }: { output: 'text' | 'json' }): Promise<void> {
+  const clusters = await listClusters(dataHome(process.env), knownPlaces());
   if (output === 'json') process.stdout.write(`${JSON.stringify(clusters)}\n`);
   else process.stdout.write(clusters.length === 0 ? 'there are no clusters\n' : table(clusters));
 }
 
 /** Sorted by name, the default one first; then those with folders of their own (`others`). */
-function listClusters(home: string, others: readonly string[] = []): Cluster[] {
+async function listClusters(home: string, others: readonly string[]): Promise<Cluster[]> {
   const prefix = `${DEFAULT_NAME}-`;
   const folders = foldersIn(home)
     .filter((name) => name === DEFAULT_NAME || name.startsWith(prefix))
@@ -35,10 +37,11 @@ function listClusters(home: string, others: readonly string[] = []): Cluster[] {
     return [join(home, folder), name] as const;
   });
   const own = others.toSorted().map((path) => [path, undefined] as const);
-  return [...named, ...own].flatMap(([path, name]) => clusterIn(path, name) ?? []);
+  const found = await Promise.all([...named, ...own].map(([path, name]) => clusterIn(path, name)));
+  return found.filter((cluster) => cluster !== undefined);
 }
 
-function clusterIn(path: string, name: string | undefined): Cluster | undefined {
+async function clusterIn(path: string, name: string | undefined): Promise<Cluster | undefined> {
   const directory = dataDirectory(path);
   try {
     if (!isOurs(directory)) return undefined;
@@ -46,11 +49,22 @@ function clusterIn(path: string, name: string | undefined): Cluster | undefined 
     const { server, nodes } = found?.alive ? found.record : {};
     const dataDir = found?.record.ofRoot?.dataDir ?? directory.root;
     const known = name ?? nameOfLast(directory) ?? DEFAULT_NAME;
+    const contained = readContainerRecord(directory);
+    if (contained) return { name: known, ...(await inContainer(contained)), dataDir };
     return { name: known, state: stateOf(found), server, nodes, dataDir };
   } catch (error) {
     if (error instanceof OrdinalError) return undefined; // it is another user's by now
     throw error;
   }
+}
+
+async function inContainer(record: ContainerRecord): Promise<Omit<Cluster, 'name' | 'dataDir'>> {
+  const none = { server: undefined, nodes: undefined };
+  if (record.isStopped) return { state: 'stopped', ...none };
+  const found = await lookAt(record).catch(() => undefined);
+  if (!found?.isRunning) return { state: 'killed', ...none };
+  const nodes = Number(record.options['nodes']);
+  return { state: 'running', server: `https://127.0.0.1:${record.port}`, nodes };
 }
 
 function stateOf(found: FoundServer | undefined): Cluster['state'] {

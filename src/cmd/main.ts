@@ -5,6 +5,7 @@ import { adoptCommand } from './commands/adopt.ts';
 import { backupCommand } from './commands/backup.ts';
 import { breakCommand } from './commands/break.ts';
 import { completionCommand } from './commands/completion.ts';
+import { containerCommand } from './commands/container.ts';
 import { controllerCommand } from './commands/controller.ts';
 import { dfCommand } from './commands/df.ts';
 import { doctorCommand } from './commands/doctor.ts';
@@ -46,6 +47,7 @@ export function main(): Promise<void> {
     imageCommand(),
     exampleCommand(),
     kubeconfigCommand(),
+    containerCommand(),
     controllerCommand(),
     doctorCommand(),
     completionCommand(),

@@ -69,6 +69,19 @@ export function nameOption(): Option {
     .env('ORDINAL_NAME');
 }
 
+export function engineOption(description: string): Option {
+  return new Option('--in <engine>', description).choices(['docker', 'podman']).env('ORDINAL_IN');
+}
+
+export function baseImageOption(): Option {
+  return new Option(
+    '--base-image <name>',
+    "what the container's image is built on: one with Node.js",
+  )
+    .argParser(nonEmpty)
+    .env('ORDINAL_BASE_IMAGE');
+}
+
 /** Of commands that tell something; `up` has its own words for it. */
 export function outputOption(): Option {
   return new Option('--output <format>', 'form of what is printed')

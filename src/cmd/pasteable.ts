@@ -12,7 +12,7 @@ export const shell = shellOf(process.env, process.platform);
 export const word = (text: string): string => shell.word(text);
 
 /** Of this package. */
-const ROOT = fileURLToPath(new URL('..', import.meta.url));
+export const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const PACKAGE = 'ordinalset';
 /** What a shell or a login calls. */
 export const PROGRAM = join(ROOT, 'bin/ordinal.js');
@@ -97,7 +97,7 @@ export function ordinalCommand(...args: readonly string[]): string {
 }
 
 const VERBS =
-  'adopt|backup|break|controller|df|doctor|down|example|image|install|kubeconfig|logs|ls|mend|plan|' +
+  'adopt|backup|break|container|controller|df|doctor|down|example|image|install|kubeconfig|logs|ls|mend|plan|' +
   'restore|run|status|up|why';
 
 /** A sentence that tells people to type `ordinal …`, with what they have to type here. */

@@ -8,9 +8,12 @@ import { createClient } from '../client/create-client.ts';
 import { createHttpTransport } from '../client/connection/http-transport.ts';
 import { loadKubeconfig } from '../client/kubeconfig.ts';
 import { findBroken, textOf } from '../host/cluster/break-by-api.ts';
+import { readContainerRecord } from '../host/container/container-record.ts';
 import { dataDirectory, type DataDirectory } from '../host/directory/data-directory.ts';
 import { readOwnerIfAny } from '../host/directory/directory-owner.ts';
 import { isElsewhere } from '../host/directory/owner-record.ts';
+import { statusInContainer } from './container/status.ts';
+import { countLines } from './status-lines.ts';
 import { ordinalCommand, word } from './pasteable.ts';
 import { placeArguments } from './server/place.ts';
 import { asRoot } from './server/root-cluster.ts';
@@ -29,6 +32,8 @@ export interface StatusOptions {
 /** Prints the state; resolves with exit code 0 when a server runs, 3 when none does. */
 export async function status({ dataDir, output }: StatusOptions): Promise<number> {
   const directory = dataDirectory(dataDir);
+  const contained = readContainerRecord(directory);
+  if (contained) return await statusInContainer(contained, { directory, output });
   const found = readServerRecord(directory);
   if (!found?.alive) {
     reportNone(directory, { wasKilled: found !== undefined, output });
@@ -56,25 +61,11 @@ export async function status({ dataDir, output }: StatusOptions): Promise<number
     ...(socksPort === 0 ? [] : [`socks       127.0.0.1:${socksPort}`]),
     `data        ${record.ofRoot?.dataDir ?? directory.root}`,
     `runtime     ${record.runtime}`,
-    `nodes       ${counts.nodes}`,
-    ...(counts.nodes === 0 ? [] : [`volumes     ${sizeText(counts.volumeSizes)}`]),
-    `statefulsets ${counts.statefulSets}, pods ${counts.pods}`,
-    ...(counts.broken.length === 0 ? [] : [brokenText(counts.broken, directory)]),
+    ...countLines(counts, directory),
   ];
   process.stdout.write(`${lines.join('\n')}\n`);
   return 0;
 }
-
-/** What is broken on purpose is easily forgotten. */
-function brokenText(broken: readonly string[], { kubeconfig }: DataDirectory): string {
-  const command = ordinalCommand('mend', '--kubeconfig', kubeconfig);
-  return `broken      ${broken.join(', ')}; to mend all: ${command}`;
-}
-
-const sizeText = (isEnforced: boolean) =>
-  isEnforced
-    ? 'have the size of their claims'
-    : `may outgrow their claims (see ${ordinalCommand('doctor')})`;
 
 const printJson = (value: object) => process.stdout.write(`${JSON.stringify(value)}\n`);
 
@@ -127,11 +118,14 @@ async function countObjects({ kubeconfig }: DataDirectory, record: ServerRecord)
   ]);
   const broken = found.map(({ target }) => textOf(target));
   await transport.close();
-  const [nodeCount, podCount, setCount] = [nodeList, podList, setList].map(
-    ({ items }) => items.length,
-  );
   const volumeSizes = nodeList.items.every(
     ({ status }) => !findCondition(status?.conditions, 'ordinal.dev/VolumeSizesAvailable'),
   );
-  return { nodes: nodeCount, statefulSets: setCount, pods: podCount, volumeSizes, broken };
+  return {
+    nodes: nodeList.items.length,
+    statefulSets: setList.items.length,
+    pods: podList.items.length,
+    volumeSizes,
+    broken,
+  };
 }

@@ -78,6 +78,15 @@ test('of several `up` at once one starts it, and `down` has it end in good order
   expect(readFileSync(join(data, 'store/lock.1'), 'utf8')).toBe('');
 });
 
+test('for pods, one line says what to install and what works without; nothing is made', async () => {
+  const { code, stderr } = await ordinal('up', '--data-dir', data);
+  expect(stderr).toMatch(
+    /^ordinal: pods need a container engine.*(brew|winget) install.*--nodes 0.*\n$/,
+  );
+  expect([code, existsSync(data)]).toEqual([1, false]);
+  expect((await ordinal('doctor')).stdout).toMatch(/no {3}pods[^]*(brew|winget) install/);
+});
+
 test('`down` of a copy leaves the original running', async () => {
   await up();
   const copy = join(home, 'copy');

@@ -15,12 +15,19 @@ export function imageCommand(): Command {
   return command;
 }
 
+/** Does not return if the cluster is in a container. */
+async function passOn(options: PlaceOptions, words: readonly string[]): Promise<void> {
+  const container = await import('../container/pass-on.ts');
+  await container.passOn(resolvePlace(options).dataDir, ['image', ...words]);
+}
+
 function list(): Command {
   return new Command('ls')
     .alias('list')
     .description('list the images that are here')
     .addOption(outputOption())
     .action(async (options: PlaceOptions & { output: 'text' | 'json' }) => {
+      await passOn(options, ['ls', `--output=${options.output}`]);
       const { listImages } = await import('../image/image-list.ts');
       await listImages(resolvePlace(options).dataDir, options.output);
       process.exit();
@@ -32,6 +39,7 @@ function pull(): Command {
     .argument('<name...>', 'such as postgres:17 or ghcr.io/owner/app@sha256:…')
     .description('fetch images from their registries')
     .action(async (names: string[], options: PlaceOptions) => {
+      await passOn(options, ['pull', '--', ...names]);
       const { pullImages } = await import('../image/image-pull.ts');
       process.exit(await pullImages(resolvePlace(options).dataDir, names));
     });
@@ -48,6 +56,8 @@ function load(): Command {
     .action(async (sources: string[], options: PlaceOptions & { tag?: string }) => {
       const { loadImages } = await import('../image/image-load.ts');
       const { dataDir } = resolvePlace(options);
+      const { passImagesOn } = await import('../container/pass-on.ts');
+      await passImagesOn(dataDir, { sources, tag: options.tag });
       process.exit(await loadImages({ dataDir, sources, tag: options.tag }));
     });
 }
@@ -57,6 +67,7 @@ function remove(): Command {
     .argument('<name...>', 'names or ids, as ls shows them')
     .description('remove images that no container uses')
     .action(async (names: string[], options: PlaceOptions) => {
+      await passOn(options, ['rm', '--', ...names]);
       const { removeImages } = await import('../image/image-remove.ts');
       await removeImages(resolvePlace(options).dataDir, names);
       process.exit();
@@ -68,6 +79,7 @@ function prune(): Command {
     .description('remove images that have lost their name and that no container uses')
     .option('-a, --all', 'those with names too', false)
     .action(async (options: PlaceOptions & { all: boolean }) => {
+      await passOn(options, ['prune', ...(options.all ? ['--all'] : [])]);
       const { pruneImages } = await import('../image/image-remove.ts');
       await pruneImages(resolvePlace(options).dataDir, options.all);
       process.exit();

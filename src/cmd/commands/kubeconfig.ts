@@ -1,7 +1,8 @@
 // `ordinal kubeconfig`: its words on the command line, and all that it does.
 import { readFileSync } from 'node:fs';
-import { Command } from 'commander';
+import { Command, InvalidArgumentError, Option } from 'commander';
 import { OrdinalError, systemErrorCode } from '../../base/errors.ts';
+import { addressedKubeconfig, isAddress } from '../../host/container/addressed-kubeconfig.ts';
 import { dataDirectory } from '../../host/directory/data-directory.ts';
 import { dataDirOption, nameOption } from '../options.ts';
 import { ordinalCommand } from '../pasteable.ts';
@@ -12,9 +13,22 @@ export function kubeconfigCommand(): Command {
     .description('print a kubeconfig that has this cluster only')
     .addOption(nameOption())
     .addOption(dataDirOption())
-    .action((options: PlaceOptions) => {
-      process.stdout.write(readKubeconfig(resolvePlace(options).dataDir), () => process.exit());
+    .addOption(
+      new Option('--server <host:port>', 'where its user reaches the API: a published port')
+        .argParser(address)
+        .env('ORDINAL_SERVER'),
+    )
+    .action(({ server, ...place }: PlaceOptions & { server?: string }) => {
+      const own = readKubeconfig(resolvePlace(place).dataDir);
+      const text = server === undefined ? own : addressedKubeconfig(own, server);
+      process.stdout.write(text, () => process.exit());
     });
+}
+
+function address(text: string): string {
+  const bare = text.replace(/^https:\/\//, '');
+  if (isAddress(bare)) return bare;
+  throw new InvalidArgumentError('must be HOST:PORT');
 }
 
 function readKubeconfig(dataDir: string): string {

@@ -13,6 +13,8 @@ export function logsCommand(): Command {
       new Option('--tail <n>', 'only the last lines').argParser(wholeNumber(1_000_000_000)),
     )
     .action(async (options: PlaceOptions & { follow: boolean; tail?: number }) => {
+      const { passLogsOn } = await import('../container/pass-on.ts');
+      await passLogsOn(resolvePlace(options).dataDir, options);
       const { logs } = await import('../logs.ts');
       process.exit(await logs({ ...options, ...resolvePlace(options) }));
     });

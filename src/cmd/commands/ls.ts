@@ -8,7 +8,7 @@ export function lsCommand(): Command {
     .addOption(outputOption())
     .action(async (options: { output: 'text' | 'json' }) => {
       const { ls } = await import('../ls.ts');
-      ls(options);
+      await ls(options);
       process.exit();
     });
 }

@@ -12,6 +12,9 @@ export function runCommand(): Command {
     .addOption(dataDirOption())
     .option('-n, --namespace <name>', 'whose Services have short names', 'default')
     .action(async (argv: string[], options: PlaceOptions & { namespace: string }) => {
+      const { passOn } = await import('../container/pass-on.ts');
+      const words = ['run', `--namespace=${options.namespace}`, '--', ...argv];
+      await passOn(resolvePlace(options).dataDir, words);
       const { run } = await import('../run.ts');
       await run({ ...options, ...resolvePlace(options), argv });
     });

@@ -1,7 +1,9 @@
 // `ordinal up`: its words on the command line. What it does is in ../up.ts.
 import { Command, Option } from 'commander';
 import {
+  baseImageOption,
   dataDirOption,
+  engineOption,
   durationOption,
   gatesOption,
   isOn,
@@ -19,17 +21,29 @@ export function upCommand(): Command {
   const command = new Command('up').description(
     'start the control plane and a node; runs in the foreground',
   );
-  const options = [...placeOptions(), ...nodeOptions(), ...controllerOptions(), ...outputOptions()];
+  const options = [
+    ...placeOptions(),
+    ...nodeOptions(),
+    ...containerOptions(),
+    ...controllerOptions(),
+    ...outputOptions(),
+  ];
   for (const option of options) command.addOption(option);
   return command.action(async (options: UpOptions & PlaceOptions) => {
-    const { up } = await import('../server/up.ts');
     const logger = loggerAt(options.logLevel, options.output === 'json');
     const isGiven = (name: string) => command.getOptionValueSource(name) !== 'default';
     const given = new Set(Object.keys(options).filter(isGiven));
     const [detach, takeOver] = [isOn(command, 'detach'), isOn(command, 'takeOver')];
     const atLogin = given.has('atLogin') ? { atLogin: isOn(command, 'atLogin') } : {};
     const place = resolvePlace(options);
-    process.exit(await up({ ...options, ...place, ...atLogin, detach, takeOver, given }, logger));
+    const asked = { ...options, ...place, ...atLogin, detach, takeOver, given };
+    const { wantsContainer } = await import('../container/wanted.ts');
+    if (wantsContainer(asked)) {
+      const { upInContainer } = await import('../container/up.ts');
+      process.exit(await upInContainer(asked));
+    }
+    const { up } = await import('../server/up.ts');
+    process.exit(await up(asked, logger));
   });
 }
 
@@ -88,6 +102,17 @@ function nodeOptions(): Option[] {
       .choices(['all', 'none'])
       .default('none')
       .env('ORDINAL_LINK_LOCAL_ACCESS'),
+  ];
+}
+
+function containerOptions(): Option[] {
+  return [
+    engineOption('run it in a container of this engine (default: only where pods need one)'),
+    baseImageOption(),
+    new Option('--mount <dir>', 'a folder that the container has too; may be repeated').argParser(
+      (text, before: string[] | false | undefined) => [...(before || []), nonEmpty(text)],
+    ),
+    new Option('--no-mount', 'none of those of the last time'),
   ];
 }
 

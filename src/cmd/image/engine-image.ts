@@ -25,6 +25,12 @@ export interface SaveOptions<T> {
   readonly read: (archive: Readable, id: string | undefined) => Promise<T>;
 }
 
+/** Throws OrdinalError `ORD_IMAGE_ARCHIVE` for what is no file, and was meant as one. */
+export function assertNoFileName(source: string): void {
+  if (!/^\.{0,2}\/|\\|\.(tar|tgz|tar\.\w+)$/.test(source)) return;
+  throw new OrdinalError('ORD_IMAGE_ARCHIVE', `there is no file ${source}`);
+}
+
 /** The first engine that has the image gives it. Throws OrdinalError `ORD_IMAGE_LOAD`. */
 export async function saveFromEngine<T>(
   name: string,

@@ -2,7 +2,6 @@
 // machine.
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
-import { OrdinalError } from '../../base/errors.ts';
 import {
   familiarReference,
   formatReference,
@@ -14,7 +13,7 @@ import type { StoredImage } from '../../node/image/store/image-records.ts';
 import type { ImageStore } from '../../node/image/store/image-store.ts';
 import { loadArchive, type LoadOptions } from '../../node/image/store/load.ts';
 import { dataDirectory } from '../../host/directory/data-directory.ts';
-import { saveFromEngine } from './engine-image.ts';
+import { assertNoFileName, saveFromEngine } from './engine-image.ts';
 import { shortId } from './image-list.ts';
 import { interruptible } from './image-pull.ts';
 import { openImages } from '../../host/image/place-images.ts';
@@ -89,9 +88,7 @@ async function loadSource(
   };
   if (source === '-') return await load(process.stdin);
   if (existsSync(source)) return await load(source, repositoryOf(source));
-  if (/^\.{0,2}\/|\.(tar|tgz|tar\.\w+)$/.test(source)) {
-    throw new OrdinalError('ORD_IMAGE_ARCHIVE', `there is no file ${source}`);
-  }
+  assertNoFileName(source);
   return await saveFromEngine(source, {
     signal,
     async find(id) {

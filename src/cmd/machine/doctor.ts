@@ -1,6 +1,8 @@
 // `ordinal doctor`: what this machine can do, found by doing it, and what follows.
 import { tmpdir } from 'node:os';
-import { needsLinux } from '../../node/runtime/process-identity.ts';
+import { OrdinalError } from '../../base/errors.ts';
+import { findEngine } from '../../host/container/engine.ts';
+import { asCalledHere } from '../pasteable.ts';
 import { probeSandbox } from '../../node/runtime/sandbox/probe-sandbox.ts';
 import { processAbilities } from '../../node/runtime/process/process-runtime.ts';
 import type { RuntimeAbilities } from '../../node/runtime/runtime.ts';
@@ -19,14 +21,16 @@ const WORDS: readonly [keyof Omit<RuntimeAbilities, 'notes'>, string][] = [
   ['terminal', 'terminals for exec -it'],
 ];
 
+const SYSTEM = `Node.js ${process.versions.node} on ${process.platform}/${process.arch}`;
+
 export async function doctor(): Promise<void> {
-  if (process.platform !== 'linux') throw needsLinux();
+  if (process.platform !== 'linux') return await withoutLinux();
   const sandbox = await probeSandbox({ scratchDir: tmpdir() });
   const usable = sandbox.refusal === undefined;
   const abilities = usable ? sandbox.runtime : processAbilities();
   const who = sandbox.rootless ? 'as an ordinary user' : 'as root';
   const lines = [
-    `Node.js ${process.versions.node} on ${process.platform}/${process.arch}`,
+    SYSTEM,
     usable
       ? `runtime: sandbox (Linux namespaces, ${who}, root view: ${sandbox.rootLevel})`
       : `runtime: process (plain processes), because ${sandbox.refusal}`,
@@ -39,4 +43,23 @@ export async function doctor(): Promise<void> {
     ]),
   ];
   process.stdout.write(`${lines.join('\n')}\n`);
+}
+
+/** Here all depends on the container engine. */
+async function withoutLinux(): Promise<void> {
+  const found = await findEngine().catch((error: unknown) => {
+    if (error instanceof OrdinalError) return error;
+    throw error;
+  });
+  const pods =
+    found instanceof OrdinalError
+      ? ['  no   pods', '', `${found.message}:`, `  ${found.action}`]
+      : [`  yes  pods: ordinal up runs the cluster in a container of ${found.command}`];
+  const lines = [
+    SYSTEM,
+    '  yes  a cluster without pods: ordinal up --nodes 0, and ordinalset/testing',
+    '  yes  why, plan, backup, restore, controller and operators, for any cluster',
+    ...pods,
+  ];
+  process.stdout.write(`${asCalledHere(lines.join('\n'))}\n`);
 }

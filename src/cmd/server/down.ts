@@ -7,6 +7,7 @@ import { commandRunner } from '../../node/runtime/command-runner.ts';
 import { IS_LINUX, isRunning, signalProcess } from '../../host/process/known-process.ts';
 import { removeClusterNamespace } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { detachDevices } from '../../node/volume/loop-devices.ts';
+import { isInContainer } from '../../host/container/container-record.ts';
 import { endAtLogin } from './at-login.ts';
 import {
   dataDirectory,
@@ -49,6 +50,10 @@ export async function down({ dataDir, wipe, now }: DownOptions): Promise<void> {
     const { stopRootCluster } = await import('./stop-root-cluster.ts');
     wasThere = await stopRootCluster(directory, { now, wipe });
     return say({ wasThere, wipe: false });
+  }
+  if (isInContainer(directory)) {
+    const { downInContainer } = await import('../container/down.ts');
+    wasThere = await downInContainer({ directory, now, wipe });
   }
   let found = await findServer(directory);
   while ('running' in found) {

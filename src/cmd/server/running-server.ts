@@ -51,7 +51,10 @@ export function comparedOptions(options: Readonly<Record<string, unknown>>) {
 }
 
 /** The flags that were given and that the running server does not have, with its values. */
-export function differences(record: ServerRecord, { options, given }: Call): string[] {
+export function differences(
+  record: Pick<ServerRecord, 'options' | 'runtime' | 'nodes' | 'dnsPort' | 'server'>,
+  { options, given }: Call,
+): string[] {
   const called = record.options ?? {};
   const { runtime, nodes, dnsPort } = record;
   const actual: Record<string, unknown> = { runtime, nodes, dnsPort, port: portOf(record) };
@@ -71,15 +74,26 @@ export function differences(record: ServerRecord, { options, given }: Call): str
     });
 }
 
-const portOf = ({ server }: ServerRecord) => Number(new URL(server).port);
+const portOf = ({ server }: Pick<ServerRecord, 'server'>) => Number(new URL(server).port);
 
 /** As it would be typed. */
 function show(name: string, value: unknown): string {
-  if (typeof value === 'string') return word(value);
+  return typeof value === 'string' ? word(value) : textOf(name, value) || '(none)';
+}
+
+/** The flags that give a server these options. */
+export function optionWords(options: Readonly<Record<string, unknown>>): string[] {
+  return Object.entries(COMPARED)
+    .filter(([name]) => options[name] !== undefined)
+    .map(([name, flag]) => `${flag}=${textOf(name, options[name])}`);
+}
+
+function textOf(name: string, value: unknown): string {
+  if (typeof value === 'string') return value;
   if (name.endsWith('Period')) return `${String(value)}ms`;
   if (typeof value === 'number') return `${value}`;
   const gates = Object.entries(value ?? {}).map(([gate, isOn]) => `${gate}=${String(isOn)}`);
-  return gates.join(',') || '(none)';
+  return gates.join(',');
 }
 
 /** Throws OrdinalError `ORD_RUNNING` if the server is not the one that was asked for. */

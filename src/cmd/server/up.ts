@@ -8,7 +8,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Access } from '../../network/plan/access.ts';
 import { hostDns } from '../../node/host-files.ts';
 import { chooseRuntime } from '../machine/choose-runtime.ts';
-import { announce } from './announce.ts';
+import { announce, type Announcement } from './announce.ts';
 import { applyAtLogin, assertStartsAtLogin } from './at-login.ts';
 import type { LogLevel } from '../../host/console-logger.ts';
 import {
@@ -89,6 +89,15 @@ const LOOPBACK = '127.0.0.1';
  * already. Throws OrdinalError if it can't start.
  */
 export async function up(asked: UpOptions, logger: Logger): Promise<number> {
+  const { options, directory } = await prepareUp(asked);
+  if (!readServerRecord(directory)?.alive) assertNotOfRoot(directory, 'up');
+  const found = await takeDirectory(directory, options);
+  if ('running' in found) return await reportRunning(found.running, options, directory);
+  return await start({ options, directory, held: found.held, logger });
+}
+
+/** The options with those of the last time, checked; and the data directory, which exists. */
+export async function prepareUp<T extends UpOptions>(asked: T) {
   // What is private has its own modes; files of pods are as in any container.
   process.umask(0o022);
   const directory = dataDirectory(asked.dataDir);
@@ -100,14 +109,11 @@ export async function up(asked: UpOptions, logger: Logger): Promise<number> {
   if (options.kubeconfig !== undefined) {
     await assertFileTakesContext(options.kubeconfig, options.name);
   }
-  if (!readServerRecord(directory)?.alive) assertNotOfRoot(directory, 'up');
-  const found = await takeDirectory(directory, options);
-  if ('running' in found) return await reportRunning(found.running, options, directory);
-  return await start({ options, directory, held: found.held, logger });
+  return { options, directory };
 }
 
 /** The server may have another working directory. */
-function withAbsolutePaths(options: UpOptions): UpOptions {
+function withAbsolutePaths<T extends UpOptions>(options: T): T {
   const { kubeconfig, auditLog, auditPolicyFile } = options;
   if (auditPolicyFile !== undefined && auditLog === undefined) {
     throw new OrdinalError('ORD_AUDIT_POLICY', 'an audit policy is of no use without a log', {
@@ -148,8 +154,9 @@ interface ReportOptions {
   readonly isOld: boolean;
 }
 
-async function report(
-  ready: ReadyMessage,
+/** Places the context, and prints the ready line. */
+export async function report(
+  ready: Announcement['ready'],
   { options, directory, version, isOld }: ReportOptions,
 ): Promise<void> {
   const where = contextOptions(options, directory);
@@ -264,7 +271,7 @@ function serveOptions({
  * A server is followed by one at the same addresses, if nothing else is asked. The usual port may
  * be that of another cluster.
  */
-async function choosePorts({ port, dnsPort, given }: UpOptions, directory: DataDirectory) {
+export async function choosePorts({ port, dnsPort, given }: UpOptions, directory: DataDirectory) {
   const { port: lastPort, dnsPort: lastDnsPort } = readLastStart(directory);
   const usual = lastPort === undefined ? [port, 0] : [lastPort, port, 0];
   const wanted = given.has('port') ? [port] : usual;

@@ -27,6 +27,10 @@ export interface DataDirectory {
   readonly ownerFile: string;
   /** The kubeconfigs of the user that have our context: see kubeconfig/user-kubeconfig.ts. */
   readonly contextsFile: string;
+  /** Of a cluster that runs in a container: see container/container-record.ts. */
+  readonly containerFile: string;
+  /** Who carries its ports, and which: see container/port-carrier.ts. */
+  readonly portsFile: string;
 }
 
 /** The name of the cluster, its context and its directory when none is given. */
@@ -91,12 +95,14 @@ export function dataDirectory(path: string): DataDirectory {
     lastFile: join(root, 'last-up.json'),
     ownerFile: join(root, 'owner.json'),
     contextsFile: join(root, 'contexts.json'),
+    containerFile: join(root, 'container.json'),
+    portsFile: join(root, 'container-ports.json'),
   };
 }
 
 /** What a process of ours that was killed, or a log that was full, has left beside the rest. */
 const REMAINS =
-  /^(server\.json\.new|server\.log\.1|kubeconfig\.\d+\.new|owner\.(lock|json\.[0-9a-f-]{36})|last-up\.json\.tmp|probe-\w{6})$/;
+  /^((server|container|container-ports)\.json\.new|server\.log\.1|kubeconfig\.\d+\.new|owner\.(lock|json\.[0-9a-f-]{36})|last-up\.json\.tmp|probe-\w{6})$/;
 
 /** True for names in the root of a data directory that we give; others are the user's. */
 export function isOurName({ root, ...parts }: DataDirectory, name: string): boolean {

@@ -8,6 +8,7 @@ import type {
   MachineImagesOptions,
   MachineUser,
 } from '../../node/image/machine-images.ts';
+import { needsLinux } from '../../node/runtime/process-identity.ts';
 import { clusterNamespaceHolder } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
 import { createDataDirectory, type DataDirectory } from '../directory/data-directory.ts';
@@ -52,6 +53,7 @@ function enterUsers({ runtime }: DataDirectory, ids: SandboxAbilities['ids']): s
  * `ORD_NO_IMAGES` where pods can't have any.
  */
 export async function openImages(directory: DataDirectory): Promise<MachineImages> {
+  if (process.platform !== 'linux') throw needsLinux();
   // The files of layers have modes of their own.
   process.umask(0o022);
   createDataDirectory(directory);

@@ -1,6 +1,6 @@
 // `--port 0` takes any free port; after a restart the one of before, if it is still to be had, so
 // that kubeconfigs and resolvers that are in use stay right.
-import { createServer } from 'node:net';
+import { createServer, type AddressInfo } from 'node:net';
 
 /**
  * The first of `wanted` that is free, or its last, which has to do. In the place of 0 it is `last`,
@@ -13,6 +13,18 @@ export async function preferredPort(
   const ports = wanted.flatMap((port) => (port === 0 && last !== undefined ? [last, 0] : [port]));
   for (const port of ports.slice(0, -1)) if (await isFree(host, port)) return port;
   return ports.at(-1) ?? 0;
+}
+
+/** For those who must name a number: in the place of 0 one that is free on the loopback now. */
+export function certainPort(port: number): Promise<number> {
+  if (port !== 0) return Promise.resolve(port);
+  const server = createServer();
+  return new Promise((resolve, reject) => {
+    server.once('error', reject).listen(0, '127.0.0.1', () => {
+      const { port: free } = server.address() as AddressInfo;
+      server.close(() => resolve(free));
+    });
+  });
 }
 
 function isFree(host: string, port: number): Promise<boolean> {

@@ -49,10 +49,8 @@ export function ownIdentity(): ProcessIdentity {
 }
 
 export function needsLinux(): OrdinalError {
-  return new OrdinalError('ORD_NEEDS_LINUX', 'a cluster of your own needs Linux', {
-    action:
-      'run it in a virtual machine, WSL 2 or a container; `ordinalset/testing` works here, and so ' +
-      'do `why`, `plan` and `backup` for other clusters',
+  return new OrdinalError('ORD_NEEDS_LINUX', 'pods and their images need Linux', {
+    action: 'start a cluster in a container engine first: ordinal up --detach',
   });
 }
 

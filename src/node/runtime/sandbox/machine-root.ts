@@ -138,8 +138,18 @@ function addPrivateDirectories(draft: Draft): void {
   }
   for (const path of options.hiddenPaths) {
     const target = draft.view.resolve(path);
-    if (draft.view.stat(target)?.isDirectory()) addEmptyDirectory(draft, target, 0o755);
+    if (!draft.view.stat(target)?.isDirectory()) continue;
+    addEmptyDirectory(draft, unseenMount(draft, target) ?? target, 0o755);
   }
+}
+
+/** Of another file system, such as a container's volume, the overlay has only the mount point. */
+function unseenMount({ options }: Draft, path: string): string | undefined {
+  if (!isOneRoot(options.level)) return undefined;
+  const mounts = options.machineMounts().map((mount) => mount.path);
+  const [outermost] = mounts.filter((one) => one !== '/' && isWithin(path, one)).toSorted();
+  const isShown = outermost && PROGRAM_DIRECTORIES.some((top) => isWithin(outermost, top));
+  return isShown ? undefined : outermost;
 }
 
 function addEmptyDirectory(draft: Draft, path: string, mode: number): void {

@@ -1,0 +1,25 @@
+# What runs on macOS and Windows without Linux, on the systems themselves. All else is in .ci/run.
+name: macOS and Windows
+on: [push, pull_request]
+permissions:
+  contents: read
+jobs:
+  test:
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [macos-latest, windows-latest]
+        node: [20, 26]
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 30
+    steps:
+      - run: git config --global core.autocrlf false
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: ${{ matrix.node }}
+      - run: npm ci
+      - run: node bin/ordinal.js doctor
+      - run: >-
+          npx vitest run test/e2e/other-systems.test.ts src/storage/crash.test.ts
+          src/host/process/ src/host/container/ src/cmd/shell.test.ts

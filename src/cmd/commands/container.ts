@@ -1,0 +1,65 @@
+// `ordinal container …`: its words on the command line. What it does is in ../container.
+import { Command, Option } from 'commander';
+import { VERSION } from '../../base/version.ts';
+import type { EngineCommand } from '../../host/container/engine.ts';
+import { dataDirectory } from '../../host/directory/data-directory.ts';
+import { baseImageOption, engineOption, nonEmpty } from '../options.ts';
+import { ROOT } from '../pasteable.ts';
+
+export function containerCommand(): Command {
+  return new Command('container')
+    .description('a cluster as one container: build its image, be its program')
+    .addCommand(build().showHelpAfterError('(see --help)'))
+    .addCommand(serve())
+    .addCommand(offerPorts(), { hidden: true })
+    .addCommand(carryPorts(), { hidden: true });
+}
+
+function build(): Command {
+  return new Command('build')
+    .description('build the image of a cluster, for compose, Testcontainers and services of CI')
+    .addOption(engineOption('which engine builds it (default: the first that runs)'))
+    .addOption(baseImageOption())
+    .option('--tag <name>', 'name of the image', nonEmpty, `ordinal-cluster:${VERSION}`)
+    .action(async (options: { in?: EngineCommand; baseImage?: string; tag: string }) => {
+      const { findEngine } = await import('../../host/container/engine.ts');
+      const { buildImage } = await import('../../host/container/own-image.ts');
+      const engine = await findEngine(options.in && [options.in]);
+      await buildImage(engine, { root: ROOT, baseImage: options.baseImage }, options.tag);
+      process.stdout.write(`${options.tag}\n`, () => process.exit());
+    });
+}
+
+function serve(): Command {
+  const handOut = new Option('--hand-out <whom>', 'who gets the kubeconfig by POST /kubeconfig')
+    .choices(['anybody', 'nobody'])
+    .default('nobody')
+    .env('ORDINAL_HAND_OUT');
+  return new Command('serve')
+    .description('what that image runs: a cluster at port 6443 of all addresses')
+    .argument('[options...]', 'those of `ordinal up`')
+    .allowUnknownOption()
+    .addOption(handOut)
+    .action(async (words: string[], options: { handOut: string }) => {
+      const { serveInContainer } = await import('../container/serve.ts');
+      process.exit(await serveInContainer(words, options.handOut === 'anybody'));
+    });
+}
+
+/** In the container, for the next one. */
+function offerPorts(): Command {
+  return new Command('offer-ports').action(async () => {
+    const { offerOwnPorts } = await import('../container/serve.ts');
+    await offerOwnPorts();
+    process.exit();
+  });
+}
+
+/** On the machine; `up` starts it. */
+function carryPorts(): Command {
+  return new Command('carry-ports').argument('<dir>').action(async (dataDir: string) => {
+    const carrier = await import('../../host/container/port-carrier.ts');
+    await carrier.carryPorts(dataDirectory(dataDir));
+    process.exit();
+  });
+}

@@ -1,0 +1,36 @@
+// What `ordinal status` says of the objects in a cluster, wherever that runs.
+import { isInContainer } from '../host/container/container-record.ts';
+import type { DataDirectory } from '../host/directory/data-directory.ts';
+import { ordinalCommand } from './pasteable.ts';
+
+export interface Counts {
+  readonly nodes: number;
+  readonly statefulSets: number;
+  readonly pods: number;
+  /** Volumes can't outgrow their claims. */
+  readonly volumeSizes: boolean;
+  readonly broken: readonly string[];
+}
+
+export function countLines(counts: Counts, directory: DataDirectory): string[] {
+  return [
+    `nodes       ${counts.nodes}`,
+    ...(counts.nodes === 0 ? [] : [`volumes     ${sizeText(counts.volumeSizes, directory)}`]),
+    `statefulsets ${counts.statefulSets}, pods ${counts.pods}`,
+    ...(counts.broken.length === 0 ? [] : [brokenText(counts.broken, directory)]),
+  ];
+}
+
+/** What is broken on purpose is easily forgotten. */
+function brokenText(broken: readonly string[], { kubeconfig }: DataDirectory): string {
+  const command = ordinalCommand('mend', '--kubeconfig', kubeconfig);
+  return `broken      ${broken.join(', ')}; to mend all: ${command}`;
+}
+
+function sizeText(isEnforced: boolean, directory: DataDirectory): string {
+  if (isEnforced) return 'have the size of their claims';
+  const why = isInContainer(directory)
+    ? 'the container has no disks'
+    : `see ${ordinalCommand('doctor')}`;
+  return `may outgrow their claims (${why})`;
+}

@@ -1,0 +1,117 @@
+// The container engine of this machine, by its `docker` or `podman` command: whatever stands behind
+// that, Docker Desktop, Colima, OrbStack or Rancher Desktop.
+import { execFile, spawn, type ChildProcess, type StdioOptions } from 'node:child_process';
+import { OrdinalError, systemErrorCode } from '../../base/errors.ts';
+
+export const ENGINE_COMMANDS = ['docker', 'podman'] as const;
+export type EngineCommand = (typeof ENGINE_COMMANDS)[number];
+
+export interface Engine {
+  readonly command: EngineCommand;
+  /** Also under the name of the other. */
+  readonly isPodman: boolean;
+}
+
+export interface EngineAnswer {
+  readonly isDone: boolean;
+  readonly isInstalled: boolean;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/** An engine whose virtual machine hangs says nothing at all. */
+const ANSWER_MS = 120_000;
+const GREETING_MS = 30_000;
+const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
+
+const settings = () => ({ windowsHide: true, env: { ...process.env, DOCKER_CLI_HINTS: 'false' } });
+
+/** Never rejects. */
+export function askEngine(
+  { command }: Pick<Engine, 'command'>,
+  args: readonly string[],
+  timeoutMs = ANSWER_MS,
+): Promise<EngineAnswer> {
+  const limits = {
+    timeout: timeoutMs,
+    killSignal: 'SIGKILL' as const,
+    maxBuffer: OUTPUT_BYTES_MAX,
+  };
+  return new Promise((resolve) => {
+    execFile(command, args, { ...settings(), ...limits }, (error, stdout, stderr) => {
+      const isInstalled = systemErrorCode(error) !== 'ENOENT';
+      const complaint = error?.killed ? `no answer within ${timeoutMs / 1000} s` : stderr;
+      resolve({ isDone: !error, isInstalled, stdout, stderr: complaint });
+    });
+  });
+}
+
+/** Its standard output. Throws OrdinalError `ORD_ENGINE`. */
+export async function tellEngine(engine: Engine, args: readonly string[]): Promise<string> {
+  const { isDone, stdout, stderr } = await askEngine(engine, args);
+  if (isDone) return stdout;
+  throw new OrdinalError('ORD_ENGINE', `${engine.command} ${args[0]} failed: ${oneLine(stderr)}`);
+}
+
+export function startEngine(
+  { command }: Pick<Engine, 'command'>,
+  args: readonly string[],
+  stdio: StdioOptions = 'inherit',
+): ChildProcess {
+  return spawn(command, args, { ...settings(), stdio });
+}
+
+/** 1 for one that could not be started, or was killed. */
+export function exitCodeOf(child: ChildProcess): Promise<number> {
+  return new Promise((resolve) => {
+    child.once('error', () => resolve(1)).once('close', (code) => resolve(code ?? 1));
+  });
+}
+
+const WITHOUT_ENGINE = '`ordinal up --nodes 0`, an API without pods, needs none';
+
+/** The first of `commands` that runs. Throws OrdinalError `ORD_NO_ENGINE`. */
+export async function findEngine(
+  commands: readonly EngineCommand[] = ENGINE_COMMANDS,
+): Promise<Engine> {
+  const problems: OrdinalError[] = [];
+  for (const command of commands) {
+    const found = await greet(command);
+    if (found instanceof OrdinalError) problems.push(found);
+    else if (found) return found;
+  }
+  if (problems[0]) throw problems[0];
+  const message = `pods need a container engine here, and there is no ${commands.join(' or ')}`;
+  const action = `${howToInstall(process.platform)}; ${WITHOUT_ENGINE}`;
+  throw new OrdinalError('ORD_NO_ENGINE', message, { action });
+}
+
+/** Undefined: it is not installed. */
+async function greet(command: EngineCommand): Promise<Engine | OrdinalError | undefined> {
+  const version = await askEngine({ command }, ['--version'], GREETING_MS);
+  if (!version.isInstalled) return undefined;
+  const engine = { command, isPodman: /podman/i.test(version.stdout) };
+  const system = engine.isPodman ? '{{.Host.OS}}' : '{{.OSType}}';
+  const { stdout, stderr } = await askEngine(engine, ['info', '--format', system], GREETING_MS);
+  if (stdout.trim() === 'linux') return engine;
+  if (stdout.trim() === 'windows') {
+    const action = 'switch it to Linux containers';
+    return new OrdinalError('ORD_NO_ENGINE', `${command} runs Windows containers`, { action });
+  }
+  const isMachine = engine.isPodman && process.platform !== 'linux';
+  const message = `${command} does not answer: ${oneLine(stderr)}`;
+  const action = isMachine ? 'start it: podman machine start' : 'start its engine';
+  return new OrdinalError('ORD_NO_ENGINE', message, { action });
+}
+
+function howToInstall(platform: NodeJS.Platform): string {
+  if (platform === 'darwin') return 'install one: brew install colima docker && colima start';
+  if (platform === 'win32') return 'install one: winget install Docker.DockerDesktop';
+  return 'install one, or leave --in out';
+}
+
+const oneLine = (text: string) =>
+  text
+    .trim()
+    .replaceAll(/\s*\n\s*/g, '; ')
+    .slice(0, 600);

@@ -1,0 +1,63 @@
+// The one port of a cluster's container. TLS goes on to the API server, which listens on the
+// loopback only; plain HTTP has the health check and the kubeconfig.
+import { createServer as createHttpServer, type IncomingMessage } from 'node:http';
+import { connect, createServer, type Server, type Socket } from 'node:net';
+import { addressedKubeconfig, isAddress } from './addressed-kubeconfig.ts';
+
+export interface GateOptions {
+  /** Of the API on 127.0.0.1; undefined while there is none. */
+  readonly apiPort: () => number | undefined;
+  /** Undefined: nobody gets it by request. */
+  readonly kubeconfig: (() => string) | undefined;
+}
+
+/** The first byte of every TLS connection. */
+const HANDSHAKE = 0x16;
+/** For a client that says nothing, or asks slowly. */
+const SILENCE_MS = 30_000;
+
+/** It does not listen yet. */
+export function createGate(options: GateOptions): Server {
+  const plain = createHttpServer((request, response) => {
+    const [status, text] = answer(request, options);
+    const headers = { 'content-type': 'text/plain; charset=utf-8', connection: 'close' };
+    response.writeHead(status, headers).end(text);
+  });
+  return createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
+    const drop = () => client.destroy();
+    client.on('error', drop).on('end', drop).setTimeout(SILENCE_MS, drop);
+    client.once('data', (first: Buffer) => {
+      client.off('end', drop).pause().unshift(first);
+      if (first[0] === HANDSHAKE) return passOn(client, options.apiPort());
+      plain.emit('connection', client);
+      client.resume();
+    });
+  });
+}
+
+function passOn(client: Socket, port: number | undefined): void {
+  if (port === undefined) return void client.destroy();
+  const api = connect({ host: '127.0.0.1', port, allowHalfOpen: true, noDelay: true });
+  api.on('error', () => client.destroy());
+  client.setTimeout(0).setKeepAlive(true, SILENCE_MS);
+  client.on('close', () => api.destroySoon());
+  client.pipe(api).pipe(client);
+}
+
+function answer(
+  { method, url, headers }: IncomingMessage,
+  { apiPort, kubeconfig }: GateOptions,
+): [status: number, text: string] {
+  if (url !== '/readyz' && url !== '/kubeconfig') {
+    return [404, 'the API speaks HTTPS; here are GET /readyz and POST /kubeconfig\n'];
+  }
+  if (apiPort() === undefined) return [503, 'the server does not run\n'];
+  if (url === '/readyz') return [200, 'ok\n'];
+  if (!kubeconfig) return [403, 'this cluster hands out no kubeconfig: ordinal kubeconfig\n'];
+  // Any web page can have its own name lead here, and GET; with a POST the browser says who asks.
+  if (method !== 'POST') return [405, 'ask by POST: curl -X POST …\n'];
+  if (headers.origin !== undefined) return [403, 'web pages get no kubeconfig\n'];
+  const { host = '' } = headers;
+  if (!isAddress(host)) return [400, 'the header Host must be HOST:PORT\n'];
+  return [200, addressedKubeconfig(kubeconfig(), /:\d+$/.test(host) ? host : `${host}:80`)];
+}

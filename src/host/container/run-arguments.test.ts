@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest';
+import { assertMountable, pathInContainer, runArguments } from './run-arguments.ts';
+
+test('Docker gives it three capabilities, and publishes one port on the loopback', () => {
+  const record = {
+    name: 'ordinal-1',
+    root: '/data',
+    image: 'image',
+    port: 7,
+    mounts: ['C:\\my app'],
+  };
+  const words = runArguments(
+    { command: 'docker', isPodman: false },
+    { ...record, engine: 'docker', options: {}, isStopped: false },
+    ['--nodes=2'],
+  );
+  expect(
+    words.filter((word) => /^--(cap-add|privileged|publish|mount|network|pid)/.test(word)),
+  ).toEqual([
+    '--cap-add=SYS_ADMIN',
+    '--cap-add=NET_ADMIN',
+    '--cap-add=SYS_PTRACE',
+    '--publish=127.0.0.1:7:6443',
+    '--mount=type=bind,source=C:\\my app,target=/c/my app',
+  ]);
+  expect(words.slice(-4)).toEqual(['image', 'container', 'serve', '--nodes=2']);
+});
+
+test.each(['/Users/me/app', '/var/folders/a', '/usrs'])('%s is mounted where it is', (path) => {
+  assertMountable(path);
+  expect(pathInContainer(path)).toBe(path);
+});
+
+test.each(['/', '/usr/local', '/var', '/var/lib/ordinal/a', '/a,readonly', '\\\\server\\share'])(
+  '%s is not mounted',
+  (path) => expect(() => assertMountable(path)).toThrow("can't be mounted"),
+);

@@ -1,0 +1,67 @@
+// What the engine is told to make the container of a cluster. Pure.
+import { OrdinalError } from '../../base/errors.ts';
+import type { ContainerRecord } from './container-record.ts';
+import type { Engine } from './engine.ts';
+
+/** As the Containerfile has them. */
+export const GATE_PORT = 6443;
+const VOLUME_PATH = '/var/lib/ordinal';
+
+/** Mounts, the network of pods, and looking into their processes. */
+const CAPABILITIES = ['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE'];
+/** Of those that every pod has; Docker gives them to all containers, Podman does not. */
+const OF_PODS = ['AUDIT_WRITE', 'MKNOD', 'NET_RAW', 'SYS_CHROOT'];
+/** For the grace periods of pods, when the engine stops. */
+const STOP_SECONDS = 60;
+
+/** `upWords`: options of the `ordinal up` in it. */
+export function runArguments(
+  { isPodman }: Engine,
+  { name, image, port, mounts }: ContainerRecord,
+  upWords: readonly string[],
+): string[] {
+  const capabilities = [...CAPABILITIES, ...(isPodman ? OF_PODS : [])];
+  const unmasked = isPodman ? 'unmask=ALL' : 'systempaths=unconfined';
+  const unconfined = ['seccomp=unconfined', 'apparmor=unconfined', 'label=disable', unmasked];
+  return [
+    'run',
+    '--detach',
+    `--name=${name}`,
+    '--hostname=ordinal',
+    // Podman's service starts no others after a reboot.
+    `--restart=${isPodman ? 'always' : 'unless-stopped'}`,
+    `--stop-timeout=${STOP_SECONDS}`,
+    '--no-healthcheck',
+    ...capabilities.map((capability) => `--cap-add=${capability}`),
+    ...unconfined.map((option) => `--security-opt=${option}`),
+    `--publish=127.0.0.1:${port}:${GATE_PORT}`,
+    `--volume=${name}:${VOLUME_PATH}`,
+    ...mounts.map((path) => `--mount=type=bind,source=${path},target=${pathInContainer(path)}`),
+    // Other users of the machine, and other containers, reach the port too.
+    '--env=ORDINAL_HAND_OUT=nobody',
+    image,
+    'container',
+    'serve',
+    ...upWords,
+  ];
+}
+
+/** The same, so that manifests fit with and without a container; `C:\a\b` is `/c/a/b`. */
+export function pathInContainer(path: string): string {
+  const [, drive, rest = ''] = /^([a-z]):(\\.*)$/i.exec(path) ?? [];
+  return drive === undefined ? path : `/${drive.toLowerCase()}${rest.replaceAll('\\', '/')}`;
+}
+
+const OF_IMAGE =
+  /^\/((bin|dev|etc|lib\w*|proc|run|sbin|sys|usr|var\/lib\/ordinal)(\/|$)|(var(\/lib)?)?$)/;
+
+/** Throws OrdinalError `ORD_MOUNT` for an absolute path that can't be mounted. */
+export function assertMountable(path: string): void {
+  const inside = pathInContainer(path);
+  const why = /[,"\n]/.test(path)
+    ? 'engines take no commas and quotes in such a path'
+    : !inside.startsWith('/')
+      ? 'it is on no drive of this machine'
+      : OF_IMAGE.test(inside) && 'the container needs that place itself';
+  if (why) throw new OrdinalError('ORD_MOUNT', `${path} can't be mounted: ${why}`);
+}
