@@ -38,7 +38,7 @@ export function mountedAt(path: string, mounts: readonly string[]): string | und
   return isMounted ? pathInContainer(path) : undefined;
 }
 
-/** For the `up` in the container. Throws OrdinalError `ORD_IN_CONTAINER` for what can't be there. */
+/** For the `up` in the container. Throws OrdinalError `ORD_IN_CONTAINER`. */
 export function innerWords(options: UpOptions, mounts: readonly string[]): string[] {
   if (options.hostAccess === 'none') {
     const message = "--host-access none can't close the machine around a container";

@@ -8,6 +8,7 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import { OrdinalError, errorMessage } from '../../base/errors.ts';
 import { exitCodeOf } from '../../host/container/engine.ts';
 import { createGate } from '../../host/container/gate.ts';
+import { prepareContainer } from '../../host/container/prepare-container.ts';
 import { loopbackListeners, offerPorts } from '../../host/container/port-tunnel.ts';
 import { GATE_PORT } from '../../host/container/run-arguments.ts';
 import { dataDirectory, defaultDataDirectory } from '../../host/directory/data-directory.ts';
@@ -30,6 +31,7 @@ export async function serveInContainer(
   handsOut: boolean,
 ): Promise<number> {
   const directory = ownDirectory();
+  prepareContainer();
   let apiPort: number | undefined;
   const kubeconfig = handsOut ? () => readFileSync(directory.kubeconfig, 'utf8') : undefined;
   const gate = createGate({ apiPort: () => apiPort, kubeconfig });

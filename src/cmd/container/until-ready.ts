@@ -13,7 +13,7 @@ const LOOK_MS = 100;
 /** The engine is slower to ask than the port. */
 const LOOKS_PER_STATE = 10;
 
-/** Throws OrdinalError `ORD_CONTAINER`, with what the container has said. */
+/** Throws OrdinalError: that of the `up` in it, or `ORD_CONTAINER`. */
 export async function untilReady(engine: Engine, { name, port }: ContainerRecord): Promise<void> {
   const endMs = steadyMs(systemClock) + READY_MS;
   let restartsBefore: number | undefined;
@@ -25,6 +25,8 @@ export async function untilReady(engine: Engine, { name, port }: ContainerRecord
       if (status !== 'running' || restarts > restartsBefore) {
         const { stdout, stderr } = await askEngine(engine, ['logs', '--tail=1', name]);
         const said = `${stdout}${stderr}`.trim().replace(/^ordinal: /, '');
+        const [, message = '', code] = /^(.*) \[(ORD_\w+)\]$/.exec(said) ?? [];
+        if (code !== undefined) throw new OrdinalError(code, message);
         throw new OrdinalError('ORD_CONTAINER', `its container ended before it was ready: ${said}`);
       }
     }

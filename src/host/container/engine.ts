@@ -91,17 +91,23 @@ async function greet(command: EngineCommand): Promise<Engine | OrdinalError | un
   const version = await askEngine({ command }, ['--version'], GREETING_MS);
   if (!version.isInstalled) return undefined;
   const engine = { command, isPodman: /podman/i.test(version.stdout) };
-  const system = engine.isPodman ? '{{.Host.OS}}' : '{{.OSType}}';
-  const { stdout, stderr } = await askEngine(engine, ['info', '--format', system], GREETING_MS);
-  if (stdout.trim() === 'linux') return engine;
-  if (stdout.trim() === 'windows') {
-    const action = 'switch it to Linux containers';
-    return new OrdinalError('ORD_NO_ENGINE', `${command} runs Windows containers`, { action });
-  }
+  const { isDone, stderr } = await askEngine(engine, ['ps', '--quiet'], GREETING_MS);
+  if (isDone) return (await runsWindows(engine)) ? forWindows(command) : engine;
   const isMachine = engine.isPodman && process.platform !== 'linux';
   const message = `${command} does not answer: ${oneLine(stderr)}`;
   const action = isMachine ? 'start it: podman machine start' : 'start its engine';
   return new OrdinalError('ORD_NO_ENGINE', message, { action });
+}
+
+async function runsWindows(engine: Engine): Promise<boolean> {
+  if (engine.isPodman || process.platform !== 'win32') return false;
+  const { stdout } = await askEngine(engine, ['version', '--format', '{{.Server.Os}}']);
+  return stdout.trim() === 'windows';
+}
+
+function forWindows(command: EngineCommand): OrdinalError {
+  const action = 'switch it to Linux containers';
+  return new OrdinalError('ORD_NO_ENGINE', `${command} runs Windows containers`, { action });
 }
 
 function howToInstall(platform: NodeJS.Platform): string {
