@@ -1,8 +1,9 @@
 // A Podman with images, containers and a network of its own, and a base image made of this
 // machine's programs: no registry is asked.
-import { execFileSync, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import {
   cpSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   realpathSync,
@@ -23,12 +24,14 @@ export const BASE_IMAGE = 'localhost/base:1';
 const PACKAGES =
   'coreutils dash findutils grep hostname iproute2 libc-bin mount nftables sed tar tini util-linux zstd';
 
-const missing = missingTools(['podman', 'runc', 'iptables', 'tini', 'nft', 'zstd', 'curl', 'dpkg']);
+const missing = missingTools(['podman', 'runc', 'iptables', 'curl']);
+const listed = spawnSync('dpkg', ['--listfiles', ...PACKAGES.split(' ')], { encoding: 'utf8' });
 
 export const noEngine =
   noPods ??
   noMounts ??
-  (missing.length > 0 ? `programs are missing: ${missing.join(', ')}` : undefined);
+  (missing.length > 0 ? `programs are missing: ${missing.join(', ')}` : undefined) ??
+  (listed.status === 0 ? undefined : `not all these packages of Debian are here: ${PACKAGES}`);
 
 export class TestEngine {
   readonly home = realpathSync(mkdtempSync(join(tmpdir(), 'ordinal-engine-')));
@@ -89,10 +92,9 @@ export class TestEngine {
 }
 
 function gatherPrograms(root: string): void {
-  const listed = execFileSync('dpkg', ['--listfiles', ...PACKAGES.split(' ')], {
-    encoding: 'utf8',
-  });
-  const programs = listed.split('\n').filter((path) => /^(\/usr)?\/s?bin\/[^/]+$/.test(path));
+  const programs = listed.stdout
+    .split('\n')
+    .filter((path) => /^(\/usr)?\/s?bin\/[^/]+$/.test(path) && existsSync(path));
   const { stdout } = spawnSync('ldd', [process.execPath, ...programs], { encoding: 'utf8' });
   const libraries = Array.from(stdout.matchAll(/(\/\S+) \(0x/g), ([, path = '']) => path);
   for (const name of ['bin', 'sbin', 'lib', 'lib64']) {

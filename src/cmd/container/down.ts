@@ -6,13 +6,14 @@ import { takeDirectory } from '../server/take-directory.ts';
 import { removeVolume, stopContainer, stopPods, type StopOptions } from './stop-container.ts';
 
 /** False: it did not run. */
-export async function downInContainer(options: StopOptions & { wipe: boolean }): Promise<boolean> {
+export async function downInContainer(options: StopOptions): Promise<boolean> {
   const { directory, now, wipe } = options;
   const seen = readContainerRecord(directory);
   if (!seen) return false;
   const { engine, status } = await lookAt(seen);
   // Another `down` may have the directory, and wait for the pods.
-  if (now && seen.isStopped && status === 'running') await stopPods(engine, seen, options);
+  if (now && seen.isStopped && status === 'running')
+    await stopPods(engine, seen, { directory, now });
   const found = await takeDirectory(directory);
   try {
     const record = readContainerRecord(directory) ?? seen;

@@ -23,6 +23,8 @@ export interface StopOptions {
   readonly directory: DataDirectory;
   /** Without the grace periods of pods. */
   readonly now: boolean;
+  /** The `down` in it says which volumes go. */
+  readonly wipe?: boolean;
 }
 
 const LOG_LINES_KEPT = 10_000;
@@ -50,9 +52,13 @@ export async function stopContainer(
 export async function stopPods(
   engine: Engine,
   record: ContainerRecord,
-  { directory, now }: StopOptions,
+  { directory, now, wipe }: StopOptions,
 ): Promise<void> {
-  const down = execArguments(record, ['down', ...(now ? ['--now'] : [])]);
+  const down = execArguments(record, [
+    'down',
+    ...(now ? ['--now'] : []),
+    ...(wipe ? ['--wipe'] : []),
+  ]);
   const child = startEngine(engine, down, ['ignore', 'ignore', 'pipe']);
   const hurry = ordinalCommand('down', '--now', ...placeArguments(directory.root));
   const say = (line: string) => {

@@ -21,8 +21,8 @@ export type Testimony =
 /** What a process can be asked for; Windows has no signals but the one that kills. */
 export type StopSignal = 'SIGTERM' | 'SIGUSR2';
 
-const ANSWER_MS = 3000;
-/** For a thread that does not start. */
+const ANSWER_MS = 10_000;
+/** For a thread that does not start, and a client that asks nothing. */
 const THREAD_MS = 60_000;
 
 /** A question is `TOKEN SIGNAL\n`, with or without a signal; the answer is the places, as JSON. */
@@ -37,7 +37,7 @@ const reply = (value) => {
 };
 const server = createServer((socket) => {
   let text = '';
-  socket.setEncoding('utf8').setTimeout(${ANSWER_MS}, () => socket.destroy());
+  socket.setEncoding('utf8').setTimeout(${THREAD_MS}, () => socket.destroy());
   socket.on('error', () => {}).on('data', (chunk) => {
     text += chunk;
     if (text.length < 100 && !text.includes('\\n')) return;
