@@ -1,0 +1,58 @@
+// What has happened to a workload, its pods and its claims: in words, and as the cluster notes it.
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import type { Ref } from '../../protocol.ts';
+import { useTopic } from '../connection.ts';
+import { Failure, State } from '../parts/marks.tsx';
+import { clockText } from '../words.ts';
+
+export function Events({ target }: { target: Ref }) {
+  const { data: events, error } = useTopic('events', target);
+  return (
+    <section class="card">
+      <h2>Events, the newest first</h2>
+      <Failure error={error} />
+      {events?.length === 0 && (
+        <p class="soft">There are none: a cluster keeps them for an hour.</p>
+      )}
+      <table class="events">
+        <tbody>
+          {events?.map(({ atMs, object, isWarning, reason, message, count }, at) => (
+            <tr key={at}>
+              <td class="soft">{clockText(atMs)}</td>
+              <th scope="row">{object}</th>
+              <td>{isWarning ? <State tone="bad">{reason}</State> : reason}</td>
+              <td>
+                {message} {count > 1 && <span class="soft">({count} times)</span>}
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </section>
+  );
+}
+
+/** The sentences of `ordinal watch`, the last ones of them. */
+export function Happenings({ target, count }: { target: Ref; count: number }) {
+  const { data: happenings } = useTopic('happenings', target);
+  const box = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    box.current?.scrollTo({ top: box.current.scrollHeight });
+  }, [happenings]);
+  return (
+    <section class="card stack" aria-label="What happens">
+      <h2>What happens</h2>
+      {happenings?.length === 0 && <p class="soft">Nothing, since Ordinal began to look.</p>}
+      <div ref={box} class="log" role="log" tabIndex={0} aria-label="Sentences" aria-live="off">
+        {happenings?.slice(-count).map(({ atMs, message, isTrouble }, at) => (
+          <div key={at}>
+            <span class="soft">{clockText(atMs)}</span>
+            <span class="told">
+              {isTrouble && <State tone="bad">trouble</State>} {message}
+            </span>
+          </div>
+        ))}
+      </div>
+    </section>
+  );
+}
