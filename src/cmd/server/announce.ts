@@ -56,5 +56,6 @@ function describe({ ready, context, version }: Announcement): string {
     const use = context.isCurrent ? 'kubectl' : `kubectl --context ${context.name}`;
     parts.push(`\`${use}\` works now`);
   }
-  return parts.join(', ');
+  const other = context && !context.isCurrent ? ` --context ${context.name}` : '';
+  return [...parts, `\`ordinal ui${other}\` shows it`].join(', ');
 }
