@@ -12,8 +12,6 @@ const [folder] = process.argv.slice(2);
 const here = (path) => fileURLToPath(new URL(path, import.meta.url));
 const IN_DOCUMENTS = ['sets-light', 'set-light', 'set-dark', 'plan-light', 'learn-light'];
 
-// Nothing else keeps this process while it waits for the cluster to end.
-const awake = setInterval(() => {}, 2 ** 30);
 const plane = await startControlPlane({ nodes: 3, images: 'host' });
 const home = mkdtempSync(join(tmpdir(), 'ordinal-screenshots-'));
 // Commands are shown as they are typed where Ordinal is installed.
@@ -37,7 +35,6 @@ try {
   await ui.stop();
   await plane.stop();
   rmSync(home, { recursive: true });
-  clearInterval(awake);
 }
 
 /** An update that a full volume holds up half way. */

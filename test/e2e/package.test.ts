@@ -114,6 +114,17 @@ describeUnless(redis.code === 0 ? noPods : 'there is no redis-server', 'with nod
     await run(cwd, [process.execPath, '--test', 'dist/'], { IMAGES: 'host' });
   });
 
+  test('a program that has nothing else to do goes on after stop()', async () => {
+    const program = `
+      import { startControlPlane } from 'ordinalset/testing';
+      const plane = await startControlPlane({ nodes: 1, images: 'host' });
+      await plane.stop();
+      console.log('stopped');`;
+    writeFileSync(join(folder, 'stops.mjs'), program);
+    const result = await runCommand([process.execPath, 'stops.mjs'], { cwd: folder });
+    expect(result).toMatchObject({ code: 0, stdout: 'stopped\n' });
+  });
+
   test('a control plane ends with the process that has it', async () => {
     const program = `
       import { startControlPlane } from 'ordinalset/testing';

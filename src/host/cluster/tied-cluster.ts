@@ -2,6 +2,7 @@
 // comes that only we hold, so it does not matter how we end.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, readFileSync } from 'node:fs';
+import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -61,7 +62,7 @@ export async function startTiedCluster(
     guard.on('close', resolve);
   });
   const stop = async () => {
-    guard.ref();
+    attend(guard, 'ref');
     guard.stdin.end();
     if ((await ended) !== 0) throw complaint(said(), `${folder} could not be removed`);
   };
@@ -70,7 +71,8 @@ export async function startTiedCluster(
     await stop();
     throw complaint(said(), 'the cluster did not start');
   }
-  leaveUnattended(guard);
+  // A process that has nothing else to do may end: then the cluster does, too.
+  attend(guard, 'unref');
   const ready = JSON.parse(line) as { readonly server: string; readonly kubeconfig: string };
   const connection = loadKubeconfig({ path: ready.kubeconfig });
   const tools = { userAgent: 'ordinal', clock: systemClock, logger };
@@ -99,10 +101,10 @@ function ownEnvironment(): NodeJS.ProcessEnv {
   return Object.fromEntries(entries);
 }
 
-/** A process that has nothing else to do may end: then the cluster does, too. */
-function leaveUnattended(guard: ChildProcess): void {
-  guard.unref();
-  for (const stream of guard.stdio) (stream as { unref?: () => void } | null)?.unref?.();
+/** Whether this process lives on for it. Its pipes may end later than it does. */
+function attend(guard: ChildProcess, how: 'ref' | 'unref'): void {
+  guard[how]();
+  for (const stream of guard.stdio) (stream as Socket | null)?.[how]();
 }
 
 async function firstLine(output: Readable): Promise<string | undefined> {
