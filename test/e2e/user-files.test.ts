@@ -112,7 +112,7 @@ describeWithKubectl('a plain `ordinal up`', () => {
       run('up', '--detach', '--kubeconfig', file),
     ]);
     expect(up.stdout).toContain('`kubectl --context ordinal` works now');
-    expect(up.stdout).toContain('`ordinal ui --context ordinal` shows it');
+    expect(up.stdout).toContain(' ui --context ordinal` shows it');
     // Not while kubectl writes: it empties the file first, and reads it so.
     expect(await kubectl('--context', 'ordinal', 'get', 'ns')).toMatchObject({ code: 0 });
     const [second] = await Promise.all([write('b'), run('down')]);

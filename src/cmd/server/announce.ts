@@ -1,7 +1,7 @@
 // The ready line of `up`: for people, or as JSON for programs.
 import type { DataDirectory } from '../../host/directory/data-directory.ts';
 import type { AddedContext } from '../kubeconfig/user-kubeconfig.ts';
-import { shell } from '../pasteable.ts';
+import { ordinalCommand, shell } from '../pasteable.ts';
 import type { ReadyMessage } from '../../host/serve.ts';
 
 /** A process id in a container means another process here. */
@@ -56,6 +56,6 @@ function describe({ ready, context, version }: Announcement): string {
     const use = context.isCurrent ? 'kubectl' : `kubectl --context ${context.name}`;
     parts.push(`\`${use}\` works now`);
   }
-  const other = context && !context.isCurrent ? ` --context ${context.name}` : '';
-  return [...parts, `\`ordinal ui${other}\` shows it`].join(', ');
+  const other = context && !context.isCurrent ? ['--context', context.name] : [];
+  return [...parts, `\`${ordinalCommand('ui', ...other)}\` shows it`].join(', ');
 }

@@ -78,15 +78,23 @@ function isInForeground(): boolean {
   return group === foreground;
 }
 
-/** Where there is none, the link has been printed. */
-function openBrowser(link: string): void {
+/** The program that opens a link, with its first arguments. */
+function browserOpener(): readonly string[] {
   const { BROWSER, DISPLAY, WAYLAND_DISPLAY } = process.env;
+  if (BROWSER) return [BROWSER];
+  // `start` would have cmd read the link.
+  if (process.platform === 'win32') return ['rundll32', 'url.dll,FileProtocolHandler'];
   const known = process.platform === 'darwin' ? ['open'] : ['wslview'];
   // Without a screen it would start a browser for terminals, which uses the link up.
-  const opener =
-    BROWSER || [...known, ...(DISPLAY || WAYLAND_DISPLAY ? ['xdg-open'] : [])].find(isInPath);
+  const all = [...known, ...(DISPLAY || WAYLAND_DISPLAY ? ['xdg-open'] : [])];
+  return all.filter(isInPath).slice(0, 1);
+}
+
+/** Where there is none, the link has been printed. */
+function openBrowser(link: string): void {
+  const [opener, ...args] = browserOpener();
   if (opener === undefined) return;
-  spawn(opener, [link], { detached: true, stdio: 'ignore' })
+  spawn(opener, [...args, link], { detached: true, stdio: 'ignore' })
     .on('error', () =>
       process.stderr.write(`${opener} can't be started: open the link yourself.\n`),
     )
