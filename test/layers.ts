@@ -17,7 +17,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   apiserver: ['base', 'api', 'storage'],
   workload: ['base', 'api', 'client'],
   controllers: ['base', 'api', 'client', 'workload'],
-  explain: ['base', 'api', 'client', 'workload', 'controllers'],
+  explain: ['base', 'api', 'client', 'workload', 'controllers', 'proxy/plan/policy-meaning'],
   lesson: ['base', 'api', 'client', 'workload', 'explain'],
   node: ['base', 'api', 'client'],
   dns: ['base', 'api', 'client'],

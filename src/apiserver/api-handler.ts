@@ -92,6 +92,8 @@ export interface ApiHandlerOptions {
   readonly nodesHaveMetrics?: boolean;
   /** What runs beside it, for component statuses; default: nothing. */
   readonly components?: ReadonlySet<ComponentName>;
+  /** Who enforces NetworkPolicies; default: nobody. */
+  readonly policies?: HandlerContext['policies'];
   /** Default: those of the definitions in the store. */
   readonly customResources?: CustomResources;
   /** Other API servers behind this one; default: none. */
@@ -133,6 +135,7 @@ export function createApiHandler(options: ApiHandlerOptions): ApiHandler {
     tokenIssuer,
     pages: options.pages,
     components: options.components ?? new Set(),
+    policies: options.policies,
     authorizer: options.authorizer ?? createAuthorizer(store),
     webhooks: createWebhookClient({
       store,

@@ -64,7 +64,7 @@ import { createAvailabilityController } from '../controllers/apiserviceavailabil
 import { createControllers } from './controllers.ts';
 import { createDefaultObjects, definitionsFor, OUR_AGENT, updateDefinition } from './defaults.ts';
 import { measureOnNodes, runThroughNodes } from './hooks.ts';
-import { createDns, createTraffic } from './network.ts';
+import { createDns, createPolicies, createTraffic } from './network.ts';
 import { breakMachines, createMachines, type Machine, type MachineSettings } from './machines.ts';
 import { settleNodes } from './nodes.ts';
 import { settleVolumes } from '../apiserver/registry/settle-volumes.ts';
@@ -164,13 +164,14 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
     if (!isNew) await settleOldData(options, admin);
     const components = { api, certificates, connections, machines, metrics };
     const { informers, controllers } = createComponents(options, components);
-    await createMachines(options, { ...api, admin, connections, machines });
+    const context = { ...options, client: admin, informers };
+    const policies = await createPolicies(options, context);
+    await createMachines(options, { ...api, admin, connections, machines, policies });
     const dns = await createDns(options, informers);
-    const traffic = await createTraffic(options, { ...options, client: admin, informers });
+    const traffic = await createTraffic(options, context);
     await start(informers);
     state.isSynced = true;
-    if (dns) await start(dns);
-    if (traffic) await start(traffic);
+    for (const part of [dns, traffic, policies]) if (part) await start(part);
     await Promise.all([...controllers, ...machines.values()].map((part) => start(part)));
     state.isReady = true;
     const { address, port } = server.address();
@@ -323,6 +324,7 @@ function createApi(
     reviewToken,
     nodesHaveMetrics: options.nodes.length > 0,
     components: componentsOf(options.controllers),
+    policies: options.policies,
     aggregation,
     pages: options.pages,
     ...network,

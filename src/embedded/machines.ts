@@ -224,13 +224,14 @@ export interface MachineParts {
   readonly connections: Map<string, NodeConnection>;
   /** Where they go, by name. */
   readonly machines: Map<string, Machine>;
+  readonly policies: Pick<NodeAgentOptions, 'guardPod'> | undefined;
 }
 
 /** Their code is loaded with the first: tests seldom have any. */
 export async function createMachines(options: MachineSettings, parts: MachineParts): Promise<void> {
   if (options.nodes.length === 0) return;
   const { createNodeAgent } = await import('../node/kubelet.ts');
-  const { handler, machines, ...others } = parts;
+  const { handler, machines, policies, ...others } = parts;
   const { clock, random } = options;
   for (const node of options.nodes) {
     const logger = options.logger.child({ node: node.name });
@@ -259,6 +260,7 @@ export async function createMachines(options: MachineSettings, parts: MachinePar
           images: options.images,
           imageMode: options.imageMode ?? 'images',
           disks: options.volumeDisks,
+          guardPod: policies?.guardPod,
         }),
     });
     machines.set(node.name, machine);

@@ -14,6 +14,7 @@ import {
   DNS_SERVICE_ADDRESS,
   KUBERNETES_SERVICE_ADDRESS,
 } from '../node/runtime/cluster-network.ts';
+import type { PolicyEnforcer, PolicyFeeder } from '../proxy/policy-feeder.ts';
 import type { TrafficFollower } from '../proxy/traffic-feeder.ts';
 
 export const CLUSTER_DOMAIN = 'cluster.local';
@@ -35,6 +36,8 @@ export interface ClusterNetworkOptions {
   };
   /** Carries connections to Services; absent: nobody does. */
   readonly traffic?: TrafficFollower | undefined;
+  /** Enforces NetworkPolicies, or knows why not; absent: no pods run. */
+  readonly policies?: PolicyEnforcer | undefined;
 }
 
 /** DNS, where it is asked for. */
@@ -67,4 +70,14 @@ export async function createTraffic(
   const { createServiceTraffic } = await import('../proxy/service-traffic.ts');
   const served = [KUBERNETES_SERVICE_ADDRESS, DNS_SERVICE_ADDRESS];
   return createServiceTraffic(context, { served, follower });
+}
+
+/** NetworkPolicies, where pods run. */
+export async function createPolicies(
+  { policies: enforcer }: ClusterNetworkOptions,
+  context: ControllerContext,
+): Promise<PolicyFeeder | undefined> {
+  if (!enforcer) return undefined;
+  const { createPolicyFeeder } = await import('../proxy/policy-feeder.ts');
+  return createPolicyFeeder(context, { enforcer, dnsAddress: DNS_SERVICE_ADDRESS });
 }

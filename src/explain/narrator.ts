@@ -55,7 +55,7 @@ interface NarratorOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly namespace?: string;
-  readonly server: Pick<Facts, 'options' | 'isOrdinal'>;
+  readonly server: Pick<Facts, 'options'>;
   readonly tell: (happening: Happening, atMs: number) => void;
 }
 

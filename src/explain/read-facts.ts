@@ -122,11 +122,11 @@ async function readNodes(
 /** The newest minor version whose decisions differ here. */
 const NEWEST_MINOR = 37;
 
-/** How the controller of this cluster decides, by its version, and whether it is ours. */
+/** How the controller of this cluster decides, by its version. */
 export async function readServer(
   client: Client,
   unread: string[] = [],
-): Promise<Pick<Facts, 'options' | 'isOrdinal'>> {
+): Promise<Pick<Facts, 'options'>> {
   const version = await unlessForbidden(unread, { resource: 'version' }, () =>
     client.transport.request({ method: 'GET', path: '/version' }),
   );
@@ -134,11 +134,7 @@ export async function readServer(
   const text = isJsonObject(version) ? version['minor'] : undefined;
   const minor = typeof text === 'string' ? Number.parseInt(text, 10) : 0;
   const emulatedVersion = minor >= NEWEST_MINOR ? '1.37' : '1.36';
-  const name = isJsonObject(version) ? version['gitVersion'] : undefined;
-  return {
-    options: engineOptions({ featureGates: new Map(), emulatedVersion }),
-    isOrdinal: typeof name === 'string' && name.endsWith('+ordinal'),
-  };
+  return { options: engineOptions({ featureGates: new Map(), emulatedVersion }) };
 }
 
 /** The part of facts about all namespaces that one of them sees. */

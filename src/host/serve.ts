@@ -40,7 +40,7 @@ import { dnsFile } from '../node/runtime/process/pod-programs.ts';
 import type { ContainerRuntime } from '../node/runtime/runtime.ts';
 import { endClusterNamespace } from '../node/runtime/sandbox/cluster-namespace.ts';
 import { agentAddress, cutOffPods, rejoinPods } from '../node/runtime/sandbox/cut-off.ts';
-import { createPlainTraffic } from './network/plain-traffic.ts';
+import { createPlainTraffic, PLAIN_POLICIES } from './network/plain-traffic.ts';
 import { createPodNetworking, type PodNetworking } from './network/pod-networking.ts';
 import { endAbsentNodes } from './absent-nodes.ts';
 import { createAuditFile, type AuditFile } from './audit-file.ts';
@@ -118,6 +118,7 @@ export async function serve(
     moreAuthorities: moreAuthorities(options.moreAuthorities),
     dns: { ...(await dnsSettings(options, outside)), ...network?.dns },
     traffic: inNamespace || nodes.length === 0 ? network?.traffic : createPlainTraffic(),
+    policies: inNamespace || nodes.length === 0 ? network?.policies : PLAIN_POLICIES,
     images: outside && nodeImages(options, { directory, outside, logger }),
     imageMode: options.images === 'host' ? 'machine' : 'images',
     ...volumeStorage(options, { directory: directory.volumes, controllers, logger }),

@@ -61,6 +61,8 @@ export interface NodeAgentOptions {
   readonly address: string;
   /** Where it connects from to reach its pods, now; undefined: from anywhere. */
   readonly agentAddress?: (() => string | undefined) | undefined;
+  /** Told of a pod's address before each start of a container, which waits for its policies. */
+  readonly guardPod?: PodWorkerOptions['guardPod'];
   /** Version shown by `kubectl get nodes`: `v1.36.0`. */
   readonly version: string;
   /** Undefined: containers have the machine's own files only. */

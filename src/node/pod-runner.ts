@@ -38,6 +38,7 @@ export interface PodRunnerOptions {
   readonly allocatable: Readonly<Record<string, string>>;
   readonly userAgent: string;
   readonly agentAddress?: ProbeTools['agentAddress'];
+  readonly guardPod?: ((pod: Pod, address: string) => Promise<void> | undefined) | undefined;
   readonly dns: DnsContext;
   readonly runtime: ContainerRuntime;
   readonly volumes: VolumeManager;
@@ -222,6 +223,8 @@ export class PodRunner {
     const sandbox = this.#sandbox(pod);
     const volumes = this.#state.mounted(pod);
     if (sandbox === undefined || volumes === undefined) return false;
+    const guarded = this.#options.guardPod?.(pod, sandbox.ip);
+    if (guarded) await guarded;
     const { hostname } = podSandboxConfig(pod, { dns, nodeName: this.#options.nodeName });
     try {
       const status = await launcher.launch({

@@ -37,6 +37,8 @@ export interface HandlerContext {
   readonly reviewToken: TokenReviewer;
   /** Those that run beside the API server. */
   readonly components: ReadonlySet<ComponentName>;
+  /** Who enforces NetworkPolicies, and says why if it can't; absent: nobody does. */
+  readonly policies?: { obstacle(): string | undefined } | undefined;
   /** Absent: `serviceaccounts/token` answers 503. */
   readonly tokenIssuer: TokenIssuer | undefined;
   /** Absent: lists in pages go on as long as the store remembers. */

@@ -26,6 +26,17 @@ it('what nobody acts on says so, where pods run', async () => {
   expect(await warningsOf(INGRESSES, door('two'))).toEqual([]);
 });
 
+it('a policy says nothing where it is enforced, and else why it is not', async () => {
+  let obstacle: string | undefined;
+  const policies = { obstacle: () => obstacle };
+  const api = await createTestApi({ components: new Set(['scheduler'] as const), policies });
+  expect((await api.call(`POST ${POLICIES}`, { body: policy('one') })).warnings).toEqual([]);
+  obstacle = 'there is no nft';
+  expect((await api.call(`POST ${POLICIES}`, { body: policy('two') })).warnings).toEqual([
+    'nothing enforces NetworkPolicies here: there is no nft',
+  ]);
+});
+
 it('an API server alone leaves that to whoever uses it', async () => {
   const api = await createTestApi();
   const { warnings } = await api.call(`POST ${POLICIES}`, { body: policy('one') });

@@ -12,6 +12,8 @@ export function whyCommand(): Command {
     );
   return addClusterOptions(command)
     .option('-A, --all-namespaces', 'in all namespaces', false)
+    .option('--to <server>', 'which policies let the pod connect to svc/db:5432, or stop it')
+    .option('--to-namespace <name>', "namespace of that server (default: the pod's)")
     .option('-w, --watch', 'say it again whenever it changes', false)
     .addOption(formatOption())
     .action(async (words: string[], options: WhyCommandOptions) => {

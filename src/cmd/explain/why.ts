@@ -2,18 +2,23 @@
 import { stringify } from 'yaml';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import { systemClock } from '../../base/clock.ts';
+import { OrdinalError } from '../../base/errors.ts';
 import type { Client } from '../../client/client.ts';
 import { EXPLAINED_KINDS, type ExplainedKind } from '../../explain/plan/explain-any.ts';
 import { why as explain, type WhyOptions } from '../../explain/why.ts';
+import { whyConnection } from '../../explain/why-connection.ts';
 import type { Explanation } from '../../explain/written.ts';
 import { explanationText } from '../../explain/explanation-text.ts';
 import type { ClusterOptions } from '../../client/open-cluster.ts';
 import { openCluster } from '../../host/cluster/open-cluster.ts';
 import { findObject, objectOf } from './named-object.ts';
+import { connectionText, destinationOf } from './why-to.ts';
 import { stepWriter } from './write-step.ts';
 
 export interface WhyCommandOptions extends ClusterOptions {
   readonly allNamespaces: boolean;
+  readonly to?: string;
+  readonly toNamespace?: string;
   readonly watch: boolean;
   readonly output: 'text' | 'json' | 'yaml';
 }
@@ -21,6 +26,7 @@ export interface WhyCommandOptions extends ClusterOptions {
 /** `words`: `sts/web`, `sts web`, `web`, `deployments`, or nothing for all that is wrong. */
 export async function why(words: readonly string[], options: WhyCommandOptions): Promise<void> {
   const named = objectOf(words);
+  if ((options.to ?? options.toNamespace) !== undefined) return await whyTo(named, options);
   const { client, namespace } = openCluster(options);
   const object = typeof named === 'string' ? await findObject(client, named, namespace) : named;
   const place = options.allNamespaces && object?.name === undefined ? {} : { namespace };
@@ -31,29 +37,57 @@ export async function why(words: readonly string[], options: WhyCommandOptions):
     ...place,
     ...(object ? { object } : {}),
   };
-  let last = '';
-  const show = async () => {
-    const explanations = await explain(client, wanted);
-    const said = JSON.stringify(explanations);
-    if (said === last) return;
-    if (last !== '' && options.output === 'text') process.stdout.write('\n');
-    last = said;
-    process.stdout.write(printed(explanations, options, object?.kind));
-  };
+  const show = printer(options, {
+    read: () => explain(client, wanted),
+    text: (explanations) => textOf(explanations, object?.kind),
+  });
   await show();
   if (options.watch) await repeat(show, { client, namespace: place.namespace, kind: object?.kind });
 }
 
-function printed(
-  explanations: readonly Explanation[],
+async function whyTo(
+  named: ReturnType<typeof objectOf>,
   options: WhyCommandOptions,
-  kind: ExplainedKind | undefined,
-): string {
-  // A stream has a line for each state, as `kubectl get --watch -o json` has an object.
-  if (options.output === 'json') {
-    return `${JSON.stringify(explanations, null, options.watch ? 0 : 2)}\n`;
+): Promise<void> {
+  const { kind, name } = typeof named === 'string' ? { kind: 'Pod', name: named } : (named ?? {});
+  if (kind !== 'Pod' || name === undefined || options.to === undefined) {
+    throw new OrdinalError('ORD_WHY_WHAT', 'a connection goes from one pod to a server', {
+      action: 'name both: ordinal why pod/web-0 --to svc/db:5432',
+    });
   }
-  if (options.output === 'yaml') return `${options.watch ? '---\n' : ''}${stringify(explanations)}`;
+  const destination = destinationOf(options.to);
+  const { client, namespace } = openCluster(options);
+  const to = { ...destination, namespace: options.toNamespace ?? namespace };
+  const show = printer(options, {
+    read: () => whyConnection(client, { from: { namespace, name }, to }),
+    text: (report) => connectionText(`pod/${name} in ${namespace} → ${options.to}`, report),
+  });
+  await show();
+  if (options.watch) await repeat(show, { client, namespace, kind: 'Service' });
+}
+
+/** What it returns prints the answer, unless that is the same as the last. */
+function printer<T>(
+  { output, watch }: WhyCommandOptions,
+  { read, text }: { read: () => Promise<T>; text: (answer: T) => string },
+): () => Promise<void> {
+  const printed = (answer: T) => {
+    // A stream has a line for each state, as `kubectl get --watch -o json` has an object.
+    if (output === 'json') return `${JSON.stringify(answer, null, watch ? 0 : 2)}\n`;
+    return output === 'yaml' ? `${watch ? '---\n' : ''}${stringify(answer)}` : text(answer);
+  };
+  let last = '';
+  return async () => {
+    const answer = await read();
+    const said = JSON.stringify(answer);
+    if (said === last) return;
+    if (last !== '' && output === 'text') process.stdout.write('\n');
+    last = said;
+    process.stdout.write(printed(answer));
+  };
+}
+
+function textOf(explanations: readonly Explanation[], kind: ExplainedKind | undefined): string {
   if (explanations.length > 0) return explanationText(explanations, systemClock.now());
   if (kind) return `there are no ${EXPLAINED_KINDS[kind].resource} here\n`;
   return 'there are no sets here, and nothing else needs help\n';

@@ -1,9 +1,7 @@
-// What NetworkPolicies do to connections to a Service. Policies add up: a pod that one of them
-// selects is open to what any of them allows, and to nothing else.
+// What NetworkPolicies do to connections to a Service, whoever makes them.
 import type {
   NetworkPolicy,
   NetworkPolicyPeer,
-  NetworkPolicyPort,
   Pod,
   Service,
   ServicePort,
@@ -11,6 +9,14 @@ import type {
 import { formatSelector, matches, selectorFromObject } from '../../api/meta/labels.ts';
 import { nameOf } from '../../api/meta/object.ts';
 import { targetPortOf } from '../../controllers/endpointslice/plan/service-endpoints.ts';
+import {
+  coversPort,
+  isolates,
+  NOT_ENFORCED_ANNOTATION,
+  rulesOf,
+  type Direction,
+  type PolicyRule,
+} from '../../proxy/plan/policy-meaning.ts';
 import { kubectl } from './command.ts';
 import type { Facts } from './facts.ts';
 import { listed, makeReason, type Reason } from './reason.ts';
@@ -22,7 +28,13 @@ interface PolicyFindings {
   readonly stopsAll: boolean;
 }
 
-const NOT_ENFORCED = 'this cluster does not enforce policies, so here they get through';
+/** Policies count as enforced unless their cluster has noted on them why they are not. */
+export function whyNotEnforced(policies: readonly NetworkPolicy[]): string | undefined {
+  const reason = policies
+    .map(({ metadata }) => metadata.annotations?.[NOT_ENFORCED_ANNOTATION])
+    .find((note) => note !== undefined);
+  return reason && `this cluster does not enforce policies: ${reason}`;
+}
 
 /** `pods`: those behind the Service. */
 export function explainPolicies(
@@ -30,10 +42,11 @@ export function explainPolicies(
   pods: readonly Pod[],
   facts: Facts,
 ): PolicyFindings {
-  const { networkPolicies = [], isOrdinal = false } = facts;
+  const { networkPolicies = [] } = facts;
+  const notEnforced = whyNotEnforced(networkPolicies);
   const ports = networkPolicies.length === 0 ? [] : (service.spec?.ports ?? []);
-  const verb = isOrdinal ? 'would stop' : 'stops';
-  const here = isOrdinal ? `; ${NOT_ENFORCED}` : '';
+  const verb = notEnforced ? 'would stop' : 'stops';
+  const here = notEnforced ? `; ${notEnforced}` : '';
   const waits: Reason[] = [];
   const notes: string[] = [];
   for (const port of ports) {
@@ -63,16 +76,12 @@ export function explainPolicies(
   return {
     waits,
     notes,
-    stopsAll: !isOrdinal && waits.length > 0 && waits.length === ports.length,
+    stopsAll: !notEnforced && waits.length > 0 && waits.length === ports.length,
   };
 }
 
-function selecting(pod: Pod, type: 'Ingress' | 'Egress', policies: readonly NetworkPolicy[]) {
-  return policies.filter(
-    ({ spec }) =>
-      (spec?.policyTypes ?? ['Ingress']).includes(type) &&
-      matches(selectorFromObject(spec?.podSelector ?? {}), pod.metadata.labels),
-  );
+function selecting(pod: Pod, direction: Direction, policies: readonly NetworkPolicy[]) {
+  return policies.filter((policy) => isolates(policy, direction, pod));
 }
 
 /** Who may reach any of the pods at the port; `peers` is undefined when everybody may. */
@@ -86,29 +95,19 @@ function admitted(
   for (const pod of pods) {
     const own = selecting(pod, 'Ingress', all);
     const rules = own
-      .flatMap(({ spec }) => spec?.ingress ?? [])
-      .filter((rule) => coversPort(rule.ports, port, pod));
-    if (own.length === 0 || rules.some(({ from = [] }) => from.length === 0))
-      return { policies: [] };
+      .flatMap((policy) => rulesOf(policy, 'Ingress'))
+      .filter((rule) => coversTarget(rule, port, pod));
+    if (own.length === 0 || rules.some((rule) => rule.peers.length === 0)) return { policies: [] };
     for (const policy of own) policies.add(policy);
-    for (const peer of rules.flatMap(({ from = [] }) => from)) peers.add(peer);
+    for (const peer of rules.flatMap((rule) => rule.peers)) peers.add(peer);
   }
   return { policies: [...policies], peers: [...peers] };
 }
 
 /** Policies name the port of the pod, not that of the Service. */
-function coversPort(
-  ports: readonly NetworkPolicyPort[] = [],
-  port: ServicePort,
-  pod: Pod,
-): boolean {
-  const number = targetPortOf(port, pod) ?? -1;
-  const covers = ({ protocol = 'TCP', port: first, endPort }: NetworkPolicyPort) => {
-    if (protocol !== (port.protocol ?? 'TCP')) return false;
-    if (typeof first === 'number') return first <= number && number <= (endPort ?? first);
-    return first === undefined || targetPortOf({ ...port, targetPort: first }, pod) === number;
-  };
-  return ports.length === 0 || ports.some(covers);
+function coversTarget(rule: PolicyRule, port: ServicePort, pod: Pod): boolean {
+  const target = { protocol: port.protocol ?? 'TCP', port: targetPortOf(port, pod) ?? -1 };
+  return coversPort(rule, target, pod);
 }
 
 /** Of other namespaces and of addresses nothing is known: somebody may be there. */
@@ -123,9 +122,10 @@ function heldClients(port: ServicePort, behind: readonly Pod[], facts: Facts): P
   const servers = new Set(behind);
   const closed = new Set(
     facts.networkPolicies?.filter(
-      ({ spec }) =>
-        !spec?.egress?.some(({ ports, to = [] }) => {
-          const reached = behind.filter((pod) => coversPort(ports, port, pod));
+      (policy) =>
+        !rulesOf(policy, 'Egress').some((rule) => {
+          const { peers: to } = rule;
+          const reached = behind.filter((pod) => coversTarget(rule, port, pod));
           return (
             reached.length > 0 && (to.length === 0 || to.some((one) => !isNobody(one, reached)))
           );

@@ -7,6 +7,7 @@ import type {
   NetworkPolicy,
   Service,
 } from '../../api/generated/types.ts';
+import { NOT_ENFORCED_ANNOTATION } from '../../proxy/plan/policy-meaning.ts';
 import { build, CRASHED, podNamed, textAbout, verdictOn } from './objects.fixture.ts';
 
 const labels = { app: 'api' };
@@ -96,7 +97,10 @@ describe('NetworkPolicies', () => {
   });
 
   test('stop nothing on a cluster that does not enforce them', () => {
-    const facts = { pods, networkPolicies: [policy({})], isOrdinal: true };
+    const annotations = { [NOT_ENFORCED_ANNOTATION]: 'there is no nft' };
+    const wall = policy({});
+    const noted = { ...wall, metadata: { ...wall.metadata, annotations } };
+    const facts = { pods, networkPolicies: [noted] };
     expect(verdictOn(service(), facts)).toBe('degraded: PolicyStops');
     expect(textAbout(service(), facts)).toMatch(/wall would stop .*does not enforce policies/);
   });

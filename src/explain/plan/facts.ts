@@ -53,8 +53,6 @@ export interface Facts {
   readonly services?: readonly Service[] | undefined;
   readonly ingressClasses?: readonly IngressClass[] | undefined;
   readonly definitions?: readonly CustomResourceDefinition[] | undefined;
-  /** The cluster is one of `ordinal up`: it is known what acts there, and what does not. */
-  readonly isOrdinal?: boolean | undefined;
   /** How full the volumes of claims are, by `namespace/claim`. */
   readonly fills?: ReadonlyMap<string, VolumeFill> | undefined;
   /** The end of what containers said that have crashed, by `logKey`. */

@@ -6,7 +6,12 @@ import { dialFirst } from '../../network/dial.ts';
 import { machineSockets } from '../../network/door-sockets.ts';
 import { createServices } from '../../network/services.ts';
 import { plainTraffic } from '../../proxy/plan/plain-traffic.ts';
+import type { PolicyEnforcer } from '../../proxy/policy-feeder.ts';
 import type { DoorReport, TrafficFollower } from '../../proxy/traffic-feeder.ts';
+
+export const PLAIN_POLICIES: PolicyEnforcer = {
+  obstacle: () => "pods are plain processes in the machine's own network",
+};
 
 export function createPlainTraffic(): TrafficFollower {
   let report: DoorReport = () => {};

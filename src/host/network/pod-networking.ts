@@ -1,26 +1,31 @@
 // The server's part in the network of pods: says to the kernel and to the network process which
-// names there are, and where connections to Services go. Both go on while no server is there.
+// names there are, where connections to Services go, and which of them policies allow. Both go on
+// while no server is there.
 import { systemClock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import { CLUSTER_DOMAIN } from '../../embedded/network.ts';
 import type { EmbeddedOptions } from '../../embedded/embedded.ts';
 import { DNS_SERVICE_ADDRESS, WAY_OUT_ADDRESS } from '../../node/runtime/cluster-network.ts';
-import { commandRunner } from '../../node/runtime/command-runner.ts';
+import { commandRunner, missingTools } from '../../node/runtime/command-runner.ts';
 import { parseResolvConf } from '../../node/plan/pod-dns.ts';
 import type { TrafficContent, TrafficFollower } from '../../proxy/traffic-feeder.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
-import { createKernelTraffic } from './kernel-traffic.ts';
+import { KernelPolicies } from './kernel-policies.ts';
+import { createKernelTraffic, type KernelTrafficOptions } from './kernel-traffic.ts';
 import { machineFile, RESOLV_CONF } from './machine-files.ts';
 import { createNetworkLink } from './network-link.ts';
 import { heedWishes } from './network-wish.ts';
 import { isCurrentProgram } from '../program-path.ts';
 import type { Outside, ServeOptions } from '../serve-options.ts';
 
-export interface PodNetworking extends Pick<EmbeddedOptions, 'traffic'> {
+export interface PodNetworking extends Pick<EmbeddedOptions, 'traffic' | 'policies'> {
   readonly dns: Pick<EmbeddedOptions['dns'], 'hostAddress' | 'follower' | 'machine'>;
   /** No pod is left. */
   end(): Promise<void>;
 }
+
+/** In the cluster namespace, with which it ends, as the rules do. */
+const POLICY_MARKER = '/run/ordinal/policies';
 
 export function createPodNetworking(
   options: ServeOptions,
@@ -48,8 +53,7 @@ export function createPodNetworking(
     clock: systemClock,
     logger,
   });
-  const onCarrier = (isKernel: boolean) => link.setCarrier(isKernel);
-  const kernel = createKernelTraffic({ runner, dir: runtimeDir, logger, onCarrier });
+  const { kernel, policies } = createKernelParts({ runner, dir: runtimeDir, logger }, link);
   let content: (() => TrafficContent) | undefined;
   let isWanted = false;
   const carry = () => {
@@ -77,6 +81,7 @@ export function createPodNetworking(
   };
   return {
     traffic,
+    policies,
     dns: {
       hostAddress: WAY_OUT_ADDRESS,
       follower: {
@@ -89,4 +94,24 @@ export function createPodNetworking(
     },
     end: () => link.end(),
   };
+}
+
+/** Policies count on the kernel for Services too: pods see the network process as their node. */
+function createKernelParts(
+  tools: Omit<KernelTrafficOptions, 'onCarrier'>,
+  link: { setCarrier(isKernel: boolean): void },
+) {
+  let isCarriedByProcess = false;
+  const refusal = () => {
+    if (missingTools(['nft']).length > 0) return 'there is no nft (package nftables)';
+    return isCarriedByProcess ? 'nft does not work on this machine' : undefined;
+  };
+  const marker = POLICY_MARKER;
+  const policies = new KernelPolicies({ ...tools, marker, refusal, clock: systemClock });
+  const onCarrier = (isKernel: boolean) => {
+    link.setCarrier(isKernel);
+    isCarriedByProcess = !isKernel;
+    if (!isKernel) void policies.enforce();
+  };
+  return { policies, kernel: createKernelTraffic({ ...tools, onCarrier }) };
 }

@@ -1,0 +1,49 @@
+// `ordinal why pod/web-0 --to svc/db:5432`: its words, and its answer for a terminal.
+import { isIPv4 } from 'node:net';
+import { pods, services } from '../../api/resources.ts';
+import { OrdinalError } from '../../base/errors.ts';
+import { terminalLine } from '../../base/terminal-text.ts';
+import { isNamed } from '../../client/object-words.ts';
+import type { ConnectionReport } from '../../explain/plan/explain-connection.ts';
+import type { Destination } from '../../explain/why-connection.ts';
+
+const FORM = /^(?:([a-z]+)\/)?([a-z0-9][a-z0-9.-]*)(?::([a-z0-9-]+)(?:\/(tcp|udp|sctp))?)?$/;
+const PORT_MAX = 65_535;
+
+/** `svc/db:5432`, `svc/db`, `pod/db-0:53/udp`, `198.51.100.7:443`. Throws OrdinalError. */
+export function destinationOf(text: string): Destination {
+  const [, type, name = '', word, protocol] = FORM.exec(text.toLowerCase()) ?? [];
+  const kind = kindOf(type, name);
+  const port = word !== undefined && /^\d+$/.test(word) ? Number(word) : word;
+  const isPort = typeof port !== 'number' || (port >= 1 && port <= PORT_MAX);
+  if (kind && isPort) return { kind, name, port, protocol: protocol?.toUpperCase() };
+  throw new OrdinalError('ORD_WHY_WHAT', `"${text}" is nothing that a pod connects to`, {
+    action: 'give --to svc/NAME:PORT, pod/NAME:PORT or ADDRESS:PORT, with /udp behind it for UDP',
+  });
+}
+
+function kindOf(type: string | undefined, name: string): Destination['kind'] | undefined {
+  if (type === undefined) return isIPv4(name) ? 'Address' : undefined;
+  if (isNamed(services, type)) return 'Service';
+  return isNamed(pods, type) ? 'Pod' : undefined;
+}
+
+const VERDICTS: Readonly<Record<ConnectionReport['verdict'], string>> = {
+  allowed: 'policies let it through',
+  stopped: 'policies stop it',
+  partly: 'policies stop it at some of the pods',
+  nobody: 'nobody is behind the Service',
+};
+
+export function connectionText(title: string, report: ConnectionReport): string {
+  const lines = [
+    `${title}: ${VERDICTS[report.verdict]}`,
+    ...report.servers.flatMap(({ server, port, egress, ingress }) => [
+      `  to ${server} at port ${port}`,
+      `    egress   ${egress.message}`,
+      `    ingress  ${ingress.message}`,
+    ]),
+    ...report.notes.map((note) => `  note: ${note}`),
+  ];
+  return `${lines.map(terminalLine).join('\n')}\n`;
+}
