@@ -64,14 +64,20 @@ const service = {
 };
 
 describeUnless(noPods ?? noNft, 'NetworkPolicies', () => {
-  describe.each(users)('of a server that runs as %s', (_name, user) => {
+  // The one with the fewest rights; the test of kernel-policies.ts runs as who runs the tests.
+  describe.each(users.slice(-1))('of a server that runs as %s', (_name, user) => {
     const pods = new PodsOfMachine('--nodes', '2');
     const { server } = pods;
     let db = '';
     let virtual = '';
     const reach = (open: string[], closed: string[]) => [
       process.execPath,
-      ...['--eval', REACH, '--', ...open, '/', ...closed],
+      '--eval',
+      REACH,
+      '--',
+      ...open,
+      '/',
+      ...closed,
     ];
     /** The rules follow the API a moment later. */
     const untilOnly = async (from: string, open: string[], closed: string[]) => {
@@ -154,7 +160,7 @@ describeUnless(noPods ?? noNft, 'NetworkPolicies', () => {
     });
 
     test('outlive the server, and follow its successor', async () => {
-      // Asks when the server has gone, which its DNS and its exec would not outlive.
+      // It asks as soon as the server has gone, when nobody could exec.
       const untilAway = `require('node:net').connect(443, '10.96.0.1').on('error', () => {})
         .on('close', () => { ${REACH} }).resume().on('connect', () => console.log('waits'));`;
       const targets = [`${OUTSIDE}:80`, '/', `${virtual}:5432`, `${db}:8080`];

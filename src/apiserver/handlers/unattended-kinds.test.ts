@@ -27,11 +27,10 @@ it('what nobody acts on says so, where pods run', async () => {
 });
 
 it('a policy says nothing where it is enforced, and else why it is not', async () => {
-  let obstacle: string | undefined;
-  const policies = { obstacle: () => obstacle };
+  const policies = { obstacle: (): string | undefined => undefined };
   const api = await createTestApi({ components: new Set(['scheduler'] as const), policies });
   expect((await api.call(`POST ${POLICIES}`, { body: policy('one') })).warnings).toEqual([]);
-  obstacle = 'there is no nft';
+  policies.obstacle = () => 'there is no nft';
   expect((await api.call(`POST ${POLICIES}`, { body: policy('two') })).warnings).toEqual([
     'nothing enforces NetworkPolicies here: there is no nft',
   ]);

@@ -128,7 +128,8 @@ const singleUserId: Look = ({ sandbox, userName, ...ids }) => {
 const missingNft: Look = ({ sandbox, hasNft, ...facts }) => {
   if (hasNft || sandbox.refusal !== undefined) return undefined;
   return {
-    problem: 'connections to Services are slower than they could be: there is no nft',
+    problem:
+      'Services are slower than they could be, and NetworkPolicies not enforced: there is no nft',
     remedies: [install(facts, ['nftables'])],
   };
 };

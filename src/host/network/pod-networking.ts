@@ -104,7 +104,7 @@ function createKernelParts(
   let isCarriedByProcess = false;
   const refusal = () => {
     if (missingTools(['nft']).length > 0) return 'there is no nft (package nftables)';
-    return isCarriedByProcess ? 'nft does not work on this machine' : undefined;
+    return isCarriedByProcess ? 'nft has refused the rules of Services' : undefined;
   };
   const marker = POLICY_MARKER;
   const policies = new KernelPolicies({ ...tools, marker, refusal, clock: systemClock });
