@@ -49,3 +49,21 @@ test('SS-949: a pod that is gone does not start, though the node has not heard o
   api.resumeWatches();
   await harness.untilPod('web-0', 'ready', (pod) => isTrue(pod, 'Ready'));
 });
+
+test('no container starts before the policies of its pod hold', async () => {
+  const addresses: string[] = [];
+  let release = () => {};
+  const guardPod = (_pod: unknown, address: string) => {
+    addresses.push(address);
+    return new Promise<void>((resolve) => (release = resolve));
+  };
+  harness = new AgentHarness({ guardPod });
+  await harness.startAgent();
+  await harness.client.resource(pods).create(testPod('web-0'));
+  await until('the address is told', () => addresses.length > 0);
+  await harness.advance(1000);
+  expect(harness.runtime.listContainers()).toEqual([]);
+  release();
+  const pod = await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+  expect(addresses).toEqual([pod.status?.podIP]);
+});

@@ -36,8 +36,9 @@ const VERDICTS: Readonly<Record<ConnectionReport['verdict'], string>> = {
 };
 
 export function connectionText(title: string, report: ConnectionReport): string {
+  const but = report.isEnforced ? '' : ' (on paper: they are not enforced)';
   const lines = [
-    `${title}: ${VERDICTS[report.verdict]}`,
+    `${title}: ${VERDICTS[report.verdict]}${but}`,
     ...report.servers.flatMap(({ server, port, egress, ingress }) => [
       `  to ${server} at port ${port}`,
       `    egress   ${egress.message}`,

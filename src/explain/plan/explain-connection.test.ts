@@ -32,8 +32,10 @@ test('tells of a client that may connect, but not ask for the name', () => {
 test('tells of a cluster that does not enforce, and of a Service with nobody behind it', () => {
   const wall = testPolicy('x', { ingress: [] });
   const annotations = { [NOT_ENFORCED_ANNOTATION]: 'there is no nft' };
-  const { verdict, notes } = explain([{ ...wall, metadata: { ...wall.metadata, annotations } }]);
-  expect(verdict).toBe('stopped');
+  const { verdict, isEnforced, notes } = explain([
+    { ...wall, metadata: { ...wall.metadata, annotations } },
+  ]);
+  expect([verdict, isEnforced]).toEqual(['stopped', false]);
   expect(notes).toEqual(['this cluster does not enforce policies: there is no nft']);
   expect(explain([wall], []).verdict).toBe('nobody');
 });

@@ -41,6 +41,8 @@ interface ServerReport {
 export interface ConnectionReport {
   /** `partly`: it depends on the pod that the Service chooses. */
   readonly verdict: 'allowed' | 'stopped' | 'partly' | 'nobody';
+  /** False: the verdict is what would be. */
+  readonly isEnforced: boolean;
   readonly servers: readonly ServerReport[];
   readonly notes: readonly string[];
 }
@@ -61,7 +63,7 @@ export function explainConnection(facts: ConnectionFacts): ConnectionReport {
     !dns || judge(policies, 'Egress', { from, to: dns, protocol: 'UDP', port: 53 }).isAllowed;
   const notEnforced = whyNotEnforced(policies);
   const notes = [...(mayAsk ? [] : [NO_NAMES]), ...(notEnforced ? [notEnforced] : [])];
-  return { verdict: verdictOf(servers), servers, notes };
+  return { verdict: verdictOf(servers), isEnforced: !notEnforced, servers, notes };
 }
 
 function verdictOf(servers: readonly ServerReport[]): ConnectionReport['verdict'] {

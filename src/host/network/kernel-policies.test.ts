@@ -81,7 +81,7 @@ describe('rules', () => {
     const kernel = createKernel(runner);
     await Promise.all([80, 81].map((port) => kernel.enforce(openAt([port]))));
     await kernel.enforce(openAt([81]));
-    expect(texts).toEqual([expect.stringContaining('dport { 81 }')]);
+    expect(texts).toEqual([expect.stringContaining('dport 81 ')]);
   });
 
   test('of an earlier server are removed, once', async () => {
@@ -97,7 +97,7 @@ describe('rules', () => {
     await kernel.enforce(openAt([80]));
     expect(kernel.obstacle()).toBe('the kernel does not take the rules: Error: no memory');
     stderr = '';
-    await clock.advance(5000);
+    clock.advance(5000);
     await expect.poll(() => kernel.obstacle(), { timeout: 30_000 }).toBeUndefined();
     expect(texts).toHaveLength(2);
   });

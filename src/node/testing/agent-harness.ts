@@ -12,7 +12,7 @@ import { createClient } from '../../client/create-client.ts';
 import { createInformerFactory } from '../../client/informer-factory.ts';
 import { createFakeApi } from '../../client/testing/fake-api.ts';
 import { createNodeAgent } from '../kubelet.ts';
-import type { NodeAgent } from '../kubelet.ts';
+import type { NodeAgent, NodeAgentOptions } from '../kubelet.ts';
 import type { ContainerRuntime } from '../runtime/runtime.ts';
 import { FakeRuntime } from './fake-runtime.ts';
 import type { FakeRuntimeOptions } from './fake-runtime.ts';
@@ -59,6 +59,7 @@ export async function until<T>(what: string, check: () => T | undefined | false)
 
 export interface AgentHarnessOptions extends Partial<Omit<FakeRuntimeOptions, 'clock'>> {
   readonly capacity?: Readonly<Record<string, string>>;
+  readonly guardPod?: NodeAgentOptions['guardPod'];
 }
 
 /** A fake cluster with one agent; `close()` stops it and removes its files. */
@@ -96,6 +97,7 @@ export class AgentHarness {
       apiServerAddress: { host: '10.96.0.1', port: 443 },
       address: '10.244.0.1',
       version: 'v1.36.0',
+      guardPod: this.#options.guardPod,
       ...(this.#options.capacity === undefined ? {} : { capacity: this.#options.capacity }),
     });
     this.agent = agent;

@@ -1,4 +1,4 @@
-// The plan of the policies as rules of the kernel (nftables). A text replaces all rules of the table
+// The plan of the policies as rules of the kernel (nftables). A text replaces all rules of ours
 // in one transaction. They come after those of Services, and so see the pod that has been chosen.
 import { addressText, type Range } from './address-ranges.ts';
 import type { Passage, PolicyPlan } from './plan-policies.ts';
@@ -86,10 +86,12 @@ function pass({ from, to, at }: Passage): string {
 /** Small machines have no file with their names. */
 const PROTOCOL_NUMBERS = { TCP: 6, UDP: 17, SCTP: 132 };
 
+/** A set of one would cost the kernel more than the rest of its rule. */
 function setOf(ranges: readonly Range[], text: (number: number) => string): string {
-  return oneOf(
-    ranges.map(([first, last]) => (first === last ? text(first) : `${text(first)}-${text(last)}`)),
+  const texts = ranges.map(([first, last]) =>
+    first === last ? text(first) : `${text(first)}-${text(last)}`,
   );
+  return texts.length === 1 ? texts.join('') : oneOf(texts);
 }
 
 function oneOf(values: readonly string[]): string {

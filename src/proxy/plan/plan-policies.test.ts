@@ -194,6 +194,11 @@ test('a name of a port is each server’s own', () => {
   expect([reaches(other, 80), reaches(other, 8080)]).toEqual([false, true]);
 });
 
+test('policies that allow the same share a passage', () => {
+  const plan = planPolicies(snapshotOf(['x/a', 'y/b'].map((one) => outOf(one, at(53, 'UDP')))));
+  expect(plan?.egress.passages.map((passage) => passage.from.length)).toEqual([2]);
+});
+
 test('policies that isolate nobody need no rules', () => {
   expect(planPolicies(snapshotOf([into('x/nobody'), into('elsewhere')]))).toBeUndefined();
 });

@@ -83,7 +83,25 @@ function planDirection({ policies, members, dns }: PolicySnapshot, direction: Di
     });
   });
   const open = rangesOf(members.filter((member) => !isolated.has(member)));
-  return { isolated, plan: { open, passages } };
+  return { isolated, plan: { open, passages: joined(passages, direction) } };
+}
+
+/**
+ * Many policies allow the same, such as the DNS: their pods share a passage. The kernel takes only
+ * so many rules at once from an ordinary user.
+ */
+function joined(passages: readonly Passage[], direction: Direction): Passage[] {
+  const [own, peers] =
+    direction === 'Ingress' ? (['to', 'from'] as const) : (['from', 'to'] as const);
+  const alike = new Map<string, Passage>();
+  for (const passage of passages) {
+    const key = JSON.stringify([passage[peers], passage.at]);
+    alike.set(key, {
+      ...passage,
+      [own]: merged([...(alike.get(key)?.[own] ?? []), ...passage[own]]),
+    });
+  }
+  return [...alike.values()];
 }
 
 /** Addresses, and those who are known at them. */
