@@ -122,11 +122,13 @@ async function readNodes(
 /** The newest minor version whose decisions differ here. */
 const NEWEST_MINOR = 37;
 
-/** How the controller of this cluster decides, by its version. */
-export async function readServer(
-  client: Client,
-  unread: string[] = [],
-): Promise<Pick<Facts, 'options'>> {
+export interface ServerFacts extends Pick<Facts, 'options'> {
+  /** The cluster is one of `ordinal up`. */
+  readonly isOrdinal?: boolean;
+}
+
+/** How the controller of this cluster decides, by its version, and whether it is ours. */
+export async function readServer(client: Client, unread: string[] = []): Promise<ServerFacts> {
   const version = await unlessForbidden(unread, { resource: 'version' }, () =>
     client.transport.request({ method: 'GET', path: '/version' }),
   );
@@ -134,7 +136,11 @@ export async function readServer(
   const text = isJsonObject(version) ? version['minor'] : undefined;
   const minor = typeof text === 'string' ? Number.parseInt(text, 10) : 0;
   const emulatedVersion = minor >= NEWEST_MINOR ? '1.37' : '1.36';
-  return { options: engineOptions({ featureGates: new Map(), emulatedVersion }) };
+  const name = isJsonObject(version) ? version['gitVersion'] : undefined;
+  return {
+    options: engineOptions({ featureGates: new Map(), emulatedVersion }),
+    isOrdinal: typeof name === 'string' && name.endsWith('+ordinal'),
+  };
 }
 
 /** The part of facts about all namespaces that one of them sees. */

@@ -11,8 +11,7 @@ import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import { unlessAborted } from '../../client/abort.ts';
 import { engineOptions } from '../../controllers/statefulset/engine-options.ts';
 import { parsePodName } from '../../controllers/statefulset/plan/identity.ts';
-import type { Facts } from '../../explain/plan/facts.ts';
-import { readServer } from '../../explain/read-facts.ts';
+import { readServer, type ServerFacts } from '../../explain/read-facts.ts';
 import type { Ref } from '../protocol.ts';
 import { WatchedKind, type WatchOptions } from './watched-kind.ts';
 
@@ -49,7 +48,7 @@ function watchedKinds(options: WatchOptions) {
 export class ClusterCache {
   readonly kinds: ReturnType<typeof watchedKinds>;
   readonly all: readonly WatchedKind<KubernetesObject>[];
-  server: Pick<Facts, 'options' | 'isOrdinal'> = {
+  server: ServerFacts = {
     options: engineOptions({ featureGates: new Map(), emulatedVersion: DEFAULT_VERSION }),
   };
   /** Why the server does not answer. */
