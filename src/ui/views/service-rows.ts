@@ -1,7 +1,7 @@
 // Services with the pods behind them, and why a connection would be refused.
 import type { Pod, Service } from '../../api/generated/types.ts';
 import { nameOf } from '../../api/meta/object.ts';
-import { explainService } from '../../explain/plan/explain-service.ts';
+import { explainService } from '../../explain/plan/kinds/explain-service.ts';
 import type { Facts } from '../../explain/plan/facts.ts';
 import type { WriteStep } from '../../explain/written.ts';
 import { isRunningReady, isTerminal } from '../../workload/plan/pod-state.ts';

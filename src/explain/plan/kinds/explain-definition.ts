@@ -1,11 +1,11 @@
 // Why the kind of a CustomResourceDefinition is not served, or the definition does not go.
-import type { CustomResourceDefinition } from '../../api/generated/types.ts';
-import { findCondition, isConditionTrue } from '../../api/meta/conditions.ts';
-import { nameOf, namespaceOf } from '../../api/meta/object.ts';
-import { kubectl, kubectlWords } from './command.ts';
+import type { CustomResourceDefinition } from '../../../api/generated/types.ts';
+import { findCondition, isConditionTrue } from '../../../api/meta/conditions.ts';
+import { nameOf, namespaceOf } from '../../../api/meta/object.ts';
+import { kubectl, kubectlWords } from '../command.ts';
 import { explainDeletion } from './explain-controller.ts';
 import { explainService } from './explain-service.ts';
-import type { Facts } from './facts.ts';
+import type { Facts } from '../facts.ts';
 import {
   explained,
   listed,
@@ -13,7 +13,7 @@ import {
   reasonAbout,
   type Explained,
   type Reason,
-} from './reason.ts';
+} from '../reason.ts';
 
 /** The facts have Services and pods of the namespace of its conversion webhook, or no Services. */
 export function explainDefinition(definition: CustomResourceDefinition, facts: Facts): Explained {

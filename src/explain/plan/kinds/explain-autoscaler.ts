@@ -1,11 +1,11 @@
 // Why a HorizontalPodAutoscaler does not scale: its controller says it in conditions.
-import type { HorizontalPodAutoscaler } from '../../api/generated/types.ts';
-import { findCondition } from '../../api/meta/conditions.ts';
-import { namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
-import { kubectl, kubectlWords, whyCommand, wordsFor } from './command.ts';
+import type { HorizontalPodAutoscaler } from '../../../api/generated/types.ts';
+import { findCondition } from '../../../api/meta/conditions.ts';
+import { namespaceOf, type KubernetesObject } from '../../../api/meta/object.ts';
+import { kubectl, kubectlWords, whyCommand, wordsFor } from '../command.ts';
 import { explainDeletion, explainUnseen } from './explain-controller.ts';
-import type { Facts } from './facts.ts';
-import { counted, explained, makeReason, type Explained, type Reason } from './reason.ts';
+import type { Facts } from '../facts.ts';
+import { counted, explained, makeReason, type Explained, type Reason } from '../reason.ts';
 
 export function explainAutoscaler(scaler: HorizontalPodAutoscaler, facts: Facts): Explained {
   const { minReplicas = 1, maxReplicas } = scaler.spec ?? {};

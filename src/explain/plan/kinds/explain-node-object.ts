@@ -1,13 +1,13 @@
 // Why a node is not ready, or takes no pods.
-import type { Node, Pod } from '../../api/generated/types.ts';
-import { findCondition } from '../../api/meta/conditions.ts';
-import { keyOf, nameOf, namespaceOf } from '../../api/meta/object.ts';
-import { isTerminal } from '../../workload/plan/pod-state.ts';
-import { kubectl, kubectlWords } from './command.ts';
-import { explainBreakage } from './explain-breakage.ts';
+import type { Node, Pod } from '../../../api/generated/types.ts';
+import { findCondition } from '../../../api/meta/conditions.ts';
+import { keyOf, nameOf, namespaceOf } from '../../../api/meta/object.ts';
+import { isTerminal } from '../../../workload/plan/pod-state.ts';
+import { kubectl, kubectlWords } from '../command.ts';
+import { explainBreakage } from '../explain-breakage.ts';
 import { explainDeletion } from './explain-controller.ts';
-import { explainEviction, OUT_OF_SERVICE } from './explain-node.ts';
-import type { Facts } from './facts.ts';
+import { explainEviction, OUT_OF_SERVICE } from '../explain-node.ts';
+import type { Facts } from '../facts.ts';
 import {
   counted,
   explained,
@@ -16,7 +16,7 @@ import {
   reasonAbout,
   type Explained,
   type Reason,
-} from './reason.ts';
+} from '../reason.ts';
 
 export function explainNodeObject(node: Node, facts: Facts): Explained {
   const isOn = (pod: Pod) => pod.spec?.nodeName === nameOf(node) && !isTerminal(pod);

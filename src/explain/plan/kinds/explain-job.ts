@@ -1,13 +1,13 @@
 // Why a Job is not done, or what it has failed of.
-import type { Job, JobCondition, Pod } from '../../api/generated/types.ts';
-import { isConditionTrue, findCondition } from '../../api/meta/conditions.ts';
-import { endOf } from '../../workload/plan/job-end.ts';
-import { isRunningReady, isTerminal } from '../../workload/plan/pod-state.ts';
-import { kubectl, kubectlWords, patchCommand } from './command.ts';
+import type { Job, JobCondition, Pod } from '../../../api/generated/types.ts';
+import { isConditionTrue, findCondition } from '../../../api/meta/conditions.ts';
+import { endOf } from '../../../workload/plan/job-end.ts';
+import { isRunningReady, isTerminal } from '../../../workload/plan/pod-state.ts';
+import { kubectl, kubectlWords, patchCommand } from '../command.ts';
 import { explainDeletion, explainFailedCreate, explainUnseen } from './explain-controller.ts';
-import type { Facts } from './facts.ts';
-import { explainPods, podsOf } from './owned-pods.ts';
-import { counted, explained, makeReason, type Explained, type Reason } from './reason.ts';
+import type { Facts } from '../facts.ts';
+import { explainPods, podsOf } from '../owned-pods.ts';
+import { counted, explained, makeReason, type Explained, type Reason } from '../reason.ts';
 
 export function explainJob(job: Job, facts: Facts): Explained {
   const { succeeded = 0, failed = 0, conditions } = job.status ?? {};

@@ -1,11 +1,11 @@
 // What Deployments, DaemonSets and Jobs wait for alike: their end, their controller, new pods.
-import { nameOf, type KubernetesObject } from '../../api/meta/object.ts';
-import { formatTime, parseTime } from '../../base/time.ts';
-import { kubectlWords, unfinalizeCommand } from './command.ts';
-import { PATIENCE_MS } from './controller-silence.ts';
-import { explainRefusal } from './explain-creation.ts';
-import { newestEvent, type Facts } from './facts.ts';
-import { counted, makeReason, type Reason } from './reason.ts';
+import { nameOf, type KubernetesObject } from '../../../api/meta/object.ts';
+import { formatTime, parseTime } from '../../../base/time.ts';
+import { kubectlWords, unfinalizeCommand } from '../command.ts';
+import { PATIENCE_MS } from '../controller-silence.ts';
+import { explainRefusal } from '../explain-creation.ts';
+import { newestEvent, type Facts } from '../facts.ts';
+import { counted, makeReason, type Reason } from '../reason.ts';
 
 /** Those of Kubernetes, which wait for something that ends. */
 const OWN_FINALIZERS = /^(foregroundDeletion|orphan)$|(kubernetes|k8s)\.io(\/|$)/;

@@ -1,13 +1,13 @@
 // Why a Deployment does not have all its pods ready and of its newest template.
-import type { Deployment } from '../../api/generated/types.ts';
-import { findCondition } from '../../api/meta/conditions.ts';
-import { isRunningReady, isTerminal, isTerminating } from '../../workload/plan/pod-state.ts';
-import { kubectlWords, wordsFor } from './command.ts';
+import type { Deployment } from '../../../api/generated/types.ts';
+import { findCondition } from '../../../api/meta/conditions.ts';
+import { isRunningReady, isTerminal, isTerminating } from '../../../workload/plan/pod-state.ts';
+import { kubectlWords, wordsFor } from '../command.ts';
 import { explainDeletion, explainUnseen, podsToCome } from './explain-controller.ts';
-import { explainRefusal } from './explain-creation.ts';
-import type { Facts } from './facts.ts';
-import { explainPods, podsOf } from './owned-pods.ts';
-import { counted, explained, makeReason, type Explained, type Reason } from './reason.ts';
+import { explainRefusal } from '../explain-creation.ts';
+import type { Facts } from '../facts.ts';
+import { explainPods, podsOf } from '../owned-pods.ts';
+import { counted, explained, makeReason, type Explained, type Reason } from '../reason.ts';
 
 export function explainDeployment(deployment: Deployment, facts: Facts): Explained {
   const { metadata, spec, status = {} } = deployment;

@@ -1,17 +1,17 @@
 // Why connections to a Service reach nobody.
-import { lastingPorts } from '../../api/core/pod/lasting-ports.ts';
-import type { Pod, PodTemplateSpec, Service, ServicePort } from '../../api/generated/types.ts';
-import { matches, selectorFromMap } from '../../api/meta/labels.ts';
-import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
-import { targetPortOf } from '../../controllers/endpointslice/plan/service-endpoints.ts';
-import { isRunningReady, isTerminal, isTerminating } from '../../workload/plan/pod-state.ts';
-import { kubectl, kubectlWords, patchCommand, whyCommand } from './command.ts';
+import { lastingPorts } from '../../../api/core/pod/lasting-ports.ts';
+import type { Pod, PodTemplateSpec, Service, ServicePort } from '../../../api/generated/types.ts';
+import { matches, selectorFromMap } from '../../../api/meta/labels.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../api/meta/object.ts';
+import { targetPortOf } from '../../../controllers/endpointslice/plan/service-endpoints.ts';
+import { isRunningReady, isTerminal, isTerminating } from '../../../workload/plan/pod-state.ts';
+import { kubectl, kubectlWords, patchCommand, whyCommand } from '../command.ts';
 import { explainDeletion } from './explain-controller.ts';
-import { explainPolicies } from './explain-policies.ts';
-import type { Facts } from './facts.ts';
-import { portText } from './failed-probe.ts';
-import { explainPods } from './owned-pods.ts';
-import { counted, explained, listed, makeReason, type Explained, type Reason } from './reason.ts';
+import { explainPolicies } from '../explain-policies.ts';
+import type { Facts } from '../facts.ts';
+import { portText } from '../failed-probe.ts';
+import { explainPods } from '../owned-pods.ts';
+import { counted, explained, listed, makeReason, type Explained, type Reason } from '../reason.ts';
 
 type Labels = Readonly<Record<string, string>>;
 

@@ -1,18 +1,18 @@
 // Why a DaemonSet does not have a ready pod on every node.
-import type { DaemonSet, Node } from '../../api/generated/types.ts';
-import { nameOf } from '../../api/meta/object.ts';
-import { fitOf } from '../../controllers/daemonset/plan/daemon-pod.ts';
-import { isRunningReady, isTerminating } from '../../workload/plan/pod-state.ts';
-import { kubectl, kubectlWords } from './command.ts';
+import type { DaemonSet, Node } from '../../../api/generated/types.ts';
+import { nameOf } from '../../../api/meta/object.ts';
+import { fitOf } from '../../../controllers/daemonset/plan/daemon-pod.ts';
+import { isRunningReady, isTerminating } from '../../../workload/plan/pod-state.ts';
+import { kubectl, kubectlWords } from '../command.ts';
 import {
   explainDeletion,
   explainFailedCreate,
   explainUnseen,
   podsToCome,
 } from './explain-controller.ts';
-import type { Facts } from './facts.ts';
-import { explainPods, podsOf } from './owned-pods.ts';
-import { counted, explained, listed, makeReason, type Explained, type Reason } from './reason.ts';
+import type { Facts } from '../facts.ts';
+import { explainPods, podsOf } from '../owned-pods.ts';
+import { counted, explained, listed, makeReason, type Explained, type Reason } from '../reason.ts';
 
 export function explainDaemonSet(set: DaemonSet, facts: Facts): Explained {
   const { desiredNumberScheduled: wanted = 0, observedGeneration = 0 } = set.status ?? {};

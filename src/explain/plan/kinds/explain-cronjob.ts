@@ -1,15 +1,15 @@
 // Why a CronJob starts no Job, or what became of its last one.
-import type { CronJob, Job } from '../../api/generated/types.ts';
-import { isControlledBy, nameOf, namespaceOf } from '../../api/meta/object.ts';
-import { formatTime } from '../../base/time.ts';
-import { dueTime, type DueTime } from '../../controllers/cronjob/plan/due-time.ts';
-import { endOf } from '../../workload/plan/job-end.ts';
-import { kubectl, kubectlWords, patchCommand } from './command.ts';
-import { PATIENCE_MS } from './controller-silence.ts';
+import type { CronJob, Job } from '../../../api/generated/types.ts';
+import { isControlledBy, nameOf, namespaceOf } from '../../../api/meta/object.ts';
+import { formatTime } from '../../../base/time.ts';
+import { dueTime, type DueTime } from '../../../controllers/cronjob/plan/due-time.ts';
+import { endOf } from '../../../workload/plan/job-end.ts';
+import { kubectl, kubectlWords, patchCommand } from '../command.ts';
+import { PATIENCE_MS } from '../controller-silence.ts';
 import { explainDeletion } from './explain-controller.ts';
 import { explainJob } from './explain-job.ts';
-import { newestWarning, type Facts } from './facts.ts';
-import { explained, makeReason, reasonAbout, type Explained, type Reason } from './reason.ts';
+import { newestWarning, type Facts } from '../facts.ts';
+import { explained, makeReason, reasonAbout, type Explained, type Reason } from '../reason.ts';
 
 export function explainCronJob(cronJob: CronJob, facts: Facts): Explained {
   const jobs = (facts.jobs ?? [])

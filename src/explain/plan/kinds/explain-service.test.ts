@@ -6,9 +6,9 @@ import type {
   IngressClass,
   NetworkPolicy,
   Service,
-} from '../../api/generated/types.ts';
-import { NOT_ENFORCED_ANNOTATION } from '../../proxy/plan/policy-meaning.ts';
-import { build, CRASHED, podNamed, textAbout, verdictOn } from './objects.fixture.ts';
+} from '../../../api/generated/types.ts';
+import { NOT_ENFORCED_ANNOTATION } from '../../../proxy/plan/policy-meaning.ts';
+import { build, CRASHED, podNamed, textAbout, verdictOn } from '../objects.fixture.ts';
 
 const labels = { app: 'api' };
 const container = { ports: [{ containerPort: 8080, name: 'web' }] };

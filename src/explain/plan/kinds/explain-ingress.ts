@@ -1,10 +1,10 @@
 // Why requests to an Ingress reach nobody: no controller takes it, or its Services lead nowhere.
-import type { Ingress, IngressServiceBackend } from '../../api/generated/types.ts';
-import { nameOf } from '../../api/meta/object.ts';
-import { kubectl, kubectlWords, patchCommand } from './command.ts';
+import type { Ingress, IngressServiceBackend } from '../../../api/generated/types.ts';
+import { nameOf } from '../../../api/meta/object.ts';
+import { kubectl, kubectlWords, patchCommand } from '../command.ts';
 import { explainDeletion } from './explain-controller.ts';
 import { explainService } from './explain-service.ts';
-import type { Facts } from './facts.ts';
+import type { Facts } from '../facts.ts';
 import {
   explained,
   listed,
@@ -12,7 +12,7 @@ import {
   reasonAbout,
   type Explained,
   type Reason,
-} from './reason.ts';
+} from '../reason.ts';
 
 const DEFAULT_CLASS = 'ingressclass.kubernetes.io/is-default-class';
 const OLD_CLASS = 'kubernetes.io/ingress.class';
