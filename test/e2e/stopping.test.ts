@@ -1,4 +1,6 @@
 // Ctrl-C and `ordinal down`: what they say, whom they wait for, and that nothing sleeps on.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -95,13 +97,16 @@ describeWithPods('stopping', () => {
       code: 0,
     });
     await runStubborn(600);
-    const down = ordinal(['down', '--data-dir', data]);
-    await until('it stops', async () => {
-      return (await ordinal(['status', '--data-dir', data])).stdout.includes('stopping');
-    });
+    const [node, ...words] = [...ordinalWords, 'down', '--data-dir', data];
+    const down = spawn(node, words, { stdio: ['ignore', 'ignore', 'pipe'] });
+    const ended = once(down, 'close');
+    let stderr = '';
+    down.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
+    // It says nothing of a pod that is hurried at once.
+    await until('it says what it waits for', () => stderr.includes('\n'));
+    expect((await ordinal(['status', '--data-dir', data])).stdout).toContain('stopping');
     expect(await ordinal(['down', '--now', '--data-dir', data])).toMatchObject({ code: 0 });
-    const { code, stderr } = await down;
-    expect(code).toBe(0);
+    expect(await ended).toEqual([0, null]);
     expect(stderr).toMatch(/^ordinal: waits for default\/stubborn to end, until .* down --now /);
   });
 
