@@ -5,6 +5,7 @@ import { OrdinalError, errorMessage, systemErrorCode } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runnable } from '../base/runnable.ts';
 import { readQuery } from './answer.ts';
+import { listenOnBoth } from './listen-on-both.ts';
 import { answerTo, type ResolveOptions } from './resolve.ts';
 import { readMessages, withLength } from './tcp-messages.ts';
 
@@ -26,6 +27,8 @@ export interface DnsServer extends Runnable {
   readonly ports: readonly number[];
 }
 
+/** In the place of a port: there is no other to try. */
+const INHERITED = -1;
 const TCP_IDLE_MS = 10_000;
 const TCP_CONNECTIONS_MAX = 256;
 
@@ -38,15 +41,13 @@ export function createDnsServer(options: DnsServerOptions): DnsServer {
     ports,
     async start() {
       for (const listener of options.listeners) {
-        const server = createTcpServer(options, connections);
-        tcp.push(server);
-        await listenTcp(server, listener);
-        const address = server.address();
-        const port = typeof address === 'object' && address ? address.port : 0;
-        const socket = createUdpSocket(options);
-        udp.push(socket);
-        await bindUdp(socket, 'udpFd' in listener ? listener : { ...listener, port });
-        ports.push(port);
+        const opened = await listenOnBoth('port' in listener ? listener.port : INHERITED, {
+          listen: () => listenTcp(createTcpServer(options, connections), listener),
+          bind: (port) => bindUdp(options, 'port' in listener ? { ...listener, port } : listener),
+        });
+        tcp.push(opened.tcp);
+        udp.push(opened.udp);
+        ports.push(opened.port);
       }
     },
     async stop() {
@@ -78,27 +79,28 @@ function bindError(listener: DnsListener, cause: unknown): OrdinalError {
   return new OrdinalError('ORD_DNS_PORT', message, { action: 'choose another --dns-port', cause });
 }
 
-function listenTcp(server: Server, listener: DnsListener): Promise<void> {
+function listenTcp(server: Server, listener: DnsListener): Promise<Server> {
   return new Promise((resolve, reject) => {
     server.once('error', (error) => reject(bindError(listener, error)));
-    if ('tcpFd' in listener) server.listen({ fd: listener.tcpFd }, resolve);
-    else server.listen(listener.port, listener.address, resolve);
+    if ('tcpFd' in listener) server.listen({ fd: listener.tcpFd }, () => resolve(server));
+    else server.listen(listener.port, listener.address, () => resolve(server));
   });
 }
 
-function bindUdp(socket: UdpSocket, listener: DnsListener): Promise<void> {
-  return new Promise((resolve, reject) => {
-    socket.once('error', (error) => reject(bindError(listener, error)));
-    if ('udpFd' in listener) socket.bind({ fd: listener.udpFd }, resolve);
-    else socket.bind(listener.port, listener.address, resolve);
-  });
-}
-
-function createUdpSocket(options: DnsServerOptions): UdpSocket {
+async function bindUdp(options: DnsServerOptions, listener: DnsListener): Promise<UdpSocket> {
   const socket = createSocket('udp4');
-  socket.on('error', (error) => options.logger.warn('dns socket', { error: error.message }));
   answerDatagrams(socket, options);
-  return socket;
+  try {
+    await new Promise<void>((resolve, reject) => {
+      socket.once('error', reject);
+      if ('udpFd' in listener) socket.bind({ fd: listener.udpFd }, resolve);
+      else socket.bind(listener.port, listener.address, resolve);
+    });
+  } catch (error) {
+    socket.close();
+    throw bindError(listener, error);
+  }
+  return socket.on('error', (error) => options.logger.warn('dns socket', { error: error.message }));
 }
 
 /** Answers what comes to a socket that is bound, or will be. */

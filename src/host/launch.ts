@@ -4,10 +4,11 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { closeSync, openSync } from 'node:fs';
-import { Server, Socket, createServer, type AddressInfo } from 'node:net';
+import { Server, Socket, createServer } from 'node:net';
 import { parse } from 'node:path';
 import type { Readable } from 'node:stream';
 import { OrdinalError, errorMessage, systemErrorCode } from '../base/errors.ts';
+import { listenOnBoth } from '../dns/listen-on-both.ts';
 import { withToolPath } from '../node/runtime/command-runner.ts';
 import { clusterNamespaceCommand } from '../node/runtime/sandbox/cluster-namespace.ts';
 import type { LogSettings } from './console-logger.ts';
@@ -202,10 +203,12 @@ function innerCommand({ detachedLog }: LaunchOptions): string[] {
 
 async function openSockets({ host, port, dnsPort }: LaunchOptions) {
   const api = await listenTcp({ host, port, flag: '--port' });
-  const dnsTcp = await listenTcp({ host, port: dnsPort, flag: '--dns-port' });
-  const dnsUdp = await bindUdp(host, (dnsTcp.address() as AddressInfo).port);
+  const dns = await listenOnBoth(dnsPort, {
+    listen: (wanted) => listenTcp({ host, port: wanted, flag: '--dns-port' }),
+    bind: (same) => bindUdp(host, same),
+  });
   const forward = await bindUdp('0.0.0.0', 0);
-  const all = [api, dnsTcp, dnsUdp, forward];
+  const all = [api, dns.tcp, dns.udp, forward];
   return {
     descriptors: all.map(descriptorOf),
     close() {
@@ -264,7 +267,10 @@ function listenTcp(address: { host: string; port: number; flag: string }): Promi
 function bindUdp(host: string, port: number): Promise<UdpSocket> {
   const socket = createSocket('udp4');
   return new Promise((resolve, reject) => {
-    socket.once('error', (cause) => reject(portError('--dns-port', `${host}:${port}`, cause)));
+    socket.once('error', (cause) => {
+      socket.close();
+      reject(portError('--dns-port', `${host}:${port}`, cause));
+    });
     socket.bind(port, host, () => resolve(socket));
   });
 }

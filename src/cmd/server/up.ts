@@ -277,7 +277,7 @@ export async function choosePorts({ port, dnsPort, given }: UpOptions, directory
   const wanted = given.has('port') ? [port] : usual;
   return {
     port: await preferredPort(wanted, { host: LOOPBACK, last: lastPort }),
-    dnsPort: await preferredPort([dnsPort], { host: LOOPBACK, last: lastDnsPort }),
+    dnsPort: await preferredPort([dnsPort], { host: LOOPBACK, last: lastDnsPort, udpToo: true }),
   };
 }
 

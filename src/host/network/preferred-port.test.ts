@@ -1,3 +1,4 @@
+import { createSocket } from 'node:dgram';
 import { createServer, type AddressInfo, type Server } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { preferredPort } from './preferred-port.ts';
@@ -31,4 +32,12 @@ test('the first that is free; the last one has to do', async () => {
 test('any port is that of before, if it is to be had', async () => {
   expect(await preferredPort([0], { host, last: freePort })).toBe(freePort);
   expect(await preferredPort([0], { host, last: busyPort })).toBe(0);
+});
+
+test('the last port of DNS is not taken again when UDP has it', async () => {
+  const socket = createSocket('udp4').bind(0, '127.0.0.1');
+  await new Promise((resolve) => socket.once('listening', resolve));
+  const last = socket.address().port;
+  expect(await preferredPort([0], { host: '127.0.0.1', last, udpToo: true })).toBe(0);
+  socket.close();
 });

@@ -1,5 +1,6 @@
 // `--port 0` takes any free port; after a restart the one of before, if it is still to be had, so
 // that kubeconfigs and resolvers that are in use stay right.
+import { createSocket } from 'node:dgram';
 import { createServer, type AddressInfo } from 'node:net';
 
 /**
@@ -8,10 +9,12 @@ import { createServer, type AddressInfo } from 'node:net';
  */
 export async function preferredPort(
   wanted: readonly number[],
-  { host, last }: { host: string; last: number | undefined },
+  { host, last, udpToo = false }: { host: string; last: number | undefined; udpToo?: boolean },
 ): Promise<number> {
   const ports = wanted.flatMap((port) => (port === 0 && last !== undefined ? [last, 0] : [port]));
-  for (const port of ports.slice(0, -1)) if (await isFree(host, port)) return port;
+  for (const port of ports.slice(0, -1)) {
+    if ((await isFree(host, port)) && (!udpToo || (await isFreeForUdp(host, port)))) return port;
+  }
   return ports.at(-1) ?? 0;
 }
 
@@ -32,5 +35,13 @@ function isFree(host: string, port: number): Promise<boolean> {
   return new Promise((resolve) => {
     server.once('error', () => resolve(false));
     server.listen(port, host, () => server.close(() => resolve(true)));
+  });
+}
+
+function isFreeForUdp(host: string, port: number): Promise<boolean> {
+  const socket = createSocket('udp4');
+  return new Promise((resolve) => {
+    socket.once('error', () => socket.close(() => resolve(false)));
+    socket.bind(port, host, () => socket.close(() => resolve(true)));
   });
 }

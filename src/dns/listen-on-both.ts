@@ -1,0 +1,28 @@
+// DNS has one port for TCP and UDP, but the system hands out a free one for either alone.
+import type { Socket as UdpSocket } from 'node:dgram';
+import type { AddressInfo, Server } from 'node:net';
+
+/** Even where half of all ports of UDP are taken, so many hardly ever fail. */
+const TRIES_MAX = 20;
+
+export interface Openers {
+  listen(port: number): Promise<Server>;
+  bind(port: number): Promise<UdpSocket>;
+}
+
+/** Port 0: any that is free for both. Throws what the openers throw, with nothing left open. */
+export async function listenOnBoth(
+  wanted: number,
+  openers: Openers,
+): Promise<{ tcp: Server; udp: UdpSocket; port: number }> {
+  for (let tries = 1; ; tries++) {
+    const tcp = await openers.listen(wanted);
+    const { port } = tcp.address() as AddressInfo;
+    try {
+      return { tcp, udp: await openers.bind(port), port };
+    } catch (error) {
+      tcp.close();
+      if (wanted !== 0 || tries === TRIES_MAX) throw error;
+    }
+  }
+}
