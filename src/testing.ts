@@ -1,4 +1,5 @@
 // `ordinalset/testing`: a whole control plane for tests, in memory, or with nodes that run pods.
+import type { CustomObject, DefinedKind } from './api/custom/define-custom-kind.ts';
 import { DEFAULT_VERSION, type EmulatedVersion } from './api/emulated-version.ts';
 import type { KubernetesObject } from './api/meta/object.ts';
 import { breakageNames, type Breakage } from './api/ordinal/breakage.ts';
@@ -7,6 +8,7 @@ import { silentLogger, type Logger } from './base/logger.ts';
 import { systemRandom } from './base/random.ts';
 import { kubeconfigText } from './apiserver/identity/kubeconfig-file.ts';
 import type { Client } from './client/client.ts';
+import type { HttpConnection } from './client/connection/http-transport.ts';
 import type { Awaited } from './explain/wait-for.ts';
 import {
   NODE_MONITOR_PERIODS,
@@ -15,7 +17,11 @@ import {
 import { noVolumeBackend } from './controllers/persistentvolume/volume-backend.ts';
 import { selectControllers } from './embedded/controllers.ts';
 import { startEmbedded } from './embedded/embedded.ts';
+import type { OperatorDefinition } from './operator/define-operator.ts';
+import type { StartedOperator, TrialOptions } from './operator/trial/start-operator.ts';
 import { createMemoryStore } from './storage/memory-store.ts';
+
+export type { StartedOperator, TrialOptions };
 
 export interface ControlPlaneOptions {
   /**
@@ -44,6 +50,8 @@ export interface ControlPlaneOptions {
 export interface ControlPlane {
   /** As administrator; without a socket where there are no nodes. */
   readonly client: Client;
+  /** The same for `execInPod` and `connectToPod`. */
+  readonly connection: HttpConnection;
   /** Text of a kubeconfig for other clients. */
   readonly kubeconfig: string;
   /** `https://127.0.0.1:<port>`. */
@@ -130,6 +138,7 @@ async function startInProcess(options: ControlPlaneOptions, logger: Logger): Pro
   const { certificates, server, client } = embedded;
   return {
     client,
+    connection: { server, ca: certificates.ca, token: certificates.adminToken },
     server,
     kubeconfig: kubeconfigText({
       server,
@@ -142,17 +151,53 @@ async function startInProcess(options: ControlPlaneOptions, logger: Logger): Pro
   };
 }
 
+/** What the operators that run against a control plane have to say, by its client. */
+const complainers = new WeakMap<Client, Set<() => string[]>>();
+
+/**
+ * Applies the definitions of an operator and runs it in this process, with the rights that its
+ * manifests give it and no others. Stop it before the control plane.
+ */
+export async function startOperator(
+  plane: Pick<ControlPlane, 'client' | 'connection'>,
+  operator: OperatorDefinition,
+  options: TrialOptions = {},
+): Promise<StartedOperator> {
+  const { startWithItsRights } = await import('./operator/trial/start-operator.ts');
+  const started = await startWithItsRights(plane, operator, options);
+  const all = complainers.get(plane.client) ?? new Set();
+  complainers.set(plane.client, all.add(started.complaints));
+  return started;
+}
+
+/**
+ * The object as a server would store it, as a change of `old` if that is given; `apiVersion`,
+ * `kind` and `metadata` may be left out. It needs no server. Throws OrdinalError `ORD_INVALID` with
+ * all that the schema and its rules refuse, with unknown fields, or with what is wrong with the
+ * definition itself.
+ */
+export async function admit<T extends CustomObject<unknown, unknown>>(
+  kind: DefinedKind<T>,
+  object: object,
+  old?: object,
+): Promise<T> {
+  const { admitObject } = await import('./operator/trial/admit.ts');
+  return (await admitObject(kind, object, old)) as T;
+}
+
 /**
  * The object, once `until` says that it is as awaited:
  * `waitFor(plane, { resource: statefulSets, name: 'web', until: (set) => … })`. Throws OrdinalError
- * `ORD_TIMEOUT` that says why it is not: what a set waits for, conditions, warnings.
+ * `ORD_TIMEOUT` that says why it is not: what a set waits for, conditions, warnings, and the
+ * errors of what `startOperator` runs.
  */
 export async function waitFor<T extends KubernetesObject>(
   { client }: Pick<ControlPlane, 'client'>,
   awaited: Awaited<T>,
 ): Promise<T | undefined> {
   const { waitForObject } = await import('./explain/wait-for.ts');
-  return await waitForObject(client, awaited);
+  const complaints = () => [...(complainers.get(client) ?? [])].flatMap((tell) => tell());
+  return await waitForObject(client, awaited, complaints);
 }
 
 type Breaking = Partial<Record<Breakage, boolean>> & { readonly namespace?: string };

@@ -5,6 +5,17 @@ export type { KubernetesList, KubernetesObject } from './meta/object.ts';
 export { defineResource, type CustomResourceNames } from './define-resource.ts';
 export type { ResourceDefinition, Verb } from './resource-definition.ts';
 
+// Kinds of your own, and what a program may do.
+export {
+  defineCustomKind,
+  type CustomKindOptions,
+  type CustomObject,
+  type DefinedKind,
+  type ObjectOf,
+} from './custom/define-custom-kind.ts';
+export { field, type Field, type FieldOptions } from './custom/field.ts';
+export { may, type Right } from './custom/rights.ts';
+
 // Names, owners and finalizers.
 export {
   controllerOf,

@@ -7,6 +7,12 @@ export interface Metric {
   readonly help: string;
 }
 
+export interface Histogram extends Omit<Metric, 'type'> {
+  readonly type: 'histogram';
+  /** Upper bounds, rising. */
+  readonly buckets: readonly number[];
+}
+
 /** In the order in which they are shown. */
 export type MetricLabels = Readonly<Record<string, string>>;
 
@@ -17,11 +23,22 @@ export interface MetricSink {
   set(metric: Metric, labels: MetricLabels, value: number): void;
   /** Ends a series, when what it tells of is gone. */
   remove(metric: Metric, labels: MetricLabels): void;
+  observe?(metric: Histogram, labels: MetricLabels, value: number): void;
+  /** `update` is called before the figures are read: for what changes too often to be told. */
+  beforeReading?(update: () => void): void;
+}
+
+interface Observations {
+  /** Of each bucket and of all. */
+  readonly counts: number[];
+  sum: number;
 }
 
 /** Keeps all series in memory; whoever makes a series removes it, so that they do not pile up. */
 export class MetricRegistry implements MetricSink {
   readonly #families = new Map<string, { metric: Metric; series: Map<string, number> }>();
+  readonly #histograms = new Map<Histogram, Map<string, Observations>>();
+  readonly #updates: (() => void)[] = [];
 
   count(metric: Metric, labels: MetricLabels): void {
     const { series } = this.#family(metric);
@@ -37,13 +54,30 @@ export class MetricRegistry implements MetricSink {
     this.#family(metric).series.delete(labelText(labels));
   }
 
+  observe(metric: Histogram, labels: MetricLabels, value: number): void {
+    const series = this.#histograms.get(metric) ?? new Map<string, Observations>();
+    const key = labelText(labels);
+    const seen = series.get(key) ?? { counts: [], sum: 0 };
+    this.#histograms.set(metric, series.set(key, seen));
+    seen.sum += value;
+    for (const [index, bound] of [...metric.buckets, Infinity].entries()) {
+      seen.counts[index] = (seen.counts[index] ?? 0) + Number(value <= bound);
+    }
+  }
+
+  beforeReading(update: () => void): void {
+    this.#updates.push(update);
+  }
+
   /** The exposition text, a line end after each line. */
   render(): string {
+    for (const update of this.#updates) update();
     const lines = [...this.#families.values()].flatMap(({ metric, series }) => [
       `# HELP ${metric.name} ${metric.help}`,
       `# TYPE ${metric.name} ${metric.type}`,
       ...[...series].map(([labels, value]) => `${metric.name}{${labels}} ${value}`),
     ]);
+    for (const [metric, series] of this.#histograms) lines.push(...histogramLines(metric, series));
     return lines.map((line) => `${line}\n`).join('');
   }
 
@@ -52,6 +86,20 @@ export class MetricRegistry implements MetricSink {
     if (!family) this.#families.set(metric.name, (family = { metric, series: new Map() }));
     return family;
   }
+}
+
+function histogramLines(
+  { name, help, buckets }: Histogram,
+  series: ReadonlyMap<string, Observations>,
+): string[] {
+  const lines = [...series].flatMap(([labels, { counts, sum }]) => [
+    ...[...buckets, '+Inf'].map(
+      (bound, index) => `${name}_bucket{${labels}${labels && ','}le="${bound}"} ${counts[index]}`,
+    ),
+    `${name}_sum{${labels}} ${sum}`,
+    `${name}_count{${labels}} ${counts.at(-1)}`,
+  ]);
+  return [`# HELP ${name} ${help}`, `# TYPE ${name} histogram`, ...lines];
 }
 
 const ESCAPES: Readonly<Record<string, string>> = { '\\': '\\\\', '"': '\\"', '\n': '\\n' };

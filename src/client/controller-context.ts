@@ -53,6 +53,8 @@ export interface Controller extends Runnable {
   enqueueAfter(key: string, delayMs: number): void;
   /** Adds the key after a delay, unless it is handled before that: for what can wait for others. */
   enqueueWithin(key: string, delayMs: number): void;
+  /** How many keys wait for a worker. */
+  depth(): number;
 }
 
 /** What wakes keys (watches.ts); it ends with the controller. */

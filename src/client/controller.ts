@@ -14,7 +14,7 @@ const CALLS: Metric = {
   help: 'Total number of reconciliations per controller',
 };
 /** As the reference's controllers (SS-806). */
-const WORKERS = 5;
+export const WORKERS = 5;
 
 /**
  * `start()` resolves once the informers have synced and the workers run (SS-811), so start the
@@ -76,6 +76,7 @@ export function createController(options: ControllerOptions): Controller {
   return {
     ...adding,
     enqueueWithin: (key, delayMs) => queue.addWithin(key, delayMs),
+    depth: () => queue.length,
     start: () => (started ??= begin()),
     async stop() {
       for (const unsubscribe of subscriptions) unsubscribe();

@@ -1,7 +1,7 @@
 // Runs a command in a container, over the WebSocket channel protocol (API-730 … API-736).
 import type { WebSocket } from 'ws';
 import type { HttpConnection } from './connection/http-transport.ts';
-import { socketOptions } from './connection/socket-options.ts';
+import { openSocket } from './connection/open-socket.ts';
 
 export interface ExecCommand {
   readonly namespace: string;
@@ -44,9 +44,7 @@ export async function execInPod(
   connection: HttpConnection,
   command: ExecCommand,
 ): Promise<ExecOutcome> {
-  const { default: WebSocket } = await import('ws');
-  const url = execUrl(connection.server, command);
-  const socket = new WebSocket(url, PROTOCOL, await socketOptions(connection));
+  const socket = await openSocket(connection, execUrl(connection.server, command), PROTOCOL);
   const output: { stdout: Buffer[]; stderr: Buffer[] } = { stdout: [], stderr: [] };
   const take = command.onStdout ?? ((piece: Buffer) => void output.stdout.push(piece));
   let status: ExecStatus | undefined;

@@ -1,9 +1,10 @@
 // Waits in a test until an object is as it should be, and says why when it is not.
-import { keyOf, type KubernetesObject } from '../api/meta/object.ts';
+import { isControlledBy, keyOf, type KubernetesObject } from '../api/meta/object.ts';
 import type { Condition } from '../api/generated/types.ts';
 import { ignoring, isNotFound } from '../api/meta/status-error.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
-import { events } from '../api/resources.ts';
+import { ordinalSets } from '../api/ordinal/any-set.ts';
+import { events, statefulSets } from '../api/resources.ts';
 import { sleep, steadyMs, systemClock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
@@ -29,6 +30,7 @@ const EVENTS_MAX = 5;
 export async function waitForObject<T extends KubernetesObject>(
   client: Client,
   { resource, name, until, timeoutMs = TIMEOUT_MS, ...rest }: Awaited<T>,
+  complaints: () => readonly string[] = () => [],
 ): Promise<T | undefined> {
   const place = resource.namespaced ? { namespace: rest.namespace ?? 'default' } : {};
   const deadlineMs = steadyMs(systemClock) + timeoutMs;
@@ -42,7 +44,7 @@ export async function waitForObject<T extends KubernetesObject>(
       const what = `${resource.kind} ${keyOf({ metadata: { ...place, name } })}`;
       const how = object ? await describe(client, object, resource) : 'it does not exist';
       const message = `${what} is not as awaited after ${timeoutMs / 1000} s: ${how}`;
-      throw new OrdinalError('ORD_TIMEOUT', message);
+      throw new OrdinalError('ORD_TIMEOUT', [message, ...complaints()].join('\n  '));
     }
     await sleep(systemClock, POLL_MS);
   }
@@ -69,6 +71,18 @@ async function describe(
     .resource(events)
     .list({ fieldSelector: `involvedObject.uid=${object.metadata.uid},type=Warning` });
   const warnings = items.slice(-EVENTS_MAX).map(({ reason, message }) => `${reason}: ${message}`);
-  const lines = [...conditions, ...warnings];
+  const lines = [...conditions, ...warnings, ...(await describeOwnedSets(client, object))];
   return lines.length > 0 ? lines.join('\n  ') : 'no condition and no event says why';
+}
+
+/** What an operator's object waits for is mostly what its sets wait for. */
+async function describeOwnedSets(client: Client, owner: KubernetesObject): Promise<string[]> {
+  const { namespace = '' } = owner.metadata;
+  const texts: string[] = [];
+  for (const resource of [statefulSets, ordinalSets] as ResourceDefinition[]) {
+    const list = await client.resource(resource).list({ namespace }).catch(ignoring(isNotFound));
+    const owned = (list?.items ?? []).filter((set) => isControlledBy(set, owner));
+    for (const set of owned) texts.push(await describe(client, set, resource));
+  }
+  return texts;
 }

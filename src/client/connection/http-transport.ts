@@ -37,6 +37,8 @@ export interface HttpConnection {
   readonly headers?: RequestHeaders;
   /** Told when a request was refused that was made at a time; true: another may fare better. */
   readonly refused?: (sinceMs: number) => boolean;
+  /** Told how the server has answered the request for a WebSocket: 101, or why not. */
+  readonly onUpgrade?: (path: string, code: number) => void;
   /** `http://host:port`; before what the environment says. */
   readonly proxyUrl?: string;
   readonly insecureSkipTlsVerify?: boolean;

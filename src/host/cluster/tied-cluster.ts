@@ -13,11 +13,15 @@ import { OrdinalError } from '../../base/errors.ts';
 import type { LogFields, Logger } from '../../base/logger.ts';
 import type { Client } from '../../client/client.ts';
 import { createClient } from '../../client/create-client.ts';
-import { createHttpTransport } from '../../client/connection/http-transport.ts';
+import {
+  createHttpTransport,
+  type HttpConnection,
+} from '../../client/connection/http-transport.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 
 export interface TiedCluster {
   readonly client: Client;
+  readonly connection: HttpConnection;
   readonly kubeconfig: string;
   readonly server: string;
   /** What is put here goes with the cluster. */
@@ -79,6 +83,7 @@ export async function startTiedCluster(
   const transport = createHttpTransport({ ...connection, ...tools });
   return {
     client: createClient(transport),
+    connection,
     kubeconfig: readFileSync(ready.kubeconfig, 'utf8'),
     server: ready.server,
     folder,

@@ -1,0 +1,151 @@
+// A custom kind written once: its type, its resource for clients and its CustomResourceDefinition.
+import { withDefaults } from '../apiextensions/schema-defaults.ts';
+import { defineResource, type CustomResourceNames } from '../define-resource.ts';
+import type {
+  CustomResourceColumnDefinition,
+  CustomResourceDefinition,
+  CustomResourceDefinitionVersion,
+  CustomResourceSubresourceScale,
+  ObjectMeta,
+  ValidationRule,
+} from '../generated/types.ts';
+import type { Json, KubernetesObject } from '../meta/object.ts';
+import type { ResourceDefinition } from '../resource-definition.ts';
+import type { Field, ReadOf, WrittenOf } from './field.ts';
+
+export interface CustomObject<Spec, Status> extends KubernetesObject {
+  spec: Spec;
+  status?: Status | undefined;
+}
+
+/** The type of a resource's objects: `type Cache = ObjectOf<typeof caches>`. */
+export type ObjectOf<R extends ResourceDefinition> = NonNullable<R['objectType']>;
+
+export interface VersionOptions<Spec extends Field, Status extends Field> {
+  readonly version: string;
+  readonly description?: string;
+  readonly spec: Spec;
+  /** With it there is the subresource `status`. */
+  readonly status?: Status;
+  /** In CEL, about the whole object: its name, or spec and status together. */
+  readonly rules?: readonly ValidationRule[];
+  /** Of `kubectl get`; the age comes after them. */
+  readonly columns?: readonly CustomResourceColumnDefinition[];
+  /** For `kubectl scale` and autoscalers. */
+  readonly scale?: CustomResourceSubresourceScale;
+  /** What whoever uses this version is warned of. */
+  readonly deprecation?: string;
+}
+
+export interface CustomKindOptions<Spec extends Field, Status extends Field>
+  extends CustomResourceNames, VersionOptions<Spec, Status> {
+  readonly shortNames?: readonly string[];
+  readonly categories?: readonly string[];
+}
+
+/** What a conversion gives: of metadata, only labels and annotations may change. */
+type Converted<T extends CustomObject<unknown, unknown>> = Pick<T, 'spec' | 'status'> & {
+  readonly metadata?: ObjectMeta;
+};
+
+export interface Conversion<
+  Stored extends CustomObject<unknown, unknown>,
+  Other extends CustomObject<unknown, unknown>,
+> {
+  toStored(object: Other): Converted<Stored>;
+  fromStored(object: Stored): Converted<Other>;
+}
+
+type AnyObject = CustomObject<unknown, unknown>;
+type ObjectFor<Spec extends Field, Status extends Field> = CustomObject<
+  ReadOf<Spec>,
+  ReadOf<Status>
+>;
+
+/** The resource of the version in which objects are stored. */
+export interface DefinedKind<
+  T extends AnyObject = AnyObject,
+  Written = never,
+> extends ResourceDefinition<T> {
+  readonly definition: CustomResourceDefinition;
+  /** By the names of the other versions. */
+  readonly conversions: Readonly<Record<string, Conversion<AnyObject, AnyObject>>>;
+  /** An object to create, with the defaults; its namespace is `default` if none is named. */
+  object(metadata: ObjectMeta, spec: Written): T;
+  /** The same kind, served in one version more. An operator that has it converts between them. */
+  withVersion<Spec extends Field, Status extends Field = Field<never>>(
+    options: VersionOptions<Spec, Status> & Conversion<T, ObjectFor<Spec, Status>>,
+  ): DefinedKind<T, Written>;
+}
+
+/** Throws TypeError for a plural that is none; `admit` of ordinalset/testing checks the rest. */
+export function defineCustomKind<Spec extends Field, Status extends Field = Field<never>>(
+  options: CustomKindOptions<Spec, Status>,
+): DefinedKind<ObjectFor<Spec, Status>, WrittenOf<Spec>> {
+  const { group, kind, plural, scope = 'Namespaced', shortNames = [], categories = [] } = options;
+  const stored = versionOf(options, true);
+  const resource = {
+    ...defineResource<ObjectFor<Spec, Status>>(options),
+    shortNames,
+    categories,
+    subresources: Object.keys(stored.subresources ?? {}),
+  };
+  const names = {
+    kind,
+    plural,
+    singular: resource.singular,
+    ...(shortNames.length > 0 && { shortNames: [...shortNames] }),
+    ...(categories.length > 0 && { categories: [...categories] }),
+  };
+  const inVersions = (
+    versions: CustomResourceDefinitionVersion[],
+    conversions: DefinedKind['conversions'],
+  ): DefinedKind<ObjectFor<Spec, Status>, WrittenOf<Spec>> => ({
+    ...resource,
+    definition: {
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      metadata: { name: `${plural}.${group}` },
+      spec: { group, names, scope, versions },
+    },
+    conversions,
+    object: (metadata, spec) => ({
+      apiVersion: `${group}/${options.version}`,
+      kind,
+      metadata: { ...(resource.namespaced && { namespace: 'default' }), ...metadata },
+      spec: withDefaults(spec as Json, options.spec.schema),
+    }),
+    withVersion: (other) =>
+      inVersions([...versions, versionOf(other, false)], {
+        ...conversions,
+        [other.version]: other,
+      }),
+  });
+  return inVersions([stored], {});
+}
+
+const AGE = { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' };
+
+function versionOf(
+  options: VersionOptions<Field, Field>,
+  storage: boolean,
+): CustomResourceDefinitionVersion {
+  const { description, spec, status, rules, columns, scale, deprecation } = options;
+  const openAPIV3Schema = {
+    type: 'object',
+    ...(description !== undefined && { description }),
+    ...(spec.presence === 'required' && { required: ['spec'] }),
+    properties: { spec: spec.schema, ...(status && { status: status.schema }) },
+    ...(rules && { 'x-kubernetes-validations': [...rules] }),
+  };
+  const subresources = { ...(status && { status: {} }), ...(scale && { scale }) };
+  return {
+    name: options.version,
+    served: true,
+    storage,
+    ...(deprecation !== undefined && { deprecated: true, deprecationWarning: deprecation }),
+    ...((status ?? scale) && { subresources }),
+    ...(columns && { additionalPrinterColumns: [...columns, AGE] }),
+    schema: { openAPIV3Schema },
+  };
+}

@@ -1,0 +1,37 @@
+// What a program may do in a cluster, as it says so and as roles have it.
+import type { PolicyRule } from '../generated/types.ts';
+import type { ResourceDefinition, Verb } from '../resource-definition.ts';
+
+export interface Right {
+  readonly group: string;
+  /** With its subresource: `pods/exec`. */
+  readonly resource: string;
+  readonly namespaced: boolean;
+  readonly verbs: readonly Verb[];
+  /** Absent: all objects. */
+  readonly names?: readonly string[];
+}
+
+/** `may(secrets, 'get')`; of a subresource `may([pods, 'exec'], 'get', 'create')`. */
+export function may(
+  what: ResourceDefinition | readonly [ResourceDefinition, string],
+  ...verbs: [Verb, ...Verb[]]
+): Right {
+  const [{ group, resource, namespaced }, ...part] = 'kind' in what ? [what] : what;
+  return { group, resource: [resource, ...part].join('/'), namespaced, verbs };
+}
+
+/** A rule for each resource, in an order that does not depend on that of the rights. */
+export function policyRules(rights: readonly Right[]): PolicyRule[] {
+  const rules = new Map<string, PolicyRule>();
+  for (const { group, resource, verbs, names } of rights) {
+    const key = [group, resource, ...(names ?? [])].join(' ');
+    rules.set(key, {
+      apiGroups: [group],
+      resources: [resource],
+      ...(names && { resourceNames: [...names] }),
+      verbs: [...new Set([...(rules.get(key)?.verbs ?? []), ...verbs])].sort(),
+    });
+  }
+  return [...rules].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, rule]) => rule);
+}

@@ -1,0 +1,73 @@
+// A connection to a port of a pod through the API server, as `kubectl port-forward` has it
+// (API-754): it needs no route to the pod, and arrives there from loopback.
+import { Duplex } from 'node:stream';
+import type { WebSocket } from 'ws';
+import { resourcePath } from '../api/resource-definition.ts';
+import { pods } from '../api/resources.ts';
+import type { HttpConnection } from './connection/http-transport.ts';
+import { openSocket } from './connection/open-socket.ts';
+
+export interface PodPort {
+  readonly namespace: string;
+  readonly pod: string;
+  readonly port: number;
+  /** Ends the connection, also while it is being made. */
+  readonly signal?: AbortSignal;
+}
+
+const PROTOCOL = 'v4.channel.k8s.io';
+const CHANNEL = { data: 0, error: 1 } as const;
+/** Each channel begins with the number of the port. */
+const HEAD_BYTES = 2;
+
+/**
+ * Throws when the API server refuses. That nothing listens on the port is an error of the stream.
+ * It needs `may([pods, 'portforward'], 'get', 'create')`.
+ */
+export async function connectToPod(connection: HttpConnection, target: PodPort): Promise<Duplex> {
+  const { namespace, pod, port, signal } = target;
+  const url = new URL(connection.server);
+  const path = resourcePath(pods, { namespace, name: pod, subresource: 'portforward' });
+  url.pathname = `${url.pathname.replace(/\/$/, '')}${path}`;
+  url.searchParams.set('ports', String(port));
+  const socket = await openSocket(connection, url, PROTOCOL);
+  const stream = streamOf(socket);
+  const abort = () => stream.destroy(signal?.reason as Error);
+  if (signal?.aborted) abort();
+  signal?.addEventListener('abort', abort, { once: true });
+  stream.once('close', () => signal?.removeEventListener('abort', abort));
+  await new Promise<void>((resolve, reject) => {
+    socket.once('open', resolve);
+    // It stays: an error may come before the caller listens, who then finds it in the stream.
+    stream.on('error', (cause) => {
+      reject(new Error(`no connection to ${namespace}/${pod}: ${cause.message}`, { cause }));
+    });
+  });
+  return stream;
+}
+
+function streamOf(socket: WebSocket): Duplex {
+  const stream = new Duplex({
+    allowHalfOpen: false,
+    read: () => socket.resume(),
+    write(chunk: Buffer, _encoding, done) {
+      socket.send(Buffer.concat([Buffer.of(CHANNEL.data), chunk]), done);
+    },
+    destroy(error, done) {
+      socket.terminate();
+      done(error);
+    },
+  });
+  const begun = new Set<number | undefined>();
+  socket.on('message', (frame: Buffer) => {
+    const [channel] = frame;
+    const payload = frame.subarray(begun.has(channel) ? 1 : 1 + HEAD_BYTES);
+    begun.add(channel);
+    if (payload.length === 0) return;
+    if (channel === CHANNEL.error) stream.destroy(new Error(payload.toString()));
+    else if (!stream.push(payload)) socket.pause();
+  });
+  socket.on('error', (error) => stream.destroy(error));
+  socket.on('close', () => stream.push(null));
+  return stream;
+}

@@ -1,0 +1,70 @@
+// The figures of a controller, in the names that controller-runtime has for them: dashboards and
+// alerts that were made for those work for these.
+import { steadyMs, type Clock } from '../base/clock.ts';
+import type { Histogram, Metric, MetricSink } from '../base/metric-registry.ts';
+import { TerminalError, type Controller, type Reconcile } from '../client/controller-context.ts';
+
+const counter = (name: string, help: string): Metric => ({ name, type: 'counter', help });
+const gauge = (name: string, help: string): Metric => ({ name, type: 'gauge', help });
+
+const ERRORS = counter('controller_runtime_reconcile_errors_total', 'Calls that have thrown');
+const TERMINAL = counter(
+  'controller_runtime_terminal_reconcile_errors_total',
+  'Calls that have thrown TerminalError',
+);
+const RETRIES = counter('workqueue_retries_total', 'Keys that were queued again after a failure');
+const ACTIVE = gauge('controller_runtime_active_workers', 'Calls that run now');
+const WORKERS = gauge('controller_runtime_max_concurrent_reconciles', 'Calls that may run at once');
+const DEPTH = gauge('workqueue_depth', 'Keys that wait for a worker');
+const LONGEST = gauge(
+  'workqueue_longest_running_processor_seconds',
+  'For how long the oldest call has been running',
+);
+const TIME: Histogram = {
+  name: 'controller_runtime_reconcile_time_seconds',
+  type: 'histogram',
+  help: 'How long calls take',
+  buckets: [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60],
+};
+
+interface Measuring {
+  readonly name: string;
+  readonly metrics: MetricSink;
+  readonly clock: Clock;
+  readonly workers: number;
+}
+
+export function measured(reconcile: Reconcile, options: Measuring): Reconcile {
+  const { name, metrics, clock, workers } = options;
+  const labels = { controller: name };
+  const queue = { ...labels, name };
+  const begunMs = new Map<string, number>();
+  const secondsSince = (ms: number) => (steadyMs(clock) - ms) / 1000;
+  // A rate needs the zero before the first error.
+  for (const metric of [ERRORS, TERMINAL]) metrics.set(metric, labels, 0);
+  metrics.set(RETRIES, queue, 0);
+  metrics.set(WORKERS, labels, workers);
+  metrics.beforeReading?.(() => {
+    metrics.set(ACTIVE, labels, begunMs.size);
+    metrics.set(LONGEST, queue, Math.max(0, ...[...begunMs.values()].map(secondsSince)));
+  });
+  return async (key, signal) => {
+    const startMs = steadyMs(clock);
+    begunMs.set(key, startMs);
+    try {
+      return await reconcile(key, signal);
+    } catch (error) {
+      metrics.count(ERRORS, labels);
+      if (error instanceof TerminalError) metrics.count(TERMINAL, labels);
+      else metrics.count(RETRIES, queue);
+      throw error;
+    } finally {
+      begunMs.delete(key);
+      metrics.observe?.(TIME, labels, secondsSince(startMs));
+    }
+  };
+}
+
+export function publishDepth(controller: Controller, name: string, metrics: MetricSink): void {
+  metrics.beforeReading?.(() => metrics.set(DEPTH, { controller: name, name }, controller.depth()));
+}

@@ -1,0 +1,47 @@
+// An operator as a value: what it is made of, before anything runs. Its rights, its manifests and
+// its program are all made from this.
+import type { DefinedKind } from '../api/custom/define-custom-kind.ts';
+import { may, policyRules, type Right } from '../api/custom/rights.ts';
+import type { PolicyRule } from '../api/generated/types.ts';
+import { events } from '../api/resources.ts';
+import type { Runnable } from '../base/runnable.ts';
+import type { OperatorContext } from './controller-for.ts';
+import type { Webhook } from './webhooks/webhook-for.ts';
+
+export interface OperatorDefinition {
+  /** Of its events, its lease, its field manager and its objects in a cluster. */
+  readonly name: string;
+  /** What defineCustomKind makes: the definitions that come with it. */
+  readonly kinds?: readonly DefinedKind[];
+  /** What controllerFor makes, or functions of your own. */
+  readonly controllers: readonly (((context: OperatorContext) => Runnable) & {
+    /** All that it needs. */
+    readonly rights?: readonly Right[];
+    /** Those of them that don't follow from what it watches and owns. */
+    readonly uses?: readonly Right[];
+  })[];
+  /** What webhookFor makes. */
+  readonly webhooks?: readonly Webhook[];
+  /** What webhooks and controllers of your own do in the cluster. */
+  readonly uses?: readonly Right[];
+}
+
+/** Leaves room for `-development` in a label of DNS. */
+const NAME = /^[a-z]([-a-z0-9]{0,48}[a-z0-9])?$/;
+
+/** Throws TypeError for a name that a Service can't have. */
+export function defineOperator(definition: OperatorDefinition): OperatorDefinition {
+  if (NAME.test(definition.name)) return definition;
+  const rule = 'up to 50 small letters, digits and dashes, beginning with a letter';
+  throw new TypeError(`${JSON.stringify(definition.name)} is no name of an operator: ${rule}`);
+}
+
+export function workingRights({ controllers, uses = [] }: OperatorDefinition): Right[] {
+  const ofControllers = controllers.flatMap(({ rights = [] }) => rights);
+  return [...ofControllers, ...uses, may(events, 'create', 'patch')];
+}
+
+/** What it needs where it works; its lease and its certificate are not in it. */
+export function rightsOf(operator: OperatorDefinition): PolicyRule[] {
+  return policyRules(workingRights(operator));
+}

@@ -1,0 +1,41 @@
+import { X509Certificate } from 'node:crypto';
+import { expect, test } from 'vitest';
+import { certificatesIn, renew, secretData } from './certificates.ts';
+
+const DAY_MS = 86_400_000;
+const START_MS = Date.UTC(2026, 0, 1);
+const host = 'caching.operators.svc';
+
+test('through the years, what is shown is valid and was trusted before', () => {
+  let before = renew([], { host, nowMs: START_MS });
+  const shown = new Set<string>();
+  for (let nowMs = START_MS; nowMs < START_MS + 1000 * DAY_MS; nowMs += 20 * DAY_MS) {
+    const now = renew(certificatesIn(secretData(before.all)), { host, nowMs });
+    expect(before.all).toContainEqual(now.shown);
+    expect(now.all).toContainEqual(before.shown);
+    expect(now.all.length).toBeLessThanOrEqual(2);
+    expect(Date.parse(new X509Certificate(now.shown.certificate).validTo)).toBeGreaterThan(nowMs);
+    shown.add(now.shown.certificate);
+    before = now;
+  }
+  expect(shown.size).toBe(4);
+});
+
+test('after a long pause the old one is shown until the new one is known', () => {
+  const { all, shown } = renew([], { host, nowMs: START_MS });
+  const late = renew(all, { host, nowMs: START_MS + 350 * DAY_MS });
+  expect(late.shown).toBe(shown);
+  expect(renew(late.all, { host, nowMs: START_MS + 352 * DAY_MS }).shown).toBe(late.all[1]);
+});
+
+test('what has expired, is damaged or is for another host is replaced', () => {
+  const { all, shown } = renew([], { host, nowMs: START_MS });
+  for (const renewed of [
+    renew(all, { host, nowMs: START_MS + 400 * DAY_MS }),
+    renew([{ ...shown, key: 'no key' }], { host, nowMs: START_MS }),
+    renew(all, { host: '192.0.2.1', nowMs: START_MS }),
+  ]) {
+    expect(renewed.all).toEqual([renewed.shown]);
+    expect(renewed.shown.certificate).not.toBe(shown.certificate);
+  }
+});

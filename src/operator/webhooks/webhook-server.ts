@@ -1,0 +1,177 @@
+// Serves an operator's webhooks, and keeps the cluster told where they are and whom to trust.
+import { createServer, type Server } from 'node:https';
+import { jsonEqual } from '../../api/meta/json-equal.ts';
+import { ignoring, isConflict, isNotFound } from '../../api/meta/status-error.ts';
+import { customResourceDefinitions } from '../../api/other-resources.ts';
+import { secrets } from '../../api/resources.ts';
+import type { Clock, Timer } from '../../base/clock.ts';
+import { errorMessage, OrdinalError } from '../../base/errors.ts';
+import type { Runnable } from '../../base/runnable.ts';
+import type { Client } from '../../client/client.ts';
+import type { OperatorDefinition } from '../define-operator.ts';
+import { close, listen } from '../listen.ts';
+import { certificatesIn, renew, secretData, type Certificates } from './certificates.ts';
+import { webhookHandler, type HandlerTools } from './webhook-handler.ts';
+import {
+  conversionOf,
+  convertedKinds,
+  webhookConfigurations,
+  type Callee,
+} from './webhook-objects.ts';
+
+export interface WebhookPlace {
+  /** `HOST:PORT` to listen on; default: the port of `url` everywhere, or a free one of loopback. */
+  readonly address?: string;
+  /** In development: how the API server reaches this machine, `https://192.168.1.5:9443`. */
+  readonly url?: string;
+  /** In a cluster: the namespace of the Service and the Secret that its manifests have. */
+  readonly namespace?: string;
+  /** Who registers the webhooks; default: the operator's client. */
+  readonly client?: Client;
+}
+
+interface Tools extends HandlerTools {
+  readonly clock: Clock;
+  readonly namespaces: readonly string[];
+  readonly place: WebhookPlace;
+}
+
+export const WEBHOOK_PORT = 9443;
+/** So soon it is mended when somebody has replaced a configuration or deleted the certificates. */
+const REFRESH_MS = 60_000;
+
+export const secretNameOf = ({ name }: OperatorDefinition) => `${name}-webhooks`;
+
+/** `start()` throws when the webhooks can't be served or registered. */
+export function createWebhookServer(
+  operator: OperatorDefinition,
+  tools: Tools,
+): Runnable & { waitsFor(): string[] } {
+  return new WebhookServer(operator, tools);
+}
+
+class WebhookServer {
+  readonly #operator: OperatorDefinition;
+  readonly #tools: Tools;
+  readonly #client: Client;
+  readonly #server: Server;
+  #callee: Callee | undefined;
+  #certificates: Certificates | undefined;
+  #work: Promise<unknown> = Promise.resolve();
+  #timer: Timer | undefined;
+  #state: 'starting' | 'serving' | 'stopped' = 'starting';
+
+  constructor(operator: OperatorDefinition, tools: Tools) {
+    this.#operator = operator;
+    this.#tools = tools;
+    this.#client = tools.place.client ?? tools.client;
+    this.#server = createServer(webhookHandler(operator, tools));
+  }
+
+  waitsFor(): string[] {
+    return this.#state === 'serving' ? [] : ['its webhooks to be registered'];
+  }
+
+  async start(): Promise<void> {
+    const started = this.#begin();
+    this.#work = started.catch(() => {});
+    try {
+      await started;
+    } catch (error) {
+      await this.stop().catch(() => {});
+      throw error;
+    }
+  }
+
+  async stop(): Promise<void> {
+    if (this.#state === 'stopped') return;
+    this.#state = 'stopped';
+    await this.#work;
+    this.#timer?.cancel();
+    try {
+      await this.#withdraw();
+    } finally {
+      await close(this.#server);
+    }
+  }
+
+  async #begin(): Promise<void> {
+    const { place, namespaces } = this.#tools;
+    const { name } = this.#operator;
+    const { namespace } = place;
+    const url = place.url === undefined ? undefined : httpsUrl(place.url);
+    const usual = url ? `:${url.port || 443}` : namespace ? `:${WEBHOOK_PORT}` : '127.0.0.1:0';
+    const port = await listen(this.#server, place.address ?? usual, 'webhooks');
+    const at = { url: url?.href.replace(/\/$/, '') ?? `https://127.0.0.1:${port}` };
+    const callee = namespace
+      ? { name, namespaces, at: { namespace, name } }
+      : { name: `${name}-development`, namespaces, at };
+    this.#callee = callee;
+    await this.#refresh(callee);
+    if (this.#state === 'starting') this.#state = 'serving';
+    this.#again(callee);
+  }
+
+  #again(callee: Callee): void {
+    this.#timer = this.#tools.clock.schedule(REFRESH_MS, () => {
+      if (this.#state === 'stopped') return;
+      const warn = (error: unknown) =>
+        this.#tools.logger.warn('webhooks are not renewed', { error: errorMessage(error) });
+      this.#work = this.#refresh(callee)
+        .catch(warn)
+        .then(() => this.#again(callee));
+    });
+  }
+
+  async #refresh(callee: Callee): Promise<void> {
+    const { all, shown } = (this.#certificates = await this.#renewed(callee));
+    this.#server.setSecureContext({ cert: shown.certificate, key: shown.key });
+    const trusting = { ...callee, trusted: all.map(({ certificate }) => certificate).join('') };
+    const apply = { fieldManager: this.#operator.name, force: true };
+    for (const { resource, object } of webhookConfigurations(this.#operator, trusting)) {
+      await this.#client.resource(resource).apply(object, apply);
+    }
+    const value = conversionOf(trusting);
+    const patch = { type: 'json', body: [{ op: 'add', path: '/spec/conversion', value }] } as const;
+    for (const { resource, group } of convertedKinds(this.#operator)) {
+      const definitions = this.#client.resource(customResourceDefinitions);
+      await definitions.patch({ name: `${resource}.${group}` }, patch);
+    }
+  }
+
+  /** In a cluster the replicas share them by a Secret; the first to write it wins. */
+  async #renewed(callee: Callee): Promise<Certificates> {
+    const { at } = callee;
+    const nowMs = this.#tools.clock.now();
+    if ('url' in at) {
+      const host = new URL(at.url).hostname.replace(/^\[|\]$/g, '');
+      return renew(this.#certificates?.all ?? [], { host, nowMs });
+    }
+    const api = this.#client.resource(secrets);
+    const secret = await api.get({ namespace: at.namespace, name: secretNameOf(this.#operator) });
+    const host = `${at.name}.${at.namespace}.svc`;
+    const certificates = renew(certificatesIn(secret.data), { host, nowMs });
+    const data = secretData(certificates.all);
+    if (jsonEqual(data, secret.data)) return certificates;
+    const written = await api.update({ ...secret, data }).catch(ignoring(isConflict));
+    return written ? certificates : await this.#renewed(callee);
+  }
+
+  /** Webhooks of a laptop that is gone would refuse every write. */
+  async #withdraw(): Promise<void> {
+    const callee = this.#callee;
+    if (!callee || !('url' in callee.at)) return;
+    for (const { resource } of webhookConfigurations(this.#operator, callee)) {
+      const api = this.#client.resource(resource);
+      await api.delete({ name: callee.name }).catch(ignoring(isNotFound));
+    }
+  }
+}
+
+function httpsUrl(text: string): URL {
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (url?.protocol === 'https:' && url.pathname === '/' && url.search === '') return url;
+  throw new OrdinalError('ORD_OPERATOR', `webhooks can't be called at ${text}`, {
+    action: 'write https://HOST:PORT',
+  });
+}
