@@ -3,13 +3,8 @@ export * from './api/index.ts';
 export { createOperator, type Operator, type OperatorOptions } from './operator/create-operator.ts';
 export { defineOperator, rightsOf, type OperatorDefinition } from './operator/define-operator.ts';
 export { operatorManifests, type ManifestOptions } from './operator/operator-manifests.ts';
-export {
-  controllerFor,
-  watching,
-  type ControllerForOptions,
-  type OperatorContext,
-} from './operator/controller-for.ts';
-export type { ReconcileContext } from './operator/reconcile-context.ts';
+export { controllerFor, watching, type ControllerForOptions } from './operator/controller-for.ts';
+export type { OperatorContext, ReconcileContext } from './operator/reconcile-context.ts';
 export { webhookFor, type Webhook, type WebhookOptions } from './operator/webhooks/webhook-for.ts';
 export { connectToPod, type PodPort } from './client/connect-to-pod.ts';
 export { openCluster } from './host/cluster/open-cluster.ts';

@@ -3,26 +3,16 @@
 import { may, type Right } from '../api/custom/rights.ts';
 import { splitKey, type KubernetesObject } from '../api/meta/object.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
-import type { HttpConnection } from '../client/connection/http-transport.ts';
-import type {
-  Controller,
-  ControllerContext,
-  EventRecorder,
-  Reconcile,
-  ReconcileResult,
-} from '../client/controller-context.ts';
+import type { Controller, Reconcile, ReconcileResult } from '../client/controller-context.ts';
 import { createController, WORKERS } from '../client/controller.ts';
 import { watchMapped, watchObjects, watchOwned } from '../client/watches.ts';
 import { measured, publishDepth } from './controller-metrics.ts';
 import { FinalizerKeeper, type Finalizers } from './finalizer-keeper.ts';
-import { reconcileContext, type ReconcileContext } from './reconcile-context.ts';
-
-export interface OperatorContext extends ControllerContext {
-  readonly recorder: EventRecorder;
-  /** The operator's: it manages the fields that `own` writes. */
-  readonly operatorName?: string;
-  readonly connection?: HttpConnection | undefined;
-}
+import {
+  reconcileContext,
+  type OperatorContext,
+  type ReconcileContext,
+} from './reconcile-context.ts';
 
 export interface Watched<T extends KubernetesObject = KubernetesObject> {
   readonly resource: ResourceDefinition<T>;

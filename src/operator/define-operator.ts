@@ -5,7 +5,7 @@ import { may, policyRules, type Right } from '../api/custom/rights.ts';
 import type { PolicyRule } from '../api/generated/types.ts';
 import { events } from '../api/resources.ts';
 import type { Runnable } from '../base/runnable.ts';
-import type { OperatorContext } from './controller-for.ts';
+import type { OperatorContext } from './reconcile-context.ts';
 import type { Webhook } from './webhooks/webhook-for.ts';
 
 export interface OperatorDefinition {

@@ -5,8 +5,15 @@ import { controllerReference, type KubernetesObject } from '../api/meta/object.t
 import { groupVersion, type ResourceDefinition } from '../api/resource-definition.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { HttpConnection } from '../client/connection/http-transport.ts';
+import type { ControllerContext, EventRecorder } from '../client/controller-context.ts';
 import type { Informer, Lister } from '../client/informer.ts';
-import type { OperatorContext } from './controller-for.ts';
+
+export interface OperatorContext extends ControllerContext {
+  readonly recorder: EventRecorder;
+  /** The operator's: it manages the fields that `own` writes. */
+  readonly operatorName?: string;
+  readonly connection?: HttpConnection | undefined;
+}
 
 type StatusOf<T> = T extends { status?: infer Status } ? NonNullable<Status> : never;
 

@@ -4,6 +4,7 @@ import { serviceAccounts } from '../../api/resources.ts';
 import { systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { silentLogger, type LogFields, type Logger } from '../../base/logger.ts';
+import { stopAll } from '../../base/runnable.ts';
 import type { Client } from '../../client/client.ts';
 import { createHttpTransport } from '../../client/connection/http-transport.ts';
 import type { HttpConnection } from '../../client/connection/http-transport.ts';
@@ -63,7 +64,7 @@ export async function startWithItsRights(
     webhookServer: { client: plane.client },
   });
   const stop = async () => {
-    await running.stop().finally(() => transport.close());
+    await stopAll([running, { stop: () => transport.close() }]);
     if (record.missing.length === 0) return;
     const message = `${name} needs more rights than it has: ${record.missing.join(', ')}`;
     throw new OrdinalError('ORD_RIGHTS', message, { action: 'add that to its `uses`' });

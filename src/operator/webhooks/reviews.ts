@@ -71,7 +71,7 @@ export function answerConversion(
 }
 
 /** By way of the stored version. Throws for a version that the kind does not have. */
-export function convert(kind: DefinedKind, object: AnyObject, version: string): AnyObject {
+function convert(kind: DefinedKind, object: AnyObject, version: string): AnyObject {
   const step = (from: AnyObject, other: string, way: 'toStored' | 'fromStored'): AnyObject => {
     if (other === kind.version) return from;
     const conversion = Object.hasOwn(kind.conversions, other) && kind.conversions[other];
