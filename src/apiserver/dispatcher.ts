@@ -25,6 +25,7 @@ import { readBody } from './wire/request-body.ts';
 import { requestLimit } from './wire/request-limit.ts';
 import { firstSegment, parseRequestInfo, type RequestInfo } from './request-info.ts';
 import { wantsPretty, writeResponse } from './wire/response-writer.ts';
+import { isWebSocket } from './streaming/connection.ts';
 import { serveSystemPath, type SystemPathsOptions } from './system-paths.ts';
 
 export interface DispatcherOptions extends SystemPathsOptions {
@@ -49,8 +50,8 @@ export interface Dispatcher {
   handle(exchange: Exchange, track: (running: LongRunning) => void): Promise<void>;
   /** Authenticates and asks the core, for upgrades. Throws StatusError. */
   ask(exchange: Exchange): Promise<ApiResponse>;
-  /** True for resources that this server answers for itself. Never throws. */
-  isOwnResource(exchange: Exchange): boolean;
+  /** True where this server itself goes on in another protocol. Never throws. */
+  isUpgrade(exchange: Exchange): boolean;
   /** Sends whatever was thrown as a Status. */
   fail(exchange: Exchange, error: unknown): Promise<void>;
 }
@@ -284,7 +285,8 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
 
   return {
     fail,
-    isOwnResource(exchange) {
+    isUpgrade(exchange) {
+      if (!offersUpgrade(exchange)) return false;
       const info = infoOrNothing(exchange);
       return info !== undefined && remoteApi(aggregation, exchange, info) === undefined;
     },
@@ -324,6 +326,14 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
       }
     },
   };
+}
+
+const STREAMING_PATH = /\/(exec|attach|portforward)$/;
+const LOG_PATH = /\/pods\/[^/]+\/log$/;
+
+function offersUpgrade(exchange: Exchange): boolean {
+  const { path } = exchange;
+  return STREAMING_PATH.test(path) || (LOG_PATH.test(path) && isWebSocket({ exchange }));
 }
 
 function remoteApi(

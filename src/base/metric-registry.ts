@@ -104,7 +104,8 @@ function histogramLines(
 
 const ESCAPES: Readonly<Record<string, string>> = { '\\': '\\\\', '"': '\\"', '\n': '\\n' };
 
-function labelText(labels: MetricLabels): string {
+/** What stands between the braces of a series. */
+export function labelText(labels: MetricLabels): string {
   const escaped = (value: string) => value.replace(/[\\"\n]/g, (found) => ESCAPES[found] ?? found);
   return Object.entries(labels)
     .map(([name, value]) => `${name}="${escaped(value)}"`)

@@ -2,6 +2,9 @@
 // because the API server, which asks, and the agent, which answers, never import each other.
 import type { Duplex, Readable, Writable } from 'node:stream';
 
+/** Where others look for the agent of a node. */
+export const KUBELET_PORT = 10_250;
+
 export interface ContainerAddress {
   readonly namespace: string;
   readonly pod: string;
@@ -44,6 +47,44 @@ export interface Usage {
   readonly memoryBytes: number;
 }
 
+export interface TrafficCount {
+  readonly bytes: number;
+  readonly packets: number;
+  readonly errors: number;
+  readonly dropped: number;
+}
+
+/** What monitoring shows of a container besides. */
+export interface ContainerDetails {
+  readonly processes: number;
+  readonly anonymousBytes: number;
+  readonly cacheBytes: number;
+  readonly swapBytes: number;
+  /** 0: it has none. */
+  readonly memoryLimitBytes: number;
+  readonly readBytes: number;
+  readonly writtenBytes: number;
+  /** Where it has a limit of processor time. */
+  readonly throttling:
+    Record<'periods' | 'throttledPeriods' | 'throttledSeconds', number> | undefined;
+  /** Of its pod, where that has a network of its own. */
+  readonly network: Record<'receive' | 'transmit', TrafficCount> | undefined;
+}
+
+export interface ContainerUsage extends Usage {
+  readonly name: string;
+  readonly id?: string;
+  readonly details?: ContainerDetails | undefined;
+}
+
+/** How often probes of one type have ended so, since their container started. */
+export interface ProbeCount extends ContainerAddress {
+  readonly podUid: string;
+  readonly type: string;
+  readonly result: 'successful' | 'failed';
+  readonly count: number;
+}
+
 /** How full the file system of a mounted claim is. */
 export interface VolumeUsage {
   /** Of the volume in the pod. */
@@ -60,7 +101,7 @@ export interface PodUsage {
   readonly namespace: string;
   readonly name: string;
   /** Those that run. */
-  readonly containers: readonly (Usage & { readonly name: string })[];
+  readonly containers: readonly ContainerUsage[];
   /** Those of claims; absent: there are none. */
   readonly volumes?: readonly VolumeUsage[];
 }
@@ -111,6 +152,7 @@ export interface NodeConnection {
   ): Promise<Duplex>;
   /** What the node and its pods use now. */
   usage(): Promise<NodeUsage>;
+  probes(): readonly ProbeCount[];
   /** Reads whole directories. */
   storage(): Promise<StorageUsage>;
 }

@@ -7,11 +7,17 @@ import type {
   ServiceAccount,
   StorageClass,
 } from '../api/generated/types.ts';
-import type { KubernetesObject } from '../api/meta/object.ts';
+import { keyOf, type KubernetesObject } from '../api/meta/object.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { customResourceDefinitions } from '../api/other-resources.ts';
 import { ordinalSetDefinition } from '../api/ordinal/ordinalset-definition.ts';
-import { clusterRoles, serviceAccounts, storageClasses } from '../api/resources.ts';
+import {
+  clusterRoles,
+  endpointSlices,
+  serviceAccounts,
+  services,
+  storageClasses,
+} from '../api/resources.ts';
 import { groupSnapshotDefinitions } from '../api/snapshot/group-snapshot-definitions.ts';
 import { volumeGroupSnapshotClasses } from '../api/snapshot/group-snapshot-resources.ts';
 import { snapshotDefinitions } from '../api/snapshot/snapshot-definitions.ts';
@@ -22,7 +28,9 @@ import {
 import { LOCAL_PROVISIONER } from '../api/storage/volume-disk.ts';
 import { createKnown, type KnownOptions } from '../apiserver/defaults/create-known.ts';
 import { ensureStored } from '../apiserver/registry/ensure-stored.ts';
+import { listObjects } from '../apiserver/registry/object-store.ts';
 import type { Client } from '../client/client.ts';
+import { dnsObjects } from './network.ts';
 
 /** Tells one version of a definition from another. */
 const DEFINITION = 'apps.ordinal.dev/definition';
@@ -33,6 +41,8 @@ export const OUR_AGENT = 'ordinal';
 export interface DefaultObjects extends Omit<KnownOptions, 'manager'> {
   readonly controllers: ReadonlySet<string>;
   readonly nodes: readonly unknown[];
+  /** Undefined: pods have no network of their own. */
+  readonly podListen?: object | undefined;
   /** Undefined: nobody takes snapshots. */
   readonly snapshotBackend?: object | undefined;
 }
@@ -45,11 +55,20 @@ export async function createDefaultObjects(options: DefaultObjects): Promise<voi
   // A controller makes service accounts: the first is there at once.
   const hasAccounts = options.controllers.has('serviceaccount');
   const hasNodes = options.nodes.length > 0;
+  const dns = options.podListen && lacksDnsService(options) ? [dnsObjects()] : [];
   // At once: one group of writes costs one write to the disk.
   await Promise.all([
     ...create(customResourceDefinitions, definitionsFor(options)),
     ...create(serviceAccounts, hasAccounts ? [DEFAULT_ACCOUNT] : []),
     ...create(storageClasses, hasNodes ? STORAGE_CLASSES : []),
+    ...create(
+      services,
+      dns.map(({ service }) => service),
+    ),
+    ...create(
+      endpointSlices,
+      dns.map(({ slice }) => slice),
+    ),
     ...create(clusterRoles, hasNodes ? [metricsReader()] : []),
     ...(options.snapshotBackend ? SNAPSHOT_CLASSES : []).map((resource) =>
       ensureStored(options, {
@@ -59,6 +78,14 @@ export async function createDefaultObjects(options: DefaultObjects): Promise<voi
       }),
     ),
   ]);
+}
+
+/** Users of earlier releases may have made one themselves, of that name or with that address. */
+function lacksDnsService({ store }: DefaultObjects): boolean {
+  const { metadata, spec } = dnsObjects().service;
+  return !listObjects(store, services, '').some(
+    (one) => keyOf(one) === keyOf({ metadata }) || one.spec?.clusterIP === spec?.clusterIP,
+  );
 }
 
 /** The definitions that we bring along, each with its mark. */

@@ -11,7 +11,7 @@ import { MASTERS_GROUP, type ApiHandler, type UserInfo } from '../apiserver/api-
 import {
   createAuthenticator,
   createTokenReviewer,
-  type TokenReviewer,
+  type Authenticator,
 } from '../apiserver/identity/authentication.ts';
 import type { AuditLog } from '../apiserver/audit/audit.ts';
 import { createAuthorizer, type Authorizer } from '../apiserver/authorization/authorizer.ts';
@@ -64,9 +64,10 @@ import { createAvailabilityController } from '../controllers/apiserviceavailabil
 import { createControllers } from './controllers.ts';
 import { createDefaultObjects, definitionsFor, OUR_AGENT, updateDefinition } from './defaults.ts';
 import { measureOnNodes, runThroughNodes } from './hooks.ts';
+import { KubeletPorts } from './kubelet-ports.ts';
 import { createDns, createPolicies, createTraffic } from './network.ts';
 import { breakMachines, createMachines, type Machine, type MachineSettings } from './machines.ts';
-import { settleNodes } from './nodes.ts';
+import { labelControlPlane, settleNodes } from './nodes.ts';
 import { settleVolumes } from '../apiserver/registry/settle-volumes.ts';
 import { createInProcessTransport } from './in-process-transport.ts';
 import { KUBERNETES_SERVICE_ADDRESS } from '../node/runtime/cluster-network.ts';
@@ -166,13 +167,16 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
     const { informers, controllers } = createComponents(options, components);
     const context = { ...options, client: admin, informers };
     const policies = await createPolicies(options, context);
-    await createMachines(options, { ...api, admin, connections, machines, policies });
+    const isConnected = (node: string) => connections.has(node);
+    const ports = await start(new KubeletPorts({ ...options, ...api, certificates, isConnected }));
+    await createMachines(options, { ...api, admin, connections, machines, policies, ports });
     const dns = await createDns(options, informers);
     const traffic = await createTraffic(options, context);
     await start(informers);
     state.isSynced = true;
     for (const part of [dns, traffic, policies]) if (part) await start(part);
     await Promise.all([...controllers, ...machines.values()].map((part) => start(part)));
+    if (options.nodes[0]) await labelControlPlane(admin, options.nodes[0].name);
     state.isReady = true;
     const { address, port } = server.address();
     const host = address === '::' || address === '0.0.0.0' ? '127.0.0.1' : address;
@@ -227,15 +231,12 @@ function checksOf(state: StartState, store: Store): HealthChecks {
   };
 }
 
-/** What of ours is always served. */
-const servedBy = ({ nodes }: EmbeddedOptions) => [
-  ...builtinResources,
-  ...(nodes.length > 0 ? metricsResources : []),
-];
+/** Served until somebody installs metrics-server, and so without an API service in its way. */
+const standInsOf = ({ nodes }: EmbeddedOptions) => (nodes.length > 0 ? metricsResources : []);
 
 async function bootstrapServices(options: EmbeddedOptions): Promise<void> {
   await Promise.all([
-    registerBuiltinServices(options, servedBy(options)),
+    registerBuiltinServices(options, builtinResources),
     createDefaultObjects(options).then(() => registerCustomServices(options)),
   ]);
 }
@@ -276,7 +277,7 @@ interface Api {
   readonly handler: ApiHandler;
   readonly authorizer: Authorizer;
   readonly issuer: ServiceAccountTokenIssuer;
-  readonly reviewToken: TokenReviewer;
+  readonly authenticator: Authenticator;
   readonly customResources: CustomResources;
   readonly aggregation: Aggregation;
 }
@@ -310,7 +311,13 @@ function createApi(
   };
   const { frontProxyCertificate, frontProxyKey } = certificates;
   const identity = { certificate: frontProxyCertificate, key: frontProxyKey };
-  const aggregation = createAggregation({ ...network, store, clock, identity });
+  const aggregation = createAggregation({
+    ...network,
+    store,
+    clock,
+    identity,
+    standIns: standInsOf(options),
+  });
   const handler = createApiHandler({
     store,
     customResources,
@@ -329,7 +336,9 @@ function createApi(
     pages: options.pages,
     ...network,
   });
-  return { handler, authorizer, issuer, reviewToken, customResources, aggregation };
+  const frontProxy = { ca: certificates.frontProxyCa, names: [FRONT_PROXY] };
+  const authenticator = createAuthenticator({ reviewToken, clock, frontProxy });
+  return { handler, authorizer, issuer, authenticator, customResources, aggregation };
 }
 
 function createApiServer(
@@ -345,18 +354,14 @@ function createApiServer(
   const { clock, random, logger, auditLog } = options;
   return createServer({
     handler: api.handler,
-    authenticator: createAuthenticator({
-      reviewToken: api.reviewToken,
-      clock,
-      frontProxy: { ca: certificates.frontProxyCa, names: [FRONT_PROXY] },
-    }),
+    authenticator: api.authenticator,
     authorizer: api.authorizer,
     tokenKeys: api.issuer,
     aggregation: api.aggregation,
     audit: auditLog && { ...auditLog, random },
     version: versionInfo(options.emulatedVersion),
     customResources: () => api.customResources.resources(),
-    resources: servedBy(options),
+    resources: [...builtinResources, ...standInsOf(options)],
     healthChecks,
     componentMetrics: metrics,
     tls: {

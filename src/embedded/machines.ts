@@ -224,6 +224,7 @@ export interface MachineParts {
   readonly connections: Map<string, NodeConnection>;
   /** Where they go, by name. */
   readonly machines: Map<string, Machine>;
+  readonly ports: { portOf(node: EmbeddedNode): Promise<number | undefined> };
   readonly policies: Pick<NodeAgentOptions, 'guardPod'> | undefined;
 }
 
@@ -231,7 +232,7 @@ export interface MachineParts {
 export async function createMachines(options: MachineSettings, parts: MachineParts): Promise<void> {
   if (options.nodes.length === 0) return;
   const { createNodeAgent } = await import('../node/kubelet.ts');
-  const { handler, machines, policies, ...others } = parts;
+  const { handler, machines, policies, ports, ...others } = parts;
   const { clock, random } = options;
   for (const node of options.nodes) {
     const logger = options.logger.child({ node: node.name });
@@ -256,6 +257,7 @@ export async function createMachines(options: MachineSettings, parts: MachinePar
           hostDns: options.dns.machine,
           apiServerAddress: options.podListen ?? { host: '127.0.0.1', port: 443 },
           address: node.address,
+          port: () => ports.portOf(node),
           version: gitVersion(options.emulatedVersion),
           images: options.images,
           imageMode: options.imageMode ?? 'images',

@@ -1,5 +1,6 @@
 // Names and connections of the cluster, where somebody asks for them. Part of the composition root;
 // the code is loaded when it is needed.
+import type { EndpointSlice, Service } from '../api/generated/types.ts';
 import { pods } from '../api/resources.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
@@ -80,4 +81,31 @@ export async function createPolicies(
   if (!enforcer) return undefined;
   const { createPolicyFeeder } = await import('../proxy/policy-feeder.ts');
   return createPolicyFeeder(context, { enforcer, dnsAddress: DNS_SERVICE_ADDRESS });
+}
+
+/** The cluster's DNS under its usual name, by which configurations of nginx and others ask it. */
+export function dnsObjects(): { service: Service; slice: EndpointSlice } {
+  const metadata = { name: 'kube-dns', namespace: 'kube-system' };
+  const ports = [
+    { name: 'dns', port: 53, protocol: 'UDP' },
+    { name: 'dns-tcp', port: 53, protocol: 'TCP' },
+  ];
+  const addresses = [DNS_SERVICE_ADDRESS];
+  const families = { ipFamilies: ['IPv4'], ipFamilyPolicy: 'SingleStack' };
+  return {
+    service: {
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata: { ...metadata, labels: { 'k8s-app': 'kube-dns' } },
+      spec: { clusterIP: DNS_SERVICE_ADDRESS, clusterIPs: addresses, ...families, ports },
+    },
+    slice: {
+      apiVersion: 'discovery.k8s.io/v1',
+      kind: 'EndpointSlice',
+      metadata: { ...metadata, labels: { 'kubernetes.io/service-name': metadata.name } },
+      addressType: 'IPv4',
+      endpoints: [{ addresses, conditions: { ready: true } }],
+      ports,
+    },
+  };
 }

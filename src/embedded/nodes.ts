@@ -4,6 +4,7 @@
 import { TAINT } from '../api/core/node/taint.ts';
 import type { Node, Taint } from '../api/generated/types.ts';
 import { nameOf } from '../api/meta/object.ts';
+import { ignoring, isNotFound } from '../api/meta/status-error.ts';
 import { nodes, pods } from '../api/resources.ts';
 import type { Clock } from '../base/clock.ts';
 import { formatTime } from '../base/time.ts';
@@ -70,4 +71,20 @@ export async function closeAbsentNodes(settlement: NodeSettlement): Promise<void
 
 function isOurs({ status }: Node): boolean {
   return OUR_VERSION.test(status?.nodeInfo?.kubeletVersion ?? '');
+}
+
+const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
+
+/**
+ * Manifests made for kind select the first node by this label, which no agent may give itself. Call
+ * it when the node is registered; one that is cut off may not be yet.
+ */
+export async function labelControlPlane(client: Client, name: string): Promise<void> {
+  const api = client.resource(nodes);
+  const node = await api.get({ name }).catch(ignoring(isNotFound));
+  if (!node || node.metadata.labels?.[CONTROL_PLANE] !== undefined) return;
+  await api.patch(
+    { name },
+    { type: 'merge', body: { metadata: { labels: { [CONTROL_PLANE]: '' } } } },
+  );
 }

@@ -26,6 +26,7 @@ export interface AgentParts {
   readonly guard: Runnable;
   /** Undefined where pods have no mounts of their own. */
   readonly csi: Runnable | undefined;
+  readonly logs: Runnable | undefined;
   /** Replaces what the machine has. */
   readonly capacity: Readonly<Record<string, string>> | undefined;
   /** Registers the node, and keeps telling how it is. */
@@ -56,6 +57,7 @@ export class AgentLife implements Runnable {
     const { nodeName, stateDir, runtime, logger, recorder, pods, services } = this.#parts;
     await mkdir(stateDir, { recursive: true });
     await runtime.start();
+    await this.#parts.logs?.start();
     await recorder.start();
     const capacity = { ...(await machineCapacity(stateDir)), ...this.#parts.capacity };
     this.#keeper = this.#parts.makeKeeper(capacity);
@@ -86,6 +88,7 @@ export class AgentLife implements Runnable {
     await csi?.stop();
     await statuses.stop();
     await recorder.stop();
+    await this.#parts.logs?.stop();
     await runtime.stop();
   }
 

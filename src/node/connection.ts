@@ -28,6 +28,7 @@ export interface ConnectionOptions {
   readonly logger: Logger;
   readonly claimsOf?: UsageMeterOptions['claimsOf'];
   storage(this: void): Promise<StorageUsage>;
+  readonly probes: NodeConnection['probes'];
   /** Settled when the agent knows its pods and what runs of them: until then requests wait. */
   readonly known: Promise<void>;
   /** A pod of this node with its newest status. */
@@ -81,13 +82,11 @@ export function createNodeConnection(options: ConnectionOptions): NodeConnection
     if (found === undefined) throw notFound(pods, name);
     return found;
   };
-  const containerNamed = (id: string) => {
-    const plain = id.replace(/^.*:\/\//, '');
-    return runtime.listContainers().find((status) => status.id === plain);
-  };
+  const containerNamed = (id: string) => runtime.findContainer(id.replace(/^.*:\/\//, ''));
   return {
     usage: () => meter.usage(),
     storage: options.storage,
+    probes: options.probes,
     async containerLogs(address, logOptions) {
       const { status } = await podOf(address.namespace, address.pod);
       const id = logContainerId(status, address, logOptions.previous);

@@ -1,6 +1,8 @@
 // From a pod's container to what the runtime is given: arguments, environment, mounts, user,
 // limits.
+import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import type { Container, Pod, VolumeMount } from '../api/generated/types.ts';
 import { parseQuantity, quantityMillis, quantityToNumber } from '../api/meta/quantity.ts';
 import { errorMessage } from '../base/errors.ts';
@@ -91,12 +93,15 @@ async function volumeMounts(input: ContainerConfigInput): Promise<ContainerMount
     const subPath =
       mount.subPathExpr === undefined ? mount.subPath : expandSubPath(mount.subPathExpr, input);
     const { mountPath } = mount;
-    mounts.push({
-      ...(await sourceOf(volume, subPath, mount.name)),
-      containerPath: mountPath.startsWith('/') ? mountPath : `/${mountPath}`,
-      readOnly: mount.readOnly === true || volume.readOnly,
-      propagation: propagationOf(mount),
-    });
+    const containerPath = mountPath.startsWith('/') ? mountPath : `/${mountPath}`;
+    const readOnly = mount.readOnly === true || volume.readOnly;
+    const source = await sourceOf(volume, subPath, mount.name);
+    mounts.push({ ...source, containerPath, readOnly, propagation: propagationOf(mount) });
+    for (const [name, hostPath] of subPath ? [] : (volume.entries ?? [])) {
+      // Logs are rotated away.
+      if (!existsSync(hostPath)) continue;
+      mounts.unshift({ hostPath, containerPath: join(containerPath, name), readOnly });
+    }
   }
   return mounts;
 }
@@ -120,10 +125,12 @@ function propagationOf({ mountPropagation }: VolumeMount): MountPropagation | un
 }
 
 async function sourceOf(
-  { hostPath, layers }: MountedVolume,
+  { hostPath, layers, entries }: MountedVolume,
   subPath: string | undefined,
   volume: string,
 ): Promise<Pick<ContainerMount, 'hostPath' | 'layers'>> {
+  const shown = entries?.get(subPath?.split('/')[0] ?? '');
+  if (shown) return { hostPath: await subPathOf(dirname(shown), subPath ?? '', volume) };
   if (!layers) {
     return {
       hostPath: subPath === undefined ? hostPath : await subPathOf(hostPath, subPath, volume),

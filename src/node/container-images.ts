@@ -21,6 +21,8 @@ export interface ContainerRoot {
   readonly image: NodeImage | undefined;
   /** Why the machine's programs stand in for an image; undefined: they were asked for. */
   readonly because?: string | undefined;
+  /** They stand in for an image that may yet come. */
+  readonly isImageMissing?: boolean;
 }
 
 export interface ContainerImages {
@@ -31,6 +33,8 @@ export interface ContainerImages {
   root(pod: Pod, container: Container): ContainerRoot;
   /** The image lacks the program: what then. Undefined: an error is right. */
   rootWithout(container: Container): ContainerRoot | undefined;
+  /** The machine lacks the program, too: from now on it waits for its image. Returns why. */
+  giveUpMachine(pod: Pod, container: Container): ContainerStartError;
   /** Directories of an image that is a volume. Throws when it can't be had. */
   volume(pod: Pod, source: ImageVolumeSource): Promise<readonly string[]>;
   /** It has started: the next start begins anew. */
@@ -62,14 +66,19 @@ export function createContainerImages(options: ContainerImagesOptions): Containe
   const pulls = new Map<string, Pull>();
   const keyOf = (pod: Pod, { name }: Container) => `${uidOf(pod)}/${name}`;
 
-  const choose = (container: Container, pull: Pull | undefined) =>
-    chooseNow({ service, noImages }, container, pull);
+  /** By pod and container: what the machine's programs could not stand in for. */
+  const lacking = new Map<string, string>();
+
+  const choose = (pod: Pod, container: Container, pull: Pull | undefined) => {
+    const lacksProgram = lacking.get(keyOf(pod, container)) === (container.image ?? '');
+    return chooseNow({ service, noImages, lacksProgram }, container, pull);
+  };
 
   return {
     state(pod, container) {
       const pull = pulls.get(keyOf(pod, container));
       if (pull?.outcome === 'running') return 'pulling';
-      return choose(container, pull).choice.from === 'registry' ? 'missing' : 'ready';
+      return choose(pod, container, pull).choice.from === 'registry' ? 'missing' : 'ready';
     },
 
     async pull(pod, container) {
@@ -81,7 +90,7 @@ export function createContainerImages(options: ContainerImagesOptions): Containe
       } catch (error) {
         pull = { outcome: asFailure(error) };
       }
-      const { choice, failure } = choose(container, pull);
+      const { choice, failure } = choose(pod, container, pull);
       if (choice.from !== 'nowhere') return void pulls.set(key, pull);
       pulls.delete(key);
       throw refusal(container, choice, failure);
@@ -89,8 +98,11 @@ export function createContainerImages(options: ContainerImagesOptions): Containe
 
     root(pod, container) {
       const pull = pulls.get(keyOf(pod, container));
-      const { choice, failure, found } = choose(container, pull);
-      if (choice.from === 'machine') return { image: undefined, because: choice.because };
+      const { choice, failure, found } = choose(pod, container, pull);
+      if (choice.from === 'machine') {
+        const isImageMissing = noImages === undefined && choice.because !== undefined;
+        return { image: undefined, because: choice.because, isImageMissing };
+      }
       const image = pull?.image ?? found;
       if (choice.from !== 'image' || image === undefined) {
         throw refusal(container, choice, failure);
@@ -111,6 +123,14 @@ export function createContainerImages(options: ContainerImagesOptions): Containe
       return choice?.from === 'machine' ? { image: undefined, because: choice.because } : undefined;
     },
 
+    giveUpMachine(pod, container) {
+      const key = keyOf(pod, container);
+      lacking.set(key, container.image ?? '');
+      const { choice, failure } = choose(pod, container, pulls.get(key));
+      pulls.delete(key);
+      return refusal(container, choice, failure);
+    },
+
     volume: (pod, source) => volumeLayers({ ...options, noImages }, pod, source),
 
     started(pod, container, { image }) {
@@ -119,7 +139,9 @@ export function createContainerImages(options: ContainerImagesOptions): Containe
     },
 
     forget(pod) {
-      for (const key of pulls.keys()) if (key.startsWith(`${uidOf(pod)}/`)) pulls.delete(key);
+      for (const map of [pulls, lacking]) {
+        for (const key of map.keys()) if (key.startsWith(`${uidOf(pod)}/`)) map.delete(key);
+      }
     },
   };
 }
@@ -146,7 +168,11 @@ function layersOf(service: ImageService, image: NodeImage): readonly string[] {
 
 /** The choice by what is known now, and what it was made from. */
 function chooseNow(
-  { service, noImages }: Pick<ContainerImagesOptions, 'service' | 'noImages'>,
+  {
+    service,
+    noImages,
+    lacksProgram,
+  }: Pick<ContainerImagesOptions, 'service' | 'noImages'> & { lacksProgram: boolean },
   container: Container,
   pull: Pull | undefined,
 ) {
@@ -161,6 +187,7 @@ function chooseNow(
   const choice = chooseRoot({
     container,
     noImages,
+    lacksProgram,
     isPresent: found !== undefined,
     hasRun: isMissing && service?.hasRun(image) === true,
     pull: failure instanceof ImageFailure ? failure.kind : failure,

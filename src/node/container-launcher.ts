@@ -10,6 +10,7 @@ import { ContainerStartError } from './container-error.ts';
 import type { ContainerImages, ContainerRoot } from './container-images.ts';
 import { primaryGroup } from './host-files.ts';
 import type { NodeImage } from './image/image-service.ts';
+import type { NodeLogs } from './logs/node-logs.ts';
 import { closedFolder, mayWrite, writtenHostPaths } from './plan/closed-folders.ts';
 import { containerUser, type UserDefaults } from './plan/container-user.ts';
 import { ConfigError, containerEnvironment, environmentReferences } from './plan/environment.ts';
@@ -33,6 +34,8 @@ export interface LauncherOptions {
   readonly images: ContainerImages;
   readonly reader: ObjectReader;
   readonly directories: PodDirectories;
+  /** Undefined where pods could not mount them. */
+  readonly logs?: Pick<NodeLogs, 'prepare'> | undefined;
   readonly events: PodEvents;
   /** Services of a namespace, from the cache. */
   readonly services: (namespace: string) => readonly Service[];
@@ -63,6 +66,9 @@ export function createContainerLauncher(options: LauncherOptions): ContainerLaun
   ): Promise<ContainerStatus> => {
     const { pod, container } = request;
     const events = options.events.about(pod, container.name);
+    if (root.isImageMissing && endedWithoutProgram(runtime, request)) {
+      throw images.giveUpMachine(pod, container);
+    }
     tellStandIn(events, container, root);
     const config = await configOf(options, request, root);
     const tellsFolders = root.image && runtime.abilities.ownFilesAreRoots;
@@ -74,6 +80,7 @@ export function createContainerLauncher(options: LauncherOptions): ContainerLaun
       if (root.image && oneUserOnly !== undefined) events.warning('OneUserOnly', oneUserOnly);
       return status;
     } catch (error) {
+      if (root.isImageMissing && missingProgram(error)) throw images.giveUpMachine(pod, container);
       const other = root.image && missingProgram(error) && images.rootWithout(container);
       if (other) return await launchOn(request, other);
       if (!(error instanceof ContainerStartError)) throw error;
@@ -100,6 +107,19 @@ export function createContainerLauncher(options: LauncherOptions): ContainerLaun
 function missingProgram(error: unknown): boolean {
   const cause = error instanceof Error ? error.cause : undefined;
   return cause instanceof OrdinalError && cause.code === PROGRAM_MISSING;
+}
+
+/** With which a shell ends that has not found a program. */
+const NOT_FOUND = 127;
+
+function endedWithoutProgram(
+  runtime: ContainerRuntime,
+  { pod, container, attempt }: LaunchRequest,
+) {
+  return runtime
+    .listContainers(uidOf(pod))
+    .filter((last) => last.name === container.name && last.attempt === attempt - 1)
+    .some(({ exitCode, imageDigest }) => exitCode === NOT_FOUND && imageDigest === undefined);
 }
 
 function tellStandIn(
@@ -180,6 +200,7 @@ async function configOf(
     targetId,
   });
   await makeTerminationMessageFile(file);
+  options.logs?.prepare(pod);
   await mkdir(dirname(config.logPath), { recursive: true });
   return config;
 }

@@ -13,3 +13,9 @@ export function pathOnMachine(path: string, directory: string): string {
   const isInside = path === KUBELET_DIRECTORY || path.startsWith(`${KUBELET_DIRECTORY}/`);
   return isInside ? join(directory, path.slice(KUBELET_DIRECTORY.length)) : path;
 }
+
+/** Where collectors look for the logs of a node's pods. */
+export const LOG_DIRECTORY = '/var/log';
+
+/** What pods know by that name. */
+export const nodeLogDirectory = (directory: string) => join(directory, 'log');

@@ -22,6 +22,7 @@ import type { ImageService } from './image/image-service.ts';
 import { ImageGarbage } from './image-garbage.ts';
 import type { NodeConnection } from '../base/node-connection.ts';
 import { EvictionGuard, type RoomReader } from './eviction-guard.ts';
+import { NodeLogs } from './logs/node-logs.ts';
 import { diskRoom, memoryRoom, nodeInfo } from './node-facts.ts';
 import { NodeStatusKeeper } from './node-status.ts';
 import { admitPod, admitResize } from './plan/admit-pod.ts';
@@ -59,6 +60,8 @@ export interface NodeAgentOptions {
   readonly apiServerAddress: { readonly host: string; readonly port: number };
   /** InternalIP of the node and hostIP of its pods. */
   readonly address: string;
+  /** Where others are answered in its name; default: as for kubelets. */
+  readonly port?: (() => Promise<number | undefined>) | undefined;
   /** Where it connects from to reach its pods, now; undefined: from anywhere. */
   readonly agentAddress?: (() => string | undefined) | undefined;
   /** Told of a pod's address before each start of a container, which waits for its policies. */
@@ -100,6 +103,7 @@ export function createNodeAgent(options: NodeAgentOptions): NodeAgent {
     garbage: shared.garbage,
     guard: shared.guard,
     csi: shared.csi?.registry,
+    logs: shared.logs,
     makeKeeper: shared.makeKeeper,
     workerOptions: (allocatable) =>
       workerOptions(options, { ...shared, workers, statuses, allocatable }),
@@ -110,6 +114,7 @@ export function createNodeAgent(options: NodeAgentOptions): NodeAgent {
     logger,
     claimsOf: (uid) => workers.claimsOf(uid),
     storage: () => nodeStorage(shared.storage, stateDir, ownPods.lister.list()),
+    probes: () => shared.probes.counts(),
     known: life.known,
     findPod: (name) => {
       const pod = ownPods.lister.get(name);
@@ -166,7 +171,23 @@ function createSharedParts(
     const own = { capacity, info: nodeInfo(version, runtime), room, volumesInUse };
     return (keeper = new NodeStatusKeeper({ ...options, ...own }));
   };
-  return { events, reader, tokens, storage, garbage, guard, csi, makeKeeper };
+  const logs = runtime.abilities.mounts ? new NodeLogs({ ...options, ...storage }) : undefined;
+  const userAgent = `kube-probe/${version.replace(/^v?(\d+\.\d+).*$/, '$1')}`;
+  const onResult = (uid: string) => workers.poke(uid);
+  const probes = createProbeManager({ ...options, userAgent, events, onResult });
+  return {
+    events,
+    reader,
+    tokens,
+    storage,
+    garbage,
+    guard,
+    csi,
+    makeKeeper,
+    userAgent,
+    probes,
+    logs,
+  };
 }
 
 interface WorkerParts extends SharedParts {
@@ -176,7 +197,7 @@ interface WorkerParts extends SharedParts {
 }
 
 function workerOptions(options: NodeAgentOptions, parts: WorkerParts): PodWorkerOptions {
-  const { clock, runtime, clusterDns, version, address, informers } = options;
+  const { clock, clusterDns, address, informers } = options;
   const { events, reader, statuses, workers, allocatable } = parts;
   const { directories } = parts.storage;
   // Read for each pod: it changes with the network that the machine is in.
@@ -188,13 +209,12 @@ function workerOptions(options: NodeAgentOptions, parts: WorkerParts): PodWorker
     events,
     clock,
   });
-  const userAgent = `kube-probe/${version.replace(/^v?(\d+\.\d+).*$/, '$1')}`;
   const { lister } = informers.informer(services);
   return {
     ...options,
     hostIP: address,
     allocatable,
-    userAgent,
+    userAgent: parts.userAgent,
     directories,
     events,
     images,
@@ -211,18 +231,12 @@ function workerOptions(options: NodeAgentOptions, parts: WorkerParts): PodWorker
       images,
       reader,
       directories,
+      logs: parts.logs,
       events,
       services: (namespace) => lister.list(namespace),
     }),
     volumes: podVolumes(options, parts, images),
-    probes: createProbeManager({
-      runtime,
-      clock,
-      userAgent,
-      agentAddress: options.agentAddress,
-      events,
-      onResult: (uid) => workers.poke(uid),
-    }),
+    probes: parts.probes,
     admit: (pod) => admitPod(pod, workers.beside(pod), allocatable),
     admitResize: (pod) => admitResize(pod, workers.beside(pod), allocatable),
     async exists(pod) {

@@ -10,6 +10,7 @@ import { formatMicroTime } from '../base/time.ts';
 import type { Clock } from '../base/clock.ts';
 import { errorMessage } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
+import { KUBELET_PORT } from '../base/node-connection.ts';
 import type { Runnable } from '../base/runnable.ts';
 import type { Client } from '../client/client.ts';
 import type { RoomReader } from './eviction-guard.ts';
@@ -22,6 +23,7 @@ export interface NodeStatusOptions {
   readonly nodeName: string;
   /** InternalIP of the node. */
   readonly address: string;
+  readonly port?: (() => Promise<number | undefined>) | undefined;
   readonly client: Client;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -37,7 +39,6 @@ export interface NodeStatusOptions {
 
 const LEASE_NAMESPACE = 'kube-node-lease';
 const LEASE_SECONDS = 40;
-const KUBELET_PORT = 10_250;
 const LEASE_RENEW_MS = 10_000;
 /** How often we look whether the object still says what is true. */
 const STATUS_CHECK_MS = 10_000;
@@ -126,8 +127,9 @@ export class NodeStatusKeeper implements Runnable {
         previous: previous?.conditions ?? [],
         nowMs: clock.now(),
       }),
-      // Where an agent is looked for; requests for it go by way of the API server.
-      daemonEndpoints: { kubeletEndpoint: { Port: KUBELET_PORT } },
+      daemonEndpoints: {
+        kubeletEndpoint: { Port: (await this.#options.port?.()) ?? KUBELET_PORT },
+      },
       nodeInfo: info,
       volumesInUse: inUse.length > 0 ? inUse : undefined,
       ...(images ? { images: nodeImages(images.list()) } : {}),

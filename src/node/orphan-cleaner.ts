@@ -1,6 +1,6 @@
 // Removes what is left on the node of pods that were deleted while no agent was here. Volumes of a
 // storage driver stay until it is there to take them away.
-import { mkdir, readdir, rm } from 'node:fs/promises';
+import { mkdir, readdir } from 'node:fs/promises';
 import type { Clock, Timer } from '../base/clock.ts';
 import { errorMessage } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
@@ -54,7 +54,7 @@ export class OrphanCleaner implements Runnable {
       if (isKnown(uid)) continue;
       try {
         await volumes.unmount(uid);
-        await rm(directories.pod(uid), { recursive: true, force: true });
+        await directories.remove(uid);
       } catch (error) {
         isLeft = true;
         logger.debug('a pod that is gone has volumes left', { uid, error: errorMessage(error) });

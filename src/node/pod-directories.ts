@@ -1,13 +1,17 @@
-// Where the agent keeps what belongs to a pod. Everything is below one directory a pod, so that
-// removing the pod is removing that directory.
+// Where the agent keeps what belongs to a pod. Everything is below one directory a pod, or is
+// linked from there.
 //   pods/<uid>/volumes/<volume>/            volumes made by the agent
-//   pods/<uid>/logs/<container>/<n>.log     log of attempt n
+//   pods/<uid>/logs/<container>/<n>.log     log of attempt n (see logs/node-logs.ts)
 //   pods/<uid>/containers/<container>/<n>   termination message of attempt n
-import { join } from 'node:path';
+import { readlink, rm } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
 
 export interface PodDirectories {
   readonly podsDirectory: string;
   pod(podUid: string): string;
+  logs(podUid: string): string;
+  /** With all that is in it. */
+  remove(podUid: string): Promise<void>;
   /** `container.attempt` counts from 0. */
   log(podUid: string, container: ContainerAttempt): string;
   terminationMessage(podUid: string, container: ContainerAttempt): string;
@@ -21,10 +25,17 @@ export interface ContainerAttempt {
 export function podDirectories(stateDir: string): PodDirectories {
   const podsDirectory = join(stateDir, 'pods');
   const pod = (podUid: string) => join(podsDirectory, podUid);
+  const logs = (podUid: string) => join(pod(podUid), 'logs');
   return {
     podsDirectory,
     pod,
-    log: (uid, { name, attempt }) => join(pod(uid), 'logs', name, `${attempt}.log`),
+    logs,
+    async remove(uid) {
+      const linked = await readlink(logs(uid)).catch(() => undefined);
+      const paths = [...(linked === undefined ? [] : [resolve(pod(uid), linked)]), pod(uid)];
+      for (const path of paths) await rm(path, { recursive: true, force: true });
+    },
+    log: (uid, { name, attempt }) => join(logs(uid), name, `${attempt}.log`),
     terminationMessage: (uid, { name, attempt }) =>
       join(pod(uid), 'containers', name, String(attempt)),
   };

@@ -128,7 +128,7 @@ export class PodRunner {
   async erase(pod: Pod): Promise<void> {
     const { runtime, directories } = this.#options;
     for (const { id } of this.#state.sandboxes(uidOf(pod))) await runtime.removePodSandbox(id);
-    await rm(directories.pod(uidOf(pod)), { recursive: true, force: true });
+    await directories.remove(uidOf(pod));
   }
 
   #facts(pod: Pod): PodFacts {
@@ -328,7 +328,7 @@ export class PodRunner {
     await stop.run().catch((error: unknown) => {
       logger.warn('container not stopped', { containerId, error: errorMessage(error) });
     });
-    const status = runtime.listContainers().find(({ id }) => id === containerId);
+    const status = runtime.findContainer(containerId);
     if (status !== undefined && status.state !== 'exited') await sleep(clock, STOP_RETRY_MS);
     this.#stops.delete(containerId);
     report({ type: 'stop-ended', containerId });

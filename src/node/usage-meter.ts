@@ -1,4 +1,4 @@
-// Measures what this node and the containers on it use, for metrics.k8s.io. Nothing runs by itself:
+// Measures what this node and the containers on it use, for monitoring. Nothing runs by itself:
 // whoever asks makes a measurement, and processor time is the mean since one that was made at least
 // ten seconds before, or since the start of the container or the machine.
 import type { StatsFs } from 'node:fs';
@@ -7,8 +7,14 @@ import os from 'node:os';
 import { steadyMs, type Clock } from '../base/clock.ts';
 import { errorMessage } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
-import type { NodeUsage, PodUsage, Usage, VolumeUsage } from '../base/node-connection.ts';
-import type { ContainerRuntime, ContainerStatus } from './runtime/runtime.ts';
+import type {
+  ContainerUsage,
+  NodeUsage,
+  PodUsage,
+  Usage,
+  VolumeUsage,
+} from '../base/node-connection.ts';
+import type { ContainerRuntime, ContainerStats, ContainerStatus } from './runtime/runtime.ts';
 
 /** Shorter windows say little about the use of processors. */
 const WINDOW_MS_MIN = 10_000;
@@ -48,6 +54,8 @@ const MACHINE = '';
 /** Remembers two earlier measurements; asking at the same time shares one. */
 export class UsageMeter {
   readonly #options: UsageMeterOptions;
+  /** By container id: the last figures, as they were read and as they were told. */
+  readonly #counted = new Map<string, Record<'read' | 'told', ContainerStats>>();
   #base: Samples = new Map();
   #latest: { readonly atMs: number; readonly samples: Samples } | undefined;
   #measuring: Promise<NodeUsage> | undefined;
@@ -80,6 +88,7 @@ export class UsageMeter {
       },
     );
     const pods = await this.#pods(samples);
+    for (const id of this.#counted.keys()) if (!samples.has(id)) this.#counted.delete(id);
     const usage = { node, pods };
     this.#last = { atMs: nowMs, usage };
     return usage;
@@ -95,7 +104,7 @@ export class UsageMeter {
       for (const container of containers) {
         if (container.sandboxId !== id) continue;
         const usage = await this.#container(samples, container);
-        if (usage) figures.push({ name: container.name, ...usage });
+        if (usage) figures.push(usage);
       }
       const claims = this.#options.claimsOf?.(uid) ?? [];
       const volumes = claims.length === 0 ? {} : { volumes: await this.#volumes(claims) };
@@ -118,18 +127,39 @@ export class UsageMeter {
   /** Undefined when it has ended meanwhile. */
   async #container(
     samples: Map<string, Sample>,
-    { id, startedAtMs }: ContainerStatus,
-  ): Promise<Usage | undefined> {
+    { id, name, startedAtMs }: ContainerStatus,
+  ): Promise<ContainerUsage | undefined> {
     const { runtime, clock, logger } = this.#options;
     // One container's figures take a moment: others get their turn in between.
     await new Promise<void>((resolve) => void setImmediate(resolve));
     try {
-      const stats = await runtime.containerStats(id);
-      return this.#figures(samples, { id, startedAtMs: startedAtMs ?? clock.now() }, stats);
+      const stats = this.#neverLess(id, await runtime.containerStats(id));
+      const usage = this.#figures(samples, { id, startedAtMs: startedAtMs ?? clock.now() }, stats);
+      return { name, id, ...usage, details: stats.details };
     } catch (error) {
       logger.debug('container not measured', { container: id, error: errorMessage(error) });
       return undefined;
     }
+  }
+
+  /** A sum over processes falls when one ends; Prometheus would take that for a new start. */
+  #neverLess(id: string, read: ContainerStats): ContainerStats {
+    const before = this.#counted.get(id);
+    const grown = (figure: (stats: ContainerStats) => number | undefined) => {
+      const [now = 0, last = 0, told = 0] = [read, before?.read, before?.told].map(
+        (stats) => stats && figure(stats),
+      );
+      return told + Math.max(now - last, 0);
+    };
+    const details = read.details && {
+      ...read.details,
+      readBytes: grown((stats) => stats.details?.readBytes),
+      writtenBytes: grown((stats) => stats.details?.writtenBytes),
+    };
+    const cpuNanoseconds = grown((stats) => stats.cpuNanoseconds);
+    const told = { ...read, cpuNanoseconds, ...(details && { details }) };
+    this.#counted.set(id, { read, told });
+    return told;
   }
 
   #figures(
@@ -142,7 +172,6 @@ export class UsageMeter {
     samples.set(id, { atMs: nowMs, cpuNanoseconds });
     const base = this.#base.get(id) ?? { atMs: nowMs - (atMs - startedAtMs), cpuNanoseconds: 0 };
     const windowMs = Math.max(Math.round(nowMs - base.atMs), 1);
-    // What ended processes used may be missing from the sum: it never counts backwards for us.
     const used = Math.max(cpuNanoseconds - base.cpuNanoseconds, 0);
     const cpuNanoCores = Math.round((used / windowMs) * MS_PER_SECOND);
     return { atMs, windowMs, cpuNanoCores, cpuNanoseconds, startedAtMs, memoryBytes };

@@ -33,6 +33,7 @@ const node: NodeConnection = {
   containerLogs: absent,
   attach: absent,
   usage: absent,
+  probes: () => [],
   storage: absent,
   exec: async () => {
     const stdin = new PassThrough();

@@ -120,6 +120,7 @@ function echoNode(running: Set<RemoteProcess>): NodeConnection {
     exec,
     attach: exec,
     usage: () => Promise.resolve({ node: USAGE, pods: [POD_USAGE] }),
+    probes: () => [],
     storage: () => Promise.resolve({ disk: DISK, memoryAvailableBytes: 4096, pods: [] }),
     dial: (): Promise<Duplex> => Promise.resolve(new PassThrough({ allowHalfOpen: false })),
   };

@@ -1,6 +1,6 @@
 // API servers of others behind this one: which there are, how they are asked, what they serve.
 import type { Runnable } from '../../base/runnable.ts';
-import { createRemoteApis, type RemoteApis } from './remote-apis.ts';
+import { createRemoteApis, type GroupVersions, type RemoteApis } from './remote-apis.ts';
 import { createRemoteClient } from './remote-client.ts';
 import type { RemoteClient, RemoteClientOptions } from './remote-client.ts';
 import { createRemoteDiscovery, type RemoteDiscovery } from './remote-discovery.ts';
@@ -12,9 +12,11 @@ export interface Aggregation extends Runnable {
   readonly discovery: RemoteDiscovery;
 }
 
-/** Does nothing before it is asked. */
-export function createAggregation(options: RemoteClientOptions): Aggregation {
-  const apis = createRemoteApis(options.store);
+/** Does nothing before it is asked. `standIns`: what this server answers while no other does. */
+export function createAggregation(
+  options: RemoteClientOptions & { readonly standIns?: GroupVersions },
+): Aggregation {
+  const apis = createRemoteApis(options.store, options.standIns);
   const client = createRemoteClient(options);
   return {
     apis,

@@ -16,6 +16,8 @@ export interface RemoteApi {
   readonly spec: APIServiceSpec;
   /** What the last check has found. */
   readonly isAvailable: boolean;
+  /** This server answers as long as the other one does not. */
+  readonly hasStandIn?: boolean;
 }
 
 export interface RemoteApis {
@@ -36,19 +38,23 @@ interface Served {
   readonly byGroupVersion: ReadonlyMap<string, RemoteApi>;
 }
 
-function servedBy(services: readonly APIService[]): Served {
+export type GroupVersions = readonly { readonly group: string; readonly version: string }[];
+
+function servedBy(services: readonly APIService[], standIns: GroupVersions): Served {
   const list = services.flatMap(({ metadata: { name = '' }, spec, status }): RemoteApi[] => {
     const { group = '', version = '' } = spec ?? {};
     if (!spec?.service || OURS.includes(group)) return [];
     const isAvailable = isConditionTrue(status?.conditions, 'Available');
-    return [{ name, group, version, spec, isAvailable }];
+    const hasStandIn = standIns.some((one) => one.group === group && one.version === version);
+    return [{ name, group, version, spec, isAvailable, hasStandIn }];
   });
-  return { list, byGroupVersion: new Map(list.map((api) => [groupVersion(api), api])) };
+  const asked = list.filter(({ isAvailable, hasStandIn }) => isAvailable || !hasStandIn);
+  return { list, byGroupVersion: new Map(asked.map((api) => [groupVersion(api), api])) };
 }
 
 /** Those of a store; it is read when they are first asked for. */
-export function createRemoteApis(store: Store): RemoteApis {
-  const current = derivedFrom(store, apiServices, servedBy);
+export function createRemoteApis(store: Store, standIns: GroupVersions = []): RemoteApis {
+  const current = derivedFrom(store, apiServices, (all) => servedBy(all, standIns));
   const find = (path: { group: string; version: string }) => {
     const { byGroupVersion } = current();
     // Asked with every request, and mostly there are none.

@@ -111,7 +111,9 @@ export function createRemoteDiscovery(options: {
   const listeners = new Set<() => void>();
   const current = () => {
     const now = apis.list();
-    if (now !== shown) versions = now.map(versionOf);
+    if (now !== shown) {
+      versions = now.map(versionOf).filter(({ api, isCurrent }) => isCurrent || !api.hasStandIn);
+    }
     shown = now;
     return versions;
   };

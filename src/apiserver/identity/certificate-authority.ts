@@ -115,14 +115,18 @@ function issue(
   return { certificate: buildCertificate(content, createPrivateKey(ca.key)), key };
 }
 
-/** The API server's certificate, for the given names and addresses. */
+/** A server's certificate, for the given names and addresses; by default the API server's. */
 export function issueServer(
   ca: KeyedCertificate,
-  { names, nowMs }: { names: readonly string[]; nowMs: number },
+  {
+    names,
+    nowMs,
+    subject: whose = 'kube-apiserver',
+  }: { names: readonly string[]; nowMs: number; subject?: string },
 ): KeyedCertificate {
   const dns = names.filter((name) => parseIp(name) === undefined);
   const addresses = names.map(parseIp).filter((address) => address !== undefined);
-  const subject = subjectName('kube-apiserver');
+  const subject = subjectName(whose);
   return issue(ca, {
     subject,
     usage: 'server auth',

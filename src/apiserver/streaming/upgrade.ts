@@ -29,9 +29,6 @@ export interface UpgradeContext {
   readonly track: (exchange: Exchange) => (running: LongRunning) => void;
 }
 
-const STREAMING_PATH = /\/(exec|attach|portforward)$/;
-const LOG_PATH = /\/pods\/[^/]+\/log$/;
-
 async function serve(
   dispatcher: Dispatcher,
   connection: Connection,
@@ -46,11 +43,6 @@ async function serve(
     return await send(connection.exchange, response.code, { body: response.body, headers: {} });
   }
   throw badRequest('this path offers no upgrade');
-}
-
-function offersUpgrade(exchange: Exchange): boolean {
-  const { path } = exchange;
-  return STREAMING_PATH.test(path) || (LOG_PATH.test(path) && isWebSocket({ exchange }));
 }
 
 /**
@@ -75,7 +67,7 @@ export function handleUpgrade(
     reply.detachSocket(socket as Socket);
   };
   const connection = { request, socket, head, exchange, release };
-  if (!offersUpgrade(exchange) || !dispatcher.isOwnResource(exchange)) {
+  if (!dispatcher.isUpgrade(exchange)) {
     // The watch itself is told of the server's end.
     const messages = () => acceptMessages(connection, { clock, track: () => {} });
     const acceptor = isWebSocket(connection) ? { acceptMessages: messages } : {};

@@ -1,6 +1,6 @@
 // What a container is started from: its image, or the machine's own files. Manifests of earlier
 // releases name any image and say with `command` which of the machine's programs to run: they work
-// as before.
+// as before. Where the machine lacks the program, they wait for their image as anywhere else.
 import type { Container } from '../../api/generated/types.ts';
 
 /** The name that asks for the machine's own files. */
@@ -14,6 +14,8 @@ export interface RootFacts {
   readonly isPresent: boolean;
   /** A container has run from an image of this name: from then on it is one. */
   readonly hasRun: boolean;
+  /** The machine's programs were tried for this container, and one was missing. */
+  readonly lacksProgram?: boolean;
   /** How the last pull for this start ended; undefined: there was none. */
   readonly pull: 'done' | 'missing' | 'unreachable' | 'failing' | 'name' | undefined;
 }
@@ -58,9 +60,9 @@ function afterFailure(
 
 /** The machine's programs, where the container says which of them it wants. */
 export function standIn(
-  { container, hasRun }: Pick<RootFacts, 'container' | 'hasRun'>,
+  { container, hasRun, lacksProgram }: Pick<RootFacts, 'container' | 'hasRun' | 'lacksProgram'>,
   because: string,
 ): RootChoice | undefined {
-  if ((container.command ?? []).length === 0 || hasRun) return undefined;
+  if ((container.command ?? []).length === 0 || hasRun || lacksProgram) return undefined;
   return { from: 'machine', because };
 }

@@ -10,7 +10,9 @@ const ENDED_CONTAINERS_KEPT = 2;
 export function withVolumes(actions: PodActions, snapshot: PodSnapshot): PodActions {
   const { volumes } = snapshot;
   if (volumes === undefined) return actions;
-  const isDue = volumes.isStale || steadyTime(snapshot) >= volumes.nextMs;
+  // A container that starts again, or after others, finds what has appeared since.
+  const startsLater = volumes.mounted && actions.start.length > 0 && snapshot.containers.length > 0;
+  const isDue = volumes.isStale || startsLater || steadyTime(snapshot) >= volumes.nextMs;
   const wakeAtMs = earliest(actions.wakeAtMs, isDue ? undefined : volumes.nextMs);
   const next = { ...actions, mountVolumes: isDue, wakeAtMs };
   return volumes.mounted ? next : { ...next, createSandbox: false, pull: [], start: [] };

@@ -1,6 +1,7 @@
 // Keeps the probe workers of all running containers and their results.
 import type { Container, Pod, Probe } from '../../api/generated/types.ts';
-import { uidOf } from '../../api/meta/object.ts';
+import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
+import type { ProbeCount } from '../../base/node-connection.ts';
 import type { ProbedContainer } from '../plan/decide-pod.ts';
 import type { ProbeResults } from '../plan/pod-snapshot.ts';
 import type { PodEvents } from '../pod-events.ts';
@@ -22,6 +23,7 @@ export interface ProbeManager {
   results(podUid: string): ReadonlyMap<string, ProbeResults>;
   /** Results known from before a restart of the agent, for a container that goes on running. */
   seed(podUid: string, containerId: string, results: Partial<ProbeResults>): void;
+  counts(): ProbeCount[];
   /** Stops all probes of the pod and forgets their results. */
   remove(podUid: string): void;
 }
@@ -35,6 +37,8 @@ export interface ProbeManagerOptions extends ProbeTools {
 interface Entry {
   readonly results: Record<ProbeKind, boolean | undefined>;
   readonly workers: Map<ProbeKind, ProbeWorker>;
+  /** By type and result. */
+  readonly counts: Map<string, ProbeCount>;
 }
 
 const TITLES: Record<ProbeKind, string> = {
@@ -57,7 +61,7 @@ export function createProbeManager(options: ProbeManagerOptions): ProbeManager {
     const containers = pods.get(podUid) ?? new Map<string, Entry>();
     pods.set(podUid, containers);
     const results = { startup: undefined, liveness: undefined, readiness: undefined };
-    const entry = containers.get(containerId) ?? { results, workers: new Map() };
+    const entry = containers.get(containerId) ?? { results, workers: new Map(), counts: new Map() };
     containers.set(containerId, entry);
     return entry;
   };
@@ -82,6 +86,10 @@ export function createProbeManager(options: ProbeManagerOptions): ProbeManager {
     seed(podUid, containerId, results) {
       Object.assign(entryOf(podUid, containerId).results, results);
     },
+    counts: () =>
+      [...pods.values()].flatMap((containers) =>
+        [...containers.values()].flatMap(({ counts }) => [...counts.values()]),
+      ),
     remove(podUid) {
       for (const entry of pods.get(podUid)?.values() ?? []) stopWorkers(entry, KINDS);
       pods.delete(podUid);
@@ -123,6 +131,13 @@ function startWorkers(input: StartInput): void {
   }
 }
 
+function countRun({ pod, probed, entry }: StartInput, type: string, result: ProbeCount['result']) {
+  const key = `${type} ${result}`;
+  const count = (entry.counts.get(key)?.count ?? 0) + 1;
+  const whose = { namespace: namespaceOf(pod), pod: nameOf(pod), podUid: uidOf(pod) };
+  entry.counts.set(key, { ...whose, container: probed.container.name, type, result, count });
+}
+
 function makeWorker(input: StartInput, kind: ProbeKind, probe: Probe): ProbeWorker {
   const { options, pod, probed, podIP, entry } = input;
   const { container, containerId, startedAtMs } = probed;
@@ -133,6 +148,7 @@ function makeWorker(input: StartInput, kind: ProbeKind, probe: Probe): ProbeWork
       clock: options.clock,
       startedAtMs,
       run: () => runProbe(options, { container, containerId, podIP }, probe),
+      onRun: (success) => countRun(input, TITLES[kind], success ? 'successful' : 'failed'),
       onFailure(output) {
         const message = `${TITLES[kind]} probe failed: ${output}`;
         options.events.about(pod, container.name).warning('Unhealthy', message);

@@ -16,6 +16,8 @@ export interface ProbeWorkerOptions {
   /** When the container started, in milliseconds since the epoch. */
   readonly startedAtMs: number;
   readonly run: () => Promise<ProbeOutcome>;
+  /** Told of each run that counts. */
+  readonly onRun?: (success: boolean) => void;
   /** A single run failed. */
   readonly onFailure: (output: string) => void;
   /** One succeeded, but not as it should. */
@@ -83,6 +85,7 @@ export class ProbeWorker {
   #record(outcome: ProbeOutcome): void {
     this.#count = this.#last === outcome.success ? this.#count + 1 : 1;
     this.#last = outcome.success;
+    this.#options.onRun?.(outcome.success);
     if (!outcome.success) this.#options.onFailure(outcome.output);
     else if (outcome.output !== '') this.#options.onWarning(outcome.output);
     this.#judge(outcome.success);

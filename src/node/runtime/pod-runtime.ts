@@ -9,6 +9,7 @@ import { sleep, steadyMs, type Clock } from '../../base/clock.ts';
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Random } from '../../base/random.ts';
+import { containerDetails } from './container-details.ts';
 import { Container, notStarted } from './container.ts';
 import type { OutputListener } from './container-log.ts';
 import { writeRecord } from './disk-record.ts';
@@ -30,6 +31,7 @@ import {
   podDirectory,
   readContainerRecord,
   readPodRecord,
+  shortId,
   recordStop,
   type ContainerRecord,
   type PodRecord,
@@ -53,7 +55,6 @@ import type { RuntimeDriver } from './runtime-driver.ts';
 
 /** Linux counts CPU time of processes in hundredths of a second (USER_HZ) on every architecture. */
 const NANOSECONDS_PER_TICK = 10_000_000;
-const ID_LENGTH = 12;
 /** Pipes and call lists of programs that enter containers. */
 const EXEC_DIRECTORY = 'x';
 /** A client sends its size at once, the terminal is there some milliseconds later. */
@@ -118,12 +119,15 @@ export class PodRuntime implements ContainerRuntime {
 
   async runPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
     const { clock } = this.#options;
+    const alive = () =>
+      this.listPodSandboxes().flatMap(({ id, ready }) => (ready ? this.#pod(id) : []));
+    const nodeNetwork = config.hostNetwork ? await this.#driver.nodeNetwork?.(alive()) : undefined;
     const inUse = [...this.#pods.values()].filter((pod) => pod.phase !== 'stopped');
     const addresses = new Set(inUse.map((pod) => pod.ip));
     const ip = this.#driver.allocateAddress(addresses, config.hostNetwork);
-    const id = this.#newId();
+    const id = shortId(this.#newId());
     mkdirSync(podDirectory(this.#options.stateDir, id), { mode: 0o711 });
-    this.#savePod({ id, config, ip, createdAtMs: clock.now(), phase: 'creating' });
+    this.#savePod({ id, config, ip, nodeNetwork, createdAtMs: clock.now(), phase: 'creating' });
     const pod = this.#pod(id);
     try {
       await this.#driver.setUpPod(pod);
@@ -161,6 +165,11 @@ export class PodRuntime implements ContainerRuntime {
       if (podUid === undefined || pod.config.uid === podUid) sandboxes.push(this.#sandbox(pod));
     }
     return sandboxes;
+  }
+
+  findPodSandbox(sandboxId: string): PodSandbox | undefined {
+    const pod = this.#pods.get(sandboxId);
+    return pod && this.#sandbox(pod);
   }
 
   async startContainer(sandboxId: string, config: ContainerConfig): Promise<ContainerStatus> {
@@ -257,6 +266,10 @@ export class PodRuntime implements ContainerRuntime {
     return wanted.map((container) => container.status());
   }
 
+  findContainer(containerId: string): ContainerStatus | undefined {
+    return this.#containers.get(containerId)?.status();
+  }
+
   ownFiles(containerId: string): string {
     return this.#container(containerId).dir;
   }
@@ -267,9 +280,13 @@ export class PodRuntime implements ContainerRuntime {
     const sum = (values: number[]) => values.reduce((total, value) => total + value, 0);
     const ticks = sum(pids.map((pid) => processStat(pid)?.cpuTicks ?? 0));
     const counted = this.#driver.cgroupMemoryBytes(container.record);
+    const { cgroups, config, sandboxId } = container.record;
+    const hasOwnNetwork = this.name === 'sandbox' && !this.#pod(sandboxId).config.hostNetwork;
+    const memoryLimitBytes = config.limits.memoryBytes;
     return {
       cpuNanoseconds: ticks * NANOSECONDS_PER_TICK,
       memoryBytes: counted ?? sum(pids.map(residentBytes)),
+      details: containerDetails({ pids, cgroups, memoryLimitBytes, hasOwnNetwork }),
     };
   }
 
@@ -414,8 +431,10 @@ export class PodRuntime implements ContainerRuntime {
     return join(this.#options.stateDir, EXEC_DIRECTORY, `calls-${++this.#callLists}`);
   }
 
+  /** Of 64 digits: collectors of logs know a container's file by that. */
   #newId(): string {
-    return this.#options.random.uuid().replaceAll('-', '').slice(0, ID_LENGTH);
+    const { random } = this.#options;
+    return (random.uuid() + random.uuid()).replaceAll('-', '');
   }
 
   #savePod(pod: PodRecord): void {

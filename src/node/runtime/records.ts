@@ -9,6 +9,8 @@ export interface PodRecord {
   readonly id: string;
   readonly config: PodSandboxConfig;
   readonly ip: string;
+  /** With `hostNetwork`, the file of its node's network; absent: it is in that of the server. */
+  readonly nodeNetwork?: string | undefined;
   readonly createdAtMs: number;
   /** `creating` after a crash means: half made, to be undone. */
   readonly phase: 'creating' | 'ready' | 'stopped';
@@ -58,6 +60,9 @@ export function recordOutcome(dir: string, outcome: Outcome): void {
   writeRecord(join(dir, 'outcome.json'), outcome);
 }
 
+/** Paths of sockets and names of devices have little room. */
+export const shortId = (id: string) => id.slice(0, 12);
+
 /** Directory of pod `id` under the runtime's state directory. */
 export function podDirectory(stateDir: string, id: string): string {
   return join(stateDir, 'p', id);
@@ -65,5 +70,5 @@ export function podDirectory(stateDir: string, id: string): string {
 
 /** Directory of container `id` under the runtime's state directory. */
 export function containerDirectory(stateDir: string, id: string): string {
-  return join(stateDir, 'c', id);
+  return join(stateDir, 'c', shortId(id));
 }

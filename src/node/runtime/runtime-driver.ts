@@ -17,6 +17,8 @@ export interface RuntimeDriver {
   start(): Promise<string>;
   /** An address for a new pod; `inUse` are those of the others. */
   allocateAddress(inUse: ReadonlySet<string>, hostNetwork: boolean): string;
+  /** See PodRecord; `others` are the pods that are there. */
+  nodeNetwork?(others: readonly PodRecord[]): Promise<string | undefined>;
   /** Makes the pod's namespaces and network. */
   setUpPod(pod: PodRecord): Promise<void>;
   /** Is its root another user than that of the machine? */

@@ -2,6 +2,7 @@
 // Container Runtime Interface. Implementations: sandbox/ (Linux namespaces), process/ (plain
 // processes). Both pass runtime-conformance.ts.
 import type { Duplex, Readable, Writable } from 'node:stream';
+import type { ContainerDetails } from '../../base/node-connection.ts';
 import type { Runnable } from '../../base/runnable.ts';
 
 /** What this runtime can do on this machine; each false one has a sentence in `notes`. */
@@ -192,6 +193,7 @@ export interface ContainerStats {
   /** CPU time used since start, in nanoseconds, and memory in use, in bytes. */
   readonly cpuNanoseconds: number;
   readonly memoryBytes: number;
+  readonly details?: ContainerDetails;
 }
 
 /** `removedFrom`: the pod sandbox of a container that is gone and must be started again. */
@@ -214,6 +216,7 @@ export interface ContainerRuntime extends Runnable {
   removePodSandbox(sandboxId: string): Promise<void>;
   /** Those of one pod, or all. */
   listPodSandboxes(podUid?: string): PodSandbox[];
+  findPodSandbox(sandboxId: string): PodSandbox | undefined;
 
   /**
    * Starts a container; resolves when its process runs (or has already ended). Throws
@@ -238,6 +241,7 @@ export interface ContainerRuntime extends Runnable {
   freezeContainer(containerId: string, isFrozen: boolean): Promise<void>;
   /** Those of one pod, or all. */
   listContainers(podUid?: string): ContainerStatus[];
+  findContainer(containerId: string): ContainerStatus | undefined;
   /** Directory of what a container has written outside of its volumes. */
   ownFiles(containerId: string): string;
   containerStats(containerId: string): Promise<ContainerStats>;

@@ -213,6 +213,14 @@ export class FakeRuntime implements ContainerRuntime {
     return all.filter(({ sandboxId }) => podUid === undefined || ids.has(sandboxId));
   }
 
+  findPodSandbox(sandboxId: string): PodSandbox | undefined {
+    return this.listPodSandboxes().find(({ id }) => id === sandboxId);
+  }
+
+  findContainer(containerId: string): ContainerStatus | undefined {
+    return this.listContainers().find(({ id }) => id === containerId);
+  }
+
   ownFiles(containerId: string): string {
     return `/no/such/container/${containerId}`;
   }

@@ -8,14 +8,13 @@ import { parseQuantity, quantityToNumber } from '../../api/meta/quantity.ts';
 import type { Clock } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';
 import type { Random } from '../../base/random.ts';
-import { pathOnMachine } from '../kubelet-directory.ts';
 import { inlineVolume, type CsiVolume } from '../plan/csi-volume.ts';
 import type { PodFacts } from '../plan/field-ref.ts';
 import { writeAtomically } from './atomic-writer.ts';
 import type { VolumeFiles } from './atomic-writer.ts';
 import { claimedDirectory, NO_CSI } from './claim.ts';
 import type { CsiVolumes } from '../csi/csi-volumes.ts';
-import { prepareHostPath } from './host-path.ts';
+import { placeOnNode } from './node-paths.ts';
 import type { ObjectReader } from './object-reader.ts';
 import { applyOwners, applyOwnership } from './ownership.ts';
 import type { Ownership } from './ownership.ts';
@@ -29,6 +28,8 @@ import { VolumeUsers } from './volume-users.ts';
 
 export interface MountedVolume {
   readonly hostPath: string;
+  /** By name, paths of the machine that are shown in it. */
+  readonly entries?: ReadonlyMap<string, string>;
   /** Of an image, instead. */
   readonly layers?: readonly string[];
   readonly readOnly: boolean;
@@ -186,10 +187,8 @@ async function mountDirectory(context: Context, volume: Volume): Promise<Mounted
     return { hostPath: '', layers, readOnly: true };
   }
   if (hostPath !== undefined) {
-    const { directory } = context.options;
-    const path = directory ? pathOnMachine(hostPath.path, directory) : hostPath.path;
-    await prepareHostPath(path, hostPath.type);
-    return { hostPath: path, readOnly: false };
+    const place = await placeOnNode(hostPath, context.options.directory);
+    return { ...place, readOnly: false };
   }
   const inline = inlineVolume(context.pod, volume);
   if (inline !== undefined) return mountInline(context, inline);

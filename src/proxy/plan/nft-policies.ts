@@ -15,6 +15,9 @@ export interface PolicyNetwork {
 const TABLE = 'ip ordinal-policies';
 const BRIDGE_TABLE = 'bridge ordinal-policies';
 
+/** Pods with `hostNetwork` have such an address, and no policy isolates them. */
+const IS_OF_A_NODE = '& 255.255.0.255 == 10.244.0.1';
+
 /** Safe to repeat. */
 const removal = (table: string) => `add table ${table}\ndelete table ${table}\n`;
 
@@ -38,6 +41,7 @@ export function nftPolicies(plan: PolicyPlan, network: PolicyNetwork): string {
   const first = [
     `iifname != "${network.bridge}" accept`,
     'ct state established,related accept',
+    `ip saddr ${IS_OF_A_NODE} accept`,
     ...(own.length > 0 ? [`ip saddr . ip daddr ${oneOf(own)} accept`] : []),
     'jump egress',
   ];
@@ -53,6 +57,7 @@ export function nftPolicies(plan: PolicyPlan, network: PolicyNetwork): string {
     input: first,
     forward: [
       ...first,
+      `ip daddr ${IS_OF_A_NODE} accept`,
       `ip daddr ${network.pods} jump ingress`,
       // A Service whose rules are still to come: the network process would carry it, as the node.
       `ip daddr ${network.services} ip daddr != ${oneOf(network.served)} drop`,

@@ -1,24 +1,25 @@
 // The proxy subresource of nodes: what a kubelet answers on its own port, as far as the agents of
-// ours know it. They have no such port; what they know is asked for, or read from the store.
+// ours know it. What they know is asked for, or read from the store.
 import { jsonText } from '../../../api/meta/exact-json.ts';
 import type { Node, Pod } from '../../../api/generated/types.ts';
+import { nameOf } from '../../../api/meta/object.ts';
+import { parseQuantity, quantityToNumber } from '../../../api/meta/quantity.ts';
 import { notFound, statusError } from '../../../api/meta/status-error.ts';
 import { nodes, pods } from '../../../api/resources.ts';
 import type { ApiResponse } from '../../api-request.ts';
-import type {
-  NodeConnection,
-  PodUsage,
-  Usage,
-  VolumeUsage,
-} from '../../../base/node-connection.ts';
+import { KUBELET_PORT, type NodeConnection } from '../../../base/node-connection.ts';
+import {
+  agentMetrics,
+  cadvisorMetrics,
+  probeMetrics,
+  resourceMetrics,
+} from '../../kubelet/node-metrics.ts';
+import { nodeSummary } from '../../kubelet/node-summary.ts';
 import { listObjects, requireObject } from '../../registry/object-store.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
 import { parseLogOptions } from './log.ts';
-import { nodeSummary } from './node-summary.ts';
 import { pathBehind, splitProxyName } from './proxy.ts';
 
-const NANOS_PER_SECOND = 1e9;
-const KUBELET_PORT = '10250';
 const TEXT = 'text/plain; charset=utf-8';
 const PROMETHEUS = 'text/plain; version=0.0.4; charset=utf-8';
 
@@ -45,9 +46,10 @@ const ANSWERS: ReadonlyMap<string, Answer> = new Map<string, Answer>([
     '/stats/summary',
     async (question) => json(await nodeSummary({ ...question, pods: podsOf(question) })),
   ],
-  ['/metrics', async ({ agent, node }) => plain(await agentMetrics(agent, node), PROMETHEUS)],
-  ['/metrics/resource', async ({ agent }) => plain(await resourceMetrics(agent), PROMETHEUS)],
-  ['/metrics/cadvisor', async ({ agent }) => plain(await resourceMetrics(agent), PROMETHEUS)],
+  ['/metrics', async ({ agent, node }) => figures(agentMetrics(await agent.usage(), nameOf(node)))],
+  ['/metrics/resource', async ({ agent }) => figures(resourceMetrics(await agent.usage()))],
+  ['/metrics/cadvisor', async (question) => figures(await containerMetrics(question))],
+  ['/metrics/probes', ({ agent }) => figures(probeMetrics(agent.probes()))],
 ]);
 
 /** Throws 400, 404, 405 and 503. */
@@ -58,7 +60,8 @@ export async function handleNodeProxy(
   const { name, port } = splitProxyName(info.name);
   const target = { resource: nodes, namespace: '', name };
   const node = requireObject<Node>(context.store, target).object;
-  if (port !== '' && port !== KUBELET_PORT) {
+  const own = node.status?.daemonEndpoints?.kubeletEndpoint?.Port;
+  if (port !== '' && port !== `${KUBELET_PORT}` && port !== `${own}`) {
     throw statusError('ServiceUnavailable', `node "${name}" offers no port but ${KUBELET_PORT}`);
   }
   const agent = context.dialNode(name);
@@ -75,6 +78,8 @@ export async function handleNodeProxy(
 function plain(body: string, contentType = TEXT, code = 200): ApiResponse {
   return { kind: 'plain', code, contentType, body };
 }
+
+const figures = (text: string) => plain(text, PROMETHEUS);
 
 function json(value: object): ApiResponse {
   return plain(jsonText(value), 'application/json');
@@ -112,81 +117,11 @@ async function logs(question: Question, parts: readonly string[]): Promise<ApiRe
   return { kind: 'stream', code: 200, contentType: TEXT, stream };
 }
 
-/** What the kubelet says at /metrics/resource, for whoever measures as metrics-server does. */
-async function resourceMetrics(agent: NodeConnection): Promise<string> {
-  const { node, pods: measured } = await agent.usage();
-  const lines: string[] = [];
-  const family = (name: string, type: 'counter' | 'gauge') => {
-    lines.push(`# TYPE ${name} ${type}`);
-    return (labels: Readonly<Record<string, string>>, value: number, atMs: number) => {
-      const text = Object.entries(labels).map(([key, label]) => `${key}="${label}"`);
-      const shown = text.length === 0 ? '' : `{${text.join(',')}}`;
-      lines.push(`${name}${shown} ${value} ${Math.round(atMs)}`);
-    };
-  };
-  const containers = measured.flatMap((pod) =>
-    pod.containers.map((usage) => {
-      const labels = { container: usage.name, namespace: pod.namespace, pod: pod.name };
-      return { labels, usage };
-    }),
+async function containerMetrics(question: Question): Promise<string> {
+  const { cpu = '0', memory = '0' } = question.node.status?.capacity ?? {};
+  const [cores = 0, memoryBytes = 0] = [cpu, memory].map((one) =>
+    quantityToNumber(parseQuantity(one)),
   );
-  const seconds = ({ cpuNanoseconds }: Usage) => cpuNanoseconds / NANOS_PER_SECOND;
-  const containerCpu = family('container_cpu_usage_seconds_total', 'counter');
-  for (const { labels, usage } of containers) containerCpu(labels, seconds(usage), usage.atMs);
-  const containerMemory = family('container_memory_working_set_bytes', 'gauge');
-  for (const { labels, usage } of containers)
-    containerMemory(labels, usage.memoryBytes, usage.atMs);
-  const containerStart = family('container_start_time_seconds', 'gauge');
-  for (const { labels, usage } of containers) {
-    containerStart(labels, usage.startedAtMs / 1000, usage.atMs);
-  }
-  family('node_cpu_usage_seconds_total', 'counter')({}, seconds(node), node.atMs);
-  family('node_memory_working_set_bytes', 'gauge')({}, node.memoryBytes, node.atMs);
-  family('resource_scrape_error', 'gauge')({}, 0, node.atMs);
-  return `${lines.join('\n')}\n`;
-}
-
-/** The few of a kubelet's own figures that an agent has. */
-async function agentMetrics(agent: NodeConnection, node: Node): Promise<string> {
-  const { pods: measured } = await agent.usage();
-  const running = measured.reduce((total, { containers }) => total + containers.length, 0);
-  return [
-    '# TYPE kubelet_node_name gauge',
-    `kubelet_node_name{node="${node.metadata.name ?? ''}"} 1`,
-    '# TYPE kubelet_running_pods gauge',
-    `kubelet_running_pods ${measured.length}`,
-    '# TYPE kubelet_running_containers gauge',
-    `kubelet_running_containers{container_state="running"} ${running}`,
-    ...volumeMetrics(measured),
-    '',
-  ].join('\n');
-}
-
-/** How full claims are, by the names that dashboards and alerts look for. */
-function volumeMetrics(measured: readonly PodUsage[]): string[] {
-  // Pods that share a claim tell the same.
-  const claims = new Map(
-    measured.flatMap(({ namespace, volumes = [] }) =>
-      volumes.map((volume) => {
-        const labels = `namespace="${namespace}",persistentvolumeclaim="${volume.claim}"`;
-        return [labels, volume] as const;
-      }),
-    ),
-  );
-  const family = (name: string, value: (volume: VolumeUsage) => number) => [
-    `# TYPE kubelet_volume_stats_${name} gauge`,
-    ...Array.from(
-      claims,
-      ([labels, volume]) => `kubelet_volume_stats_${name}{${labels}} ${value(volume)}`,
-    ),
-  ];
-  if (claims.size === 0) return [];
-  return [
-    ...family('available_bytes', ({ availableBytes }) => availableBytes),
-    ...family('capacity_bytes', ({ capacityBytes }) => capacityBytes),
-    ...family('inodes', ({ inodes }) => inodes),
-    ...family('inodes_free', ({ inodesFree }) => inodesFree),
-    ...family('inodes_used', ({ inodes, inodesFree }) => inodes - inodesFree),
-    ...family('used_bytes', ({ usedBytes }) => usedBytes),
-  ];
+  const usage = await question.agent.usage();
+  return cadvisorMetrics(usage, { known: podsOf(question), cores, memoryBytes });
 }

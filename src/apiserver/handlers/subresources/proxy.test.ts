@@ -50,6 +50,7 @@ const node: NodeConnection = {
         },
       ],
     }),
+  probes: () => [],
   storage: async () => ({
     disk: { capacityBytes: 1000, availableBytes: 600, inodes: 10, inodesFree: 4 },
     memoryAvailableBytes: 5000,

@@ -29,6 +29,7 @@ const node: NodeConnection = {
   exec: absent,
   attach: absent,
   usage: absent,
+  probes: () => [],
   storage: absent,
   dial: async (_, port) => {
     const socket = connect(port, '127.0.0.1');

@@ -33,6 +33,7 @@ const node: NodeConnection = {
   attach: (address, request) => node.exec(address, { ...request, command: [] }),
   dial: async () => new PassThrough(),
   usage: () => Promise.reject(new Error('not asked here')),
+  probes: () => [],
   storage: () => Promise.reject(new Error('not asked here')),
 };
 

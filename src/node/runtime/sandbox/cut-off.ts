@@ -5,30 +5,28 @@ import { OrdinalError } from '../../../base/errors.ts';
 import {
   BRIDGE_NAME,
   GATEWAY_ADDRESS,
-  nodeAddress,
   nodePodNetwork,
   podAddress,
   POD_NETWORK_PREFIX_LENGTH,
   SERVICE_NETWORK,
 } from '../cluster-network.ts';
 import type { CommandRunner } from '../command-runner.ts';
+import { RULES, RULES_BEFORE_LOCAL } from './routing-rules.ts';
 
-/** Where the rules for all that is not cut off begin. */
-const USUAL = 100;
+const USUAL = RULES.usual;
 /** A table of routes by which packets go to a neighbour that is not there. */
 const NOWHERE = { table: 20, address: '10.244.255.254', mac: '02:6f:72:64:00:05' } as const;
 
 /**
  * From this address the node's own agent goes on reaching its pods. Node 0 shares its usual one
- * with the rest of the machine, which is cut off from them.
+ * with the rest of the machine, which is cut off from them, and others with their own network.
  */
 export function agentAddress(nodeIndex: number): string {
-  return nodeIndex === 0 ? podAddress(0, 255) : nodeAddress(nodeIndex);
+  return podAddress(nodeIndex, 255);
 }
 
-/** Once for all nodes: the first rule takes what is meant for the machine, whoever sent it. */
-const PREPARE = `rule add pref ${USUAL} lookup local
-rule del pref 0
+/** Once for all nodes. */
+const PREPARE = `${RULES_BEFORE_LOCAL}
 neigh replace ${NOWHERE.address} lladdr ${NOWHERE.mac} nud permanent dev ${BRIDGE_NAME}
 route replace default via ${NOWHERE.address} dev ${BRIDGE_NAME} onlink table ${NOWHERE.table}`;
 

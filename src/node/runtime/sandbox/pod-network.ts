@@ -15,6 +15,11 @@ const podDir = ({ id }: PodRecord) => `${PODS_MOUNT}/${id}`;
 
 /** Files under which the pod's namespaces can be entered. */
 export function podNamespaces(pod: PodRecord): { net?: string; uts: string; ipc: string } {
+  return { ...ownNamespaces(pod), ...(pod.nodeNetwork && { net: pod.nodeNetwork }) };
+}
+
+/** Those that come and go with it. */
+function ownNamespaces(pod: PodRecord): { net?: string; uts: string; ipc: string } {
   const dir = podDir(pod);
   const own = { uts: `${dir}/uts`, ipc: `${dir}/ipc` };
   return pod.config.hostNetwork ? own : { ...own, net: `/run/netns/${pod.id}` };
@@ -73,7 +78,7 @@ function creation(pod: PodRecord): CallList {
   }
   mountSharedMemory(list, pod);
   const outside = openNetlink(list, PROTOCOL.route);
-  const files = Object.entries(podNamespaces(pod));
+  const files = Object.entries(ownNamespaces(pod));
   list.call('unshare', [CLONE.NEWUTS | CLONE.NEWIPC | (config.hostNetwork ? 0 : CLONE.NEWNET)]);
   for (const [kind, file] of files) {
     close(list, open(list, file, OPEN.RDONLY | OPEN.CREAT));
@@ -115,7 +120,7 @@ function removal(pod: PodRecord): CallList {
   const list = new CallList({ errors: 2 });
   list.call('umount2', [list.text(podSharedMemory(pod)), MNT_DETACH], { onError: 'continue' });
   const users = pod.config.ownUsers ? [`${podDir(pod)}/user`] : [];
-  for (const file of [...Object.values(podNamespaces(pod)), ...users]) {
+  for (const file of [...Object.values(ownNamespaces(pod)), ...users]) {
     list.call('umount2', [list.text(file), MNT_DETACH], { onError: 'continue' });
     list.call('unlinkat', [AT_FDCWD, list.text(file), 0], { onError: 'continue' });
   }

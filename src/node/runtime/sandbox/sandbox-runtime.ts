@@ -2,6 +2,7 @@
 // The same for root and for an ordinary user; what differs is in SandboxAbilities.
 import { readlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { errorMessage } from '../../../base/errors.ts';
 import { addressPool } from '../address-pool.ts';
 import {
   BRIDGE_NAME,
@@ -39,6 +40,7 @@ import { findExecutable } from '../find-executable.ts';
 import { hideFiles } from './hidden-files.ts';
 import { identityFiles } from './identity-files.ts';
 import { changeRoot, mountAll, shareMounts } from './mount-calls.ts';
+import { ensureNodeNetwork } from './node-network.ts';
 import { podDialers } from './pod-dialer.ts';
 import { becomePodRoot, createOwnUsers, firstUser, usersFile } from './own-users.ts';
 import {
@@ -96,12 +98,13 @@ function sandboxDriver(options: SandboxRuntimeOptions): RuntimeDriver {
     },
     allocateAddress: (inUse, hostNetwork) =>
       hostNetwork ? nodeAddress(nodeIndex) : podAddresses(inUse),
+    nodeNetwork: nodeNetworkOf(options, runner),
     setUpPod: (pod) => setUpPod(options, toolsFor(pod), pod),
     hasOwnUsers: (pod) => abilities.rootless || firstUser(pod) !== undefined,
     tearDownPod: async (pod) => {
       const pause = pauseProcess(stateDir, pod);
       if (pause) sendSignal(pause.pid, 'SIGKILL');
-      dialers.close(podNamespaces(pod).net ?? '');
+      if (!pod.config.hostNetwork) dialers.close(podNamespaces(pod).net ?? '');
       await removePodNamespaces(toolsFor(pod), pod);
     },
     dial: (pod, port) => {
@@ -137,6 +140,20 @@ function sandboxDriver(options: SandboxRuntimeOptions): RuntimeDriver {
     rootPath: ({ pid }) => `/proc/${pid}/root`,
     containerPids: (_container, { pid }) => pidsBeside(pid),
     cgroupMemoryBytes: ({ cgroups }) => memoryInUse(cgroups),
+  };
+}
+
+/** The first node has that of the server. So have others where the kernel can give them none. */
+function nodeNetworkOf({ nodeIndex, logger }: SandboxRuntimeOptions, runner: CommandRunner) {
+  let made: Promise<string | undefined> | undefined;
+  return async (others: readonly PodRecord[]) => {
+    // Those of earlier releases would lose their address.
+    const isShared = others.some(({ config, nodeNetwork }) => config.hostNetwork && !nodeNetwork);
+    if (nodeIndex === 0 || isShared) return undefined;
+    return await (made ??= ensureNodeNetwork(runner, nodeIndex).catch((error: unknown) => {
+      logger.warn('pods with hostNetwork share their ports', { error: errorMessage(error) });
+      return (made = undefined);
+    }));
   };
 }
 
