@@ -48,6 +48,16 @@ describe('usage of containers', () => {
     expect(await figures()).toMatchObject({ windowMs: 25_000 });
   });
 
+  test('processor time never falls when a process ends', async () => {
+    const told = [];
+    for (const seconds of [5, 2, 3]) {
+      clock.advance(1000);
+      cpuNanoseconds = seconds * SECOND_NS;
+      told.push((await figures())?.cpuNanoseconds);
+    }
+    expect(told).toEqual([5, 5, 6].map((seconds) => seconds * SECOND_NS));
+  });
+
   test('are measured once a second at most, and once for all who ask together', async () => {
     clock.advance(2000);
     const [one, other] = await Promise.all([meter.usage(), meter.usage()]);

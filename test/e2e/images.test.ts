@@ -159,6 +159,14 @@ describeUnless(noPods ?? refusal, 'pods of images', () => {
     await server.kubectl('delete', 'pod', 'host', 'lacks', 'lacks-too', '--wait=false');
   });
 
+  test('a missing image whose program the machine lacks, too: ImagePullBackOff', async () => {
+    await run('direct', container('helper:1', { command: ['/tell.sh'] }));
+    await run('by-shell', container('helper:1', { command: ['sh', '-c', 'exec /tell.sh'] }));
+    await untilWaiting('direct', 'ImagePullBackOff');
+    await untilWaiting('by-shell', 'ImagePullBackOff');
+    await server.kubectl('delete', 'pod', 'direct', 'by-shell', '--wait=false');
+  });
+
   test('the example of version 0.1.0, without a network', async () => {
     const example = fileURLToPath(new URL('web-0.1.0.yaml', import.meta.url));
     await server.apply(readFileSync(example, 'utf8'));
