@@ -6,6 +6,8 @@ export { operatorManifests, type ManifestOptions } from './operator/operator-man
 export { controllerFor, watching, type ControllerForOptions } from './operator/controller-for.ts';
 export type { OperatorContext, ReconcileContext } from './operator/reconcile-context.ts';
 export { webhookFor, type Webhook, type WebhookOptions } from './operator/webhooks/webhook-for.ts';
+export { runOperator } from './cmd/operator/run-operator.ts';
+export { writeProgramImage, type ProgramImage } from './host/image/program-image.ts';
 export { connectToPod, type PodPort } from './client/connect-to-pod.ts';
 export { openCluster } from './host/cluster/open-cluster.ts';
 export type { ClusterOptions, OpenCluster } from './client/open-cluster.ts';

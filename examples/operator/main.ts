@@ -1,5 +1,5 @@
-// Runs the operator against the cluster of kubectl, or in a pod against its own.
-import { openCluster } from 'ordinalset';
-import { createRedisOperator } from './operator.ts';
+// Runs the operator against the cluster of kubectl, or prints its manifests: see `--help`.
+import { runOperator } from 'ordinalset';
+import { redisOperator } from './operator.ts';
 
-await createRedisOperator(openCluster().client).run();
+await runOperator(redisOperator);

@@ -2,49 +2,52 @@
 // which the others copy. It says when all are in step, and ends them in good order.
 import {
   controllerFor,
-  controllerReference,
-  createOperator,
-  defineResource,
+  defineCustomKind,
+  defineOperator,
+  field,
   services,
   setCondition,
   statefulSets,
-  type Client,
-  type Condition,
-  type KubernetesObject,
-  type Operator,
-  type OperatorContext,
-  type StatefulSet,
+  type ObjectOf,
+  type ReconcileContext,
+  type StatefulSetSpec,
 } from 'ordinalset';
 
-export interface Redis extends KubernetesObject {
-  spec: { replicas: number; image: string };
-  status?: { readyReplicas: number; conditions: readonly Condition[] };
-}
-
-export const redises = defineResource<Redis>({
+export const redises = defineCustomKind({
   group: 'example.com',
   version: 'v1',
   kind: 'Redis',
   plural: 'redises',
+  spec: field.object({
+    replicas: field.integer({ minimum: 1, default: 3 }),
+    image: field.string({ default: 'redis:8' }),
+  }),
+  status: field.object({ readyReplicas: field.integer(), conditions: field.conditions() }),
+  columns: [
+    { name: 'Ready', type: 'string', jsonPath: '.status.conditions[?(@.type=="Ready")].status' },
+    { name: 'Members', type: 'integer', jsonPath: '.status.readyReplicas' },
+  ],
 });
 
-const apply = { fieldManager: 'redis-operator', force: true };
+type Redis = ObjectOf<typeof redises>;
+type Context = ReconcileContext<Redis>;
 
-export function createRedisOperator(client: Client): Operator {
-  const controller = controllerFor(redises, {
-    owns: [statefulSets, services],
-    reconcile,
-    finalizers: { 'example.com/redis': end },
-  });
-  return createOperator({ name: 'redis-operator', client, controllers: [controller] });
-}
+export const redisOperator = defineOperator({
+  name: 'redis-operator',
+  kinds: [redises],
+  controllers: [
+    controllerFor(redises, {
+      owns: [statefulSets, services],
+      reconcile,
+      finalizers: { 'example.com/redis': end },
+    }),
+  ],
+});
 
-async function reconcile(redis: Redis, { client, recorder }: OperatorContext): Promise<void> {
-  const { name = '' } = redis.metadata;
-  const spec = { clusterIP: 'None', selector: { redis: name }, ports: [{ port: 6379 }] };
-  const service = { apiVersion: 'v1', kind: 'Service', metadata: owned(redis), spec };
-  await client.resource(services).apply(service, apply);
-  const set = await client.resource(statefulSets).apply(setFor(redis, redis.spec.replicas), apply);
+async function reconcile(redis: Redis, { own, writeStatus, recorder }: Context): Promise<void> {
+  const selector = { redis: redis.metadata.name ?? '' };
+  await own(services, { spec: { clusterIP: 'None', selector, ports: [{ port: 6379 }] } });
+  const set = await own(statefulSets, setFor(redis, redis.spec.replicas));
 
   const readyReplicas = set.status?.readyReplicas ?? 0;
   const isReady = readyReplicas === redis.spec.replicas;
@@ -52,23 +55,17 @@ async function reconcile(redis: Redis, { client, recorder }: OperatorContext): P
   const message = `${readyReplicas} of ${redis.spec.replicas} members are ready`;
   const before = redis.status?.conditions;
   const conditions = setCondition(before, { type: 'Ready', status, reason, message }, new Date());
-  if (conditions === before) return;
-  await client.resource(redises).updateStatus({ ...redis, status: { readyReplicas, conditions } });
-  if (isReady) recorder.event(redis, 'Normal', { reason, message });
+  await writeStatus({ readyReplicas, conditions });
+  if (isReady && conditions !== before) recorder.event(redis, 'Normal', { reason, message });
 }
 
 /** A set that is deleted ends all pods at once. Scaled down, the primary goes last. */
-async function end(redis: Redis, { client }: OperatorContext): Promise<boolean> {
-  const { metadata, status } = await client.resource(statefulSets).apply(setFor(redis, 0), apply);
+async function end(redis: Redis, { own }: Context): Promise<boolean> {
+  const { metadata, status } = await own(statefulSets, setFor(redis, 0));
   return status?.replicas === 0 && status.observedGeneration === metadata.generation;
 }
 
-function owned(redis: Redis) {
-  const { name = '', namespace = '' } = redis.metadata;
-  return { name, namespace, ownerReferences: [controllerReference(redis)] };
-}
-
-function setFor(redis: Redis, replicas: number): StatefulSet {
+function setFor(redis: Redis, replicas: number): { spec: StatefulSetSpec } {
   const { name = '' } = redis.metadata;
   const labels = { redis: name };
   const copy = `--replicaof ${name}-0.${name} 6379`;
@@ -85,9 +82,6 @@ function setFor(redis: Redis, replicas: number): StatefulSet {
   const resources = { requests: { storage: '1Gi' } };
   const claim = { metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'], resources } };
   return {
-    apiVersion: 'apps/v1',
-    kind: 'StatefulSet',
-    metadata: owned(redis),
     spec: {
       replicas,
       serviceName: name,

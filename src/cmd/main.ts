@@ -20,6 +20,7 @@ import { learnCommand } from './commands/learn.ts';
 import { logsCommand } from './commands/logs.ts';
 import { lsCommand } from './commands/ls.ts';
 import { mendCommand } from './commands/mend.ts';
+import { operatorCommand } from './commands/operator.ts';
 import { planCommand } from './commands/plan.ts';
 import { restoreCommand } from './commands/restore.ts';
 import { runCommand } from './commands/run.ts';
@@ -49,6 +50,7 @@ export function main(): Promise<void> {
     mendCommand(),
     adoptCommand(),
     installCommand(),
+    operatorCommand(),
     imageCommand(),
     exampleCommand(),
     learnCommand(),

@@ -32,7 +32,7 @@ type Place = Pick<ManifestOptions, 'namespace' | 'namespaces'>;
 const METRICS_PORT = 8080;
 const RBAC = 'rbac.authorization.k8s.io';
 const NOBODY = 65_532;
-const RESOURCES = { requests: { cpu: '50m', memory: '128Mi' } };
+export const RESOURCES = { requests: { cpu: '50m', memory: '128Mi' } };
 
 /** Definitions, rights, webhooks and the Deployment, in an order in which they can be applied. */
 export function operatorManifests(
@@ -50,8 +50,8 @@ export function operatorManifests(
     ...definitions,
     ...rightsObjects(operator, options),
     ...(hasWebhooks(operator) ? webhookServing(operator, options) : []),
-    deployment(operator, options),
     ...webhookConfigurations(operator, callee).map(({ object }) => object),
+    deployment(operator, options),
   ];
 }
 

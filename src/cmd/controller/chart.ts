@@ -1,36 +1,21 @@
 // `ordinal install --chart`: the same objects as a chart for helm. Where the manifests have a
 // value, its templates have an action.
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
 import { ordinalSetDefinition } from '../../api/ordinal/ordinalset-definition.ts';
-import { OrdinalError } from '../../base/errors.ts';
+import { writeNewFolder } from '../operator/new-folder.ts';
 import { engineObjects, manifest, RESOURCES, type InstallOptions } from './install.ts';
 import { word } from '../pasteable.ts';
 import { VERSION } from '../../base/version.ts';
 
+export const CHART_FOLDER = {
+  code: 'ORD_CHART',
+  action: 'name a new folder; values that you have changed belong in a file of your own',
+};
+
 /** The result says how to go on. Throws OrdinalError `ORD_CHART` where something is there. */
 export function writeChart(folder: string, options: InstallOptions): string {
-  assertEmpty(folder);
-  for (const [name, text] of Object.entries(chartFiles(options))) {
-    const path = join(folder, name);
-    mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, text);
-  }
+  writeNewFolder(folder, chartFiles(options), CHART_FOLDER);
   const where = `--namespace ${word(options.namespace)} --create-namespace`;
   return `helm install ordinal ${word(/^[./]/.test(folder) ? folder : `./${folder}`)} ${where}\n`;
-}
-
-function assertEmpty(folder: string): void {
-  let names: string[] = [];
-  try {
-    names = readdirSync(folder);
-  } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return;
-    throw new OrdinalError('ORD_CHART', `${folder} is no folder that can be read`, { cause });
-  }
-  if (names.length === 0) return;
-  const action = 'name a new folder; values that you have changed belong in a file of your own';
-  throw new OrdinalError('ORD_CHART', `${folder} is not empty`, { action });
 }
 
 /** By their names in the chart. */

@@ -23,6 +23,11 @@ export interface Callee {
   readonly namespaces: readonly string[];
 }
 
+interface Entry {
+  readonly name: string;
+  readonly clientConfig: AdmissionregistrationV1WebhookClientConfig;
+}
+
 export const CONVERT_PATH = '/convert';
 
 export function pathOf(step: Step, { resource }: Webhook, index: number): string {
@@ -45,7 +50,7 @@ export function conversionOf(callee: Callee): CustomResourceConversion {
 export function webhookConfigurations(
   { webhooks = [] }: OperatorDefinition,
   callee: Callee,
-): { resource: ResourceDefinition; object: KubernetesObject }[] {
+): { resource: ResourceDefinition; object: KubernetesObject & { webhooks: Entry[] } }[] {
   const steps = [
     ['mutate', mutatingWebhooks],
     ['validate', validatingWebhooks],
@@ -67,7 +72,7 @@ export function webhookConfigurations(
 function entryOf(
   webhook: Webhook,
   { step, index, callee }: { step: Step; index: number; callee: Callee },
-): object {
+): Entry & Record<string, unknown> {
   const { resource, operations = ['CREATE', 'UPDATE'], matchLabels } = webhook;
   const path = pathOf(step, webhook, index);
   const rule = {

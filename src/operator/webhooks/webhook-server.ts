@@ -129,7 +129,13 @@ class WebhookServer {
     const trusting = { ...callee, trusted: all.map(({ certificate }) => certificate).join('') };
     const apply = { fieldManager: this.#operator.name, force: true };
     for (const { resource, object } of webhookConfigurations(this.#operator, trusting)) {
-      await this.#client.resource(resource).apply(object, apply);
+      // In a cluster all but the certificates is the manifests': helm must be free to change it.
+      const webhooks = object.webhooks.map(({ name, clientConfig: { caBundle } }) => ({
+        name,
+        clientConfig: { caBundle },
+      }));
+      const ours = 'url' in callee.at ? object : { ...object, webhooks };
+      await this.#client.resource(resource).apply(ours, apply);
     }
     const value = conversionOf(trusting);
     const patch = { type: 'json', body: [{ op: 'add', path: '/spec/conversion', value }] } as const;

@@ -1,0 +1,13 @@
+# For whoever has a container engine. `node dist/main.js image` needs none, but Linux.
+FROM node:22-slim AS build
+WORKDIR /app
+COPY . .
+RUN npm install && npm run build && npm prune --omit=dev
+
+FROM node:22-slim
+WORKDIR /app
+COPY --from=build /app/package.json ./
+COPY --from=build /app/node_modules node_modules
+COPY --from=build /app/dist dist
+USER 65532:65532
+ENTRYPOINT ["node", "dist/main.js"]

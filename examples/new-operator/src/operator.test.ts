@@ -1,0 +1,52 @@
+// The rules without a server, the operator against a control plane, and with real members.
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import { isConditionTrue, statefulSets } from 'ordinalset';
+import { admit, startControlPlane, startOperator, waitFor } from 'ordinalset/testing';
+import type { ControlPlane, ControlPlaneOptions } from 'ordinalset/testing';
+import { kind } from './kind.ts';
+import { operator } from './operator.ts';
+
+/** The operator has the rights of its manifests only: the test fails if it needs more. */
+async function start(context: TestContext, options?: ControlPlaneOptions): Promise<ControlPlane> {
+  const plane = await startControlPlane(options);
+  const started = startOperator(plane, operator);
+  context.after(async () => {
+    try {
+      await (await started).stop();
+    } finally {
+      await plane.stop();
+    }
+  });
+  await started;
+  return plane;
+}
+
+await test('the kind has defaults and rules', async () => {
+  assert.equal((await admit(kind, { spec: {} })).spec.replicas, 3);
+  await assert.rejects(admit(kind, { spec: { storage: '2Gi' } }, { spec: {} }), /keeps the size/);
+});
+
+await test('makes a set of what it admits', async (context) => {
+  const plane = await start(context);
+  const api = plane.client.resource(kind);
+  await assert.rejects(api.create(kind.object({ name: 'a' }, { image: 'a:latest' })), /version/);
+  await api.create(kind.object({ name: 'a' }, { replicas: 5 }));
+  await waitFor(plane, {
+    resource: statefulSets,
+    name: 'a',
+    until: (set) => set?.spec?.replicas === 5,
+  });
+});
+
+await test('members become ready', { skip: process.platform !== 'linux' }, async (context) => {
+  // `host`: the members run this machine's `sh`. Without it their image is pulled.
+  const plane = await start(context, { nodes: 1, images: 'host' });
+  await plane.client.resource(kind).create(kind.object({ name: 'a' }, { replicas: 2 }));
+  await waitFor(plane, {
+    resource: kind,
+    name: 'a',
+    until: (object) => isConditionTrue(object?.status?.conditions, 'Ready'),
+    timeoutMs: 90_000,
+  });
+});

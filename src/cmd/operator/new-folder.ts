@@ -1,0 +1,26 @@
+// Writes files into a folder that has nothing to lose.
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { OrdinalError, systemErrorCode } from '../../base/errors.ts';
+
+/** Throws OrdinalError with the given code and advice where something is there. */
+export function writeNewFolder(
+  folder: string,
+  files: Readonly<Record<string, string>>,
+  { code, action }: { code: string; action: string },
+): void {
+  let names: string[] = [];
+  try {
+    names = readdirSync(folder);
+  } catch (cause) {
+    if (systemErrorCode(cause) !== 'ENOENT') {
+      throw new OrdinalError(code, `${folder} is no folder that can be read`, { cause });
+    }
+  }
+  if (names.length > 0) throw new OrdinalError(code, `${folder} is not empty`, { action });
+  for (const [name, text] of Object.entries(files)) {
+    const path = join(folder, name);
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, text);
+  }
+}
