@@ -16,7 +16,7 @@ const IMAGE = 'message-proxy-operator:0.1.0';
 const hasHelm = (await runCommand(['helm', 'version'], {})).code === 0;
 
 async function run(...command: string[]): Promise<string> {
-  const env = { NODE_OPTIONS: '', NODE_TEST_CONTEXT: '' };
+  const env = { NODE_OPTIONS: '' };
   const result = await runCommand(command, { cwd: project, env, timeoutMs: 115_000 });
   expect(result.code, `${command.join(' ')}\n${result.stdout}${result.stderr}`).toBe(0);
   return result.stdout;

@@ -25,7 +25,7 @@ const folder = mkdtempSync(join(tmpdir(), 'ordinal-package-'));
 const modules = join(folder, 'node_modules');
 
 async function run(cwd: string, command: readonly string[], env: Record<string, string> = {}) {
-  const own = { NODE_OPTIONS: '', NODE_TEST_CONTEXT: '', ...env };
+  const own = { NODE_OPTIONS: '', ...env };
   const result = await runCommand(command, { cwd, env: own, timeoutMs: 110_000 });
   expect(result.code, `${command.join(' ')}\n${result.stdout}${result.stderr}`).toBe(0);
   return result.stdout;

@@ -1,4 +1,4 @@
-// The kind: its type, its defaults and rules, and its CustomResourceDefinition are all made of this.
+// The kind: its type, defaults, rules and CustomResourceDefinition are all made of this.
 import { defineCustomKind, field } from 'ordinalset';
 
 export const kind = defineCustomKind({

@@ -13,7 +13,7 @@ import { kind } from './kind.ts';
 
 const controller = controllerFor(kind, {
   owns: [statefulSets, services],
-  // Rights beyond those for what it owns: `uses: [may(secrets, 'get')]`. Tests tell what is missing.
+  // More rights than for what it owns: `uses: [may(secrets, 'get')]`. Tests tell what is missing.
   async reconcile(object, { own, writeStatus }) {
     const spec = setFor(object);
     await own(services, { spec: { clusterIP: 'None', selector: spec.selector.matchLabels } });
