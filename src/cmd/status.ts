@@ -15,6 +15,7 @@ import { isElsewhere } from '../host/directory/owner-record.ts';
 import { statusInContainer } from './container/status.ts';
 import { countLines } from './status-lines.ts';
 import { ordinalCommand, word } from './pasteable.ts';
+import { httpLine, httpStatus } from './server/http-ports.ts';
 import { placeArguments } from './server/place.ts';
 import { asRoot } from './server/root-cluster.ts';
 import {
@@ -46,11 +47,12 @@ export async function status({ dataDir, output }: StatusOptions): Promise<number
   }
   const counts = await countObjects(directory, record);
   const socksPort = Number(record.options?.['socksPort'] ?? 0);
+  const http = record.nodes > 0 ? await httpStatus(record) : undefined;
   if (output === 'json') {
     const { server, kubeconfig, dnsPort, runtime, version } = record;
     const { pid } = record.process;
     const place = { server, kubeconfig, pid, version, dataDir: directory.root };
-    const ports = { dnsPort, ...(socksPort === 0 ? {} : { socksPort }) };
+    const ports = { dnsPort, ...http, ...(socksPort === 0 ? {} : { socksPort }) };
     printJson({ running: true, ...place, ...ports, runtime, ...counts });
     return 0;
   }
@@ -58,6 +60,7 @@ export async function status({ dataDir, output }: StatusOptions): Promise<number
     `server      ${record.server} (pid ${record.process.pid}, version ${record.version})`,
     `kubeconfig  ${record.kubeconfig}`,
     `dns         127.0.0.1:${record.dnsPort}`,
+    ...(http ? [httpLine(http)] : []),
     ...(socksPort === 0 ? [] : [`socks       127.0.0.1:${socksPort}`]),
     `data        ${record.ofRoot?.dataDir ?? directory.root}`,
     `runtime     ${record.runtime}`,

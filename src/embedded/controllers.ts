@@ -197,7 +197,10 @@ const FACTORIES: Readonly<Record<string, Factory>> = {
     createPolicyStatusController(context, servedTypes),
 };
 
-const controllerNames: readonly string[] = Object.keys(FACTORIES);
+/** They carry requests too: http-routing.ts starts them. */
+const WAYS_IN = ['ingress', 'gateway'];
+
+const controllerNames: readonly string[] = [...Object.keys(FACTORIES), ...WAYS_IN];
 
 /** Without nodes of ours, whoever plays the nodes also binds the pods: `*` leaves these out. */
 const FOR_NODES: ReadonlySet<string> = new Set([
@@ -205,6 +208,7 @@ const FOR_NODES: ReadonlySet<string> = new Set([
   'volumesnapshot',
   'volumegroupsnapshot',
   'breakage',
+  ...WAYS_IN,
 ]);
 
 /**
@@ -221,14 +225,14 @@ export function selectControllers(
     .filter((entry) => entry !== '');
   for (const entry of entries) {
     const name = entry.replace(/^-/, '');
-    if (name === '*' || Object.hasOwn(FACTORIES, name)) continue;
+    if (name === '*' || controllerNames.includes(name)) continue;
     throw new OrdinalError('ORD_CONTROLLERS', `there is no controller "${name}"`, {
       action: `choose among *, ${controllerNames.join(', ')}`,
     });
   }
   const everything = controllerNames.filter((name) => hasNodes || !FOR_NODES.has(name));
   const all = entries.includes('*') ? everything : [];
-  const selected = new Set([...all, ...entries.filter((entry) => Object.hasOwn(FACTORIES, entry))]);
+  const selected = new Set([...all, ...entries.filter((entry) => controllerNames.includes(entry))]);
   for (const entry of entries) if (entry.startsWith('-')) selected.delete(entry.slice(1));
   return selected;
 }
@@ -238,7 +242,8 @@ export function createControllers(
   context: ControllerContext,
   settings: ControllerSettings,
 ): Runnable[] {
-  return [...selected].map((name) => {
+  const own = [...selected].filter((name) => !WAYS_IN.includes(name));
+  return own.map((name) => {
     const factory = FACTORIES[name];
     if (!factory) throw new OrdinalError('ORD_CONTROLLERS', `there is no controller "${name}"`);
     return factory({ ...context, logger: context.logger.child({ controller: name }) }, settings);

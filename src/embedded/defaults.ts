@@ -9,7 +9,10 @@ import type {
 } from '../api/generated/types.ts';
 import { keyOf, type KubernetesObject } from '../api/meta/object.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
-import { customResourceDefinitions } from '../api/other-resources.ts';
+import { gatewayDefinitions } from '../api/gateway/gateway-definitions.ts';
+import { GATEWAY_GROUP, gatewayClasses } from '../api/gateway/gateway-resources.ts';
+import { OWN_INGRESS_CLASS, ownGatewayClass } from '../api/networking/own-classes.ts';
+import { customResourceDefinitions, ingressClasses } from '../api/other-resources.ts';
 import { ordinalSetDefinition } from '../api/ordinal/ordinalset-definition.ts';
 import {
   clusterRoles,
@@ -29,6 +32,7 @@ import { LOCAL_PROVISIONER } from '../api/storage/volume-disk.ts';
 import { createKnown, type KnownOptions } from '../apiserver/defaults/create-known.ts';
 import { ensureStored } from '../apiserver/registry/ensure-stored.ts';
 import { listObjects } from '../apiserver/registry/object-store.ts';
+import { formatTime } from '../base/time.ts';
 import type { Client } from '../client/client.ts';
 import { dnsObjects } from './network.ts';
 
@@ -37,6 +41,17 @@ const DEFINITION = 'apps.ordinal.dev/definition';
 
 /** Of the client that makes them. */
 export const OUR_AGENT = 'ordinal';
+
+/** The upstream project has its definitions applied server-side: no field of ours is in the way. */
+const ONLY_THE_MARK = [
+  {
+    manager: OUR_AGENT,
+    operation: 'Update',
+    apiVersion: 'apiextensions.k8s.io/v1',
+    fieldsType: 'FieldsV1',
+    fieldsV1: { 'f:metadata': { 'f:annotations': { [`f:${DEFINITION}`]: {} } } },
+  },
+];
 
 export interface DefaultObjects extends Omit<KnownOptions, 'manager'> {
   readonly controllers: ReadonlySet<string>;
@@ -59,6 +74,13 @@ export async function createDefaultObjects(options: DefaultObjects): Promise<voi
   // At once: one group of writes costs one write to the disk.
   await Promise.all([
     ...create(customResourceDefinitions, definitionsFor(options)),
+    ...create(ingressClasses, options.controllers.has('ingress') ? [OWN_INGRESS_CLASS] : []),
+    options.controllers.has('gateway') &&
+      ensureStored(options, {
+        resource: gatewayClasses,
+        object: ownGatewayClass(formatTime(options.clock.now())),
+        improve: () => undefined,
+      }),
     ...create(serviceAccounts, hasAccounts ? [DEFAULT_ACCOUNT] : []),
     ...create(storageClasses, hasNodes ? STORAGE_CLASSES : []),
     ...create(
@@ -96,11 +118,13 @@ export function definitionsFor({
   const definitions = [
     ...(snapshotBackend ? [...snapshotDefinitions, ...groupSnapshotDefinitions] : []),
     ...(controllers.has('ordinalset') ? [ordinalSetDefinition()] : []),
+    ...(controllers.has('gateway') ? gatewayDefinitions : []),
   ];
   return definitions.map((definition) => {
     const mark = { [DEFINITION]: fnv32(JSON.stringify(definition.spec)).toString(16) };
     const annotations = { ...definition.metadata.annotations, ...mark };
-    return { ...definition, metadata: { ...definition.metadata, annotations } };
+    const owners = definition.spec.group === GATEWAY_GROUP ? { managedFields: ONLY_THE_MARK } : {};
+    return { ...definition, metadata: { ...definition.metadata, annotations, ...owners } };
   });
 }
 
@@ -120,6 +144,9 @@ export async function updateDefinition(
   if (isCurrent || !isOursAlone(stored)) return;
   const body = { metadata: { annotations: metadata.annotations }, spec };
   await api.patch(name, { type: 'merge', body });
+  const { managedFields } = metadata;
+  if (managedFields)
+    await api.patch(name, { type: 'merge', body: { metadata: { managedFields } } });
 }
 
 /** By its managed fields: nobody else has written what it defines. */

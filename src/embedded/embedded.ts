@@ -63,6 +63,7 @@ import type { NodeMonitorPeriods } from '../controllers/nodelifecycle/nodelifecy
 import { createAvailabilityController } from '../controllers/apiserviceavailability/availability-controller.ts';
 import { createControllers } from './controllers.ts';
 import { createDefaultObjects, definitionsFor, OUR_AGENT, updateDefinition } from './defaults.ts';
+import { createWaysIn, type HttpSettings } from './http-routing.ts';
 import { measureOnNodes, runThroughNodes } from './hooks.ts';
 import { KubeletPorts } from './kubelet-ports.ts';
 import { createDns, createPolicies, createTraffic } from './network.ts';
@@ -101,6 +102,8 @@ export interface EmbeddedOptions extends MachineSettings {
   readonly featureGates: RuleContext['featureGates'];
   /** Runs beside fenced members; absent: there can be none. */
   readonly guard?: GuardProgram | undefined;
+  /** For Ingresses and Gateways; absent: nobody serves them. */
+  readonly http?: HttpSettings | undefined;
   /** Told of every request from outside; absent: nobody is. */
   readonly auditLog?: Omit<AuditLog, 'random'> | undefined;
 }
@@ -172,9 +175,10 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
     await createMachines(options, { ...api, admin, connections, machines, policies, ports });
     const dns = await createDns(options, informers);
     const traffic = await createTraffic(options, context);
+    const waysIn = createWaysIn(options, context, certificates);
     await start(informers);
     state.isSynced = true;
-    for (const part of [dns, traffic, policies]) if (part) await start(part);
+    for (const part of [dns, traffic, policies, waysIn]) if (part) await start(part);
     await Promise.all([...controllers, ...machines.values()].map((part) => start(part)));
     if (options.nodes[0]) await labelControlPlane(admin, options.nodes[0].name);
     state.isReady = true;

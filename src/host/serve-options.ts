@@ -5,6 +5,8 @@ import type { ListenAddress } from '../apiserver/server.ts';
 import type { NodeMonitorPeriods } from '../controllers/nodelifecycle/nodelifecycle-controller.ts';
 import type { Resolver } from '../dns/forwarder.ts';
 import type { DnsListener } from '../dns/server.ts';
+import type { HttpSettings } from '../embedded/http-routing.ts';
+import type { DoorSockets } from '../network/door-sockets.ts';
 import type { MachineDns } from '../network/control.ts';
 import type { AccessPolicy } from '../network/plan/access.ts';
 import type { ImageChannel } from '../node/image/image-messages.ts';
@@ -56,6 +58,8 @@ export interface ServeOptions {
   readonly access: AccessPolicy;
   /** On the machine's loopback; 0: none. */
   readonly socksPort: number;
+  /** Ports of Ingresses and Gateways. */
+  readonly http: Pick<HttpSettings, 'asked' | 'takenPorts'>;
   /** How the machine looks up names, for pods that are to do the same. */
   readonly machineDns: MachineDns;
 }
@@ -63,6 +67,7 @@ export interface ServeOptions {
 /** The machine's network, for a server that lives in the cluster's. */
 export interface Outside {
   readonly dial: OutsideDialer;
+  readonly listen: DoorSockets['listen'];
   /** Has the network process started there. */
   startNetworkProcess(): void;
   /** To a program that pulls images there. */

@@ -38,6 +38,7 @@ import { dnsFile } from '../node/runtime/process/pod-programs.ts';
 import type { ContainerRuntime } from '../node/runtime/runtime.ts';
 import { endClusterNamespace } from '../node/runtime/sandbox/cluster-namespace.ts';
 import { agentAddress, cutOffPods, rejoinPods } from '../node/runtime/sandbox/cut-off.ts';
+import { createMachineHttp, type HttpPorts, type MachineHttp } from './network/http-settings.ts';
 import { createPlainTraffic, PLAIN_POLICIES } from './network/plain-traffic.ts';
 import { createPodNetworking, type PodNetworking } from './network/pod-networking.ts';
 import { endAbsentNodes } from './absent-nodes.ts';
@@ -65,7 +66,7 @@ import { VERSION } from '../base/version.ts';
 import { volumeStorage } from './volume/volume-storage.ts';
 
 /** What is told to the user, or to the launcher, when the server is ready. */
-export interface ReadyMessage {
+export interface ReadyMessage extends HttpPorts {
   readonly server: string;
   readonly kubeconfig: string;
   readonly pid: number;
@@ -104,6 +105,7 @@ export async function serve(
   const network =
     outside && inNamespace ? createPodNetworking(options, outside, logger) : undefined;
   const controllers = selectControllers(options.controllers, { hasNodes: nodes.length > 0 });
+  const http = createMachineHttp(options, outside);
   const embedded = await startEmbedded({
     clock: systemClock,
     random: systemRandom,
@@ -123,6 +125,7 @@ export async function serve(
     imageMode: options.images === 'host' ? 'machine' : 'images',
     ...volumeStorage(options, { directory: directory.volumes, controllers, logger }),
     controllers,
+    http: http.settings,
     nodeMonitor: options.nodeMonitor,
     guard: inNamespace ? guardProgram() : undefined,
     featureGates: new Map(Object.entries(options.featureGates)),
@@ -137,6 +140,7 @@ export async function serve(
     dnsPort: embedded.dnsPorts[0] ?? 0,
     runtime: options.runtime.name,
     nodes: nodes.length,
+    ...http.ports(),
   };
   writeKubeconfig(directory, { name: options.name, server, certificates });
   if (options.runtime.name === 'process') {
@@ -144,17 +148,8 @@ export async function serve(
   }
   // After whoever waits for the server has been told.
   setImmediate(() => embedded.prepare());
-  return watchOver({
-    embedded,
-    ready,
-    nodes,
-    network,
-    auditLog,
-    keeper,
-    directory,
-    options,
-    logger,
-  });
+  const parts = { embedded, nodes, network, http, auditLog, keeper };
+  return watchOver({ ...parts, ready, directory, options, logger });
 }
 
 interface WatchedServer {
@@ -162,6 +157,7 @@ interface WatchedServer {
   readonly ready: ReadyMessage;
   readonly nodes: readonly EmbeddedNode[];
   readonly network: PodNetworking | undefined;
+  readonly http: MachineHttp;
   readonly auditLog: AuditFile | undefined;
   readonly keeper: DirectoryKeeper;
   readonly directory: DataDirectory;
@@ -174,7 +170,8 @@ function watchOver(watched: WatchedServer): RunningServer {
   const { embedded, ready, nodes, network, auditLog, keeper, directory, options, logger } = watched;
   const record = { ...ready, process: thisProcess(), version: VERSION, options: options.called };
   const tell = recordWriter(directory, record, logger);
-  tell({});
+  tell(watched.http.ports());
+  watched.http.follow(ready.dnsPort, () => tell(watched.http.ports()));
   const requests = options.isOfSudo
     ? heedStopRequests(embedded.client, (now) => {
         process.kill(process.pid, now ? 'SIGUSR2' : 'SIGTERM');
@@ -233,9 +230,11 @@ function writeKubeconfig(
 
 /** The record is for `status` and `down`: a disk that is full does not stop the server. */
 function recordWriter(directory: DataDirectory, record: ServerRecord, logger: Logger) {
-  return (more: Pick<ServerRecord, 'stopping'>) => {
+  let known = record;
+  return (more: Partial<ServerRecord>) => {
+    known = { ...known, ...more };
     try {
-      writeServerRecord(directory, { ...record, ...more });
+      writeServerRecord(directory, known);
     } catch (error) {
       logger.error('the record of the server is not written', { error: errorMessage(error) });
     }

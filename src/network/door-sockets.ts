@@ -5,7 +5,7 @@ import type { Destination } from './plan/access.ts';
 
 /** Both throw Node's error. */
 export interface DoorSockets {
-  listen(at: Destination): Promise<Server>;
+  readonly listen: (at: Destination) => Promise<Server>;
   bind(at: Destination): Promise<UdpSocket>;
 }
 

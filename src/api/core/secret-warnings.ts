@@ -10,10 +10,15 @@ interface PemBlock {
 const BLOCK = /-----BEGIN ([^\n-]+)-----\r?\n[\s\S]*?-----END \1-----/g;
 
 /** Warnings about a new or changed secret. */
-export function secretWarnings({ type, data = {} }: Secret): string[] {
-  if (type !== 'kubernetes.io/tls') return [];
-  const fault = pairFault(pemBlocks(data['tls.crt']), pemBlocks(data['tls.key']));
+export function secretWarnings(secret: Secret): string[] {
+  if (secret.type !== 'kubernetes.io/tls') return [];
+  const fault = keyPairFault(secret);
   return fault === undefined ? [] : [`tls: ${fault}`];
+}
+
+/** Why `tls.crt` and `tls.key` are no pair, in Go's words. */
+export function keyPairFault({ data = {} }: Secret): string | undefined {
+  return pairFault(pemBlocks(data['tls.crt']), pemBlocks(data['tls.key']));
 }
 
 function pemBlocks(encoded: string | undefined): PemBlock[] {

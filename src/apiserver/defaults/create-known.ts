@@ -18,7 +18,7 @@ import { rulesFor } from '../served-kinds.ts';
 export interface KnownOptions extends EnsureOptions {
   readonly featureGates: RuleContext['featureGates'];
   readonly emulatedVersion: RuleContext['emulatedVersion'];
-  /** Who owns the fields. */
+  /** Who owns the fields, unless the object says it. */
   readonly manager: string;
 }
 
@@ -35,8 +35,10 @@ export async function createKnown<T extends KubernetesObject>(
   const rules = present(rulesFor(resource), 'rules of a built-in kind');
   const object = structuredClone(known);
   rules.applyDefaults(object, { featureGates, emulatedVersion, now });
-  const management = fieldManagement(options, { resource, info: { subresource: '' }, rules });
-  setManagedFields(object, managedByUpdate(management, { live: undefined, object, manager }));
+  if (!known.metadata.managedFields) {
+    const management = fieldManagement(options, { resource, info: { subresource: '' }, rules });
+    setManagedFields(object, managedByUpdate(management, { live: undefined, object, manager }));
+  }
   rules.prepareForCreate(object, { featureGates, emulatedVersion, now });
   if (isDefinition(object)) object.status = settledStatus(object, definitionsIn(store), now);
   await ensureStored(options, { resource, object, improve: () => undefined });

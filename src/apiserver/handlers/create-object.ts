@@ -84,7 +84,7 @@ export async function createDecoded(
     const name = { resource, namespace: target.info.namespace, name: object.metadata.name ?? '' };
     const stored = await store(context, name, { object, dryRun });
     const said = [...rules.warnings(object, undefined), ...request.warnings];
-    const unattended = unattendedWarnings(context, resource);
+    const unattended = unattendedWarnings(context, resource, object);
     return { stored, warnings: [...repeated, ...said, ...unattended] };
   } finally {
     allocation.settle();

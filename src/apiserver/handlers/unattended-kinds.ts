@@ -1,4 +1,7 @@
 // What is stored here and nobody acts on says so when it is made: kubectl prints such warnings.
+import { gatewayClasses, gateways, type Gateway } from '../../api/gateway/gateway-resources.ts';
+import { nameOf, type KubernetesObject } from '../../api/meta/object.ts';
+import { wantedClass } from '../../api/networking/own-classes.ts';
 import {
   flowSchemas,
   ingressClasses,
@@ -29,11 +32,20 @@ const UNATTENDED: ReadonlyMap<ResourceDefinition, string> = new Map<ResourceDefi
 export function unattendedWarnings(
   { components, store, policies }: Pick<HandlerContext, 'components' | 'store' | 'policies'>,
   resource: ResourceDefinition,
+  object: KubernetesObject,
 ): string[] {
   if (!components.has('scheduler')) return [];
   if (resource === ingresses) {
-    const hasController = listObjects(store, ingressClasses, '').length > 0;
-    return hasController ? [] : [NO_INGRESS];
+    const classes = listObjects(store, ingressClasses, '');
+    if (classes.length === 0) return [NO_INGRESS];
+    return missingClass(wantedClass(object), { kind: 'IngressClass', classes });
+  }
+  if (resource.group === gateways.group && resource.kind === gateways.kind) {
+    const classes = listObjects(store, gatewayClasses, '');
+    return missingClass((object as Gateway).spec.gatewayClassName, {
+      kind: 'GatewayClass',
+      classes,
+    });
   }
   if (resource === networkPolicies) {
     const reason = policies ? policies.obstacle() : 'pods reach each other as before';
@@ -41,6 +53,18 @@ export function unattendedWarnings(
   }
   const warning = UNATTENDED.get(resource);
   return warning === undefined ? [] : [warning];
+}
+
+function missingClass(
+  wanted: string | undefined,
+  { kind, classes }: { kind: string; classes: readonly KubernetesObject[] },
+): string[] {
+  const names = classes.map(nameOf);
+  if (wanted === undefined || names.includes(wanted)) return [];
+  const others = names.length > 0 ? `, or name one that is there (${names.join(', ')})` : '';
+  return [
+    `there is no ${kind} ${wanted}: nothing leads here until you install its controller${others}`,
+  ];
 }
 
 const NO_INGRESS =

@@ -24,6 +24,7 @@ export function upCommand(): Command {
   const options = [
     ...placeOptions(),
     ...nodeOptions(),
+    ...waysInOptions(),
     ...containerOptions(),
     ...controllerOptions(),
     ...outputOptions(),
@@ -102,6 +103,19 @@ function nodeOptions(): Option[] {
       .choices(['all', 'none'])
       .default('none')
       .env('ORDINAL_LINK_LOCAL_ACCESS'),
+  ];
+}
+
+function waysInOptions(): Option[] {
+  const port = (scheme: string, usual: string) =>
+    new Option(`--${scheme}-port <port>`, `of Ingresses and Gateways; 0: any (default: ${usual})`)
+      .argParser(wholeNumber(65_535))
+      .env(`ORDINAL_${scheme.toUpperCase()}_PORT`);
+  return [
+    port('http', '80, else 8080'),
+    port('https', '443, else 8443'),
+    // For the `up` in a container.
+    new Option('--taken-ports <list>').argParser((text) => text.split(',').map(Number)).hideHelp(),
   ];
 }
 

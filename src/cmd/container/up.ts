@@ -30,6 +30,7 @@ import { certainPort } from '../../host/network/preferred-port.ts';
 import { untilSignal } from '../../host/until-stopped.ts';
 import { ordinalCommand, PROGRAM, ROOT } from '../pasteable.ts';
 import { applyAtLogin } from '../server/at-login.ts';
+import { takenPortWords } from '../server/http-ports.ts';
 import { notePlace } from '../server/known-places.ts';
 import { rememberAtLogin, rememberStart } from '../server/last-options.ts';
 import { placeArguments } from '../server/place.ts';
@@ -118,6 +119,7 @@ async function ensureContainer(start: Start) {
     options: comparedOptions({ ...options }),
     isStopped: false,
   };
+  words.push(...(await takenPortWords(options)));
   await create(start, { record, words, isNew: !last });
   // The engine refuses that while another cluster runs on it.
   if (last && last.image !== image) await askEngine(engine, ['rmi', last.image]);

@@ -32,7 +32,8 @@ export function announce(announcement: Announcement): void {
   const readyMs = Math.round(performance.now());
   if (output === 'json') {
     const more = { engine, container, context: context?.name, alreadyRunning: isOld || undefined };
-    const message = { server, kubeconfig, pid, readyMs, dnsPort, runtime, nodes, ...more };
+    const ports = { dnsPort, httpPort: ready.httpPort, httpsPort: ready.httpsPort };
+    const message = { server, kubeconfig, pid, readyMs, ...ports, runtime, nodes, ...more };
     process.stdout.write(`${JSON.stringify(message)}\n`);
     return;
   }

@@ -50,7 +50,7 @@ async function run({ keepCompiledCode }: ProgramHost): Promise<number> {
     running = await serve(
       options,
       logger,
-      dial && { dial, startNetworkProcess, images: createImageChannel },
+      dial && { ...dial, startNetworkProcess, images: createImageChannel },
     );
   } catch (error) {
     report({ error: complaint(error, options.dataDir) });

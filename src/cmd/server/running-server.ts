@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { OrdinalError } from '../../base/errors.ts';
 import { ordinalCommand, word } from '../pasteable.ts';
+import type { HttpPorts } from '../../host/network/http-settings.ts';
 import type { ReadyMessage } from '../../host/serve.ts';
 import type { ServerRecord } from '../../host/directory/server-record.ts';
 
@@ -12,6 +13,8 @@ const COMPARED: Readonly<Record<string, string>> = {
   port: '--port',
   dnsPort: '--dns-port',
   socksPort: '--socks-port',
+  httpPort: '--http-port',
+  httpsPort: '--https-port',
   nodes: '--nodes',
   runtime: '--runtime',
   images: '--images',
@@ -52,12 +55,13 @@ export function comparedOptions(options: Readonly<Record<string, unknown>>) {
 
 /** The flags that were given and that the running server does not have, with its values. */
 export function differences(
-  record: Pick<ServerRecord, 'options' | 'runtime' | 'nodes' | 'dnsPort' | 'server'>,
+  record: Pick<ServerRecord, 'options' | 'runtime' | 'nodes' | 'dnsPort' | 'server'> & HttpPorts,
   { options, given }: Call,
 ): string[] {
   const called = record.options ?? {};
-  const { runtime, nodes, dnsPort } = record;
-  const actual: Record<string, unknown> = { runtime, nodes, dnsPort, port: portOf(record) };
+  const { runtime, nodes, dnsPort, httpPort, httpsPort } = record;
+  const ports = { dnsPort, httpPort, httpsPort, port: portOf(record) };
+  const actual: Record<string, unknown> = { runtime, nodes, ...ports };
   const fits = (name: string) => {
     const asked = options[name];
     if (!given.has(name) || asked === ANY[name]) return true;
@@ -109,6 +113,15 @@ export function assertFits(record: ServerRecord, call: Call, place: readonly str
 
 /** What the ready line said of it. */
 export function readyMessage(record: ServerRecord): ReadyMessage {
-  const { server, kubeconfig, runtime, nodes, dnsPort = 0 } = record;
-  return { server, kubeconfig, pid: record.process.pid, dnsPort, runtime, nodes };
+  const { server, kubeconfig, runtime, nodes, dnsPort = 0, httpPort, httpsPort } = record;
+  return {
+    server,
+    kubeconfig,
+    pid: record.process.pid,
+    dnsPort,
+    httpPort,
+    httpsPort,
+    runtime,
+    nodes,
+  };
 }

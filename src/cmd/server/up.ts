@@ -23,6 +23,7 @@ import { assertGatesExist } from '../feature-gates.ts';
 import { surviveFullDisk } from '../../host/full-disk.ts';
 import { forgetAbilities } from '../../host/known-abilities.ts';
 import { hostResolvers } from '../../host/network/host-resolvers.ts';
+import { httpWishes, type HttpOptions } from './http-ports.ts';
 import { notePlace } from './known-places.ts';
 import { likeLastTime, readLastStart, rememberAtLogin, rememberStart } from './last-options.ts';
 import { launchServer } from './launched-server.ts';
@@ -48,7 +49,7 @@ import { isOfCaller, sudoCaller } from '../../host/directory/sudo-caller.ts';
 import { takeDirectory } from './take-directory.ts';
 import { untilStopped } from '../../host/until-stopped.ts';
 
-export interface UpOptions {
+export interface UpOptions extends HttpOptions {
   readonly dataDir: string;
   /** Of the context. */
   readonly name: string;
@@ -264,6 +265,7 @@ function serveOptions({
     isOfSudo: sudoCaller() !== undefined,
     access: { host: options.hostAccess, linkLocal: options.linkLocalAccess },
     socksPort: options.socksPort,
+    http: httpWishes(options, directory),
   };
 }
 

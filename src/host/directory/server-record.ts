@@ -11,6 +11,9 @@ export interface ServerRecord {
   readonly kubeconfig: string;
   readonly runtime: 'sandbox' | 'process' | 'none';
   readonly dnsPort: number | undefined;
+  /** Of Ingresses and Gateways, while they are open. */
+  readonly httpPort?: number | undefined;
+  readonly httpsPort?: number | undefined;
   readonly nodes: number;
   readonly version: string;
   /** What it was started with, by the names of UpOptions; absent in records of version 0.1.0. */

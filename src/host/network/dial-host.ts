@@ -1,16 +1,18 @@
 // The server's side of host-dialer.ts: opens connections to webhooks that are not in the cluster,
 // and has the network process started, which lives in the host's network too. The channel carries
 // them as descriptors, so no byte goes through another process.
-import { Socket } from 'node:net';
-import type { OutsideDialer } from '../../apiserver/dialers.ts';
+import { Server, Socket } from 'node:net';
 import { isHostName } from '../../dns/machine-names.ts';
 import type { ImageChannel, ImageReply } from '../../node/image/image-messages.ts';
 import { isClusterAddress } from '../../node/runtime/cluster-network.ts';
+import type { Outside } from '../serve-options.ts';
 
 export interface DialRequest {
   readonly id: number;
   readonly host: string;
   readonly port: number;
+  /** Listens there in the place of connecting. */
+  readonly listens?: boolean;
 }
 
 /** Asks for another program beside the dialer; the waiting shell understands it too. */
@@ -39,15 +41,15 @@ export interface DialReply {
 }
 
 interface Waiting {
-  readonly resolve: (socket: Socket) => void;
+  readonly resolve: (handle: Socket | Server) => void;
   readonly reject: (error: Error) => void;
 }
 
 /**
- * Connects by way of the launcher's channel (`process.send`), which starts the dialer at the first
+ * Connects and listens by way of the launcher's channel (`process.send`), which starts the dialer at the first
  * use. Call it once in a process.
  */
-export function createOutsideDialer(): OutsideDialer {
+export function createOutsideDialer(): Pick<Outside, 'dial' | 'listen'> {
   const waiting = new Map<number, Waiting>();
   let lastId = 0;
 
@@ -57,25 +59,32 @@ export function createOutsideDialer(): OutsideDialer {
     const call = waiting.get(id);
     waiting.delete(id);
     if (failure) call?.reject(Object.assign(new Error(failure.message), failure));
-    else if (!(handle instanceof Socket)) call?.reject(new Error('EOF'));
+    else if (!(handle instanceof Socket || handle instanceof Server))
+      call?.reject(new Error('EOF'));
     else if (call) call.resolve(handle);
-    else handle.destroy();
+    else if (handle instanceof Socket) handle.destroy();
   });
   process.on('disconnect', () => {
     for (const { reject } of waiting.values()) reject(ended());
     waiting.clear();
   });
 
-  const dial = async (name: string, port: number): Promise<Socket> => {
-    // The machine does not know itself by the name that pods have for it.
-    const host = isHostName(name) ? 'localhost' : name;
+  const ask = async (request: Omit<DialRequest, 'id'>) => {
     if (!process.connected) throw ended();
     const id = ++lastId;
-    const socket = new Promise<Socket>((resolve, reject) => waiting.set(id, { resolve, reject }));
-    void startDialer().then(() => send({ id, host, port }));
-    return await socket;
+    const handle = new Promise<Socket | Server>((resolve, reject) =>
+      waiting.set(id, { resolve, reject }),
+    );
+    void startDialer().then(() => send({ id, ...request }));
+    return await handle;
   };
-  return (host, port) => (isClusterAddress(host) ? undefined : () => dial(host, port));
+  // The machine does not know itself by the name that pods have for it.
+  const dial = (name: string, port: number) =>
+    ask({ host: isHostName(name) ? 'localhost' : name, port }) as Promise<Socket>;
+  return {
+    dial: (host, port) => (isClusterAddress(host) ? undefined : () => dial(host, port)),
+    listen: ({ address: host, port }) => ask({ host, port, listens: true }) as Promise<Server>,
+  };
 }
 
 let started: Promise<void> | undefined;

@@ -1,9 +1,9 @@
-// The program that connects, in the host's network namespace, for a server that lives in the
+// The program that connects and listens, in the host's network namespace, for a server that lives in the
 // cluster's. It talks with dial-host.ts over a private channel, hands over what it connected, and
 // ends with the server. Arguments: those of the network process, which it starts when told to.
 import { fork, spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
-import { connect, type Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { systemErrorCode } from '../../base/errors.ts';
 import type { ImageRequest } from '../../node/image/image-messages.ts';
@@ -26,6 +26,7 @@ type Request = DialRequest | StartRequest | Required<ImagesMessage<ImageRequest>
 process.on('message', (request: Request) => {
   if ('start' in request) startNetworkProcess();
   else if ('images' in request) passOn(request.images);
+  else if (request.listens) listen(request);
   else dial(request);
 });
 // Also when it still has a child: that one ends with us.
@@ -87,6 +88,13 @@ function dial({ id, host, port }: DialRequest): void {
     socket.on('error', () => {}); // the server sees it
     answer({ id }, socket);
   });
+}
+
+function listen({ id, host, port }: DialRequest): void {
+  // Who comes in the moment before the server has the port must ask again.
+  const server = createServer((socket) => socket.destroy());
+  server.on('error', (error) => answer({ id, failure: failureOf(error) }));
+  server.listen({ host, port }, () => process.send?.({ id }, server, {}, () => server.close()));
 }
 
 function answer(reply: DialReply, socket?: Socket): void {

@@ -1,0 +1,54 @@
+// The classes by which Ingresses and Gateways are ours to serve.
+import type { GatewayClass } from '../gateway/gateway-resources.ts';
+import { GATEWAY_GROUP } from '../gateway/gateway-resources.ts';
+import type { Ingress, IngressClass } from '../generated/types.ts';
+import { nameOf } from '../meta/object.ts';
+
+export const OWN_CLASS = 'ordinal';
+export const INGRESS_CONTROLLER = 'ordinal.dev/ingress';
+export const GATEWAY_CONTROLLER = 'ordinal.dev/gateway';
+export const IS_DEFAULT_CLASS = 'ingressclass.kubernetes.io/is-default-class';
+const OLD_CLASS = 'kubernetes.io/ingress.class';
+
+export const OWN_INGRESS_CLASS: IngressClass = {
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'IngressClass',
+  metadata: { name: OWN_CLASS, annotations: { [IS_DEFAULT_CLASS]: 'true' } },
+  spec: { controller: INGRESS_CONTROLLER },
+};
+
+export const CLASS_ACCEPTED = {
+  type: 'Accepted',
+  status: 'True',
+  reason: 'Accepted',
+  message: "its Gateways are served on the machine's loopback",
+};
+
+export const ownGatewayClass = (now: string): GatewayClass => ({
+  apiVersion: `${GATEWAY_GROUP}/v1`,
+  kind: 'GatewayClass',
+  metadata: { name: OWN_CLASS, generation: 1 },
+  spec: { controllerName: GATEWAY_CONTROLLER },
+  status: { conditions: [{ ...CLASS_ACCEPTED, observedGeneration: 1, lastTransitionTime: now }] },
+});
+
+export const isDefaultClass = ({ metadata }: IngressClass): boolean =>
+  metadata.annotations?.[IS_DEFAULT_CLASS] === 'true';
+
+/** Undefined: it names none. */
+export const wantedClass = ({ spec, metadata }: Ingress): string | undefined =>
+  spec?.ingressClassName ?? metadata.annotations?.[OLD_CLASS];
+
+/** The one that it names, or else the default one. */
+export function classOf(
+  ingress: Ingress,
+  classes: readonly IngressClass[],
+): IngressClass | undefined {
+  const wanted = wantedClass(ingress);
+  return classes.find((one) =>
+    wanted === undefined ? isDefaultClass(one) : nameOf(one) === wanted,
+  );
+}
+
+export const isOwnIngress = (ingress: Ingress, classes: readonly IngressClass[]): boolean =>
+  classOf(ingress, classes)?.spec?.controller === INGRESS_CONTROLLER;

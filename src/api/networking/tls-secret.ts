@@ -1,0 +1,26 @@
+// The certificate and key of a Secret that an Ingress or a Gateway names, or why it has none.
+import { keyPairFault } from '../core/secret-warnings.ts';
+import type { Secret } from '../generated/types.ts';
+
+/** Both PEM. */
+export interface KeyPair {
+  readonly certificate: string;
+  readonly key: string;
+}
+
+export interface UnfitSecret {
+  readonly reason: 'SecretNotFound' | 'InvalidCertificate';
+  readonly message: string;
+}
+
+/** `name` is for the message. */
+export function readKeyPair(name: string, secret: Secret | undefined): KeyPair | UnfitSecret {
+  if (!secret) return { reason: 'SecretNotFound', message: `there is no Secret ${name}` };
+  const fault = keyPairFault(secret);
+  if (fault !== undefined) {
+    const message = `tls.crt and tls.key of the Secret ${name} are of no use: ${fault}`;
+    return { reason: 'InvalidCertificate', message };
+  }
+  const text = (key: string) => Buffer.from(secret.data?.[key] ?? '', 'base64').toString('utf8');
+  return { certificate: text('tls.crt'), key: text('tls.key') };
+}

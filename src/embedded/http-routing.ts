@@ -1,0 +1,72 @@
+// Ingresses and Gateways, where pods run. Part of the composition root; the code is loaded with the
+// first of them, or at once when their ports were asked for.
+import { gatewayClasses, gateways } from '../api/gateway/gateway-resources.ts';
+import { nameOf, type KubernetesObject } from '../api/meta/object.ts';
+import { OWN_CLASS } from '../api/networking/own-classes.ts';
+import { ingresses } from '../api/other-resources.ts';
+import type { ResourceDefinition } from '../api/resource-definition.ts';
+import { loadEngines } from '../apiserver/custom-resources/load-engines.ts';
+import { issueServer, type KeyedCertificate } from '../apiserver/identity/certificate-authority.ts';
+import type { Certificates } from '../apiserver/identity/certificates.ts';
+import { inSequence, type Runnable } from '../base/runnable.ts';
+import type { ControllerContext } from '../client/controller-context.ts';
+import { loadWhenNeeded } from '../client/load-when-needed.ts';
+import { createDefaultClassKeeper } from '../proxy/http/default-class.ts';
+import type { HttpFront } from '../proxy/http/http-doors.ts';
+import type { HttpRoutingOptions } from '../proxy/http/http-routing.ts';
+
+export interface HttpSettings extends Pick<
+  HttpRoutingOptions,
+  'asked' | 'takenPorts' | 'arePodsPlain' | 'onPorts'
+> {
+  loadFront(issue: (names: readonly string[]) => KeyedCertificate): Promise<HttpFront>;
+}
+
+export function createWaysIn(
+  { http, controllers }: { http?: HttpSettings | undefined; controllers: ReadonlySet<string> },
+  context: ControllerContext,
+  { ca, caKey }: Certificates,
+): Runnable | undefined {
+  const [servesIngresses, servesGateways] = [
+    controllers.has('ingress'),
+    controllers.has('gateway'),
+  ];
+  if (!http || !(servesIngresses || servesGateways)) return undefined;
+  const issue = (names: readonly string[]) =>
+    issueServer(
+      { certificate: ca, key: caKey },
+      { names, nowMs: context.clock.now(), subject: 'ordinal-ingress' },
+    );
+  const make = async (): Promise<Runnable> => {
+    const [{ createHttpRouting }, front] = await Promise.all([
+      import('../proxy/http/http-routing.ts'),
+      http.loadFront(issue),
+      loadEngines(),
+    ]);
+    return createHttpRouting(context, { ...http, front, servesIngresses, servesGateways });
+  };
+  const routing = madeOnce(make);
+  const when = <T extends KubernetesObject>(
+    resource: ResourceDefinition<T>,
+    concerns: (object: T) => boolean = () => true,
+  ) => loadWhenNeeded({ resource, concerns, load: async () => () => routing }, context);
+  const isTouched = (one: KubernetesObject) =>
+    nameOf(one) !== OWN_CLASS || one.metadata.generation !== 1;
+  return inSequence([
+    ...(Object.values(http.asked).some(Boolean) ? [routing] : []),
+    ...(servesIngresses ? [createDefaultClassKeeper(context), when(ingresses)] : []),
+    ...(servesGateways ? [when(gateways), when(gatewayClasses, isTouched)] : []),
+  ]);
+}
+
+/** Made and started by the first who starts it. */
+function madeOnce(make: () => Promise<Runnable>): Runnable {
+  let made: Promise<Runnable> | undefined;
+  let started: Promise<void> | undefined;
+  return {
+    start: () => (started ??= (made = make()).then((part) => part.start())),
+    async stop() {
+      await (await made)?.stop();
+    },
+  };
+}
