@@ -7,13 +7,21 @@ import { ordinalSets, type AnySet } from '../api/ordinal/any-set.ts';
 import { withDefaults } from '../api/ordinal/ordinalset-defaults.ts';
 import * as others from '../api/other-resources.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
-import { deployments, nodes, podDisruptionBudgets, pods, statefulSets } from '../api/resources.ts';
+import {
+  deployments,
+  nodes,
+  podDisruptionBudgets,
+  pods,
+  secrets,
+  statefulSets,
+} from '../api/resources.ts';
 import type { Client, ListSelection } from '../client/client.ts';
 import { listAll } from '../client/list-all.ts';
 import type { ExplainedKind } from './plan/explain-any.ts';
 import type { Facts } from './plan/facts.ts';
 import { readFacts, readServer, unlessForbidden } from './read-facts.ts';
 import { readFills } from './read-fills.ts';
+import { readUnfitSecrets } from './read-secrets.ts';
 
 export interface Question {
   readonly client: Client;
@@ -72,6 +80,7 @@ export async function readForKind(question: Question): Promise<Read> {
         ? read(nodes, 'DaemonSet').then((all) => all ?? base.facts.nodes)
         : base.facts.nodes,
     ingressClasses: ingresses.length > 0 ? read(others.ingressClasses, 'Ingress') : undefined,
+    unfitSecrets: unlessForbidden(unread, secrets, () => readUnfitSecrets(client, ingresses)),
     definitions: namespace === undefined ? read(others.customResourceDefinitions) : undefined,
   });
   return {

@@ -9,7 +9,10 @@ import { useCluster } from './control-plane.ts';
 
 const cluster = useCluster();
 const MARK = 'apps.ordinal.dev/definition';
-const all = definitionsFor({ controllers: new Set(['ordinalset']), snapshotBackend: {} });
+const all = definitionsFor({
+  controllers: new Set(['ordinalset', 'gateway']),
+  snapshotBackend: {},
+});
 const columnsOf = ({ spec }: CustomResourceDefinition) =>
   spec.versions[0]?.additionalPrinterColumns?.length ?? 0;
 
@@ -40,6 +43,22 @@ test.each(all.map((definition) => [nameOf(definition), definition] as const))(
     expect((await read()).metadata.resourceVersion).toBe(updated.metadata.resourceVersion);
   },
 );
+
+test('those of the Gateway API can be applied over, server-side, also after an update', async () => {
+  const definition = all.find((one) => nameOf(one).startsWith('httproutes.'));
+  if (!definition) throw new Error('there is one of routes');
+  const read = await makeOlder(definition, OUR_AGENT);
+  await updateDefinition(cluster.client, definition);
+  const { apiVersion, kind, spec } = definition;
+  const annotations = { 'gateway.networking.k8s.io/bundle-version': 'v9.0.0' };
+  const versions = spec.versions.map((version) => ({ ...version, additionalPrinterColumns: [] }));
+  const metadata = { name: nameOf(definition), annotations };
+  const theirs = { apiVersion, kind, metadata, spec: { ...spec, versions } };
+  await cluster.client
+    .resource(customResourceDefinitions)
+    .apply(theirs, { fieldManager: 'kubectl' });
+  expect(columnsOf(await read())).toBe(0);
+});
 
 test('one that somebody else has changed or installed stays as it is', async () => {
   const [definition] = all;

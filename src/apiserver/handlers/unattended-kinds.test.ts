@@ -24,6 +24,11 @@ it('what nobody acts on says so, where pods run', async () => {
     spec: { controller: 'example.com/nginx' },
   });
   expect(await warningsOf(INGRESSES, door('two'))).toEqual([]);
+  const { metadata, spec } = door('three');
+  const ofOther = { metadata, spec: { ...spec, ingressClassName: 'traefik' } };
+  expect(await warningsOf(INGRESSES, ofOther)).toEqual([
+    expect.stringMatching(/^there is no IngressClass traefik: .* \(nginx\)$/),
+  ]);
 });
 
 it('a policy says nothing where it is enforced, and else why it is not', async () => {

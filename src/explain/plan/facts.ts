@@ -22,6 +22,7 @@ import type {
 } from '../../api/generated/types.ts';
 import { keyOf, nameOf, uidOf, type KubernetesObject } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
+import type { UnfitSecret } from '../../api/networking/tls-secret.ts';
 import type { EngineOptions } from '../../controllers/statefulset/plan/snapshot.ts';
 
 /** A list that is undefined was not read: it may be forbidden, or nothing asked for it. */
@@ -52,6 +53,8 @@ export interface Facts {
   readonly storageClasses?: readonly StorageClass[] | undefined;
   readonly services?: readonly Service[] | undefined;
   readonly ingressClasses?: readonly IngressClass[] | undefined;
+  /** Secrets that Ingresses name for TLS and that are of no use, by `namespace/name`. */
+  readonly unfitSecrets?: ReadonlyMap<string, UnfitSecret> | undefined;
   readonly definitions?: readonly CustomResourceDefinition[] | undefined;
   /** How full the volumes of claims are, by `namespace/claim`. */
   readonly fills?: ReadonlyMap<string, VolumeFill> | undefined;

@@ -46,8 +46,8 @@ interface Waiting {
 }
 
 /**
- * Connects and listens by way of the launcher's channel (`process.send`), which starts the dialer at the first
- * use. Call it once in a process.
+ * Connects and listens by way of the launcher's channel (`process.send`), which starts the dialer
+ * at the first use. Call it once in a process.
  */
 export function createOutsideDialer(): Pick<Outside, 'dial' | 'listen'> {
   const waiting = new Map<number, Waiting>();

@@ -3,7 +3,6 @@
 import { createServer as createPlainServer, IncomingMessage } from 'node:http';
 import { createServer as createHttp2Server } from 'node:http2';
 import type { AddressInfo, Server, Socket } from 'node:net';
-import { TLSSocket } from 'node:tls';
 import type { Clock } from '../../base/clock.ts';
 import type { HttpDoor, HttpFront } from '../../proxy/http/http-doors.ts';
 import type { Entrance } from '../../proxy/plan/http/change-request.ts';
@@ -11,13 +10,11 @@ import { NO_SITE } from '../../proxy/plan/http/routes.ts';
 import type { DoorSockets } from '../door-sockets.ts';
 import { BackendClient, HEADER_BYTES_MAX } from './backend-client.ts';
 import { plainExchange, streamExchange, upgradeExchange, type Exchange } from './exchange.ts';
-import { HostCertificates, type KeyPair } from './host-certificates.ts';
 import { passOn } from './pass-on.ts';
+import { TlsEnds, type TlsEndsOptions } from './tls-ends.ts';
 
-export interface HttpFrontOptions {
+export interface HttpFrontOptions extends Pick<TlsEndsOptions, 'issue'> {
   readonly listen: DoorSockets['listen'];
-  /** A certificate of the cluster's authority. */
-  readonly issue: (names: readonly string[]) => KeyPair;
   /** The address that the cluster has for a name. */
   readonly resolve: (name: string) => Promise<string>;
   readonly clock: Clock;
@@ -34,7 +31,6 @@ const PREFACE = 'PRI ';
 
 export function createHttpFront({ listen, issue, resolve, clock }: HttpFrontOptions): HttpFront {
   const client = new BackendClient(resolve);
-  const certificates = new HostCertificates(issue);
   const sockets = new Set<Socket>();
   const turns = new Map<string, number>();
   const turn = (name: string) => {
@@ -44,17 +40,28 @@ export function createHttpFront({ listen, issue, resolve, clock }: HttpFrontOpti
     return count;
   };
   const openDoor = (server: Server, scheme: Entrance['scheme']): HttpDoor => {
-    const { address, port } = server.address() as AddressInfo;
+    const { port } = server.address() as AddressInfo;
     let entrance: Entrance = { scheme, port, site: NO_SITE, ports: {} };
     const speak = createSpeaker(
       (exchange) => void passOn(exchange, entrance, { client, clock, turn }),
     );
-    const contextFor = (name: string) => certificates.contextFor(entrance.site, name);
+    const tls = new TlsEnds({
+      issue,
+      site: () => entrance.site,
+      onSecure: (socket) => speak(socket, socket.alpnProtocol === 'h2'),
+    });
     server.on('error', () => {}); // no descriptor was left: the client asks again
     server.on('connection', (socket: Socket) => {
       sockets.add(socket.setNoDelay());
       socket.on('error', () => {}).once('close', () => sockets.delete(socket));
-      speak(scheme === 'http' ? socket : secured(socket, address, contextFor));
+      const drop = () => socket.destroy();
+      socket.setTimeout(SILENCE_MS).once('timeout', drop);
+      socket.once('data', (first: Buffer) => {
+        socket.setTimeout(0).off('timeout', drop);
+        if (scheme === 'https') return tls.accept(socket, first);
+        socket.pause().unshift(first);
+        speak(socket, first.toString('latin1', 0, PREFACE.length) === PREFACE);
+      });
     });
     return {
       port,
@@ -74,20 +81,6 @@ export function createHttpFront({ listen, issue, resolve, clock }: HttpFrontOpti
   };
 }
 
-function secured(
-  socket: Socket,
-  address: string,
-  contextFor: (name: string) => ReturnType<HostCertificates['contextFor']>,
-): TLSSocket {
-  const secure = new TLSSocket(socket, {
-    isServer: true,
-    ALPNProtocols: ['h2', 'http/1.1'],
-    secureContext: contextFor(address),
-    SNICallback: (name, done) => done(null, contextFor(name)),
-  });
-  return secure.on('error', () => secure.destroy());
-}
-
 /** Java and `curl --http2` offer HTTP/2 with every request, bodies and all: that is declined. */
 class Request extends IncomingMessage {
   declare asksForUpgrade: boolean;
@@ -101,8 +94,10 @@ class Request extends IncomingMessage {
   }
 }
 
-/** Takes connections, and tells the protocol by their first bytes. */
-function createSpeaker(onExchange: (exchange: Exchange) => void): (socket: Socket) => void {
+/** Takes connections whose protocol is known. */
+function createSpeaker(
+  onExchange: (exchange: Exchange) => void,
+): (socket: Socket, isHttp2: boolean) => void {
   const plain = createPlainServer({
     IncomingMessage: Request,
     maxHeaderSize: HEADER_BYTES_MAX,
@@ -114,21 +109,8 @@ function createSpeaker(onExchange: (exchange: Exchange) => void): (socket: Socke
   );
   const http2 = createHttp2Server();
   http2.on('stream', (stream, headers) => onExchange(streamExchange(stream, headers)));
-  return (socket) => {
-    const drop = () => socket.destroy();
-    const hand = (isHttp2: boolean) => {
-      socket.setTimeout(0).off('timeout', drop);
-      (isHttp2 ? http2 : plain).emit('connection', socket);
-    };
-    socket.setTimeout(SILENCE_MS).once('timeout', drop);
-    if (socket instanceof TLSSocket) {
-      return void socket.once('secure', () => hand(socket.alpnProtocol === 'h2'));
-    }
-    socket.once('data', (first: Buffer) => {
-      const isHttp2 = first.toString('latin1', 0, PREFACE.length) === PREFACE;
-      socket.pause().unshift(first);
-      hand(isHttp2);
-      if (!isHttp2) socket.resume();
-    });
+  return (socket, isHttp2) => {
+    (isHttp2 ? http2 : plain).emit('connection', socket);
+    if (!isHttp2) socket.resume();
   };
 }

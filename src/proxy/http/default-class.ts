@@ -1,4 +1,4 @@
-// Our IngressClass is the default one while no other is. With `false` in its annotation it never is.
+// Our IngressClass is the default one while no other is. Marked `false`, it never is.
 import type { IngressClass } from '../../api/generated/types.ts';
 import { nameOf } from '../../api/meta/object.ts';
 import {

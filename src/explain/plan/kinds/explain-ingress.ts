@@ -1,6 +1,7 @@
 // Why requests to an Ingress reach nobody: no controller takes it, or its Services lead nowhere.
 import type { Ingress, IngressServiceBackend } from '../../../api/generated/types.ts';
-import { nameOf } from '../../../api/meta/object.ts';
+import { nameOf, namespaceOf } from '../../../api/meta/object.ts';
+import { classOf, wantedClass } from '../../../api/networking/own-classes.ts';
 import { kubectl, kubectlWords, patchCommand } from '../command.ts';
 import { explainDeletion } from './explain-controller.ts';
 import { explainService } from './explain-service.ts';
@@ -14,12 +15,12 @@ import {
   type Reason,
 } from '../reason.ts';
 
-const DEFAULT_CLASS = 'ingressclass.kubernetes.io/is-default-class';
-const OLD_CLASS = 'kubernetes.io/ingress.class';
-
 export function explainIngress(ingress: Ingress, facts: Facts): Explained {
   const addresses = (ingress.status?.loadBalancer?.ingress ?? []).flatMap(
-    ({ ip, hostname }) => ip ?? hostname ?? [],
+    ({ ip, hostname, ports = [] }) => {
+      const host = ip ?? hostname;
+      return host && ports.length > 0 ? ports.map(({ port }) => `${host}:${port}`) : (host ?? []);
+    },
   );
   const routes = backendsOf(ingress).map((backend) => explainBackend(ingress, backend, facts));
   const untaken = addresses.length > 0 ? [] : [explainController(ingress, facts)];
@@ -27,7 +28,12 @@ export function explainIngress(ingress: Ingress, facts: Facts): Explained {
   const reasons = new Map(routes.flat().map((reason) => [reason.message, reason]));
   return explained(ingress, {
     summary: addresses.length > 0 ? `at ${listed(addresses)}` : 'no address',
-    waits: [...explainDeletion(ingress), ...reasons.values(), ...untaken],
+    waits: [
+      ...explainDeletion(ingress),
+      ...reasons.values(),
+      ...explainTls(ingress, facts),
+      ...untaken,
+    ],
     works: addresses.length > 0 && (routes.length === 0 || routes.some((one) => one.length === 0)),
   });
 }
@@ -73,14 +79,29 @@ function explainBackend(
   return own.map((reason) => reasonAbout(service, `service ${name}`, reason));
 }
 
+function explainTls(ingress: Ingress, { unfitSecrets }: Facts): Reason[] {
+  const namespace = namespaceOf(ingress);
+  const names = new Set((ingress.spec?.tls ?? []).flatMap(({ secretName }) => secretName ?? []));
+  return [...names].flatMap((name) => {
+    const unfit = unfitSecrets?.get(`${namespace}/${name}`);
+    if (!unfit) return [];
+    const files = ['--cert=tls.crt', '--key=tls.key', `--namespace=${namespace}`];
+    const remove = kubectlWords('delete', 'secret', name, `--namespace=${namespace}`);
+    return makeReason(unfit.reason, {
+      message: `${unfit.message}; clients are shown another certificate`,
+      opens: 'make it of a certificate and its key, or have an issuer do so:',
+      commands: [
+        ...(unfit.reason === 'SecretNotFound' ? [] : [remove]),
+        kubectlWords('create', 'secret', 'tls', name, ...files),
+      ],
+    });
+  });
+}
+
 function explainController(ingress: Ingress, { ingressClasses: classes }: Facts): Reason {
   const since = ingress.metadata.creationTimestamp;
-  const wanted = ingress.spec?.ingressClassName ?? ingress.metadata.annotations?.[OLD_CLASS];
-  const own = classes?.find((one) =>
-    wanted === undefined
-      ? one.metadata.annotations?.[DEFAULT_CLASS] === 'true'
-      : nameOf(one) === wanted,
-  );
+  const wanted = wantedClass(ingress);
+  const own = classOf(ingress, classes ?? []);
   if (!classes || own) {
     return makeReason('NoAddress', {
       message: `its controller${own ? ` ${own.spec?.controller}` : ''} has given it no address`,

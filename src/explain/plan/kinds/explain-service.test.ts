@@ -126,6 +126,10 @@ describe('an Ingress', () => {
     services: [service()],
     ingressClasses: [build<IngressClass>('IngressClass', 'nginx')],
   };
+  const plain = ingress('front', 80);
+  const secured = { ...plain, spec: { ...plain.spec, tls: [{ secretName: 'tls' }] } };
+  const unfit = { reason: 'SecretNotFound', message: 'there is none' } as const;
+  const unfitSecrets = new Map([[`${plain.metadata.namespace}/tls`, unfit]]);
 
   test.each([
     ['well', ingress('front', 80), facts],
@@ -135,6 +139,8 @@ describe('an Ingress', () => {
     ['down: NoIngressController', ingress('front', 80, {}), { ...facts, ingressClasses: [] }],
     ['down: NoSuchClass', ingress('front', 80, {}, 'traefik'), facts],
     ['down: NoAddress', ingress('front', 80, {}, 'nginx'), facts],
+    ['well', secured, facts],
+    ['degraded: SecretNotFound', secured, { ...facts, unfitSecrets }],
   ])('is %s', (verdict, object, parts) => {
     expect(verdictOn(object, parts)).toBe(verdict);
   });
