@@ -33,7 +33,7 @@ import { createHttpFront } from './http-front.ts';
 
 const ca = makeAuthority(0, 'test');
 const issue = (names: readonly string[]) =>
-  issueServer(ca, { names, nowMs: 0, commonName: 'ours' });
+  issueServer(ca, { names, nowMs: 0, subject: 'ours' });
 
 /** Ours have elliptic keys. */
 function withRsaKey(name: string) {
