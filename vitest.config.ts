@@ -25,8 +25,9 @@ export default defineConfig({
         extends: true,
         test: {
           name: 'all',
-          include: ['src/**/*.test.ts', 'test/**/*.test.ts'],
-          exclude: CHANGE_THEIR_PROCESS,
+          include: ['src/**/*.test.ts', 'test/**/*.test.ts', 'operators/**/*.test.ts'],
+          // That one needs a JDK, and has a command of its own.
+          exclude: [...CHANGE_THEIR_PROCESS, 'test/cassandra/real.test.ts'],
           // Files share what their worker has loaded: loading took longer than most tests do.
           isolate: false,
         },

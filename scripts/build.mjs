@@ -3,6 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
@@ -93,6 +94,18 @@ await build({
   },
   banner: { js: ownUrl },
 });
+// As a user's: of the package that was just built. A server reads only their definitions at first.
+await build({
+  ...programs,
+  entryPoints: { operators: 'operators/index.ts' },
+  alias: { ordinalset: `./${staging}/index.js` },
+  banner: { js: ownUrl },
+});
+const { operators } = createRequire(import.meta.url)(join(root, staging, 'operators.cjs'));
+for (const [name, { definition }] of Object.entries(operators)) {
+  const text = JSON.stringify(definition.kinds[0].definition);
+  writeFileSync(join(root, staging, `${name}-definition.json`), text);
+}
 // Functions that run-program.ts calls: only of a script Node.js 20 can keep the compiled code.
 const callable = {
   ...programs,

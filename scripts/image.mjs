@@ -15,7 +15,7 @@ const { values } = parseArgs({
 });
 
 const HOME = '/usr/lib/ordinal';
-const bundles = readdirSync(join(project, 'dist')).filter((file) => /\.(cjs|txt)$/.test(file));
+const bundles = readdirSync(join(project, 'dist')).filter((file) => /\.(cjs|txt|json)$/.test(file));
 const paths = [
   'bin/ordinal.js',
   'bin/package.json',

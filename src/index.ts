@@ -8,6 +8,13 @@ export type { OperatorContext, ReconcileContext } from './operator/reconcile-con
 export { webhookFor, type Webhook, type WebhookOptions } from './operator/webhooks/webhook-for.ts';
 export { runOperator } from './cmd/operator/run-operator.ts';
 export { writeProgramImage, type ProgramImage } from './host/image/program-image.ts';
+export { keptData, type KeptData, type KeptDataOptions } from './operator/kept-data.ts';
+export { outputInPod } from './operator/output-in-pod.ts';
+export { isPodReady, podTrouble } from './operator/pod-trouble.ts';
+export { toldConditions, type Waiting } from './operator/told-conditions.ts';
+export { peerCertificates } from './operator/peer-certificates.ts';
+export { scheduleFault } from './api/batch/cron-schedule.ts';
+export { cronTimes, type CronTimes } from './api/batch/cron-times.ts';
 export { connectToPod, type PodPort } from './client/connect-to-pod.ts';
 export { openCluster } from './host/cluster/open-cluster.ts';
 export type { ClusterOptions, OpenCluster } from './client/open-cluster.ts';

@@ -24,6 +24,7 @@ const entryPoints = [
   'demo/pod/member.mjs',
   'demo/pod/ready.mjs',
   'demo/pod/sql.mjs',
+  'operators/index.ts',
   'scripts/build.mjs',
   'scripts/complete-lockfile.mjs',
   'scripts/generate-fact-tables.mjs',
@@ -44,6 +45,9 @@ const entryPoints = [
   'src/storage/testing/random-writer.ts',
   'src/testing.ts',
   'src/ui/page/main.tsx',
+  'test/cassandra/stand-in.mjs',
+  'test/cassandra/vitest.config.ts',
+  'test/cassandra/writer.ts',
   'test/exhaustive/exhaustive.mjs',
   'test/fuzz/fuzz.mjs',
   'test/fuzz/main.ts',
@@ -162,7 +166,9 @@ test('what is exported is imported by somebody', () => {
     else taken.set(target, new Set([...(taken.get(target) ?? []), ...names]));
   }
   const idle = files
-    .filter(({ path }) => /^(src|test|scripts)\//.test(path) && !entryPoints.includes(path))
+    .filter(
+      ({ path }) => /^(src|test|scripts|operators)\//.test(path) && !entryPoints.includes(path),
+    )
     .filter(({ path }) => !whole.has(path) && path !== actor)
     .flatMap((file) =>
       exportsOf(file)

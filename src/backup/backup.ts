@@ -27,17 +27,17 @@ import { claimGroups } from './claim-groups.ts';
 import { fieldOwners } from './field-owners.ts';
 import { groupKindOf, portable } from './kept-objects.ts';
 import { openPlace } from './open-place.ts';
+import { namedObjects } from './operated-objects.ts';
 import type { Earlier, PartWriterOptions } from './part-writer.ts';
 import { readObjects } from './read-objects.ts';
-import { readSetName, type SetName } from './set-name.ts';
-import { setObjects } from './set-objects.ts';
+import { readSetName, setKeyOf, type SetName } from './set-name.ts';
 import type { Work } from './work.ts';
 import { writeVolumes } from './write-volumes.ts';
 
 export interface BackupOptions extends Partial<Work> {
   /** A file, a folder, or `s3://bucket/prefix`. */
   readonly to: string;
-  /** `sts/web`, or nothing for everything. */
+  /** `sts/web`, `cassandra/shop`, or nothing for everything. */
   readonly set?: string | undefined;
   /** Of the backups of the same things, so many stay. */
   readonly keep?: number | undefined;
@@ -59,7 +59,7 @@ export interface BackupResult {
 export async function backup(cluster: OpenCluster, options: BackupOptions): Promise<BackupResult> {
   const { to: target, set: words, keep, environment = {} } = options;
   const { signal = new AbortController().signal, warn = () => {} } = options;
-  const set = words === undefined ? undefined : readSetName(words, cluster.namespace);
+  const set = words === undefined ? undefined : await readSetName(words, cluster);
   const { place, backup: named } = await openPlace(target, environment);
   if (named !== undefined) {
     const action = 'name the place where backups are kept: they get their names by themselves';
@@ -68,7 +68,7 @@ export async function backup(cluster: OpenCluster, options: BackupOptions): Prom
   const objects = await wantedObjects(cluster, set);
   const [beganMs, startMs] = [systemClock.now(), steadyMs(systemClock)];
   const created = new Date(beganMs).toISOString();
-  const setKey = set && `${set.namespace}/${set.name}`;
+  const setKey = set && setKeyOf(set);
   const info: BackupInfo = {
     format: objects.some((object) => hasData(object) && isBlock(object)) ? RAW_FORMAT : FORMAT,
     created,
@@ -89,7 +89,7 @@ async function wantedObjects(
   set: SetName | undefined,
 ): Promise<KubernetesObject[]> {
   if (!set) return await readObjects(client);
-  const objects = setObjects(await readObjects(client, set), set);
+  const objects = namedObjects(await readObjects(client, set), set);
   if (objects.length > 0) return objects;
   const message = `there is no ${set.kind} ${set.name} in namespace ${set.namespace}`;
   throw new OrdinalError('ORD_BACKUP_WHAT', message, { action: 'see `kubectl get sts -A`' });

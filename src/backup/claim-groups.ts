@@ -1,7 +1,8 @@
 // Which claims have to be copied at one moment: the members of a set may rely on each other. Pure.
 import type { PersistentVolumeClaim } from '../api/generated/types.ts';
 import { matches, selectorFromObject } from '../api/meta/labels.ts';
-import { namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
+import { controllerOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
+import type { AnySet } from '../api/ordinal/any-set.ts';
 import type { ClaimGroup } from './frozen-claims.ts';
 import { isMemberClaim, isSet } from './set-objects.ts';
 
@@ -12,11 +13,12 @@ export function claimGroups(
 ): ClaimGroup[] {
   const groups: ClaimGroup[] = [];
   let rest = claims;
-  for (const set of objects.filter(isSet)) {
-    const { selector } = set.spec ?? {};
+  const sets = objects.filter(isSet);
+  for (const set of sets) {
+    const { selector, together } = withSiblings(set, sets);
     const isOfSet = (claim: PersistentVolumeClaim) =>
       namespaceOf(claim) === namespaceOf(set) &&
-      isMemberClaim(claim, set) &&
+      together.some((one) => isMemberClaim(claim, one)) &&
       matches(selectorFromObject(selector), claim.metadata.labels);
     const own = rest.filter(isOfSet);
     if (!selector || own.length < 2) continue;
@@ -24,4 +26,19 @@ export function claimGroups(
     rest = rest.filter((claim) => !own.includes(claim));
   }
   return [...groups, ...rest.map((claim) => ({ claims: [claim] }))];
+}
+
+/** The sets of one operator's object are one database, if they select by a label in common. */
+function withSiblings(set: AnySet, sets: readonly AnySet[]) {
+  const owner = controllerOf(set)?.uid;
+  const siblings = sets.filter(
+    (other) => owner !== undefined && controllerOf(other)?.uid === owner,
+  );
+  const labelsOf = ({ spec }: AnySet) => spec?.selector?.matchLabels ?? {};
+  const shared = Object.entries(labelsOf(set)).filter(([key, value]) =>
+    siblings.every((other) => labelsOf(other)[key] === value),
+  );
+  if (siblings.length < 2 || shared.length === 0)
+    return { selector: set.spec?.selector, together: [set] };
+  return { selector: { matchLabels: Object.fromEntries(shared) }, together: siblings };
 }

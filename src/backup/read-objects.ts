@@ -1,5 +1,4 @@
 // All objects of a control plane that are worth keeping, whatever their kinds.
-import { define } from '../api/define-resource.ts';
 import {
   configMaps,
   persistentVolumeClaims,
@@ -12,10 +11,12 @@ import {
   statefulSets,
 } from '../api/resources.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
-import { isJsonObject, type Json, type KubernetesObject } from '../api/meta/object.ts';
+import type { KubernetesObject } from '../api/meta/object.ts';
+import { ignoring, isNotFound } from '../api/meta/status-error.ts';
 import { ordinalSets } from '../api/ordinal/any-set.ts';
 import type { Client } from '../client/client.ts';
 import { listAll } from '../client/list-all.ts';
+import { servedKinds, servedVersions } from '../client/served-kinds.ts';
 import { isKept } from './kept-objects.ts';
 import type { SetName } from './set-name.ts';
 
@@ -33,45 +34,24 @@ const SET_KINDS = [
 
 /** What may belong to the set, of its namespace; without one, everything. */
 export async function readObjects(client: Client, set?: SetName): Promise<KubernetesObject[]> {
-  const sets = set?.kind === 'OrdinalSet' ? ordinalSets : statefulSets;
-  const kinds = set === undefined ? await servedKinds(client) : [sets, ...SET_KINDS];
+  const sets = [statefulSets, ordinalSets].filter(({ kind }) => set?.custom ?? kind === set?.kind);
+  const own = [...(set?.custom ? [set.custom] : []), ...sets, ...SET_KINDS];
+  const kinds = set === undefined ? await allKinds(client) : own;
   const selection = set === undefined ? {} : { namespace: set.namespace };
   const objects: KubernetesObject[] = [];
   for (const kind of kinds) {
-    objects.push(...(await listAll(client.resource(kind), selection)).items.filter(isKept));
+    // The sets of an operator may be in a cluster without OrdinalSets.
+    const isSpared = (error: unknown) => !!set?.custom && kind === ordinalSets && isNotFound(error);
+    const list = await listAll(client.resource(kind), selection).catch(ignoring(isSpared));
+    objects.push(...(list?.items.filter(isKept) ?? []));
   }
   return objects;
 }
 
-/** Those that can be read and made again, in the version that the server prefers. */
-async function servedKinds(client: Client): Promise<ResourceDefinition[]> {
-  const read = async (path: string) => {
-    const answer: Json = await client.transport.request({ method: 'GET', path });
-    return isJsonObject(answer) ? answer : {};
-  };
-  const { groups = [] } = (await read('/apis')) as unknown as ApiGroups;
-  const versions = ['v1', ...groups.map(({ preferredVersion }) => preferredVersion.groupVersion)];
+async function allKinds(client: Client): Promise<ResourceDefinition[]> {
   const kinds: ResourceDefinition[] = [];
-  for (const version of versions) {
-    const path = version === 'v1' ? '/api/v1' : `/apis/${version}`;
-    const { resources = [] } = (await read(path)) as unknown as ApiResources;
-    for (const { name, kind, namespaced, verbs } of resources) {
-      if (name.includes('/') || !verbs.includes('list') || !verbs.includes('create')) continue;
-      kinds.push(define(version, [name, kind], { cluster: !namespaced }));
-    }
+  for (const version of ['v1', ...(await servedVersions(client))]) {
+    kinds.push(...(await servedKinds(client, version)));
   }
   return kinds;
-}
-
-interface ApiGroups {
-  readonly groups?: readonly { readonly preferredVersion: { readonly groupVersion: string } }[];
-}
-
-interface ApiResources {
-  readonly resources?: readonly {
-    readonly name: string;
-    readonly kind: string;
-    readonly namespaced: boolean;
-    readonly verbs: readonly string[];
-  }[];
 }

@@ -162,7 +162,7 @@ function withoutNodePorts(object: KubernetesObject): KubernetesObject {
 }
 
 /** What was applied speaks of the old names, and kubectl would believe it. */
-function withMetadata(
+export function withMetadata(
   object: KubernetesObject,
   changed: Partial<KubernetesObject['metadata']>,
 ): KubernetesObject {

@@ -11,13 +11,14 @@ import { scopeName, type VolumeFiles } from './backup-format.ts';
 import { groupKindOf } from './kept-objects.ts';
 import { objectMaker } from './make-objects.ts';
 import { openPlace } from './open-place.ts';
+import { isRestoredWith, namedObjects, ownerOfSets, renameOperated } from './operated-objects.ts';
 import { readBackup, type ReadBackup } from './read-backup.ts';
 import { inNamespace, renameSet } from './renamed-objects.ts';
 import { RESTORED_FROM, restoreClaim } from './restore-claim.ts';
 import { restoreMember } from './restore-member.ts';
 import { restoreSteps } from './restore-order.ts';
-import { readSetName, type SetName } from './set-name.ts';
-import { isSet, setObjects } from './set-objects.ts';
+import { readSetName, setKeyOf, type SetName } from './set-name.ts';
+import { isSet } from './set-objects.ts';
 import type { Work } from './work.ts';
 
 export interface RestoreOptions extends Partial<Work> {
@@ -58,8 +59,8 @@ export async function restore(
   const { from: source, set: words, environment = {} } = options;
   const { signal = new AbortController().signal, warn = () => {} } = options;
   const work = { signal, warn };
-  const set = words === undefined ? undefined : readSetName(words, cluster.namespace);
-  const scope = set && scopeName(`${set.namespace}/${set.name}`);
+  const set = words === undefined ? undefined : await readSetName(words, cluster);
+  const scope = set && scopeName(setKeyOf(set));
   const { ordinal } = options;
   if (ordinal !== undefined) refuseBeside(set, options);
   const backup = await readBackup(await openPlace(source, environment), scope);
@@ -95,7 +96,7 @@ function refuseBeside(
   set: SetName | undefined,
   { newName, newNamespace }: Pick<RestoreOptions, 'newName' | 'newNamespace'>,
 ): void {
-  if (set && newName === undefined && newNamespace === undefined) return;
+  if (set && !set.custom && newName === undefined && newNamespace === undefined) return;
   const message = '--ordinal is for a member of a set that runs, in place';
   const action = 'name the set and no other place: ordinal restore SOURCE sts/web --ordinal 1';
   throw new OrdinalError('ORD_RESTORE_MEMBER', message, { action });
@@ -110,7 +111,7 @@ function chosen(
     groupKindOf(object) === '/PersistentVolumeClaim'
       ? backup.volumes.find(({ namespace, claim }) => `${namespace}/${claim}` === keyOf(object))
       : undefined;
-  const originals = set ? setObjects(backup.objects, set) : backup.objects;
+  const originals = set ? namedObjects(backup.objects, set) : backup.objects;
   if (originals.length === 0) {
     const what = set ? `${set.kind} ${set.name} of namespace ${set.namespace}` : 'anything';
     throw new OrdinalError('ORD_BACKUP_WHAT', `the backup ${backup.name} has not ${what}`);
@@ -122,13 +123,23 @@ function chosen(
   }
   const volumes = kept.map(volumeOf);
   let objects = newNamespace === undefined ? kept : inNamespace(kept, newNamespace);
-  if (newName !== undefined) {
+  // A backup of one such object needs no name to be told from the rest.
+  const owner = set?.custom
+    ? objects[0]
+    : !set && backup.info.set
+      ? ownerOfSets(objects)
+      : undefined;
+  const isWanted = objects.map((object) => !owner || isRestoredWith(owner, object));
+  if (newName !== undefined && owner) objects = renameOperated(objects, { owner, name: newName });
+  else if (newName !== undefined) {
     const sets = objects.filter(isSet);
     refuseSeveral(new Set(sets), '--new-name', 'StatefulSets');
     const [only] = sets;
     if (only) objects = renameSet(objects, { set: only, name: newName });
   }
-  return objects.map((object, index) => ({ object, volume: volumes[index] }));
+  return objects
+    .map((object, index) => ({ object, volume: volumes[index] }))
+    .filter((_, index) => isWanted[index]);
 }
 
 function refuseSeveral(found: ReadonlySet<unknown>, option: string, what: string): void {

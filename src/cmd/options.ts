@@ -1,4 +1,5 @@
 // What options of several commands have in common: how their values are read, and their words.
+import { OPERATOR_NAMES, type OperatorName } from '../api/ordinal/operator-names.ts';
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { DEFAULT_VERSION, EMULATED_VERSIONS } from '../api/emulated-version.ts';
 import type { SetKindName } from './controller/controller.ts';
@@ -144,6 +145,17 @@ export function loggerAt(level: string, json = false) {
 }
 
 const SET_KINDS = ['statefulset', 'ordinalset'] as const;
+
+export function operatorsOption(): Option {
+  const parse = (text: string): OperatorName[] => {
+    const names = text.split(',').map((name) => name.trim().toLowerCase());
+    const known = OPERATOR_NAMES.filter((name) => names.includes(name));
+    if (known.length === new Set(names).size) return known;
+    throw new InvalidArgumentError(`must be of ${OPERATOR_NAMES.join(', ')}`);
+  };
+  const description = `operators besides: ${OPERATOR_NAMES.join(', ')}`;
+  return new Option('--with <operators>', description).argParser(parse);
+}
 
 export function kindsOption(byDefault: readonly SetKindName[]): Option {
   const parse = (text: string): SetKindName[] => {

@@ -58,6 +58,7 @@ import {
   replicationControllers,
 } from '../api/other-resources.ts';
 import { ordinalSets } from '../api/ordinal/any-set.ts';
+import { OPERATOR_NAMES } from '../api/ordinal/operator-names.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { deployments, persistentVolumes, replicaSets } from '../api/resources.ts';
 import { volumeGroupSnapshots } from '../api/snapshot/group-snapshot-resources.ts';
@@ -200,7 +201,10 @@ const FACTORIES: Readonly<Record<string, Factory>> = {
 /** They carry requests too: http-routing.ts starts them. */
 const WAYS_IN = ['ingress', 'gateway'];
 
-const controllerNames: readonly string[] = [...Object.keys(FACTORIES), ...WAYS_IN];
+/** Operators are started by operators.ts. */
+const OF_OTHERS: readonly string[] = [...WAYS_IN, ...OPERATOR_NAMES];
+
+const controllerNames: readonly string[] = [...Object.keys(FACTORIES), ...OF_OTHERS];
 
 /** Without nodes of ours, whoever plays the nodes also binds the pods: `*` leaves these out. */
 const FOR_NODES: ReadonlySet<string> = new Set([
@@ -209,6 +213,7 @@ const FOR_NODES: ReadonlySet<string> = new Set([
   'volumegroupsnapshot',
   'breakage',
   ...WAYS_IN,
+  ...OPERATOR_NAMES,
 ]);
 
 /**
@@ -242,7 +247,7 @@ export function createControllers(
   context: ControllerContext,
   settings: ControllerSettings,
 ): Runnable[] {
-  const own = [...selected].filter((name) => !WAYS_IN.includes(name));
+  const own = [...selected].filter((name) => !OF_OTHERS.includes(name));
   return own.map((name) => {
     const factory = FACTORIES[name];
     if (!factory) throw new OrdinalError('ORD_CONTROLLERS', `there is no controller "${name}"`);

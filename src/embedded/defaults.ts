@@ -60,6 +60,7 @@ export interface DefaultObjects extends Omit<KnownOptions, 'manager'> {
   readonly podListen?: object | undefined;
   /** Undefined: nobody takes snapshots. */
   readonly snapshotBackend?: object | undefined;
+  readonly operators?: readonly { readonly definition: CustomResourceDefinition }[];
 }
 
 /** Creates what is missing of the default account, the classes of storage and the definitions. */
@@ -114,11 +115,16 @@ function lacksDnsService({ store }: DefaultObjects): boolean {
 export function definitionsFor({
   controllers,
   snapshotBackend,
-}: Pick<DefaultObjects, 'controllers' | 'snapshotBackend'>): CustomResourceDefinition[] {
+  operators = [],
+}: Pick<
+  DefaultObjects,
+  'controllers' | 'snapshotBackend' | 'operators'
+>): CustomResourceDefinition[] {
   const definitions = [
     ...(snapshotBackend ? [...snapshotDefinitions, ...groupSnapshotDefinitions] : []),
     ...(controllers.has('ordinalset') ? [ordinalSetDefinition()] : []),
     ...(controllers.has('gateway') ? gatewayDefinitions : []),
+    ...operators.map(({ definition }) => definition),
   ];
   return definitions.map((definition) => {
     const mark = { [DEFINITION]: fnv32(JSON.stringify(definition.spec)).toString(16) };

@@ -69,6 +69,7 @@ import { KubeletPorts } from './kubelet-ports.ts';
 import { createDns, createPolicies, createTraffic } from './network.ts';
 import { breakMachines, createMachines, type Machine, type MachineSettings } from './machines.ts';
 import { labelControlPlane, settleNodes } from './nodes.ts';
+import { createOperators, type EmbeddedOperator } from './operators.ts';
 import { settleVolumes } from '../apiserver/registry/settle-volumes.ts';
 import { createInProcessTransport } from './in-process-transport.ts';
 import { KUBERNETES_SERVICE_ADDRESS } from '../node/runtime/cluster-network.ts';
@@ -97,6 +98,7 @@ export interface EmbeddedOptions extends MachineSettings {
   readonly snapshotBackend?: SnapshotBackend | undefined;
   /** Names of the controllers to run (selectControllers). */
   readonly controllers: ReadonlySet<string>;
+  readonly operators?: readonly EmbeddedOperator[];
   /** When silent nodes are given up. */
   readonly nodeMonitor: NodeMonitorPeriods;
   readonly featureGates: RuleContext['featureGates'];
@@ -169,6 +171,8 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
     const components = { api, certificates, connections, machines, metrics };
     const { informers, controllers } = createComponents(options, components);
     const context = { ...options, client: admin, informers };
+    const url = urlOf(server);
+    controllers.push(...createOperators(options, context, { url, certificates }));
     const policies = await createPolicies(options, context);
     const isConnected = (node: string) => connections.has(node);
     const ports = await start(new KubeletPorts({ ...options, ...api, certificates, isConnected }));
@@ -182,10 +186,8 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
     await Promise.all([...controllers, ...machines.values()].map((part) => start(part)));
     if (options.nodes[0]) await labelControlPlane(admin, options.nodes[0].name);
     state.isReady = true;
-    const { address, port } = server.address();
-    const host = address === '::' || address === '0.0.0.0' ? '127.0.0.1' : address;
     return {
-      server: `https://${host.includes(':') ? `[${host}]` : host}:${port}`,
+      server: url,
       certificates,
       dnsPorts: dns?.ports ?? [],
       client: admin,
@@ -198,6 +200,12 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
     );
     throw error;
   }
+}
+
+function urlOf(server: ApiServer): string {
+  const { address, port } = server.address();
+  const host = address === '::' || address === '0.0.0.0' ? '127.0.0.1' : address;
+  return `https://${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
 
 /** Also at the address that kubeconfigs have: programs in the cluster's network bring theirs. */

@@ -31,14 +31,28 @@ export interface ForecastOptions {
   readonly namespace: string;
   /** Makes text of what is to be done. Absent: for the current context of kubectl. */
   readonly writeStep?: WriteStep;
+  /** What the operator of a custom object makes of it; undefined: that is not known. */
+  readonly foresee?: (
+    wanted: KubernetesObject,
+    live: KubernetesObject | undefined,
+  ) => Foreseen | undefined;
+}
+
+export interface Foreseen {
+  /** As they will be in the end: each is forecast after the object. */
+  readonly sets: readonly KubernetesObject[];
+  readonly notes: readonly string[];
+  /** Why the operator would do nothing. */
+  readonly refusal?: string;
 }
 
 /** In the order of the manifests. Throws StatusError for what can't be read. */
 export async function forecast(
   client: Client,
   manifests: readonly KubernetesObject[],
-  { clock, namespace, writeStep: write = writeStep }: ForecastOptions,
+  options: ForecastOptions,
 ): Promise<Forecast[]> {
+  const { clock, namespace, writeStep: write = writeStep, foresee } = options;
   const kinds = new KindFinder(client);
   const forecasts: Forecast[] = [];
   for (const manifest of manifests) {
@@ -46,8 +60,13 @@ export async function forecast(
     const known = { object: `${manifest.kind}/${nameOf(manifest)}` };
     if (kind) {
       const place = kind.namespaced ? { namespace: namespaceOf(manifest) || namespace } : {};
-      const target = { client, kind, ...place, nowMs: clock.now(), write };
-      forecasts.push({ ...known, ...place, ...(await forecastOne(manifest, target)) });
+      const target = { client, kind, ...place, nowMs: clock.now(), write, foresee };
+      const { sets = [], ...own } = await forecastOne(manifest, target);
+      const ofSets = await forecast(client, sets, { ...options, ...place });
+      forecasts.push(
+        { ...known, ...place, ...own },
+        ...ofSets.filter(({ change }) => change !== 'none'),
+      );
       continue;
     }
     const untried = `the server does not have ${manifest.kind} of ${manifest.apiVersion} yet`;
@@ -68,12 +87,13 @@ interface Target {
   readonly namespace?: string;
   readonly nowMs: number;
   readonly write: WriteStep;
+  readonly foresee: ForecastOptions['foresee'];
 }
 
 async function forecastOne(
   manifest: KubernetesObject,
-  { client, kind, namespace, nowMs, write }: Target,
-): Promise<Omit<Forecast, 'object' | 'namespace'>> {
+  { client, kind, namespace, nowMs, write, foresee }: Target,
+): Promise<Omit<Forecast, 'object' | 'namespace'> & Partial<Pick<Foreseen, 'sets'>>> {
   const place = namespace === undefined ? {} : { namespace };
   const placed = { ...manifest, metadata: { ...manifest.metadata, ...place } };
   const scope = namespace === undefined ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
@@ -86,6 +106,10 @@ async function forecastOne(
     ...(refusal === undefined ? {} : { refusal }),
     ...(untried === undefined ? {} : { untried }),
   };
+  // Only what the server has taken has its defaults.
+  const isTaken = (refusal ?? untried) === undefined && known.change !== 'none';
+  const foreseen = isTaken ? foresee?.(wanted, live) : undefined;
+  if (foreseen) return { ...known, ...foreseen, ...(foreseen.refusal && { change: 'refused' }) };
   const kindOfSet = SET_KINDS.find(
     ({ resource }) =>
       resource.kind === manifest.kind && groupVersion(resource) === manifest.apiVersion,

@@ -1,8 +1,10 @@
 // What objects wait for: reads a cluster and explains it.
-import { namespaceOf } from '../api/meta/object.ts';
+import { isControlledBy, namespaceOf } from '../api/meta/object.ts';
 import { notFound } from '../api/meta/status-error.ts';
+import type { ResourceDefinition } from '../api/resource-definition.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Client } from '../client/client.ts';
+import { listAll } from '../client/list-all.ts';
 import {
   EXPLAINED_KINDS,
   explainNamespace,
@@ -14,9 +16,11 @@ import {
 } from './plan/explain-any.ts';
 import { explainMemberOf, setOfPod } from './plan/explain-object.ts';
 import type { Facts } from './plan/facts.ts';
+import { explainCustom } from './plan/kinds/explain-custom.ts';
 import type { Explained } from './plan/reason.ts';
 import { factsOf, findNamed } from './read-facts.ts';
 import { readForKind } from './read-for-kind.ts';
+import { readOwners } from './read-owners.ts';
 import { writeExplanation, writeStep, type Explanation, type WriteStep } from './written.ts';
 
 export interface WhyOptions {
@@ -29,19 +33,45 @@ export interface WhyOptions {
   readonly writeStep?: WriteStep;
   /** Absent: all sets. Without a name: all of the kind. With one it needs a namespace. */
   readonly object?: { readonly kind: ExplainedKind; readonly name?: string };
+  /** Instead of `object`: of a custom kind, each with the sets that it controls. */
+  readonly custom?: { readonly resource: ResourceDefinition; readonly name?: string };
 }
 
 /** Explains with the rights of `client`. Throws StatusError: for what is not there, above all. */
 export async function why(client: Client, options: WhyOptions): Promise<Explanation[]> {
-  const { clock, namespace, object, withOthers = false } = options;
-  const kind = object?.kind ?? (withOthers ? undefined : 'StatefulSet');
-  const question = { client, namespace, nowMs: clock.now(), kind, name: object?.name };
+  const { clock, namespace, object, custom, withOthers = false } = options;
+  const kind = object?.kind ?? (withOthers && !custom ? undefined : 'StatefulSet');
+  const question = { client, namespace, nowMs: clock.now(), kind, name: (object ?? custom)?.name };
   const { facts, unread } = await readForKind(question);
   const write = options.writeStep ?? writeStep;
-  return explainAsked(options, facts).map((one) => {
+  const owners = kind ? [] : await readOwners(client, facts.sets ?? []);
+  const ofOwners = owners.map((one) => explainCustom(one, facts)).filter(isUnwell);
+  const asked = custom
+    ? await explainCustoms(client, { ...custom, namespace }, facts)
+    : explainAsked(options, facts);
+  return [...ofOwners, ...asked].map((one) => {
     const { object: name, namespace: place, severity, summary, waits, members, notes } = one;
     const told = { object: name, namespace: place, severity, summary, waits, members, unread };
     return writeExplanation(notes ? { ...told, notes } : told, write);
+  });
+}
+
+async function explainCustoms(
+  client: Client,
+  {
+    resource,
+    name,
+    namespace,
+  }: NonNullable<WhyOptions['custom']> & { namespace: string | undefined },
+  facts: Facts,
+): Promise<Explained[]> {
+  const [api, place] = [client.resource(resource), namespace === undefined ? {} : { namespace }];
+  const objects =
+    name === undefined ? (await listAll(api, place)).items : [await api.get({ ...place, name })];
+  return objects.flatMap((object) => {
+    const own = factsOf(namespaceOf(object), facts);
+    const sets = own.sets?.filter((set) => isControlledBy(set, object)) ?? [];
+    return [explainCustom(object, own), ...sets.flatMap((set) => explainObject(set, own) ?? [])];
   });
 }
 

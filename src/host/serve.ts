@@ -43,6 +43,7 @@ import { createPlainTraffic, PLAIN_POLICIES } from './network/plain-traffic.ts';
 import { createPodNetworking, type PodNetworking } from './network/pod-networking.ts';
 import { endAbsentNodes } from './absent-nodes.ts';
 import { createAuditFile, type AuditFile } from './audit-file.ts';
+import { operatorsAmong } from './bundled-operators.ts';
 import { dataDirectory, type DataDirectory } from './directory/data-directory.ts';
 import { guardProgram } from './guard-program.ts';
 import { hostResolvers } from './network/host-resolvers.ts';
@@ -126,6 +127,7 @@ export async function serve(
     ...volumeStorage(options, { directory: directory.volumes, controllers, logger }),
     controllers,
     http: http.settings,
+    operators: operatorsAmong(controllers),
     nodeMonitor: options.nodeMonitor,
     guard: inNamespace ? guardProgram() : undefined,
     featureGates: new Map(Object.entries(options.featureGates)),

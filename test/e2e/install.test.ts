@@ -19,7 +19,7 @@ const hasHelm = (await runCommand(['helm', 'version'], {})).code === 0;
 const engine = ['deployment/ordinal-controller', '-n', 'ordinal-system'];
 
 describeWithPods('ordinal install', () => {
-  const server = new TestServer('--controllers', '*,-ordinalset');
+  const server = new TestServer('--controllers', '*,-ordinalset,-cassandra');
   const folder = mkdtempSync(join(tmpdir(), 'ordinal-install-'));
   const archive = join(folder, 'image.tar');
   const chart = join(folder, 'chart');
@@ -73,6 +73,34 @@ describeWithPods('ordinal install', () => {
     await server.kubectl('delete', 'ordinalset', 'served');
   });
 
+  test('runs an operator from the same image', async () => {
+    const both = await ordinal([
+      'install',
+      '--image',
+      image,
+      '--with',
+      'cassandra',
+      '--replicas=1',
+    ]);
+    const own = objectsOf(both.stdout, 'manifests').filter(({ metadata }) =>
+      metadata.name?.startsWith('cassandra'),
+    );
+    const list = { apiVersion: 'v1', kind: 'List', items: own };
+    await server.apply(list);
+    await server.kubectl(
+      'rollout',
+      'status',
+      'deployment/cassandra-operator',
+      '-n',
+      'ordinal-system',
+    );
+    const spec = { version: '5.0.9', storage: '1Gi', repairSchedule: 'weekly' };
+    const kind = { apiVersion: 'databases.ordinal.dev/v1alpha1', kind: 'Cassandra' };
+    await server.apply({ ...kind, metadata: { name: 'shop' }, spec });
+    await server.untilField('cassandra shop', '{..reason}', { is: 'InvalidSpec', seconds: 90 });
+    await server.run(['delete', '-f', '-'], { stdin: JSON.stringify(list) });
+  });
+
   describeUnless(hasHelm ? undefined : 'there is no helm', 'as a chart', () => {
     beforeAll(async () => {
       const written = await ordinal(['install', '--image', image, '--chart', chart]);
@@ -93,6 +121,14 @@ describeWithPods('ordinal install', () => {
         expect(byName(objectsOf(rendered, 'chart'))).toEqual(byName(wanted));
       },
     );
+
+    test('has the same operators', async () => {
+      const options = ['install', '--image', image, '--with', 'cassandra'];
+      await ordinal([...options, '--chart', `${chart}-with`]);
+      const rendered = await helm('template', 'ordinal', `${chart}-with`);
+      const [, ...wanted] = objectsOf((await ordinal(options)).stdout, 'manifests');
+      expect(byName(objectsOf(rendered, 'chart'))).toEqual(byName(wanted));
+    });
 
     test('is installed and changed, and leaves the sets when it is removed', async () => {
       await helm('install', 'ordinal', chart, '--create-namespace', '--wait');

@@ -3,6 +3,8 @@ const POLL_MS = 40;
 
 export interface UntilOptions {
   readonly seconds?: number;
+  /** Between two looks that cost much. */
+  readonly everyMs?: number;
   /** What was seen last, for the message of a time-out. */
   readonly show?: () => string;
 }
@@ -11,7 +13,7 @@ export interface UntilOptions {
 export async function until<T>(
   what: string,
   look: () => Promise<T | undefined | false> | T | undefined | false,
-  { seconds = 30, show = () => '' }: UntilOptions = {},
+  { seconds = 30, everyMs = POLL_MS, show = () => '' }: UntilOptions = {},
 ): Promise<T> {
   const deadlineMs = performance.now() + seconds * 1000;
   for (;;) {
@@ -20,6 +22,6 @@ export async function until<T>(
     if (performance.now() > deadlineMs) {
       throw new Error(`not within ${seconds} s: ${what}\n${show()}`);
     }
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    await new Promise((resolve) => setTimeout(resolve, everyMs));
   }
 }

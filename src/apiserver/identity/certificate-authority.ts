@@ -94,12 +94,12 @@ export function readAuthority(certificate: string): Authority {
 
 function issue(
   ca: KeyedCertificate,
-  options: { subject: Buffer; usage: string; names?: Buffer; nowMs: number },
+  options: { subject: Buffer; usages: readonly string[]; names?: Buffer; nowMs: number },
 ): KeyedCertificate {
   const { publicKey, key } = newKeys();
   const authority = readAuthority(ca.certificate);
   const extensions = [
-    ...usageExtensions(['digital signature', options.usage]),
+    ...usageExtensions(['digital signature', ...options.usages]),
     authorityExtension(false),
     ...(authority.keyId ? [authorityKeyExtension(authority.keyId)] : []),
     ...(options.names ? [alternativeNames(options.names)] : []),
@@ -124,18 +124,26 @@ export function issueServer(
     subject: whose = 'kube-apiserver',
   }: { names: readonly string[]; nowMs: number; subject?: string },
 ): KeyedCertificate {
+  const subject = subjectName(whose);
+  return issue(ca, { subject, usages: ['server auth'], names: namesOf(names), nowMs });
+}
+
+/** Of a server that is the client of its like, too. */
+export function issuePeer(
+  ca: KeyedCertificate,
+  { names, nowMs }: { names: readonly string[]; nowMs: number },
+): KeyedCertificate {
+  const usages = ['server auth', 'client auth'];
+  return issue(ca, { subject: subjectName(names[0] ?? ''), usages, names: namesOf(names), nowMs });
+}
+
+function namesOf(names: readonly string[]): Buffer {
   const dns = names.filter((name) => parseIp(name) === undefined);
   const addresses = names.map(parseIp).filter((address) => address !== undefined);
-  const subject = subjectName(whose);
-  return issue(ca, {
-    subject,
-    usage: 'server auth',
-    names: encodeNames(
-      dns,
-      addresses.map((address) => Buffer.from(address)),
-    ),
-    nowMs,
-  });
+  return encodeNames(
+    dns,
+    addresses.map((address) => Buffer.from(address)),
+  );
 }
 
 /** A client certificate of a user in some groups (API-1102). */
@@ -143,5 +151,5 @@ export function issueClient(
   ca: KeyedCertificate,
   { user, groups, nowMs }: { user: string; groups: readonly string[]; nowMs: number },
 ): KeyedCertificate {
-  return issue(ca, { subject: subjectName(user, groups), usage: 'client auth', nowMs });
+  return issue(ca, { subject: subjectName(user, groups), usages: ['client auth'], nowMs });
 }

@@ -7,7 +7,10 @@ export function backupCommand(): Command {
   const command = new Command('backup')
     .description('keep StatefulSets, or everything, with the data of their claims')
     .argument('<target>', 'a file, a folder, or s3://bucket/prefix')
-    .argument('[set]', 'a StatefulSet with all that belongs to it: sts/web (default: everything)');
+    .argument(
+      '[set]',
+      'sts/web or cassandra/shop, with all that belongs to it (default: everything)',
+    );
   return addClusterOptions(command)
     .addOption(
       new Option('--keep <n>', 'then remove all but the last n backups of the same').argParser(

@@ -1,5 +1,6 @@
 // `ordinal controller`: its words on the command line. What it does is in ../controller.ts.
 import { Command, Option } from 'commander';
+import { OPERATOR_NAMES } from '../../api/ordinal/operator-names.ts';
 import { assertGatesExist } from '../feature-gates.ts';
 import {
   durationOption,
@@ -20,6 +21,7 @@ export function controllerCommand(): Command {
       'how to reach the API (default: KUBECONFIG, the account of the pod, ~/.kube/config)',
     )
     .addOption(kindsOption(['statefulset']))
+    .addOption(new Option('--operator <name>', 'run this operator instead').choices(OPERATOR_NAMES))
     .option('--metrics-address <host:port>', 'serve /metrics and /healthz there', nonEmpty)
     .option('--leader-elect', 'work only while holding the lease', false)
     .addOption(

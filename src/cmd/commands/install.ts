@@ -1,7 +1,7 @@
 // `ordinal install`: its words on the command line. What it does is in ../install.ts.
 import { Command } from 'commander';
 import type { InstallOptions } from '../controller/install.ts';
-import { kindsOption, nonEmpty, wholeNumber } from '../options.ts';
+import { kindsOption, nonEmpty, operatorsOption, wholeNumber } from '../options.ts';
 
 export function installCommand(): Command {
   return new Command('install')
@@ -9,6 +9,7 @@ export function installCommand(): Command {
     .requiredOption('--image <image>', 'where the cluster gets the image of this program', nonEmpty)
     .option('-n, --namespace <name>', 'where it runs', nonEmpty, 'ordinal-system')
     .addOption(kindsOption(['ordinalset']))
+    .addOption(operatorsOption())
     .option('--replicas <n>', 'how many stand by; one of them works', wholeNumber(100), 2)
     .option('--chart <dir>', 'write a chart for helm instead, to this new folder', nonEmpty)
     .action(async ({ chart, ...options }: InstallOptions & { readonly chart?: string }) => {

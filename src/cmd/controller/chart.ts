@@ -1,8 +1,12 @@
 // `ordinal install --chart`: the same objects as a chart for helm. Where the manifests have a
 // value, its templates have an action.
+import type { Deployment } from '../../api/generated/types.ts';
+import type { KubernetesObject } from '../../api/meta/object.ts';
 import { ordinalSetDefinition } from '../../api/ordinal/ordinalset-definition.ts';
+import { engineObjects, manifest, operatorsOf, RESOURCES } from './install.ts';
+import type { InstallOptions, InstallValues } from './install.ts';
+import { operatorObjects } from './operators.ts';
 import { writeNewFolder } from '../operator/new-folder.ts';
-import { engineObjects, manifest, RESOURCES, type InstallOptions } from './install.ts';
 import { word } from '../pasteable.ts';
 import { VERSION } from '../../base/version.ts';
 
@@ -20,7 +24,7 @@ export function writeChart(folder: string, options: InstallOptions): string {
 
 /** By their names in the chart. */
 function chartFiles(options: InstallOptions): Readonly<Record<string, string>> {
-  const engine = engineObjects({
+  const values: InstallValues = {
     image: '{{ required "image: where the cluster gets it" .Values.image | quote }}',
     namespace: '{{ .Release.Namespace | quote }}',
     replicas: '{{ .Values.replicas }}',
@@ -33,11 +37,12 @@ function chartFiles(options: InstallOptions): Readonly<Record<string, string>> {
       affinity: '{{ toJson .Values.affinity }}',
     },
     only: (kind, ...parts) => [`{{- if has "${kind}" .Values.kinds }}`, ...parts, '{{- end }}'],
+  };
+  const kept = keptByHelm(ordinalSetDefinition());
+  const operators = operatorsOf(options).map((name) => {
+    const objects = operatorObjects(name, values).map((object) => inChart(object, values));
+    return [`templates/${name}.yaml`, templates(objects)];
   });
-  const definition = ordinalSetDefinition();
-  // Without it, whoever removes the chart removes all sets.
-  const annotations = { 'helm.sh/resource-policy': 'keep' };
-  const kept = { ...definition, metadata: { ...definition.metadata, annotations } };
   return {
     'Chart.yaml': manifest({
       apiVersion: 'v2',
@@ -50,8 +55,27 @@ function chartFiles(options: InstallOptions): Readonly<Record<string, string>> {
     'values.yaml': valuesFile(options),
     'values.schema.json': `${JSON.stringify(VALUES_SCHEMA, undefined, 2)}\n`,
     'templates/definition.yaml': `{{- if has "ordinalset" .Values.kinds }}\n${manifest(kept)}{{- end }}\n`,
-    'templates/engine.yaml': engine.map((object) => template(manifest(object))).join('---\n'),
+    'templates/engine.yaml': templates(engineObjects(values)),
+    ...Object.fromEntries(operators),
   };
+}
+
+const templates = (objects: readonly object[]) =>
+  objects.map((object) => template(manifest(object))).join('---\n');
+
+/** Without it, whoever removes the chart removes all objects of the kind. */
+function keptByHelm(definition: KubernetesObject): KubernetesObject {
+  const annotations = { 'helm.sh/resource-policy': 'keep' };
+  return { ...definition, metadata: { ...definition.metadata, annotations } };
+}
+
+/** The pods of an operator run where those of the engine do. */
+function inChart(object: KubernetesObject, { pod }: InstallValues): object {
+  if (object.kind === 'CustomResourceDefinition') return keptByHelm(object);
+  const { spec } = object as Deployment;
+  if (object.kind !== 'Deployment' || !spec) return object;
+  const pods = { ...spec.template, spec: { ...spec.template.spec, ...pod } };
+  return { ...object, spec: { ...spec, template: pods } };
 }
 
 /** Actions are no text: they stand without quotes, and those that begin or end a part alone. */

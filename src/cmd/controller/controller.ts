@@ -3,6 +3,7 @@
 import { hostname } from 'node:os';
 import type { EmulatedVersion } from '../../api/emulated-version.ts';
 import { nameOf, namespaceOf } from '../../api/meta/object.ts';
+import type { OperatorName } from '../../api/ordinal/operator-names.ts';
 import { systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -24,6 +25,7 @@ import { HOOK_OUTPUT_CHARS_MAX, type RunInPod } from '../../controllers/stateful
 import { ordinalSetKind, STATEFUL_SETS } from '../../controllers/statefulset/set-kind.ts';
 import { createStatefulSetController } from '../../controllers/statefulset/statefulset-controller.ts';
 import { findConnection } from '../../host/cluster/api-connection.ts';
+import { runOperator } from './operators.ts';
 import { serveMetrics } from './serve-metrics.ts';
 import { untilStopped } from '../../host/until-stopped.ts';
 
@@ -32,6 +34,8 @@ export type SetKindName = 'statefulset' | 'ordinalset';
 
 export interface ControllerCommandOptions {
   readonly kinds: readonly SetKindName[];
+  /** Runs in the place of the engine. */
+  readonly operator?: OperatorName;
   /** `HOST:PORT`; absent: nothing listens. */
   readonly metricsAddress?: string;
   readonly guardImage?: string;
@@ -63,6 +67,7 @@ export async function controller(
 ): Promise<number> {
   checkDurations(options);
   const connection = findConnection(options.kubeconfig, process.env);
+  if (options.operator) return runOperator(options.operator, options, logger).then(() => 0);
   const transport = createHttpTransport({
     ...connection,
     userAgent: 'ordinal-controller',

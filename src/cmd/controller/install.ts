@@ -3,13 +3,17 @@
 import { stringify } from 'yaml';
 import { ORDINAL_GROUP } from '../../api/ordinal/any-set.ts';
 import { ordinalSetDefinition } from '../../api/ordinal/ordinalset-definition.ts';
+import type { OperatorName } from '../../api/ordinal/operator-names.ts';
+import { OrdinalError } from '../../base/errors.ts';
 import type { SetKindName } from './controller.ts';
+import { operatorObjects } from './operators.ts';
 
 export interface InstallOptions {
   readonly image: string;
   readonly namespace: string;
   readonly kinds: readonly SetKindName[];
   readonly replicas: number;
+  readonly with?: readonly OperatorName[];
 }
 
 /** What of the objects a chart leaves open: a value, or an action of its templates. */
@@ -44,7 +48,17 @@ export function installManifests(options: InstallOptions): string {
     pod: {},
     only: (kind, ...parts) => (kinds.includes(kind) ? parts : []),
   });
-  return [namespace, ...definitions, ...engine].map(manifest).join('---\n');
+  const operators = operatorsOf(options).flatMap((name) => operatorObjects(name, given));
+  return [namespace, ...definitions, ...engine, ...operators].map(manifest).join('---\n');
+}
+
+/** Throws OrdinalError `ORD_INSTALL` where they could not work. */
+export function operatorsOf({ with: names = [], kinds }: InstallOptions): readonly OperatorName[] {
+  if (names.length === 0 || kinds.includes('ordinalset')) return names;
+  const action = 'add ordinalset to --kinds';
+  throw new OrdinalError('ORD_INSTALL', `${names.join(', ')}: operators need OrdinalSets`, {
+    action,
+  });
 }
 
 export function manifest(object: object): string {

@@ -4,10 +4,13 @@ import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import type { Client } from '../../client/client.ts';
 import { isNamed } from '../../client/object-words.ts';
+import { findCustomKind } from '../../client/served-kinds.ts';
 import { EXPLAINED_KINDS, type ExplainedKind } from '../../explain/plan/explain-any.ts';
 import type { WhyOptions } from '../../explain/why.ts';
 
 const KINDS = Object.keys(EXPLAINED_KINDS) as ExplainedKind[];
+
+const NAME = /^[^.%\s][^%\s]*$/;
 
 const kindNamed = (type: string) =>
   KINDS.find((kind) => isNamed(EXPLAINED_KINDS[kind], type.toLowerCase()));
@@ -17,7 +20,7 @@ export function objectOf(words: readonly string[]): WhyOptions['object'] | strin
   if (words.length === 0) return undefined;
   const parts = words.flatMap((word) => word.split('/'));
   const [name = '', type] = parts.toReversed();
-  const isName = /^[^.%\s][^%\s]*$/.test(name) && parts.length <= 2;
+  const isName = NAME.test(name) && parts.length <= 2;
   if (isName && type === undefined) return name;
   const kind = kindNamed(type ?? '');
   if (isName && kind) return { kind, name };
@@ -25,6 +28,21 @@ export function objectOf(words: readonly string[]): WhyOptions['object'] | strin
   throw new OrdinalError('ORD_WHY_WHAT', `"${words.join(' ')}" is nothing that can be explained`, {
     action: `name one object as TYPE/NAME, such as sts/web; types are ${types.join(', ')}`,
   });
+}
+
+/** `cassandra/shop`, `cassandra shop`, `cassandras`; undefined: no custom kind is named. */
+export async function customOf(
+  words: readonly string[],
+  open: () => Client,
+): Promise<WhyOptions['custom']> {
+  const [type, name, ...rest] = words.flatMap((word) => word.split('/'));
+  if (type === undefined || kindNamed(type) || rest.length > 0) return undefined;
+  if (name !== undefined && !NAME.test(name)) return undefined;
+  // Without a cluster it is an unknown word, as any other.
+  const resource = await (async () => findCustomKind(open(), type))().catch(() => undefined);
+  // A single word is the name of an object first: a StatefulSet may well be called cassandra.
+  if (!resource || (name === undefined && type !== resource.resource)) return undefined;
+  return name === undefined ? { resource } : { resource, name };
 }
 
 /** The object of the name, a set before all others; else all of the kind that has this name. */

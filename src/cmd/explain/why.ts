@@ -4,14 +4,14 @@ import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import { systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import type { Client } from '../../client/client.ts';
-import { EXPLAINED_KINDS, type ExplainedKind } from '../../explain/plan/explain-any.ts';
+import { EXPLAINED_KINDS } from '../../explain/plan/explain-any.ts';
 import { why as explain, type WhyOptions } from '../../explain/why.ts';
 import { whyConnection } from '../../explain/why-connection.ts';
 import type { Explanation } from '../../explain/written.ts';
 import { explanationText } from '../../explain/explanation-text.ts';
 import type { ClusterOptions } from '../../client/open-cluster.ts';
 import { openCluster } from '../../host/cluster/open-cluster.ts';
-import { findObject, objectOf } from './named-object.ts';
+import { customOf, findObject, objectOf } from './named-object.ts';
 import { connectionText, destinationOf } from './why-to.ts';
 import { stepWriter } from './write-step.ts';
 
@@ -25,24 +25,28 @@ export interface WhyCommandOptions extends ClusterOptions {
 
 /** `words`: `sts/web`, `sts web`, `web`, `deployments`, or nothing for all that is wrong. */
 export async function why(words: readonly string[], options: WhyCommandOptions): Promise<void> {
-  const named = objectOf(words);
+  const custom = await customOf(words, () => openCluster(options).client);
+  const named = custom ? undefined : objectOf(words);
   if ((options.to ?? options.toNamespace) !== undefined) return await whyTo(named, options);
   const { client, namespace } = openCluster(options);
   const object = typeof named === 'string' ? await findObject(client, named, namespace) : named;
-  const place = options.allNamespaces && object?.name === undefined ? {} : { namespace };
+  const place =
+    options.allNamespaces && (object ?? custom)?.name === undefined ? {} : { namespace };
   const wanted: WhyOptions = {
     clock: systemClock,
     withOthers: true,
     writeStep: stepWriter(options),
     ...place,
     ...(object ? { object } : {}),
+    ...(custom ? { custom } : {}),
   };
+  const resource = object ? EXPLAINED_KINDS[object.kind] : custom?.resource;
   const show = printer(options, {
     read: () => explain(client, wanted),
-    text: (explanations) => textOf(explanations, object?.kind),
+    text: (explanations) => textOf(explanations, resource),
   });
   await show();
-  if (options.watch) await repeat(show, { client, namespace: place.namespace, kind: object?.kind });
+  if (options.watch) await repeat(show, { client, namespace: place.namespace, kind: resource });
 }
 
 async function whyTo(
@@ -63,7 +67,7 @@ async function whyTo(
     text: (report) => connectionText(`pod/${name} in ${namespace} → ${options.to}`, report),
   });
   await show();
-  if (options.watch) await repeat(show, { client, namespace, kind: 'Service' });
+  if (options.watch) await repeat(show, { client, namespace, kind: EXPLAINED_KINDS.Service });
 }
 
 /** What it returns prints the answer, unless that is the same as the last. */
@@ -87,9 +91,12 @@ function printer<T>(
   };
 }
 
-function textOf(explanations: readonly Explanation[], kind: ExplainedKind | undefined): string {
+function textOf(
+  explanations: readonly Explanation[],
+  kind: ResourceDefinition | undefined,
+): string {
   if (explanations.length > 0) return explanationText(explanations, systemClock.now());
-  if (kind) return `there are no ${EXPLAINED_KINDS[kind].resource} here\n`;
+  if (kind) return `there are no ${kind.resource} here\n`;
   return 'there are no sets here, and nothing else needs help\n';
 }
 
@@ -101,18 +108,18 @@ const PERIOD_MS = 10_000;
 interface Watched {
   readonly client: Client;
   readonly namespace: string | undefined;
-  readonly kind: ExplainedKind | undefined;
+  readonly kind: ResourceDefinition | undefined;
 }
 
 /** Calls `show` whenever sets, pods, claims or objects of the kind change, for ever. */
 async function repeat(
   show: () => Promise<void>,
-  { client, namespace, kind = 'Deployment' }: Watched,
+  { client, namespace, kind = EXPLAINED_KINDS.Deployment }: Watched,
 ): Promise<never> {
   let wake = () => {};
   const selection = namespace === undefined ? {} : { namespace };
-  const kinds = ['StatefulSet', 'OrdinalSet', 'Pod', 'PersistentVolumeClaim', kind] as const;
-  const watched = kinds.map((one): ResourceDefinition => EXPLAINED_KINDS[one]);
+  const kinds = ['StatefulSet', 'OrdinalSet', 'Pod', 'PersistentVolumeClaim'] as const;
+  const watched = [...kinds.map((one): ResourceDefinition => EXPLAINED_KINDS[one]), kind];
   const open = new Set<ResourceDefinition>();
   for (;;) {
     const changed = new Promise<void>((resolve) => (wake = resolve));

@@ -1,0 +1,52 @@
+import { admit } from 'ordinalset/testing';
+import { expect, test } from 'vitest';
+import { cassandras } from './cassandra-kind.ts';
+import { faultOf, rackSets } from './objects.ts';
+
+const spec = { version: '5.0.9', racks: ['a', 'b', 'c'], nodes: 3, storage: '100Gi' };
+const shop = (more: object, name = 'shop') =>
+  admit(cassandras, { metadata: { name }, spec: { ...spec, ...more } });
+
+test('four lines are a set for each rack, in one rollout, of the official image', async () => {
+  const sets = rackSets(await shop({ zones: { b: 'west' } }), ['a-0', 'b-0', 'c-0', 'a-1']);
+  const told = sets.map(({ metadata, spec: set }) => [
+    metadata.name,
+    set?.replicas,
+    set?.updateStrategy?.rollingUpdate?.group,
+    Object.values(set?.template.spec?.nodeSelector ?? {}),
+  ]);
+  expect(told).toEqual([
+    ['shop-a', 2, { name: 'shop', order: 0 }, []],
+    ['shop-b', 1, { name: 'shop', order: 1 }, ['west']],
+    ['shop-c', 1, { name: 'shop', order: 2 }, []],
+  ]);
+  expect(sets[0]?.spec?.template.spec?.containers[0]?.image).toBe('cassandra:5.0.9');
+});
+
+test('another size, a snapshot or a replacement restarts no node', async () => {
+  const more = { nodes: 9, snapshots: ['x'], replace: ['0'.repeat(36)], repairSchedule: '' };
+  const templateOf = async (given: object) => rackSets(await shop(given), [])[0]?.spec?.template;
+  expect(await templateOf(more)).toEqual(await templateOf({}));
+});
+
+test.each([
+  [{ racks: ['b', 'a', 'c'] }, "racks can't be changed"],
+  [{ datacenter: 'west' }, "datacenter can't be changed"],
+  [{ storage: '99Gi' }, 'storage can only grow'],
+  [{ zones: { d: 'west' } }, 'zones names a rack'],
+  [{ version: '4.1.3' }, 'spec.version'],
+  [{ snapshots: ['a; reboot'] }, 'spec.snapshots'],
+])('the server refuses the change %j', async (change, words) => {
+  await expect(admit(cassandras, { spec: { ...spec, ...change } }, { spec })).rejects.toThrow(
+    words,
+  );
+});
+
+test.each([
+  [{ config: { listen_address: 'x' } }, 'config.listen_address is set by the operator'],
+  [{ resources: { limits: { memory: 'much' } } }, 'at least 512Mi'],
+  [{ resources: { limits: { memory: '1.2.3Gi' } } }, 'at least 512Mi'],
+  [{ repairSchedule: 'weekly' }, 'repairSchedule: '],
+])('the operator refuses %j', async (given, words) => {
+  expect(faultOf(await shop(given))).toContain(words);
+});

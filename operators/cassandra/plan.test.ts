@@ -1,0 +1,258 @@
+// The decisions of the operator, with what people complain of in other operators as cases.
+import type { OrdinalSet, PersistentVolumeClaim, Pod, PodStatus } from 'ordinalset';
+import { describe, expect, test } from 'vitest';
+import { cassandras, type Cassandra } from './cassandra-kind.ts';
+import type { Facts } from './draft.ts';
+import { newLedger, type Ledger } from './ledger.ts';
+import { readReport } from './node-script.ts';
+import { plan } from './plan.ts';
+
+const THREE = ['a-0', 'b-0', 'c-0'];
+const FOUR = [...THREE, 'a-1'];
+const idOf = (node: string) => `${node}-0000`.padEnd(36, '0');
+const NOW_MS = Date.parse('2026-03-04T12:00:00Z');
+const READY: PodStatus = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
+
+interface Given {
+  readonly nodes?: readonly string[];
+  readonly spec?: Partial<Cassandra['spec']>;
+  readonly ledger?: Partial<Ledger>;
+  /** In the place of a ledger's member that has joined, a ready pod, its host ID, and `UN`. */
+  readonly members?: Ledger['members'];
+  readonly pods?: Record<string, PodStatus | undefined>;
+  readonly reports?: Record<string, string | undefined>;
+  readonly ring?: Record<string, string | undefined>;
+  readonly claims?: Record<string, object>;
+  readonly copies?: number;
+  readonly progress?: string;
+}
+
+function byNode<T, R>(all: Record<string, T | undefined>, make: (value: T, node: string) => R) {
+  const there = Object.entries(all).flatMap(([node, value]) =>
+    value === undefined ? [] : [[node, make(value, node)] as const],
+  );
+  return new Map(there);
+}
+
+/** Plans as the operator does: again with the answer, whenever it asks. */
+function planned({ nodes = THREE, copies = 3, progress = 'Complete', ...given }: Given) {
+  const each = <T>(value: (node: string) => T) =>
+    Object.fromEntries(nodes.map((node) => [node, value(node)]));
+  const spec = {
+    version: '5.0.9',
+    storage: '1Gi',
+    racks: ['a', 'b', 'c'],
+    nodes: nodes.length,
+    ...given.spec,
+  };
+  const members = { ...each((node) => ({ hostId: idOf(node) })), ...given.members };
+  const founded = { stage: 'founded', version: '5.0.9', repairBegunMs: NOW_MS, count: 9 } as const;
+  const conditions = [{ type: 'Progressing', status: 'True', reason: progress, message: 'so so' }];
+  const ring = byNode(
+    { ...each(() => 'UN'), ...given.ring },
+    (state, node) =>
+      `${state}  10.0.${node.charCodeAt(0)}.${node.at(-1)}  1.5 GiB  16  33.3%  ${idOf(node)}  ${node[0]}`,
+  );
+  const all = {
+    status: [...ring.values()].join('\n'),
+    describecluster: `\tsystem_auth -> Replication class: NetworkTopologyStrategy {dc1=3}\n\tshop -> Replication class: NetworkTopologyStrategy {other=9, dc1=${copies}}`,
+  };
+  let facts: Facts = {
+    cassandra: cassandras.object({ name: 'shop' }, spec),
+    ledger: { ...newLedger('shop', []), ...founded, members, ...given.ledger },
+    sets: [{ metadata: { name: 'shop-a' }, status: { conditions } } as OrdinalSet],
+    pods: byNode(
+      { ...each(() => READY), ...given.pods },
+      (status) => ({ metadata: {}, status }) as Pod,
+    ),
+    claims: byNode(
+      { ...each((uid) => ({ uid })), ...given.claims },
+      (metadata) => ({ metadata }) as PersistentVolumeClaim,
+    ),
+    reports: byNode({ ...each((node) => `host ${idOf(node)}`), ...given.reports }, readReport),
+    answers: {},
+    nowMs: NOW_MS,
+  };
+  for (;;) {
+    const next = plan(facts);
+    const [, question] = next.wait?.ask ?? [];
+    const chores = next.ledger.chores.map(({ node, command }) => `${node} ${command}`);
+    const says = next.wait && `${next.wait.reason}: ${next.wait.message}`;
+    if (!question) return { ...next, says, chores, asked: Object.keys(facts.answers) };
+    facts = { ...facts, answers: { ...facts.answers, [question]: all[question] } };
+  }
+}
+
+const seeds = (...nodes: string[]) => nodes.map((node) => `shop-${node}.shop-nodes`).join();
+const empty = (node: string) => ({ pods: { [node]: {} }, reports: { [node]: 'waiting' } });
+const task = (node: string, line: string) => ({ [node]: `host ${idOf(node)}\ntask ${line}` });
+const NEWCOMER = { nodes: FOUR, members: { 'a-1': {} }, ring: { 'a-1': undefined } };
+
+test('a ring at rest costs no JVM', () => {
+  expect(planned({})).toMatchObject({ says: undefined, chore: undefined, actions: [], asked: [] });
+});
+
+describe('growing', () => {
+  test('nodes come one at a time, round the racks, and not during an update', () => {
+    expect(Object.keys(planned({ spec: { nodes: 9 } }).ledger.members)).toEqual(FOUR);
+    const { says, ledger } = planned({ spec: { nodes: 9 }, progress: 'Updating' });
+    expect([says, Object.keys(ledger.members)]).toEqual(['Updating: shop-a: so so', THREE]);
+  });
+
+  test('a new node is not its own seed, and waits until all are up', () => {
+    const joining = { ...NEWCOMER, ...empty('a-1') };
+    expect(planned(joining).actions).toEqual([['order', 'a-1', seeds(...THREE)]]);
+    const held = planned({ ...joining, ring: { 'a-1': undefined, 'b-0': 'DN' } });
+    expect(held).toMatchObject({ actions: [], says: 'NodeDown: shop-b-0 is DN in the ring' });
+  });
+
+  test('the others clean up when it has joined, and the size waits for one that does', () => {
+    expect(planned(NEWCOMER).chores).toEqual(THREE.map((node) => `${node} cleanup`));
+    const ledger = { chores: [{ id: '1', node: 'b-0', command: 'cleanup' }] };
+    const { says } = planned({ spec: { nodes: 4 }, ledger, reports: task('b-0', '1 running') });
+    expect(says).toMatch(/^CleaningUp: shop-b-0/);
+  });
+
+  test('one that finds no room says so, and just goes when it is no longer wanted', () => {
+    const conditions = [{ type: 'PodScheduled', status: 'False', message: 'Insufficient memory' }];
+    const pending = { ...NEWCOMER, pods: { 'a-1': { conditions } }, reports: { 'a-1': undefined } };
+    expect(planned(pending).says).toBe("NodeFails: shop-a-1 can't start: Insufficient memory");
+    expect(planned({ ...pending, spec: { nodes: 3 } }).ledger.gone).toBe('a-1');
+    const unnoticed = { ...pending, spec: { nodes: 3 }, ring: { 'a-1': 'DN' } };
+    expect(planned(unnoticed).ledger.gone).toBeUndefined();
+  });
+});
+
+describe('shrinking', () => {
+  const leaving = { nodes: FOUR, spec: { nodes: 3 }, ledger: { leaving: 'a-1' } };
+  const DECOMMISSION = ['task', 'a-1', 'leave', 'decommission', '--force'];
+
+  test('is noted before it begins', () => {
+    expect(planned({ ...leaving, ledger: {} })).toMatchObject({
+      actions: [],
+      ledger: leaving.ledger,
+    });
+    expect(planned(leaving).actions).toEqual([DECOMMISSION]);
+  });
+
+  test('does not begin where the others could not hold the copies, or the data', () => {
+    const few = planned({ spec: { nodes: 2 } });
+    expect(few.says).toMatch(/^TooFewNodes: shop-c-0 stays: shop has 3 copies/);
+    expect(planned({ spec: { nodes: 2 }, copies: 2 }).ledger.leaving).toBe('c-0');
+    const full = planned({ ...leaving, ledger: {}, reports: { 'a-0': 'free 1000000' } });
+    expect(full.says).toMatch(/^NoRoom: shop-a-1 stays: shop-a-0 has no room for 1536 MiB/);
+    expect([few.ledger.leaving, full.ledger.leaving]).toEqual([undefined, undefined]);
+  });
+
+  test('the pod stays until the ring has lost its host ID, whatever nodetool or addresses say', () => {
+    const done = { ...leaving, reports: task('a-1', 'leave done') };
+    expect(planned({ ...done, ring: { 'a-1': 'UL' } }).ledger.members).toHaveProperty('a-1');
+    const { ledger } = planned({ ...done, ring: { 'a-1': undefined } });
+    expect([Object.keys(ledger.members), ledger.gone]).toEqual([THREE, 'a-1']);
+    expect(planned({ ledger, claims: { 'a-1': {} } }).actions).toEqual([['delete-claim', 'a-1']]);
+  });
+
+  test('does not hang after a failure, or on a node that has left and can start no more', () => {
+    const failed = planned({ ...leaving, reports: task('a-1', 'leave failed Stream failed') });
+    expect(failed).toMatchObject({
+      actions: [DECOMMISSION],
+      says: expect.stringMatching(/Stream failed$/),
+    });
+    const dead = { pods: { 'a-1': {} }, reports: { 'a-1': undefined }, ring: { 'a-1': undefined } };
+    expect(planned({ ...leaving, ...dead }).ledger.gone).toBe('a-1');
+  });
+
+  test('taken back half-way, the node restarts and stays with its data', () => {
+    const back = { ...leaving, spec: { nodes: 4 } };
+    const running = planned({ ...back, reports: task('a-1', 'leave running') });
+    expect(running.actions).toEqual([['restart', 'a-1']]);
+    expect(planned({ ...back, ring: { 'a-1': 'UL' } })).toMatchObject({
+      actions: [],
+      ledger: back.ledger,
+    });
+    const { ledger, chores } = planned(back);
+    expect([ledger.leaving, ledger.gone, chores.length]).toEqual([undefined, undefined, 3]);
+  });
+
+  test('taken back too late, it comes as a new node when its old volume is gone', () => {
+    const { ledger } = planned({ ...leaving, spec: { nodes: 4 }, ring: { 'a-1': undefined } });
+    const wanted = { spec: { nodes: 4 } };
+    expect(planned({ ...wanted, ledger, claims: { 'a-1': {} } }).ledger).toEqual(ledger);
+    const buried = planned({ ...wanted, ledger }).ledger;
+    expect(planned({ ...wanted, ledger: buried }).ledger.members['a-1']).toEqual({});
+  });
+});
+
+describe('replacing', () => {
+  test('a pod that is deleted by hand comes back with its data, and nothing is done', () => {
+    const gone = planned({ pods: { 'a-0': undefined }, reports: { 'a-0': undefined } });
+    expect(gone).toMatchObject({ actions: [], says: 'NodeDown: shop-a-0 is not ready' });
+  });
+
+  test('an empty node takes the last address of its host ID, also while another is down', () => {
+    const lost = { ...empty('a-0'), pods: { 'a-0': {}, 'b-0': {} }, ring: { 'a-0': 'DN' } };
+    expect(planned(lost).actions).toEqual([['order', 'a-0', seeds('c-0'), '10.0.97.0']]);
+    expect(planned(empty('a-0'))).toMatchObject({
+      actions: [],
+      says: expect.stringMatching(/is down$/),
+    });
+  });
+
+  test('its successor is repaired', () => {
+    const { ledger, chores } = planned({ members: { 'a-0': { hostId: 'old', isEmpty: true } } });
+    expect([ledger.members['a-0'], chores]).toEqual([
+      { hostId: idOf('a-0') },
+      ['a-0 repair --full'],
+    ]);
+  });
+
+  test('the only node is never started empty', () => {
+    const alone = planned({ nodes: ['a-0'], ...empty('a-0') });
+    expect(alone).toMatchObject({ actions: [], wait: { reason: 'DataLost', needsHelp: true } });
+  });
+
+  test('`replace` gives up a volume once, and not one that is needed', () => {
+    const spec = { replace: [idOf('a-0')] };
+    const { ledger } = planned({ spec, pods: { 'a-0': {} } });
+    expect(planned({ spec, ledger }).actions).toEqual([['delete-claim', 'a-0']]);
+    const going = { 'a-0': { uid: 'a-0', deletionTimestamp: 'now' } };
+    expect(planned({ spec, ledger, claims: going }).actions).toEqual([['kill', 'a-0']]);
+    expect(planned({ spec, ledger, claims: { 'a-0': { uid: 'new' } } }).says).toBeUndefined();
+    expect(planned({ spec, pods: { 'b-0': {} } }).ledger.replaced).toEqual([]);
+  });
+});
+
+describe('chores', () => {
+  test('snapshots are taken at once on all nodes that are up, and cleared', () => {
+    const given = { spec: { snapshots: ['new'] }, pods: { 'c-0': {} } };
+    const { ledger, chores } = planned({ ...given, ledger: { snapshots: ['old'] } });
+    expect(chores).toEqual(
+      expect.arrayContaining(['c-0 clearsnapshot -t old', 'c-0 snapshot -t new']),
+    );
+    expect(planned({ ...given, ledger }).actions.map(([, node]) => node)).toEqual(['a-0', 'b-0']);
+  });
+
+  test('repairs come on schedule, node by node; one that fails is told and holds none up', () => {
+    const { ledger } = planned({ ledger: { repairBegunMs: NOW_MS - 7 * 86_400_000 } });
+    const repair = (node: string, id: string) => [
+      ['task', node, id, 'repair', '--full', '--partitioner-range'],
+    ];
+    expect(planned({ ledger }).actions).toEqual(repair('a-0', '10'));
+    expect(planned({ ledger, reports: task('a-0', '10 running') }).actions).toEqual([]);
+    expect(planned({ ledger, pods: { 'c-0': {} } }).actions).toEqual([]);
+    const failed = planned({ ledger, reports: task('a-0', '10 failed no') });
+    expect(failed).toMatchObject({ actions: repair('b-0', '11'), chore: { reason: 'ChoreFails' } });
+    const last = { ...ledger, chores: ledger.chores.slice(2) };
+    const done = planned({ ledger: last, reports: task('c-0', '12 done') });
+    expect([done.chores, done.ledger.lastRepairTime]).toEqual([[], new Date(NOW_MS).toISOString()]);
+  });
+
+  test('SSTables are upgraded when all nodes have the new version', () => {
+    const spec = { version: '5.0.10' };
+    expect(planned({ spec, progress: 'Updating' })).toMatchObject({
+      chores: [],
+      ledger: { version: '5.0.9' },
+    });
+    expect(planned({ spec }).chores).toEqual(THREE.map((node) => `${node} upgradesstables`));
+  });
+});

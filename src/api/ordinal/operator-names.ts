@@ -1,0 +1,6 @@
+// The operators that come with Ordinal, as `--with` and `--controllers` name them.
+export const OPERATOR_NAMES = ['cassandra'] as const;
+export type OperatorName = (typeof OPERATOR_NAMES)[number];
+
+/** Of their kinds. */
+export const DATABASES_GROUP = 'databases.ordinal.dev';
