@@ -95,7 +95,7 @@ async function look(reach: Reach, stored: string | undefined) {
   return { cassandra, ledger, claims, pods: running, reports: reports as Facts['reports'] };
 }
 
-/** Resolves with the time until the next look; `tell` is given the plan before it is carried out. */
+/** Resolves with the time until the next look; `tell` gets the plan before it is carried out. */
 async function step(cassandra: Cassandra, context: Context, tell: (next: Plan) => void) {
   const { ring, reach } = await provide(cassandra, context);
   const seen = await look(reach, ring.data['ledger']);

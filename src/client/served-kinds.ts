@@ -42,7 +42,7 @@ export async function servedKinds(client: Client, version: string): Promise<Reso
     );
 }
 
-/** The custom kind in namespaces that kubectl knows by a word: `cassandra`, `caches.example.com`. */
+/** The namespaced custom kind that kubectl knows by a word: `cassandra`, `caches.example.com`. */
 export async function findCustomKind(
   client: Client,
   type: string,

@@ -171,8 +171,7 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
     const components = { api, certificates, connections, machines, metrics };
     const { informers, controllers } = createComponents(options, components);
     const context = { ...options, client: admin, informers };
-    const url = urlOf(server);
-    controllers.push(...createOperators(options, context, { url, certificates }));
+    controllers.push(...createOperators(options, context, { url: urlOf(server), certificates }));
     const policies = await createPolicies(options, context);
     const isConnected = (node: string) => connections.has(node);
     const ports = await start(new KubeletPorts({ ...options, ...api, certificates, isConnected }));
@@ -186,14 +185,8 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
     await Promise.all([...controllers, ...machines.values()].map((part) => start(part)));
     if (options.nodes[0]) await labelControlPlane(admin, options.nodes[0].name);
     state.isReady = true;
-    return {
-      server: url,
-      certificates,
-      dnsPorts: dns?.ports ?? [],
-      client: admin,
-      prepare: () => server.prepare(),
-      stop,
-    };
+    const [dnsPorts, prepare] = [dns?.ports ?? [], () => server.prepare()];
+    return { server: urlOf(server), certificates, dnsPorts, client: admin, prepare, stop };
   } catch (error) {
     await stop().catch((cause: unknown) =>
       logger.error('stopping failed', { cause: String(cause) }),

@@ -16,7 +16,7 @@ type Told = KubernetesObject & {
   status?: { conditions?: readonly Condition[] | undefined } | undefined;
 };
 
-/** The object's conditions with these: false for what waits, true with a text, as it was without. */
+/** Its conditions with these: false for what waits, true with a text, as it was without. */
 export function toldConditions(
   object: Told,
   byType: Readonly<Record<string, Waiting | string | undefined>>,

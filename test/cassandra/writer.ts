@@ -38,7 +38,8 @@ async function patiently<T>(call: () => Promise<T>): Promise<T> {
 if (verb === 'run') {
   const { run, end } = await open(120_000);
   for (const statement of readFileSync(0, 'utf8').split('\n')) {
-    const keys = (await patiently(() => run(statement))).toString('latin1').match(/row-\d+;/g) ?? [];
+    const keys =
+      (await patiently(() => run(statement))).toString('latin1').match(/row-\d+;/g) ?? [];
     process.stdout.write(keys.join(''));
   }
   end();
