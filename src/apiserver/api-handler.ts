@@ -94,6 +94,7 @@ export interface ApiHandlerOptions {
   readonly components?: ReadonlySet<ComponentName>;
   /** Who enforces NetworkPolicies; default: nobody. */
   readonly policies?: HandlerContext['policies'];
+  readonly admission?: HandlerContext['admission'];
   /** Default: those of the definitions in the store. */
   readonly customResources?: CustomResources;
   /** Other API servers behind this one; default: none. */
@@ -136,6 +137,7 @@ export function createApiHandler(options: ApiHandlerOptions): ApiHandler {
     pages: options.pages,
     components: options.components ?? new Set(),
     policies: options.policies,
+    admission: options.admission,
     authorizer: options.authorizer ?? createAuthorizer(store),
     webhooks: createWebhookClient({
       store,

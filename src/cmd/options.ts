@@ -42,7 +42,9 @@ export function nonEmpty(text: string): string {
   throw new InvalidArgumentError('must not be empty');
 }
 
-const NAME = /^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/;
+export const NODES_MAX = 64;
+
+export const NAME = /^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/;
 
 function clusterName(text: string): string {
   if (NAME.test(text)) return text;

@@ -15,7 +15,7 @@ import { isElsewhere } from '../host/directory/owner-record.ts';
 import { statusInContainer } from './container/status.ts';
 import { countLines } from './status-lines.ts';
 import { ordinalCommand, word } from './pasteable.ts';
-import { httpLine, httpStatus } from './server/http-ports.ts';
+import { httpLine, httpStatus } from './server/machine-ports.ts';
 import { placeArguments } from './server/place.ts';
 import { asRoot } from './server/root-cluster.ts';
 import {
@@ -52,7 +52,12 @@ export async function status({ dataDir, output }: StatusOptions): Promise<number
     const { server, kubeconfig, dnsPort, runtime, version } = record;
     const { pid } = record.process;
     const place = { server, kubeconfig, pid, version, dataDir: directory.root };
-    const ports = { dnsPort, ...http, ...(socksPort === 0 ? {} : { socksPort }) };
+    const ports = {
+      dnsPort,
+      ...http,
+      registryPort: record.registryPort,
+      ...(socksPort === 0 ? {} : { socksPort }),
+    };
     printJson({ running: true, ...place, ...ports, runtime, ...counts });
     return 0;
   }
@@ -61,6 +66,7 @@ export async function status({ dataDir, output }: StatusOptions): Promise<number
     `kubeconfig  ${record.kubeconfig}`,
     `dns         127.0.0.1:${record.dnsPort}`,
     ...(http ? [httpLine(http)] : []),
+    ...(record.registryPort ? [`registry    localhost:${record.registryPort}`] : []),
     ...(socksPort === 0 ? [] : [`socks       127.0.0.1:${socksPort}`]),
     `data        ${record.ofRoot?.dataDir ?? directory.root}`,
     `runtime     ${record.runtime}`,

@@ -66,6 +66,7 @@ import { createDefaultObjects, definitionsFor, OUR_AGENT, updateDefinition } fro
 import { createWaysIn, type HttpSettings } from './http-routing.ts';
 import { measureOnNodes, runThroughNodes } from './hooks.ts';
 import { KubeletPorts } from './kubelet-ports.ts';
+import { layOutNodes } from './lay-out-nodes.ts';
 import { createDns, createPolicies, createTraffic } from './network.ts';
 import { breakMachines, createMachines, type Machine, type MachineSettings } from './machines.ts';
 import { labelControlPlane, settleNodes } from './nodes.ts';
@@ -183,7 +184,7 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
     state.isSynced = true;
     for (const part of [dns, traffic, policies, waysIn]) if (part) await start(part);
     await Promise.all([...controllers, ...machines.values()].map((part) => start(part)));
-    if (options.nodes[0]) await labelControlPlane(admin, options.nodes[0].name);
+    await markNodes(options, admin);
     state.isReady = true;
     const [dnsPorts, prepare] = [dns?.ports ?? [], () => server.prepare()];
     return { server: urlOf(server), certificates, dnsPorts, client: admin, prepare, stop };
@@ -199,6 +200,12 @@ function urlOf(server: ApiServer): string {
   const { address, port } = server.address();
   const host = address === '::' || address === '0.0.0.0' ? '127.0.0.1' : address;
   return `https://${host.includes(':') ? `[${host}]` : host}:${port}`;
+}
+
+async function markNodes({ nodes: all, layout, clock }: EmbeddedOptions, client: Client) {
+  const names = all.map(({ name }) => name);
+  if (layout) await layOutNodes({ client, clock }, names, layout);
+  if (names[0]) await labelControlPlane(client, names[0]);
 }
 
 /** Also at the address that kubeconfigs have: programs in the cluster's network bring theirs. */
@@ -337,6 +344,7 @@ function createApi(
     nodesHaveMetrics: options.nodes.length > 0,
     components: componentsOf(options.controllers),
     policies: options.policies,
+    admission: options.layout?.admission,
     aggregation,
     pages: options.pages,
     ...network,

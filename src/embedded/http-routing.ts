@@ -17,7 +17,7 @@ import type { HttpRoutingOptions } from '../proxy/http/http-routing.ts';
 
 export interface HttpSettings extends Pick<
   HttpRoutingOptions,
-  'asked' | 'takenPorts' | 'arePodsPlain' | 'onPorts'
+  'asked' | 'takenPorts' | 'portMappings' | 'arePodsPlain' | 'onPorts'
 > {
   loadFront(issue: (names: readonly string[]) => KeyedCertificate): Promise<HttpFront>;
 }

@@ -234,7 +234,7 @@ export async function createMachines(options: MachineSettings, parts: MachinePar
   const { createNodeAgent } = await import('../node/kubelet.ts');
   const { handler, machines, policies, ports, ...others } = parts;
   const { clock, random } = options;
-  for (const node of options.nodes) {
+  for (const [index, node] of options.nodes.entries()) {
     const logger = options.logger.child({ node: node.name });
     const user = nodeUser(node.name);
     const machine = new Machine({
@@ -262,6 +262,7 @@ export async function createMachines(options: MachineSettings, parts: MachinePar
           images: options.images,
           imageMode: options.imageMode ?? 'images',
           disks: options.volumeDisks,
+          mounts: options.layout?.nodes[index]?.mounts,
           guardPod: policies?.guardPod,
         }),
     });

@@ -17,6 +17,7 @@ import {
 } from '../node/runtime/cluster-network.ts';
 import type { PolicyEnforcer, PolicyFeeder } from '../proxy/policy-feeder.ts';
 import type { TrafficFollower } from '../proxy/traffic-feeder.ts';
+import type { Layout } from './layout.ts';
 
 export const CLUSTER_DOMAIN = 'cluster.local';
 
@@ -35,6 +36,8 @@ export interface ClusterNetworkOptions {
     /** Resolver settings of pods that look up names as the machine does; default: its file. */
     readonly machine?: () => DnsSettings;
   };
+  /** What a file says of the cluster. */
+  readonly layout?: Layout | undefined;
   /** Carries connections to Services; absent: nobody does. */
   readonly traffic?: TrafficFollower | undefined;
   /** Enforces NetworkPolicies, or knows why not; absent: no pods run. */
@@ -64,13 +67,13 @@ export async function createDns(
 
 /** Connections to Services, where somebody carries them. */
 export async function createTraffic(
-  { traffic: follower }: ClusterNetworkOptions,
+  { traffic: follower, layout }: ClusterNetworkOptions,
   context: ControllerContext,
 ): Promise<Runnable | undefined> {
   if (!follower) return undefined;
   const { createServiceTraffic } = await import('../proxy/service-traffic.ts');
   const served = [KUBERNETES_SERVICE_ADDRESS, DNS_SERVICE_ADDRESS];
-  return createServiceTraffic(context, { served, follower });
+  return createServiceTraffic(context, { served, follower, portMappings: layout?.ports });
 }
 
 /** NetworkPolicies, where pods run. */

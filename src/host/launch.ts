@@ -30,8 +30,10 @@ export interface LaunchMessage {
   readonly logFile: string | undefined;
 }
 
-/** Descriptors of the inner server; 0 to 2 are the standard streams. */
+/** Descriptors of the inner server; 1 and 2 are the standard streams. */
 export const INHERITED = {
+  /** The shells on the way can close no descriptor above 9. */
+  registry: 0,
   api: 3,
   dnsTcp: 4,
   dnsUdp: 5,
@@ -53,6 +55,8 @@ export interface LaunchOptions {
   readonly host: string;
   readonly port: number;
   readonly dnsPort: number;
+  /** The first that is free counts; none: there is no registry. */
+  readonly registryPorts: readonly number[];
   /** The server outlives the launcher and logs to this file. */
   readonly detachedLog: string | undefined;
   readonly log: LogSettings;
@@ -76,6 +80,7 @@ export async function launch(options: LaunchOptions): Promise<LaunchedServer> {
     listen: { fd: INHERITED.api },
     dnsListen: { tcpFd: INHERITED.dnsTcp, udpFd: INHERITED.dnsUdp },
     forwardFd: INHERITED.forward,
+    registryFd: sockets.registry === undefined ? undefined : INHERITED.registry,
   };
   const message: LaunchMessage = { serve, log: options.log, logFile: options.detachedLog };
   const { command, args } = outerCommand(options);
@@ -99,7 +104,7 @@ export async function launch(options: LaunchOptions): Promise<LaunchedServer> {
       [MORE_AUTHORITIES]: undefined,
       ...launched,
     },
-    stdio: ['ignore', output, output, ...inherited],
+    stdio: [sockets.registry ?? 'ignore', output, output, ...inherited],
   });
   options.onStart(child);
   dialer?.destroy();
@@ -201,7 +206,7 @@ function innerCommand({ detachedLog }: LaunchOptions): string[] {
   return detachedLog === undefined ? ['setpriv', '--pdeathsig', 'KILL', ...server] : server;
 }
 
-async function openSockets({ host, port, dnsPort }: LaunchOptions) {
+async function openSockets({ host, port, dnsPort, registryPorts }: LaunchOptions) {
   const api = await listenTcp({ host, port, flag: '--port' });
   const dns = await listenOnBoth(dnsPort, {
     listen: (wanted) => listenTcp({ host, port: wanted, flag: '--dns-port' }),
@@ -209,12 +214,23 @@ async function openSockets({ host, port, dnsPort }: LaunchOptions) {
   });
   const forward = await bindUdp('0.0.0.0', 0);
   const all = [api, dns.tcp, dns.udp, forward];
+  const registry = await listenOnFirst(host, registryPorts);
   return {
     descriptors: all.map(descriptorOf),
+    registry: registry && descriptorOf(registry),
     close() {
-      for (const socket of all) socket.close();
+      for (const socket of [...all, registry]) socket?.close();
     },
   };
+}
+
+async function listenOnFirst(
+  host: string,
+  [port, ...others]: readonly number[],
+): Promise<Server | undefined> {
+  if (port === undefined) return undefined;
+  const listening = listenTcp({ host, port, flag: '--registry-port' });
+  return await (others.length > 0 ? listening.catch(() => listenOnFirst(host, others)) : listening);
 }
 
 /** Node has no public way to read a socket's descriptor; inheriting needs it. */

@@ -6,6 +6,7 @@ import type { NodeMonitorPeriods } from '../controllers/nodelifecycle/nodelifecy
 import type { Resolver } from '../dns/forwarder.ts';
 import type { DnsListener } from '../dns/server.ts';
 import type { HttpSettings } from '../embedded/http-routing.ts';
+import type { Layout } from '../embedded/layout.ts';
 import type { DoorSockets } from '../network/door-sockets.ts';
 import type { MachineDns } from '../network/control.ts';
 import type { AccessPolicy } from '../network/plan/access.ts';
@@ -60,6 +61,9 @@ export interface ServeOptions {
   readonly socksPort: number;
   /** Ports of Ingresses and Gateways. */
   readonly http: Pick<HttpSettings, 'asked' | 'takenPorts'>;
+  readonly layout: Layout | undefined;
+  /** A listening socket of the machine's loopback; absent: there is no registry. */
+  readonly registryFd?: number | undefined;
   /** How the machine looks up names, for pods that are to do the same. */
   readonly machineDns: MachineDns;
 }

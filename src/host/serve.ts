@@ -38,7 +38,7 @@ import { dnsFile } from '../node/runtime/process/pod-programs.ts';
 import type { ContainerRuntime } from '../node/runtime/runtime.ts';
 import { endClusterNamespace } from '../node/runtime/sandbox/cluster-namespace.ts';
 import { agentAddress, cutOffPods, rejoinPods } from '../node/runtime/sandbox/cut-off.ts';
-import { createMachineHttp, type HttpPorts, type MachineHttp } from './network/http-settings.ts';
+import { createMachineHttp, type MachineHttp } from './network/http-settings.ts';
 import { createPlainTraffic, PLAIN_POLICIES } from './network/plain-traffic.ts';
 import { createPodNetworking, type PodNetworking } from './network/pod-networking.ts';
 import { endAbsentNodes } from './absent-nodes.ts';
@@ -51,10 +51,12 @@ import { keepDirectory, type DirectoryKeeper } from './directory/keep-directory.
 import { leaveDirectory } from './directory/leave-directory.ts';
 import { moreAuthorities } from './network/more-authorities.ts';
 import { machineImages } from './image/place-images.ts';
+import { announceRegistry, startRegistry, type LocalRegistry } from './registry/local-registry.ts';
 import { protectNode } from './directory/protect-directory.ts';
 import {
   removeServerRecord,
   writeServerRecord,
+  type MachinePorts,
   type ServerRecord,
 } from './directory/server-record.ts';
 import type { Outside, RuntimeChoice, ServeOptions } from './serve-options.ts';
@@ -67,7 +69,7 @@ import { VERSION } from '../base/version.ts';
 import { volumeStorage } from './volume/volume-storage.ts';
 
 /** What is told to the user, or to the launcher, when the server is ready. */
-export interface ReadyMessage extends HttpPorts {
+export interface ReadyMessage extends MachinePorts {
   readonly server: string;
   readonly kubeconfig: string;
   readonly pid: number;
@@ -107,6 +109,9 @@ export async function serve(
     outside && inNamespace ? createPodNetworking(options, outside, logger) : undefined;
   const controllers = selectControllers(options.controllers, { hasNodes: nodes.length > 0 });
   const http = createMachineHttp(options, outside);
+  const { registryFd } = options;
+  const registry =
+    registryFd === undefined ? undefined : await startRegistry(registryFd, directory);
   const embedded = await startEmbedded({
     clock: systemClock,
     random: systemRandom,
@@ -128,12 +133,42 @@ export async function serve(
     controllers,
     http: http.settings,
     operators: operatorsAmong(controllers),
+    layout: options.layout,
     nodeMonitor: options.nodeMonitor,
     guard: inNamespace ? guardProgram() : undefined,
     featureGates: new Map(Object.entries(options.featureGates)),
     emulatedVersion: options.emulatedVersion,
     auditLog: auditLog && { policy, write: (event) => auditLog.write(event) },
   });
+  await announceRegistry(embedded.client, registry?.port).catch((error: unknown) => {
+    logger.warn('the registry is not announced', { error: errorMessage(error) });
+  });
+  const parts = { embedded, nodes, network, http, registry, auditLog, keeper };
+  return watchOver({ ...parts, directory, options, logger });
+}
+
+interface WatchedServer {
+  readonly embedded: Embedded;
+  readonly nodes: readonly EmbeddedNode[];
+  readonly network: PodNetworking | undefined;
+  readonly http: MachineHttp;
+  readonly registry: LocalRegistry | undefined;
+  readonly auditLog: AuditFile | undefined;
+  readonly keeper: DirectoryKeeper;
+  readonly directory: DataDirectory;
+  readonly options: ServeOptions;
+  readonly logger: Logger;
+}
+
+/** Writes what clients and pods need to find it. */
+function becomeReady({
+  embedded,
+  nodes,
+  http,
+  registry,
+  directory,
+  options,
+}: WatchedServer): ReadyMessage {
   const { server, certificates } = embedded;
   const ready: ReadyMessage = {
     server,
@@ -143,33 +178,26 @@ export async function serve(
     runtime: options.runtime.name,
     nodes: nodes.length,
     ...http.ports(),
+    registryPort: registry?.port,
   };
-  writeKubeconfig(directory, { name: options.name, server, certificates });
+  writeKubeconfig(directory, {
+    name: options.name,
+    server,
+    certificates,
+    isLocal: nodes.length > 0,
+  });
   if (options.runtime.name === 'process') {
     writeFileSync(dnsFile(directory.runtime), `127.0.0.1:${ready.dnsPort}\n`);
   }
   // After whoever waits for the server has been told.
   setImmediate(() => embedded.prepare());
-  const parts = { embedded, nodes, network, http, auditLog, keeper };
-  return watchOver({ ...parts, ready, directory, options, logger });
-}
-
-interface WatchedServer {
-  readonly embedded: Embedded;
-  readonly ready: ReadyMessage;
-  readonly nodes: readonly EmbeddedNode[];
-  readonly network: PodNetworking | undefined;
-  readonly http: MachineHttp;
-  readonly auditLog: AuditFile | undefined;
-  readonly keeper: DirectoryKeeper;
-  readonly directory: DataDirectory;
-  readonly options: ServeOptions;
-  readonly logger: Logger;
+  return ready;
 }
 
 /** Tells others that it runs, and stops it in good order. */
 function watchOver(watched: WatchedServer): RunningServer {
-  const { embedded, ready, nodes, network, auditLog, keeper, directory, options, logger } = watched;
+  const { embedded, nodes, network, auditLog, keeper, directory, options, logger } = watched;
+  const ready = becomeReady(watched);
   const record = { ...ready, process: thisProcess(), version: VERSION, options: options.called };
   const tell = recordWriter(directory, record, logger);
   tell(watched.http.ports());
@@ -193,6 +221,7 @@ function watchOver(watched: WatchedServer): RunningServer {
       await announceShutdown(items, { client: embedded.client, logger });
       await (await requests?.catch(() => undefined))?.stop();
       await embedded.stop();
+      watched.registry?.stop();
       await auditLog?.flush();
       const left = await nodesFor(nodes.length);
       await stopPods({ ...tellingWaits(how, tell), nodes: left, pods: items, logger });
@@ -217,11 +246,13 @@ function tellingWaits(how: StopRequest, tell: ReturnType<typeof recordWriter>): 
 
 function writeKubeconfig(
   directory: DataDirectory,
-  { name, server, certificates }: { name: string; server: string; certificates: Certificates },
+  {
+    certificates,
+    ...cluster
+  }: { name: string; server: string; certificates: Certificates; isLocal: boolean },
 ): void {
   const text = kubeconfigText({
-    name,
-    server,
+    ...cluster,
     ca: certificates.ca,
     certificate: certificates.adminCertificate,
     key: certificates.adminKey,

@@ -39,6 +39,7 @@ import { nodeStorage } from './node-storage.ts';
 import { createObjectReader } from './volume/object-reader.ts';
 import { createTokenSource } from './volume/token-source.ts';
 import type { VolumeDisks } from './volume/volume-disks.ts';
+import type { NodeMount } from './volume/node-mounts.ts';
 import { createVolumeManager, type VolumeManager } from './volume/volume-manager.ts';
 
 export interface NodeAgentOptions {
@@ -58,6 +59,8 @@ export interface NodeAgentOptions {
   readonly hostDns?: (() => DnsSettings) | undefined;
   /** Where pods find the API server. */
   readonly apiServerAddress: { readonly host: string; readonly port: number };
+  /** Paths of the node that are others on the machine. */
+  readonly mounts?: readonly NodeMount[] | undefined;
   /** InternalIP of the node and hostIP of its pods. */
   readonly address: string;
   /** Where others are answered in its name; default: as for kubelets. */
@@ -265,6 +268,7 @@ function podVolumes(
     mayMount: runtime.abilities.mounts,
     disks,
     directory: runtime.abilities.mounts ? stateDir : undefined,
+    mounts: options.mounts,
     csi: csi?.volumes,
     image: (pod, volume) => images.volume(pod, volume),
   });

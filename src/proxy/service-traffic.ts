@@ -7,7 +7,7 @@ import { createTrafficFeeder, type TrafficFeederOptions } from './traffic-feeder
 /** Follows the informers from now on; start it once they have synced. */
 export function createServiceTraffic(
   context: ControllerContext,
-  options: Pick<TrafficFeederOptions, 'served' | 'follower'>,
+  options: Pick<TrafficFeederOptions, 'served' | 'follower' | 'portMappings'>,
 ): Runnable {
   const reporter = createDoorReporter(context);
   const { report } = reporter;

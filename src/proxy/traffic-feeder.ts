@@ -7,6 +7,7 @@ import { keyOf, nameOf, splitKey } from '../api/meta/object.ts';
 import { endpointSlices, nodes, pods, services } from '../api/resources.ts';
 import type { Runnable } from '../base/runnable.ts';
 import type { InformerFactory } from '../client/informer.ts';
+import { mapPorts, type PortMapping } from './plan/map-ports.ts';
 import { planHostPorts } from './plan/plan-host-ports.ts';
 import { planService, type NodePlace } from './plan/plan-service.ts';
 import { NO_TRAFFIC, type Traffic } from './plan/traffic.ts';
@@ -28,6 +29,7 @@ export interface TrafficFeederOptions {
   readonly informers: InformerFactory;
   /** Addresses at which the cluster itself answers: those of the API and of DNS. */
   readonly served: readonly string[];
+  readonly portMappings?: readonly PortMapping[] | undefined;
   readonly follower: TrafficFollower;
   readonly report: DoorReport;
 }
@@ -39,7 +41,8 @@ export function createTrafficFeeder(options: TrafficFeederOptions): Runnable {
   const { informers, follower } = options;
   const known = new Map<string, Traffic>();
   let isFollowed = false;
-  const replace = (owner: string, traffic: Traffic) => {
+  const replace = (owner: string, planned: Traffic) => {
+    const traffic = mapPorts(planned, options.portMappings ?? []);
     if (jsonEqual(known.get(owner) ?? NO_TRAFFIC, traffic)) return;
     if (traffic.ports.length + traffic.virtual.length === 0) known.delete(owner);
     else known.set(owner, traffic);

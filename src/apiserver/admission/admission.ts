@@ -3,6 +3,8 @@
 // webhooks that are configured come after them.
 import { StatusError } from '../../api/meta/status-error.ts';
 import type { AdmissionRequest, AdmissionStep } from './admission-request.ts';
+import { isEnabled, type Plugin } from './admission-settings.ts';
+import { alwaysPullImages } from './always-pull-images.ts';
 import { certificateRights } from './certificates.ts';
 import { claimResize } from './claim-resize.ts';
 import { defaultIngressClass } from './default-ingress-class.ts';
@@ -29,25 +31,33 @@ import { validateByWebhooks } from './webhooks/validating-webhooks.ts';
 import { whenDone } from './when-done.ts';
 import { storageProtection } from './storage-protection.ts';
 
+/** A step that the cluster's file can switch. */
+const plugin =
+  (name: Plugin, step: AdmissionStep): AdmissionStep =>
+  (request) => {
+    if (isEnabled(name, request.context.admission)) step(request);
+  };
+
 const mutatingSteps: readonly AdmissionStep[] = [
   namespaceLifecycle,
-  limitDefaults,
+  plugin('LimitRanger', limitDefaults),
+  plugin('AlwaysPullImages', alwaysPullImages),
   serviceAccount,
   secretLimits,
   nodeTaint,
   priority,
-  defaultTolerations,
-  defaultStorageClass,
+  plugin('DefaultTolerationSeconds', defaultTolerations),
+  plugin('DefaultStorageClass', defaultStorageClass),
   storageProtection,
   runtimeClass,
-  defaultIngressClass,
+  plugin('DefaultIngressClass', defaultIngressClass),
 ];
 
 const validatingSteps: readonly AdmissionStep[] = [
   immortalNamespaces,
-  limitBounds,
+  plugin('LimitRanger', limitBounds),
   secretLimits,
-  podSecurity,
+  plugin('PodSecurity', podSecurity),
   onlyDefaultPriority,
   overheadOfClass,
   claimResize,
@@ -88,7 +98,8 @@ export function admit(request: AdmissionRequest): void | Promise<void> {
     const byPolicies = whenDone(checked, () => validateByPolicies(request));
     const byWebhooks = whenDone(byPolicies, () => validateByWebhooks(request));
     return whenDone(byWebhooks, () => {
-      if (!request.kind) resourceQuota(request);
+      if (!request.kind && isEnabled('ResourceQuota', request.context.admission))
+        resourceQuota(request);
     });
   });
 }

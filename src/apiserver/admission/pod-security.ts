@@ -57,10 +57,11 @@ const knownPolicies = new WeakMap<Namespace, PodPolicies>();
 function policiesOf({ context, target }: AdmissionRequest): PodPolicies {
   const name = target.info.namespace;
   const found = getObject<Namespace>(context.store, { resource: namespaces, namespace: '', name });
-  if (!found) return podPolicies(undefined);
+  const { defaults, exemptNamespaces } = context.admission?.podSecurity ?? {};
+  if (!found || exemptNamespaces?.includes(name)) return podPolicies(undefined);
   let policies = knownPolicies.get(found.object);
   if (!policies) {
-    policies = podPolicies(found.object.metadata.labels);
+    policies = podPolicies({ ...defaults, ...found.object.metadata.labels });
     knownPolicies.set(found.object, policies);
   }
   return policies;

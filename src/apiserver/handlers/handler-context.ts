@@ -8,6 +8,7 @@ import type { Random } from '../../base/random.ts';
 import type { Store } from '../../storage/store.ts';
 import type { ApiRequest, ApiResponse } from '../api-request.ts';
 import type { TokenReviewer } from '../identity/authentication.ts';
+import type { AdmissionSettings } from '../admission/admission-settings.ts';
 import type { Authorizer } from '../authorization/authorizer.ts';
 import type { NodeDialer } from '../dialers.ts';
 import type { PageExpiry } from '../registry/expire-pages.ts';
@@ -39,6 +40,8 @@ export interface HandlerContext {
   readonly components: ReadonlySet<ComponentName>;
   /** Who enforces NetworkPolicies, and says why if it can't; absent: nobody does. */
   readonly policies?: { obstacle(): string | undefined } | undefined;
+  /** Absent: as upstream's defaults. */
+  readonly admission?: AdmissionSettings | undefined;
   /** Absent: `serviceaccounts/token` answers 503. */
   readonly tokenIssuer: TokenIssuer | undefined;
   /** Absent: lists in pages go on as long as the store remembers. */

@@ -10,7 +10,15 @@ export interface KubeconfigOptions {
   readonly token: string;
   /** Of cluster, user and context; default `ordinal`. */
   readonly name?: string;
+  /** The cluster and its context have a second name: see `localName`. */
+  readonly isLocal?: boolean;
 }
+
+/**
+ * Tilt knows a cluster as local by its name, and Skaffold by that of its context. To those of k3d
+ * both push by the registry that the cluster announces, and need no program of k3d for it.
+ */
+export const localName = (name: string): string => `k3d-${name}`;
 
 /** Not names, for one reader of YAML or another. */
 const YAML_WORDS = /^(y|n|yes|no|on|off|true|false|null)$/i;
@@ -18,18 +26,24 @@ const YAML_WORDS = /^(y|n|yes|no|on|off|true|false|null)$/i;
 const base64 = (text: string) => Buffer.from(text).toString('base64');
 
 /**
- * The text of a kubeconfig with one cluster, one user and one context. It carries both the client
+ * The text of a kubeconfig for one cluster and one user. It carries both the client
  * certificate and the token of the administrator: clients that can't do one use the other.
  */
 export function kubeconfigText({ name: word = 'ordinal', ...options }: KubeconfigOptions): string {
   const name = YAML_WORDS.test(word) ? `"${word}"` : word;
+  const local = options.isLocal ? [localName(word)] : [];
+  const cluster = (own: string) => `- name: ${own}
+  cluster:
+    server: ${options.server}
+    certificate-authority-data: ${base64(options.ca)}`;
+  const context = (own: string) => `- name: ${own}
+  context:
+    cluster: ${local[0] ?? name}
+    user: ${name}`;
   return `apiVersion: v1
 kind: Config
 clusters:
-- name: ${name}
-  cluster:
-    server: ${options.server}
-    certificate-authority-data: ${base64(options.ca)}
+${[...local, name].map(cluster).join('\n')}
 users:
 - name: ${name}
   user:
@@ -37,10 +51,7 @@ users:
     client-key-data: ${base64(options.key)}
     token: ${options.token}
 contexts:
-- name: ${name}
-  context:
-    cluster: ${name}
-    user: ${name}
+${[name, ...local].map(context).join('\n')}
 current-context: ${name}
 preferences: {}
 `;

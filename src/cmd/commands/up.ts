@@ -10,6 +10,7 @@ import {
   loggerAt,
   logLevelOption,
   nameOption,
+  NODES_MAX,
   nonEmpty,
   versionOption,
   wholeNumber,
@@ -30,10 +31,13 @@ export function upCommand(): Command {
     ...outputOptions(),
   ];
   for (const option of options) command.addOption(option);
-  return command.action(async (options: UpOptions & PlaceOptions) => {
-    const logger = loggerAt(options.logLevel, options.output === 'json');
+  return command.action(async (typed: UpOptions & PlaceOptions & { config?: string }) => {
+    const logger = loggerAt(typed.logLevel, typed.output === 'json');
     const isGiven = (name: string) => command.getOptionValueSource(name) !== 'default';
-    const given = new Set(Object.keys(options).filter(isGiven));
+    const given = new Set(Object.keys(typed).filter(isGiven));
+    const { config } = typed;
+    const filed = config && (await import('../config/config-file.ts')).optionsOfFile(config, given);
+    const options = { ...typed, ...filed };
     const [detach, takeOver] = [isOn(command, 'detach'), isOn(command, 'takeOver')];
     const atLogin = given.has('atLogin') ? { atLogin: isOn(command, 'atLogin') } : {};
     const place = resolvePlace(options);
@@ -51,6 +55,9 @@ export function upCommand(): Command {
 /** Where things are: on disk and in the network. */
 function placeOptions(): Option[] {
   return [
+    new Option('--config <file>', "the cluster as a file, also one of kind's; - is standard input")
+      .argParser(nonEmpty)
+      .env('ORDINAL_CONFIG'),
     nameOption(),
     dataDirOption(),
     new Option('--take-over', 'take the data from a server elsewhere that still seems to have them')
@@ -77,7 +84,7 @@ function placeOptions(): Option[] {
 function nodeOptions(): Option[] {
   return [
     new Option('--nodes <n>', 'number of nodes; 0 runs no node agent')
-      .argParser(wholeNumber(64))
+      .argParser(wholeNumber(NODES_MAX))
       .default(1)
       .env('ORDINAL_NODES'),
     new Option('--runtime <runtime>', 'how pods are run')
@@ -114,7 +121,11 @@ function waysInOptions(): Option[] {
   return [
     port('http', '80, else 8080'),
     port('https', '443, else 8443'),
+    new Option('--registry-port <port>', 'of the registry; 0: any, none: none (default: 5001)')
+      .argParser((text) => (text === 'none' ? text : wholeNumber(65_535)(text)))
+      .env('ORDINAL_REGISTRY_PORT'),
     // For the `up` in a container.
+    new Option('--layout <json>').argParser((text): unknown => JSON.parse(text)).hideHelp(),
     new Option('--taken-ports <list>').argParser((text) => text.split(',').map(Number)).hideHelp(),
   ];
 }

@@ -54,7 +54,18 @@ export function innerWords(options: UpOptions, mounts: readonly string[]): strin
     auditLog: inside(options.auditLog),
     auditPolicyFile: inside(options.auditPolicyFile),
   };
-  return optionWords({ ...options, ...files, port: undefined });
+  if (options.registries) {
+    const message = "the registries of a configuration do not reach a cluster's container";
+    throw new OrdinalError('ORD_IN_CONTAINER', message, {
+      action: 'leave out mirrors and configs',
+    });
+  }
+  const nodes = options.layout?.nodes.map((node) => ({
+    ...node,
+    mounts: node.mounts.map((mount) => ({ ...mount, hostPath: inside(mount.hostPath) })),
+  }));
+  const layout = nodes && { ...options.layout, nodes };
+  return optionWords({ ...options, ...files, layout, port: undefined });
 }
 
 /** Throws OrdinalError `ORD_RUNNING` if the container is not the one that was asked for. */

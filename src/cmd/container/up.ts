@@ -30,7 +30,7 @@ import { certainPort } from '../../host/network/preferred-port.ts';
 import { untilSignal } from '../../host/until-stopped.ts';
 import { ordinalCommand, PROGRAM, ROOT } from '../pasteable.ts';
 import { applyAtLogin } from '../server/at-login.ts';
-import { takenPortWords } from '../server/http-ports.ts';
+import { takenPortWords } from '../server/machine-ports.ts';
 import { notePlace } from '../server/known-places.ts';
 import { rememberAtLogin, rememberStart } from '../server/last-options.ts';
 import { placeArguments } from '../server/place.ts';

@@ -1,4 +1,5 @@
 // `ordinal image rm` and `ordinal image prune`: what containers use stays.
+import { existsSync } from 'node:fs';
 import { OrdinalError } from '../../base/errors.ts';
 import { formatReference, parseImageReference } from '../../node/image/reference.ts';
 import type { StoredImage } from '../../node/image/store/image-records.ts';
@@ -6,6 +7,9 @@ import type { ImageUser } from '../../node/runtime/images-in-use.ts';
 import { dataDirectory } from '../../host/directory/data-directory.ts';
 import { findImage } from './image-list.ts';
 import { openPresentImages } from '../../host/image/place-images.ts';
+import { sharedImages } from '../../host/image/share-images.ts';
+import { prunePushed } from '../../host/registry/prune-pushed.ts';
+import { PushedImages } from '../../host/registry/pushed-images.ts';
 import { formatBytes } from '../text-table.ts';
 
 /** Removes all of them, or none. */
@@ -42,11 +46,26 @@ export function podInNeed(
 
 /** With `all` also those that have names. */
 export async function pruneImages(dataDir: string, all: boolean): Promise<void> {
-  const present = await openPresentImages(dataDirectory(dataDir));
+  const directory = dataDirectory(dataDir);
+  const present = await openPresentImages(directory);
   if (!present) return void process.stdout.write('there are no images\n');
   // Also what was used this very moment.
   const garbage = all ? { unusedMs: -1 } : {};
   const { images, freedBytes } = await present.store.collectGarbage(garbage);
+  const used = new Set(
+    [...present.store.users().values()].flat().flatMap(({ image }) => namesInRegistry(image)),
+  );
+  const pushed = new PushedImages(
+    existsSync(directory.images) ? directory : { images: sharedImages(process.env) },
+  );
+  const pushedBytes = await prunePushed(pushed, { used, all, nowMs: Date.now() });
+  const more = pushedBytes > 0 ? `; of the registry ${formatBytes(pushedBytes)}` : '';
   const count = `${images.length} ${images.length === 1 ? 'image' : 'images'}`;
-  process.stdout.write(`removed ${count}, ${formatBytes(freedBytes)}\n`);
+  process.stdout.write(`removed ${count}, ${formatBytes(freedBytes)}${more}\n`);
+}
+
+/** `app:dev` and `app@sha256:…` of `localhost:5001/app:dev@sha256:…`. */
+function namesInRegistry(image: string): string[] {
+  const [, name, tag = ':latest', digest] = /^[^/]+\/([^:@]+)(:[^@]+)?(@.+)?$/.exec(image) ?? [];
+  return name === undefined ? [] : [`${name}${tag}`, `${name}${digest ?? tag}`];
 }

@@ -8,6 +8,8 @@ export interface ClusterEntry {
   /** The fields as a kubeconfig has them. */
   readonly cluster: Readonly<Record<string, string>>;
   readonly user: Readonly<Record<string, string>>;
+  /** Another entry, of the same cluster, that the context names as its cluster. */
+  readonly alias?: string | undefined;
 }
 
 export type Kubeconfig = Record<string, unknown>;
@@ -40,9 +42,9 @@ function fieldsOf(
 export function itemFor(
   config: Kubeconfig,
   list: ListName,
-  { name, cluster, user }: ClusterEntry,
+  { name, cluster, user, alias = name }: ClusterEntry,
 ): Record<string, unknown> {
-  const context = { ...fieldsOf(config, 'contexts', name), cluster: name, user: name };
+  const context = { ...fieldsOf(config, 'contexts', name), cluster: alias, user: name };
   if (list === 'clusters') return { cluster, name };
   return list === 'users' ? { name, user } : { context, name };
 }

@@ -41,8 +41,8 @@ const PROD = stringify({
 const ca = makeAuthority(0, 'ordinal-ca').certificate;
 
 /** A kubeconfig as a server leaves it in its data directory. */
-function writeOwn(name = 'ordinal', port = 6443): void {
-  const keys = { ca, certificate: 'CERT', key: 'KEY', token: 'token' };
+function writeOwn(name = 'ordinal', port = 6443, isLocal = false): void {
+  const keys = { isLocal, ca, certificate: 'CERT', key: 'KEY', token: 'token' };
   writeFileSync(
     directory.kubeconfig,
     kubeconfigText({ name, server: `https://127.0.0.1:${port}`, ...keys }),
@@ -73,6 +73,30 @@ const refusal = (text: string) =>
     code: 'ORD_KUBECONFIG',
     message: expect.stringContaining(text) as string,
   }) as Error;
+
+test('a second name comes and goes with the first, unless another cluster has it', async () => {
+  writeOwn('ordinal', 6443, true);
+  const named = { context: { cluster: 'k3d-ordinal' } };
+  writeFileSync(file, PROD);
+  await add();
+  expect(read()).toMatchObject({
+    contexts: [{}, { name: 'ordinal', ...named }, { name: 'k3d-ordinal', ...named }],
+  });
+  await remove();
+  expect(readFileSync(file, 'utf8')).toBe(PROD);
+
+  const ofK3d = PROD.replaceAll('prod', 'k3d-ordinal');
+  writeFileSync(file, ofK3d);
+  await add();
+  expect(read()).toMatchObject({ contexts: [named, { context: { cluster: 'ordinal' } }] });
+  await remove();
+  expect(readFileSync(file, 'utf8')).toBe(ofK3d);
+
+  rmSync(file);
+  await add();
+  await remove();
+  expect(existsSync(file)).toBe(false);
+});
 
 test('a file that was not there is made for its owner only, and goes with the context', async () => {
   file = join(folder, '.kube', 'config');

@@ -5,6 +5,7 @@ import { basename, delimiter, dirname, join, resolve } from 'node:path';
 import { isJsonObject } from '../../api/meta/object.ts';
 import { readEncodedText } from '../../api/meta/text-encoding.ts';
 import type { EncodedText } from '../../api/meta/text-encoding.ts';
+import { localName } from '../../apiserver/identity/kubeconfig-file.ts';
 import { OrdinalError, systemErrorCode } from '../../base/errors.ts';
 import { homeFolder, type DataDirectory } from '../../host/directory/data-directory.ts';
 import { isBlank, isEmptyText, ownerOf, type ClusterEntry } from './cluster-entry.ts';
@@ -77,13 +78,27 @@ export async function addContext(options: AddContextOptions): Promise<AddedConte
     const parsed = parseKubeconfig(decoded.text, file);
     if (ownerOf(parsed.config, entry) === 'foreign') throw nameTaken(file, name);
     const mayBeCurrent = current === '';
-    const text = addEntry(parsed, entry, { mayBeCurrent, path: file });
+    const text = addEntries(parsed, entry, { mayBeCurrent, path: file });
     current ||= currentOf(parsed) || name;
     return decoded.encode(text);
   };
   if (makesFolder) mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
   await changeLocked(file, change);
   return { file, name, isCurrent: current === name };
+}
+
+/** Also under its second name, unless another cluster has that. */
+function addEntries(
+  parsed: ParsedKubeconfig,
+  entry: ClusterEntry,
+  options: Parameters<typeof addEntry>[2],
+): string {
+  const second = entry.alias && { ...entry, name: entry.alias };
+  if (!second || ownerOf(parsed.config, second) === 'foreign') {
+    return addEntry(parsed, { ...entry, alias: undefined }, options);
+  }
+  const first = parseKubeconfig(addEntry(parsed, entry, options), options.path);
+  return addEntry(first, second, { ...options, mayBeCurrent: false });
 }
 
 /** Throws OrdinalError `ORD_KUBECONFIG` if a context could not be added to the file. */
@@ -130,9 +145,12 @@ async function removeContext(directory: DataDirectory, placed: PlacedContext): P
   const entry = { ...entryIn(own, directory.kubeconfig), name };
   await changeLocked(file, (bytes) => {
     const { text, encode } = decode(bytes, file);
-    const parsed = parseKubeconfig(text, file);
-    if (ownerOf(parsed.config, entry) !== 'ours') return undefined;
-    const left = removeEntry(parsed, name, { path: file });
+    const left = [localName(name), name].reduce((rest, one) => {
+      const parsed = parseKubeconfig(rest, file);
+      const isOurs = ownerOf(parsed.config, { ...entry, name: one }) === 'ours';
+      return isOurs ? removeEntry(parsed, one, { path: file }) : rest;
+    }, text);
+    if (left === text) return undefined;
     return isNew && isBlank(parseKubeconfig(left, file).config) ? 'remove' : encode(left);
   });
 }
@@ -154,14 +172,15 @@ function nameTaken(file: string, name: string): OrdinalError {
   return new OrdinalError('ORD_KUBECONFIG', message, { action: 'choose another name with --name' });
 }
 
-/** The only context of one of our own files. */
+/** The current context of one of our own files. */
 function entryIn(text: string, path: string): ClusterEntry {
   const { config } = parseKubeconfig(text, path);
   const first = (list: unknown) =>
     Array.isArray(list) ? (list as Record<string, unknown>[])[0] : {};
-  const { name, cluster } = first(config['clusters']) ?? {};
+  const { name: alias, cluster } = first(config['clusters']) ?? {};
+  const { name } = first(config['contexts']) ?? {};
   const { user } = first(config['users']) ?? {};
-  return { name, cluster, user } as ClusterEntry;
+  return { name, cluster, user, alias: alias === name ? undefined : alias } as ClusterEntry;
 }
 
 function currentOf({ config }: ParsedKubeconfig): string {

@@ -32,7 +32,8 @@ export function announce(announcement: Announcement): void {
   const readyMs = Math.round(performance.now());
   if (output === 'json') {
     const more = { engine, container, context: context?.name, alreadyRunning: isOld || undefined };
-    const ports = { dnsPort, httpPort: ready.httpPort, httpsPort: ready.httpsPort };
+    const { httpPort, httpsPort, registryPort } = ready;
+    const ports = { dnsPort, httpPort, httpsPort, registryPort };
     const message = { server, kubeconfig, pid, readyMs, ...ports, runtime, nodes, ...more };
     process.stdout.write(`${JSON.stringify(message)}\n`);
     return;

@@ -5,11 +5,10 @@ import { isJsonObject } from '../../api/meta/object.ts';
 import { errorMessage } from '../../base/errors.ts';
 import { writeRecord } from '../../node/runtime/disk-record.ts';
 import type { DataDirectory } from '../../host/directory/data-directory.ts';
-import type { HttpPorts } from '../../host/network/http-settings.ts';
 import { comparedOptions } from './running-server.ts';
-import { readServerRecord } from '../../host/directory/server-record.ts';
+import { readServerRecord, type MachinePorts } from '../../host/directory/server-record.ts';
 
-interface LastStart extends HttpPorts {
+interface LastStart extends MachinePorts {
   /** By their names in UpOptions. */
   readonly options: Readonly<Record<string, unknown>>;
   /** Where it served, so that kubeconfigs and resolvers that are in use stay right. */
@@ -59,12 +58,18 @@ export function keepLastStart(directory: DataDirectory, last: LastStart): void {
 export function rememberStart(
   directory: DataDirectory,
   options: Asked,
-  { server, dnsPort, httpPort, httpsPort }: HttpPorts & { server: string; dnsPort: number },
+  {
+    server,
+    dnsPort,
+    httpPort,
+    httpsPort,
+    registryPort,
+  }: MachinePorts & { server: string; dnsPort: number },
 ): void {
   const { options: before = {}, seen } = readFile(directory.lastFile) ?? {};
   const names = new Set([...Object.keys(before), ...options.given]);
   const kept = Object.entries(onlyKept({ ...options })).filter(([name]) => names.has(name));
-  const ports = { port: Number(new URL(server).port), dnsPort, httpPort, httpsPort };
+  const ports = { port: Number(new URL(server).port), dnsPort, httpPort, httpsPort, registryPort };
   try {
     writeRecord(directory.lastFile, { options: Object.fromEntries(kept), ...ports, seen });
   } catch (error) {

@@ -3,9 +3,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { OrdinalError } from '../../base/errors.ts';
 import { ordinalCommand, word } from '../pasteable.ts';
-import type { HttpPorts } from '../../host/network/http-settings.ts';
 import type { ReadyMessage } from '../../host/serve.ts';
-import type { ServerRecord } from '../../host/directory/server-record.ts';
+import type { MachinePorts, ServerRecord } from '../../host/directory/server-record.ts';
 
 /** What a running server is compared by; the others say how `up` itself behaves. */
 const COMPARED: Readonly<Record<string, string>> = {
@@ -15,7 +14,9 @@ const COMPARED: Readonly<Record<string, string>> = {
   socksPort: '--socks-port',
   httpPort: '--http-port',
   httpsPort: '--https-port',
+  registryPort: '--registry-port',
   nodes: '--nodes',
+  layout: '--layout',
   runtime: '--runtime',
   images: '--images',
   hostAccess: '--host-access',
@@ -33,7 +34,12 @@ const COMPARED: Readonly<Record<string, string>> = {
 };
 
 /** Values that any server fits. */
-const ANY: Readonly<Record<string, unknown>> = { port: 0, dnsPort: 0, runtime: 'auto' };
+const ANY: Readonly<Record<string, unknown>> = {
+  port: 0,
+  dnsPort: 0,
+  registryPort: 0,
+  runtime: 'auto',
+};
 
 /** What pods must not reach is never taken for granted. */
 const ACCESS: ReadonlySet<string> = new Set(['hostAccess', 'linkLocalAccess']);
@@ -55,16 +61,16 @@ export function comparedOptions(options: Readonly<Record<string, unknown>>) {
 
 /** The flags that were given and that the running server does not have, with its values. */
 export function differences(
-  record: Pick<ServerRecord, 'options' | 'runtime' | 'nodes' | 'dnsPort' | 'server'> & HttpPorts,
+  record: Pick<ServerRecord, 'options' | 'runtime' | 'nodes' | 'dnsPort' | 'server'> & MachinePorts,
   { options, given }: Call,
 ): string[] {
   const called = record.options ?? {};
-  const { runtime, nodes, dnsPort, httpPort, httpsPort } = record;
-  const ports = { dnsPort, httpPort, httpsPort, port: portOf(record) };
+  const { runtime, nodes, dnsPort, httpPort, httpsPort, registryPort } = record;
+  const ports = { dnsPort, httpPort, httpsPort, registryPort, port: portOf(record) };
   const actual: Record<string, unknown> = { runtime, nodes, ...ports };
   const fits = (name: string) => {
     const asked = options[name];
-    if (!given.has(name) || asked === ANY[name]) return true;
+    if (!given.has(name) || asked === undefined || asked === ANY[name]) return true;
     // Earlier releases did not write down all of them.
     const isKnown = name in called || name in actual;
     if (!isKnown) return !ACCESS.has(name) || asked === 'all';
@@ -73,6 +79,7 @@ export function differences(
   return Object.entries(COMPARED)
     .filter(([name]) => !fits(name))
     .map(([name, flag]) => {
+      if (name === 'layout') return 'another --config';
       const value = actual[name] ?? called[name];
       return `${flag} ${value === undefined ? '(unknown)' : show(name, value)}`;
     });
@@ -94,6 +101,7 @@ export function optionWords(options: Readonly<Record<string, unknown>>): string[
 
 function textOf(name: string, value: unknown): string {
   if (typeof value === 'string') return value;
+  if (name === 'layout') return JSON.stringify(value);
   if (name.endsWith('Period')) return `${String(value)}ms`;
   if (typeof value === 'number') return `${value}`;
   const gates = Object.entries(value ?? {}).map(([gate, isOn]) => `${gate}=${String(isOn)}`);
@@ -113,15 +121,16 @@ export function assertFits(record: ServerRecord, call: Call, place: readonly str
 
 /** What the ready line said of it. */
 export function readyMessage(record: ServerRecord): ReadyMessage {
-  const { server, kubeconfig, runtime, nodes, dnsPort = 0, httpPort, httpsPort } = record;
-  return {
+  const {
     server,
     kubeconfig,
-    pid: record.process.pid,
-    dnsPort,
-    httpPort,
-    httpsPort,
     runtime,
     nodes,
-  };
+    dnsPort = 0,
+    httpPort,
+    httpsPort,
+    registryPort,
+  } = record;
+  const ports = { dnsPort, httpPort, httpsPort, registryPort };
+  return { server, kubeconfig, pid: record.process.pid, ...ports, runtime, nodes };
 }

@@ -8,6 +8,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Access } from '../../network/plan/access.ts';
 import { hostDns } from '../../node/host-files.ts';
 import { chooseRuntime } from '../machine/choose-runtime.ts';
+import { placeRegistries } from '../config/place-registries.ts';
 import { announce, type Announcement } from './announce.ts';
 import { applyAtLogin, assertStartsAtLogin } from './at-login.ts';
 import type { LogLevel } from '../../host/console-logger.ts';
@@ -23,7 +24,7 @@ import { assertGatesExist } from '../feature-gates.ts';
 import { surviveFullDisk } from '../../host/full-disk.ts';
 import { forgetAbilities } from '../../host/known-abilities.ts';
 import { hostResolvers } from '../../host/network/host-resolvers.ts';
-import { httpWishes, type HttpOptions } from './http-ports.ts';
+import { httpWishes, registryPorts, type PortOptions } from './machine-ports.ts';
 import { notePlace } from './known-places.ts';
 import { likeLastTime, readLastStart, rememberAtLogin, rememberStart } from './last-options.ts';
 import { launchServer } from './launched-server.ts';
@@ -49,7 +50,7 @@ import { isOfCaller, sudoCaller } from '../../host/directory/sudo-caller.ts';
 import { takeDirectory } from './take-directory.ts';
 import { untilStopped } from '../../host/until-stopped.ts';
 
-export interface UpOptions extends HttpOptions {
+export interface UpOptions extends PortOptions {
   readonly dataDir: string;
   /** Of the context. */
   readonly name: string;
@@ -73,6 +74,8 @@ export interface UpOptions extends HttpOptions {
   readonly hostAccess: Access;
   readonly linkLocalAccess: Access;
   readonly socksPort: number;
+  /** For registries.yaml, of `--config`; empty: it names none. */
+  readonly registries?: string;
   readonly detach: boolean;
   /** Undefined: as the last time. */
   readonly atLogin?: boolean;
@@ -140,6 +143,7 @@ async function reportRunning(
     rememberAtLogin(directory, options.atLogin === true);
     applyAtLogin(directory, options.atLogin);
   }
+  if (options.registries !== undefined) placeRegistries(directory, options.registries);
   const known = record.options?.['emulatedVersion'];
   const version = typeof known === 'string' ? known : options.emulatedVersion;
   await report(readyMessage(record), { options, directory, version, isOld: true });
@@ -186,6 +190,7 @@ async function start({ options, directory, held, logger }: StartOptions): Promis
   const runtime = await chooseRuntime(options, directory, logger);
   if (runtime.name === 'sandbox') shareImages(directory, { isOwner: true });
   protectDirectory(directory, runtime.name === 'process' && process.geteuid?.() === 0);
+  if (options.registries !== undefined) placeRegistries(directory, options.registries);
   const { port, dnsPort } = await choosePorts(options, directory);
   const common = serveOptions({ options, directory, held, runtime });
   const version = options.emulatedVersion;
@@ -201,6 +206,7 @@ async function start({ options, directory, held, logger }: StartOptions): Promis
     const here = { ...common, listen, dnsListen, forwardFd: undefined };
     return await serveHere(here, { onReady, logger, isJson: options.output === 'json' });
   }
+  const hasImages = runtime.name === 'sandbox' && options.images !== 'host';
   const server = await launchServer(
     {
       serve: common,
@@ -210,6 +216,7 @@ async function start({ options, directory, held, logger }: StartOptions): Promis
       host: LOOPBACK,
       port,
       dnsPort,
+      registryPorts: hasImages ? registryPorts(options, directory) : [],
       detachedLog: options.detach ? directory.logFile : undefined,
       log: { level: options.logLevel, json: options.output === 'json' },
       lock: held.descriptor,
@@ -266,6 +273,7 @@ function serveOptions({
     access: { host: options.hostAccess, linkLocal: options.linkLocalAccess },
     socksPort: options.socksPort,
     http: httpWishes(options, directory),
+    layout: options.layout,
   };
 }
 

@@ -14,5 +14,5 @@ export function addressedKubeconfig(text: string, address: string): string {
   // The certificate can't have every name that somebody gives to a container.
   const isInCertificate = SERVER_NAMES.includes(name ?? ipv6 ?? '');
   const checked = isInCertificate ? '' : '\n    tls-server-name: kubernetes';
-  return text.replace(/^ {4}server: .*$/m, () => `    server: https://${address}${checked}`);
+  return text.replaceAll(/^ {4}server: .*$/gm, () => `    server: https://${address}${checked}`);
 }

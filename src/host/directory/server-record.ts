@@ -5,15 +5,19 @@ import { isRunning, usesDirectory, type KnownProcess } from '../process/known-pr
 import type { DataDirectory } from './data-directory.ts';
 import { replaceFile } from './replace-file.ts';
 
-export interface ServerRecord {
+/** Of Ingresses and Gateways, and of the registry, as far as they are open. */
+export interface MachinePorts {
+  readonly httpPort?: number | undefined;
+  readonly httpsPort?: number | undefined;
+  readonly registryPort?: number | undefined;
+}
+
+export interface ServerRecord extends MachinePorts {
   readonly process: KnownProcess;
   readonly server: string;
   readonly kubeconfig: string;
   readonly runtime: 'sandbox' | 'process' | 'none';
   readonly dnsPort: number | undefined;
-  /** Of Ingresses and Gateways, while they are open. */
-  readonly httpPort?: number | undefined;
-  readonly httpsPort?: number | undefined;
   readonly nodes: number;
   readonly version: string;
   /** What it was started with, by the names of UpOptions; absent in records of version 0.1.0. */

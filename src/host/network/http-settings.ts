@@ -3,13 +3,10 @@ import { systemClock } from '../../base/clock.ts';
 import type { HttpSettings } from '../../embedded/http-routing.ts';
 import { machineSockets } from '../../network/door-sockets.ts';
 import { DNS_SERVICE_ADDRESS } from '../../node/runtime/cluster-network.ts';
+import type { MachinePorts } from '../directory/server-record.ts';
 import type { Outside, ServeOptions } from '../serve-options.ts';
 
-/** Those that are open. */
-export interface HttpPorts {
-  readonly httpPort?: number | undefined;
-  readonly httpsPort?: number | undefined;
-}
+export type HttpPorts = Omit<MachinePorts, 'registryPort'>;
 
 export interface MachineHttp {
   readonly settings: HttpSettings;
@@ -36,6 +33,7 @@ export function createMachineHttp(
     settings: {
       ...options.http,
       arePodsPlain,
+      portMappings: options.layout?.ports ?? [],
       onPorts({ http: httpPort, https: httpsPort }) {
         if (httpPort === ports.httpPort && httpsPort === ports.httpsPort) return;
         ports = { httpPort, httpsPort };

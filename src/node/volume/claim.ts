@@ -9,6 +9,7 @@ import { persistentVolume } from '../plan/csi-volume.ts';
 import { prepareHostPath } from './host-path.ts';
 import type { ObjectReader } from './object-reader.ts';
 import type { VolumeDisks } from './volume-disks.ts';
+import { mountedPath, type NodeMount } from './node-mounts.ts';
 import { provideDirectory } from './volume-directory.ts';
 import { VolumeError } from './volume-error.ts';
 import type { VolumeUsers } from './volume-users.ts';
@@ -20,6 +21,7 @@ export interface ClaimSources {
   readonly csi: Pick<CsiVolumes, 'publish' | 'grow'> | undefined;
   readonly users: VolumeUsers;
   readonly nodeName: string;
+  readonly mounts?: readonly NodeMount[] | undefined;
 }
 
 export const NO_CSI = 'volumes of CSI drivers need pods in sandboxes (see `ordinal doctor`)';
@@ -30,6 +32,8 @@ export interface ClaimedDirectory {
   readonly ownable: boolean;
   /** `path` is a block device. */
   readonly isDevice?: boolean;
+  /** The node has it so. */
+  readonly isReadOnly?: boolean;
 }
 
 /** The claim with the volume that is bound to it; throws VolumeError while there is none. */
@@ -101,6 +105,13 @@ export async function claimedDirectory(
     if (disks === undefined) throw noDisks(volume);
     const isWritable = await disks.attach(local.path, local.fsType ?? '', uidOf(pod));
     return { path: local.path, ownable: isWritable };
+  }
+  const onNode = isOurs(volume) ? undefined : (local ?? hostPath)?.path;
+  const mounted = onNode && mountedPath(onNode, sources.mounts);
+  if (mounted) {
+    // The folder is the user's, and so its owners stay.
+    await prepareHostPath(mounted.hostPath, hostPath?.type);
+    return { path: mounted.hostPath, ownable: false, isReadOnly: mounted.readOnly };
   }
   if (local !== undefined) {
     await provideDirectory(local.path);

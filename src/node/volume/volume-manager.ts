@@ -14,6 +14,8 @@ import { writeAtomically } from './atomic-writer.ts';
 import type { VolumeFiles } from './atomic-writer.ts';
 import { claimedDirectory, NO_CSI } from './claim.ts';
 import type { CsiVolumes } from '../csi/csi-volumes.ts';
+import { prepareHostPath } from './host-path.ts';
+import { mountedPath, type NodeMount } from './node-mounts.ts';
 import { placeOnNode } from './node-paths.ts';
 import type { ObjectReader } from './object-reader.ts';
 import { applyOwners, applyOwnership } from './ownership.ts';
@@ -65,6 +67,7 @@ export interface VolumeManagerOptions {
   readonly disks?: VolumeDisks | undefined;
   /** The agent's own, which pods know as /var/lib/kubelet; undefined where nothing is mounted. */
   readonly directory?: string | undefined;
+  readonly mounts?: readonly NodeMount[] | undefined;
   /** Volumes of other drivers; undefined: there are none. */
   readonly csi?: Pick<CsiVolumes, 'publish' | 'grow' | 'release'> | undefined;
   /** Directories of an image's layers. Throws when it can't be had. */
@@ -187,6 +190,8 @@ async function mountDirectory(context: Context, volume: Volume): Promise<Mounted
     return { hostPath: '', layers, readOnly: true };
   }
   if (hostPath !== undefined) {
+    const mounted = mountedPath(hostPath.path, context.options.mounts);
+    if (mounted) return await prepareHostPath(mounted.hostPath, hostPath.type).then(() => mounted);
     const place = await placeOnNode(hostPath, context.options.directory);
     return { ...place, readOnly: false };
   }
@@ -231,9 +236,14 @@ async function mountClaim(
   context: Context,
   { claimName, readOnly }: { claimName: string; readOnly: boolean },
 ): Promise<MountedVolume> {
-  const { disks, reader, nodeName, csi } = context.options;
-  const sources = { disks, reader, nodeName, csi, users: context.users };
-  const { path, ownable, isDevice } = await claimedDirectory(sources, context.pod, {
+  const { disks, reader, nodeName, csi, mounts } = context.options;
+  const sources = { disks, reader, nodeName, csi, mounts, users: context.users };
+  const {
+    path,
+    ownable,
+    isDevice,
+    isReadOnly = false,
+  } = await claimedDirectory(sources, context.pod, {
     claimName,
     link: context.directory,
     readOnly,
@@ -241,5 +251,5 @@ async function mountClaim(
   });
   if (ownable && !readOnly && !context.running)
     await applyOwnership(path, context.ownership(false));
-  return { hostPath: path, readOnly, ...(isDevice ? { isDevice } : {}) };
+  return { hostPath: path, readOnly: readOnly || isReadOnly, ...(isDevice ? { isDevice } : {}) };
 }

@@ -14,7 +14,9 @@ function machine(asked: AskedPorts, taken: readonly number[] = []) {
     },
     stop: () => {},
   };
-  const doors = new HttpDoors(front, asked, (port) => (claimed.has(port) ? 'a pod' : undefined));
+  const doors = new HttpDoors({ front, asked, portMappings: [] }, (port) =>
+    claimed.has(port) ? 'a pod' : undefined,
+  );
   return { doors, open, claimed };
 }
 

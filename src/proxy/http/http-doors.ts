@@ -3,7 +3,8 @@
 import { errorMessage, OrdinalError, systemErrorCode } from '../../base/errors.ts';
 import type { Entrance } from '../plan/http/change-request.ts';
 import { LOOPBACK, type DoorPlan } from '../plan/http/plan-doors.ts';
-import { SCHEMES, SPARE_PORT, USUAL_PORT, type Scheme } from '../plan/http/routes.ts';
+import { SCHEMES, usualPorts, type Scheme } from '../plan/http/routes.ts';
+import type { PortMapping } from '../plan/map-ports.ts';
 
 export type Ports = Entrance['ports'];
 
@@ -26,7 +27,14 @@ export interface HttpFront {
 /** Of each scheme the ports that the user has asked for: the first that is free, or none at all. */
 export type AskedPorts = Readonly<Partial<Record<Scheme, readonly number[] | undefined>>>;
 
+export interface DoorsOptions {
+  readonly front: HttpFront;
+  readonly asked: AskedPorts;
+  readonly portMappings: readonly PortMapping[];
+}
+
 export class HttpDoors {
+  readonly #mappings: readonly PortMapping[];
   readonly #front: HttpFront;
   readonly #asked: AskedPorts;
   /** Says who wants a port, if anybody does. */
@@ -35,7 +43,11 @@ export class HttpDoors {
   readonly #own = new Map<string, HttpDoor>();
   readonly #closed = new Map<string, string>();
 
-  constructor(front: HttpFront, asked: AskedPorts, claimOn: (port: number) => string | undefined) {
+  constructor(
+    { front, asked, portMappings }: DoorsOptions,
+    claimOn: (port: number) => string | undefined,
+  ) {
+    this.#mappings = portMappings;
     this.#front = front;
     this.#asked = asked;
     this.#claimOn = claimOn;
@@ -66,7 +78,7 @@ export class HttpDoors {
       if (this.#asked[scheme] || (door ? !this.#claimOn(door.port) : !isNeeded)) continue;
       door?.close();
       this.#shared.delete(scheme);
-      const usual = [USUAL_PORT[scheme], SPARE_PORT[scheme]];
+      const usual = usualPorts(scheme, this.#mappings);
       await this.#openFirst(scheme, [...usual.filter((port) => !this.#claimOn(port)), 0]);
     }
   }

@@ -22,13 +22,11 @@ import { oldestFirst } from '../plan/http/facts.ts';
 import { gatewayDoors, sharedSite } from '../plan/http/plan-doors.ts';
 import { planGateways } from '../plan/http/plan-gateways.ts';
 import { planIngress } from '../plan/http/plan-ingress.ts';
-import { HttpDoors, type AskedPorts, type HttpFront, type Ports } from './http-doors.ts';
+import { HttpDoors, type DoorsOptions, type Ports } from './http-doors.ts';
 import { createFactReader, type FactReader } from './read-facts.ts';
 import { StatusWriter, type Served } from './status-writer.ts';
 
-export interface HttpRoutingOptions {
-  readonly front: HttpFront;
-  readonly asked: AskedPorts;
+export interface HttpRoutingOptions extends DoorsOptions {
   /** Not to be had on the machine around a container. */
   readonly takenPorts: readonly number[];
   readonly arePodsPlain: boolean;
@@ -56,7 +54,7 @@ export function createHttpRouting(
   const facts = createFactReader(informers, { ...options, key: PLAN });
   const claimOn = (port: number) =>
     options.takenPorts.includes(port) ? 'the machine around the container' : facts.claimOn(port);
-  const doors = new HttpDoors(options.front, options.asked, claimOn);
+  const doors = new HttpDoors(options, claimOn);
   const { watches, plan } = createPlanner(context, facts, options);
   let served: Served | undefined;
 

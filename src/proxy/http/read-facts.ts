@@ -11,6 +11,7 @@ import type { Informer, InformerFactory } from '../../client/informer.ts';
 import { watchMapped } from '../../client/watches.ts';
 import type { Facts } from '../plan/http/facts.ts';
 import { portsOfPod, targetPorts } from '../plan/http/plan-doors.ts';
+import { mappedPort, type PortMapping } from '../plan/map-ports.ts';
 
 export interface FactReader {
   readonly watches: readonly Watch[];
@@ -26,7 +27,11 @@ const BY_PORT = 'machine-port';
 /** The watches wake `key`. */
 export function createFactReader(
   informers: InformerFactory,
-  { key, arePodsPlain }: { key: string; arePodsPlain: boolean },
+  {
+    key,
+    arePodsPlain,
+    portMappings,
+  }: { key: string; arePodsPlain: boolean; portMappings: readonly PortMapping[] },
 ): FactReader {
   const [serviceInformer, slices] = [
     informers.informer(services),
@@ -34,7 +39,10 @@ export function createFactReader(
   ];
   const [secretInformer, spaces] = [informers.informer(secrets), informers.informer(namespaces)];
   const podInformer = informers.informer(pods);
-  const ofPod = (pod: Pod) => portsOfPod(pod, arePodsPlain).map(String);
+  const ofPod = (pod: Pod) =>
+    portsOfPod(pod, arePodsPlain).map(
+      (port) => `${arePodsPlain ? port : (mappedPort(port, portMappings) ?? port)}`,
+    );
   const ofService = (service: Service) => (arePodsPlain ? targetPorts(service).map(String) : []);
   slices.addIndex(BY_SERVICE, (slice) => [serviceKeyOf(slice)]);
   podInformer.addIndex(BY_PORT, ofPod);

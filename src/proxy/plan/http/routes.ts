@@ -5,13 +5,24 @@ import type {
   UrlChange,
 } from '../../../api/gateway/gateway-resources.ts';
 import type { KeyPair } from '../../../api/networking/tls-secret.ts';
+import { mappedPort, type PortMapping } from '../map-ports.ts';
 import type { Target } from '../traffic.ts';
 
 export type Scheme = 'http' | 'https';
 export const SCHEMES: readonly Scheme[] = ['http', 'https'];
 export const USUAL_PORT: Readonly<Record<Scheme, number>> = { http: 80, https: 443 };
 /** Where the usual ones are not to be had. */
-export const SPARE_PORT: Readonly<Record<Scheme, number>> = { http: 8080, https: 8443 };
+const SPARE_PORT: Readonly<Record<Scheme, number>> = { http: 8080, https: 8443 };
+
+/** In the order of choice; not those that lead to other ports of the nodes. */
+export function usualPorts(scheme: Scheme, mappings: readonly PortMapping[] = []): number[] {
+  const others = mappings.filter(({ nodePort }) => nodePort !== USUAL_PORT[scheme]);
+  const ports = [
+    mappedPort(USUAL_PORT[scheme], mappings) ?? USUAL_PORT[scheme],
+    SPARE_PORT[scheme],
+  ];
+  return ports.filter((port) => !others.some(({ at }) => at.port === port));
+}
 
 export interface ValueCheck {
   readonly name: string;

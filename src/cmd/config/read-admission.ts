@@ -1,0 +1,51 @@
+// What a cluster's file says of admission: plugins, and the levels of pod security.
+import {
+  FIXED_PLUGINS,
+  OPTIONAL_PLUGINS,
+  USUAL_PLUGINS,
+  type AdmissionSettings,
+} from '../../apiserver/admission/admission-settings.ts';
+import type { Field } from './field.ts';
+
+const SWITCHES: readonly string[] = [...OPTIONAL_PLUGINS, ...USUAL_PLUGINS];
+
+/** False: that can't be had. */
+export function switchPlugin(
+  plugins: Record<string, boolean>,
+  name: string,
+  isOn: boolean,
+): boolean {
+  if (!SWITCHES.includes(name)) return isOn && FIXED_PLUGINS.includes(name);
+  plugins[name] = isOn;
+  return true;
+}
+
+/** `plugins`: as kind's patches have switched them. */
+export function readAdmission(field: Field, plugins: Record<string, boolean>): AdmissionSettings {
+  const { enable, disable, podSecurity } = field.members('enable', 'disable', 'podSecurity');
+  for (const list of [enable, disable]) {
+    const wrong = list
+      .items()
+      .find((item) => !switchPlugin(plugins, item.required(), list === enable));
+    if (wrong)
+      throw wrong.error(`is ${wrong.text()}; only these can be switched: ${SWITCHES.join(', ')}`);
+  }
+  return { plugins, ...(podSecurity.isThere ? { podSecurity: readPodSecurity(podSecurity) } : {}) };
+}
+
+/** In the words of upstream's PodSecurityConfiguration. */
+function readPodSecurity(field: Field): NonNullable<AdmissionSettings['podSecurity']> {
+  const { defaults, exemptions } = field.members('defaults', 'exemptions');
+  defaults.members(...['enforce', 'audit', 'warn'].flatMap((mode) => [mode, `${mode}-version`]));
+  const labels = defaults.entries().map(([name, value]) => {
+    if (!name.endsWith('-version')) value.oneOf('privileged', 'baseline', 'restricted');
+    else if (!/^(latest|v1\.(0|[1-9]\d*))$/.test(value.required()))
+      throw value.error('must be latest, or as v1.36');
+    return [`pod-security.kubernetes.io/${name}`, value.required()] as const;
+  });
+  const exempt = exemptions.members('namespaces').namespaces.items();
+  return {
+    defaults: Object.fromEntries(labels),
+    exemptNamespaces: exempt.map((one) => one.required()),
+  };
+}

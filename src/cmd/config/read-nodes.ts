@@ -1,0 +1,104 @@
+// The nodes of a cluster's file, with their labels, taints, mounts and ports.
+import { posix, resolve } from 'node:path';
+import type { Taint } from '../../api/generated/types.ts';
+import { validateLabelValue, validateQualifiedName } from '../../api/meta/names.ts';
+import type { NodeMount } from '../../node/volume/node-mounts.ts';
+import type { PortMapping } from '../../proxy/plan/map-ports.ts';
+import type { Field } from './field.ts';
+
+export interface NodeDraft {
+  readonly isControlPlane: boolean;
+  readonly labels: Record<string, string>;
+  /** Undefined: nothing was said. */
+  taints: Taint[] | undefined;
+  readonly mounts: NodeMount[];
+}
+
+export const newNode = (isControlPlane: boolean): NodeDraft => ({
+  isControlPlane,
+  labels: {},
+  taints: undefined,
+  mounts: [],
+});
+
+export function addLabel(node: NodeDraft, name: string, field: Field): void {
+  const value = field.text() ?? '';
+  const [fault] = [...validateQualifiedName(name), ...validateLabelValue(value)];
+  if (fault !== undefined) throw field.error(`is no label: ${fault}`);
+  node.labels[name] = value;
+}
+
+/** As a map, or as `key=value:Effect`. */
+export function addTaint(node: NodeDraft, field: Field): void {
+  const [, ...words] =
+    typeof field.value === 'string' ? (/^([^=:]*)=?([^:]*):?(.*)$/s.exec(field.value) ?? []) : [];
+  const parts =
+    words.length > 0
+      ? { key: field.part(words[0]), value: field.part(words[1]), effect: field.part(words[2]) }
+      : field.members('key', 'value', 'effect');
+  const [key, value = ''] = [parts.key.required(), parts.value.text()];
+  const [fault] = [...validateQualifiedName(key), ...validateLabelValue(value)];
+  if (fault !== undefined) throw field.error(`is no taint: ${fault}`);
+  const effect = parts.effect.text() ?? '';
+  if (!EFFECTS.includes(effect)) throw field.error(`needs an effect: ${EFFECTS.join(', ')}`);
+  const others = (node.taints ?? []).filter((one) => one.key !== key || one.effect !== effect);
+  node.taints = [...others, { key, effect, ...(value === '' ? {} : { value }) }];
+}
+
+const EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
+
+/** As kind has it, or as k3d: `{ volume: "host:node:ro" }`. Paths start where `up` is called. */
+export function readMount(field: Field): NodeMount {
+  const short = typeof field.value === 'string' ? field : field.at('volume');
+  if (short.isThere) {
+    if (short !== field)
+      field.members('volume', 'nodeFilters').nodeFilters.noEffect('all nodes have it');
+    const [host, node = host, mode] = short.required().split(/(?<!^[a-z]):/i);
+    return mountOf(short.part(host), short.part(node), mode === 'ro');
+  }
+  const { hostPath, containerPath, readOnly } = field.members(
+    'hostPath',
+    'containerPath',
+    'readOnly',
+    'selinuxRelabel',
+    'propagation',
+  );
+  return mountOf(hostPath, containerPath, readOnly.flag());
+}
+
+function mountOf(host: Field, node: Field, readOnly: boolean): NodeMount {
+  if (!node.required().startsWith('/')) throw node.error('must be an absolute path');
+  return { hostPath: resolve(host.required()), nodePath: posix.resolve(node.required()), readOnly };
+}
+
+/** As kind has it, or as k3d: `{ port: "127.0.0.1:8080:80/tcp" }`. None: it keeps its number. */
+export function readPort(field: Field): PortMapping[] {
+  const { containerPort, hostPort, listenAddress, protocol } = portFields(field);
+  const nodePort = containerPort.port();
+  if (!nodePort) throw containerPort.error('must be a port');
+  const word = protocol.part(protocol.text()?.toUpperCase()).oneOf('TCP', 'UDP', 'SCTP');
+  const address = listenAddress.text() ?? '127.0.0.1';
+  const isLoopback = /^127(\.\d{1,3}){3}$/.test(address);
+  if (!isLoopback) listenAddress.noEffect("ports are on the machine's loopback only");
+  if (word === 'SCTP') protocol.noEffect('nothing carries SCTP');
+  // kind takes 0 and -1 for any port.
+  const port = hostPort.value === -1 ? 0 : hostPort.port();
+  if (!port || word === 'SCTP') return [];
+  const at = { address: isLoopback ? address : '127.0.0.1', port };
+  return [{ protocol: word === 'UDP' ? 'udp' : 'tcp', nodePort, at }];
+}
+
+function portFields(field: Field) {
+  const short = typeof field.value === 'object' ? field.at('port') : field;
+  if (!short.isThere)
+    return field.members('containerPort', 'hostPort', 'listenAddress', 'protocol');
+  if (short !== field) field.members('port', 'nodeFilters');
+  const [ports = '', protocol] = short.required().split('/');
+  const [inner, outer, address] = ports.split(':').toReversed();
+  return {
+    containerPort: short.part(inner),
+    hostPort: short.part(outer),
+    listenAddress: short.part(address),
+    protocol: short.part(protocol),
+  };
+}

@@ -1,0 +1,18 @@
+// What a file says of a cluster beyond the options of `up`, as plain data.
+import type { Taint } from '../api/generated/types.ts';
+import type { AdmissionSettings } from '../apiserver/admission/admission-settings.ts';
+import type { NodeMount } from '../node/volume/node-mounts.ts';
+import type { PortMapping } from '../proxy/plan/map-ports.ts';
+
+export interface NodeLayout {
+  readonly labels: Readonly<Record<string, string>>;
+  readonly taints: readonly Taint[];
+  readonly mounts: readonly NodeMount[];
+}
+
+export interface Layout {
+  /** In the order of their numbers; there may be more nodes, or fewer. */
+  readonly nodes: readonly NodeLayout[];
+  readonly ports: readonly PortMapping[];
+  readonly admission: AdmissionSettings;
+}
