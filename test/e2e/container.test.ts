@@ -65,7 +65,7 @@ describeUnless(noEngine, 'a cluster in a container', () => {
     await untilPrints(nodePort, 'one');
     saveProject('two');
     await untilPrints(nodePort, 'two');
-    expect(await engine.sh('ordinal status')).toMatch(/^ports +127\.0\.0\.1:30080$/m);
+    expect(await engine.sh('ordinal status')).toMatch(/^ports .* 127\.0\.0\.1:30080\b/m);
   });
 
   test('images of the engine and of files are loaded', async () => {

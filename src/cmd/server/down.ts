@@ -3,6 +3,7 @@ import { readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { sleep, steadyMs, systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
+import { placeRegistries } from '../config/place-registries.ts';
 import { commandRunner } from '../../node/runtime/command-runner.ts';
 import { IS_LINUX, isRunning, signalProcess } from '../../host/process/known-process.ts';
 import { removeClusterNamespace } from '../../node/runtime/sandbox/cluster-namespace.ts';
@@ -77,6 +78,7 @@ export async function down({ dataDir, wipe, now }: DownOptions): Promise<void> {
   if (wipe) {
     await announceVolumes(directory);
     await wipePodFiles(directory);
+    placeRegistries(directory, '');
     removeData(directory);
   }
   releaseDirectory(found.held);
