@@ -29,9 +29,12 @@ it('defaults of pod security hold where a namespace has no label and is not exem
     podSecurity: { defaults: { [enforce]: 'baseline' }, exemptNamespaces: ['kube-system'] },
   });
   await expect(api.ok(into('default'), body)).rejects.toThrow('violates PodSecurity');
-  await api.ok(into('kube-system'), body);
   await api.ok('POST /api/v1/namespaces', {
     metadata: { name: 'open', labels: { [enforce]: 'privileged' } },
   });
-  await api.ok(into('open'), body);
+  for (const name of ['kube-system', 'open']) {
+    const account = { metadata: { name: 'default' } };
+    await api.ok(`POST /api/v1/namespaces/${name}/serviceaccounts`, account);
+    await api.ok(into(name), body);
+  }
 });

@@ -1,5 +1,6 @@
 // What has been pushed to the registry, as files. All clusters of a user share them, so each
-// change is one rename: `blobs/DIGEST`, `repositories/NAME/{manifests/DIGEST,tags/TAG}`, `uploads/ID`.
+// change is one rename. There are `blobs/DIGEST`, `uploads/ID`, and in `repositories/NAME`
+// `manifests/DIGEST` and `tags/TAG`.
 import { createHash, randomUUID } from 'node:crypto';
 import { createReadStream, createWriteStream } from 'node:fs';
 import {
@@ -182,7 +183,11 @@ export class PushedImages {
   /** On the disk first: who is told that a blob is there will never send it again. */
   async #place(id: string, path: string): Promise<void> {
     const file = await open(this.#upload(id), 'r+');
-    await file.sync().finally(() => file.close());
+    try {
+      await file.sync();
+    } finally {
+      await file.close();
+    }
     await mkdir(dirname(path), { recursive: true, mode: 0o700 });
     await rename(this.#upload(id), path);
   }

@@ -11,7 +11,7 @@ export interface PortMapping {
 
 const LOOPBACK = '127.0.0.1';
 
-/** A port that is mapped is only where it is mapped to: its own number may be for root, or taken. */
+/** A port is only where it is mapped to: its own number may be for root, or taken. */
 export function mapPorts(traffic: Traffic, mappings: readonly PortMapping[]): Traffic {
   if (mappings.length === 0) return traffic;
   const ports = traffic.ports.map((port) => ({
