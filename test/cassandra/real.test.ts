@@ -185,11 +185,21 @@ describe.skipIf(refusal)('real Cassandra', () => {
       'CREATE TABLE shop.orders (id text PRIMARY KEY)',
       keyspace('single', 1),
       'CREATE TABLE single.rows (id text PRIMARY KEY, ballast blob)',
+    ]);
+    // As drivers do: a node that is just making a table acknowledges writes to it and drops them.
+    const agrees = async () => {
+      const text = await exec('shop-a-0', ['nodetool', 'describecluster']);
+      return /Schema versions:\s+[-0-9a-f]{36}: \[[^,\]]+,[^,\]]+,[^,\]]+\]/.test(text);
+    };
+    await until('all nodes have the tables', agrees, { seconds: 300 });
+    await exec('writer', ['touch', '/tmp/acknowledged']);
+    await cql([
       ...singles.map(
         (key) =>
           `INSERT INTO single.rows (id, ballast) VALUES ('${key}', 0x${randomBytes(isShort ? 1 : 100_000).toString('hex')})`,
       ),
     ]);
+    await expectRows(singles, 'single.rows');
     const known = await writer('run', 'shop', { username: 'cassandra', password: 'cassandra' });
     await expect(exec('writer', known, 'LIST ROLES')).rejects.toThrow(
       /not permitted to log in|incorrect/,

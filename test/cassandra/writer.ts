@@ -1,7 +1,7 @@
 // The program of a pod. `write` inserts rows at QUORUM for ever and notes which were acknowledged;
 // `run` runs the statements of its input, and prints the keys of the rows that they find.
 import { lookup } from 'node:dns/promises';
-import { appendFileSync, readFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import { logIn, type Login } from '../../operators/cassandra/cql.ts';
@@ -23,7 +23,7 @@ async function open(patienceMs: number) {
   return { run, end: () => stream.destroy() };
 }
 
-/** As a driver: again while replicas are late, or do not know a new table yet. */
+/** As a driver: again while replicas are late. */
 async function patiently<T>(call: () => Promise<T>): Promise<T> {
   for (let tries = 1; ; tries++, await pause(500)) {
     try {
@@ -45,6 +45,7 @@ if (verb === 'run') {
   end();
 }
 for (let next = 0; verb === 'write'; await pause(200)) {
+  if (!existsSync('/tmp/acknowledged')) continue; // made when the table is there
   let connection: Awaited<ReturnType<typeof open>> | undefined;
   try {
     connection = await open(15_000);

@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest';
+import type { Facts } from '../facts.ts';
+import { explainCustom } from './explain-custom.ts';
+
+function told(status: unknown, events: object[] = []) {
+  const metadata = { name: 'shop', namespace: 'default', uid: 'u', generation: 2 };
+  const object = { apiVersion: 'example.com/v1', kind: 'Db', metadata, status };
+  const { severity, waits, notes } = explainCustom(object, {
+    pods: [],
+    events,
+  } as unknown as Facts);
+  return [severity, ...waits.map(({ message }) => message), ...(notes ?? [])];
+}
+const joining = { type: 'Ready', status: 'False', reason: 'Joining', message: 'shop-1 joins' };
+
+test('what its operator waits for is told in its words; a warning asks for somebody', () => {
+  expect(told({ conditions: [joining] })).toEqual(['waiting', 'shop-1 joins']);
+  const warning = { involvedObject: { uid: 'u' }, type: 'Warning', reason: 'Joining' };
+  expect(told({ conditions: [joining] }, [warning])).toEqual(['down', 'shop-1 joins']);
+});
+
+test('other conditions are notes, unless false is good', () => {
+  const others = ['Repaired', 'Degraded'].map((type) => ({
+    type,
+    status: 'False',
+    message: 'due',
+  }));
+  const conditions = [{ type: 'Ready', status: 'True' }, ...others];
+  expect(told({ conditions })).toEqual(['well', 'not Repaired: due']);
+});
+
+test('a status that is missing or old says that no operator has looked; any other is borne', () => {
+  const unseen = expect.stringContaining('no operator');
+  expect(told(undefined)).toEqual(['down', unseen]);
+  expect(told({ observedGeneration: 1 })).toEqual(['down', unseen]);
+  expect(told({ conditions: 'fine' })).toEqual(['well']);
+});

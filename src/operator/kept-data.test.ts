@@ -1,0 +1,36 @@
+import { afterAll, expect, test } from 'vitest';
+import { isConflict } from '../api/meta/status-error.ts';
+import { secrets } from '../api/resources.ts';
+import { startControlPlane } from '../testing.ts';
+import { keptData } from './kept-data.ts';
+
+const plane = await startControlPlane({ controllers: '' });
+afterAll(() => plane.stop());
+const { client } = plane;
+const owner = {
+  apiVersion: 'example.com/v1',
+  kind: 'Db',
+  metadata: { namespace: 'default', name: 'shop', uid: 'u' },
+};
+const open = (name: string, goesWithOwner = false, labels = { db: 'shop' }) =>
+  keptData(secrets, name, { client, owner, goesWithOwner, labels });
+const stored = async (name: string) =>
+  (await client.resource(secrets).get({ namespace: 'default', name })).metadata;
+
+test('texts are written when they differ, and never over what somebody wrote meanwhile', async () => {
+  await (await open('one')).write({ password: 'größe' });
+  const [first, second, before] = [await open('one'), await open('one'), await stored('one')];
+  expect(await first.write(first.data)).toEqual({ password: 'größe' });
+  expect(await stored('one')).toEqual(before);
+  await first.write({ password: 'a' });
+  await expect(second.write({ password: 'b' })).rejects.toSatisfy(isConflict);
+});
+
+test('it has its owner only while it is to go with it, and knows what is of others', async () => {
+  await (await open('two', true)).write({});
+  expect((await stored('two')).ownerReferences).toMatchObject([{ uid: 'u', controller: true }]);
+  await (await open('two')).write({});
+  expect((await stored('two')).ownerReferences).toBeUndefined();
+  expect((await open('two')).isForeign).toBe(false);
+  expect((await open('two', false, { db: 'other' })).isForeign).toBe(true);
+});
