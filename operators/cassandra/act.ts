@@ -54,8 +54,9 @@ export async function act(reach: Reach, facts: Facts, [type, node, ...words]: Ac
     namespace = '',
     uid,
   } = (isPod ? facts.pods : facts.claims).get(node)?.metadata ?? {};
-  // On a machine that is lost a pod would never end.
-  const options = { preconditions: { uid }, ...(type === 'kill' && { gracePeriodSeconds: 0 }) };
+  // On a lost machine a pod would never end; in one that ends slowly a decommission goes on.
+  const gracePeriodSeconds = type === 'kill' ? 0 : 1;
+  const options = { preconditions: { uid }, ...(isPod && { gracePeriodSeconds }) };
   const api = isPod ? reach.client.resource(pods) : reach.client.resource(persistentVolumeClaims);
   return name && api.delete({ namespace, name }, options).catch(ignoring(isNotFound));
 }

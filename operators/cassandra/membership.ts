@@ -104,6 +104,7 @@ export function leave(draft: Draft): Wait | undefined {
   if (!draft.entry(node)) return remove(draft, node);
   if (stays && !draft.unsettled([node]) && draft.isUp(node)) {
     delete ledger.leaving;
+    addChores(ledger, [node], 'repair --full');
     addChores(ledger, draft.others(node), 'cleanup');
   }
   // Cassandra counts the copies of its own keyspaces too; `resize` has counted those of users.

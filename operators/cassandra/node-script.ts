@@ -15,12 +15,16 @@ start() {
   # A restored copy knows the addresses of the original, and must not have its keys.
   until [ "$(cat ${FILES}/tls/for)" = "$POD_NAMESPACE/$OBJECT" ]; do sleep 1; done
   seeds=$(cat ${FILES}/node/seeds) replaced=
+  # A decommission that is stopped at its very end has noted that the node is new.
+  how=auto_bootstrap=false
   if [ ! -s ${DATA}/host-id ]; then
     echo 'this node has not joined: it waits to be told how'
     touch $run/waiting
     until [ -s $run/order ]; do sleep 0.5; done
     read -r seeds replaced <$run/order
+    how=reset_bootstrap_progress=true # or it would refuse to start after an attempt that failed
   fi
+  JVM_EXTRA_OPTS+=" -Dcassandra.$how"
   [ -z "$replaced" ] || JVM_EXTRA_OPTS+=" -Dcassandra.replace_address_first_boot=$replaced"
   cp -rL "$CASSANDRA_CONF" $run/conf && export CASSANDRA_CONF=$run/conf
   printf 'dc=%s\nrack=%s\n' "$CASSANDRA_DC" "$CASSANDRA_RACK" >$run/conf/cassandra-rackdc.properties

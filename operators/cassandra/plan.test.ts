@@ -171,7 +171,8 @@ describe('shrinking', () => {
       ledger: back.ledger,
     });
     const { ledger, chores } = planned(back);
-    expect([ledger.leaving, ledger.gone, chores.length]).toEqual([undefined, undefined, 3]);
+    expect([ledger.leaving, ledger.gone, chores.length]).toEqual([undefined, undefined, 4]);
+    expect(chores[0]).toBe('a-1 repair --full');
   });
 
   test('taken back too late, it comes as a new node when its old volume is gone', () => {

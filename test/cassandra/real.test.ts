@@ -17,7 +17,13 @@ const refusal = noPods ?? noCassandra();
 if (refusal) process.stderr.write(`skipped: real Cassandra: ${refusal}\n`);
 
 const server = new TestServer();
-const config = { num_tokens: 4, commitlog_segment_size: '8MiB', concurrent_compactors: 1 };
+// Whole SSTables would be sent past the limit that gives time to take a decommission back.
+const config = {
+  stream_entire_sstables: false,
+  num_tokens: 4,
+  commitlog_segment_size: '8MiB',
+  concurrent_compactors: 1,
+};
 const spec = {
   version: isShort ? NEW : OLD,
   racks: ['a', 'b', 'c'],
