@@ -48,6 +48,9 @@ export async function act(reach: Reach, facts: Facts, [type, node, ...words]: Ac
   if (type === 'order' || type === 'task') return runIn(reach, [node, ...SCRIPT, type, ...words]);
   if (type === 'secure') return secure(reach, node);
   if (type === 'replicate') return runCql(reach, node, replicate);
+  // Or a decommission skips what an earlier one has sent, though that is old or cleaned up since.
+  if (type === 'forget-streams')
+    return runCql(reach, node, 'TRUNCATE system.transferred_ranges_v2');
   const isPod = type !== 'delete-claim';
   const {
     name,

@@ -20,7 +20,8 @@ export interface Facts {
 
 /** Each follows from the ledger that is stored, and may be done twice. */
 export type Action = [type: ActionType, node: string, ...words: string[]];
-type ActionType = 'order' | 'task' | 'restart' | 'kill' | 'delete-claim' | 'secure' | 'replicate';
+type ActionType = 'order' | 'task' | 'restart' | 'kill' | 'delete-claim' | CqlType;
+type CqlType = 'secure' | 'replicate' | 'forget-streams';
 
 /** With `ask` the plan is to be made again, with the answer of that node. */
 export type Wait = Waiting & { readonly ask?: [node: string, question: keyof Facts['answers']] };

@@ -1,6 +1,6 @@
 // Who comes, who goes and who is replaced: one at a time, and known by host ID, for addresses
 // change. Each step says what is waited for, or nothing if the next may have its turn. Pure.
-import type { Draft, Wait } from './draft.ts';
+import type { Action, Draft, Wait } from './draft.ts';
 import { addChores, rackOf } from './ledger.ts';
 import { readCopies } from './node-script.ts';
 import { named, seedList } from './objects.ts';
@@ -108,7 +108,8 @@ export function leave(draft: Draft): Wait | undefined {
     addChores(ledger, draft.others(node), 'cleanup');
   }
   // Cassandra counts the copies of its own keyspaces too; `resize` has counted those of users.
-  if (!stays && !draft.down()) actions.push(['task', node, 'leave', 'decommission', '--force']);
+  const decommission: Action = ['task', node, 'leave', 'decommission', '--force'];
+  if (!stays && !draft.down()) actions.push(['forget-streams', node], decommission);
   return draft.down() ?? wait;
 }
 

@@ -125,14 +125,17 @@ describe('growing', () => {
 
 describe('shrinking', () => {
   const leaving = { nodes: FOUR, spec: { nodes: 3 }, ledger: { leaving: 'a-1' } };
-  const DECOMMISSION = ['task', 'a-1', 'leave', 'decommission', '--force'];
+  const DECOMMISSION = [
+    ['forget-streams', 'a-1'],
+    ['task', 'a-1', 'leave', 'decommission', '--force'],
+  ];
 
   test('is noted before it begins', () => {
     expect(planned({ ...leaving, ledger: {} })).toMatchObject({
       actions: [],
       ledger: leaving.ledger,
     });
-    expect(planned(leaving).actions).toEqual([DECOMMISSION]);
+    expect(planned(leaving).actions).toEqual(DECOMMISSION);
   });
 
   test('does not begin where the others could not hold the copies, or the data', () => {
@@ -155,7 +158,7 @@ describe('shrinking', () => {
   test('does not hang after a failure, or on a node that has left and can start no more', () => {
     const failed = planned({ ...leaving, reports: task('a-1', 'leave failed Stream failed') });
     expect(failed).toMatchObject({
-      actions: [DECOMMISSION],
+      actions: DECOMMISSION,
       says: expect.stringMatching(/Stream failed$/),
     });
     const dead = { pods: { 'a-1': {} }, reports: { 'a-1': undefined }, ring: { 'a-1': undefined } };

@@ -221,7 +221,10 @@ describeWithPods('a Cassandra, with the rights that `ordinal install` gives', ()
   test('`kubectl scale` has a node leave the ring before its pod and its volume go', async () => {
     await server.kubectl('scale', 'cassandra/shop', '--replicas=1');
     await untilSays('Ready Maintained');
-    expect([...new Set(calls())]).toEqual(['shop-b-0: decommission --force']);
+    expect([...new Set(calls())]).toEqual([
+      'shop-b-0: TRUNCATE system.transferred_ranges_v2',
+      'shop-b-0: decommission --force',
+    ]);
     expect(await server.kubectl('get', 'pods,pvc', '-o', 'name')).not.toContain('shop-b-0');
   });
 });
