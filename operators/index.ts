@@ -3,12 +3,15 @@ import { createClient, createHttpTransport, createOperator, systemClock } from '
 import type { HttpConnection, Logger } from 'ordinalset';
 import { cassandraOperator } from './cassandra/cassandra-operator.ts';
 import { foresee as foreseeCassandra } from './cassandra/objects.ts';
+import { mongodbOperator } from './mongodb/mongodb-operator.ts';
+import { foresee as foreseeMongoDB } from './mongodb/objects.ts';
 
 export { createOperator, openCluster, operatorManifests } from 'ordinalset';
 
 /** By the names that `--with` and `--controllers` take. Each has one kind. */
 export const operators = {
   cassandra: { definition: cassandraOperator, foresee: foreseeCassandra },
+  mongodb: { definition: mongodbOperator, foresee: foreseeMongoDB },
 };
 
 /** For `ordinal up`: past all proxies that the environment names. */

@@ -9,6 +9,9 @@ export { webhookFor, type Webhook, type WebhookOptions } from './operator/webhoo
 export { runOperator } from './cmd/operator/run-operator.ts';
 export { writeProgramImage, type ProgramImage } from './host/image/program-image.ts';
 export { keptData, type KeptData, type KeptDataOptions } from './operator/kept-data.ts';
+export { keepSnapshots, snapshotsField, type SnapshotOptions } from './operator/keep-snapshots.ts';
+export { markPod, type PodMarks } from './operator/mark-pod.ts';
+export { logInByScram } from './operator/scram.ts';
 export { outputInPod } from './operator/output-in-pod.ts';
 export { isPodReady, podTrouble } from './operator/pod-trouble.ts';
 export { toldConditions, type Waiting } from './operator/told-conditions.ts';

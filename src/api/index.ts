@@ -134,3 +134,5 @@ export {
   type AnySetSpec as OrdinalSetSpec,
   type AnySetStatus as OrdinalSetStatus,
 } from './ordinal/any-set.ts';
+export { ordinalsOf, withOrdinals } from './ordinal/chosen-ordinals.ts';
+export { volumeSnapshots } from './snapshot/snapshot-resources.ts';

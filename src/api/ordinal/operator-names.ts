@@ -1,5 +1,5 @@
 // The operators that come with Ordinal, as `--with` and `--controllers` name them.
-export const OPERATOR_NAMES = ['cassandra'] as const;
+export const OPERATOR_NAMES = ['cassandra', 'mongodb'] as const;
 export type OperatorName = (typeof OPERATOR_NAMES)[number];
 
 /** Of their kinds. */

@@ -1,0 +1,26 @@
+// Sets whose members are chosen one by one, as operators have them.
+import type { AnySet, AnySetSpec } from './any-set.ts';
+import { parseRanges, rangeWith } from './ordinal-ranges.ts';
+
+/** The fields of a spec for exactly these members. */
+export function withOrdinals(chosen: Iterable<number>): Pick<AnySetSpec, 'replicas' | 'ordinals'> {
+  const ordinals = [...new Set(chosen)].sort((a, b) => a - b);
+  const removed = ordinals.flatMap((ordinal, index) => {
+    const from = (ordinals[index - 1] ?? -1) + 1;
+    return from < ordinal ? [`${from}-${ordinal - 1}`] : [];
+  });
+  return { replicas: ordinals.length, ordinals: { removed } };
+}
+
+/** Those that the spec of a set asks for, rising. */
+export function ordinalsOf({ spec }: AnySet): number[] {
+  const { start = 0, removed = [] } = spec?.ordinals ?? {};
+  const gaps = parseRanges(removed);
+  const ordinals: number[] = [];
+  for (let next = start; ordinals.length < (spec?.replicas ?? 1); next++) {
+    const gap = rangeWith(gaps, next);
+    if (gap) next = gap.last;
+    else ordinals.push(next);
+  }
+  return ordinals;
+}

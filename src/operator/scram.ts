@@ -1,0 +1,32 @@
+// The client's side of SCRAM-SHA-256 (RFC 7677), by which one logs in to MongoDB, PostgreSQL, Kafka.
+import { createHash, createHmac, pbkdf2, randomBytes } from 'node:crypto';
+import { promisify } from 'node:util';
+
+const hmac = (key: Buffer, text: string) => createHmac('sha256', key).update(text).digest();
+
+/** A server must not keep us computing for ever. */
+const CHALLENGE = /^r=([^,]+),s=([^,]+),i=(\d{4,6})$/;
+
+/**
+ * `say` sends a message of the exchange, the first or the last, and gives the answer. Throws also
+ * when the server does not know the password itself. The password is taken as it is.
+ */
+export async function logInByScram(
+  { user, password }: { readonly user: string; readonly password: string },
+  say: (message: string, isFirst: boolean) => Promise<string>,
+): Promise<void> {
+  const nonce = randomBytes(18).toString('base64');
+  const first = `n=${user.replaceAll('=', '=3D').replaceAll(',', '=2C')},r=${nonce}`;
+  const challenge = await say(`n,,${first}`, true);
+  const [, both = '', salt = '', rounds] = CHALLENGE.exec(challenge) ?? [];
+  if (!both.startsWith(nonce)) throw new Error('the login was not answered');
+  const salting = [Buffer.from(salt, 'base64'), Number(rounds), 32, 'sha256'] as const;
+  const salted = await promisify(pbkdf2)(password, ...salting);
+  const said = `${first},${challenge},c=biws,r=${both}`;
+  const key = hmac(salted, 'Client Key');
+  const signature = hmac(createHash('sha256').update(key).digest(), said);
+  const proof = Buffer.from(key.map((byte, index) => byte ^ (signature[index] ?? 0)));
+  const verifier = await say(`c=biws,r=${both},p=${proof.toString('base64')}`, false);
+  if (verifier === `v=${hmac(hmac(salted, 'Server Key'), said).toString('base64')}`) return;
+  throw new Error('the server does not know the password');
+}
