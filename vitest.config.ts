@@ -26,8 +26,12 @@ export default defineConfig({
         test: {
           name: 'all',
           include: ['src/**/*.test.ts', 'test/**/*.test.ts', 'operators/**/*.test.ts'],
-          // That one needs a JDK, and has a command of its own.
-          exclude: [...CHANGE_THEIR_PROCESS, 'test/cassandra/real.test.ts'],
+          // Those need a JDK or a mongod, and have commands of their own.
+          exclude: [
+            ...CHANGE_THEIR_PROCESS,
+            'test/cassandra/real.test.ts',
+            'test/mongodb/real.test.ts',
+          ],
           // Files share what their worker has loaded: loading took longer than most tests do.
           isolate: false,
         },

@@ -48,6 +48,7 @@ const entryPoints = [
   'test/cassandra/stand-in.mjs',
   'test/cassandra/vitest.config.ts',
   'test/cassandra/writer.ts',
+  'test/mongodb/vitest.config.ts',
   'test/exhaustive/exhaustive.mjs',
   'test/fuzz/fuzz.mjs',
   'test/fuzz/main.ts',

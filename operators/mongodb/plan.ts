@@ -71,7 +71,12 @@ export function plan(facts: Facts): Step | undefined {
   const answering = [...reports.keys()].filter((ordinal) => ordinal !== to);
   const change = nextChange({ mongodb, config, primary, states, answering });
   const troubles = troublesOf(facts, isInStep);
-  if (!change) return troubles ? { reason: 'Waiting', message: troubles } : updating(facts, config);
+  if (!change) {
+    // Votes are given by what the primary sees, which is up to a heartbeat behind.
+    const unseen = peers.find(({ stateStr }) => !isInStep(stateStr));
+    const message = troubles || (unseen && `for the primary ${unseen.name} is ${unseen.stateStr}`);
+    return message ? { reason: 'Waiting', message } : updating(facts, config);
+  }
   const { members, words: message, isUnsafe } = change;
   const held = `${message} when a majority is in step${troubles && `: ${troubles}`}`;
   if (isUnsafe || !isCommitted) return { reason: 'Held', message: held };

@@ -53,7 +53,7 @@ export async function keepSnapshots(
     .map((label) => label.join('='))
     .join();
   const { items } = await api.list({ namespace, labelSelector });
-  const all = items.toSorted((a, b) => madeMs(b) - madeMs(a));
+  const all = items.toSorted((a, b) => madeMs(b) - madeMs(a) || nameOf(b).localeCompare(nameOf(a)));
   const scheduled = all.filter(({ metadata }) => metadata.labels?.[SCHEDULED]);
   for (const old of scheduled.filter(({ status }) => status?.readyToUse).slice(keep)) {
     await api.delete({ namespace, name: nameOf(old) });

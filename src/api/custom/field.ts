@@ -1,5 +1,7 @@
 // Fields of a custom kind: each is a schema for the server and a type for the compiler at once.
+import { withDefaults } from '../apiextensions/schema-defaults.ts';
 import type { Condition, JSONSchemaProps, ValidationRule } from '../generated/types.ts';
+import type { Json } from '../meta/object.ts';
 
 /** Whether objects have the field: as their writer must say, by its default, or perhaps not. */
 type Presence = 'required' | 'defaulted' | 'optional';
@@ -67,6 +69,8 @@ function make<Read, Written, O>(
 ): Field<Read, Written, PresenceOf<O>> {
   const { optional, rules, ...rest } = options;
   const schema = { ...base, ...rest, ...(rules && { 'x-kubernetes-validations': [...rules] }) };
+  // A server checks a default against the rules as it stands, without the defaults inside it.
+  if (schema.default !== undefined) schema.default = withDefaults(schema.default as Json, schema);
   const presence = rest.default !== undefined ? 'defaulted' : optional ? 'optional' : 'required';
   return { schema, presence: presence as PresenceOf<O> };
 }

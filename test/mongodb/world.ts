@@ -1,0 +1,150 @@
+// Where the cases of MongoDB run: among members of the model or real ones. And one MongoDB in it.
+import type { Duplex } from 'node:stream';
+import { findCondition, namespaces, pods, secrets, type Pod } from 'ordinalset';
+import { waitFor, type ControlPlane } from 'ordinalset/testing';
+import { mongodbs, type MongoDB } from '../../operators/mongodb/mongodb-kind.ts';
+import { logIn, type Run } from '../../operators/mongodb/session.ts';
+
+export type Spec = Parameters<typeof mongodbs.object>[1];
+
+export interface World {
+  readonly plane: ControlPlane;
+  readonly isReal: boolean;
+  /** What each MongoDB needs to run there. */
+  readonly spec: Spec;
+  connect(namespace: string, pod: string, signal: AbortSignal): Promise<Duplex>;
+  /** A frozen member answers nobody. */
+  freeze(namespace: string, pod: string, isFrozen: boolean): Promise<void>;
+}
+
+const WAIT_MS = 100_000;
+let count = 0;
+
+export async function newNamespace({ plane }: World): Promise<string> {
+  const metadata = { name: `case-${count++}` };
+  await plane.client.resource(namespaces).create({ apiVersion: 'v1', kind: 'Namespace', metadata });
+  return metadata.name;
+}
+
+/** With a connection of its own, as the members' user unless `login` names another. */
+export async function atMember<T>(
+  world: World,
+  { namespace, pod, login }: { namespace: string; pod: string; login: [string, string?, string?] },
+  act: (run: Run) => Promise<T>,
+): Promise<T> {
+  const end = new AbortController();
+  const timer = setTimeout(() => end.abort(new Error('no answer')), 30_000);
+  try {
+    return await act(await logIn(await world.connect(namespace, pod, end.signal), ...login));
+  } finally {
+    clearTimeout(timer);
+    end.abort(new Error('done'));
+  }
+}
+
+export class Database {
+  readonly #world: World;
+  readonly namespace: string;
+  readonly name: string;
+
+  constructor(world: World, namespace: string, name = 'shop') {
+    [this.#world, this.namespace, this.name] = [world, namespace, name];
+  }
+
+  get client() {
+    return this.#world.plane.client;
+  }
+
+  async create(spec: Spec): Promise<this> {
+    const metadata = { namespace: this.namespace, name: this.name };
+    const whole = mongodbs.object(metadata, { ...this.#world.spec, ...spec });
+    await this.client.resource(mongodbs).create(whole);
+    return this;
+  }
+
+  async change(spec: Spec, metadata: object = {}): Promise<void> {
+    const name = { namespace: this.namespace, name: this.name };
+    await this.client.resource(mongodbs).patch(name, { type: 'merge', body: { metadata, spec } });
+  }
+
+  /** Its status, once a condition says this about the present spec. */
+  async says(words: RegExp, type = 'Ready') {
+    const until = (mongodb: MongoDB | undefined) => {
+      const condition = findCondition(mongodb?.status?.conditions, type);
+      const isNew = condition?.observedGeneration === mongodb?.metadata.generation;
+      return isNew && words.test(`${condition?.reason}: ${condition?.message}`);
+    };
+    const { namespace, name } = this;
+    const awaited = { resource: mongodbs, namespace, name, until, timeoutMs: WAIT_MS };
+    const status = (await waitFor(this.#world.plane, awaited))?.status;
+    const votes = status?.members.map((one) => `${one.name.split('-').at(-1)}:${one.votes}`);
+    const message = findCondition(status?.conditions, type)?.message ?? '';
+    return { primary: status?.primary ?? '', votes: votes?.join(' '), message };
+  }
+
+  ready() {
+    return this.says(/^Ready/);
+  }
+
+  async secret(part: string, key: string): Promise<string> {
+    const name = { namespace: this.namespace, name: `${this.name}-${part}` };
+    const { data } = await this.client.resource(secrets).get(name);
+    return Buffer.from(data?.[key] ?? '', 'base64').toString();
+  }
+
+  async at<T>(pod: string, act: (run: Run) => Promise<T>, login?: [string, string, string]) {
+    const key = await this.secret('keyfile', 'key');
+    return await atMember(
+      this.#world,
+      { namespace: this.namespace, pod, login: login ?? [key] },
+      act,
+    );
+  }
+
+  async pods(): Promise<Pod[]> {
+    const labelSelector = `databases.ordinal.dev/mongodb=${this.name}`;
+    return (await this.client.resource(pods).list({ namespace: this.namespace, labelSelector }))
+      .items;
+  }
+
+  async rows(): Promise<number[]> {
+    type Found = { cursor: { firstBatch: { _id: number }[] } };
+    const find = { find: 'rows', batchSize: 1_000_000 };
+    const found = await this.at((await this.ready()).primary, (run) => run<Found>(find, 'shop'));
+    return found.cursor.firstBatch.map(({ _id }) => _id);
+  }
+
+  insert(run: Run, _id: number): Promise<unknown> {
+    const writeConcern = { w: 'majority', wtimeout: 5000 };
+    return run({ insert: 'rows', documents: [{ _id }], writeConcern }, 'shop').then((reply) => {
+      if (reply['writeErrors']) throw new Error(JSON.stringify(reply['writeErrors']));
+    });
+  }
+
+  /** Writes as the user `admin` to whoever leads. The result ends it: what a majority has taken. */
+  async write(): Promise<() => Promise<number[]>> {
+    const login = await this.secret('user-admin', 'password');
+    const [acknowledged, state] = [[] as number[], { next: 0, isOver: false }];
+    const pause = () => new Promise((resolve) => setTimeout(resolve, 25));
+    const toIt = async (run: Run) => {
+      for (; !state.isOver; await pause()) {
+        const id = state.next++;
+        await this.insert(run, id);
+        acknowledged.push(id);
+      }
+    };
+    const writing = (async () => {
+      for (; !state.isOver; await pause()) {
+        const all = await this.pods().catch(() => void (state.isOver = true));
+        const pod = all?.find(({ metadata }) => metadata.labels?.['databases.ordinal.dev/role']);
+        if (pod)
+          await this.at(pod.metadata.name ?? '', toIt, [login, 'admin', 'admin']).catch(String);
+      }
+    })();
+    return async () => {
+      state.isOver = true;
+      await writing;
+      return acknowledged;
+    };
+  }
+}
