@@ -90,7 +90,10 @@ function snapshotsDefinition(): string {
 }
 
 export async function startModelWorld(): Promise<World & { stop(): Promise<void> }> {
-  const plane = await startControlPlane({ controllers: '*,-scheduler', manifests: [snapshotsDefinition()] });
+  const plane = await startControlPlane({
+    controllers: '*,-scheduler',
+    manifests: [snapshotsDefinition()],
+  });
   const node = new PlayedNode(plane.client);
   const tools = {
     client: plane.client,

@@ -46,7 +46,11 @@ test('snapshots follow their schedule, and only old ones of it are removed', asy
   const after = async (hours: number, schedule = '@every 1h') => {
     const clock = { ...systemClock, now: () => Date.now() + hours * 3_600_000 };
     const options = { schedule, keep: 1, request: 'mine', labels: { of: 'a' } };
-    const said = await keepSnapshots(owner, { ...options, source: async () => 'data' }, { client, clock });
+    const said = await keepSnapshots(
+      owner,
+      { ...options, source: async () => 'data' },
+      { client, clock },
+    );
     const { items } = await api.list({ namespace });
     for (const one of items) await api.updateStatus({ ...one, status: { readyToUse: true } });
     return { said, names: items.map(({ metadata }) => metadata.name) };

@@ -67,15 +67,20 @@ afterAll(async () => {
   }
 });
 
-test.concurrent('the real server answers as the model does', () => checkAnswers(world));
-
-const chosen = Object.entries(cases).slice(0, process.env['CASES'] === 'all' ? undefined : 1);
-
-test.concurrent.each(chosen)('%s', async (_, run) => {
+async function runCase(run: (typeof cases)[string] | undefined): Promise<void> {
   const db = new Database(world, await newNamespace(world));
   try {
-    await run(db, world);
+    await run?.(db, world);
   } finally {
     await db.client.resource(mongodbs).deleteCollection({ namespace: db.namespace });
   }
+}
+
+const [first, ...others] = Object.entries(cases);
+
+// Side by side: both mostly wait.
+test(`the real server answers as the model does; ${first?.[0]}`, async () => {
+  await Promise.all([checkAnswers(world), runCase(first?.[1])]);
 });
+
+if (process.env['CASES'] === 'all') test.each(others)('%s', (_, run) => runCase(run));

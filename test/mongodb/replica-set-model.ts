@@ -157,7 +157,8 @@ export class ReplicaSets {
     // A new member with data has no vote until it has copied them, whatever is written.
     const isNew = (id: number) =>
       !old.members.some(({ _id }) => _id === id) && writersOf(config).some(({ _id }) => _id === id);
-    if (changed.filter((id) => !isNew(id)).length > 1) incompatible('only one voting member may be added or removed');
+    if (changed.filter((id) => !isNew(id)).length > 1)
+      incompatible('only one voting member may be added or removed');
     if (hasMajorityDefault(old) !== hasMajorityDefault(config) && !server.disk.data?.concern) {
       incompatible('it would change the implicit default write concern');
     }

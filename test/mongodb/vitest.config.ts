@@ -4,7 +4,6 @@ export default defineConfig({
   json: { namedExports: false },
   test: {
     include: ['test/mongodb/real.test.ts'],
-    maxConcurrency: 2,
     expect: { poll: { timeout: 20_000 } },
     testTimeout: 600_000,
     hookTimeout: 120_000,
