@@ -128,7 +128,8 @@ async function reconcile(mongodb: MongoDB, context: Context, reach: typeof USUAL
   const BackedUp = await backUp(facts, call).catch(failing());
   timer.cancel();
   end.abort(new Error('it is done'));
-  const told = { Ready: step ?? 'all members are in step', BackedUp };
+  const isQuiet = !step?.command && !step?.needsHelp;
+  const told = { Ready: step ? { ...step, isQuiet } : 'all members are in step', BackedUp };
   const conditions = toldConditions(mongodb, told, context);
   await context.writeStatus({ ...statusOf(facts), conditions });
   return { requeueAfterMs: step || typeof BackedUp === 'object' ? reach.busyMs : reach.atRestMs };

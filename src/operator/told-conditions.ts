@@ -10,6 +10,8 @@ export interface Waiting {
   readonly message: string;
   /** It does not end by itself: the event is a warning, and `ordinal why` asks for a hand. */
   readonly needsHelp?: boolean;
+  /** No event: an object has 25 of them at once, and few after that. */
+  readonly isQuiet?: boolean;
 }
 
 type Told = KubernetesObject & {
@@ -28,7 +30,7 @@ export function toldConditions(
     if (state === undefined) continue;
     const isWell = typeof state === 'string';
     const { reason, message } = isWell ? { reason: type, message: state } : state;
-    if (!isWell && findCondition(conditions, type)?.message !== message) {
+    if (!isWell && !state.isQuiet && findCondition(conditions, type)?.message !== message) {
       recorder.event(object, state.needsHelp ? 'Warning' : 'Normal', { reason, message });
     }
     const condition = {
