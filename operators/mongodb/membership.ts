@@ -25,7 +25,7 @@ export interface Change {
   readonly isUnsafe?: boolean;
 }
 
-/** As it joins: without a vote, which it gets when it has the data. An arbiter is nothing but one. */
+/** As it joins: it gets its vote when it has the data. An arbiter is nothing but a vote. */
 export function newMember(mongodb: MongoDB, ordinal: number, others: readonly Member[]): Member {
   const purpose = purposeOf(ordinal);
   return {

@@ -86,7 +86,7 @@ async function work(facts: Facts, call: Call): Promise<Step | undefined> {
   return await act().then(() => step, failing(step));
 }
 
-/** The journal is on the same volume: it needs no lock, which a crash of ours would leave behind. */
+/** The journal is on the same volume: no lock is needed, which a crash would leave behind. */
 async function backUp(facts: Facts, call: Call) {
   const [{ mongodb }, at = -1] = [facts, backupSource(facts)];
   const source = async () => {

@@ -1,4 +1,4 @@
-// The client's side of SCRAM-SHA-256 (RFC 7677), by which one logs in to MongoDB, PostgreSQL, Kafka.
+// The client's side of SCRAM-SHA-256 (RFC 7677): the login of MongoDB, PostgreSQL and Kafka.
 import { createHash, createHmac, pbkdf2, randomBytes } from 'node:crypto';
 import { promisify } from 'node:util';
 
