@@ -71,13 +71,21 @@ export function setOf(mongodb: MongoDB, ordinals: readonly number[], isNew = fal
     template: { metadata: { labels }, spec: podOf(mongodb) },
     volumeClaimTemplates: claim({ accessModes, storageClassName, ...size(storage) }),
     overrides: [
-      ...(spec.template ? [{ ordinals: ['0-399'], template: spec.template }] : []),
+      ...(spec.template ? [{ ordinals: ['0-399'], template: sorted(spec.template) }] : []),
       { ordinals: [300], volumeClaimTemplates: claim(size('2Gi')) },
       ...(isNew && spec.restoreFrom ? [{ ordinals: [0], volumeClaimTemplates: restored }] : []),
     ],
   };
   const metadata = { name: nameOf(mongodb), namespace: mongodb.metadata.namespace, labels };
   return { apiVersion: 'apps.ordinal.dev/v1alpha1', kind: 'OrdinalSet', metadata, spec: set };
+}
+
+/** The engine takes an override whose keys have another order for a change. */
+function sorted<T>(value: T): T {
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map(sorted) as T;
+  const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
+  return Object.fromEntries(entries.map(([key, one]) => [key, sorted(one)])) as T;
 }
 
 function podOf(mongodb: MongoDB): PodSpec {

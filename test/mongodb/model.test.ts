@@ -4,6 +4,7 @@ import { admit, startOperator, type StartedOperator } from 'ordinalset/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { mongodbs } from '../../operators/mongodb/mongodb-kind.ts';
 import { mongodbOperatorWith } from '../../operators/mongodb/mongodb-operator.ts';
+import { setOf } from '../../operators/mongodb/objects.ts';
 import { checkAnswers } from './answers.ts';
 import { cases } from './cases.ts';
 import { startModelWorld } from './model-world.ts';
@@ -62,6 +63,12 @@ test('snapshots follow their schedule, and only old ones of it are removed', asy
   expect(names).toHaveLength(3);
   expect((await after(0)).names).toEqual(names.slice(1));
   expect((await after(0, 'often')).said).toMatchObject({ reason: 'InvalidSpec' });
+});
+
+test('the order of keys in a template restarts nobody', () => {
+  const textOf = (template: object) =>
+    JSON.stringify(setOf(mongodbs.object({ name: 'a' }, { template }), [0]));
+  expect(textOf({ spec: {}, metadata: {} })).toBe(textOf({ metadata: {}, spec: {} }));
 });
 
 test.each([
