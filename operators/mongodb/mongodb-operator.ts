@@ -52,10 +52,12 @@ async function look({ mongodb, set, ...found }: Facts, call: Call): Promise<void
   await Promise.all(all.filter((pod) => set && isControlledBy(pod, set)).map(ask));
 }
 
-const failing = (about?: Step) => (error: Error) => {
-  const message = about ? `${about.message}: ${error.message}` : error.message;
-  return { reason: 'Failing', message, needsHelp: true };
-};
+const failing =
+  (about?: Step) =>
+  (error: Error): Step => {
+    const message = about ? `${about.message}: ${error.message}` : error.message;
+    return { reason: 'Failing', message, needsHelp: true };
+  };
 
 async function work(facts: Facts, call: Call): Promise<Step | undefined> {
   const [{ mongodb, reports }, { namespace = '', name = '' }] = [facts, facts.mongodb.metadata];
