@@ -61,11 +61,18 @@ describeUnless(noEngine, 'a cluster in a container', () => {
     );
   });
 
-  test('a node port leads to a mounted folder, and what is saved there answers', async () => {
+  test('a node port and an Ingress lead to a mounted folder, and what is saved there answers', async () => {
     await untilPrints(nodePort, 'one');
     saveProject('two');
     await untilPrints(nodePort, 'two');
     expect(await engine.sh('ordinal status')).toMatch(/^ports .* 127\.0\.0\.1:30080\b/m);
+    await engine.sh('kubectl create ingress project --rule "/*=project:8080"');
+    const told = '{.status.loadBalancer.ingress[0].ports[0].port}';
+    await untilPrints(
+      `curl -sS -m 5 127.0.0.1:$(kubectl get ing project -o 'jsonpath=${told}')`,
+      'two',
+    );
+    await untilPrints('curl -sS -m 5 127.0.0.1:5001/v2/_catalog', 'repositories');
   });
 
   test('images of the engine and of files are loaded', async () => {
