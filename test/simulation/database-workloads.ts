@@ -66,6 +66,16 @@ export async function tidyUp(cluster: Cluster): Promise<void> {
     await patch(cluster, { replicas: 1 + ordinalOf(nameOf(needed)), ordinals: NO_HOLES });
     return;
   }
+  // Who has scaled away the only one with all data, while it was down, brings it back.
+  const { abandoned } = database ?? {};
+  if (
+    abandoned !== undefined &&
+    !database?.hasLeader &&
+    !runningOrdinals(set).includes(abandoned)
+  ) {
+    await patch(cluster, { replicas: 1 + abandoned, ordinals: NO_HOLES });
+    return;
+  }
   // Who has stopped all members starts them again before others.
   if (database?.wasStopped && !database.hasLeader && set.spec?.ordinals?.offline?.length) {
     await patch(cluster, { ordinals: { offline: [] } });

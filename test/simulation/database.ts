@@ -16,7 +16,7 @@ import { viewOf } from '../../src/apiserver/registry/stored-view.ts';
 import type { HookOutcome } from '../../src/controllers/statefulset/hook-runner.ts';
 import type { FillLevel } from '../../src/controllers/statefulset/plan/fill-level.ts';
 import type { Cluster } from './cluster.ts';
-import { isReady } from './plan-rules.ts';
+import { isReady, ordinalOf } from './plan-rules.ts';
 import { runningOrdinals } from './random-database.ts';
 
 const TICK_MS = 1_000;
@@ -40,6 +40,10 @@ export class Database {
   #acknowledged = 0;
   /** Users have put all members to rest at some time: the last of them may have the last writes. */
   wasStopped = false;
+  /** Users have scaled it away while it had no pod, and it alone had all writes. */
+  abandoned: number | undefined;
+  /** Ordinals that the set asks for. */
+  #wanted: readonly number[] = [];
   /** Uids of pods. */
   #leader: string | undefined;
   #standby: string | undefined;
@@ -53,7 +57,9 @@ export class Database {
     history.onEvent(({ type, entry }, resource) => {
       if (resource === persistentVolumes && type === 'delete') this.#lose(entry.key);
       if (resource !== ordinalSets || type === 'delete') return;
-      this.wasStopped ||= runningOrdinals(viewOf<AnySet>(entry).object).length === 0;
+      const set = viewOf<AnySet>(entry).object;
+      this.wasStopped ||= runningOrdinals(set).length === 0;
+      this.#noteAbandoned(set);
     });
     const tick = () => {
       this.#tick();
@@ -64,6 +70,24 @@ export class Database {
 
   get hasLeader(): boolean {
     return this.#members().some(({ pod }) => uidOf(pod) === this.#leader);
+  }
+
+  #noteAbandoned(set: AnySet): void {
+    const before = this.#wanted;
+    this.#wanted = runningOrdinals(set);
+    if (this.hasLeader) return;
+    const whole = [...this.#data.keys()].filter(
+      (one) => this.#isWhole(one) && !this.damaged.has(one),
+    );
+    const ordinals = whole
+      .flatMap((volume) => this.#claimOf(volume) ?? [])
+      .map((claim) => ordinalOf(nameOf(claim)));
+    const there = [...this.#cluster.history.objects(pods).values()].map(nameOf);
+    const isAway = (ordinal: number) =>
+      !this.#wanted.includes(ordinal) && !there.includes(`${nameOf(set)}-${ordinal}`);
+    if (before.some((one) => ordinals.includes(one)) && ordinals.every(isAway)) {
+      this.abandoned = Math.min(...ordinals);
+    }
   }
 
   /** No acknowledged write without a copy. */
@@ -236,6 +260,8 @@ export class Database {
       const output = `/dev/loop ${used + free} ${used} ${free} 1% ${path}\n`;
       return { exitCode: 0, output };
     }
+    // A hand-over is done when another one leads.
+    if (name === 'hand-over' && !this.hasLeader) return { exitCode: 1, output: 'nobody leads' };
     if (!isLeader) return done;
     // Who leads can't leave: first another one has to take over, which has all writes.
     if (name === 'leave') return { exitCode: 1, output: 'it leads' };

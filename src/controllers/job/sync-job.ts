@@ -127,8 +127,8 @@ export async function letGo(
     const free = await client.resource(podResource).patch(name, { type: 'strategic', body });
     if (job) writes.record(job, free);
   } catch (error) {
-    // Gone, or another one of its name by now.
-    if (!isNotFound(error) && !isConflict(error)) throw error;
+    // After a conflict it may still have the mark, and its job would count it once more.
+    if (!isNotFound(error) && (job || !isConflict(error))) throw error;
   }
 }
 

@@ -37,6 +37,7 @@ import { finishStatus, nextAvailabilityCheckMs, onlyCountsDiffer } from './plan/
 import { failedRevision, newFailure } from './plan/update-progress.ts';
 import { createSetEvents } from './set-events.ts';
 import type { EndingPods } from './ending-pods.ts';
+import type { LastLeaders } from './last-leaders.ts';
 import type { HookRunner } from './hook-runner.ts';
 import type { LostPods } from './lost-pods.ts';
 import { refuseSet } from './refuse-set.ts';
@@ -60,6 +61,7 @@ export interface SyncContext {
   readonly writes: WriteLog<TrackedCache>;
   readonly statusPace: WritePace;
   readonly endingPods: EndingPods;
+  readonly lastLeaders: LastLeaders;
   readonly options: EngineOptions;
   readonly decide: typeof decideUpdateRevision;
   /** Told of every sync that is skipped because of an old cache (SS-801). */
@@ -149,6 +151,7 @@ async function syncSelected(
     heldGrowth: caches.heldGrowth(set),
     group: caches.group(set),
     endingForMs: context.endingPods.look(keyOf(set), pods, steadyMs(clock)),
+    lostLeader: context.lastLeaders.look(set, pods, steadyMs(clock)),
     nowMs,
     options,
     ...(budget ? { budget } : {}),

@@ -18,6 +18,8 @@ export class DeploymentPromise {
   /** When pods have stopped to serve by something else than a decision, by uid. */
   readonly #lostMs = new Map<string, number>();
   readonly #deleted = new Set<string>();
+  /** From when to when pods were ready, by uid. */
+  readonly #spans = new Map<string, { readonly fromMs: number; toMs: number }>();
 
   constructor(context: AppsContext) {
     this.#context = context;
@@ -33,11 +35,13 @@ export class DeploymentPromise {
 
   #see(pod: Pod, isGone: boolean): void {
     if (!isOfReplicaSet(pod)) return;
-    const uid = uidOf(pod);
+    const [uid, nowMs] = [uidOf(pod), this.#context.world.elapsedMs];
     if (!isGone && !isTerminating(pod) && isReady(pod)) {
+      if (!this.#serving.has(uid)) this.#spans.set(uid, { fromMs: nowMs, toMs: Infinity });
       this.#serving.add(uid);
-    } else if (this.#serving.delete(uid) && !this.#deleted.has(uid)) {
-      this.#lostMs.set(uid, this.#context.world.elapsedMs);
+    } else if (this.#serving.delete(uid)) {
+      this.#spans.get(uid)!.toMs = nowMs;
+      if (!this.#deleted.has(uid)) this.#lostMs.set(uid, nowMs);
     }
   }
 
@@ -61,7 +65,12 @@ export class DeploymentPromise {
     const unheardOf = [...this.#lostMs.values()].filter((atMs) => atMs >= sinceMs).length;
     const known = this.#floors.findLastIndex(({ atMs }) => atMs < sinceMs);
     const floors = this.#floors.slice(Math.max(known, 0)).map(({ needed }) => needed);
-    const needed = Math.min(...floors);
+    // While it has too few anyway, one that has just become available may still count as none.
+    const readyMs = sinceMs - (deployment.spec?.minReadySeconds ?? 0) * 1000;
+    const heardOf = [...this.#spans.values()].filter(
+      ({ fromMs, toMs }) => fromMs < readyMs && toMs >= sinceMs,
+    ).length;
+    const needed = Math.min(...floors, heardOf);
     if (left + unheardOf >= needed) return;
     const text = `${nameOf(pod)} is deleted, and leaves ${left} available where ${needed} must be`;
     world.fail('deploymentStaysAvailable', text);

@@ -18,6 +18,9 @@ import { podObject, targetOf } from './waits.ts';
 /** So long after the end of its grace period a pod is no longer waited for: its node is lost. */
 const LOST_MS = 30_000;
 
+/** So long the members of a set that has lost its leader get to choose another. */
+const ELECTION_MS = 30_000;
+
 /** A set that says so of itself. */
 function isDatabase({ kind, spec }: AnySet): boolean {
   const { leader, minAvailable } = spec ?? {};
@@ -62,12 +65,16 @@ function leftMs({ endingForMs }: Snapshot, pod: Pod): number {
   return Math.max(graceMs + LOST_MS - (endingForMs?.get(uidOf(pod)) ?? 0), 0);
 }
 
-/** When members that wait for one that ends have to be looked at again; absent: none does. */
+/** When members that wait for one that ends, or for a leader, have to be looked at again; absent: none does. */
 export function departureDueMs(snapshot: Snapshot, condemned: readonly Pod[]): number | undefined {
-  if (condemned.length < 2 || !isDatabase(snapshot.set)) return undefined;
-  const ending = condemned.map((pod) => leftMs(snapshot, pod)).filter((ms) => ms > 0);
-  return ending.length > 0 ? snapshot.nowMs + Math.min(...ending) : undefined;
+  if (!isDatabase(snapshot.set)) return undefined;
+  const ending = condemned.length < 2 ? [] : condemned.map((pod) => leftMs(snapshot, pod));
+  const left = [...ending, electionLeftMs(snapshot)].filter((ms) => ms > 0);
+  return left.length > 0 ? snapshot.nowMs + Math.min(...left) : undefined;
 }
+
+const electionLeftMs = ({ lostLeader }: Snapshot) =>
+  lostLeader ? ELECTION_MS - lostLeader.forMs : 0;
 
 /**
  * What a member that goes waits for because of who leads: a leader, as long as nobody that stays
@@ -83,13 +90,25 @@ export function heirWait(snapshot: Snapshot, slots: readonly Slot[], pod: Pod): 
     return { object: podObject(nameOf(pod)), gate, waitsFor, sinceMs: undefined };
   };
   const isLeader = leads(set, pod);
-  const hasHeir = slots.some((slot) => slot.pod !== pod && canTakeOver(slot));
-  if (isLeader && !hasHeir) return wait('HeirMissing', heir);
+  if (isLeader && !hasHeir(snapshot, slots, pod)) return wait('HeirMissing', heir);
   // Nobody counts on another one that does not work.
   if (isLeader === isRunningReady(pod)) return undefined;
   const leaders = pods.filter((one) => leads(set, one));
-  const [broken] = leaders;
-  return broken && !leaders.some(isRunningReady) ? wait('LeaderBroken', nameOf(broken)) : undefined;
+  if (leaders.some(works)) return undefined;
+  const lost = electionLeftMs(snapshot) > 0 ? snapshot.lostLeader?.name : undefined;
+  const broken = leaders[0] ? nameOf(leaders[0]) : lost;
+  return broken === undefined ? undefined : wait('LeaderBroken', broken);
+}
+
+const works = (pod: Pod) => isRunningReady(pod) && !isTerminating(pod);
+
+/** For one that comes back, also a member that is yet to rest: that waits for it (OS-308). */
+function hasHeir({ set, pods }: Snapshot, slots: readonly Slot[], pod: Pod): boolean {
+  if (slots.some((slot) => slot.pod !== pod && canTakeOver(slot))) return true;
+  if (!slots.some((slot) => slot.pod === pod)) return false;
+  const { isMember } = placesOf(set);
+  const stays = (other: Pod) => isMember(ordinalOf(other)) && !isLeaving(set, other);
+  return pods.some((other) => other !== pod && works(other) && stays(other));
 }
 
 /** Why the members that go can't for now, if somebody has to do something about it. */
@@ -97,8 +116,12 @@ export function heldLeader(
   snapshot: Snapshot,
   { condemned, slots }: { condemned: readonly Pod[]; slots: readonly Slot[] },
 ): string | undefined {
-  for (const pod of snapshot.set.spec?.leader ? condemned : []) {
-    const wait = heirWait(snapshot, slots, pod);
+  const { set } = snapshot;
+  if (!set.spec?.leader) return undefined;
+  const leaving = slots.flatMap(({ pod }) => (pod && isLeaving(set, pod) ? pod : []));
+  for (const pod of [...condemned, ...leaving]) {
+    // An election ends by itself.
+    const wait = heirWait({ ...snapshot, lostLeader: undefined }, slots, pod);
     if (wait) return `${nameOf(pod)} is to go, but stays: ${GATES[wait.gate].why}`;
   }
   return undefined;

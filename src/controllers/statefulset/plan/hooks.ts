@@ -5,11 +5,11 @@ import { matches } from '../../../api/meta/labels.ts';
 import { nameOf, uidOf } from '../../../api/meta/object.ts';
 import type { AnySet } from '../../../api/ordinal/any-set.ts';
 import { liesAhead, parseTime } from '../../../base/time.ts';
-import { isRunningReady } from '../../../workload/plan/pod-state.ts';
+import { isRunningReady, isTerminating } from '../../../workload/plan/pod-state.ts';
 import { parsedSelector } from '../../../workload/plan/selector.ts';
 import { ordinalOf } from './identity.ts';
 import { placesOf } from './places.ts';
-import type { Action, HookCall, Snapshot } from './snapshot.ts';
+import type { Action, HookCall, Snapshot, Stage } from './snapshot.ts';
 
 /** On a member whose `leave` hook has begun: it goes, whatever the set asks for since (OS-308). */
 export const LEAVING = 'apps.ordinal.dev/leaving';
@@ -72,4 +72,33 @@ function isDone({ nowMs }: Snapshot, { metadata }: Pod, { mark }: HookCall): boo
   const doneMs = parseTime(metadata.annotations[HOOK_DONE_AT]);
   if (!mark.startsWith(HAND_OVER) || doneMs === undefined) return true;
   return nowMs - doneMs < HANDED_OVER_MS && !liesAhead(doneMs, nowMs);
+}
+
+/**
+ * Who has handed over and has to wait all the same may come to lead again: then it must be asked
+ * again. `stages` are what else is planned.
+ */
+export function forgetHandOvers({ set, pods }: Snapshot, stages: readonly Stage[]): Stage {
+  const hasHandedOver = (pod: Pod) =>
+    pod.metadata.annotations?.[HOOK_DONE]?.startsWith(HAND_OVER) && !leads(set, pod);
+  const isLeftAlone = (pod: Pod) =>
+    !isTerminating(pod) &&
+    !stages.some(({ tasks }) => tasks.some(({ ordinal }) => ordinal === ordinalOf(pod)));
+  const waiting = set.spec?.hooks?.handOver ? pods.filter(hasHandedOver).filter(isLeftAlone) : [];
+  const tasks = waiting.map((pod) => {
+    const { [HOOK_DONE]: _, [HOOK_DONE_AT]: __, ...annotations } = pod.metadata.annotations ?? {};
+    const plain = { ...pod, metadata: { ...pod.metadata, annotations } };
+    const claims = {
+      podName: nameOf(pod),
+      create: [],
+      update: [],
+      terminating: [],
+      conflicting: [],
+    };
+    return {
+      ordinal: ordinalOf(pod),
+      actions: [{ type: 'update-pod' as const, pod: plain, claims }],
+    };
+  });
+  return { step: 'hand-over', order: 'serial', tasks };
 }

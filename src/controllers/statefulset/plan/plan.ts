@@ -4,6 +4,7 @@ import type { Pod } from '../../../api/generated/types.ts';
 import type { AnySet, AnySetStatus } from '../../../api/ordinal/any-set.ts';
 import { departureDueMs, heldLeader } from './departures.ts';
 import { releaseOverdue } from './fence.ts';
+import { forgetHandOvers } from './hooks.ts';
 import { ordinalOf } from './identity.ts';
 import type { Slot } from './member.ts';
 import { condemnedWaits, planCondemned, planCondemnedClaims } from './plan-condemned.ts';
@@ -56,7 +57,8 @@ function planSet(snapshot: Snapshot): Plan {
   const kept = keepQuorum(snapshot, layout, planSteps(snapshot, layout));
   const { stages: steps, waits, dueAtMs: brokenMs, ...budget } = kept;
   const grow: Stage = { step: 'growth', order: 'serial', tasks: growth.tasks };
-  const stages = [...steps, planLeftCopies(snapshot), grow];
+  const work = [...steps, planLeftCopies(snapshot), grow];
+  const stages = [...work, forgetHandOvers(snapshot, work)];
   const lookMs = nextLookMs(snapshot, stages) ?? deadlineMs;
   const dueAtMs = earliest(
     lookMs,

@@ -398,6 +398,35 @@ describe('hooks', () => {
       expect(texts(set, [first, done])).toEqual(['hook leave in web-1']);
     });
 
+    it('a hand-over is forgotten when its member has to wait, and no longer leads', () => {
+      const set = buildOrdinalSet({ hooks, leader, replicas: 2 });
+      const [first, second, third] = led(set, 0, ['ready', 'unready', 'ready']) as [Pod, Pod, Pod];
+      const waiting = marked(third, { [HOOK_DONE]: 'hand-over 1' });
+      const actions = actionsOf(decide(set, [first, second, waiting]));
+      expect(actions).toMatchObject([{ type: 'update-pod', pod: { metadata: { name: 'web-2' } } }]);
+      expect(JSON.stringify(actions)).not.toContain(HOOK_DONE);
+    });
+
+    it('nobody who is ready goes while the leader ends, or has just been lost', () => {
+      const set = buildOrdinalSet({ leader, replicas: 1 });
+      const pods = led(set, 2, ['ready', 'ready', 'ready']) as [Pod, Pod, Pod];
+      const deletionTimestamp = new Date(NOW_MS).toISOString();
+      const ending = { ...pods[2], metadata: { ...pods[2].metadata, deletionTimestamp } };
+      expect(texts(set, pods.with(2, ending))).toEqual([]);
+      const after = (forMs: number) =>
+        decide(set, pods.slice(0, 2), { lostLeader: { name: 'web-2', forMs } });
+      expect(after(29_000)).toMatchObject({ stages: [], dueAtMs: NOW_MS + 1000 });
+      expect(actionsOf(after(30_000))).toMatchObject([{ type: 'delete-pod', name: 'web-1' }]);
+    });
+
+    it('one that leaves and comes back hands over to a member that is yet to rest', () => {
+      const set = buildOrdinalSet({ hooks, leader, replicas: 2, ordinals: { offline: [0] } });
+      const [first, second] = led(set, 1, ['ready', 'ready']) as [Pod, Pod];
+      const leaving = marked(second, { [LEAVING]: 'true' });
+      expect(texts(set, [first, leaving])).toEqual(['hook hand-over 1 in web-1']);
+      expect(decide(set, [leaving]).status.conditions).toMatchObject([{ reason: 'Held' }]);
+    });
+
     it('again, if it has come to lead again before its pod was deleted', () => {
       const set = buildOrdinalSet({ hooks, leader, replicas: 1 });
       const [first, second] = led(set, 1, ['ready', 'ready']) as [Pod, Pod];

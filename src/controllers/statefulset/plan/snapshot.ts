@@ -62,6 +62,8 @@ export interface Snapshot {
   readonly claimsVersion?: string;
   /** For how long pods have been seen to end, by uid; one that is not there has just begun. */
   readonly endingForMs?: ReadonlyMap<string, number>;
+  /** Who has led last, and for how long nobody does. */
+  readonly lostLeader?: { readonly name: string; readonly forMs: number } | undefined;
   /** The one instant of this sync (SS-305). */
   readonly nowMs: number;
   readonly options: EngineOptions;
@@ -104,7 +106,7 @@ export type Action =
   | { readonly type: 'create-pod'; readonly pod: Pod; readonly claims: ClaimChanges }
   /** Missing claims and references of a pending pod (SS-212). */
   | { readonly type: 'repair-claims'; readonly claims: ClaimChanges }
-  /** Identity, storage or claim references of a running pod (SS-313). */
+  /** Identity, storage or claim references of a running pod (SS-313); its marks (OS-309). */
   | { readonly type: 'update-pod'; readonly pod: Pod; readonly claims: ClaimChanges }
   /** Give a running pod the resources that it has here, which are those of a revision (OS-315). */
   | { readonly type: 'resize-pod'; readonly pod: Pod; readonly revision: string }
@@ -145,7 +147,8 @@ export interface Stage {
     | 'condemned'
     | 'migration'
     | 'update'
-    | 'growth';
+    | 'growth'
+    | 'hand-over';
   readonly order: 'serial' | 'slow-start';
   readonly tasks: readonly Task[];
 }
