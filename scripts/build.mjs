@@ -26,6 +26,25 @@ const tables = {
   },
 };
 
+/**
+ * Of undici, programs need its agents alone. Loading all of it from its own files took a third of
+ * the start of each command that speaks to a cluster.
+ */
+const agentsOfUndici = {
+  name: 'agents-of-undici',
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^undici$/ }, ({ path }) => ({ path, namespace: 'agents' }));
+    onLoad({ filter: /^/, namespace: 'agents' }, () => ({
+      resolveDir: join(root, 'node_modules/undici/lib'),
+      contents: `
+        require('./dispatcher/dispatcher').prototype.request = require('./api/api-request');
+        require('./dispatcher/dispatcher').prototype.connect = require('./api/api-connect');
+        exports.Agent = require('./dispatcher/agent');
+        exports.ProxyAgent = require('./dispatcher/proxy-agent');`,
+    }));
+  },
+};
+
 /** The launcher of a detached server never serves itself. */
 const withoutServer = {
   name: 'without-server',
@@ -114,7 +133,11 @@ const callable = {
   },
   footer: { js: 'return module.exports; })' },
 };
-await build({ ...callable, entryPoints: { programs: 'src/cmd/programs.ts' } });
+await build({
+  ...callable,
+  entryPoints: { programs: 'src/cmd/programs.ts' },
+  plugins: [...common.plugins, agentsOfUndici],
+});
 await build({
   ...callable,
   entryPoints: { launcher: 'src/cmd/server/launcher.ts' },

@@ -2,8 +2,10 @@
 import { answering, backendsOf, SERVICE_NAME_LABEL } from '../api/discovery/slices-of-service.ts';
 import type { Pod, Service, ServicePort } from '../api/generated/types.ts';
 import { nameOf, namespaceOf } from '../api/meta/object.ts';
+import { ignoring, isNotFound } from '../api/meta/status-error.ts';
+import { breakagesOf } from '../api/ordinal/breakage.ts';
 import { networkPolicies } from '../api/other-resources.ts';
-import { endpointSlices, namespaces, pods, services } from '../api/resources.ts';
+import { endpointSlices, namespaces, nodes, pods, services } from '../api/resources.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { listAll } from '../client/list-all.ts';
@@ -66,7 +68,26 @@ export async function whyConnection(
     dns: to.kind === 'Service' ? dns : undefined,
   });
   const unknown = 'you may not read namespaces: of their labels only the name is known';
-  return unread.length === 0 ? report : { ...report, notes: [...report.notes, unknown] };
+  const cuts = await cutsBetween(client, pod, found);
+  return { ...report, notes: [...report.notes, ...cuts, ...(unread.length > 0 ? [unknown] : [])] };
+}
+
+/** What `ordinal break` stops, whatever policies allow. */
+async function cutsBetween(client: Client, from: Pod, { servers }: Found): Promise<string[]> {
+  const own = from.spec?.nodeName;
+  const others = servers.map(({ pod }) => pod?.spec?.nodeName).filter((name) => name !== own);
+  const names = new Set(others.length > 0 ? [own, ...others].flatMap((name) => name ?? []) : []);
+  const read = (name: string) => client.resource(nodes).get({ name }).catch(ignoring(isNotFound));
+  const found = await Promise.all(
+    Array.from(names, (name) => unlessForbidden([], nodes, () => read(name))),
+  );
+  return found
+    .filter((node) => node !== undefined)
+    .filter((node) => breakagesOf(node).some(({ breakage }) => breakage === 'cut'))
+    .map(nameOf)
+    .map(
+      (name) => `node ${name} is cut off, and nothing passes until \`ordinal mend node/${name}\``,
+    );
 }
 
 interface Found extends Pick<ConnectionFacts, 'protocol'> {

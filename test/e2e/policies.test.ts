@@ -139,6 +139,17 @@ describeUnless(noPods ?? noNft, 'NetworkPolicies', () => {
       expect(await why('out')).toMatch(/policies stop it[^]*db is isolated by .* default\/wall/);
     });
 
+    test('open nothing that `break` has cut, and hold when it is mended', async () => {
+      const ordinal = (...words: string[]) =>
+        pods.machine.run([...ordinalWords, ...words, '--kubeconfig', server.ready.kubeconfig]);
+      await ordinal('break', 'node/ordinal-1', '--cut');
+      await untilOnly('web', [`${OUTSIDE}:80`], [`${db}:8080`]);
+      const { stdout } = await ordinal('why', 'pod/web', '--to', 'pod/db:8080');
+      expect(stdout).toContain('node ordinal-1 is cut off');
+      await ordinal('mend', 'node/ordinal-1');
+      await untilOnly('web', [`${db}:8080`, 'db:5432'], [`${db}:8081`]);
+    });
+
     test('hold a new pod from its first moment, on the way out too', async () => {
       const dns = {
         namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } },

@@ -1,9 +1,9 @@
 // `ordinal ui` in a real browser, against real pods. The tests build on each other.
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { startBrowser, startPage, type StartedPage } from '../../bench/open-page.mjs';
 import { noBrowser, PATIENCE, TestPage } from './browser.ts';
 import { describeUnless, noPods, TestServer } from './server.ts';
@@ -115,6 +115,18 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.isAccessible();
     await at.act(at.button('Apply'), /^kubectl --context ordinal apply -f - <<'EOF' apiVersion/);
     await at.sees('db default · StatefulSet · 2 of 2 ready');
+  });
+
+  test('a file that is dropped on the page is planned', async () => {
+    await at.go('plan');
+    const text = JSON.stringify(manifest('blue').replace('replicas: 2', 'replicas: 3'));
+    const dataTransfer = await at.page.evaluateHandle(`(() => {
+      const files = new DataTransfer();
+      files.items.add(new File([${text}], 'db.yaml'));
+      return files;
+    })()`);
+    await at.page.locator('main .heading').first().dispatchEvent('drop', { dataTransfer });
+    await at.sees(/db-2 starts/);
   });
 
   test('the first page has what is wrong first, with its reason, and is used by keys', async () => {
@@ -239,6 +251,52 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await server.untilField('volumesnapshot/one', '{.status.readyToUse}', { is: 'true' });
     await at.act(at.button('Grow', group('data-db-0')), /"storage":"80Mi"/, { size: '80Mi' });
     expect(await server.field('pvc/data-db-0', '{.spec.resources.requests.storage}')).toBe('80Mi');
+  });
+
+  test('a member gets empty volumes; its node is cut off and mended', async () => {
+    const before = await uidOf('pvc/data-db-0');
+    await at.act(at.button('Replace with empty volumes'), /delete pvc\/data-db-0/, {
+      confirm: 'db-0',
+    });
+    await expect.poll(() => uidOf('pvc/data-db-0'), PATIENCE).not.toBeOneOf(['', before]);
+    await settled();
+    await at.act(at.button(/^Cut/), / break node\/ordinal-0 --cut/);
+    await at.act(at.button('Mend'), / mend node\/ordinal-0/);
+    await settled();
+  });
+
+  test('who may not ask the nodes gets figures from the metrics API', async () => {
+    await server.kubectl('create', 'clusterrolebinding', 'ann', '--clusterrole=view', '--user=ann');
+    const config = JSON.parse(await server.kubectl('config', 'view', '--raw', '-o', 'json'));
+    config.users[0].user.as = 'ann';
+    const file = join(folder, 'ann');
+    writeFileSync(file, JSON.stringify(config));
+    const hers = await startPage(['ui', '--kubeconfig', file]);
+    onTestFinished(async () => void (await hers.stop()));
+    const there = await TestPage.open(browser, hers.link);
+    await there.go('StatefulSet/default/db/figures');
+    await there.sees(/Memory limit 256 Mi db-0 \S+ [KM]i \d+ %/);
+    await there.page.close();
+  });
+
+  test('a Deployment is restarted and undone, and so is an OrdinalSet', async () => {
+    const set = manifest('red')
+      .replace('apps/v1', 'apps.ordinal.dev/v1alpha1')
+      .replace('StatefulSet', 'OrdinalSet');
+    await server.apply(set.replaceAll('db', 'kv').replace('replicas: 2', 'replicas: 1'));
+    await server.untilField('ordinalset/kv', '{.status.readyReplicas}', { is: '1' });
+    for (const object of ['Deployment/api', 'OrdinalSet/kv']) {
+      const restarted = () => server.field(object, '{.spec.template.metadata.annotations}');
+      await at.go(object.replace('/', '/default/'));
+      await at.act(at.button('Restart'), /rollout restart deployment\/api|patch ordinalset\/kv/);
+      expect(await restarted()).toContain('restartedAt');
+      await server.untilField(object, '{.status.observedGeneration}', { is: '2' });
+      await at.act(at.button('Undo'), /rollout undo deployment\/api|patch ordinalset\/kv/);
+      expect(await restarted()).toBe('');
+    }
+    await server.kubectl('delete', 'ordinalset/kv', 'pvc/data-kv-0');
+    await server.kubectl('rollout', 'status', 'deployment/api');
+    await at.go('StatefulSet/default/db');
   });
 
   test('a set is backed up and restored beside itself, with its data', async () => {

@@ -178,8 +178,14 @@ async function createAgent(options: HttpTransportOptions): Promise<Dispatcher> {
     const { createProxyAgent } = await import('./proxy-agent.ts');
     return createProxyAgent(proxy, { connect, connectProxy: { timeout: CONNECT_TIMEOUT_MS } });
   }
-  const { Agent } = await import('undici');
-  return new Agent({ connect });
+  const [{ Agent }, tls] = await Promise.all([import('undici'), import('node:tls')]);
+  if (!server.startsWith('https:')) return new Agent({ connect });
+  try {
+    // Each watch is a connection, and each would read keys and certificates anew.
+    return new Agent({ connect: { ...connect, secureContext: tls.createSecureContext(connect) } });
+  } catch (error) {
+    throw connectionError(server, error);
+  }
 }
 
 async function headersOf(

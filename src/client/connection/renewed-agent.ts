@@ -43,7 +43,8 @@ export function agentSource(
       return await replace(next);
     },
     async destroy() {
-      await Promise.all([...agents].map(async (made) => (await made).destroy()));
+      const made = await Promise.all([...agents].map((one) => one.catch(() => undefined)));
+      await Promise.all(made.map(async (one) => await one?.destroy()));
     },
   };
 }
