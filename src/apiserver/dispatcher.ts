@@ -14,7 +14,7 @@ import { createAuditor, type AuditedRequest, type Auditor, type AuditLog } from 
 import type { Authenticator } from './identity/authentication.ts';
 import { requestAttributes, type Attributes } from './authorization/attributes.ts';
 import { requireAllowed } from './authorization/authorizer.ts';
-import type { Exchange } from './wire/exchange.ts';
+import { asksForWebSocket, type Exchange } from './wire/exchange.ts';
 import { impersonated } from './identity/impersonation.ts';
 import type { RequestLabels } from './metrics.ts';
 import { errorFormat, mediaType, negotiate } from './wire/negotiation.ts';
@@ -25,7 +25,6 @@ import { readBody } from './wire/request-body.ts';
 import { requestLimit } from './wire/request-limit.ts';
 import { firstSegment, parseRequestInfo, type RequestInfo } from './request-info.ts';
 import { wantsPretty, writeResponse } from './wire/response-writer.ts';
-import { isWebSocket } from './streaming/connection.ts';
 import { serveSystemPath, type SystemPathsOptions } from './system-paths.ts';
 
 export interface DispatcherOptions extends SystemPathsOptions {
@@ -333,7 +332,7 @@ const LOG_PATH = /\/pods\/[^/]+\/log$/;
 
 function offersUpgrade(exchange: Exchange): boolean {
   const { path } = exchange;
-  return STREAMING_PATH.test(path) || (LOG_PATH.test(path) && isWebSocket({ exchange }));
+  return STREAMING_PATH.test(path) || (LOG_PATH.test(path) && asksForWebSocket(exchange));
 }
 
 function remoteApi(

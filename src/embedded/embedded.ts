@@ -35,6 +35,7 @@ import {
 } from '../apiserver/identity/certificates.ts';
 import { createCertificateSigner } from '../apiserver/identity/certificate-signer.ts';
 import type { HealthChecks } from '../apiserver/health.ts';
+import { KubeletPorts } from '../apiserver/kubelet/kubelet-ports.ts';
 import { keepPublished } from '../apiserver/keep-published.ts';
 import type { NodeConnection } from '../base/node-connection.ts';
 import type { OutsideDialer } from '../apiserver/dialers.ts';
@@ -65,7 +66,6 @@ import { createControllers } from './controllers.ts';
 import { createDefaultObjects, definitionsFor, OUR_AGENT, updateDefinition } from './defaults.ts';
 import { createWaysIn, type HttpSettings } from './http-routing.ts';
 import { measureOnNodes, runThroughNodes } from './hooks.ts';
-import { KubeletPorts } from './kubelet-ports.ts';
 import { layOutNodes } from './lay-out-nodes.ts';
 import { createDns, createPolicies, createTraffic } from './network.ts';
 import { breakMachines, createMachines, type Machine, type MachineSettings } from './machines.ts';

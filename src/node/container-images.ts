@@ -59,13 +59,13 @@ interface Pull {
   readonly image?: NodeImage;
 }
 
+const keyOf = (pod: Pod, { name }: Container) => `${uidOf(pod)}/${name}`;
+
 export function createContainerImages(options: ContainerImagesOptions): ContainerImages {
-  const { service, events } = options;
+  const { service } = options;
   const noImages = options.noImages ?? (service ? undefined : 'asked');
   /** By pod and container, until the container has started. */
   const pulls = new Map<string, Pull>();
-  const keyOf = (pod: Pod, { name }: Container) => `${uidOf(pod)}/${name}`;
-
   /** By pod and container: what the machine's programs could not stand in for. */
   const lacking = new Map<string, string>();
 
@@ -98,23 +98,11 @@ export function createContainerImages(options: ContainerImagesOptions): Containe
 
     root(pod, container) {
       const pull = pulls.get(keyOf(pod, container));
-      const { choice, failure, found } = choose(pod, container, pull);
-      if (choice.from === 'machine') {
-        const isImageMissing = noImages === undefined && choice.because !== undefined;
-        return { image: undefined, because: choice.because, isImageMissing };
-      }
-      const image = pull?.image ?? found;
-      if (choice.from !== 'image' || image === undefined) {
-        throw refusal(container, choice, failure);
-      }
-      service?.noteUse(image);
-      if (pull === undefined) {
-        const text = `Container image "${container.image}" already present on machine`;
-        events
-          .about(pod, container.name)
-          .normal('Pulled', `${text} and can be accessed by the pod`);
-      }
-      return { image };
+      return rootOf(
+        { ...options, noImages },
+        { pod, container, pull },
+        choose(pod, container, pull),
+      );
     },
 
     rootWithout(container) {
@@ -144,6 +132,26 @@ export function createContainerImages(options: ContainerImagesOptions): Containe
       }
     },
   };
+}
+
+/** Throws ContainerStartError. */
+function rootOf(
+  { service, noImages, events }: ContainerImagesOptions,
+  { pod, container, pull }: { pod: Pod; container: Container; pull: Pull | undefined },
+  { choice, failure, found }: ReturnType<typeof chooseNow>,
+): ContainerRoot {
+  if (choice.from === 'machine') {
+    const isImageMissing = noImages === undefined && choice.because !== undefined;
+    return { image: undefined, because: choice.because, isImageMissing };
+  }
+  const image = pull?.image ?? found;
+  if (choice.from !== 'image' || image === undefined) throw refusal(container, choice, failure);
+  service?.noteUse(image);
+  if (pull === undefined) {
+    const text = `Container image "${container.image}" already present on machine`;
+    events.about(pod, container.name).normal('Pulled', `${text} and can be accessed by the pod`);
+  }
+  return { image };
 }
 
 async function volumeLayers(

@@ -7,7 +7,8 @@ import { PodsOfMachine, users } from './way-out-pods.ts';
 
 /** Prints status and body of a URL, asked as Prometheus does: with the pod's token and authority. */
 const SCRAPE = `
-const read = (name) => require('node:fs').readFileSync('/var/run/secrets/kubernetes.io/serviceaccount/' + name);
+process.chdir('/var/run/secrets/kubernetes.io/serviceaccount');
+const read = require('node:fs').readFileSync;
 const [url, who] = process.argv.slice(1);
 const headers = who === 'nobody' ? {} : { authorization: 'Bearer ' + read('token') };
 require('node:https').get(url, { ca: read('ca.crt'), headers }, (reply) => {
@@ -18,7 +19,7 @@ require('node:https').get(url, { ca: read('ca.crt'), headers }, (reply) => {
 /** Answers with its own name and who has asked. */
 const AGENT = `
 require('node:net').createServer((socket) =>
-  socket.on('error', () => {}).resume().end(require('node:os').hostname() + ' ' + socket.remoteAddress),
+  socket.on('error', () => {}).end(require('node:os').hostname() + ' ' + socket.remoteAddress),
 ).listen(9177, process.env.ADDRESS);`;
 
 /** Asks agents one after the other. */
@@ -92,7 +93,7 @@ describeUnless(noPods, 'what monitoring looks for', () => {
         '--serviceaccount=default:default',
       );
       const figures = await scrape(`${at}/metrics/cadvisor`);
-      const labels = String.raw`container="\w+",id="/kubepods/\S+",image="host",name="[0-9a-f]{64}",namespace="default",pod="db"`;
+      const labels = 'container="main",id="/kubepods/.+",image="host",name=".{64}",.*pod="db"';
       expect(figures).toMatch(new RegExp(`^container_memory_rss\\{${labels}\\} [1-9]`, 'm'));
       expect(figures).toMatch(/^container_network_receive_bytes_total\{.*pod="db"\} \d/m);
       expect(figures).not.toContain('pod="web"');

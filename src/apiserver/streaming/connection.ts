@@ -5,7 +5,7 @@ import type { WebSocket, WebSocketServer } from 'ws';
 import { badRequest, type StatusError } from '../../api/meta/status-error.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { LongRunning } from '../dispatcher.ts';
-import type { Exchange } from '../wire/exchange.ts';
+import { asksForWebSocket, type Exchange } from '../wire/exchange.ts';
 
 /** Largest WebSocket message in bytes. */
 const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
@@ -118,5 +118,5 @@ export function unsupportedProtocols(offered: ReadonlySet<string>): StatusError 
 
 /** True when the client asks for WebSocket, false for SPDY. */
 export function isWebSocket({ exchange }: Pick<Connection, 'exchange'>): boolean {
-  return exchange.headers.upgrade?.toLowerCase() === 'websocket';
+  return asksForWebSocket(exchange);
 }

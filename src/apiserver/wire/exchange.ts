@@ -39,6 +39,10 @@ export interface Exchange extends ReplyContext {
   signal(): AbortSignal;
 }
 
+export function asksForWebSocket({ headers }: Exchange): boolean {
+  return headers.upgrade?.toLowerCase() === 'websocket';
+}
+
 /** Why signals abort. Without a reason each would make an exception of its own, with a stack. */
 const GONE = new Error('the caller has gone');
 

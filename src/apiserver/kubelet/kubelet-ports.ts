@@ -1,12 +1,12 @@
-// The port of each node at which monitoring looks for a kubelet. Part of the composition root; what
-// answers is loaded with the first connection.
+// The port of each node at which monitoring looks for a kubelet. What answers is loaded with the
+// first connection.
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import type { HttpsEdge } from '../apiserver/https-edge.ts';
-import type { KubeletServerOptions } from '../apiserver/kubelet/kubelet-server.ts';
-import { errorMessage } from '../base/errors.ts';
-import { KUBELET_PORT } from '../base/node-connection.ts';
-import type { Runnable } from '../base/runnable.ts';
+import type { HttpsEdge } from '../https-edge.ts';
+import type { KubeletServerOptions } from './kubelet-server.ts';
+import { errorMessage } from '../../base/errors.ts';
+import { KUBELET_PORT } from '../../base/node-connection.ts';
+import type { Runnable } from '../../base/runnable.ts';
 
 export interface KubeletPortsOptions extends Omit<KubeletServerOptions, 'node'> {
   /** False while a node is cut off or has no power. */
@@ -60,7 +60,7 @@ export class KubeletPorts implements Runnable {
     if (!this.#options.isConnected(node.name)) return void socket.resetAndDestroy();
     const server =
       this.#servers.get(node.name) ??
-      import('../apiserver/kubelet/kubelet-server.ts').then(({ createKubeletServer }) =>
+      import('./kubelet-server.ts').then(({ createKubeletServer }) =>
         createKubeletServer({ ...this.#options, node }),
       );
     this.#servers.set(node.name, server);
