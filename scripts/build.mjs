@@ -80,7 +80,11 @@ const common = {
 
 await build({
   ...common,
-  entryPoints: { index: 'src/index.ts', testing: 'src/testing.ts' },
+  entryPoints: {
+    index: 'src/index.ts',
+    testing: 'src/testing.ts',
+    program: 'src/cmd/operator/operator-program.ts',
+  },
   splitting: true,
   format: 'esm',
   banner: requireBanner,

@@ -6,7 +6,6 @@ export { operatorManifests, type ManifestOptions } from './operator/operator-man
 export { controllerFor, watching, type ControllerForOptions } from './operator/controller-for.ts';
 export type { OperatorContext, ReconcileContext } from './operator/reconcile-context.ts';
 export { webhookFor, type Webhook, type WebhookOptions } from './operator/webhooks/webhook-for.ts';
-export { runOperator } from './cmd/operator/run-operator.ts';
 export { writeProgramImage, type ProgramImage } from './host/image/program-image.ts';
 export { keptData, type KeptData, type KeptDataOptions } from './operator/kept-data.ts';
 export { keepSnapshots, snapshotsField, type SnapshotOptions } from './operator/keep-snapshots.ts';

@@ -44,6 +44,7 @@ const entryPoints = [
   'src/index.ts',
   'src/storage/testing/random-writer.ts',
   'src/testing.ts',
+  'src/cmd/operator/operator-program.ts',
   'src/ui/page/main.tsx',
   'test/cassandra/stand-in.mjs',
   'test/cassandra/vitest.config.ts',

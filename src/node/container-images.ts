@@ -98,11 +98,8 @@ export function createContainerImages(options: ContainerImagesOptions): Containe
 
     root(pod, container) {
       const pull = pulls.get(keyOf(pod, container));
-      return rootOf(
-        { ...options, noImages },
-        { pod, container, pull },
-        choose(pod, container, pull),
-      );
+      const chosen = choose(pod, container, pull);
+      return rootOf({ ...options, noImages }, { pod, container, pull }, chosen);
     },
 
     rootWithout(container) {

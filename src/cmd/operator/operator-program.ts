@@ -1,4 +1,4 @@
-// The command line that every operator has.
+// The command line that every operator has: `ordinalset/program`.
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import { applyManifests } from '../../host/cluster/apply-manifests.ts';
@@ -15,7 +15,11 @@ import { writeNewFolder } from './new-folder.ts';
 import { operatorChart } from './operator-chart.ts';
 import { projectFiles } from './project-files.ts';
 
-export async function operatorProgram(operator: OperatorDefinition): Promise<never> {
+/**
+ * All that the main file of an operator does: the commands `run`, `manifests`, `chart` and `image`.
+ * Ends the process.
+ */
+export async function runOperator(operator: OperatorDefinition): Promise<never> {
   const program = new Command(operator.name)
     .addCommand(runCommand(operator), { isDefault: true })
     .addCommand(manifestsCommand(operator))

@@ -65,7 +65,7 @@ function leftMs({ endingForMs }: Snapshot, pod: Pod): number {
   return Math.max(graceMs + LOST_MS - (endingForMs?.get(uidOf(pod)) ?? 0), 0);
 }
 
-/** When members that wait for one that ends, or for a leader, have to be looked at again; absent: none does. */
+/** When those who wait for one that ends, or for a leader, are looked at again; absent: never. */
 export function departureDueMs(snapshot: Snapshot, condemned: readonly Pod[]): number | undefined {
   if (!isDatabase(snapshot.set)) return undefined;
   const ending = condemned.length < 2 ? [] : condemned.map((pod) => leftMs(snapshot, pod));

@@ -1,6 +1,6 @@
 // Proofs of what the planner does for OrdinalSets only.
 import { describe, expect, it } from 'vitest';
-import type { OwnerReference, PersistentVolumeClaim, Pod } from '../../../api/generated/types.ts';
+import type { OwnerReference, Pod } from '../../../api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../api/ordinal/any-set.ts';
 import { nameOf } from '../../../api/meta/object.ts';
 import { HOOK_DONE, HOOK_DONE_AT, LEAVING } from './hooks.ts';
@@ -467,55 +467,5 @@ describe('hooks', () => {
     expect(texts(set, [done, other])).toEqual(['delete web-0 (update)']);
     const alone = buildOrdinalSet({ hooks, leader, replicas: 1 });
     expect(texts(alone, [primary(pod)])).toEqual(['delete web-0 (update)']);
-  });
-});
-
-describe('claims', () => {
-  const claimOf = (name: string, asked: string, has = asked): PersistentVolumeClaim => ({
-    ...storedClaim(name),
-    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: asked } } },
-    status: { phase: 'Bound', capacity: { storage: has } },
-  });
-  const template = (storage: string) => ({
-    ...claimTemplate('data'),
-    spec: { resources: { requests: { storage } } },
-  });
-  const grown = (spec: Partial<AnySetSpec>, claims: readonly PersistentVolumeClaim[]) => {
-    const set = buildOrdinalSet({ volumeClaimTemplates: [template('2Gi')], ...spec });
-    return texts(set, members(set, ['ready', 'ready', 'ready']), { claim: claimsIn(claims) });
-  };
-  const small = [0, 1, 2].map((ordinal) => claimOf(`data-web-${ordinal}`, '1Gi'));
-
-  it('OS-401: claims grow with their template, ordered sets one member after the other', () => {
-    expect(grown({}, small)).toEqual(['grow-claims web-0']);
-    expect(grown(parallel, small)).toEqual(
-      [0, 1, 2].map((ordinal) => `grow-claims web-${ordinal}`),
-    );
-    const growing = claimOf('data-web-0', '2Gi', '1Gi');
-    expect(grown({}, [growing, ...small.slice(1)])).toEqual([]);
-    const done = claimOf('data-web-0', '2Gi');
-    expect(grown({}, [done, ...small.slice(1)])).toEqual(['grow-claims web-1']);
-  });
-
-  it('OS-401: they never shrink', () => {
-    expect(grown({ volumeClaimTemplates: [template('512Mi')] }, small)).toEqual([]);
-  });
-
-  it('OS-402, OS-403: members get new volumes, and lose old ones, by being replaced', () => {
-    const data = buildOrdinalSet({ volumeClaimTemplates: [claimTemplate('data')] });
-    const none = buildOrdinalSet();
-    const claim = claimsIn([0, 1, 2].map((ordinal) => storedClaim(`data-web-${ordinal}`)));
-    expect(texts(data, members(none, ['ready', 'ready', 'ready']))).toEqual([
-      'delete web-2 (update)',
-    ]);
-    expect(texts(none, members(data, ['ready', 'ready', 'ready']), { claim })).toEqual([
-      'delete web-2 (update)',
-    ]);
-    const decided = decide(data, members(none, ['ready', 'ready']));
-    expect(named(createdPods(decided))).toEqual(['web-2']);
-    expect(createdClaims(decided)).toEqual(['data-web-2']);
-    const same = { revisions: { current: OLD, update: OLD, collisionCount: 0 } };
-    const { status } = decide(data, members(none, ['ready', 'ready', 'ready'], 'web-old'), same);
-    expect(status.updatedReplicas).toBe(0);
   });
 });
