@@ -1,11 +1,15 @@
 // Proofs of what the planner does for the claims of OrdinalSets.
 import { describe, expect, it } from 'vitest';
 import type { PersistentVolumeClaim } from '../../../api/generated/types.ts';
+import { nameOf } from '../../../api/meta/object.ts';
 import type { AnySet, AnySetSpec } from '../../../api/ordinal/any-set.ts';
-import { buildSet } from './set-builder.ts';
+import { buildSet, OLD } from './set-builder.ts';
 import {
   claimsIn,
   claimTemplate,
+  createdClaims,
+  createdPods,
+  decide,
   members,
   parallel,
   storedClaim,
@@ -60,7 +64,7 @@ describe('claims', () => {
       'delete web-2 (update)',
     ]);
     const decided = decide(data, members(none, ['ready', 'ready']));
-    expect(named(createdPods(decided))).toEqual(['web-2']);
+    expect(createdPods(decided).map(nameOf)).toEqual(['web-2']);
     expect(createdClaims(decided)).toEqual(['data-web-2']);
     const same = { revisions: { current: OLD, update: OLD, collisionCount: 0 } };
     const { status } = decide(data, members(none, ['ready', 'ready', 'ready'], 'web-old'), same);

@@ -10,7 +10,6 @@ import {
   claimOwners,
   claimsIn,
   claimTemplate,
-  createdClaims,
   createdPods,
   decide,
   members,
@@ -19,23 +18,13 @@ import {
   storedClaim,
   texts,
 } from './rules-test-kit.ts';
-import {
-  buildMember,
-  buildSet,
-  DEFAULT_OPTIONS,
-  NEW,
-  NOW_MS,
-  OLD,
-  waitTexts,
-} from './set-builder.ts';
+import { buildMember, buildSet, DEFAULT_OPTIONS, NEW, NOW_MS, waitTexts } from './set-builder.ts';
 
 const buildOrdinalSet = (spec: Partial<AnySetSpec> = {}): AnySet => {
   const set: AnySet = buildSet();
   const kind = { apiVersion: 'apps.ordinal.dev/v1alpha1', kind: 'OrdinalSet' };
   return { ...set, ...kind, spec: { ...(set.spec as AnySetSpec), ...spec } };
 };
-
-const named = (pods: readonly Pod[]) => pods.map(nameOf);
 
 describe('members', () => {
   const ordinalsOf = (spec: Partial<AnySetSpec>) => {
