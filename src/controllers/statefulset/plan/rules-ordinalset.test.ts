@@ -2,7 +2,6 @@
 import { describe, expect, it } from 'vitest';
 import type { OwnerReference, Pod } from '../../../api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../api/ordinal/any-set.ts';
-import { nameOf } from '../../../api/meta/object.ts';
 import { HOOK_DONE, HOOK_DONE_AT, LEAVING } from './hooks.ts';
 import { placesOf } from './places.ts';
 import {
