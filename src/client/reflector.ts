@@ -223,7 +223,9 @@ export class Reflector<T extends KubernetesObject> implements Runnable {
   #fallsBack(error: unknown, startVersion: string | undefined): boolean {
     const starting = startVersion === undefined && this.#version === undefined;
     if (!starting || !this.#streamsInitialEvents) return false;
-    if (!(error instanceof InitialEventsMissing) && !isRefusal(error)) return false;
+    const cannot =
+      error instanceof InitialEventsMissing || isRefusal(error) || lacksProgress(error);
+    if (!cannot) return false;
     this.#streamsInitialEvents = false;
     return true;
   }
@@ -247,6 +249,11 @@ export class Reflector<T extends KubernetesObject> implements Runnable {
       failure instanceof StatusError ? (failure.status.details?.retryAfterSeconds ?? 0) : 0;
     return Math.max(baseMs + random.integer(baseMs), askedSeconds * 1000);
   }
+}
+
+/** Kubernetes on an etcd that is too old for it takes such a watch, and ends it so. */
+function lacksProgress(error: unknown): boolean {
+  return error instanceof StatusError && error.message.includes('RequestWatchProgress');
 }
 
 /** 4xx other than those that say "later" or "list again": the server wants no such watch. */

@@ -165,6 +165,23 @@ test('API-511, API-512: falls back to list and watch, and remembers', async () =
   expect(seconds).toBeLessThan(600);
 });
 
+test('API-511: a server whose etcd is too old for initial events is listed', async () => {
+  await create('a');
+  const message = 'the required storage feature RequestWatchProgress is disabled';
+  const object = { kind: 'Status', code: 500, reason: 'InternalError', message };
+  const watch = async (request: TransportRequest, handler: WatchHandler) => {
+    if (!request.query?.['sendInitialEvents']) return api.transport.watch(request, handler);
+    setImmediate(() => handler.event({ type: 'ERROR', object }));
+    return { stop() {} };
+  };
+  const client = createClient({ ...api.transport, watch });
+  const tools = { client, clock, random: seededRandom(1), logger: silentLogger };
+  informer = new SharedInformer({ ...tools, resource: configMaps, selection: {} });
+  await informer.start();
+  await informer.synced();
+  expect(cached()).toEqual(['a']);
+});
+
 test('API-511: a server that ignores sendInitialEvents is found out', async () => {
   await create('a');
   const transport = {

@@ -49,7 +49,9 @@ export function createPodControl({
         const message = `Deleted pod: ${nameOf(pod)}`;
         recorder.event(owner, 'Normal', { reason: 'SuccessfulDelete', message });
       } catch (error) {
-        if (isNotFound(error) || isConflict(error)) return;
+        // Gone, or another one of its name by now. After other conflicts it is still there.
+        const isAnother = isConflict(error) && errorMessage(error).includes('Precondition failed');
+        if (isNotFound(error) || isAnother) return;
         const message = `Error deleting: ${errorMessage(error)}`;
         recorder.event(owner, 'Warning', { reason: 'FailedDelete', message });
         throw new Error(`unable to delete pods: ${errorMessage(error)}`, { cause: error });

@@ -40,7 +40,7 @@ export class Database {
   #acknowledged = 0;
   /** Users have put all members to rest at some time: the last of them may have the last writes. */
   wasStopped = false;
-  /** Users have scaled it away while it had no pod, and it alone had all writes. */
+  /** Users have scaled it away while its pod was gone or going, and it alone had all writes. */
   abandoned: number | undefined;
   /** Ordinals that the set asks for. */
   #wanted: readonly number[] = [];
@@ -82,7 +82,9 @@ export class Database {
     const ordinals = whole
       .flatMap((volume) => this.#claimOf(volume) ?? [])
       .map((claim) => ordinalOf(nameOf(claim)));
-    const there = [...this.#cluster.history.objects(pods).values()].map(nameOf);
+    const there = [...this.#cluster.history.objects(pods).values()]
+      .filter((pod) => !isTerminating(pod))
+      .map(nameOf);
     const isAway = (ordinal: number) =>
       !this.#wanted.includes(ordinal) && !there.includes(`${nameOf(set)}-${ordinal}`);
     if (before.some((one) => ordinals.includes(one)) && ordinals.every(isAway)) {

@@ -1,6 +1,7 @@
 // What pods and volumes have used in the last minutes, asked of the nodes: no Prometheus is needed.
 import { keyOf, nameOf } from '../../api/meta/object.ts';
 import { parseQuantity, quantityToNumber } from '../../api/meta/quantity.ts';
+import { isNotFound } from '../../api/meta/status-error.ts';
 import { podMetrics } from '../../api/metrics/metrics-resources.ts';
 import { sleep, type Clock } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';
@@ -86,7 +87,8 @@ export class UsageHistory implements Usage {
       if (!isTold) await this.#askMetrics(note);
       this.missing = undefined;
     } catch (error) {
-      this.missing = `No node tells its figures, nor does the metrics API: ${errorMessage(error)}`;
+      const why = isNotFound(error) ? 'install metrics-server' : errorMessage(error);
+      this.missing = `No node tells its figures, nor does the metrics API: ${why}`;
     }
   }
 

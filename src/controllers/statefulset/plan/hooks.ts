@@ -38,7 +38,9 @@ type Why = 'condemned' | 'update';
 /** The deletion of a pod, or the hook that has to come before it. */
 export function endPod(snapshot: Snapshot, pod: Pod, why: Why): Action {
   const calls = callsBefore(snapshot, pod, why);
-  const done = calls.findLastIndex((call) => isDone(snapshot, pod, call));
+  // In a leader even `leave` counts for no longer than the hand-over before it.
+  const expires = calls.some(({ mark }) => mark.startsWith(HAND_OVER));
+  const done = calls.findLastIndex(({ mark }) => isDone(snapshot, pod, { mark, expires }));
   const call = calls[done + 1];
   return call
     ? { type: 'run-hook', pod, call }
@@ -67,10 +69,14 @@ function callsBefore({ set }: Snapshot, pod: Pod, why: Why): HookCall[] {
   return calls;
 }
 
-function isDone({ nowMs }: Snapshot, { metadata }: Pod, { mark }: HookCall): boolean {
+function isDone(
+  { nowMs }: Snapshot,
+  { metadata }: Pod,
+  { mark, expires }: { mark: string; expires: boolean },
+): boolean {
   if (metadata.annotations?.[HOOK_DONE] !== mark) return false;
   const doneMs = parseTime(metadata.annotations[HOOK_DONE_AT]);
-  if (!mark.startsWith(HAND_OVER) || doneMs === undefined) return true;
+  if (!expires || doneMs === undefined) return true;
   return nowMs - doneMs < HANDED_OVER_MS && !liesAhead(doneMs, nowMs);
 }
 

@@ -423,6 +423,11 @@ describe('hooks', () => {
         marked(second, { [HOOK_DONE]: 'hand-over 1', [HOOK_DONE_AT]: doneAt(ms) });
       expect(texts(set, [first, done(NOW_MS - 1000)])).toEqual(['hook leave in web-1']);
       expect(texts(set, [first, done(NOW_MS - 90_000)])).toEqual(['hook hand-over 1 in web-1']);
+      const left = marked(second, {
+        [HOOK_DONE]: 'leave',
+        [HOOK_DONE_AT]: doneAt(NOW_MS - 90_000),
+      });
+      expect(texts(set, [first, left])).toEqual(['hook hand-over 1 in web-1']);
       const beforeClockWasPutBack = done(NOW_MS + 3_600_000);
       expect(texts(set, [first, beforeClockWasPutBack])).toEqual(['hook hand-over 1 in web-1']);
     });
