@@ -197,7 +197,13 @@ function chooseNow(
     hasRun: isMissing && service?.hasRun(image) === true,
     pull: failure instanceof ImageFailure ? failure.kind : failure,
   });
-  return { choice, failure, found };
+  return { choice, failure: lacksProgram ? withoutStandIn(failure) : failure, found };
+}
+
+function withoutStandIn(failure: unknown): unknown {
+  if (!(failure instanceof ImageFailure)) return failure;
+  const text = "This machine can't stand in for it: the container's program is not found there";
+  return new ImageFailure(failure.kind, `${failure.message.replace(/\.$/, '')}. ${text}.`);
 }
 
 /** What is here; the failure for what can't be a name. */

@@ -199,12 +199,12 @@ describe.skipIf(refusal)('real Cassandra', () => {
     };
     await until('all nodes have the tables', agrees, { seconds: 300 });
     await exec('writer', ['touch', '/tmp/acknowledged']);
-    await cql([
-      ...singles.map(
+    await cql(
+      singles.map(
         (key) =>
           `INSERT INTO single.rows (id, ballast) VALUES ('${key}', 0x${randomBytes(isShort ? 1 : 100_000).toString('hex')})`,
       ),
-    ]);
+    );
     await expectRows(singles, 'single.rows');
     const known = await writer('run', 'shop', { username: 'cassandra', password: 'cassandra' });
     await expect(exec('writer', known, 'LIST ROLES')).rejects.toThrow(

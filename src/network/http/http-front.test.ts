@@ -32,8 +32,7 @@ import { machineSockets } from '../door-sockets.ts';
 import { createHttpFront } from './http-front.ts';
 
 const ca = makeAuthority(0, 'test');
-const issue = (names: readonly string[]) =>
-  issueServer(ca, { names, nowMs: 0, subject: 'ours' });
+const issue = (names: readonly string[]) => issueServer(ca, { names, nowMs: 0, subject: 'ours' });
 
 /** Ours have elliptic keys. */
 function withRsaKey(name: string) {

@@ -192,7 +192,7 @@ export function execTests(context: RuntimeTestContext): void {
     const input = { stdin: true, stdinOnce: true };
     const { status } = await runToEnd(runtime, pod, shellContainer(harness.dir, 'exit 7', input));
     expect(status.exitCode).toBe(7);
-    const fifo = join(harness.stateDir, 'c', status.id, 'in');
+    const fifo = join(runtime.ownFiles(status.id), 'in');
     const open = () => openSync(fifo, constants.O_WRONLY | constants.O_NONBLOCK);
     await waitFor('the end of its reader', () => {
       try {
@@ -212,7 +212,7 @@ export function execTests(context: RuntimeTestContext): void {
     expect(stdout.trim()).toBe('terminal');
     expect(status.exitCode).toBe(6);
     const lines = () => readdirSync('/proc').map((name) => readText(`/proc/${name}/cmdline`));
-    const isOver = () => !lines().some((line) => line.includes(`/c/${status.id}/`));
+    const isOver = () => !lines().some((line) => line.includes(`${runtime.ownFiles(status.id)}/`));
     await waitFor('the end of all that served it', isOver);
   });
 

@@ -139,7 +139,11 @@ function addPrivateDirectories(draft: Draft): void {
   for (const path of options.hiddenPaths) {
     const target = draft.view.resolve(path);
     if (!draft.view.stat(target)?.isDirectory()) continue;
-    addEmptyDirectory(draft, unseenMount(draft, target) ?? target, 0o755);
+    addEmptyDirectory(
+      draft,
+      unseenMount(draft, target) ?? closedAbove(draft, target) ?? target,
+      0o755,
+    );
   }
 }
 
@@ -150,6 +154,14 @@ function unseenMount({ options }: Draft, path: string): string | undefined {
   const [outermost] = mounts.filter((one) => one !== '/' && isWithin(path, one)).toSorted();
   const isShown = outermost && PROGRAM_DIRECTORIES.some((top) => isWithin(outermost, top));
   return isShown ? undefined : outermost;
+}
+
+/** Root's containers see the machine as others do, and nothing is mounted where they can't go. */
+function closedAbove({ options }: Draft, path: string): string | undefined {
+  if (options.rootless || options.level !== 'overlay') return undefined;
+  const names = path.split('/').slice(1, -1);
+  const above = names.map((_, index) => `/${names.slice(0, index + 1).join('/')}`);
+  return above.find((one) => (statSync(one).mode & 0o001) === 0);
 }
 
 function addEmptyDirectory(draft: Draft, path: string, mode: number): void {
