@@ -8,6 +8,9 @@ const CHANGE_THEIR_PROCESS = [
   'src/node/image/store/unpack-rootless.test.ts',
 ];
 
+/** It fakes the timer of the one system clock, which must not run already for another file. */
+const OWN_PROCESS = [...CHANGE_THEIR_PROCESS, 'src/base/clock.test.ts'];
+
 export default defineConfig({
   // A type is called JSON, which an export of that name would hide.
   json: { namedExports: false },
@@ -36,7 +39,7 @@ export default defineConfig({
           isolate: false,
         },
       },
-      { extends: true, test: { name: 'own process', include: CHANGE_THEIR_PROCESS } },
+      { extends: true, test: { name: 'own process', include: OWN_PROCESS } },
     ],
   },
 });
