@@ -30,11 +30,7 @@ export default defineConfig({
           name: 'all',
           include: ['src/**/*.test.ts', 'test/**/*.test.ts', 'operators/**/*.test.ts'],
           // Those need a JDK or a mongod, and have commands of their own.
-          exclude: [
-            ...CHANGE_THEIR_PROCESS,
-            'test/cassandra/real.test.ts',
-            'test/mongodb/real.test.ts',
-          ],
+          exclude: [...OWN_PROCESS, 'test/cassandra/real.test.ts', 'test/mongodb/real.test.ts'],
           // Files share what their worker has loaded: loading took longer than most tests do.
           isolate: false,
         },
