@@ -2,9 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import type { PersistentVolumeClaim } from '../../../api/generated/types.ts';
 import { nameOf } from '../../../api/meta/object.ts';
-import type { AnySet, AnySetSpec } from '../../../api/ordinal/any-set.ts';
-import { buildSet, OLD } from './set-builder.ts';
+import type { AnySetSpec } from '../../../api/ordinal/any-set.ts';
+import { OLD } from './set-builder.ts';
 import {
+  buildOrdinalSet,
   claimsIn,
   claimTemplate,
   createdClaims,
@@ -15,12 +16,6 @@ import {
   storedClaim,
   texts,
 } from './rules-test-kit.ts';
-
-const buildOrdinalSet = (spec: Partial<AnySetSpec> = {}): AnySet => {
-  const set: AnySet = buildSet();
-  const kind = { apiVersion: 'apps.ordinal.dev/v1alpha1', kind: 'OrdinalSet' };
-  return { ...set, ...kind, spec: { ...(set.spec as AnySetSpec), ...spec } };
-};
 
 describe('claims', () => {
   const claimOf = (name: string, asked: string, has = asked): PersistentVolumeClaim => ({

@@ -7,6 +7,7 @@ import { placesOf } from './places.ts';
 import {
   actionsOf,
   claimOwners,
+  buildOrdinalSet,
   claimsIn,
   claimTemplate,
   createdPods,
@@ -17,13 +18,7 @@ import {
   storedClaim,
   texts,
 } from './rules-test-kit.ts';
-import { buildMember, buildSet, DEFAULT_OPTIONS, NEW, NOW_MS, waitTexts } from './set-builder.ts';
-
-const buildOrdinalSet = (spec: Partial<AnySetSpec> = {}): AnySet => {
-  const set: AnySet = buildSet();
-  const kind = { apiVersion: 'apps.ordinal.dev/v1alpha1', kind: 'OrdinalSet' };
-  return { ...set, ...kind, spec: { ...(set.spec as AnySetSpec), ...spec } };
-};
+import { buildMember, DEFAULT_OPTIONS, NEW, NOW_MS, waitTexts } from './set-builder.ts';
 
 describe('members', () => {
   const ordinalsOf = (spec: Partial<AnySetSpec>) => {

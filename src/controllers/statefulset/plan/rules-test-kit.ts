@@ -6,6 +6,7 @@ import type {
   StatefulSet,
 } from '../../../api/generated/types.ts';
 import { deepFreeze, nameOf } from '../../../api/meta/object.ts';
+import type { AnySet, AnySetSpec } from '../../../api/ordinal/any-set.ts';
 import { setReference } from './identity.ts';
 import { plan } from './plan.ts';
 import {
@@ -130,3 +131,9 @@ export const ownerPod = (name: string, uid: string): OwnerReference => ({
   controller: true,
   blockOwnerDeletion: true,
 });
+
+export const buildOrdinalSet = (spec: Partial<AnySetSpec> = {}): AnySet => {
+  const set: AnySet = buildSet();
+  const kind = { apiVersion: 'apps.ordinal.dev/v1alpha1', kind: 'OrdinalSet' };
+  return { ...set, ...kind, spec: { ...(set.spec as AnySetSpec), ...spec } };
+};
