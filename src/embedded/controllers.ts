@@ -66,6 +66,7 @@ import { OrdinalError } from '../base/errors.ts';
 import { inSequence, type Runnable } from '../base/runnable.ts';
 import type { ControllerContext, RemoteTypes } from '../client/controller-context.ts';
 import { HOST_IMAGE } from '../node/plan/choose-root.ts';
+import type { LinkedClusters } from '../client/linked-clusters.ts';
 import { loadWhenNeeded, type Need } from '../client/load-when-needed.ts';
 
 export interface ControllerSettings extends Pick<RuleContext, 'featureGates' | 'emulatedVersion'> {
@@ -88,6 +89,8 @@ export interface ControllerSettings extends Pick<RuleContext, 'featureGates' | '
   readonly guard?: GuardProgram | undefined;
   readonly servedTypes: ServedTypes;
   readonly remoteTypes: RemoteTypes;
+  /** Absent: no other cluster is reached. */
+  readonly links?: LinkedClusters;
 }
 
 type Factory = (context: ControllerContext, settings: ControllerSettings) => Runnable;

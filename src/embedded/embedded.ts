@@ -67,6 +67,7 @@ import { createDefaultObjects, definitionsFor, OUR_AGENT, updateDefinition } fro
 import { createWaysIn, type HttpSettings } from './http-routing.ts';
 import { measureOnNodes, runThroughNodes } from './hooks.ts';
 import { layOutNodes } from './lay-out-nodes.ts';
+import { createLinks } from './links.ts';
 import { createDns, createPolicies, createTraffic } from './network.ts';
 import { breakMachines, createMachines, type Machine, type MachineSettings } from './machines.ts';
 import { labelControlPlane, settleNodes } from './nodes.ts';
@@ -434,8 +435,10 @@ function createComponents(
   const availability = createAvailabilityController(context, {
     checkDiscovery: (name) => aggregation.discovery.check(name),
   });
+  const links = createLinks(options, context);
   const controllers = createControllers(options.controllers, context, {
     ...options,
+    links,
     snapshotBackend: options.snapshotBackend,
     runInPod: runThroughNodes(connections),
     measureVolumes: measureOnNodes(connections),
@@ -456,5 +459,5 @@ function createComponents(
       loadExpressions: loadEngines,
     },
   });
-  return { informers, controllers: [aggregation, availability, ...controllers] };
+  return { informers, controllers: [aggregation, availability, links, ...controllers] };
 }

@@ -1,6 +1,8 @@
 // The transport over a connection: any Kubernetes API server, ours or not. undici is loaded with
 // the first request, so that in-process users never pay for it.
-import type { Dispatcher } from 'undici';
+import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import type { buildConnector, Dispatcher } from 'undici';
 import { jsonText, parseExact } from '../../api/meta/exact-json.ts';
 import type { Json, JsonObject } from '../../api/meta/object.ts';
 import { isJsonObject } from '../../api/meta/object.ts';
@@ -44,6 +46,8 @@ export interface HttpConnection {
   readonly insecureSkipTlsVerify?: boolean;
   /** Name to expect in the server's certificate, if not that of the URL. */
   readonly tlsServerName?: string;
+  /** Opens a connection to a server that is not reached directly; TLS is spoken over it. */
+  readonly dial?: () => Promise<Duplex>;
 }
 
 export interface HttpTransportOptions extends HttpConnection {
@@ -172,7 +176,11 @@ async function createAgent(options: HttpTransportOptions): Promise<Dispatcher> {
     ...(key === undefined ? {} : { key }),
     ...(tlsServerName === undefined ? {} : { servername: tlsServerName }),
   };
-  const { server, proxyUrl, environment = {} } = options;
+  const { server, proxyUrl, dial, environment = {} } = options;
+  if (dial) {
+    const { Agent, buildConnector } = await import('undici');
+    return new Agent({ connect: connectorOver(dial, buildConnector(connect)) });
+  }
   const proxy = proxyUrl === undefined ? proxyFor(new URL(server), environment) : new URL(proxyUrl);
   if (proxy) {
     const { createProxyAgent } = await import('./proxy-agent.ts');
@@ -186,6 +194,21 @@ async function createAgent(options: HttpTransportOptions): Promise<Dispatcher> {
   } catch (error) {
     throw connectionError(server, error);
   }
+}
+
+function connectorOver(
+  dial: () => Promise<Duplex>,
+  secure: buildConnector.connector,
+): buildConnector.connector {
+  return (target, done) => {
+    dial()
+      .then((stream) => {
+        const httpSocket = stream as Socket;
+        if (target.protocol === 'https:') secure({ ...target, httpSocket }, done);
+        else done(null, httpSocket);
+      })
+      .catch((error: unknown) => done(error as Error, null));
+  };
 }
 
 async function headersOf(

@@ -1,0 +1,81 @@
+// A link between two clusters, as each of them keeps it: a Secret in `kube-system` that says how
+// the other one is called and reached.
+import { may, type Right } from '../custom/rights.ts';
+import type { Secret } from '../generated/types.ts';
+import { fnv32 } from '../meta/fnv.ts';
+import { namespaces } from '../resources.ts';
+
+export const LINK_NAMESPACE = 'kube-system';
+/** On all that belongs to a link; its value is the id of the other cluster. */
+export const LINK_LABEL = 'ordinal.dev/link';
+
+/** What a cluster may do in one that it is linked to. */
+export const LINK_RIGHTS: readonly Right[] = [may(namespaces, 'get')];
+
+export interface Link {
+  /** Of the other cluster: its context, as the user typed it. */
+  readonly name: string;
+  /** What the other cluster calls this one. */
+  readonly ownName: string;
+  readonly api: LinkedApi;
+}
+
+/** The API of the other cluster, and the account that was made there for this one. */
+export interface LinkedApi {
+  readonly server: string;
+  readonly token: string;
+  /** PEM. Absent: the authorities that Node.js trusts. */
+  readonly ca?: string;
+  readonly tlsServerName?: string;
+}
+
+const ID_LENGTH_MAX = 40;
+const HASH_LENGTH = 8;
+
+/** A label of DNS for a cluster: its name, if that is one. Contexts may be any text. */
+export function clusterIdOf(name: string): string {
+  if (name.length <= ID_LENGTH_MAX && /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(name)) return name;
+  const words = name.toLowerCase().replaceAll(/[^a-z0-9]+/g, '-');
+  const end = words.slice(-(ID_LENGTH_MAX - HASH_LENGTH - 1));
+  const hash = fnv32(name).toString(16).padStart(HASH_LENGTH, '0');
+  return [...end.split('-').filter((word) => word !== ''), hash].join('-');
+}
+
+/** Of the Secret, and of the account and roles that a cluster has for the one of this name. */
+export const linkObjectName = (name: string): string => `ordinal-link-${clusterIdOf(name)}`;
+
+export function linkSecret({ name, ownName, api }: Link): Secret {
+  const texts = {
+    name,
+    'own-name': ownName,
+    server: api.server,
+    token: api.token,
+    'ca.crt': api.ca,
+    'tls-server-name': api.tlsServerName,
+  };
+  const data = Object.entries(texts).flatMap(([key, text]) =>
+    text === undefined ? [] : [[key, Buffer.from(text).toString('base64')] as const],
+  );
+  return {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: {
+      name: linkObjectName(name),
+      namespace: LINK_NAMESPACE,
+      labels: { [LINK_LABEL]: clusterIdOf(name) },
+    },
+    type: LINK_LABEL,
+    data: Object.fromEntries(data),
+  };
+}
+
+/** Undefined: it is no link, or not a whole one. */
+export function readLink({ metadata, data = {} }: Secret): Link | undefined {
+  const text = (key: string) => Buffer.from(data[key] ?? '', 'base64').toString() || undefined;
+  const [name, ownName, server, token] = ['name', 'own-name', 'server', 'token'].map(text);
+  if (!name || !ownName || !server || !token || !URL.canParse(server)) return undefined;
+  if (metadata.name !== linkObjectName(name)) return undefined;
+  const [ca, tlsServerName] = [text('ca.crt'), text('tls-server-name')];
+  const api = { server, token, ...(ca && { ca }), ...(tlsServerName && { tlsServerName }) };
+  return { name, ownName, api };
+}

@@ -1,0 +1,110 @@
+// Clients for the clusters that this one is linked to (`ordinal link`), by their names. Each Secret
+// is followed by itself, from the first question for it: nobody needs the right to see the others.
+import { jsonEqual } from '../api/meta/json-equal.ts';
+import { LINK_NAMESPACE, linkObjectName, readLink } from '../api/multicluster/link-secret.ts';
+import type { Link } from '../api/multicluster/link-secret.ts';
+import { secrets } from '../api/resources.ts';
+import { OrdinalError } from '../base/errors.ts';
+import type { Runnable } from '../base/runnable.ts';
+import type { Client } from './client.ts';
+import {
+  createHttpTransport,
+  type HttpConnection,
+  type HttpTransportOptions,
+} from './connection/http-transport.ts';
+import { createClient } from './create-client.ts';
+import type { InformerFactory } from './informer.ts';
+import type { Transport } from './transport.ts';
+
+/** Connects with the first request. */
+export type ConnectLink = (link: Link) => Transport;
+
+export interface LinkedCluster {
+  readonly name: string;
+  /** What that cluster calls this one. */
+  readonly ownName: string;
+  /**
+   * The same one for a name, whatever becomes of its link: informers over it go on with new
+   * credentials. While there is no link it throws OrdinalError `ORD_CONNECTION`.
+   */
+  readonly client: Client;
+}
+
+export interface LinkedClusters {
+  /** Undefined: there is no such link, or it is not known yet; subscribers hear when it comes. */
+  get(name: string): LinkedCluster | undefined;
+  /** Tells when a link that was asked for comes, changes or goes. The result ends that. */
+  subscribe(listener: (name: string) => void): () => void;
+}
+
+interface Followed {
+  readonly client: Client;
+  open?: { readonly link: Link; readonly transport: Transport } | undefined;
+}
+
+/** `stop()` closes the connections; the informers are the caller's. */
+export function followLinks(
+  informers: InformerFactory,
+  connect: ConnectLink,
+): LinkedClusters & Runnable {
+  const followed = new Map<string, Followed>();
+  const listeners = new Set<(name: string) => void>();
+  let isStopped = false;
+  const change = (name: string, one: Followed, link: Link | undefined) => {
+    if (isStopped || jsonEqual(one.open?.link, link)) return;
+    void one.open?.transport.close().catch(() => {});
+    one.open = link && { link, transport: connect(link) };
+    for (const listener of listeners) listener(name);
+  };
+  const follow = (name: string) => {
+    const one: Followed = { client: clientOver(name, () => one.open?.transport) };
+    followed.set(name, one);
+    const fieldSelector = `metadata.name=${linkObjectName(name)}`;
+    informers.informer(secrets, { namespace: LINK_NAMESPACE, fieldSelector }).addEventHandler({
+      add: (secret) => change(name, one, readLink(secret)),
+      update: (_previous, secret) => change(name, one, readLink(secret)),
+      delete: () => change(name, one, undefined),
+    });
+    return one;
+  };
+  return {
+    get(name) {
+      const { client, open } = followed.get(name) ?? follow(name);
+      return open && { name, ownName: open.link.ownName, client };
+    },
+    subscribe(listener) {
+      listeners.add(listener);
+      return () => void listeners.delete(listener);
+    },
+    start: () => Promise.resolve(),
+    async stop() {
+      isStopped = true;
+      const open = [...followed.values()].flatMap((one) => one.open ?? []);
+      for (const one of followed.values()) one.open = undefined;
+      await Promise.all(open.map(({ transport }) => transport.close()));
+    },
+  };
+}
+
+function clientOver(name: string, current: () => Transport | undefined): Client {
+  const transport = () => {
+    const open = current();
+    if (open) return open;
+    throw new OrdinalError('ORD_CONNECTION', `there is no link to the cluster "${name}"`);
+  };
+  return createClient({
+    request: async (request) => await transport().request(request),
+    watch: async (request, handler) => await transport().watch(request, handler),
+    close: () => Promise.resolve(),
+  });
+}
+
+/** Over HTTPS; `wayTo` says how a server is reached, where that is not directly. */
+export function connectByHttp(
+  tools: Pick<HttpTransportOptions, 'clock' | 'logger' | 'environment'>,
+  wayTo: (link: Link) => Pick<HttpConnection, 'dial' | 'tlsServerName'> = () => ({}),
+): ConnectLink {
+  const { clock, logger, environment = {} } = tools;
+  const own = { clock, logger, environment, userAgent: 'ordinal-link' };
+  return (link) => createHttpTransport({ ...own, ...link.api, ...wayTo(link) });
+}
