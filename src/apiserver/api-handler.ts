@@ -21,6 +21,7 @@ import { assert, present } from '../base/assert.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
+import { WEBHOOK_LINE_PATH } from '../base/webhook-line.ts';
 import type { Store } from '../storage/store.ts';
 import type { Aggregation } from './aggregation/aggregation.ts';
 import { askForObject } from './aggregation/ask-for-object.ts';
@@ -63,6 +64,7 @@ import type { PageExpiry } from './registry/expire-pages.ts';
 import { createServiceAllocator } from './registry/service-allocator.ts';
 import type { MoreAuthorities } from './identity/trust.ts';
 import { createWebhookClient } from './webhooks/webhook-client.ts';
+import { createWebhookLines, type WebhookLines } from './webhooks/webhook-lines.ts';
 import { warned } from './handlers/warned.ts';
 import { methodNotAllowed, parseRequestInfo, resourceNotServed } from './request-info.ts';
 import type { RequestInfo } from './request-info.ts';
@@ -126,6 +128,7 @@ export function createApiHandler(options: ApiHandlerOptions): ApiHandler {
   const { store, clock, random, logger, dialNode, tokenIssuer, aggregation } = options;
   const clusterIpRange = options.clusterIpRange ?? DEFAULT_CLUSTER_IP_RANGE;
   const customResources = options.customResources ?? createCustomResources(store);
+  const lines = createWebhookLines(clock, options.dialOutside);
   const context: HandlerContext = {
     store,
     customResources,
@@ -143,7 +146,7 @@ export function createApiHandler(options: ApiHandlerOptions): ApiHandler {
       store,
       clock,
       dialNode,
-      dialOutside: options.dialOutside,
+      dialOutside: lines.dial,
       moreAuthorities: options.moreAuthorities,
     }),
     reviewToken: options.reviewToken ?? (() => ({ error: 'invalid bearer token' })),
@@ -155,7 +158,7 @@ export function createApiHandler(options: ApiHandlerOptions): ApiHandler {
   };
   const resourceMetrics = options.nodesHaveMetrics === true;
   const handler: ApiHandler = (request) =>
-    handle(context, request, { resourceMetrics, customResources, settle, aggregation });
+    handle(context, request, { resourceMetrics, customResources, settle, aggregation, lines });
   const deleteAll = async (resource: ResourceDefinition, namespace: string) => {
     await handler(deleteRequest(resource, namespace));
   };
@@ -181,6 +184,7 @@ interface Serving {
   readonly resourceMetrics: boolean;
   readonly customResources: CustomResources;
   readonly settle: SettleDefinitions;
+  readonly lines: WebhookLines;
   readonly aggregation: Aggregation | undefined;
 }
 
@@ -191,7 +195,7 @@ async function handle(
 ): Promise<ApiResponse> {
   const { resourceMetrics, customResources } = serving;
   const info = request.info ?? parseRequestInfo(request);
-  assert(info !== undefined, `${request.path} is the path of a resource`);
+  if (!info) return acceptLine(context, request, serving.lines);
   authorize(context, request, info);
   const remote = serving.aggregation?.apis.find(info);
   if (remote && serving.aggregation) {
@@ -220,6 +224,18 @@ async function handle(
   );
   await afterWrite(target, serving);
   return response;
+}
+
+/** The one path of no resource that comes here. */
+function acceptLine(
+  { authorizer }: HandlerContext,
+  { path, user }: ApiRequest,
+  lines: WebhookLines,
+): ApiResponse {
+  assert(path.startsWith(WEBHOOK_LINE_PATH), `${path} is the path of a resource`);
+  // Not `get`, which readers are given on all paths.
+  requireAllowed(authorizer, user, { verb: 'post', path });
+  return { kind: 'line', offer: (line) => lines.offer(path.slice(WEBHOOK_LINE_PATH.length), line) };
 }
 
 /** Schemas are compiled for custom objects and when definitions are checked, not to show these. */

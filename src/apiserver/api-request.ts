@@ -121,6 +121,12 @@ export interface PortForwardResponse {
   dial(port: number): Promise<Duplex>;
 }
 
+/** An operator waits for a call of its webhooks. */
+export interface WebhookLineResponse {
+  readonly kind: 'line';
+  offer(line: Duplex): void;
+}
+
 export interface PlainResponse {
   readonly kind: 'plain';
   readonly code: number;
@@ -136,6 +142,7 @@ export type ApiResponse =
   | StreamResponse
   | ProcessResponse
   | PortForwardResponse
+  | WebhookLineResponse
   | PlainResponse;
 
 /** Handles one request of an authenticated user. Throws StatusError. */

@@ -3,6 +3,7 @@
 import { steadyMs, type Clock } from '../base/clock.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
+import { WEBHOOK_LINE_PATH } from '../base/webhook-line.ts';
 import { internalError, statusError, StatusError } from '../api/meta/status-error.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { builtinResources } from '../api/resources.ts';
@@ -285,6 +286,7 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
   return {
     fail,
     isUpgrade(exchange) {
+      if (exchange.path.startsWith(WEBHOOK_LINE_PATH)) return asksForWebSocket(exchange);
       if (!offersUpgrade(exchange)) return false;
       const info = infoOrNothing(exchange);
       return info !== undefined && remoteApi(aggregation, exchange, info) === undefined;

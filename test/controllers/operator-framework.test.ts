@@ -1,5 +1,14 @@
 // An operator as a value: its kind, its rights, its webhooks and its figures.
-import { afterAll, afterEach, beforeAll, describe, expect, expectTypeOf, test } from 'vitest';
+import {
+  afterAll,
+  afterEach,
+  beforeAll,
+  describe,
+  expect,
+  expectTypeOf,
+  onTestFinished,
+  test,
+} from 'vitest';
 import {
   configMaps,
   controllerFor,
@@ -24,6 +33,7 @@ import {
   type KubernetesObject,
   type ObjectOf,
   type OperatorDefinition,
+  type OperatorOptions,
 } from '../../src/index.ts';
 import { admit, startControlPlane, startOperator, waitFor } from '../../src/testing.ts';
 import type { ControlPlane, TrialOptions } from '../../src/testing.ts';
@@ -309,6 +319,36 @@ describe('webhooks', () => {
     await started.stop();
     expect((await plane.client.resource(validatingWebhookConfigurations).list()).items).toEqual([]);
     await remove();
+  });
+
+  const refusing = defineOperator({
+    name: 'refusing',
+    controllers: [],
+    webhooks: [webhookFor(configMaps, { matchLabels: { asks: 'yes' }, validate: () => 'no' })],
+  });
+  const metadata = { namespace: 'default', name: 'asks', labels: { asks: 'yes' } };
+  const ask = () =>
+    plane.client.resource(configMaps).create({ apiVersion: 'v1', kind: 'ConfigMap', metadata });
+  async function runWith(webhookServer: NonNullable<OperatorOptions['webhookServer']>) {
+    const { client } = plane;
+    const running = createOperator({ ...refusing, client, webhookServer, logLevel: 'silent' });
+    await running.start();
+    onTestFinished(() => running.stop());
+    const { items } = await client.resource(validatingWebhookConfigurations).list();
+    return items[0]?.webhooks?.[0]?.clientConfig.url;
+  }
+
+  test('are called over connections that the operator opens, many at once', async () => {
+    const url = await runWith({ over: plane.connection });
+    expect(url).toMatch(/^https:\/\/refusing\.line\.ordinal\.internal\//);
+    const calls = Array.from({ length: 12 }, () => expect(ask()).rejects.toThrow('request: no'));
+    await Promise.all(calls);
+  });
+
+  test('are on loopback for who is refused a line', async () => {
+    const { server, ca } = plane.connection;
+    expect(await runWith({ over: { server, ca: ca! } })).toMatch(/^https:\/\/127\.0\.0\.1:/);
+    await expect(ask()).rejects.toThrow('request: no');
   });
 
   test('convert between the versions of a kind', async () => {

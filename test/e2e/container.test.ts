@@ -2,8 +2,9 @@
 // the one before has ended: an image and a start take seconds each.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
+import { at } from '../source-files.ts';
 import { describeUnless } from './server.ts';
 import { BASE_IMAGE, noEngine, TestEngine } from './test-engine.ts';
 import { until } from './until.ts';
@@ -44,6 +45,13 @@ describeUnless(noEngine, 'a cluster in a container', () => {
   }, SLOW_MS);
   afterAll(() => engine.stop(), SLOW_MS);
 
+  /** Resolves when the server has started for the given time. */
+  async function killServer(starts: number): Promise<void> {
+    const pid = `podman exec ${container} node -p 'require("/var/lib/ordinal/cluster/server.json").pid'`;
+    await engine.sh(`podman exec ${container} sh -c "kill -9 $(${pid})"`);
+    await untilPrints('ordinal logs | grep -c "is ready"', `${starts}`);
+  }
+
   test('kubectl, run and backup work from outside', { timeout: SLOW_MS }, async () => {
     const up = `ordinal up --in podman --base-image ${BASE_IMAGE} --mount 'my project' --detach`;
     const ready = JSON.parse(await engine.sh(`${up} --output json`)) as { container: string };
@@ -83,15 +91,33 @@ describeUnless(noEngine, 'a cluster in a container', () => {
     expect(await engine.sh('ordinal image ls')).toContain('other:2');
   });
 
+  test('webhooks of an operator on the machine are called, also by the next server', async () => {
+    const [library, program] = ['index', 'program'].map((name) => at(`dist/${name}.js`));
+    const code = `import { configMaps, defineOperator, webhookFor } from ${JSON.stringify(library)};
+      import { runOperator } from ${JSON.stringify(program)};
+      const webhooks = [webhookFor(configMaps, { matchLabels: { a: 'b' }, validate: () => 'not here' })];
+      await runOperator(defineOperator({ name: 'laptop', controllers: [], webhooks }));`;
+    writeFileSync(join(engine.home, 'operator.mjs'), code);
+    const pid = await engine.sh('"$node" operator.mjs >operator.log 2>&1 & echo $!');
+    onTestFinished(async () => void (await engine.run(`kill ${pid}`)));
+    const map = {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: 'a', labels: { a: 'b' } },
+    };
+    const create = `echo '${JSON.stringify(map)}' | kubectl create --dry-run=server -f - 2>&1`;
+    await untilPrints(create, 'denied the request: not here');
+    await killServer(2);
+    await untilPrints(create, 'denied the request: not here');
+  });
+
   test('other options are refused while it runs', async () => {
     const { stderr } = await engine.run('ordinal up --nodes 2 --no-mount');
     expect(stderr).toMatch(/with --nodes 1, --mount '.*my project'.*\[ORD_RUNNING\]/);
   });
 
   test('pods run on when the server in it is killed', async () => {
-    const pid = `podman exec ${container} node -p 'require("/var/lib/ordinal/cluster/server.json").pid'`;
-    await engine.sh(`podman exec ${container} sh -c "kill -9 $(${pid})"`);
-    await untilPrints('ordinal logs | grep -c "is ready"', '2');
+    await killServer(3);
     const restarts =
       "kubectl get pod web-1 -o 'jsonpath={.status.containerStatuses[0].restartCount}'";
     expect(await engine.sh(restarts)).toBe('0');

@@ -19,7 +19,7 @@ const hasHelm = (await runCommand(['helm', 'version'], {})).code === 0;
 const engine = ['deployment/ordinal-controller', '-n', 'ordinal-system'];
 
 describeWithPods('ordinal install', () => {
-  const server = new TestServer('--controllers', '*,-ordinalset,-cassandra');
+  const server = new TestServer('--controllers', '*,-ordinalset,-cassandra,-mongodb');
   const folder = mkdtempSync(join(tmpdir(), 'ordinal-install-'));
   const archive = join(folder, 'image.tar');
   const chart = join(folder, 'chart');
@@ -73,31 +73,23 @@ describeWithPods('ordinal install', () => {
     await server.kubectl('delete', 'ordinalset', 'served');
   });
 
-  test('runs an operator from the same image', async () => {
-    const both = await ordinal([
-      'install',
-      '--image',
-      image,
-      '--with',
-      'cassandra',
-      '--replicas=1',
-    ]);
-    const own = objectsOf(both.stdout, 'manifests').filter(({ metadata }) =>
-      metadata.name?.startsWith('cassandra'),
+  test('runs the operators from the same image', async () => {
+    const options = ['--image', image, '--with', 'cassandra,mongodb', '--replicas=1'];
+    const own = objectsOf((await ordinal(['install', ...options])).stdout, 'manifests').filter(
+      ({ metadata }) => /^(cassandra|mongodb)/.test(metadata.name ?? ''),
     );
     const list = { apiVersion: 'v1', kind: 'List', items: own };
     await server.apply(list);
-    await server.kubectl(
-      'rollout',
-      'status',
-      'deployment/cassandra-operator',
-      '-n',
-      'ordinal-system',
-    );
+    for (const name of ['cassandra', 'mongodb']) {
+      const deployment = [`deployment/${name}-operator`, '-n', 'ordinal-system'];
+      await server.kubectl('rollout', 'status', ...deployment);
+    }
+    const shop = { apiVersion: 'databases.ordinal.dev/v1alpha1', metadata: { name: 'shop' } };
     const spec = { version: '5.0.9', storage: '1Gi', repairSchedule: 'weekly' };
-    const kind = { apiVersion: 'databases.ordinal.dev/v1alpha1', kind: 'Cassandra' };
-    await server.apply({ ...kind, metadata: { name: 'shop' }, spec });
+    await server.apply({ ...shop, kind: 'Cassandra', spec });
     await server.untilField('cassandra shop', '{..reason}', { is: 'InvalidSpec', seconds: 90 });
+    await server.apply({ ...shop, kind: 'MongoDB', spec: { members: 1, storage: '1Gi' } });
+    await server.untilField('ordinalset shop', '{.spec.replicas}', { is: '1', seconds: 90 });
     await server.run(['delete', '-f', '-'], { stdin: JSON.stringify(list) });
   });
 

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import manifest from '../../package.json' with { type: 'json' };
 import { objectsOf } from '../../src/client/manifest-objects.ts';
 import { at } from '../source-files.ts';
-import { runCommand } from './kubectl.ts';
+import { follow, runCommand } from './kubectl.ts';
 import { describeUnless, describeWithPods, ordinal, TestServer } from './server.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-operator-'));
@@ -68,7 +68,13 @@ describeUnless(hasHelm ? undefined : 'there is no helm', 'its chart', () => {
 
 describeWithPods('with pods', () => {
   const server = new TestServer();
+  beforeAll(() => server.start().then(() => {}));
   afterAll(() => server.dispose());
+  const sample = () => readFileSync(join(project, 'sample.yaml'), 'utf8').replace('3', '0');
+  const tryLatest = async () => {
+    const stdin = `${sample()}  image: a:latest\n`;
+    return (await server.run(['create', '--dry-run=server', '-f', '-'], { stdin })).stderr;
+  };
 
   test('it passes its own tests', async () => {
     const said = await run(
@@ -80,17 +86,28 @@ describeWithPods('with pods', () => {
     expect(said).toContain('# pass 3');
   });
 
+  test('it runs on a laptop, where the cluster calls the URL that it is given', async () => {
+    // An address of the loopback that nobody else uses.
+    const url = `https://127.0.94.43:${20_000 + (process.pid % 10_000)}`;
+    const argv = [process.execPath, join(project, 'dist/main.js'), '--webhook-url', url];
+    const running = follow(argv, { KUBECONFIG: server.ready.kubeconfig });
+    try {
+      await expect.poll(tryLatest, { timeout: 60_000 }).toContain('name a version of the image');
+      expect(await server.field('validatingwebhookconfigurations', '{..url}')).toContain(url);
+    } finally {
+      running.child.kill();
+      await running.ended;
+    }
+  });
+
   test('its image runs by its manifests, and renews its certificate', async () => {
-    await Promise.all([server.start(), main('image')]);
+    await main('image');
     await ordinal(['image', 'load', '--data-dir', server.dataDir, join(project, 'image.tar')]);
     await server.apply(await main('manifests', '--image', IMAGE, '-n', 'ops', '--replicas=1'));
     const deployment = ['deployment/message-proxy-operator', '-n', 'ops'];
     await server.kubectl('rollout', 'status', ...deployment, '--timeout=100s');
-    const sample = readFileSync(join(project, 'sample.yaml'), 'utf8').replace('3', '0');
-    const tryLatest = async () =>
-      (await server.run(['create', '-f', '-'], { stdin: `${sample}  image: a:latest\n` })).stderr;
     await expect.poll(tryLatest).toContain('denied the request: name a version of the image');
-    await server.apply(sample);
+    await server.apply(sample());
     await server.untilField('messageproxies first', '{.status.conditions[0].status}', {
       is: 'True',
     });
@@ -108,5 +125,22 @@ describeWithPods('with pods', () => {
     );
     await server.kubectl('delete', 'pods', '--all', '-n', 'ops');
     await expect.poll(tryLatest, { timeout: 60_000 }).toContain('name a version of the image');
+  });
+
+  describeUnless(hasHelm ? undefined : 'there is no helm', 'with helm', () => {
+    test('its chart is installed in their place', async () => {
+      await server.kubectl('delete', 'messageproxies', '--all');
+      const stdin = await main('manifests', '--image', IMAGE, '-n', 'ops');
+      await server.run(['delete', '-f', '-'], { stdin });
+      const cluster = [
+        '--kubeconfig',
+        server.ready.kubeconfig,
+        '-n',
+        'there',
+        '--create-namespace',
+      ];
+      await run('helm', 'install', 'a', 'chart', ...cluster, '--set', 'replicas=1', '--wait');
+      await expect.poll(tryLatest, { timeout: 60_000 }).toContain('name a version of the image');
+    });
   });
 });

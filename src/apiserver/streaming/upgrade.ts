@@ -13,6 +13,7 @@ import { acceptMessages } from './message-reply.ts';
 import { serveLog } from './serve-log.ts';
 import { servePortForward } from './serve-port-forward.ts';
 import { serveProcess } from './serve-process.ts';
+import { serveWebhookLine } from './serve-webhook-line.ts';
 
 /** What the server's `upgrade` event brings. */
 export interface UpgradeRequest {
@@ -37,6 +38,7 @@ async function serve(
   const response = await dispatcher.ask(connection.exchange);
   if (response.kind === 'process') return serveProcess(response, connection, context);
   if (response.kind === 'portforward') return servePortForward(response, connection, context);
+  if (response.kind === 'line') return serveWebhookLine(response, connection, context);
   if (response.kind === 'stream') return serveLog(response.stream, connection, context);
   // A pod that is on no node yet has no log.
   if (response.kind === 'plain') {

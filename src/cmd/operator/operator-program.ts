@@ -84,6 +84,7 @@ async function run(operator: OperatorDefinition, options: RunOptions): Promise<v
   // In the proportions of Kubernetes' own: 15, 10 and 2 seconds.
   const renewDeadlineMs = (leaseDurationMs * 2) / 3;
   const times = { leaseDurationMs, renewDeadlineMs, retryPeriodMs: renewDeadlineMs / 5 };
+  const fromHere = webhookUrl === undefined ? { over: connection } : { url: webhookUrl };
   const running = createOperator({
     ...operator,
     ...rest,
@@ -91,7 +92,7 @@ async function run(operator: OperatorDefinition, options: RunOptions): Promise<v
     connection,
     logger,
     ...(inCluster && { leaderElection: { namespace, ...times } }),
-    webhookServer: inCluster ? { namespace } : webhookUrl === undefined ? {} : { url: webhookUrl },
+    webhookServer: inCluster ? { namespace } : fromHere,
   });
   logger.info(`${operator.name} starts`, { server: connection.server });
   await running.run();

@@ -1,4 +1,5 @@
 // Serves an operator's webhooks, and keeps the cluster told where they are and whom to trust.
+import { setMaxListeners } from 'node:events';
 import { createServer, type Server } from 'node:https';
 import { jsonEqual } from '../../api/meta/json-equal.ts';
 import { ignoring, isConflict, isNotFound } from '../../api/meta/status-error.ts';
@@ -7,10 +8,14 @@ import { secrets } from '../../api/resources.ts';
 import type { Clock, Timer } from '../../base/clock.ts';
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import type { Runnable } from '../../base/runnable.ts';
+import { WEBHOOK_LINE_DOMAIN } from '../../base/webhook-line.ts';
 import type { Client } from '../../client/client.ts';
+import type { HttpConnection } from '../../client/connection/http-transport.ts';
+import { isLoopback } from '../../client/connection/loopback.ts';
 import type { OperatorDefinition } from '../define-operator.ts';
 import { close, listen } from '../listen.ts';
 import { certificatesIn, renew, secretData, type Certificates } from './certificates.ts';
+import { keepLines } from './keep-lines.ts';
 import { webhookHandler, type HandlerTools } from './webhook-handler.ts';
 import {
   conversionOf,
@@ -20,10 +25,12 @@ import {
 } from './webhook-objects.ts';
 
 export interface WebhookPlace {
-  /** `HOST:PORT` to listen on; default: the port of `url` everywhere, or a free one of loopback. */
+  /** `HOST:PORT` to listen on; default: the port of `url`, or a free one of loopback. */
   readonly address?: string;
   /** In development: how the API server reaches this machine, `https://192.168.1.5:9443`. */
   readonly url?: string;
+  /** In development: an API server of ours calls over this connection, wherever it runs. */
+  readonly over?: HttpConnection;
   /** In a cluster: the namespace of the Service and the Secret that its manifests have. */
   readonly namespace?: string;
   /** Who registers the webhooks; default: the operator's client. */
@@ -55,6 +62,7 @@ class WebhookServer {
   readonly #tools: Tools;
   readonly #client: Client;
   readonly #server: Server;
+  readonly #lines = new AbortController();
   #callee: Callee | undefined;
   #certificates: Certificates | undefined;
   #work: Promise<unknown> = Promise.resolve();
@@ -91,6 +99,7 @@ class WebhookServer {
     try {
       await this.#withdraw();
     } finally {
+      this.#lines.abort();
       await close(this.#server);
     }
   }
@@ -99,10 +108,7 @@ class WebhookServer {
     const { place, namespaces } = this.#tools;
     const { name } = this.#operator;
     const { namespace } = place;
-    const url = place.url === undefined ? undefined : httpsUrl(place.url);
-    const usual = url ? `:${url.port || 443}` : namespace ? `:${WEBHOOK_PORT}` : '127.0.0.1:0';
-    const port = await listen(this.#server, place.address ?? usual, 'webhooks');
-    const at = { url: url?.href.replace(/\/$/, '') ?? `https://127.0.0.1:${port}` };
+    const at = { url: (await this.#overLines()) ?? (await this.#listen()) };
     const callee = namespace
       ? { name, namespaces, at: { namespace, name } }
       : { name: `${name}-development`, namespaces, at };
@@ -110,6 +116,33 @@ class WebhookServer {
     await this.#refresh(callee);
     if (this.#state === 'starting') this.#state = 'serving';
     this.#again(callee);
+  }
+
+  async #overLines(): Promise<string | undefined> {
+    const { place, clock, logger } = this.#tools;
+    const { name } = this.#operator;
+    if (!place.over) return undefined;
+    const { signal } = this.#lines;
+    setMaxListeners(0, signal);
+    try {
+      await keepLines(this.#server, { name, connection: place.over, clock, signal });
+      return `https://${name}${WEBHOOK_LINE_DOMAIN}`;
+    } catch (error) {
+      logger.warn('webhooks are on loopback; a cluster elsewhere needs --webhook-url', {
+        error: errorMessage(error),
+      });
+      return undefined;
+    }
+  }
+
+  async #listen(): Promise<string> {
+    const { place } = this.#tools;
+    const url = place.url === undefined ? undefined : httpsUrl(place.url);
+    const inCluster = place.namespace ? `:${WEBHOOK_PORT}` : undefined;
+    const host = url && isLoopback(url.hostname) ? url.hostname : '';
+    const usual = url ? `${host}:${url.port || 443}` : (inCluster ?? '127.0.0.1:0');
+    const port = await listen(this.#server, place.address ?? usual, 'webhooks');
+    return url?.href.replace(/\/$/, '') ?? `https://127.0.0.1:${port}`;
   }
 
   #again(callee: Callee): void {
