@@ -73,7 +73,7 @@ export function departureDueMs(snapshot: Snapshot, condemned: readonly Pod[]): n
   return left.length > 0 ? snapshot.nowMs + Math.min(...left) : undefined;
 }
 
-const electionLeftMs = ({ lostLeader }: Snapshot) =>
+export const electionLeftMs = ({ lostLeader }: Snapshot) =>
   lostLeader ? ELECTION_MS - lostLeader.forMs : 0;
 
 /**

@@ -62,8 +62,9 @@ export interface Snapshot {
   readonly claimsVersion?: string;
   /** For how long pods have been seen to end, by uid; one that is not there has just begun. */
   readonly endingForMs?: ReadonlyMap<string, number>;
-  /** Who has led last, and for how long nobody does. */
-  readonly lostLeader?: { readonly name: string; readonly forMs: number } | undefined;
+  /** Who has led last, whether it had come for an update, and for how long nobody leads. */
+  readonly lostLeader?:
+    { readonly name: string; readonly wasExtra?: boolean; readonly forMs: number } | undefined;
   /** The one instant of this sync (SS-305). */
   readonly nowMs: number;
   readonly options: EngineOptions;

@@ -1,11 +1,13 @@
 // Members that an OrdinalSet has beyond its replicas while it is updated, so that as many as usual
 // serve meanwhile (OS-320).
 import type { Pod } from '../../../api/generated/types.ts';
+import { isTerminating, nameOf } from '../../../api/meta/object.ts';
 import type { AnySet, AnySetSpec } from '../../../api/ordinal/any-set.ts';
 import { shareOf } from '../../../workload/plan/share.ts';
 import { isAvailableSince } from '../../../workload/plan/pod-state.ts';
+import { electionLeftMs } from './departures.ts';
 import { isLeaving } from './hooks.ts';
-import { ordinalOf } from './identity.ts';
+import { ordinalOf, parsePodName } from './identity.ts';
 import { membersOf, placeIn, revisionIn, sharedNameOf } from './member.ts';
 import { placesOf } from './places.ts';
 import { maxUnavailableOf } from './plan-update.ts';
@@ -21,7 +23,7 @@ export function withSurge(snapshot: Snapshot): Snapshot {
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
   if (type !== 'RollingUpdate' || rollingUpdate?.maxSurge === undefined) return snapshot;
   const most = shareOf(rollingUpdate.maxSurge, placesOf(set).count, 'up');
-  const extra = extraMembers(snapshot, most);
+  const extra = Math.max(extraMembers(snapshot, most), upToLostLeader(snapshot, most));
   return extra === 0 ? snapshot : { ...snapshot, set: withExtra(set, extra) };
 }
 
@@ -84,15 +86,15 @@ function extraMembers(snapshot: Snapshot, most: number): number {
   const availability = { minReadySeconds: set.spec?.minReadySeconds ?? 0, nowMs };
   let [isBegun, isScaledDown, extra, done] = [false, true, 0, 0];
   for (const member of membersOf(pods)) {
-    const { ordinal, pod, isTerminating } = member;
+    const { ordinal, pod } = member;
     if (indexOf(ordinal) < 0) {
-      const isStaying = !isTerminating && !isLeaving(set, pod);
+      const isStaying = !member.isTerminating && !isLeaving(set, pod);
       if (isExtra(pod) && isStaying && indexWithExtra(ordinal) >= 0) extra++;
       isScaledDown &&= isExtra(pod);
     } else if (isReached(set, ordinal)) {
       const isOld = revisionIn(snapshot, member, place) !== update;
       isBegun ||= isOld && !isResizable(snapshot, pod, ordinal);
-      if (!isOld && !isTerminating && isAvailableSince(member, availability)) done++;
+      if (!isOld && !member.isTerminating && isAvailableSince(member, availability)) done++;
     }
   }
   if (set.spec?.paused === true) return extra;
@@ -102,4 +104,17 @@ function extraMembers(snapshot: Snapshot, most: number): number {
   const wanted = Math.min(mayCome ? most : extra, left);
   // OS-323: with so many there would still be nobody who may go.
   return wanted > 0 && neededByAll(withExtra(set, wanted)) !== undefined ? 0 : wanted;
+}
+
+/**
+ * One that came for an update and was lost while it led may alone have the last writes. If nobody
+ * takes over it comes back to its volume, and stays until somebody leads.
+ */
+function upToLostLeader(snapshot: Snapshot, most: number): number {
+  const { set, pods, lostLeader } = snapshot;
+  if (!lostLeader?.wasExtra) return 0;
+  const isBack = pods.some((pod) => nameOf(pod) === lostLeader.name && !isTerminating(pod));
+  if (!isBack && electionLeftMs(snapshot) > 0) return 0;
+  const index = placesOf(withExtra(set, most)).indexOf(parsePodName(lostLeader.name).ordinal);
+  return Math.max(index + 1 - placesOf(set).count, 0);
 }
