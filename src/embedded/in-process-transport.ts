@@ -1,5 +1,6 @@
 // The API server as a function call: the same requests through the same handlers, without a socket
 // and without JSON. Part of the composition root, for it joins two rooms.
+import { setMaxListeners } from 'node:events';
 import type { ApiHandler, ApiRequest, ApiResponse, UserInfo } from '../apiserver/api-request.ts';
 import { isResourcePath, resourceNotServed } from '../apiserver/request-info.ts';
 import type { VersionInfo } from '../apiserver/version.ts';
@@ -46,6 +47,8 @@ export function createInProcessTransport(options: InProcessTransportOptions): Tr
 }
 
 const NEVER_ABORTED = new AbortController().signal;
+// All requests without a signal share it, and each call of a webhook listens.
+setMaxListeners(0, NEVER_ABORTED);
 
 function toApiRequest(
   request: TransportRequest,

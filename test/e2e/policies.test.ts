@@ -124,6 +124,11 @@ describeUnless(noPods ?? noNft, 'NetworkPolicies', () => {
       expect(await server.field('netpol/wall', NOTE)).toBe('');
     });
 
+    test('let pods with hostNetwork pass, from every node', async () => {
+      await pods.run('agent', { nodeName: 'ordinal-1', hostNetwork: true });
+      await untilOnly('agent', [`${db}:8081`, `${virtual}:81`], []);
+    });
+
     test('are explained', async () => {
       const why = async (from: string) => {
         const words = ['why', `pod/${from}`, '--to', 'svc/db:5432'];
