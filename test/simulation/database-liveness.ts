@@ -33,9 +33,10 @@ export function unfinishedDatabase(cluster: Cluster): string[] {
       !ready.some((pod) => ordinalOf(nameOf(pod)) === ordinal),
   );
   const tooMany = owned.filter((pod) => !wanted.includes(ordinalOf(nameOf(pod))));
+  const works = wanted.filter((one) => ready.some((pod) => ordinalOf(nameOf(pod)) === one)).length;
   const found = [
     ...missing.map((ordinal) => `member ${ordinal} is not ready`),
-    ...(isHeldByExtra ? [] : leftBehind(set, tooMany, { wanted, damaged })),
+    ...(isHeldByExtra ? [] : leftBehind(set, tooMany, { wanted, damaged, works })),
     ...(heldFrom === Infinity && wanted.length > damaged.length && !database.hasLeader
       ? ['nobody leads']
       : []),
@@ -53,10 +54,9 @@ function volumeOf({ history }: Cluster, set: AnySet, ordinal: number): string {
 function leftBehind(
   { spec }: AnySet,
   tooMany: readonly Pod[],
-  { wanted, damaged }: { wanted: readonly number[]; damaged: readonly number[] },
+  { wanted, damaged, works }: { wanted: readonly number[]; damaged: number[]; works: number },
 ): string[] {
   const { replicas = 1, minAvailable } = spec ?? {};
-  const works = wanted.length - damaged.length;
   const isBroken = damaged.length > 0 && (minAvailable !== 'Majority' || works <= replicas / 2);
   // Then somebody asked for what can't be: the set waits, and says so (OS-311, OS-321).
   const isTooMuch = typeof minAvailable === 'number' && minAvailable > works;

@@ -24,6 +24,8 @@ export class DaemonSetPromise {
   readonly #context: AppsContext;
   /** Since when each living pod is there, by uid. */
   readonly #sinceMs = new Map<string, number>();
+  /** The same for being ready. */
+  readonly #readyMs = new Map<string, number>();
   /** Nodes whose available pods were deleted by the controller, and have no successor yet. */
   readonly #down = new Set<string>();
 
@@ -35,6 +37,8 @@ export class DaemonSetPromise {
       if (!isDaemon(pod)) return;
       if (type === 'delete' || !isLiving(pod)) this.#sinceMs.delete(uidOf(pod));
       else if (!this.#sinceMs.has(uidOf(pod))) this.#sinceMs.set(uidOf(pod), this.#nowMs);
+      if (type === 'delete' || !isReady(pod)) this.#readyMs.delete(uidOf(pod));
+      else if (!this.#readyMs.has(uidOf(pod))) this.#readyMs.set(uidOf(pod), this.#nowMs);
       if (type === 'put' && isLiving(pod) && isReady(pod)) this.#down.delete(nodeOf(pod));
     });
   }
@@ -70,8 +74,10 @@ export class DaemonSetPromise {
   deleted(pod: Pod): void {
     const set = this.#set;
     if (!isDaemon(pod) || !set) return;
-    const { world } = this.#context;
+    const { world, staleness } = this.#context;
     if (!isUp(pod, set as unknown as StatefulSet, world.nowMs)) return;
+    // An old pod that serves nobody goes at once, and this one may have looked so.
+    if ((this.#readyMs.get(uidOf(pod)) ?? 0) > staleness.sinceMs) return;
     // Of two on one node, one is too many.
     const isDouble = this.#pods().some(
       (one) => uidOf(one) !== uidOf(pod) && nodeOf(one) === nodeOf(pod) && isLiving(one),

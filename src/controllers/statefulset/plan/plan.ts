@@ -136,14 +136,14 @@ function planSteps(snapshot: Snapshot, layout: Layout): { stages: Stage[]; waits
   return { stages, waits };
 }
 
-/** OS-318: a member that goes does not wait for a lower one to work. */
+/** OS-318: a member that goes does not wait for a lower one to work, nor one that rests for any. */
 function goesAnyway(
   { set }: Snapshot,
   [highest]: readonly Pod[],
   unhealthy: Slot | undefined,
 ): boolean {
   if (!highest || !unhealthy || set.spec?.minAvailable === undefined) return false;
-  return ordinalOf(highest) > unhealthy.ordinal;
+  return ordinalOf(highest) > unhealthy.ordinal || placesOf(set).isMember(ordinalOf(highest));
 }
 
 /** SS-340: scaling has to be done before an update deletes anything. */

@@ -231,6 +231,12 @@ describe('OS-312: scaling down', () => {
     expect(texts(waiting, pods)).toEqual([]);
   });
 
+  it('OS-318: nor does a higher one hold back one that is to rest', () => {
+    const set = buildOrdinalSet({ replicas: 5, minAvailable: 3, ordinals: { offline: [0] } });
+    const pods = members(set, ['ready', 'ready', 'unready', 'ready', 'ready']);
+    expect(inTurn(set, pods).after).toEqual(['evict web-0 (condemned)']);
+  });
+
   it('OS-318: but a member that is replaced waits for the one that comes instead', () => {
     const set = buildOrdinalSet({ replicas: 2, minAvailable: 1, ordinals: { removed: [1] } });
     const pods = members(set, ['ready', 'ready', 'pending']);
