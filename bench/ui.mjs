@@ -1,5 +1,6 @@
 // `ordinal ui` on a cluster of 10,000 pods, in a real browser: time to the link, to the first view
 // and to an update, frames while scrolling, and memory. `node bench/ui.mjs [SETS] [MEMBERS]`.
+import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { cpuSeconds, median, residentMiB, row } from './measures.mjs';
 import { chromiumPath, startBrowser, startPage } from './open-page.mjs';
@@ -60,14 +61,32 @@ async function updateMs(page, nodes, round) {
   return performance.now() - startMs;
 }
 
+/** In turns; the first round compiles. */
+async function besideKubectl({ kubeconfig }) {
+  const [ours, theirs] = [[], []];
+  for (let round = 0; round <= 2 * ROUNDS; round++) {
+    const startMs = performance.now();
+    const ui = await startPage(['ui', '--kubeconfig', kubeconfig]);
+    ours.push(performance.now() - startMs);
+    await ui.stop();
+    const kubectlMs = performance.now();
+    if (spawnSync('kubectl', ['get', 'nodes', '--kubeconfig', kubeconfig]).status !== 0) return;
+    theirs.push(performance.now() - kubectlMs);
+  }
+  const ratio = (median(ours) / median(theirs)).toFixed(2);
+  row('ordinal ui: link', `${ms(median(ours))} = ${ratio} × kubectl get nodes`);
+}
+
 async function measure(page, { kubeconfig, nodes }) {
   const startMs = performance.now();
   const ui = await startPage(['ui', '--kubeconfig', kubeconfig]);
   try {
-    row(`ordinal ui, ${sets} sets of ${members}: link`, ms(performance.now() - startMs));
     await page.goto(ui.link);
     await counts(page, sets * members);
-    row('  start to the whole first view', ms(performance.now() - startMs));
+    row(
+      `${sets} sets of ${members}: start to the whole first view`,
+      ms(performance.now() - startMs),
+    );
     const [paints, views, updates] = [[], [], []];
     for (let round = 1; round <= ROUNDS; round++) {
       await page.reload();
@@ -107,6 +126,7 @@ if (chromiumPath === undefined) row('ordinal ui', 'not measured: there is no chr
 else {
   await withControlPlane({ command }, CONTROLLERS, async (plane) => {
     await populate(plane);
+    await besideKubectl(plane);
     const browser = await startBrowser();
     try {
       await measure(await browser.newPage(), plane);

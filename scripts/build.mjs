@@ -139,7 +139,7 @@ const callable = {
 };
 await build({
   ...callable,
-  entryPoints: { programs: 'src/cmd/programs.ts' },
+  entryPoints: { programs: 'src/cmd/programs.ts', 'ui-program': 'src/cmd/ui/ui-program.ts' },
   plugins: [...common.plugins, agentsOfUndici],
 });
 await build({
@@ -148,7 +148,7 @@ await build({
   plugins: [...common.plugins, withoutServer],
 });
 const hash = createHash('sha256');
-for (const name of ['programs', 'launcher']) {
+for (const name of ['programs', 'launcher', 'ui-program']) {
   hash.update(readFileSync(join(root, staging, `${name}.cjs`)));
 }
 const mark = hash.digest('hex').slice(0, 16);

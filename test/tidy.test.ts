@@ -38,6 +38,7 @@ const entryPoints = [
   'src/api/index.ts',
   'src/host/network/host-dialer.ts',
   'src/cmd/server/launcher.ts',
+  'src/cmd/ui/ui-program.ts',
   'src/host/network/network-process.ts',
   'src/cmd/programs.ts',
   'src/host/run-program.ts',

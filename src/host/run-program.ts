@@ -21,6 +21,7 @@ function partOf(program: string): readonly [bundle: string, part: string] {
   if (program !== 'ordinal') return ['programs', program];
   const [command = '', ...words] = process.argv.slice(2);
   if (command === 'up' && words.includes('--detach')) return ['launcher', 'launcher'];
+  if (command === 'ui') return ['ui-program', 'ui'];
   return ['programs', `ordinal${/^[a-z]+$/.exec(command)?.[0] ?? ''}`];
 }
 

@@ -160,8 +160,11 @@ test('a cluster that does not answer is an error, not an empty page', async () =
   const relay = await startRelay(plane.server);
   relay.cut();
   const file = changedKubeconfig('cut', { cluster: { server: relay.url.origin } });
-  const { code, stdout, stderr } = await ordinal(['ui', '--no-open', '--kubeconfig', file]);
-  expect([code, stdout, stderr]).toEqual([1, '', expect.stringContaining('[ORD_CONNECTION]')]);
+  const failure = { code: 1, stderr: expect.stringContaining('[ORD_CONNECTION]') as string };
+  expect(await ordinal(['ui', '--no-open', '--kubeconfig', file])).toMatchObject(failure);
+  const down = changedKubeconfig('down', { cluster: { server: 'https://127.0.0.1:1' } });
+  const result = await ordinal(['ui', '--no-open', '--kubeconfig', down]);
+  expect(result).toMatchObject({ ...failure, stdout: '' });
 });
 
 test('who may list no pods is told so', async () => {

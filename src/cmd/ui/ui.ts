@@ -2,14 +2,16 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { systemClock } from '../../base/clock.ts';
 import { systemRandom } from '../../base/random.ts';
+import type { HttpConnection } from '../../client/connection/http-transport.ts';
 import type { KubeconfigConnection } from '../../client/kubeconfig.ts';
 import type { ClusterOptions } from '../../client/open-cluster.ts';
 import { openCluster } from '../../host/cluster/open-cluster.ts';
-import { startDashboard } from '../../ui/dashboard.ts';
+import { startPageServer } from '../../ui/server/page-server.ts';
 import type { LessonOnPage } from '../../ui/topics/lesson-topics.ts';
 import { stepWriter } from '../explain/write-step.ts';
 import { PROGRAM } from '../pasteable.ts';
@@ -20,6 +22,8 @@ export interface PageOptions {
   readonly port: number;
   readonly open: boolean;
 }
+
+const LISTENING_MS = 1000;
 
 export interface UiOptions extends ClusterOptions, PageOptions {}
 
@@ -36,34 +40,55 @@ export async function servePage(
   const { context } = cluster.connection as KubeconfigConnection;
   const pinned = { ...options, ...(context === undefined ? {} : { context }) };
   const programs = clusterPrograms(pinned);
-  const dashboard = await startDashboard({
+  const interrupted = once(untilInterrupted(), 'abort').then(() => undefined);
+  const server = await startPageServer({ port: options.port, random: systemRandom, readFile });
+  const invite = () => `${server.invite()}${place}`;
+  // Loading the rest and the first request take twice as long as all before them.
+  let link = (await isListening(cluster.connection)) ? printLink(invite) : undefined;
+  const { startDashboard } = await import('../../ui/dashboard.ts');
+  const starting = startDashboard({
+    server,
     cluster,
     programs,
-    port: options.port,
     clock: systemClock,
     random: systemRandom,
     context: lesson ? 'your lesson' : (context ?? 'this cluster'),
     lesson,
     isOneNamespace: options.namespace !== undefined,
     write: stepWriter(pinned),
-    readFile,
   });
-  const interrupted = untilInterrupted();
-  const invite = () => `${dashboard.invite()}${place}`;
-  const link = invite();
-  process.stdout.write(`${link}\n`);
+  const dashboard = await Promise.race([starting, interrupted]);
+  if (!dashboard) return;
+  link ??= printLink(invite);
   // A job in the background would be stopped for reading its terminal.
   const takesEnter = process.stdin.isTTY && isInForeground();
   const again = takesEnter ? ' Enter prints another one.' : '';
   process.stderr.write(`The link opens once.${again} Ctrl-C ends the page.\n`);
   if (takesEnter) {
-    const lines = createInterface({ input: process.stdin, terminal: false });
-    lines.on('line', () => process.stdout.write(`${invite()}\n`));
+    createInterface({ input: process.stdin, terminal: false }).on('line', () => printLink(invite));
   }
   if (options.open) openBrowser(link);
-  await once(interrupted, 'abort');
+  await interrupted;
   await dashboard.stop();
   await programs.ended();
+}
+
+function printLink(invite: () => string): string {
+  const link = invite();
+  process.stdout.write(`${link}\n`);
+  return link;
+}
+
+/** A cluster that is down gets its error without a link before it. */
+function isListening({ server, proxyUrl }: HttpConnection): Promise<boolean> {
+  const { hostname, port, protocol } = new URL(proxyUrl ?? server);
+  const host = hostname.replace(/^\[|\]$/g, '');
+  const usual = protocol === 'https:' ? 443 : 80;
+  const socket = connect({ host, port: Number(port || usual), timeout: LISTENING_MS });
+  return new Promise<boolean>((resolve) => {
+    socket.on('connect', () => resolve(true));
+    socket.on('error', () => resolve(false)).on('timeout', () => resolve(false));
+  }).finally(() => socket.destroy());
 }
 
 function readFile(name: string): Buffer | undefined {

@@ -2,31 +2,30 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { gunzipSync } from 'node:zlib';
-import { WebSocketServer } from 'ws';
 import { OrdinalError, systemErrorCode } from '../../base/errors.ts';
 import type { Random } from '../../base/random.ts';
-import type { Handlers } from '../topics/topic.ts';
 import { Gate, isOwnAddress } from './gate.ts';
-import { servePage } from './page-socket.ts';
 
 export interface PageServerOptions {
   /** 0: any. */
   readonly port: number;
   readonly random: Random;
-  readonly handlers: Handlers;
   /** A file of the page, compressed with gzip. */
   readonly readFile: (name: string) => Buffer | undefined;
 }
 
+/** Of a page that the gate has let in. */
+export type OnSocket = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
+
 export interface PageServer {
+  /** Until then the sockets of pages wait; files are served from the start. */
+  onSocket(listener: OnSocket): void;
   /** A link that lets one browser in. */
   invite(): string;
   stop(): Promise<void>;
 }
-
-/** Several manifests of the largest size that a server takes. */
-const MESSAGE_BYTES_MAX = 16 * 2 ** 20;
 
 const HEADERS = {
   // The terminal and the editor write style sheets of their own; nothing can leave by them.
@@ -51,15 +50,17 @@ const TYPES: Readonly<Record<string, string>> = {
 export async function startPageServer(options: PageServerOptions): Promise<PageServer> {
   const gate = new Gate(options.random);
   const server = createServer((request, response) => answer(request, response, { gate, options }));
-  const sockets = new WebSocketServer({ noServer: true, maxPayload: MESSAGE_BYTES_MAX });
+  let onSocket: PageServer['onSocket'] = () => {};
+  const listener = new Promise<OnSocket>((resolve) => (onSocket = resolve));
+  const sockets = new Set<Duplex>();
   server.on('upgrade', (request: IncomingMessage, socket, head: Buffer) => {
     const { headers, url } = request;
     const isOwn = headers.origin !== undefined && isOwnAddress(headers) && gate.knows(headers);
-    if (isOwn && url === `${gate.path}socket`) {
-      sockets.handleUpgrade(request, socket, head, (page) => servePage(page, options.handlers));
-      return;
-    }
     socket.on('error', () => {});
+    if (isOwn && url === `${gate.path}socket`) {
+      sockets.add(socket.once('close', () => sockets.delete(socket)));
+      return void listener.then((accept) => accept(request, socket, head));
+    }
     socket.end('HTTP/1.1 403 Forbidden\r\nconnection: close\r\n\r\n', () => socket.destroy());
   });
   try {
@@ -72,8 +73,9 @@ export async function startPageServer(options: PageServerOptions): Promise<PageS
   const { port } = server.address() as AddressInfo;
   return {
     invite: () => `http://127.0.0.1:${port}${gate.invite()}`,
+    onSocket,
     async stop() {
-      for (const page of sockets.clients) page.terminate();
+      for (const socket of sockets) socket.destroy();
       const closed = new Promise((resolve) => server.close(resolve));
       server.closeAllConnections();
       await closed;

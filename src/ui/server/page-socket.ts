@@ -1,9 +1,10 @@
 // One WebSocket for each page carries all its topics, told apart by numbers that the page gives.
 import { setMaxListeners } from 'node:events';
-import type { WebSocket } from 'ws';
+import { WebSocketServer, type WebSocket } from 'ws';
 import { errorMessage } from '../../base/errors.ts';
 import type { PageMessage, ProcessMessage } from '../protocol.ts';
 import type { Channel, Handlers } from '../topics/topic.ts';
+import type { OnSocket } from './page-server.ts';
 
 interface Open {
   readonly closing: AbortController;
@@ -12,7 +13,16 @@ interface Open {
 
 type AnyHandler = (params: unknown, channel: Channel<unknown, unknown>) => Promise<void>;
 
-export function servePage(socket: WebSocket, handlers: Handlers): void {
+/** Several manifests of the largest size that a server takes. */
+const MESSAGE_BYTES_MAX = 16 * 2 ** 20;
+
+export function servePages(handlers: Handlers): OnSocket {
+  const sockets = new WebSocketServer({ noServer: true, maxPayload: MESSAGE_BYTES_MAX });
+  return (request, socket, head) =>
+    sockets.handleUpgrade(request, socket, head, (page) => servePage(page, handlers));
+}
+
+function servePage(socket: WebSocket, handlers: Handlers): void {
   const topics = new Map<number, Open>();
   const send = (message: ProcessMessage) =>
     new Promise<void>((resolve) => socket.send(JSON.stringify(message), () => resolve()));
