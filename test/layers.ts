@@ -65,7 +65,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
 
 /** What decides and does nothing else: pure functions, nothing asynchronous. */
 export const planFiles =
-  /^src\/(controllers\/[a-z0-9]+|workload|explain|node|network|proxy)\/plan\/|^src\/dns\/service-records\.ts$/;
+  /^src\/(controllers\/[a-z0-9]+|workload|explain|node|network|proxy)\/plan\/|^src\/dns\/(service|clusterset)-records\.ts$/;
 
 /** What they may import besides their own folder and api/. */
 export const planImports = [

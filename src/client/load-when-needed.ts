@@ -5,20 +5,22 @@ import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { errorMessage } from '../base/errors.ts';
 import type { Runnable } from '../base/runnable.ts';
 import type { ControllerContext } from './controller-context.ts';
+import type { InformerFactory } from './informer.ts';
 
 export interface Need<T extends KubernetesObject> {
   readonly resource: ResourceDefinition<T>;
+  readonly selection?: Parameters<InformerFactory['informer']>[1];
   /** Absent: every object of the resource. */
   readonly concerns?: (object: T) => boolean;
   readonly load: () => Promise<(context: ControllerContext) => Runnable>;
 }
 
 export function loadWhenNeeded<T extends KubernetesObject>(
-  { resource, concerns = () => true, load }: Need<T>,
+  { resource, selection, concerns = () => true, load }: Need<T>,
   context: ControllerContext,
 ): Runnable {
   const { informers, logger } = context;
-  const informer = informers.informer(resource);
+  const informer = informers.informer(resource, selection);
   let unsubscribe = () => {};
   let loading: Promise<void> | undefined;
   let controller: Runnable | undefined;
@@ -49,6 +51,18 @@ export function loadWhenNeeded<T extends KubernetesObject>(
       await controller?.stop();
       await loading;
       await controller?.stop();
+    },
+  };
+}
+
+/** Made and started by the first who starts it. */
+export function madeOnce(make: () => Promise<Runnable>): Runnable {
+  let made: Promise<Runnable> | undefined;
+  let started: Promise<void> | undefined;
+  return {
+    start: () => (started ??= (made = make()).then((part) => part.start())),
+    async stop() {
+      await (await made)?.stop();
     },
   };
 }

@@ -17,6 +17,7 @@ import { imageCommand } from './commands/image.ts';
 import { installCommand } from './commands/install.ts';
 import { kubeconfigCommand } from './commands/kubeconfig.ts';
 import { learnCommand } from './commands/learn.ts';
+import { linkCommand } from './commands/link.ts';
 import { logsCommand } from './commands/logs.ts';
 import { lsCommand } from './commands/ls.ts';
 import { mendCommand } from './commands/mend.ts';
@@ -49,6 +50,7 @@ export function main(): Promise<void> {
     breakCommand(),
     mendCommand(),
     adoptCommand(),
+    linkCommand(),
     installCommand(),
     operatorCommand(),
     imageCommand(),

@@ -1,4 +1,6 @@
 // What `ordinal status` says of the objects in a cluster, wherever that runs.
+import { terminalLine } from '../base/terminal-text.ts';
+import type { ListedLink } from '../host/cluster/list-links.ts';
 import { isInContainer } from '../host/container/container-record.ts';
 import type { DataDirectory } from '../host/directory/data-directory.ts';
 import { ordinalCommand } from './pasteable.ts';
@@ -10,6 +12,7 @@ export interface Counts {
   /** Volumes can't outgrow their claims. */
   readonly volumeSizes: boolean;
   readonly broken: readonly string[];
+  readonly links?: readonly ListedLink[];
 }
 
 export function countLines(counts: Counts, directory: DataDirectory): string[] {
@@ -17,8 +20,13 @@ export function countLines(counts: Counts, directory: DataDirectory): string[] {
     `nodes       ${counts.nodes}`,
     ...(counts.nodes === 0 ? [] : [`volumes     ${sizeText(counts.volumeSizes, directory)}`]),
     `statefulsets ${counts.statefulSets}, pods ${counts.pods}`,
+    ...(counts.links ?? []).map(linkText),
     ...(counts.broken.length === 0 ? [] : [brokenText(counts.broken, directory)]),
   ];
+}
+
+function linkText({ name, state, message }: ListedLink): string {
+  return terminalLine(`link        ${name}: ${state}${message === undefined ? '' : ` (${message})`}`);
 }
 
 /** What is broken on purpose is easily forgotten. */

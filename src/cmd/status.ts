@@ -8,6 +8,7 @@ import { createClient } from '../client/create-client.ts';
 import { createHttpTransport } from '../client/connection/http-transport.ts';
 import { loadKubeconfig } from '../client/kubeconfig.ts';
 import { findBroken, textOf } from '../host/cluster/break-by-api.ts';
+import { listLinks } from '../host/cluster/list-links.ts';
 import { readContainerRecord } from '../host/container/container-record.ts';
 import { dataDirectory, type DataDirectory } from '../host/directory/data-directory.ts';
 import { readOwnerIfAny } from '../host/directory/directory-owner.ts';
@@ -119,11 +120,12 @@ async function countObjects({ kubeconfig }: DataDirectory, record: ServerRecord)
     logger: silentLogger,
   });
   const client = createClient(transport);
-  const [nodeList, podList, setList, found] = await Promise.all([
+  const [nodeList, podList, setList, found, links] = await Promise.all([
     client.resource(nodes).list(),
     client.resource(pods).list(),
     client.resource(statefulSets).list(),
     findBroken(client),
+    listLinks(client),
   ]);
   const broken = found.map(({ target }) => textOf(target));
   await transport.close();
@@ -136,5 +138,6 @@ async function countObjects({ kubeconfig }: DataDirectory, record: ServerRecord)
     pods: podList.items.length,
     volumeSizes,
     broken,
+    ...(links.length > 0 && { links }),
   };
 }

@@ -2,7 +2,7 @@
 // 6891 (EDNS).
 import { decode, type Answer, type DecodedPacket, type Packet } from 'dns-packet';
 import { extendsHostName } from './machine-names.ts';
-import type { DnsRecord } from './record.ts';
+import { CLUSTERSET_ZONE, type DnsRecord } from './record.ts';
 import type { Zone } from './zone.ts';
 
 /** Names move with their pods, so answers may be kept for one second only (SS-913). */
@@ -61,7 +61,7 @@ export function answerFrom(zone: Zone, query: Query): Packet | undefined {
   const found = zone.lookup(query.name, query.type);
   if (found.result !== 'records') {
     const code = found.result === 'no-name' ? 'NXDOMAIN' : 'NOERROR';
-    return response(query, code, { authorities: [startOfAuthority(zone)] });
+    return response(query, code, { authorities: [startOfAuthority(zone.authorityOf(query.name))] });
   }
   // The asker's spelling is kept: some compare it (draft-vixie-dnsext-dns0x20).
   const asked = query.packet.questions?.[0]?.name ?? query.name;
@@ -75,7 +75,8 @@ export function answerFrom(zone: Zone, query: Query): Packet | undefined {
  * itself. A company's wildcard would answer it.
  */
 function isExtended(zone: Zone, name: string): boolean {
-  return name.includes(`.${zone.name}.`) || extendsHostName(name);
+  const zones = [zone.name, CLUSTERSET_ZONE];
+  return zones.some((one) => name.includes(`.${one}.`)) || extendsHostName(name);
 }
 
 /** An answer without records, such as SERVFAIL. */
@@ -114,17 +115,17 @@ function toAnswer(record: DnsRecord): Answer {
   }
 }
 
-function startOfAuthority(zone: Zone): Answer {
+function startOfAuthority(zone: string): Answer {
   const data = {
-    mname: `ns.dns.${zone.name}`,
-    rname: `hostmaster.${zone.name}`,
+    mname: `ns.dns.${zone}`,
+    rname: `hostmaster.${zone}`,
     serial: 1,
     refresh: 7200,
     retry: 1800,
     expire: 86400,
     minimum: TTL_SECONDS, // how long a negative answer may be kept
   };
-  return { name: zone.name, type: 'SOA', ttl: TTL_SECONDS, data };
+  return { name: zone, type: 'SOA', ttl: TTL_SECONDS, data };
 }
 
 function response(query: Query, code: ResponseCode, parts: Partial<Packet>): Packet {

@@ -1,6 +1,7 @@
 // The cluster's DNS: the names of Services and pods as the API has them, answered on sockets. Who
 // answers in our place while we are away is told of the same names.
 import type { InformerFactory } from '../client/informer.ts';
+import { feedClusterSet } from './clusterset-feeder.ts';
 import { hostRecords } from './machine-names.ts';
 import type { DnsRecord } from './record.ts';
 import { createDnsServer, type DnsServer, type DnsServerOptions } from './server.ts';
@@ -24,6 +25,8 @@ export interface ClusterDnsOptions extends Omit<DnsServerOptions, 'zone'> {
   readonly domain: string;
   /** What pods know as the machine. */
   readonly hostAddress: string;
+  /** The API has ServiceImports. */
+  readonly hasImports?: boolean;
   readonly follower?: ZoneFollower | undefined;
 }
 
@@ -32,10 +35,11 @@ const HOST = 'host';
 
 /** Follows the informers from now on; start it once they have synced. */
 export function createClusterDns(options: ClusterDnsOptions): DnsServer {
-  const { informers, domain, hostAddress, follower, ...serverOptions } = options;
+  const { informers, domain, hostAddress, follower, hasImports, ...serverOptions } = options;
   const zone = new Zone(domain);
   zone.replace(HOST, hostRecords(hostAddress));
-  const stopFeeding = feedZone(zone, informers);
+  const feeders = hasImports ? [feedZone, feedClusterSet] : [feedZone];
+  const stops = feeders.map((feed) => feed(zone, informers));
   const server = createDnsServer({ ...serverOptions, zone });
   return {
     ports: server.ports,
@@ -46,7 +50,7 @@ export function createClusterDns(options: ClusterDnsOptions): DnsServer {
       follower.follow(() => zone.content());
     },
     async stop() {
-      stopFeeding();
+      for (const stop of stops) stop();
       await server.stop();
     },
   };

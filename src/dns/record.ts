@@ -6,6 +6,9 @@ export type DnsRecord =
   | { readonly name: string; readonly type: 'SRV'; readonly target: string; readonly port: number }
   | { readonly name: string; readonly type: 'TXT'; readonly text: string };
 
+/** Of the Services that clusters share; KEP-1645 allows no other. */
+export const CLUSTERSET_ZONE = 'clusterset.local';
+
 /** The name under which an address is looked up backwards (RFC 1035 3.5, RFC 3596 2.5). */
 export function reverseName(address: string): string {
   if (!address.includes(':')) return `${address.split('.').reverse().join('.')}.in-addr.arpa`;

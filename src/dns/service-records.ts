@@ -58,14 +58,14 @@ function clusterRecords(service: Service, name: string): DnsRecord[] {
 }
 
 /** SS-907; endpoints without a hostname are named after their address (SS-910). */
-function endpointLabel(endpoint: Endpoint, address: string): string {
+export function endpointLabel(endpoint: Endpoint, address: string): string {
   if (endpoint.hostname) return endpoint.hostname.toLowerCase();
   return address.replaceAll('.', '-').replaceAll(':', '-');
 }
 
 /** SS-909: named ports only. */
-function portRecords(
-  slice: EndpointSlice,
+export function portRecords(
+  slice: Pick<EndpointSlice, 'ports'>,
   { name, host }: { name: string; host: string },
 ): DnsRecord[] {
   return (slice.ports ?? []).flatMap((port) => {

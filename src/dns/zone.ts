@@ -1,6 +1,6 @@
 // The records of the cluster by name, kept up one owner at a time: a Service, or a slice of its
 // endpoints.
-import type { DnsRecord } from './record.ts';
+import { CLUSTERSET_ZONE, type DnsRecord } from './record.ts';
 
 export type Lookup =
   | { readonly result: 'records'; readonly records: readonly DnsRecord[] }
@@ -48,7 +48,12 @@ export class Zone {
 
   /** True for names that this server answers itself. */
   contains(name: string): boolean {
-    return name === this.name || name.endsWith(`.${this.name}`) || this.#byName.has(name);
+    return isIn(name, this.name) || isIn(name, CLUSTERSET_ZONE) || this.#byName.has(name);
+  }
+
+  /** The zone that speaks for a name of ours. */
+  authorityOf(name: string): string {
+    return isIn(name, CLUSTERSET_ZONE) ? CLUSTERSET_ZONE : this.name;
   }
 
   /** Records of `type` at `name` (lower case). A CNAME answers every type. */
@@ -91,6 +96,8 @@ export class Zone {
     }
   }
 }
+
+const isIn = (name: string, zone: string) => name === zone || name.endsWith(`.${zone}`);
 
 /** Each record once. */
 function byText(records: readonly DnsRecord[]): Map<string, DnsRecord> {

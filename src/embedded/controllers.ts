@@ -204,8 +204,8 @@ const FACTORIES: Readonly<Record<string, Factory>> = {
 /** They carry requests too: http-routing.ts starts them. */
 const WAYS_IN = ['ingress', 'gateway'];
 
-/** Operators are started by operators.ts. */
-const OF_OTHERS: readonly string[] = [...WAYS_IN, ...OPERATOR_NAMES];
+/** Operators are started by operators.ts, and imports are made by links.ts. */
+const OF_OTHERS: readonly string[] = [...WAYS_IN, 'serviceimport', ...OPERATOR_NAMES];
 
 const controllerNames: readonly string[] = [...Object.keys(FACTORIES), ...OF_OTHERS];
 
@@ -215,6 +215,7 @@ const FOR_NODES: ReadonlySet<string> = new Set([
   'volumesnapshot',
   'volumegroupsnapshot',
   'breakage',
+  'serviceimport',
   ...WAYS_IN,
   ...OPERATOR_NAMES,
 ]);

@@ -11,6 +11,8 @@ import { keyOf, type KubernetesObject } from '../api/meta/object.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { gatewayDefinitions } from '../api/gateway/gateway-definitions.ts';
 import { GATEWAY_GROUP, gatewayClasses } from '../api/gateway/gateway-resources.ts';
+import { multiClusterDefinitions } from '../api/multicluster/service-definitions.ts';
+import { MULTICLUSTER_GROUP } from '../api/multicluster/service-resources.ts';
 import { OWN_INGRESS_CLASS, ownGatewayClass } from '../api/networking/own-classes.ts';
 import { customResourceDefinitions, ingressClasses } from '../api/other-resources.ts';
 import { ordinalSetDefinition } from '../api/ordinal/ordinalset-definition.ts';
@@ -124,12 +126,14 @@ export function definitionsFor({
     ...(snapshotBackend ? [...snapshotDefinitions, ...groupSnapshotDefinitions] : []),
     ...(controllers.has('ordinalset') ? [ordinalSetDefinition()] : []),
     ...(controllers.has('gateway') ? gatewayDefinitions : []),
+    ...(controllers.has('serviceimport') ? multiClusterDefinitions() : []),
     ...operators.map(({ definition }) => definition),
   ];
   return definitions.map((definition) => {
     const mark = { [DEFINITION]: fnv32(JSON.stringify(definition.spec)).toString(16) };
     const annotations = { ...definition.metadata.annotations, ...mark };
-    const owners = definition.spec.group === GATEWAY_GROUP ? { managedFields: ONLY_THE_MARK } : {};
+    const isOfUpstream = [GATEWAY_GROUP, MULTICLUSTER_GROUP].includes(definition.spec.group);
+    const owners = isOfUpstream ? { managedFields: ONLY_THE_MARK } : {};
     return { ...definition, metadata: { ...definition.metadata, annotations, ...owners } };
   });
 }

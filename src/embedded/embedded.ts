@@ -67,7 +67,7 @@ import { createDefaultObjects, definitionsFor, OUR_AGENT, updateDefinition } fro
 import { createWaysIn, type HttpSettings } from './http-routing.ts';
 import { measureOnNodes, runThroughNodes } from './hooks.ts';
 import { layOutNodes } from './lay-out-nodes.ts';
-import { createLinks } from './links.ts';
+import { createLinks, type LinkSettings } from './links.ts';
 import { createDns, createPolicies, createTraffic } from './network.ts';
 import { breakMachines, createMachines, type Machine, type MachineSettings } from './machines.ts';
 import { labelControlPlane, settleNodes } from './nodes.ts';
@@ -79,7 +79,7 @@ import type { Store } from '../storage/store.ts';
 
 const TOKEN_ISSUER = 'https://kubernetes.default.svc';
 
-export interface EmbeddedOptions extends MachineSettings {
+export interface EmbeddedOptions extends MachineSettings, Pick<LinkSettings, 'tunnels'> {
   /** Not started. */
   readonly store: Store;
   readonly certificateFiles: CertificateFiles;
@@ -170,7 +170,7 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
     const version = versionInfo(options.emulatedVersion);
     const admin = clientFor(api.handler, { name: 'kubernetes-admin', agent: OUR_AGENT, version });
     if (!isNew) await settleOldData(options, admin);
-    const components = { api, certificates, connections, machines, metrics };
+    const components = { api, certificates, connections, machines, metrics, server };
     const { informers, controllers } = createComponents(options, components);
     const context = { ...options, client: admin, informers };
     controllers.push(...createOperators(options, context, { url: urlOf(server), certificates }));
@@ -419,7 +419,9 @@ function createComponents(
     connections,
     machines,
     metrics,
+    server,
   }: {
+    server: ApiServer;
     api: Api;
     certificates: Certificates;
     connections: ReadonlyMap<string, NodeConnection>;
@@ -435,7 +437,8 @@ function createComponents(
   const availability = createAvailabilityController(context, {
     checkDiscovery: (name) => aggregation.discovery.check(name),
   });
-  const links = createLinks(options, context);
+  const ownApi = options.podListen ?? { host: '127.0.0.1', port: server.address().port };
+  const { links, parts } = createLinks(options, context, ownApi);
   const controllers = createControllers(options.controllers, context, {
     ...options,
     links,
@@ -459,5 +462,5 @@ function createComponents(
       loadExpressions: loadEngines,
     },
   });
-  return { informers, controllers: [aggregation, availability, links, ...controllers] };
+  return { informers, controllers: [aggregation, availability, ...parts, ...controllers] };
 }

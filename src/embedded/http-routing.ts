@@ -10,7 +10,7 @@ import { issueServer, type KeyedCertificate } from '../apiserver/identity/certif
 import type { Certificates } from '../apiserver/identity/certificates.ts';
 import { inSequence, type Runnable } from '../base/runnable.ts';
 import type { ControllerContext } from '../client/controller-context.ts';
-import { loadWhenNeeded } from '../client/load-when-needed.ts';
+import { loadWhenNeeded, madeOnce } from '../client/load-when-needed.ts';
 import { createDefaultClassKeeper } from '../proxy/http/default-class.ts';
 import type { HttpFront } from '../proxy/http/http-doors.ts';
 import type { HttpRoutingOptions } from '../proxy/http/http-routing.ts';
@@ -57,16 +57,4 @@ export function createWaysIn(
     ...(servesIngresses ? [createDefaultClassKeeper(context), when(ingresses)] : []),
     ...(servesGateways ? [when(gateways), when(gatewayClasses, isTouched)] : []),
   ]);
-}
-
-/** Made and started by the first who starts it. */
-function madeOnce(make: () => Promise<Runnable>): Runnable {
-  let made: Promise<Runnable> | undefined;
-  let started: Promise<void> | undefined;
-  return {
-    start: () => (started ??= (made = make()).then((part) => part.start())),
-    async stop() {
-      await (await made)?.stop();
-    },
-  };
 }

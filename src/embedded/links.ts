@@ -1,23 +1,54 @@
-// The way to the clusters that this one is linked to. Part of the composition root.
-import type { Link } from '../api/multicluster/link-secret.ts';
+// The clusters that this one is linked to: the way to their APIs, and the Services that all of them
+// share. Part of the composition root; the code is loaded with the first link, export or import.
+import type { KubernetesObject } from '../api/meta/object.ts';
+import { LINK_SECRETS, type Link } from '../api/multicluster/link-secret.ts';
+import { serviceExports, serviceImports } from '../api/multicluster/service-resources.ts';
+import type { ResourceDefinition } from '../api/resource-definition.ts';
+import { secrets } from '../api/resources.ts';
 import type { OutsideDialer } from '../apiserver/dialers.ts';
-import type { Runnable } from '../base/runnable.ts';
+import { inSequence, type Runnable } from '../base/runnable.ts';
 import type { ControllerContext } from '../client/controller-context.ts';
 import { connectByHttp, followLinks, type LinkedClusters } from '../client/linked-clusters.ts';
+import { loadWhenNeeded, madeOnce } from '../client/load-when-needed.ts';
+import type { LinkCarrier } from '../proxy/link/link-carrier.ts';
+import type { LinkKeeper, LinkKeeperOptions } from '../proxy/link/link-keeper.ts';
 
 export interface LinkSettings {
   readonly dialOutside?: OutsideDialer | undefined;
+  readonly controllers: ReadonlySet<string>;
+  /** Absent: links have no tunnels, and no Services are shared. */
+  readonly tunnels?: { readonly name: string; loadCarrier(): Promise<LinkCarrier> } | undefined;
 }
 
+/** `api` is where this process reaches its own API server. */
 export function createLinks(
-  { dialOutside }: LinkSettings,
+  settings: LinkSettings,
   context: ControllerContext,
-): LinkedClusters & Runnable {
-  const wayTo = ({ api }: Link) => {
-    const { hostname, port, protocol } = new URL(api.server);
+  api: LinkKeeperOptions['api'],
+): { readonly links: LinkedClusters; readonly parts: readonly Runnable[] } {
+  const { dialOutside, tunnels } = settings;
+  let keeper: LinkKeeper | undefined;
+  const wayTo = ({ name, api: { server }, tunnel }: Link) => {
+    const down = () => Promise.reject(new Error('the link is down'));
+    if (tunnel) return { dial: () => keeper?.openApi(name) ?? down(), tlsServerName: 'kubernetes' };
+    const { hostname, port, protocol } = new URL(server);
     const usual = protocol === 'https:' ? 443 : 80;
     const dial = dialOutside?.(hostname.replace(/^\[|\]$/g, ''), Number(port || usual));
     return dial ? { dial } : {};
   };
-  return followLinks(context.informers, connectByHttp(context, wayTo));
+  const links = followLinks(context.informers, connectByHttp(context, wayTo));
+  if (!tunnels || !settings.controllers.has('serviceimport')) return { links, parts: [links] };
+  const clusterSet = madeOnce(async () => {
+    const [{ LinkKeeper }, { createServiceImportController }, carrier] = await Promise.all([
+      import('../proxy/link/link-keeper.ts'),
+      import('../controllers/serviceimport/serviceimport-controller.ts'),
+      tunnels.loadCarrier(),
+    ]);
+    keeper = new LinkKeeper(context, { carrier, api, name: tunnels.name });
+    return inSequence([createServiceImportController(context, keeper), keeper]);
+  });
+  const when = <T extends KubernetesObject>(resource: ResourceDefinition<T>, selection = {}) =>
+    loadWhenNeeded({ resource, selection, load: async () => () => clusterSet }, context);
+  const needs = [when(secrets, LINK_SECRETS), when(serviceExports), when(serviceImports)];
+  return { links, parts: [links, ...needs] };
 }

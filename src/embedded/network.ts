@@ -24,6 +24,7 @@ export const CLUSTER_DOMAIN = 'cluster.local';
 export interface ClusterNetworkOptions {
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly controllers: ReadonlySet<string>;
   readonly dns: {
     readonly listeners: readonly DnsListener[];
     readonly forwarder: Forwarder | undefined;
@@ -46,7 +47,7 @@ export interface ClusterNetworkOptions {
 
 /** DNS, where it is asked for. */
 export async function createDns(
-  { dns, clock, logger }: ClusterNetworkOptions,
+  { dns, clock, logger, controllers }: ClusterNetworkOptions,
   informers: InformerFactory,
 ): Promise<DnsServer | undefined> {
   if (dns.listeners.length === 0) return undefined;
@@ -58,6 +59,7 @@ export async function createDns(
     follower,
     informers,
     domain: CLUSTER_DOMAIN,
+    hasImports: controllers.has('serviceimport'),
     listeners,
     forwarder,
     clock,

@@ -132,6 +132,7 @@ export async function serve(
     ...volumeStorage(options, { directory: directory.volumes, controllers, logger }),
     controllers,
     http: http.settings,
+    tunnels: tunnelsOf(options, network && outside, logger),
     operators: operatorsAmong(controllers),
     layout: options.layout,
     nodeMonitor: options.nodeMonitor,
@@ -145,6 +146,12 @@ export async function serve(
   });
   const parts = { embedded, nodes, network, http, registry, auditLog, keeper };
   return watchOver({ ...parts, directory, options, logger });
+}
+
+function tunnelsOf({ name }: ServeOptions, outside: Outside | undefined, logger: Logger) {
+  const loadCarrier = async () =>
+    (await import('./network/link-carrier.ts')).createLinkCarrier(outside, logger);
+  return { name, loadCarrier };
 }
 
 interface WatchedServer {

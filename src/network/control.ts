@@ -1,6 +1,7 @@
 // What the server and the network process tell each other, over a unix socket in the data
 // directory: one JSON value a line.
 import type { Socket } from 'node:net';
+import type { Readable } from 'node:stream';
 import type { DnsRecord } from '../dns/record.ts';
 import type { Traffic } from '../proxy/plan/traffic.ts';
 import type { TrafficContent } from '../proxy/traffic-feeder.ts';
@@ -44,7 +45,7 @@ export type ProcessMessage =
   | { readonly kind: 'doors'; readonly owner: string; readonly problems: readonly string[] };
 
 /** Calls `onMessage` for every line; a connection that sends anything else is closed. */
-export function readLines<T>(socket: Socket, onMessage: (message: T) => void): void {
+export function readLines<T>(socket: Readable, onMessage: (message: T) => void): void {
   let rest = '';
   socket.setEncoding('utf8');
   socket.on('data', (text: string) => {

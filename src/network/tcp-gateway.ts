@@ -16,8 +16,8 @@ export interface TcpGatewayOptions {
   readonly decide: (destination: Destination, client: string) => Decision;
   /** Connects in the machine's network, to the first address that accepts; throws Node's error. */
   readonly connect: (addresses: readonly string[], port: number) => Promise<Socket>;
-  /** Connects in the cluster. */
-  readonly lead: (target: Destination) => Promise<Socket>;
+  /** Connects in the cluster, or in a linked one. */
+  readonly lead: (target: Destination, client: string) => Promise<Socket>;
   /** Makes the kernel accept connections to `port` of every address, which go to `accept`. */
   readonly listen: (port: number) => Promise<void>;
 }
@@ -136,7 +136,7 @@ class Connections implements TcpGateway {
     const { connect, lead, listen, clock } = this.#options;
     const { destinationPort: port } = packet;
     const outside = await (decision.kind === 'lead'
-      ? lead(decision.target)
+      ? lead(decision.target, packet.source)
       : connect(decision.addresses, port));
     outside.on('error', () => {}); // the pod hears of it when it is there
     try {

@@ -5,6 +5,7 @@ import type { Server, Socket } from 'node:net';
 import { steadyMs, type Clock } from '../base/clock.ts';
 import type { Random } from '../base/random.ts';
 import { dialFirst } from './dial.ts';
+import { StandInWay } from './link/stand-in-way.ts';
 import { createListeners } from './listeners.ts';
 import { isFirst } from './packet.ts';
 import {
@@ -14,6 +15,7 @@ import {
   type AccessDecision,
   type Destination,
 } from './plan/access.ts';
+import { inNetwork } from './plan/ipv4.ts';
 import { createServices, type Services, type ServicesOptions } from './services.ts';
 import { createTcpGateway } from './tcp-gateway.ts';
 import { createUdpGateway } from './udp-gateway.ts';
@@ -37,6 +39,14 @@ export interface WayOutOptions extends Pick<
   readonly listen: (port: number) => Promise<Server>;
   /** Connects in the cluster; throws Node's error. */
   readonly lead: (target: Destination) => Promise<Socket>;
+  /** The way to the pods of linked clusters. */
+  readonly links: {
+    /** Of the stand-ins. */
+    readonly network: string;
+    /** As whom programs of the machine ask. */
+    readonly nodeAddress: string;
+    readonly dialDoor: () => Promise<Socket>;
+  };
   /** Takes a connection to an address of ours; returns whether it was one. */
   readonly takes: (pod: Socket) => boolean;
 }
@@ -66,27 +76,26 @@ export function openWayOut(options: WayOutOptions): WayOut {
   const wire = openWire(options.wireSocket, options.wire, (packet) => {
     if (packet.protocol === 'tcp') {
       if (isFirst(packet)) tcp.onFirst(packet);
-    } else if (!services.takes(packet)) udp.onDatagram(packet);
+    } else if (isLinked(packet.destination)) standIns.onDatagram(packet);
+    else if (!services.takes(packet)) udp.onDatagram(packet);
   });
-  const { hostAddress: address, lead } = options;
+  const { hostAddress: address, links } = options;
+  const standIns = new StandInWay({ ...links, clock, wire });
+  const isLinked = (one: string) => inNetwork(one, links.network);
+  const lead = (target: Destination, source = links.nodeAddress) =>
+    isLinked(target.address)
+      ? standIns.connect({ ...target, protocol: 'tcp', source })
+      : options.lead(target);
   const services = createServices({ ...options, wire, address, connect: lead });
   const listeners = createListeners({
     open: (port) => options.listen(port),
     accept: (pod) => options.takes(pod) || tcp.accept(pod),
   });
-  const connect = async (addresses: readonly string[], port: number) => {
-    const socket = await dialFirst(addresses, port);
-    // An address that was the machine's for less than a moment, or is by a route only.
-    const isOwn = socket.remoteAddress === socket.localAddress;
-    if (policy.host === 'all' || !isOwn) return socket;
-    socket.destroy();
-    throw Object.assign(new Error('the machine is closed to pods'), { code: 'EACCES' });
-  };
   const tcp = createTcpGateway({
     wire,
     clock,
-    decide: (destination, client) => services.decide(destination, client) ?? decide(destination),
-    connect,
+    decide: (destination, client) => isLinked(destination.address) ? { kind: 'lead', target: destination } : (services.decide(destination, client) ?? decide(destination)),
+    connect: (addresses, port) => connectOutside(addresses, port, () => policy),
     lead,
     listen: listeners.listen,
   });
@@ -106,9 +115,23 @@ export function openWayOut(options: WayOutOptions): WayOut {
       wire.close();
       listeners.stop();
       udp.stop();
+      standIns.stop();
       await Promise.all([tcp.retire(), services.retire()]);
     },
   };
+}
+
+async function connectOutside(
+  addresses: readonly string[],
+  port: number,
+  policy: () => AccessPolicy,
+): Promise<Socket> {
+  const socket = await dialFirst(addresses, port);
+  // An address that was the machine's for less than a moment, or is by a route only.
+  const isOwn = socket.remoteAddress === socket.localAddress;
+  if (policy().host === 'all' || !isOwn) return socket;
+  socket.destroy();
+  throw Object.assign(new Error('the machine is closed to pods'), { code: 'EACCES' });
 }
 
 function remembered({ clock, ownAddresses }: WayOutOptions): () => ReadonlySet<string> {

@@ -4,10 +4,13 @@ import { may, type Right } from '../custom/rights.ts';
 import type { Secret } from '../generated/types.ts';
 import { fnv32 } from '../meta/fnv.ts';
 import { namespaces } from '../resources.ts';
+import { parseTunnel, type LinkTunnel } from './link-tunnel.ts';
 
 export const LINK_NAMESPACE = 'kube-system';
 /** On all that belongs to a link; its value is the id of the other cluster. */
 export const LINK_LABEL = 'ordinal.dev/link';
+/** Selects the Secrets of all links. */
+export const LINK_SECRETS = { namespace: LINK_NAMESPACE, labelSelector: LINK_LABEL } as const;
 
 /** What a cluster may do in one that it is linked to. */
 export const LINK_RIGHTS: readonly Right[] = [may(namespaces, 'get')];
@@ -18,6 +21,8 @@ export interface Link {
   /** What the other cluster calls this one. */
   readonly ownName: string;
   readonly api: LinkedApi;
+  /** Between two clusters of ours; then the API is reached through it, too. */
+  readonly tunnel?: LinkTunnel;
 }
 
 /** The API of the other cluster, and the account that was made there for this one. */
@@ -44,7 +49,7 @@ export function clusterIdOf(name: string): string {
 /** Of the Secret, and of the account and roles that a cluster has for the one of this name. */
 export const linkObjectName = (name: string): string => `ordinal-link-${clusterIdOf(name)}`;
 
-export function linkSecret({ name, ownName, api }: Link): Secret {
+export function linkSecret({ name, ownName, api, tunnel }: Link): Secret {
   const texts = {
     name,
     'own-name': ownName,
@@ -52,6 +57,7 @@ export function linkSecret({ name, ownName, api }: Link): Secret {
     token: api.token,
     'ca.crt': api.ca,
     'tls-server-name': api.tlsServerName,
+    tunnel: tunnel && JSON.stringify(tunnel),
   };
   const data = Object.entries(texts).flatMap(([key, text]) =>
     text === undefined ? [] : [[key, Buffer.from(text).toString('base64')] as const],
@@ -77,5 +83,6 @@ export function readLink({ metadata, data = {} }: Secret): Link | undefined {
   if (metadata.name !== linkObjectName(name)) return undefined;
   const [ca, tlsServerName] = [text('ca.crt'), text('tls-server-name')];
   const api = { server, token, ...(ca && { ca }), ...(tlsServerName && { tlsServerName }) };
-  return { name, ownName, api };
+  const tunnel = parseTunnel(text('tunnel') ?? '');
+  return { name, ownName, api, ...(tunnel && { tunnel }) };
 }

@@ -64,7 +64,7 @@ export interface DefinitionParts {
   readonly schema: Schema;
   readonly columns: readonly Column[];
   /** Where the kind was agreed upon: groups of Kubernetes' own name tell. */
-  readonly approval: string;
+  readonly approval?: string;
   /** Versions with the same fields. */
   readonly alsoServed?: readonly string[];
 }
@@ -82,7 +82,7 @@ export function definitionOf(
     kind: 'CustomResourceDefinition',
     metadata: {
       name: `${plural}.${group}`,
-      annotations: { 'api-approved.kubernetes.io': approval },
+      ...(approval && { annotations: { 'api-approved.kubernetes.io': approval } }),
     },
     spec: {
       group,

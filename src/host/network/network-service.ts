@@ -2,6 +2,7 @@
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { connect, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { STAND_IN_NETWORK } from '../../api/multicluster/stand-ins.ts';
 import { systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { systemRandom } from '../../base/random.ts';
@@ -14,15 +15,17 @@ import { answerConnection, answerDatagrams } from '../../dns/server.ts';
 import { Zone } from '../../dns/zone.ts';
 import type { MachineDns, Orders } from '../../network/control.ts';
 import type { DoorSockets } from '../../network/door-sockets.ts';
+import { LINK_DOOR } from '../../network/link/flow-bytes.ts';
 import { acceptForRelay } from '../../network/relay.ts';
 import type { Services, ServicesOptions } from '../../network/services.ts';
 import { createSocksWay } from '../../network/socks-way.ts';
-import { openWayOut } from '../../network/way-out.ts';
+import { openWayOut, type WayOutOptions } from '../../network/way-out.ts';
 import { hostDns } from '../../node/host-files.ts';
 import { parseResolvConf } from '../../node/plan/pod-dns.ts';
 import {
   CLUSTER_NETWORKS,
   DNS_SERVICE_ADDRESS,
+  GATEWAY_ADDRESS,
   isNodeAddress,
   WAY_OUT_ADDRESS,
 } from '../../node/runtime/cluster-network.ts';
@@ -99,6 +102,7 @@ export async function openNetworkService(
     // At once, so that nothing is read the ordinary way.
     lead: async ({ address, port }) =>
       acceptForRelay(await dialers.dial(OWN_NAMESPACE, port, address)),
+    links: linksBy(dialers),
     nodeSockets: socketsOfNodes(inCluster),
     isOfNode: (address) => isNodeAddress(address) || isLoopback(address),
     report,
@@ -108,7 +112,7 @@ export async function openNetworkService(
   await Promise.all([wayOut.listen(DNS_PORT), wayOut.listen(HTTPS_PORT)]);
   const socks = createSocksWay({
     zone: () => zone,
-    clusterNetworks: CLUSTER_NETWORKS,
+    clusterNetworks: [...CLUSTER_NETWORKS, STAND_IN_NETWORK],
     services: wayOut.services,
     onError: (error) => report(SOCKS, [error.message]),
   });
@@ -130,6 +134,11 @@ export async function openNetworkService(
       await wayOut.retire();
     },
   };
+}
+
+function linksBy(dialers: ReturnType<typeof podDialers>): WayOutOptions['links'] {
+  const dialDoor = () => dialers.dial(OWN_NAMESPACE, LINK_DOOR.port, LINK_DOOR.address);
+  return { network: STAND_IN_NETWORK, nodeAddress: GATEWAY_ADDRESS, dialDoor };
 }
 
 function socketsOfNodes(options: Omit<NamespaceSocketsOptions, 'namespace'>): DoorSockets {

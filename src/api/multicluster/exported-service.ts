@@ -1,0 +1,68 @@
+// What a cluster tells those that it is linked to of a Service that it exports.
+import type { EndpointSlicePort, Endpoint } from '../generated/types.ts';
+import { validateDns1123Label } from '../meta/names.ts';
+import { isJsonObject } from '../meta/object.ts';
+import type { ServiceImportSpec } from './service-resources.ts';
+
+export interface ExportedService {
+  readonly namespace: string;
+  readonly name: string;
+  /** When the ServiceExport was made: the oldest decides a conflict. */
+  readonly since: string;
+  readonly spec: Omit<ServiceImportSpec, 'ips'>;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly annotations: Readonly<Record<string, string>>;
+  readonly slices: readonly ExportedSlice[];
+}
+
+export interface ExportedSlice {
+  readonly name: string;
+  readonly ports: readonly EndpointSlicePort[];
+  readonly endpoints: readonly Pick<Endpoint, 'addresses' | 'hostname' | 'conditions'>[];
+}
+
+/** A linked cluster, as far as it is known. */
+export interface ClusterSetPeer {
+  readonly id: string;
+  /** By `namespace/name`, with stand-ins for addresses. Undefined: it has not been heard yet. */
+  readonly exports: ReadonlyMap<string, ExportedService> | undefined;
+}
+
+/** This cluster and those that it has a tunnel to. */
+export interface ClusterSet {
+  ownId(): string;
+  peers(): readonly ClusterSetPeer[];
+  /** Tells the peers what is exported under a key; undefined: nothing. */
+  publish(key: string, service: ExportedService | undefined): void;
+  /** Tells the keys of which peers say something new; none: the clusters themselves changed. */
+  subscribe(listener: (keys?: readonly string[]) => void): () => void;
+}
+
+/** As far as we rely on its form; its values are judged by the API when they are written. */
+export function isExportedService(value: unknown): value is ExportedService {
+  if (!isJsonObject(value)) return false;
+  const { namespace, name, since, spec, labels, annotations, slices } = value;
+  return (
+    [namespace, name].every(isLabel) &&
+    typeof since === 'string' &&
+    [labels, annotations].every(isJsonObject) &&
+    isJsonObject(spec) &&
+    isListOf(spec['ports'], isJsonObject) &&
+    isListOf(slices, isSlice)
+  );
+}
+
+const isText = (value: unknown) => typeof value === 'string';
+const isLabel = (value: unknown) => isText(value) && validateDns1123Label(value).length === 0;
+const isListOf = (value: unknown, fits: (item: unknown) => boolean) =>
+  Array.isArray(value) && value.every(fits);
+
+function isSlice(value: unknown): boolean {
+  const isEndpoint = (one: unknown) => isJsonObject(one) && isListOf(one['addresses'], isText);
+  return (
+    isJsonObject(value) &&
+    isText(value['name']) &&
+    isListOf(value['ports'], isJsonObject) &&
+    isListOf(value['endpoints'], isEndpoint)
+  );
+}

@@ -1,0 +1,77 @@
+// What two clusters of ours have in the Secret of their link beyond the way to the API: the tunnel
+// that joins their networks, and what the server says of it.
+import type { Secret } from '../generated/types.ts';
+import { isJsonObject } from '../meta/object.ts';
+import { LINK_NUMBER_MAX } from './stand-ins.ts';
+
+export interface LinkTunnel {
+  /** PEM: the authority of this one link, and what it has issued to this cluster. */
+  readonly ca: string;
+  readonly certificate: string;
+  readonly key: string;
+  /** In the other cluster's certificate. */
+  readonly peerName: string;
+  /** Of the link in this cluster; see stand-ins.ts. */
+  readonly number: number;
+  /** Port 0: any. Absent: this cluster can't be reached, and only dials. */
+  readonly listen?: TunnelAddress;
+  /** Port 0: not known before the other cluster has told it. Absent: it can't be reached. */
+  readonly dial?: TunnelAddress;
+}
+
+export interface TunnelAddress {
+  readonly host: string;
+  readonly port: number;
+}
+
+export interface TunnelState {
+  readonly isUp: boolean;
+  /** Why it is down, or what it does not carry. */
+  readonly message?: string;
+  /** Where this cluster and the other one listen, or did last. */
+  readonly port?: number;
+  readonly peerPort?: number;
+}
+
+export const STATE_ANNOTATION = 'ordinal.dev/link-state';
+
+/** Undefined for what is no whole one. */
+export function parseTunnel(text: string): LinkTunnel | undefined {
+  const value = parseObject(text);
+  if (!value) return undefined;
+  const { ca, certificate, key, peerName, number, listen, dial } = value;
+  const isAddress = (one: unknown) =>
+    one === undefined ||
+    (isJsonObject(one) && typeof one['host'] === 'string' && isPort(one['port']));
+  const isWhole =
+    [ca, certificate, key, peerName].every((one) => typeof one === 'string') &&
+    isBetween(number, 1, LINK_NUMBER_MAX) &&
+    [listen, dial].every(isAddress);
+  return isWhole ? (value as unknown as LinkTunnel) : undefined;
+}
+
+/** Undefined: no server has said anything yet. */
+export function tunnelStateOf({ metadata }: Secret): TunnelState | undefined {
+  const value = parseObject(metadata.annotations?.[STATE_ANNOTATION] ?? '');
+  if (!value) return undefined;
+  const { isUp, message, port, peerPort } = value;
+  return {
+    isUp: isUp === true,
+    ...(typeof message === 'string' && { message }),
+    ...(isPort(port) && { port }),
+    ...(isPort(peerPort) && { peerPort }),
+  };
+}
+
+const isBetween = (value: unknown, least: number, most: number): value is number =>
+  Number.isInteger(value) && Number(value) >= least && Number(value) <= most;
+const isPort = (value: unknown) => isBetween(value, 0, 65_535);
+
+function parseObject(text: string) {
+  try {
+    const value: unknown = JSON.parse(text);
+    return isJsonObject(value) ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}

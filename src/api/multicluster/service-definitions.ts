@@ -1,0 +1,47 @@
+// The definitions of the Multi-Cluster Services API. Whoever applies those of the upstream project
+// puts them in the place of ours.
+import { conditions, keyedBy, oneOf, port, upTo, withDefault } from '../gateway/schema-parts.ts';
+import type { CustomResourceDefinition } from '../generated/types.ts';
+import { definitionOf, list, object, text, textMap } from '../snapshot/definition-parts.ts';
+import { serviceExports, serviceImports } from './service-resources.ts';
+
+const statusOf = (type: string) =>
+  [type, 'string', `.status.conditions[?(@.type=="${type}")].status`] as const;
+
+const importSpec = object(
+  {
+    type: oneOf('ClusterSetIP', 'Headless'),
+    ports: list(
+      object({ name: text, protocol: withDefault(text, 'TCP'), appProtocol: text, port }, 'port'),
+    ),
+    ips: upTo(2, text),
+    ipFamilies: upTo(2, text),
+    sessionAffinity: text,
+    sessionAffinityConfig: object({ clientIP: object({ timeoutSeconds: { type: 'integer' } }) }),
+  },
+  'ports',
+  'type',
+);
+
+export const multiClusterDefinitions = (): CustomResourceDefinition[] => [
+  definitionOf(serviceExports, {
+    schema: object({
+      spec: object({ exportedLabels: textMap, exportedAnnotations: textMap }),
+      status: object({ conditions }),
+    }),
+    columns: [statusOf('Valid'), statusOf('Conflict')],
+  }),
+  definitionOf(serviceImports, {
+    schema: object({
+      spec: importSpec,
+      status: object({
+        clusters: keyedBy('cluster', list(object({ cluster: text }, 'cluster'))),
+        conditions,
+      }),
+    }),
+    columns: [
+      ['Type', 'string', '.spec.type'],
+      ['IP', 'string', '.spec.ips'],
+    ],
+  }),
+];

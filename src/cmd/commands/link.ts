@@ -1,0 +1,43 @@
+// `ordinal link`: its words on the command line. What it does is in ../link.ts.
+import { Command, InvalidArgumentError, Option } from 'commander';
+import type { TunnelAddress } from '../../api/multicluster/link-tunnel.ts';
+import type { LinkOptions } from '../link.ts';
+import { nonEmpty } from '../options.ts';
+
+export function linkCommand(): Command {
+  const command = new Command('link')
+    .description('link this cluster and another one, or list its links')
+    .argument('[context]', 'of the other cluster (default: list the links)', nonEmpty)
+    .option('--kubeconfig <file>', 'how to reach the API (default: as kubectl)', nonEmpty)
+    .option('--context <name>', 'of this cluster (default: the current one)', nonEmpty)
+    .option('--other-kubeconfig <file>', 'has the other cluster, by whatever name', nonEmpty);
+  const forMaking = [
+    new Option('--address <host[:port]>', "where this machine reaches the other cluster's"),
+    new Option('--own-address <host[:port]>', 'where the other machine reaches this one'),
+  ].map((option) => option.argParser(address));
+  const forOthers = [
+    new Option('--server <url>', "not both of ours: where this cluster reaches the other's API"),
+    new Option('--own-server <url>', "the same for this cluster's API"),
+  ].map((option) => option.argParser(url));
+  for (const option of [...forMaking, ...forOthers]) command.addOption(option.conflicts('remove'));
+  return command
+    .option('--remove', 'remove the link from both clusters')
+    .addOption(new Option('-o, --output <format>', 'of the list').choices(['text', 'json']))
+    .action(async (context: string | undefined, options: LinkOptions) => {
+      const { link } = await import('../link.ts');
+      const text = await link(context, options);
+      process.stdout.write(text, () => process.exit());
+    });
+}
+
+function address(text: string): TunnelAddress {
+  const [, name, ipv6, port] = /^(?:([\w.-]+)|\[([\da-f:.]+)\])(?::(\d{1,5}))?$/i.exec(text) ?? [];
+  const host = name ?? ipv6;
+  if (host !== undefined && Number(port ?? 0) <= 65_535) return { host, port: Number(port ?? 0) };
+  throw new InvalidArgumentError('must be HOST or HOST:PORT');
+}
+
+function url(text: string): string {
+  if (text.startsWith('https://') && URL.canParse(text)) return text;
+  throw new InvalidArgumentError('must be https://HOST:PORT');
+}

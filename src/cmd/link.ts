@@ -1,0 +1,111 @@
+// `ordinal link`: makes, lists and removes links, by the APIs of the two clusters alone.
+import type { TunnelAddress } from '../api/multicluster/link-tunnel.ts';
+import { errorMessage, OrdinalError } from '../base/errors.ts';
+import { terminalLine } from '../base/terminal-text.ts';
+import { isLoopback } from '../client/connection/loopback.ts';
+import { removeLink } from '../host/cluster/link-account.ts';
+import { listLinks, type ListedLink } from '../host/cluster/list-links.ts';
+import { makeLink, type LinkEnd } from '../host/cluster/make-link.ts';
+import { openCluster } from '../host/cluster/open-cluster.ts';
+import { ordinalCommand } from './pasteable.ts';
+import { textTable } from './text-table.ts';
+
+export interface LinkOptions {
+  readonly kubeconfig?: string;
+  readonly context?: string;
+  readonly otherKubeconfig?: string;
+  readonly address?: TunnelAddress;
+  readonly ownAddress?: TunnelAddress;
+  readonly server?: string;
+  readonly ownServer?: string;
+  readonly remove?: boolean;
+  readonly output?: 'text' | 'json';
+}
+
+/** What to print. Throws OrdinalError `ORD_LINK` or `ORD_KUBECONFIG`, and what the APIs say. */
+export async function link(name: string | undefined, options: LinkOptions): Promise<string> {
+  const { kubeconfig, context, output, ...forOne } = options;
+  if (name === undefined && Object.keys(forOne).length > 0) {
+    throw new OrdinalError('ORD_LINK', 'the other cluster is not named', {
+      action: `give its context: ${ordinalCommand('link', 'CONTEXT')}`,
+    });
+  }
+  const cluster = openCluster({ ...(kubeconfig && { kubeconfig }), ...(context && { context }) });
+  if (name === undefined) return listText(await listLinks(cluster.client), output);
+  const { context: ownName = 'local' } = cluster.connection as { context?: string };
+  const own = { ...cluster, name: ownName, address: options.ownAddress, server: options.ownServer };
+  if (options.remove) return await remove(own, name, options);
+  if (name === ownName) {
+    const start = ordinalCommand('up', '--detach', '--name', 'two');
+    const rename = ordinalCommand('link', 'two', '--other-kubeconfig', 'FILE');
+    throw new OrdinalError('ORD_LINK', `"${name}" is the name of this cluster`, {
+      action: `start another one: ${start}; or give that of another machine a name: ${rename}`,
+    });
+  }
+  const { address, server } = options;
+  const other = { ...openOther(name, options), name, address, server };
+  await makeLink(own, other);
+  const links = await listLinks(own.client);
+  if (output === 'json') return listText(links, output);
+  return madeText(own, other, links.find((one) => one.name === name));
+}
+
+function openOther(context: string, { kubeconfig, otherKubeconfig }: LinkOptions) {
+  if (otherKubeconfig === undefined) return openCluster({ ...(kubeconfig && { kubeconfig }), context });
+  try {
+    return openCluster({ kubeconfig: otherKubeconfig, context });
+  } catch (error) {
+    if (!errorMessage(error).startsWith('kubeconfig has no context')) throw error;
+    return openCluster({ kubeconfig: otherKubeconfig });
+  }
+}
+
+/** The other cluster may be gone for good: that must not keep its link here. */
+async function remove(own: LinkEnd, name: string, options: LinkOptions): Promise<string> {
+  const known = (await listLinks(own.client)).find((one) => one.name === name);
+  const wasHere = await removeLink(own.client, name);
+  const ownName = known?.ownName ?? own.name;
+  try {
+    const wasThere = await removeLink(openOther(name, options).client, ownName);
+    if (wasHere || wasThere) return `${ownName} and ${name} are not linked any more\n`;
+  } catch (error) {
+    const lines = [
+      `the link is removed from ${ownName}`,
+      `${name} still has its half, which opens nothing here: ${errorMessage(error)}`,
+      `to remove that, there: ${ordinalCommand('link', ownName, '--remove')}`,
+    ];
+    if (wasHere) return `${lines.join('\n')}\n`;
+  }
+  throw new OrdinalError('ORD_LINK', `there is no link to "${name}"`, {
+    action: `list them: ${ordinalCommand('link')}`,
+  });
+}
+
+function madeText(own: LinkEnd, other: LinkEnd, made: ListedLink | undefined): string {
+  const linked = `${own.name} and ${other.name} are linked`;
+  if (made?.standIns !== undefined) {
+    if (made.message !== undefined) return `${linked}, ${made.message}\n`;
+    const name = 'SERVICE.NAMESPACE.svc.clusterset.local';
+    return `${linked}; a Service with a ServiceExport is in both as ${name}\n`;
+  }
+  const warnings = [own, other].flatMap(({ name, server, connection }) => {
+    if (server !== undefined || !isLoopback(new URL(connection.server).hostname)) return [];
+    const option = name === own.name ? '--own-server' : '--server';
+    return [`the API of ${name} is at ${connection.server}: pods need another address (${option})`];
+  });
+  const lines = [
+    `${linked}: each has an account at the other's API`,
+    'their networks are yours to join, by a flat network or the Multi-Cluster Services API',
+    ...warnings,
+  ];
+  return `${lines.join('\n')}\n`;
+}
+
+function listText(links: readonly ListedLink[], output: LinkOptions['output']): string {
+  if (output === 'json') return `${JSON.stringify(links)}\n`;
+  if (links.length === 0) return `no links; to make one: ${ordinalCommand('link', 'CONTEXT')}\n`;
+  const rows = links.map(({ name, state, reachedAt, listensAt, standIns, message }) =>
+    [name, state, reachedAt ?? '-', listensAt ?? '-', standIns ?? '-', message ?? ''].map(terminalLine),
+  );
+  return textTable([['CLUSTER', 'STATE', 'REACHED AT', 'LISTENS AT', 'ITS PODS', 'NOTE'], ...rows]);
+}

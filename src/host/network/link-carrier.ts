@@ -1,0 +1,47 @@
+// Carries links for a server: tunnels in the machine's network, and a door in the cluster's, to
+// which the network process brings what pods send to stand-ins.
+import { createServer, type Socket } from 'node:net';
+import { systemClock, type Timer } from '../../base/clock.ts';
+import type { Logger } from '../../base/logger.ts';
+import { machineSockets } from '../../network/door-sockets.ts';
+import { answerFlow, LINK_DOOR } from '../../network/link/flow-bytes.ts';
+import { connectStream } from '../../network/link/pod-flows.ts';
+import { LinkTunnel } from '../../network/link/tunnel.ts';
+import type { LinkCarrier } from '../../proxy/link/link-carrier.ts';
+import type { Outside } from '../serve-options.ts';
+
+const AGAIN_MS = 15_000;
+
+/** `outside` is absent for a server that is in the machine's network itself. */
+export function createLinkCarrier(outside: Outside | undefined, logger: Logger): LinkCarrier {
+  const carriesPods = outside !== undefined;
+  const tools = {
+    clock: systemClock,
+    carriesPods,
+    dial: (host: string, port: number) => outside?.dial(host, port)?.() ?? connectStream(host, port),
+    listen: outside?.listen ?? machineSockets.listen,
+  };
+  return {
+    carriesPods,
+    openTunnel: (options) => new LinkTunnel(options, tools),
+    takeFlows: (open) => (carriesPods ? openDoor(open, logger) : () => {}),
+  };
+}
+
+function openDoor(open: Parameters<LinkCarrier['takeFlows']>[0], logger: Logger): () => void {
+  const door = createServer({ allowHalfOpen: true, noDelay: true }, (socket: Socket) => {
+    socket.on('error', () => {});
+    void answerFlow(socket, open);
+  });
+  const listen = () => void door.listen({ host: LINK_DOOR.address, port: LINK_DOOR.port });
+  let again: Timer | undefined;
+  door.on('error', ({ message }) => {
+    logger.error('pods do not reach linked clusters', { error: message });
+    if (!door.listening) again = systemClock.schedule(AGAIN_MS, listen);
+  });
+  listen();
+  return () => {
+    again?.cancel();
+    door.close();
+  };
+}

@@ -1,0 +1,48 @@
+// What carries the bytes of links, as those who decide about them see it.
+import type { Duplex } from 'node:stream';
+import type { LinkTunnel, TunnelState } from '../../api/multicluster/link-tunnel.ts';
+
+/** A connection, or the datagrams between two sockets. */
+export interface Flow {
+  readonly protocol: 'tcp' | 'udp';
+  /** The address of who asks, in its own cluster. */
+  readonly source: string;
+  readonly address: string;
+  readonly port: number;
+}
+
+/** `unknown`: it is nothing that is exported. `stopped`: by a NetworkPolicy. */
+export type Admission = 'admitted' | 'unknown' | 'stopped';
+
+export interface TunnelOptions {
+  readonly settings: LinkTunnel;
+  /** Of the last server, for the ports. */
+  readonly last: TunnelState | undefined;
+  /** Where this cluster's API is reached from this process. */
+  readonly api: { readonly host: string; readonly port: number };
+  /** What the other cluster is told, as JSON. */
+  readonly news: () => unknown;
+  readonly onNews: (news: unknown) => void;
+  readonly onState: () => void;
+  /** Of what the other cluster asks for. */
+  readonly admit: (flow: Flow) => Admission;
+}
+
+export interface Tunnel {
+  readonly state: TunnelState;
+  /** The other cluster's news come in. */
+  readonly isHeard: boolean;
+  /** `news()` has changed. */
+  announce(): void;
+  /** To a pod of the other cluster, or to its API. Throws errors with the codes of Node.js. */
+  open(flow: Flow | 'api'): Promise<Duplex>;
+  close(): void;
+}
+
+export interface LinkCarrier {
+  /** False: pods have no network of their own, and a tunnel leads to the API only. */
+  readonly carriesPods: boolean;
+  openTunnel(options: TunnelOptions): Tunnel;
+  /** Takes what pods send to stand-ins from now on. The result ends that. */
+  takeFlows(open: (flow: Flow) => Promise<Duplex>): () => void;
+}
