@@ -47,11 +47,16 @@ export async function link(name: string | undefined, options: LinkOptions): Prom
   await makeLink(own, other);
   const links = await listLinks(own.client);
   if (output === 'json') return listText(links, output);
-  return madeText(own, other, links.find((one) => one.name === name));
+  return madeText(
+    own,
+    other,
+    links.find((one) => one.name === name),
+  );
 }
 
 function openOther(context: string, { kubeconfig, otherKubeconfig }: LinkOptions) {
-  if (otherKubeconfig === undefined) return openCluster({ ...(kubeconfig && { kubeconfig }), context });
+  if (otherKubeconfig === undefined)
+    return openCluster({ ...(kubeconfig && { kubeconfig }), context });
   try {
     return openCluster({ kubeconfig: otherKubeconfig, context });
   } catch (error) {
@@ -105,7 +110,9 @@ function listText(links: readonly ListedLink[], output: LinkOptions['output']): 
   if (output === 'json') return `${JSON.stringify(links)}\n`;
   if (links.length === 0) return `no links; to make one: ${ordinalCommand('link', 'CONTEXT')}\n`;
   const rows = links.map(({ name, state, reachedAt, listensAt, standIns, message }) =>
-    [name, state, reachedAt ?? '-', listensAt ?? '-', standIns ?? '-', message ?? ''].map(terminalLine),
+    [name, state, reachedAt ?? '-', listensAt ?? '-', standIns ?? '-', message ?? ''].map(
+      terminalLine,
+    ),
   );
   return textTable([['CLUSTER', 'STATE', 'REACHED AT', 'LISTENS AT', 'ITS PODS', 'NOTE'], ...rows]);
 }

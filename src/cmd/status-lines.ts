@@ -26,7 +26,9 @@ export function countLines(counts: Counts, directory: DataDirectory): string[] {
 }
 
 function linkText({ name, state, message }: ListedLink): string {
-  return terminalLine(`link        ${name}: ${state}${message === undefined ? '' : ` (${message})`}`);
+  return terminalLine(
+    `link        ${name}: ${state}${message === undefined ? '' : ` (${message})`}`,
+  );
 }
 
 /** What is broken on purpose is easily forgotten. */

@@ -16,7 +16,7 @@ const BY_SERVICE = 'clusterset-dns-service';
 const BY_IMPORT = 'clusterset-dns-import';
 const SPECIFICATION_VERSION = '1.0.0';
 
-/** Subscribes; records change in the same turn as the informer's cache. Returns the unsubscriber. */
+/** Records change in the same turn as the informers' caches. Returns the unsubscriber. */
 export function feedClusterSet(zone: Zone, informers: InformerFactory): () => void {
   const version = `dns-version.${CLUSTERSET_ZONE}`;
   zone.replace(CLUSTERSET_ZONE, [{ name: version, type: 'TXT', text: SPECIFICATION_VERSION }]);
@@ -33,7 +33,8 @@ export function feedClusterSet(zone: Zone, informers: InformerFactory): () => vo
     const imported = slices.lister.byIndex(BY_IMPORT, key);
     const records = importRecords(service, imported);
     // Without an export of its own, another cluster has no say in the names of a Service.
-    const isShared = exports.lister.get(place) && locals.lister.get(place)?.spec?.clusterIP === 'None';
+    const isShared =
+      exports.lister.get(place) && locals.lister.get(place)?.spec?.clusterIP === 'None';
     if (!isShared) return records;
     const own = slices.lister.byIndex(BY_SERVICE, key);
     return [...records, ...absentMemberRecords(service, { own, imported }, zone.name)];

@@ -12,7 +12,10 @@ const nameIn = (zone: string, service: ServiceImport) =>
   `${nameOf(service)}.${namespaceOf(service)}.svc.${zone}`;
 
 /** `slices` are those of the import. */
-export function importRecords(service: ServiceImport, slices: readonly EndpointSlice[]): DnsRecord[] {
+export function importRecords(
+  service: ServiceImport,
+  slices: readonly EndpointSlice[],
+): DnsRecord[] {
   const name = nameIn(CLUSTERSET_ZONE, service);
   const { type, ips = [], ports = [] } = service.spec ?? {};
   if (type === 'Headless') return slices.flatMap((slice) => headlessRecords(slice, name));

@@ -94,7 +94,10 @@ export function openWayOut(options: WayOutOptions): WayOut {
   const tcp = createTcpGateway({
     wire,
     clock,
-    decide: (destination, client) => isLinked(destination.address) ? { kind: 'lead', target: destination } : (services.decide(destination, client) ?? decide(destination)),
+    decide: (destination, client) =>
+      isLinked(destination.address)
+        ? { kind: 'lead', target: destination }
+        : (services.decide(destination, client) ?? decide(destination)),
     connect: (addresses, port) => connectOutside(addresses, port, () => policy),
     lead,
     listen: listeners.listen,

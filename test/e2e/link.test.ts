@@ -20,7 +20,9 @@ describeWithPods('a link on one machine', () => {
     (await two.field(`-n shop pod/${pod}`, '{.status.podIP}')).replace('10.244', '242.1');
 
   beforeAll(async () => {
-    await Promise.all([one, two].map(async (server, index) => startMember(await server.start(), index * 2)));
+    await Promise.all(
+      [one, two].map(async (server, index) => startMember(await server.start(), index * 2)),
+    );
     expect(await linkOf(one, ...toTwo())).toMatchObject({ code: 0, stderr: '' });
   });
   afterAll(() => Promise.all([one.dispose(), two.dispose()]));
@@ -65,7 +67,9 @@ describeWithPods('a link on one machine', () => {
       .toEqual(['front-0', 'front-0', 'EHOSTUNREACH']);
     await two.kubectl('delete', '-n', 'shop', 'serviceexport/front', 'sts/front');
     const left = () => one.kubectl('get', '-n', 'shop', 'svcim,svc', '-o', 'name');
-    await expect.poll(left, WAIT).toBe('serviceimport.multicluster.x-k8s.io/nginx\nservice/nginx\n');
+    await expect
+      .poll(left, WAIT)
+      .toBe('serviceimport.multicluster.x-k8s.io/nginx\nservice/nginx\n');
   });
 
   test('it heals when a server comes back and its port is taken; names follow a member', async () => {
@@ -92,6 +96,8 @@ describeWithPods('a link on one machine', () => {
       const kinds = 'secrets,serviceaccounts,clusterroles,clusterrolebindings';
       expect(await server.kubectl('get', kinds, '-A', '-l', 'ordinal.dev/link')).toBe('');
     }
-    await expect.poll(() => fromOne(pod, 'web-1.nginx'), WAIT).toEqual(['ENETUNREACH', 'ENOTFOUND']);
+    await expect
+      .poll(() => fromOne(pod, 'web-1.nginx'), WAIT)
+      .toEqual(['ENETUNREACH', 'ENOTFOUND']);
   });
 });

@@ -28,6 +28,8 @@ export interface TunnelState {
   readonly isUp: boolean;
   /** Why it is down, or what it does not carry. */
   readonly message?: string;
+  /** Absent: it has not tried yet, or only dials. */
+  readonly isListening?: boolean;
   /** Where this cluster and the other one listen, or did last. */
   readonly port?: number;
   readonly peerPort?: number;
@@ -54,10 +56,11 @@ export function parseTunnel(text: string): LinkTunnel | undefined {
 export function tunnelStateOf({ metadata }: Secret): TunnelState | undefined {
   const value = parseObject(metadata.annotations?.[STATE_ANNOTATION] ?? '');
   if (!value) return undefined;
-  const { isUp, message, port, peerPort } = value;
+  const { isUp, message, isListening, port, peerPort } = value;
   return {
     isUp: isUp === true,
     ...(typeof message === 'string' && { message }),
+    ...(typeof isListening === 'boolean' && { isListening }),
     ...(isPort(port) && { port }),
     ...(isPort(peerPort) && { peerPort }),
   };

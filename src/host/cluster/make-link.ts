@@ -13,7 +13,7 @@ import {
   type Link,
 } from '../../api/multicluster/link-secret.ts';
 import { tunnelStateOf } from '../../api/multicluster/link-tunnel.ts';
-import type { LinkTunnel, TunnelAddress } from '../../api/multicluster/link-tunnel.ts';
+import type { LinkTunnel, TunnelAddress, TunnelState } from '../../api/multicluster/link-tunnel.ts';
 import { serviceExports } from '../../api/multicluster/service-resources.ts';
 import { LINK_NUMBER_MAX } from '../../api/multicluster/stand-ins.ts';
 import { customResourceDefinitions } from '../../api/other-resources.ts';
@@ -60,12 +60,15 @@ export async function makeLink(ownEnd: LinkEnd, otherEnd: LinkEnd): Promise<void
 /** Both listen first and say at which ports; then each is told the other's. */
 async function joinByTunnel(one: Half, two: Half): Promise<void> {
   const authority = makeAuthority(systemClock.now(), 'ordinal-link');
-  const halves = [[one, two], [two, one]] as const;
+  const halves = [
+    [one, two],
+    [two, one],
+  ] as const;
   const opened = await Promise.all(
     halves.map(async ([end, peer]) => {
       const tunnel = tunnelOf(end, peer, authority);
       await keep(end, { ...end.link, tunnel });
-      const state = await untilState(end, peer, ({ port }) => !end.address || port !== undefined);
+      const state = await untilState(end, peer, (one) => !end.address || one.isListening === true);
       return { end, peer, tunnel, port: state.port };
     }),
   );
@@ -104,7 +107,10 @@ function assertLinkable(own: Seen, other: Seen, hasTunnel: boolean): void {
   if (own.uid === other.uid) {
     refuse(`${own.name} and ${other.name} are one cluster, or copies of one`, 'name another one');
   }
-  for (const [end, peer] of [[own, other], [other, own]] as const) {
+  for (const [end, peer] of [
+    [own, other],
+    [other, own],
+  ] as const) {
     const known = end.links.find(({ name, ownName }) => name !== peer.name && ownName !== end.name);
     if (known) {
       const message = `${end.name} is called "${known.ownName}" in its link to ${known.name}`;
@@ -127,7 +133,12 @@ async function linkOf(end: Seen, peer: Seen): Promise<Link> {
   const isOwn = connection.insecureSkipTlsVerify || peer.hasTunnels || peer.server !== undefined;
   const ca = (isOwn && account.ca) || connection.ca?.toString();
   const tlsServerName = peer.server === undefined ? connection.tlsServerName : undefined;
-  const api = { server, token: account.token, ...(ca && { ca }), ...(tlsServerName && { tlsServerName }) };
+  const api = {
+    server,
+    token: account.token,
+    ...(ca && { ca }),
+    ...(tlsServerName && { tlsServerName }),
+  };
   return { name: peer.name, ownName: end.name, api };
 }
 
@@ -173,14 +184,13 @@ async function keep({ client }: LinkEnd, link: Link): Promise<void> {
 async function untilState(
   end: LinkEnd,
   peer: LinkEnd,
-  fits: (state: NonNullable<ReturnType<typeof tunnelStateOf>>) => boolean,
-) {
+  fits: (state: TunnelState) => boolean,
+): Promise<TunnelState> {
   const stateOf = (secret: Secret) => tunnelStateOf(secret) ?? { isUp: false };
-  const isHopeless = (secret: Secret) => /^its port can't/.test(stateOf(secret).message ?? '');
-  const is = (secret: Secret) => isHopeless(secret) || fits(stateOf(secret));
+  const is = (secret: Secret) => stateOf(secret).isListening === false || fits(stateOf(secret));
   const secret = await untilSecret(end.client, linkObjectName(peer.name), { is, ms: UP_MS_MAX });
   const state = stateOf(secret);
-  if (fits(state) && !isHopeless(secret)) return state;
+  if (fits(state)) return state;
   const why = state.message ?? 'its server does not take it up';
   throw new OrdinalError('ORD_LINK', `the link of ${end.name} to ${peer.name} is down: ${why}`, {
     action:

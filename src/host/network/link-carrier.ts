@@ -18,7 +18,8 @@ export function createLinkCarrier(outside: Outside | undefined, logger: Logger):
   const tools = {
     clock: systemClock,
     carriesPods,
-    dial: (host: string, port: number) => outside?.dial(host, port)?.() ?? connectStream(host, port),
+    dial: (host: string, port: number) =>
+      outside?.dial(host, port)?.() ?? connectStream(host, port),
     listen: outside?.listen ?? machineSockets.listen,
   };
   return {

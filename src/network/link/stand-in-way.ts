@@ -60,7 +60,9 @@ export class StandInWay {
     if (flow.waitingBytes > WAITING_BYTES_MAX) return;
     const message = withLength(datagramOf(packet));
     flow.waitingBytes += message.length;
-    void flow.door.then((door) => door?.write(message, () => (flow.waitingBytes -= message.length)));
+    void flow.door.then((door) =>
+      door?.write(message, () => (flow.waitingBytes -= message.length)),
+    );
   }
 
   stop(): void {

@@ -69,7 +69,13 @@ export class LinkTunnel implements Tunnel {
     const limit = carriesPods ? undefined : API_ONLY;
     const message = isUp ? limit : (listen ?? dial ?? 'waits for the other cluster');
     const [port, peerPort] = [this.#port, this.#peerPort];
-    return { isUp, ...(message && { message }), ...(port && { port }), ...(peerPort && { peerPort }) };
+    return {
+      isUp,
+      ...(message && { message }),
+      ...((this.#listener || listen) && { isListening: listen === undefined }),
+      ...(port && { port }),
+      ...(peerPort && { peerPort }),
+    };
   }
 
   announce(): void {

@@ -1,5 +1,8 @@
 // What a linked cluster has told of its exports, as this one can use it.
-import { isExportedService, type ExportedService } from '../../api/multicluster/exported-service.ts';
+import {
+  isExportedService,
+  type ExportedService,
+} from '../../api/multicluster/exported-service.ts';
 
 /**
  * By `namespace/name`. `standIn` gives the address here of one there; an endpoint that has none is

@@ -22,7 +22,11 @@ const PROPERTIES: readonly [reason: string, what: string, (one: ExportedService)
   ['PortConflict', 'ports', ({ spec }) => spec.ports.map(portText).toSorted()],
   ['TypeConflict', 'type', ({ spec }) => spec.type],
   ['SessionAffinityConflict', 'sessionAffinity', ({ spec }) => spec.sessionAffinity],
-  ['SessionAffinityConfigConflict', 'sessionAffinityConfig', (one) => one.spec.sessionAffinityConfig],
+  [
+    'SessionAffinityConfigConflict',
+    'sessionAffinityConfig',
+    (one) => one.spec.sessionAffinityConfig,
+  ],
   ['LabelsConflict', 'exportedLabels', ({ labels }) => labels],
   ['AnnotationsConflict', 'exportedAnnotations', ({ annotations }) => annotations],
 ];

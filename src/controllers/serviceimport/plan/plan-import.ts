@@ -78,24 +78,26 @@ export function planDependents(
     apiVersion: 'v1',
     kind: 'Service',
     metadata: metadataOf(derivedName(name), {}),
-    spec: { ports: [...ports], sessionAffinity, ...(sessionAffinityConfig && { sessionAffinityConfig }) },
+    spec: {
+      ports: [...ports],
+      sessionAffinity,
+      ...(sessionAffinityConfig && { sessionAffinityConfig }),
+    },
   };
   const hasAddress = type === 'ClusterSetIP';
   const slices = sources.flatMap(({ cluster, service }) =>
-    service.slices.map(
-      (slice): EndpointSlice => ({
-        apiVersion: 'discovery.k8s.io/v1',
-        kind: 'EndpointSlice',
-        metadata: metadataOf(`imported-${name}-${cluster}-${hashOf(name, cluster, slice.name)}`, {
-          [SOURCE_CLUSTER_LABEL]: cluster,
-          [SLICE_MANAGER_LABEL]: MANAGER,
-          ...(hasAddress && { [SERVICE_NAME_LABEL]: derivedName(name) }),
-        }),
-        addressType: 'IPv4',
-        ports: [...slice.ports],
-        endpoints: [...slice.endpoints],
+    service.slices.map((slice): EndpointSlice => ({
+      apiVersion: 'discovery.k8s.io/v1',
+      kind: 'EndpointSlice',
+      metadata: metadataOf(`imported-${name}-${cluster}-${hashOf(name, cluster, slice.name)}`, {
+        [SOURCE_CLUSTER_LABEL]: cluster,
+        [SLICE_MANAGER_LABEL]: MANAGER,
+        ...(hasAddress && { [SERVICE_NAME_LABEL]: derivedName(name) }),
       }),
-    ),
+      addressType: 'IPv4',
+      ports: [...slice.ports],
+      endpoints: [...slice.endpoints],
+    })),
   );
   return { derived: hasAddress ? derived : undefined, slices };
 }
