@@ -10,7 +10,7 @@ import { useCluster } from './control-plane.ts';
 const cluster = useCluster();
 const MARK = 'apps.ordinal.dev/definition';
 const all = definitionsFor({
-  controllers: new Set(['ordinalset', 'gateway']),
+  controllers: new Set(['ordinalset', 'gateway', 'serviceimport']),
   snapshotBackend: {},
 });
 const columnsOf = ({ spec }: CustomResourceDefinition) =>
@@ -44,9 +44,9 @@ test.each(all.map((definition) => [nameOf(definition), definition] as const))(
   },
 );
 
-test('those of the Gateway API can be applied over, server-side, also after an update', async () => {
-  const definition = all.find((one) => nameOf(one).startsWith('httproutes.'));
-  if (!definition) throw new Error('there is one of routes');
+test.each(['httproutes', 'serviceimports'])('that of %s can be applied over, server-side, also after an update', async (plural) => {
+  const definition = all.find((one) => nameOf(one).startsWith(`${plural}.`));
+  if (!definition) throw new Error('there is one');
   const read = await makeOlder(definition, OUR_AGENT);
   await updateDefinition(cluster.client, definition);
   const { apiVersion, kind, spec } = definition;

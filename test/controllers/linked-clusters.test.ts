@@ -1,7 +1,7 @@
 // Clients for linked clusters, between two control planes in memory.
 import { connect } from 'node:net';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { clusterIdOf, LINK_RIGHTS, linkSecret } from '../../src/api/multicluster/link-secret.ts';
+import { clusterIdOf, linkSecret } from '../../src/api/multicluster/link-secret.ts';
 import { LINK_LABEL, type Link } from '../../src/api/multicluster/link-secret.ts';
 import { namespaces, secrets } from '../../src/api/resources.ts';
 import { systemClock } from '../../src/base/clock.ts';
@@ -26,7 +26,6 @@ test('the id of a cluster is a label of DNS, whatever its context is called', ()
   expect(ids[0]).toBe('b');
   expect(new Set(ids).size).toBe(names.length);
   for (const id of ids) expect(id).toMatch(/^[a-z0-9]([-a-z0-9]{0,38}[a-z0-9])?$/);
-  expect(LINK_RIGHTS.map(({ resource }) => resource)).not.toContain('secrets');
 });
 
 test('a client follows the Secret of its link: made, changed and removed', async () => {

@@ -1,0 +1,103 @@
+// `ordinal link` between control planes in memory: accounts only, and with tunnels.
+import { expect, onTestFinished, test } from 'vitest';
+import { findCondition } from '../../src/api/meta/conditions.ts';
+import { multiClusterDefinitions } from '../../src/api/multicluster/service-definitions.ts';
+import { serviceExports, serviceImports } from '../../src/api/multicluster/service-resources.ts';
+import { customResourceDefinitions } from '../../src/api/other-resources.ts';
+import { namespaces, secrets, services } from '../../src/api/resources.ts';
+import { systemClock } from '../../src/base/clock.ts';
+import { silentLogger } from '../../src/base/logger.ts';
+import { systemRandom } from '../../src/base/random.ts';
+import { inSequence } from '../../src/base/runnable.ts';
+import { createInformerFactory } from '../../src/client/informer-factory.ts';
+import { createLinks } from '../../src/embedded/links.ts';
+import { removeLink } from '../../src/host/cluster/link-account.ts';
+import { listLinks } from '../../src/host/cluster/list-links.ts';
+import { makeLink } from '../../src/host/cluster/make-link.ts';
+import { createLinkCarrier } from '../../src/host/network/link-carrier.ts';
+import { startControlPlane } from '../../src/testing.ts';
+
+async function startCluster(name: string, { hasTunnels }: { hasTunnels: boolean }) {
+  const plane = await startControlPlane();
+  const { client, connection } = plane;
+  for (const definition of hasTunnels ? multiClusterDefinitions() : []) {
+    await client.resource(customResourceDefinitions).create(definition);
+  }
+  const tools = { client, clock: systemClock, random: systemRandom, logger: silentLogger };
+  const informers = createInformerFactory(tools);
+  const tunnels = { name, loadCarrier: async () => createLinkCarrier(undefined, silentLogger) };
+  const { links, parts } = createLinks(
+    { tunnels, controllers: new Set(hasTunnels ? ['serviceimport'] : []) },
+    { ...tools, informers },
+    { host: '127.0.0.1', port: Number(new URL(plane.server).port) },
+  );
+  const all = inSequence([informers, ...parts]);
+  onTestFinished(() => all.stop().then(() => plane.stop()));
+  await all.start();
+  // Through a tunnel the address of the API does not matter.
+  const seen = hasTunnels ? { ...connection, server: 'https://127.0.0.1:1' } : connection;
+  return { name, client, connection: seen, links };
+}
+
+const startPair = (hasTunnels: boolean) =>
+  Promise.all([startCluster('a', { hasTunnels }), startCluster('arn:b/c', { hasTunnels })]);
+
+test.each([
+  [false, 'accounts'],
+  [true, 'up'],
+])('with tunnels %s each reaches the other API, with few rights', async (hasTunnels, state) => {
+  const [a, b] = await startPair(hasTunnels);
+  await makeLink(a, b);
+  await makeLink(a, b);
+  for (const [own, other] of [[a, b], [b, a]] as const) {
+    const listed = [{ name: other.name, ownName: own.name, state }];
+    await expect.poll(() => listLinks(own.client)).toMatchObject(listed);
+    const linked = () => own.links.get(other.name)?.client;
+    const system = { name: 'kube-system' };
+    await expect
+      .poll(() => linked()?.resource(namespaces).get(system))
+      .toEqual(await other.client.resource(namespaces).get(system));
+    await expect(linked()?.resource(secrets).list()).rejects.toThrow('is forbidden');
+  }
+  expect([await removeLink(a.client, b.name), await removeLink(a.client, b.name)]).toEqual([true, false]);
+  await expect(b.links.get('a')?.client.resource(namespaces).get({ name: 'default' })).rejects.toThrow();
+});
+
+test('a cluster is not linked to itself, nor under a second name', async () => {
+  const [a, b] = await startPair(false);
+  await expect(makeLink(a, { ...a, name: 'again' })).rejects.toThrow('are one cluster');
+  expect(await listLinks(a.client)).toEqual([]);
+  await makeLink(a, b);
+  await expect(makeLink({ ...a, name: 'x' }, { ...b, name: 'y' })).rejects.toThrow('is called "a"');
+});
+
+test('exports that differ say so in both clusters, and an import waits for its namespace', async () => {
+  const [a, b] = await startPair(true);
+  await makeLink(a, b);
+  const metadata = { namespace: 'shop', name: 'db' };
+  const make = ({ client }: typeof a) =>
+    client.resource(namespaces).create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } });
+  const share = async ({ client }: typeof a, port: { name: string; port: number }) => {
+    await client.resource(services).create({ apiVersion: 'v1', kind: 'Service', metadata, spec: { ports: [port] } });
+    const type = { apiVersion: 'multicluster.x-k8s.io/v1alpha1', kind: 'ServiceExport' };
+    await client.resource(serviceExports).create({ ...type, metadata });
+  };
+  const importOf = ({ client }: typeof a) => client.resource(serviceImports).get(metadata);
+  await make(a);
+  await share(a, { name: 'sql', port: 5432 });
+  await expect.poll(async () => (await importOf(a)).spec?.ips).toHaveLength(1);
+  await make(b);
+  await expect.poll(async () => (await importOf(b)).spec?.ips).toHaveLength(1);
+  const ips = (await importOf(b)).spec?.ips;
+
+  await share(b, { name: 'http', port: 80 });
+  for (const { client } of [a, b]) {
+    const conflict = async () =>
+      findCondition((await client.resource(serviceExports).get(metadata)).status?.conditions, 'Conflict');
+    await expect.poll(conflict).toMatchObject({ status: 'True', reason: 'PortConflict' });
+  }
+  await expect.poll(() => importOf(b)).toMatchObject({
+    spec: { ips, ports: [{ port: 5432 }, { port: 80 }] },
+    status: { clusters: [{ cluster: 'a' }, { cluster: expect.stringMatching(/^arn-b-c-/) }] },
+  });
+});
