@@ -20,7 +20,9 @@ const sliceOf = (cluster: string, ...endpoints: Endpoint[]): EndpointSlice => ({
   endpoints,
 });
 const lines = (records: DnsRecord[]) =>
-  records.map((one) => Object.values(one).join(' ').replaceAll('nginx.shop.svc.clusterset.local', '@'));
+  records.map((one) =>
+    Object.values(one).join(' ').replaceAll('nginx.shop.svc.clusterset.local', '@'),
+  );
 const far = { hostname: 'web-2', addresses: ['242.1.0.7'] };
 
 test('a ClusterSetIP has its address and ports, and no names of clusters or pods', () => {
@@ -53,9 +55,20 @@ test.each<[string, Endpoint['conditions'], boolean]>([
   ['starts here', { ready: false }, false],
   ['ends here, and is published all the same', { ready: true, terminating: true }, false],
 ])('the plain name of a member that %s', (_what, conditions, leadsThere) => {
-  const own = conditions ? [sliceOf('', { hostname: 'web-2', addresses: ['10.244.0.2'], conditions })] : [];
+  const own = conditions
+    ? [sliceOf('', { hostname: 'web-2', addresses: ['10.244.0.2'], conditions })]
+    : [];
   // What this cluster exports is among the imported slices too, a moment later.
-  const imported = [sliceOf('b', far), sliceOf('a', { hostname: 'web-0', addresses: ['10.244.0.3'] })];
-  const records = absentMemberRecords(importOf({ type: 'Headless' }), { own, imported }, 'cluster.local');
-  expect(lines(records)).toEqual(leadsThere ? ['web-2.nginx.shop.svc.cluster.local A 242.1.0.7'] : []);
+  const imported = [
+    sliceOf('b', far),
+    sliceOf('a', { hostname: 'web-0', addresses: ['10.244.0.3'] }),
+  ];
+  const records = absentMemberRecords(
+    importOf({ type: 'Headless' }),
+    { own, imported },
+    'cluster.local',
+  );
+  expect(lines(records)).toEqual(
+    leadsThere ? ['web-2.nginx.shop.svc.cluster.local A 242.1.0.7'] : [],
+  );
 });

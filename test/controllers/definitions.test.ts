@@ -44,21 +44,24 @@ test.each(all.map((definition) => [nameOf(definition), definition] as const))(
   },
 );
 
-test.each(['httproutes', 'serviceimports'])('that of %s can be applied over, server-side, also after an update', async (plural) => {
-  const definition = all.find((one) => nameOf(one).startsWith(`${plural}.`));
-  if (!definition) throw new Error('there is one');
-  const read = await makeOlder(definition, OUR_AGENT);
-  await updateDefinition(cluster.client, definition);
-  const { apiVersion, kind, spec } = definition;
-  const annotations = { 'gateway.networking.k8s.io/bundle-version': 'v9.0.0' };
-  const versions = spec.versions.map((version) => ({ ...version, additionalPrinterColumns: [] }));
-  const metadata = { name: nameOf(definition), annotations };
-  const theirs = { apiVersion, kind, metadata, spec: { ...spec, versions } };
-  await cluster.client
-    .resource(customResourceDefinitions)
-    .apply(theirs, { fieldManager: 'kubectl' });
-  expect(columnsOf(await read())).toBe(0);
-});
+test.each(['httproutes', 'serviceimports'])(
+  'that of %s can be applied over, server-side, also after an update',
+  async (plural) => {
+    const definition = all.find((one) => nameOf(one).startsWith(`${plural}.`));
+    if (!definition) throw new Error('there is one');
+    const read = await makeOlder(definition, OUR_AGENT);
+    await updateDefinition(cluster.client, definition);
+    const { apiVersion, kind, spec } = definition;
+    const annotations = { 'gateway.networking.k8s.io/bundle-version': 'v9.0.0' };
+    const versions = spec.versions.map((version) => ({ ...version, additionalPrinterColumns: [] }));
+    const metadata = { name: nameOf(definition), annotations };
+    const theirs = { apiVersion, kind, metadata, spec: { ...spec, versions } };
+    await cluster.client
+      .resource(customResourceDefinitions)
+      .apply(theirs, { fieldManager: 'kubectl' });
+    expect(columnsOf(await read())).toBe(0);
+  },
+);
 
 test('one that somebody else has changed or installed stays as it is', async () => {
   const [definition] = all;

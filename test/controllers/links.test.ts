@@ -49,7 +49,10 @@ test.each([
   const [a, b] = await startPair(hasTunnels);
   await makeLink(a, b);
   await makeLink(a, b);
-  for (const [own, other] of [[a, b], [b, a]] as const) {
+  for (const [own, other] of [
+    [a, b],
+    [b, a],
+  ] as const) {
     const listed = [{ name: other.name, ownName: own.name, state }];
     await expect.poll(() => listLinks(own.client)).toMatchObject(listed);
     const linked = () => own.links.get(other.name)?.client;
@@ -59,8 +62,13 @@ test.each([
       .toEqual(await other.client.resource(namespaces).get(system));
     await expect(linked()?.resource(secrets).list()).rejects.toThrow('is forbidden');
   }
-  expect([await removeLink(a.client, b.name), await removeLink(a.client, b.name)]).toEqual([true, false]);
-  await expect(b.links.get('a')?.client.resource(namespaces).get({ name: 'default' })).rejects.toThrow();
+  expect([await removeLink(a.client, b.name), await removeLink(a.client, b.name)]).toEqual([
+    true,
+    false,
+  ]);
+  await expect(
+    b.links.get('a')?.client.resource(namespaces).get({ name: 'default' }),
+  ).rejects.toThrow();
 });
 
 test('a cluster is not linked to itself, nor under a second name', async () => {
@@ -76,9 +84,13 @@ test('exports that differ say so in both clusters, and an import waits for its n
   await makeLink(a, b);
   const metadata = { namespace: 'shop', name: 'db' };
   const make = ({ client }: typeof a) =>
-    client.resource(namespaces).create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } });
+    client
+      .resource(namespaces)
+      .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } });
   const share = async ({ client }: typeof a, port: { name: string; port: number }) => {
-    await client.resource(services).create({ apiVersion: 'v1', kind: 'Service', metadata, spec: { ports: [port] } });
+    await client
+      .resource(services)
+      .create({ apiVersion: 'v1', kind: 'Service', metadata, spec: { ports: [port] } });
     const type = { apiVersion: 'multicluster.x-k8s.io/v1alpha1', kind: 'ServiceExport' };
     await client.resource(serviceExports).create({ ...type, metadata });
   };
@@ -93,11 +105,16 @@ test('exports that differ say so in both clusters, and an import waits for its n
   await share(b, { name: 'http', port: 80 });
   for (const { client } of [a, b]) {
     const conflict = async () =>
-      findCondition((await client.resource(serviceExports).get(metadata)).status?.conditions, 'Conflict');
+      findCondition(
+        (await client.resource(serviceExports).get(metadata)).status?.conditions,
+        'Conflict',
+      );
     await expect.poll(conflict).toMatchObject({ status: 'True', reason: 'PortConflict' });
   }
-  await expect.poll(() => importOf(b)).toMatchObject({
-    spec: { ips, ports: [{ port: 5432 }, { port: 80 }] },
-    status: { clusters: [{ cluster: 'a' }, { cluster: expect.stringMatching(/^arn-b-c-/) }] },
-  });
+  await expect
+    .poll(() => importOf(b))
+    .toMatchObject({
+      spec: { ips, ports: [{ port: 5432 }, { port: 80 }] },
+      status: { clusters: [{ cluster: 'a' }, { cluster: expect.stringMatching(/^arn-b-c-/) }] },
+    });
 });

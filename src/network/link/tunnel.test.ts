@@ -19,7 +19,9 @@ const keysOf = (name: string, ca = authority) => issuePeer(ca, { names: [name], 
 const textOf = async (stream: Duplex) => Buffer.concat(await stream.toArray()).toString();
 
 async function startPod(onClient: (client: Socket) => void): Promise<Flow> {
-  const server = createServer({ allowHalfOpen: true }, (client) => onClient(client.on('error', () => {})));
+  const server = createServer({ allowHalfOpen: true }, (client) =>
+    onClient(client.on('error', () => {})),
+  );
   onTestFinished(() => void server.close());
   await once(server.listen(0, HOST), 'listening');
   const { port } = server.address() as AddressInfo;

@@ -59,7 +59,10 @@ test.each([
 });
 
 test('the oldest export decides, in every cluster alike, and the conflict names it', () => {
-  const sources = [sourceOf('a', 2, { sessionAffinity: 'ClientIP' }), sourceOf('b', 1, { clusterIP: 'None' })];
+  const sources = [
+    sourceOf('a', 2, { sessionAffinity: 'ClientIP' }),
+    sourceOf('b', 1, { clusterIP: 'None' }),
+  ];
   const { spec, conflicts } = merged(...sources);
   expect(merged(...sources.toReversed())).toEqual(merged(...sources));
   expect(spec).toMatchObject({ type: 'Headless', sessionAffinity: 'None' });
