@@ -40,6 +40,7 @@ const agentsOfUndici = {
         require('./dispatcher/dispatcher').prototype.request = require('./api/api-request');
         require('./dispatcher/dispatcher').prototype.connect = require('./api/api-connect');
         exports.Agent = require('./dispatcher/agent');
+        exports.buildConnector = require('./core/connect');
         exports.ProxyAgent = require('./dispatcher/proxy-agent');`,
     }));
   },

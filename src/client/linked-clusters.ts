@@ -17,7 +17,10 @@ import type { InformerFactory } from './informer.ts';
 import type { Transport } from './transport.ts';
 
 /** Connects with the first request. */
-export type ConnectLink = (link: Link) => Transport;
+export type ConnectLink = (link: Link) => LinkTransport;
+
+/** `connection`: the same way for `execInPod`; absent: there is none. */
+type LinkTransport = Transport & { readonly connection?: HttpConnection };
 
 export interface LinkedCluster {
   readonly name: string;
@@ -28,6 +31,7 @@ export interface LinkedCluster {
    * credentials. While there is no link it throws OrdinalError `ORD_CONNECTION`.
    */
   readonly client: Client;
+  readonly connection?: HttpConnection | undefined;
 }
 
 export interface LinkedClusters {
@@ -39,7 +43,7 @@ export interface LinkedClusters {
 
 interface Followed {
   readonly client: Client;
-  open?: { readonly link: Link; readonly transport: Transport } | undefined;
+  open?: { readonly link: Link; readonly transport: LinkTransport } | undefined;
 }
 
 /** `stop()` closes the connections; the informers are the caller's. */
@@ -70,7 +74,8 @@ export function followLinks(
   return {
     get(name) {
       const { client, open } = followed.get(name) ?? follow(name);
-      return open && { name, ownName: open.link.ownName, client };
+      const connection = open?.transport.connection;
+      return open && { name, ownName: open.link.ownName, client, connection };
     },
     subscribe(listener) {
       listeners.add(listener);
@@ -106,5 +111,8 @@ export function connectByHttp(
 ): ConnectLink {
   const { clock, logger, environment = {} } = tools;
   const own = { clock, logger, environment, userAgent: 'ordinal-link' };
-  return (link) => createHttpTransport({ ...own, ...link.api, ...wayTo(link) });
+  return (link) => {
+    const connection = { ...link.api, ...wayTo(link) };
+    return { ...createHttpTransport({ ...own, ...connection }), connection };
+  };
 }

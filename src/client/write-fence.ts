@@ -8,6 +8,8 @@ import type { Transport, TransportRequest } from './transport.ts';
 export interface WriteFence {
   /** Reads pass; writes only within the term. */
   readonly transport: Transport;
+  /** The same for the way to another cluster. */
+  around(other: Transport): Transport;
   /** The lease is ours for `limitMs` from `sinceMs` on, by the clock. */
   extend(sinceMs: number, limitMs: number): void;
   close(): void;
@@ -24,7 +26,7 @@ export function createWriteFence(transport: Transport, clock: Clock): WriteFence
     const ageMs = clock.now() - sinceMs;
     return ageMs >= 0 && ageMs < limitMs;
   };
-  const write = async (request: TransportRequest) => {
+  const write = async (to: Transport, request: TransportRequest) => {
     if (!isOpen()) throw lost();
     const { signal } = request;
     const controller = new AbortController();
@@ -33,19 +35,20 @@ export function createWriteFence(transport: Transport, clock: Clock): WriteFence
     signal?.addEventListener('abort', abort, { once: true });
     waiting.add(controller);
     try {
-      return await transport.request({ ...request, signal: controller.signal });
+      return await to.request({ ...request, signal: controller.signal });
     } finally {
       waiting.delete(controller);
       signal?.removeEventListener('abort', abort);
     }
   };
+  const around = (to: Transport): Transport => ({
+    request: (request) => (request.method === 'GET' ? to.request(request) : write(to, request)),
+    watch: (request, handler) => to.watch(request, handler),
+    close: () => to.close(),
+  });
   return {
-    transport: {
-      request: (request) =>
-        request.method === 'GET' ? transport.request(request) : write(request),
-      watch: (request, handler) => transport.watch(request, handler),
-      close: () => transport.close(),
-    },
+    transport: around(transport),
+    around,
     extend(newSinceMs, newLimitMs) {
       sinceMs = newSinceMs;
       limitMs = newLimitMs;

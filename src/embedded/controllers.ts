@@ -31,6 +31,7 @@ import {
   createTokensController,
   type TokensControllerOptions,
 } from '../controllers/serviceaccount/tokens-controller.ts';
+import { overLinks } from '../controllers/statefulset/divided/over-links.ts';
 import { engineOptions } from '../controllers/statefulset/engine-options.ts';
 import type { RunInPod } from '../controllers/statefulset/hook-runner.ts';
 import type { MeasureVolumes } from '../controllers/statefulset/volume-watcher.ts';
@@ -130,10 +131,12 @@ const FACTORIES: Readonly<Record<string, Factory>> = {
   },
   statefulset: (context, settings) => createStatefulSetController(context, engineOptions(settings)),
   ordinalset: (context, settings) => {
+    const { guard, links } = settings;
+    const loadDivided = links && overLinks(links);
     const create = (own: ControllerContext) =>
       createStatefulSetController(
         own,
-        { ...engineOptions(settings), guard: settings.guard, copyImage: HOST_IMAGE },
+        { ...engineOptions(settings), guard, copyImage: HOST_IMAGE, loadDivided },
         ordinalSetKind(settings, settings.runInPod, settings.measureVolumes),
       );
     return loadWhenNeeded({ resource: ordinalSets, load: async () => create }, context);

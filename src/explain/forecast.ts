@@ -1,12 +1,14 @@
 // What would happen if manifests were applied: nothing is changed for it.
 import { DEFAULT_VERSION } from '../api/emulated-version.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
+import { isDivided } from '../api/ordinal/any-set.ts';
 import { groupVersion } from '../api/resource-definition.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Client } from '../client/client.ts';
 import { ordinalSetKind, STATEFUL_SETS } from '../controllers/statefulset/set-kind.ts';
 import { changedFields, type FieldChange } from './plan/changed-fields.ts';
 import { forecastSet, type SetForecast } from './plan/forecast-set.ts';
+import { notesOnDivided } from './plan/kinds/explain-divided.ts';
 import { KindFinder, type ServedKind } from '../client/kind-finder.ts';
 import { readFacts } from './read-facts.ts';
 import { tryApply } from './try-apply.ts';
@@ -120,6 +122,9 @@ async function forecastOne(
   const wantedSet = kindOfSet.read(wanted);
   const faults = refusal === undefined ? kindOfSet.faultsOf(wantedSet) : [];
   if (faults.length > 0) return { ...known, change: 'refused', refusal: faults.join('; ') };
+  if ([live, wantedSet].some((set) => set && isDivided(set))) {
+    return { ...known, notes: notesOnDivided(live, wantedSet) };
+  }
   const { facts } = await readFacts({ client, namespace, nowMs, forPodsToCome: true });
   const foretold = forecastSet({ live: live && kindOfSet.read(live), wanted: wantedSet }, facts);
   // What is not valid has no future.

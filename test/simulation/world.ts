@@ -28,6 +28,11 @@ export class World {
   #sequence = 0;
   #events = 0;
   readonly #heap: Entry[] = [];
+  readonly #eventsMax: number;
+
+  constructor(eventsMax = EVENTS_MAX) {
+    this.#eventsMax = eventsMax;
+  }
 
   get nowMs(): number {
     return this.#nowMs;
@@ -68,7 +73,8 @@ export class World {
         return;
       }
       this.#nowMs = entry.dueMs;
-      if (++this.#events > EVENTS_MAX) this.fail('ends', `more than ${EVENTS_MAX} events`);
+      if (++this.#events > this.#eventsMax)
+        this.fail('ends', `more than ${this.#eventsMax} events`);
       entry.callback?.();
     }
   }

@@ -3,8 +3,20 @@
 import { may, type Right } from '../custom/rights.ts';
 import type { Secret } from '../generated/types.ts';
 import { fnv32 } from '../meta/fnv.ts';
-import { namespaces } from '../resources.ts';
+import { ordinalSets } from '../ordinal/any-set.ts';
+import {
+  configMaps,
+  controllerRevisions,
+  namespaces,
+  persistentVolumeClaims,
+  podDisruptionBudgets,
+  pods,
+  secrets,
+  serviceAccounts,
+  services,
+} from '../resources.ts';
 import { parseTunnel, type LinkTunnel } from './link-tunnel.ts';
+import { serviceExports } from './service-resources.ts';
 
 export const LINK_NAMESPACE = 'kube-system';
 /** On all that belongs to a link; its value is the id of the other cluster. */
@@ -12,8 +24,25 @@ export const LINK_LABEL = 'ordinal.dev/link';
 /** Selects the Secrets of all links. */
 export const LINK_SECRETS = { namespace: LINK_NAMESPACE, labelSelector: LINK_LABEL } as const;
 
-/** What a cluster may do in one that it is linked to. */
-export const LINK_RIGHTS: readonly Right[] = [may(namespaces, 'get')];
+/** What a cluster may do in one that it is linked to: all but the first for sets over both. */
+export const LINK_RIGHTS: readonly Right[] = [
+  may(namespaces, 'get'),
+  may(ordinalSets, 'get', 'create', 'update', 'delete'),
+  may([ordinalSets, 'status'], 'update'),
+  may([ordinalSets, 'finalizers'], 'update'),
+  may(controllerRevisions, 'list', 'create', 'delete'),
+  may(pods, 'get', 'list', 'create', 'update', 'patch', 'delete'),
+  may([pods, 'exec'], 'get', 'create'),
+  may([pods, 'eviction'], 'create'),
+  may([pods, 'resize'], 'patch'),
+  may([pods, 'finalizers'], 'update'),
+  may(persistentVolumeClaims, 'list', 'create', 'update'),
+  may(podDisruptionBudgets, 'get', 'create', 'update', 'delete'),
+  may(serviceExports, 'get', 'create'),
+  ...[services, configMaps, secrets, serviceAccounts].map((kind) =>
+    may(kind, 'get', 'create', 'update'),
+  ),
+];
 
 export interface Link {
   /** Of the other cluster: its context, as the user typed it. */

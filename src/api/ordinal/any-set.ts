@@ -49,6 +49,53 @@ export interface SetHook {
   container?: string | undefined;
 }
 
+/** Gets the name of a lost cluster as its last argument, and succeeds when nothing runs there. */
+export interface FenceHook extends SetHook {
+  /** For how long a cluster has not answered by then; absent: 60. */
+  afterSeconds?: number | undefined;
+}
+
+export interface SetCluster {
+  /** Its name in `ordinal link`. */
+  context: string;
+  /** `3`, `"3-5"`, `"0-2,6"`; absent: none. */
+  ordinals?: OrdinalRange | undefined;
+  /** True: somebody has seen to it that no member runs there. False: lifts the fence of a hook. */
+  fenced?: boolean | undefined;
+}
+
+/** Who decides for a set over several clusters, and where its members may run. */
+export interface Division {
+  /** The cluster that decides. */
+  home: string;
+  /** Rises with each new home. */
+  epoch: number;
+  /** When it began. */
+  since: string;
+  /** Rises with each change. */
+  serial: number;
+  clusters: readonly ClusterShare[];
+}
+
+export interface ClusterShare {
+  context: string;
+  /** Those that run there, or nowhere: `0-2,4`. */
+  ordinals: string;
+  fencedBy?: 'Spec' | 'Hook' | undefined;
+}
+
+/** One of the clusters of a set, as another or itself sees it. */
+export interface ClusterReport {
+  context: string;
+  state: 'Answers' | 'Lost' | 'Refuses' | 'Fenced';
+  /** The members that are ready there: `0-2,4`. */
+  ready?: string | undefined;
+  /** Those that are ready and up to date. */
+  updated?: string | undefined;
+  /** Why it is not seen, or what holds a member there. */
+  message?: string | undefined;
+}
+
 export interface VolumeGrowth {
   /** How full a volume is when it grows; absent: `80%`. */
   threshold?: string | undefined;
@@ -63,6 +110,8 @@ export interface AnySetSpec extends Omit<StatefulSetSpec, 'ordinals' | 'updateSt
   updateStrategy?:
     { type?: string | undefined; rollingUpdate?: AnyRollingUpdate | undefined } | undefined;
   overrides?: readonly AnySetOverride[] | undefined;
+  /** Which ordinals run in which cluster; absent: all in this one. */
+  clusters?: readonly SetCluster[] | undefined;
   /** Nothing is updated; a pod that is lost comes back as it was. */
   paused?: boolean | undefined;
   /** At any time one pod at most writes for an ordinal, also when nodes are cut off. */
@@ -83,6 +132,8 @@ export interface AnySetSpec extends Omit<StatefulSetSpec, 'ordinals' | 'updateSt
         leave?: SetHook | undefined;
         /** In the leader before it is updated: another member is to take over. */
         handOver?: SetHook | undefined;
+        /** In a ready member, when a cluster is lost: its members may be taken over then. */
+        fence?: FenceHook | undefined;
       }
     | undefined;
   /** An update that has come no further for so long has failed. */
@@ -104,6 +155,10 @@ export interface AnySetStatus extends Omit<StatefulSetStatus, 'conditions'> {
   failedRevision?: string | undefined;
   /** The selector as text, for autoscalers. */
   selector?: string | undefined;
+  /** Of a set over several clusters: the name of the one that has this object. */
+  cluster?: string | undefined;
+  division?: Division | undefined;
+  clusters?: readonly ClusterReport[] | undefined;
 }
 
 /** A StatefulSet or an OrdinalSet, as `kind` says. */
@@ -111,6 +166,10 @@ export interface AnySet extends Omit<StatefulSet, 'spec' | 'status'> {
   spec?: AnySetSpec | undefined;
   status?: AnySetStatus | undefined;
 }
+
+/** True also while the members of a set that no longer asks for it come home. */
+export const isDivided = ({ spec, status }: AnySet): boolean =>
+  spec?.clusters !== undefined || status?.division !== undefined;
 
 export const ORDINAL_GROUP = 'apps.ordinal.dev';
 

@@ -17,6 +17,17 @@ export function parseRanges(list: readonly OrdinalRange[] = []): readonly Range[
   return list.map(parseRange).filter((range) => range !== undefined);
 }
 
+/** Of one text with commas, as `formatOrdinals` writes it. */
+export function parseOrdinals(text: OrdinalRange = ''): readonly Range[] {
+  return parseRanges(String(text).split(','));
+}
+
+export function ordinalsIn(ranges: readonly Range[]): number[] {
+  return ranges.flatMap(({ first, last }) =>
+    Array.from({ length: last - first + 1 }, (_, index) => first + index),
+  );
+}
+
 export function rangeWith(ranges: readonly Range[], ordinal: number): Range | undefined {
   return ranges.find(({ first, last }) => first <= ordinal && ordinal <= last);
 }

@@ -65,6 +65,7 @@ function fill(set: AnySet, gates: Gates): AnySet {
       updateStrategy: { ...updateStrategy, rollingUpdate },
       ordinals: { ...ordinals, removed: spec?.ordinals?.removed, offline: spec?.ordinals?.offline },
       overrides: spec?.overrides,
+      clusters: spec?.clusters,
       fencing: spec?.fencing,
       volumeMigration: spec?.volumeMigration,
       volumeGrowth: spec?.volumeGrowth,

@@ -5,13 +5,17 @@ import { ordinalSets } from './any-set.ts';
 
 type Schema = Readonly<Record<string, unknown>>;
 
+/** Each is asked in every sync of the set. */
+const CLUSTERS_MAX = 16;
+
 const text: Schema = { type: 'string' };
 const flag: Schema = { type: 'boolean' };
 const count: Schema = { type: 'integer', format: 'int32', minimum: 0 };
 /** A number, or a text of that form. */
 const numberOr = (pattern: string): Schema => ({ 'x-kubernetes-int-or-string': true, pattern });
 const SIZE = String.raw`[0-9]+(\.[0-9]+)?([KMGTPE]i|[kMGTPE])?`;
-const ordinalRange = numberOr(String.raw`^\s*\d{1,9}(\s*-\s*\d{1,9})?\s*$`);
+const RANGE = String.raw`\s*\d{1,9}(\s*-\s*\d{1,9})?\s*`;
+const ordinalRange = numberOr(`^${RANGE}$`);
 /** Something with a type of Kubernetes' own. */
 const open: Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
 const oneOf = (...values: string[]): Schema => ({ type: 'string', enum: values });
@@ -30,7 +34,24 @@ const selector = object({
   matchExpressions: list(requirement),
 });
 
-const hook = object({ command: { ...list(text), minItems: 1 }, container: text }, 'command');
+const call = { command: { ...list(text), minItems: 1 }, container: text };
+const hook = object(call, 'command');
+
+const cluster = object(
+  {
+    context: described('Its name in ordinal link.', { ...text, minLength: 1 }),
+    ordinals: described(
+      'Such as 3, "3-5" or "0-2,6"; none if absent.',
+      numberOr(`^${RANGE}(,${RANGE})*$`),
+    ),
+    fenced: described(
+      'True: you have seen to it that no member runs there, so that they are taken over. False ' +
+        'lifts the fence of a hook when the cluster answers.',
+      flag,
+    ),
+  },
+  'context',
+);
 
 const ordinals = object({
   start: { description: 'The first ordinal.', ...count, default: 0 },
@@ -111,6 +132,10 @@ const spec = object(
         ),
       ),
     ),
+    clusters: described(
+      'Which ordinals run in which of several linked clusters; all in this one if absent.',
+      { ...list(cluster), minItems: 1, maxItems: CLUSTERS_MAX },
+    ),
     fencing: described(
       'A member stops when it can not renew its Lease, and is then replaced if its node is lost.',
       object({
@@ -163,6 +188,11 @@ const spec = object(
         'Runs in the leader before it is updated, so that another member takes over.',
         hook,
       ),
+      fence: described(
+        'Runs in a ready member when a cluster has not answered for afterSeconds (60), with its name ' +
+          'as the last argument. It succeeds when no member runs there: they are taken over then.',
+        object({ ...call, afterSeconds: { ...count, minimum: 1 } }, 'command'),
+      ),
     }),
     paused: described('Nothing is updated; a pod that is lost comes back as it was.', flag),
     progressDeadlineSeconds: described(
@@ -202,6 +232,21 @@ const status = object({
   members: described('Those that have joined by their hook, such as 0-2,4.', text),
   failedRevision: described('The revision of an update that was undone.', text),
   selector: described('The selector of the pods as text, for autoscalers.', text),
+  cluster: described('Of a set over several clusters: the name of this one.', text),
+  division: described(
+    'Which cluster decides, and where each member may run.',
+    object({
+      home: text,
+      epoch: count,
+      since: text,
+      serial: count,
+      clusters: list(object({ context: text, ordinals: text, fencedBy: text })),
+    }),
+  ),
+  clusters: described(
+    'How the clusters are, as this one sees them.',
+    list(object({ context: text, state: text, ready: text, updated: text, message: text })),
+  ),
 });
 
 const COLUMNS = [
@@ -211,6 +256,7 @@ const COLUMNS = [
   ['Progress', 'string', '.status.conditions[?(@.type=="Progressing")].reason'],
   ['Age', 'date', '.metadata.creationTimestamp'],
   ['Image', 'string', '.spec.template.spec.containers[0].image', { priority: 1 }],
+  ['Home', 'string', '.status.division.home', { priority: 1 }],
 ] as const;
 
 export function ordinalSetDefinition(): CustomResourceDefinition {

@@ -4,6 +4,7 @@ import { intOrPercent } from '../core/field-rules.ts';
 import type { StatefulSetSpec } from '../generated/types.ts';
 import { type FieldPath, fieldPath } from '../meta/field-errors.ts';
 import type { AnySet, AnySetSpec, OrdinalRange } from './any-set.ts';
+import { clusterFaults } from './cluster-validation.ts';
 import { faultOfForm } from './ordinalset-defaults.ts';
 import { mergeTemplate } from './overrides.ts';
 import { parseRange } from './ordinal-ranges.ts';
@@ -21,6 +22,7 @@ export function faultsOf(set: AnySet): string[] {
   return [
     ...faults,
     ...quorumFaults(spec),
+    ...clusterFaults(set),
     ...rangeFaults(ordinals.child('removed'), removed),
     ...rangeFaults(ordinals.child('offline'), offline),
     ...(faults.length > 0 ? [] : overrideFaults(spec)),

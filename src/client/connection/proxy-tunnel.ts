@@ -16,11 +16,19 @@ export type OpenConnection = (
 const OK = 200;
 
 /** Opens connections to servers behind the proxy. */
-export function throughProxy(proxy: URL, { isSecure }: { isSecure: boolean }): OpenConnection {
+export function throughProxy(proxy: URL, how: { isSecure: boolean }): OpenConnection {
+  return throughTunnel((target) => openTunnel(proxy, target), how);
+}
+
+/** `open` gets `host:port`. */
+export function throughTunnel(
+  open: (target: string) => Promise<Duplex>,
+  { isSecure }: { isSecure: boolean },
+): OpenConnection {
   return (target, opened) => {
     // There is no connection where there is an error, whatever the type says.
     const fail = opened as (error: Error) => void;
-    const connecting = openTunnel(proxy, `${target.host}:${target.port}`);
+    const connecting = open(`${target.host}:${target.port}`);
     connecting.then((socket) => {
       if (!isSecure) return opened(null, socket);
       const { host = '', servername = isIP(host ?? '') ? '' : host } = target as ConnectionOptions;

@@ -17,13 +17,15 @@ export async function socketOptions(connection: HttpConnection): Promise<ClientO
     },
     rejectUnauthorized: insecureSkipTlsVerify !== true,
     perMessageDeflate: false,
-    ...(await wayThroughProxy(connection.proxyUrl, server.startsWith('https:'))),
+    ...(await wayAround(connection, server.startsWith('https:'))),
   };
 }
 
-async function wayThroughProxy(proxyUrl: string | undefined, isSecure: boolean) {
-  if (proxyUrl === undefined) return {};
-  const { throughProxy } = await import('./proxy-tunnel.ts');
+async function wayAround({ proxyUrl, dial }: HttpConnection, isSecure: boolean) {
+  if (proxyUrl === undefined && !dial) return {};
+  const { throughProxy, throughTunnel } = await import('./proxy-tunnel.ts');
+  const how = { isSecure };
+  const open = dial ? throughTunnel(dial, how) : throughProxy(new URL(proxyUrl ?? ''), how);
   // The types know no connection that comes later; Node.js does.
-  return { createConnection: throughProxy(new URL(proxyUrl), { isSecure }) as never };
+  return { createConnection: open as never };
 }

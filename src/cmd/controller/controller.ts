@@ -2,7 +2,6 @@
 // StatefulSets where the built-in controller is switched off.
 import { hostname } from 'node:os';
 import type { EmulatedVersion } from '../../api/emulated-version.ts';
-import { nameOf, namespaceOf } from '../../api/meta/object.ts';
 import type { OperatorName } from '../../api/ordinal/operator-names.ts';
 import { systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
@@ -11,17 +10,16 @@ import { MetricRegistry } from '../../base/metric-registry.ts';
 import { systemRandom } from '../../base/random.ts';
 import { createClient } from '../../client/create-client.ts';
 import { createEventRecorder } from '../../client/event-recorder.ts';
-import { execInPod } from '../../client/exec.ts';
-import {
-  createHttpTransport,
-  type HttpConnection,
-} from '../../client/connection/http-transport.ts';
+import { createHttpTransport } from '../../client/connection/http-transport.ts';
 import { createInformerFactory } from '../../client/informer-factory.ts';
+import { connectByHttp, followLinks } from '../../client/linked-clusters.ts';
 import { createManager, type ManagerOptions } from '../../client/manager.ts';
 import type { Transport } from '../../client/transport.ts';
 import { createWriteFence } from '../../client/write-fence.ts';
+import { overLinks } from '../../controllers/statefulset/divided/over-links.ts';
 import { engineOptions } from '../../controllers/statefulset/engine-options.ts';
-import { HOOK_OUTPUT_CHARS_MAX, type RunInPod } from '../../controllers/statefulset/hook-runner.ts';
+import type { RunInPod } from '../../controllers/statefulset/hook-runner.ts';
+import { runOver } from '../../controllers/statefulset/run-over.ts';
 import { ordinalSetKind, STATEFUL_SETS } from '../../controllers/statefulset/set-kind.ts';
 import { createStatefulSetController } from '../../controllers/statefulset/statefulset-controller.ts';
 import { findConnection } from '../../host/cluster/api-connection.ts';
@@ -95,23 +93,6 @@ export async function controller(
   return 0;
 }
 
-/** As `kubectl exec` does. */
-function runOver(connection: HttpConnection): RunInPod {
-  return async (pod, { command, container }, signal) => {
-    const { exitCode, stdout, stderr } = await execInPod(connection, {
-      namespace: namespaceOf(pod),
-      pod: nameOf(pod),
-      ...(container === undefined ? {} : { container }),
-      command,
-      signal,
-    });
-    return {
-      exitCode,
-      output: `${stdout.toString()}${stderr.toString()}`.slice(-HOOK_OUTPUT_CHARS_MAX),
-    };
-  };
-}
-
 function checkDurations(options: ControllerCommandOptions): void {
   const { leaderElect, leaderElectLeaseDuration, leaderElectRenewDeadline } = options;
   if (!leaderElect) return;
@@ -159,13 +140,20 @@ function managerOptions(
   const gates = { featureGates: new Map(Object.entries(options.featureGates)), emulatedVersion };
   const { guardImage, copyImage } = options;
   const guard = guardImage === undefined ? undefined : { image: guardImage };
-  const controllers = options.kinds.map((name) =>
+  const connect = connectByHttp({ ...tools, environment: process.env });
+  const links = followLinks(informers, (link) => {
+    const direct = connect(link);
+    return options.leaderElect ? { ...direct, ...fence.around(direct) } : direct;
+  });
+  const engine = { workers, guard, copyImage, statusPeriodMs: STATUS_PERIOD_MS };
+  const engines = options.kinds.map((name) =>
     createStatefulSetController(
       { ...work, informers, metrics },
-      { ...engineOptions(gates), workers, guard, copyImage, statusPeriodMs: STATUS_PERIOD_MS },
+      { ...engineOptions(gates), ...engine, loadDivided: overLinks(links) },
       name === 'ordinalset' ? ordinalSetKind(gates, runInPod) : STATEFUL_SETS,
     ),
   );
+  const controllers = [links, ...engines];
   if (!options.leaderElect) return { informers, controllers };
   const identity = `${hostname()}_${systemRandom.uuid()}`;
   const recorder = createEventRecorder({ ...tools, component: 'ordinal-controller' });

@@ -3,7 +3,7 @@
 import type { DeleteOptions } from '../../api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import { isAlreadyExists, isNotFound } from '../../api/meta/status-error.ts';
-import { type AnySet, type AnySetSpec, ordinalSets } from '../../api/ordinal/any-set.ts';
+import { type AnySet, type AnySetSpec, isDivided, ordinalSets } from '../../api/ordinal/any-set.ts';
 import { groupVersion, type ResourceDefinition } from '../../api/resource-definition.ts';
 import { statefulSets } from '../../api/resources.ts';
 import { sleep, steadyMs, type Clock } from '../../base/clock.ts';
@@ -114,6 +114,7 @@ function refuseWhatIsLost(set: AnySet): void {
     'ordinals.removed': ordinals?.removed?.length,
     'ordinals.offline': ordinals?.offline?.length,
     overrides: overrides?.length,
+    clusters: isDivided(set),
     fencing,
     minAvailable,
     leader,

@@ -11,6 +11,7 @@ import { WritePace } from '../../workload/write-pace.ts';
 import { rebuildsTheSame, revisionDecider } from './plan/revisions.ts';
 import type { EngineOptions, Plan, Snapshot, Wait } from './plan/snapshot.ts';
 import { ClaimNames } from './claim-names.ts';
+import { dividedWhenNeeded, type LoadDivided } from './divided/when-needed.ts';
 import { EndingPods } from './ending-pods.ts';
 import { LastLeaders } from './last-leaders.ts';
 import { HookRunner } from './hook-runner.ts';
@@ -34,6 +35,8 @@ export interface StatefulSetControllerOptions extends EngineOptions {
   readonly statusPeriodMs?: number;
   /** Told of every decision before it is carried out: for audits of the engine. */
   readonly onPlan?: (snapshot: Snapshot, plan: Plan) => void;
+  /** Called with the first set over several clusters; absent: such sets are refused. */
+  readonly loadDivided?: LoadDivided | undefined;
 }
 
 /** More than upstream's 5: a sync waits for the API most of the time, and writes go together. */
@@ -84,10 +87,11 @@ export function createStatefulSetController(
   const effects = { client, clock, logger, recorder };
   const memory = { caches, writes, statusPace, endingPods, lastLeaders };
   const enqueueAfter = (key: string, delayMs: number) => controller.enqueueAfter(key, delayMs);
-  const { claims } = caches;
-  const beside = workBeside(kind, { ...effects, writes, claims, enqueueAfter });
+  const beside = workBeside(kind, { ...effects, writes, claims: caches.claims, enqueueAfter });
   const claimNames = new ClaimNames({ client, sets: caches.sets });
-  const told = { onPlan, onStale, onGone };
+  const engine = { ...context, ...effects, kind, options, decide, caches, claimNames, onPlan };
+  const divided = dividedWhenNeeded(engine, options.loadDivided);
+  const told = { onPlan, onStale, onGone, onDivided: divided.take };
   const sync = { kind, ...beside, claimNames, ...effects, ...memory, options, decide, ...told };
   const controller = createController({
     name,
@@ -110,6 +114,7 @@ export function createStatefulSetController(
       beside.hooks.stop();
       beside.volumes.stop();
       await controller.stop();
+      await divided.stop();
       await recorder.stop();
     },
   };

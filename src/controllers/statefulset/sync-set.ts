@@ -1,6 +1,6 @@
 // One sync of one set, in the order of SS-301.
 import type { ControllerRevision, Pod } from '../../api/generated/types.ts';
-import type { AnySet } from '../../api/ordinal/any-set.ts';
+import { type AnySet, isDivided } from '../../api/ordinal/any-set.ts';
 import type { Selector } from '../../api/meta/labels.ts';
 import { keyOf, nameOf, namespaceOf, splitKey, uidOf } from '../../api/meta/object.ts';
 import { isConflict, isNamespaceTerminating, isNotFound } from '../../api/meta/status-error.ts';
@@ -68,6 +68,8 @@ export interface SyncContext {
   readonly onStale: (cache: TrackedCache) => void;
   /** Told that the set of a key is gone: nothing is to be remembered of it (SS-802). */
   readonly onGone: (key: string) => void;
+  /** Takes a set over several clusters: it has workers of its own. */
+  readonly onDivided: (set: AnySet) => Promise<void>;
   /** Told of every decision, before it is carried out. */
   readonly onPlan: (snapshot: Snapshot, plan: Plan) => void;
 }
@@ -91,6 +93,7 @@ export async function syncSet(key: string, context: SyncContext): Promise<Reconc
   }
   // Its pods would be collected as soon as they are made; the cache's own event wakes it up.
   if (writes.isGone({ key, uid: uidOf(set) })) return;
+  if (isDivided(set)) return await context.onDivided(set);
   const faults = [...context.kind.faultsOf(set), ...guardFaults(set, context.options)];
   if (faults.length > 0) return await refuseSet(set, faults, context);
   const shared = await context.claimNames.fault(set);
@@ -126,18 +129,7 @@ async function syncSelected(
     onAdopted: (pod) => writes.record({ key: keyOf(set), uid: uidOf(set) }, 'pods', pod),
   });
   context.volumes.look(set, pods);
-  const sorted = sortRevisions(adopted);
-
-  const update = await ensureUpdateRevision(set, sorted, { client, decide });
-  const current = currentRevisionOf(set, update.sorted, update.revision);
-  const failed = failedRevision(set, nameOf(update.revision));
-  const revisions = {
-    current,
-    update: failed === undefined ? update.revision : current,
-    collisionCount: update.collisionCount,
-    known: update.sorted,
-    failed,
-  };
+  const { revisions, ...history } = await settleRevisions(set, adopted, { client, decide });
   const claim = (name: string) => caches.claims.get({ namespace: namespaceOf(set), name });
   const claimsVersion = caches.versions().claims;
   const budget = caches.informers.budgets?.lister.get(splitKey(keyOf(set)));
@@ -166,13 +158,33 @@ async function syncSelected(
     onWritten: (written) => writes.record({ key: keyOf(set), uid: uidOf(set) }, 'budgets', written),
   });
   const { status, error: failure, statusDueMs } = await carryOut(set, decided, context);
-  await truncate(set, { sorted, pods, live: [current, update.revision] }, context);
+  await truncate(set, { ...history, pods }, context);
   const error = failure ?? budgetError;
   if (error !== undefined) throw namespaceIsGoing(error) ? transient(error) : error;
   const checkMs = nextAvailabilityCheckMs(set, { status, pods, nowMs: clock.now() });
   const deadlineMs = (decided.dueAtMs ?? Infinity) - clock.now();
   const dueMs = Math.min(checkMs ?? Infinity, statusDueMs ?? Infinity, deadlineMs);
   return dueMs === Infinity ? undefined : { requeueAfterMs: dueMs };
+}
+
+/** The revisions of a snapshot, and what `truncate` needs of them; `own`: all that the set has. */
+export async function settleRevisions(
+  set: AnySet,
+  own: readonly ControllerRevision[],
+  context: Pick<SyncContext, 'client' | 'decide'>,
+) {
+  const sorted = sortRevisions(own);
+  const update = await ensureUpdateRevision(set, sorted, context);
+  const current = currentRevisionOf(set, update.sorted, update.revision);
+  const failed = failedRevision(set, nameOf(update.revision));
+  const revisions = {
+    current,
+    update: failed === undefined ? update.revision : current,
+    collisionCount: update.collisionCount,
+    known: update.sorted,
+    failed,
+  };
+  return { revisions, sorted, live: [current, update.revision] };
 }
 
 /** True when all that failed was refused because the namespace is being deleted. */
@@ -235,14 +247,14 @@ async function noteIfGone(set: AnySet, { client, writes, caches }: SyncContext):
 }
 
 /** SS-531 … SS-533: deletes the oldest revisions that no pod has, beyond the limit. */
-async function truncate(
+export async function truncate(
   set: AnySet,
   history: {
     sorted: readonly ControllerRevision[];
     pods: readonly Pod[];
     live: readonly ControllerRevision[];
   },
-  { client }: SyncContext,
+  { client }: Pick<SyncContext, 'client'>,
 ): Promise<void> {
   const current = new Set(history.live.map(nameOf));
   // The pods, which may be many, can only keep more of them.

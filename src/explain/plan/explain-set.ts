@@ -1,7 +1,7 @@
 // Why a StatefulSet is not done: the engine says what waits for what, and for those that wait for
 // nobody of the set the reason is looked for outside.
 import type { Pod } from '../../api/generated/types.ts';
-import type { AnySet } from '../../api/ordinal/any-set.ts';
+import { type AnySet, isDivided } from '../../api/ordinal/any-set.ts';
 import { nameOf, namespaceOf } from '../../api/meta/object.ts';
 import { faultsOf } from '../../api/ordinal/ordinalset-validation.ts';
 import {
@@ -21,6 +21,7 @@ import { explainPod, stateOf, stateSince } from './explain-pod.ts';
 import { explainSetService } from './explain-set-service.ts';
 import { explainWhole } from './explain-whole.ts';
 import type { Facts } from './facts.ts';
+import { explainDivided } from './kinds/explain-divided.ts';
 import { mergeMembers } from './merge-members.ts';
 import { explainReplacement, isStuck } from './replacement.ts';
 import {
@@ -37,6 +38,7 @@ import { placesOf } from '../../controllers/statefulset/plan/places.ts';
 export function explainSet(set: AnySet, facts: Facts): Explained & { readonly isSettled: boolean } {
   const faults = set.kind === 'OrdinalSet' ? [...faultsOf(set), ...claimFaults(set, facts)] : [];
   if (faults.length > 0) return explainInvalid(set, faults, facts);
+  if (isDivided(set)) return explainDivided(set, facts);
   const snapshot = snapshotOf(set, facts);
   const decided = plan(snapshot);
   const pods = new Map(snapshot.pods.map((pod) => [ordinalOf(pod), pod]));

@@ -1,7 +1,7 @@
 // Waiting as something that happens: who waits for whom in a set, and for what anything else waits.
 // Each has a key that stays while it lasts, so that it is told once.
 import { nameOf, namespaceOf } from '../../api/meta/object.ts';
-import type { AnySet } from '../../api/ordinal/any-set.ts';
+import { type AnySet, isDivided } from '../../api/ordinal/any-set.ts';
 import { faultsOf } from '../../api/ordinal/ordinalset-validation.ts';
 import type { GateName } from '../../controllers/statefulset/plan/gates.ts';
 import { ordinalOf, parsePodName, podNameOf } from '../../controllers/statefulset/plan/identity.ts';
@@ -26,7 +26,8 @@ const TURNS: Partial<Record<GateName, { next: 'first' | 'last'; what: string; un
 export function tellTurns(set: AnySet, facts: Facts): Map<string, Happening> {
   const told = new Map<string, Happening>();
   const isInvalid = set.kind === 'OrdinalSet' && faultsOf(set).length > 0;
-  if (isInvalid || set.metadata.deletionTimestamp !== undefined) return told;
+  // The pods of other clusters would look as if they were missing.
+  if (isInvalid || isDivided(set) || set.metadata.deletionTimestamp !== undefined) return told;
   const snapshot = snapshotOf(set, facts);
   const going = new Set(snapshot.pods.filter(isTerminating).map(ordinalOf));
   for (const { gate, object, ordinals, waitsFor } of plan(snapshot).waits) {

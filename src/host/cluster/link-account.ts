@@ -50,10 +50,11 @@ export async function grantAccount(
   const roleRef = (kind: string) => ({ apiGroup: RBAC, kind, name: own });
   await apply(serviceAccounts, { automountServiceAccountToken: false });
   await apply(clusterRoles, { rules: policyRules(LINK_RIGHTS) });
-  const subjects = [{ kind: 'ServiceAccount', namespace, name: own }];
-  await apply(clusterRoleBindings, { roleRef: roleRef('ClusterRole'), subjects });
   const bindings = client.resource(clusterRoleBindings);
   const engine = await bindings.get({ name: ENGINE }).catch(ignoring(isNotFound));
+  // For a set over both clusters the engine does here what it does there.
+  const subjects = [{ kind: 'ServiceAccount', namespace, name: own }, ...(engine?.subjects ?? [])];
+  await apply(clusterRoleBindings, { roleRef: roleRef('ClusterRole'), subjects });
   if (engine) {
     const reading = { ...may(secrets, 'get', 'list', 'watch'), names: [own] };
     await apply(roles, { rules: policyRules([reading]) });

@@ -1,0 +1,73 @@
+// What is wrong with the way an OrdinalSet is divided among clusters.
+import { type AnySet, type AnySetSpec, isDivided, type SetCluster } from './any-set.ts';
+import { parseOrdinals, parseRange, parseRanges, type Range, rangeWith } from './ordinal-ranges.ts';
+
+/** A sentence for each fault. */
+export function clusterFaults(set: AnySet): string[] {
+  const { spec } = set;
+  if (!spec || !isDivided(set)) return [];
+  const { clusters } = spec;
+  if (!clusters) return localFields(spec);
+  const wrong = clusters.flatMap((_, at) => entryFaults(clusters, at));
+  if (clusters.every(({ fenced }) => fenced)) wrong.push('spec.clusters: all of them are fenced');
+  const homeless = wrong.length === 0 ? firstWithoutCluster(spec, clusters) : undefined;
+  if (homeless !== undefined) {
+    wrong.push(`spec.clusters: no cluster has the ordinal ${homeless}, which replicas asks for`);
+  }
+  return [...wrong, ...localFields(spec)];
+}
+
+function entryFaults(clusters: readonly SetCluster[], at: number): string[] {
+  const { context, ordinals } = clusters[at] as SetCluster;
+  const path = `spec.clusters[${at}]`;
+  const earlier = clusters.slice(0, at);
+  if (earlier.some((other) => other.context === context)) {
+    return [`${path}.context: Duplicate value: ${JSON.stringify(context)}`];
+  }
+  if (ordinals === undefined) return [];
+  const invalid = `${path}.ordinals: Invalid value: ${JSON.stringify(ordinals)}`;
+  const parts = String(ordinals).split(',');
+  if (parts.some((part) => !parseRange(part))) {
+    return [`${invalid}: must be ordinals or ranges such as "0-2,6"`];
+  }
+  return earlier.flatMap((other) => {
+    const shared = firstShared(parseOrdinals(ordinals), parseOrdinals(other.ordinals));
+    return shared === undefined ? [] : [`${invalid}: ${other.context} has ${shared}, too`];
+  });
+}
+
+function firstShared(left: readonly Range[], right: readonly Range[]): number | undefined {
+  const starts = [...left, ...right].map(({ first }) => first).toSorted((a, b) => a - b);
+  return starts.find((ordinal) => rangeWith(left, ordinal) && rangeWith(right, ordinal));
+}
+
+/** From range to range: there may be a billion replicas. */
+function firstWithoutCluster(spec: AnySetSpec, clusters: readonly SetCluster[]) {
+  const given = clusters.flatMap(({ ordinals }) => parseOrdinals(ordinals));
+  const removed = parseRanges(spec.ordinals?.removed);
+  let next = spec.ordinals?.start ?? 0;
+  for (let left = spec.replicas ?? 1; left > 0;) {
+    const hole = rangeWith(removed, next);
+    const range = hole ?? rangeWith(given, next);
+    if (!range) return next;
+    const holes = removed.map(({ first }) => first).filter((first) => first > next);
+    const end = Math.min(range.last + 1, ...holes);
+    if (!hole) left -= end - next;
+    next = end;
+  }
+  return undefined;
+}
+
+/** What works in one cluster only. */
+function localFields({ fencing, volumeMigration, updateStrategy }: AnySetSpec): string[] {
+  const surge = updateStrategy?.rollingUpdate?.maxSurge ?? 0;
+  const used = {
+    fencing: fencing && 'its leases say nothing of a lost cluster, for which there is hooks.fence',
+    volumeMigration: volumeMigration && 'volumes are copied in one cluster only',
+    'updateStrategy.rollingUpdate.maxSurge':
+      surge !== 0 && surge !== '0%' && 'an extra member has no cluster',
+  };
+  return Object.entries(used).flatMap(([field, why]) =>
+    why ? [`spec.${field}: Forbidden: not together with clusters: ${why}`] : [],
+  );
+}

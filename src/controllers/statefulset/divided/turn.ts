@@ -1,0 +1,42 @@
+// One sync of a set over several clusters, and how it writes the status of its own object.
+import { findCondition } from '../../../api/meta/conditions.ts';
+import { jsonEqual } from '../../../api/meta/json-equal.ts';
+import { type AnySet, type AnySetStatus, ordinalSets } from '../../../api/ordinal/any-set.ts';
+import { CLUSTERS_READY, withReport } from '../plan/divided/report.ts';
+import type { Sight } from '../plan/divided/sight.ts';
+import { newFailure } from '../plan/update-progress.ts';
+import { createSetEvents } from '../set-events.ts';
+import type { DividedEngine, SetMemory } from './set-memory.ts';
+
+export interface Turn {
+  readonly sight: Sight;
+  readonly engine: DividedEngine;
+  readonly memory: SetMemory;
+}
+
+/** The own object without defaults. */
+export const storedSet = ({ seen, self, set }: Sight): AnySet => seen.get(self)?.set ?? set;
+
+/**
+ * Only over the version that was read, and never tried again: the status says who decides.
+ * `troubles`: by cluster, what could not be done there.
+ */
+export async function tellStatus(
+  { sight, engine }: Turn,
+  given: AnySetStatus | undefined,
+  troubles?: ReadonlyMap<string, string>,
+): Promise<void> {
+  const { set, self } = sight;
+  const status = withReport({ replicas: 0, ...given }, sight, troubles);
+  if (jsonEqual(status, set.status)) return;
+  await engine.client.resource(ordinalSets).updateStatus({ ...storedSet(sight), status });
+  const failure = newFailure(set, status);
+  const decides = (status.division?.home ?? self) === self;
+  if (failure && decides) createSetEvents(engine.recorder, set).failed(failure);
+  const [before, now] = [set.status, status].map((one) =>
+    findCondition(one?.conditions, CLUSTERS_READY),
+  );
+  const { reason = '', message = '' } = now ?? {};
+  if (reason === before?.reason || reason === 'NoHome') return;
+  engine.recorder.event(set, now?.status === 'True' ? 'Normal' : 'Warning', { reason, message });
+}

@@ -1,0 +1,296 @@
+// Sets over several clusters, one story each, under simulated time. The rules of sites.ts are
+// checked all the while.
+import { afterEach, expect, test } from 'vitest';
+import { nameOf, uidOf } from '../../../src/api/meta/object.ts';
+import { type AnySet, type AnySetSpec, ordinalSets } from '../../../src/api/ordinal/any-set.ts';
+import {
+  configMaps,
+  events,
+  persistentVolumeClaims,
+  pods,
+  secrets,
+} from '../../../src/api/resources.ts';
+import { withDefaults } from '../../../src/api/ordinal/ordinalset-defaults.ts';
+import { explainSet } from '../../../src/explain/plan/explain-set.ts';
+import { buildFacts } from '../../../src/explain/plan/facts.fixture.ts';
+import { notesOnDivided } from '../../../src/explain/plan/kinds/explain-divided.ts';
+import { SET } from './site.ts';
+import { reasonOf, Sites, type SitesOptions, templateOf } from './sites.ts';
+
+const CLUSTERS = [
+  { context: 'a', ordinals: '0-1' },
+  { context: 'b', ordinals: 2 },
+];
+const SPEC = { replicas: 3, minAvailable: 2, podManagementPolicy: 'Parallel', clusters: CLUSTERS };
+const AS_ASKED = ['a/db-0', 'a/db-1', 'b/db-2'];
+const { namespace } = SET;
+
+let sites: Sites;
+afterEach(() => expect(sites.world.violation).toBeUndefined());
+
+async function until<T>(read: () => T, wanted: T): Promise<void> {
+  await sites.pass(90_000, () => JSON.stringify(read()) === JSON.stringify(wanted));
+  expect(read()).toEqual(wanted);
+}
+
+const untilRunning = (wanted: string[]) => until(() => sites.running, wanted);
+const untilSaid = (name: string, type: string, reason: string) =>
+  until(() => reasonOf(sites.at(name).set, type), reason);
+const clientOf = (name: string) => sites.at(name).users.client;
+const reasonsIn = (name: string) =>
+  [...sites.at(name).history.objects(events).values()].map(({ reason }) => reason);
+const uids = () => sites.all.flatMap((site) => site.pods.map(uidOf)).toSorted();
+const readIn = (name: string) =>
+  withDefaults({ emulatedVersion: '1.36', featureGates: new Map() })(sites.at(name).set as AnySet);
+
+async function start(options: Partial<SitesOptions> = {}): Promise<void> {
+  sites = new Sites({ seed: 1, names: ['a', 'b'], ...options });
+  await sites.start();
+}
+
+async function startSet(spec: Partial<AnySetSpec> = {}, options?: Partial<SitesOptions>) {
+  await start(options);
+  await sites.apply('a', { ...SPEC, ...spec });
+  await untilSaid('b', 'Progressing', 'Complete');
+}
+
+function cut(): void {
+  sites.at('a').cuts.set('b', 'refuses');
+  sites.at('b').cuts.set('a', 'refuses');
+}
+
+function heal(): void {
+  for (const site of sites.all) site.cuts.clear();
+}
+
+test('OS-708: one rollout, with hooks and larger claims in the cluster of each member', async () => {
+  await startSet({ hooks: { join: { command: ['join'] }, leave: { command: ['leave'] } } });
+  expect(sites.running).toEqual(AS_ASKED);
+  const order: string[] = [];
+  sites.world.checks.push(() => {
+    const fresh = sites.all
+      .flatMap((site) => site.pods)
+      .filter((pod) => !order.includes(nameOf(pod)));
+    order.push(...fresh.filter((pod) => pod.spec?.containers[0]?.image === 'app:2').map(nameOf));
+  });
+  await sites.edit('a', ({ volumeClaimTemplates = [] }) => ({
+    template: templateOf('app:2'),
+    volumeClaimTemplates: volumeClaimTemplates.map((claim) => ({
+      ...claim,
+      spec: { ...claim.spec, resources: { requests: { storage: '2Gi' } } },
+    })),
+  }));
+  await until(() => order, ['db-2', 'db-1', 'db-0']);
+  const [claim] = sites.at('b').history.objects(persistentVolumeClaims).values();
+  expect(claim?.spec?.resources?.requests).toEqual({ storage: '2Gi' });
+  const persistentVolumeClaimRetentionPolicy = { whenScaled: 'Delete', whenDeleted: 'Delete' };
+  await sites.edit('a', () => ({ replicas: 2, persistentVolumeClaimRetentionPolicy }));
+  await until(() => sites.claims, ['a/data-db-0', 'a/data-db-1']);
+  expect(sites.hooks.toSorted()).toEqual([
+    'a db-0 join',
+    'a db-1 join',
+    'b db-2 join',
+    'b db-2 leave',
+  ]);
+});
+
+test('OS-705: of two clusters with the same manifest the first decides; a copy is kept as it is', async () => {
+  await start();
+  cut();
+  await sites.apply('b', SPEC);
+  await sites.apply('a', SPEC);
+  await sites.pass(10_000);
+  expect(uids()).toEqual([]);
+  heal();
+  await untilRunning(AS_ASKED);
+  expect(sites.all.map(({ set }) => set?.status?.division?.home)).toEqual(['a', 'a']);
+  await sites.edit('b', () => ({ replicas: 1 }));
+  await until(() => sites.at('b').set?.spec?.replicas, 3);
+});
+
+test('OS-700: a context without a link, and another set of the name, are refused', async () => {
+  await start();
+  await sites.apply('a', { ...SPEC, clusters: [...CLUSTERS, { context: 'd' }] });
+  const message = () => sites.at('a').set?.status?.conditions?.[0]?.message;
+  await until(message, 'spec.clusters[2].context: there is no link to "d": see ordinal link');
+  await sites.apply('b', { replicas: 1 });
+  await sites.edit('a', () => ({ clusters: CLUSTERS }));
+  await until(message, 'spec.clusters[1].context: b has another OrdinalSet db, without clusters');
+  await untilRunning(['b/db-0']);
+});
+
+test('OS-703, OS-711: a lost cluster is seen, keeps its members and holds the rollout', async () => {
+  await startSet();
+  const before = uids();
+  cut();
+  await untilSaid('a', 'ClustersReady', 'ClusterLost');
+  await untilSaid('b', 'ClustersReady', 'HomeLost');
+  const all = [{ context: 'a', ordinals: '0-2' }];
+  await sites.edit('a', () => ({ template: templateOf('app:2'), clusters: all }));
+  await sites.pass(30_000);
+  expect(await sites.evict(sites.at('a'), 'db-0')).toBe(false);
+  expect(uids()).toEqual(before);
+  expect(sites.all.map(({ set }) => set?.status?.readyReplicas)).toEqual([2, 1]);
+  expect(reasonsIn('a')).toContain('ClusterLost');
+  const told = explainSet(readIn('b'), buildFacts({ pods: sites.at('b').pods }));
+  expect(told.members.map(({ state }) => state)).toEqual(['not ready', 'ready']);
+  expect(told.waits[0]?.opens[0]?.commands[0]?.args.join()).toContain('/spec/clusters/0/fenced');
+  await sites.during(clientOf('a').resource(pods).delete({ namespace, name: 'db-0' }));
+  await until(
+    () =>
+      sites
+        .at('a')
+        .pods.filter((pod) => !before.includes(uidOf(pod)))
+        .map(nameOf),
+    ['db-0'],
+  );
+});
+
+test('OS-704, OS-707: a hook fences; the cluster comes back without members until it is told', async () => {
+  await startSet({ hooks: { fence: { command: ['fence'], afterSeconds: 5 } } });
+  cut();
+  await untilRunning(['a/db-0', 'a/db-1', 'a/db-2']);
+  expect(sites.hooks).toEqual(['a db-0 fence b']);
+  heal();
+  sites.at('b').switchOn();
+  await until(() => sites.at('b').pods, []);
+  await sites.pass(15_000);
+  expect(sites.running).toEqual(['a/db-0', 'a/db-1', 'a/db-2']);
+  await sites.say('a', 'b', false);
+  await untilRunning(AS_ASKED);
+});
+
+test('the simulation sees a fence that does nothing', async () => {
+  await startSet(
+    { hooks: { fence: { command: ['fence'], afterSeconds: 5 } } },
+    { fenceLies: true },
+  );
+  cut();
+  await sites.pass(60_000);
+  expect(sites.world.violation?.invariant).toBe('oneOfAnOrdinal');
+  sites.world.violation = undefined;
+});
+
+test('OS-706: a copy takes over from a fenced home, which starts nothing when it is back', async () => {
+  await startSet();
+  sites.switchOff('a');
+  await sites.say('b', 'a', true);
+  const allInB = ['b/db-0', 'b/db-1', 'b/db-2'];
+  await untilRunning(allInB);
+  cut();
+  await sites.during(clientOf('a').resource(pods).delete({ namespace, name: 'db-0' }));
+  sites.at('a').switchOn();
+  await sites.pass(20_000);
+  expect(sites.at('a').pods.map(nameOf)).toEqual(['db-1']);
+  // It is enough that it hears of the new home.
+  sites.at('a').cuts.clear();
+  await untilRunning(allInB);
+  expect(sites.at('a').set?.status?.division).toMatchObject({ home: 'b', epoch: 2 });
+  expect(sites.claims).toContain('a/data-db-0');
+});
+
+test('OS-701: a pod that is made long after the request for it never starts', async () => {
+  let holds = false;
+  const onSend: SitesOptions['onSend'] = (request) => {
+    if (holds && request.method === 'POST' && request.path.endsWith('/pods')) {
+      sites.at('a').cuts.set('b', 'holds');
+    }
+    return request;
+  };
+  await startSet({}, { onSend });
+  holds = true;
+  await sites.during(clientOf('b').resource(pods).delete({ namespace, name: 'db-2' }));
+  await until(() => sites.at('a').held.length > 0, true);
+  holds = false;
+  await sites.edit('a', () => ({
+    clusters: [{ context: 'a', ordinals: '0-2' }, { context: 'b' }],
+  }));
+  heal();
+  await untilRunning(['a/db-0', 'a/db-1', 'a/db-2']);
+  cut();
+  for (const arrive of sites.at('a').held) arrive();
+  await sites.pass(10_000);
+  expect(sites.at('b').pods.map(nameOf)).toEqual(['db-2']);
+  heal();
+  await until(() => sites.at('b').pods, []);
+});
+
+test('OS-702, OS-710: a set of one cluster is divided and united; no claim is deleted for it', async () => {
+  await start();
+  const persistentVolumeClaimRetentionPolicy = { whenScaled: 'Delete', whenDeleted: 'Delete' };
+  const { clusters, ...alone } = SPEC;
+  const hooks = { join: { command: ['join'] } };
+  await sites.apply('a', { ...alone, hooks, persistentVolumeClaimRetentionPolicy });
+  await untilSaid('a', 'Progressing', 'Complete');
+  const [first] = sites.at('a').pods;
+  await sites.edit('a', () => ({ clusters }));
+  await until(() => sites.hooks.at(-1), 'b db-2 join');
+  expect(reasonsIn('a')).toContain('MemberMoves');
+  const live = readIn('a');
+  const back = { ...(live.spec as AnySetSpec), clusters: [{ context: 'a', ordinals: '0-2' }] };
+  expect(notesOnDivided(live, { ...live, spec: back })).toContain(
+    'db-2: from b to a, without the data; the old claims stay.',
+  );
+  await sites.edit('a', () => ({ clusters: undefined }));
+  await until(() => sites.at('a').set?.status?.division, undefined);
+  await sites.pass(10_000);
+  expect(sites.running).toEqual(['a/db-0', 'a/db-1', 'a/db-2']);
+  expect([sites.at('b').set, sites.at('a').set?.metadata.finalizers]).toEqual([
+    undefined,
+    undefined,
+  ]);
+  expect(sites.claims).toEqual(['a/data-db-0', 'a/data-db-1', 'a/data-db-2', 'b/data-db-2']);
+  expect(uids()).toContain(first && uidOf(first));
+});
+
+test('OS-710: pods that a deleted set leaves stay in all clusters, and go with the next', async () => {
+  const policy = { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } };
+  await startSet(policy);
+  const before = uids();
+  const api = clientOf('a').resource(ordinalSets);
+  cut();
+  await sites.during(api.delete(SET, { propagationPolicy: 'Orphan' }));
+  await sites.pass(10_000);
+  heal();
+  await until(() => sites.all.some(({ set }) => set), false);
+  await sites.apply('a', { ...SPEC, ...policy });
+  await untilSaid('b', 'Progressing', 'Complete');
+  await sites.pass(5000);
+  expect(uids()).toEqual(before);
+  await sites.during(api.delete(SET));
+  await until(() => [...sites.running, ...sites.claims], []);
+});
+
+test('OS-709: a drain gets its turn in each cluster, and never both at once', async () => {
+  await startSet();
+  const granted = new Set<string>();
+  for (let round = 0; round < 12 && granted.size < 2; round++) {
+    await sites.pass(7000);
+    if (await sites.evict(sites.at('a'), 'db-0')) granted.add('a');
+    if (await sites.evict(sites.at('b'), 'db-2')) granted.add('b');
+  }
+  expect(granted.size).toBe(2);
+});
+
+test('OS-712: what pods need is brought and kept up to date, but for what a cluster has', async () => {
+  await start();
+  const config = (value: string) => ({
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { namespace, name: 'settings' },
+    data: { value },
+  });
+  const secret = (value: string) => ({ ...config(btoa(value)), kind: 'Secret' });
+  await sites.during(clientOf('a').resource(configMaps).create(config('one')));
+  await sites.during(clientOf('a').resource(secrets).create(secret('of a')));
+  await sites.during(clientOf('b').resource(secrets).create(secret('of b')));
+  const envFrom = [{ configMapRef: { name: 'settings' } }, { secretRef: { name: 'settings' } }];
+  const containers = [{ name: 'main', image: 'app:1', envFrom }];
+  await sites.apply('a', { ...SPEC, template: { ...templateOf(''), spec: { containers } } });
+  const { history } = sites.at('b');
+  const valueInB = () => history.objects(configMaps).get(`${namespace}/settings`)?.data?.['value'];
+  await until(valueInB, 'one');
+  await sites.during(clientOf('a').resource(configMaps).update(config('two')));
+  await until(valueInB, 'two');
+  expect(history.objects(secrets).get(`${namespace}/settings`)?.data).toEqual(secret('of b').data);
+});
