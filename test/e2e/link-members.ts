@@ -15,9 +15,9 @@ process.on('SIGTERM', () => process.exit());`;
 
 const ASK = `
 const ask = (target) => new Promise((resolve) => {
-  const [host, port = 80] = target.split(':');
+  const [host, port = 80, seconds = 40] = target.split(':');
   let text = '';
-  require('node:net').connect({ host, port, timeout: 3000 })
+  require('node:net').connect({ host, port, timeout: seconds * 1000 })
     .on('timeout', () => resolve('silence'))
     .on('error', ({ code }) => resolve(code))
     .on('data', (data) => (text += data))
@@ -81,7 +81,7 @@ export function runIn(server: TestServer, pod: string, ...program: string[]): Pr
   return server.kubectl('exec', '-n', 'shop', pod, '--', process.execPath, '--eval', ...program);
 }
 
-/** What a pod hears from each `HOST[:PORT]`, or the code of its error. */
+/** What a pod hears from each `HOST[:PORT[:SECONDS]]`, or the code of its error. */
 export async function askFrom(server: TestServer, pod: string, targets: readonly string[]) {
   return JSON.parse(await runIn(server, pod, ASK, ...targets)) as string[];
 }
