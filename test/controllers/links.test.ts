@@ -4,7 +4,7 @@ import { findCondition } from '../../src/api/meta/conditions.ts';
 import { multiClusterDefinitions } from '../../src/api/multicluster/service-definitions.ts';
 import { serviceExports, serviceImports } from '../../src/api/multicluster/service-resources.ts';
 import { customResourceDefinitions } from '../../src/api/other-resources.ts';
-import { namespaces, secrets, services } from '../../src/api/resources.ts';
+import { clusterRoles, namespaces, secrets, services } from '../../src/api/resources.ts';
 import { systemClock } from '../../src/base/clock.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { systemRandom } from '../../src/base/random.ts';
@@ -117,4 +117,23 @@ test('exports that differ say so in both clusters, and an import waits for its n
       spec: { ips, ports: [{ port: 5432 }, { port: 80 }] },
       status: { clusters: [{ cluster: 'a' }, { cluster: expect.stringMatching(/^arn-b-c-/) }] },
     });
+});
+
+test('a watch through a tunnel ends with it', async () => {
+  const [a, b] = await startPair(true);
+  await makeLink(a, b);
+  const rules = [{ apiGroups: [''], resources: ['namespaces'], verbs: ['watch'] }];
+  await b.client.resource(clusterRoles).patch({ name: 'ordinal-link-a' }, { type: 'merge', body: { rules } });
+  const told: string[] = [];
+  const watch = () => {
+    told.length = 0;
+    const handler = { event: () => void told.push('event'), end: () => void told.push('end') };
+    return a.links.get(b.name)?.client.resource(namespaces).watch({}, handler);
+  };
+  await expect.poll(watch).toBeDefined();
+  await expect.poll(() => told).toContain('event');
+  await removeLink(b.client, 'a');
+  await expect.poll(() => told).toContain('end');
+  await expect(watch()).rejects.toThrow();
+  await expect.poll(() => listLinks(a.client)).toMatchObject([{ state: 'down' }]);
 });

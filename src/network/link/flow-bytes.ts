@@ -86,8 +86,21 @@ function follow(from: Duplex, to: Duplex): void {
   });
 }
 
+const breakers = new WeakMap<Duplex, () => void>();
+
+/** Says how a stream is broken off, where that is not by destroying it. */
+export function breakBy(stream: Duplex, breakOff: () => void): void {
+  let isBroken = false;
+  breakers.set(stream, () => {
+    if (!isBroken) breakOff();
+    isBroken = true;
+  });
+}
+
 function abort(stream: Duplex): void {
   if (stream.destroyed) return;
-  if ('resetAndDestroy' in stream && !stream.writableEnded) (stream as Socket).resetAndDestroy();
+  const breakOff = breakers.get(stream);
+  if (breakOff) breakOff();
+  else if ('resetAndDestroy' in stream && !stream.writableEnded) (stream as Socket).resetAndDestroy();
   else stream.destroy(new Error('the other side broke off'));
 }

@@ -4,10 +4,12 @@ import type { ClientHttp2Session, ClientHttp2Stream, Http2Session } from 'node:h
 import type { ServerHttp2Stream } from 'node:http2';
 import type { TLSSocket } from 'node:tls';
 import type { Clock } from '../../base/clock.ts';
+import { breakBy } from './flow-bytes.ts';
 
 /** What a stream is for. */
 export type Purpose = 'news' | 'api' | 'flow';
 
+const BREAK = '/break';
 const MEBIBYTE = 2 ** 20;
 /** Enough to fill a fast line of some milliseconds; a reader that stalls holds no more. */
 const STREAM_WINDOW_BYTES = MEBIBYTE;
@@ -16,9 +18,6 @@ const OPTIONS = {
   settings: { initialWindowSize: STREAM_WINDOW_BYTES },
   maxSessionMemory: 1024,
   peerMaxConcurrentStreams: 10_000,
-  // Each connection that a pod breaks off is a reset, and the peer is no stranger.
-  streamResetBurst: 1_000_000,
-  streamResetRate: 100_000,
 };
 const PING_MS = 2000;
 /** So many periods without an answer, and the other side is gone. */
@@ -31,7 +30,16 @@ export function askOn(socket: TLSSocket, clock: Clock): ClientHttp2Session {
 }
 
 export function openStream(session: ClientHttp2Session, purpose: Purpose): ClientHttp2Stream {
-  return session.request({ ':method': 'POST', ':path': `/${purpose}` }).on('error', () => {});
+  const stream = session.request({ ':method': 'POST', ':path': `/${purpose}` });
+  // A server of HTTP/2 hangs up on a client that resets many streams, and pods may break off as
+  // many connections as they like. So the server is asked to do the resetting.
+  breakBy(stream, () => {
+    if (session.closed || session.destroyed) return;
+    const asked = session.request({ ':path': BREAK, stream: stream.id }, { endStream: true });
+    asked.on('error', () => {}).resume();
+    stream.unpipe().resume();
+  });
+  return stream.on('error', () => {});
 }
 
 export function answerOn(
@@ -40,11 +48,16 @@ export function answerOn(
   onStream: (stream: ServerHttp2Stream, purpose: string) => void,
 ): void {
   const server = createServer(OPTIONS);
+  const open = new Map<string, ServerHttp2Stream>();
   server.on('session', (session) => keepAlive(session, socket, clock));
   server.on('stream', (stream: ServerHttp2Stream, headers) => {
     stream.on('error', () => {});
     if (stream.destroyed || stream.closed) return;
-    stream.respond({ ':status': 200 });
+    const isBreak = headers[':path'] === BREAK;
+    stream.respond({ ':status': 200 }, { endStream: isBreak });
+    if (isBreak) return void open.get(String(headers['stream']))?.destroy(new Error('broken off'));
+    const id = String(stream.id);
+    open.set(id, stream.once('close', () => open.delete(id)));
     onStream(stream, headers[':path']?.slice(1) ?? '');
   });
   server.emit('connection', socket);

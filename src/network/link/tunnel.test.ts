@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
-import type { Duplex } from 'node:stream';
+import { PassThrough, type Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { issuePeer, makeAuthority } from '../../apiserver/identity/certificate-authority.ts';
@@ -10,6 +10,7 @@ import { systemClock, type Clock } from '../../base/clock.ts';
 import { ManualClock } from '../../base/manual-clock.ts';
 import type { Flow, TunnelOptions } from '../../proxy/link/link-carrier.ts';
 import { machineSockets } from '../door-sockets.ts';
+import { join } from './flow-bytes.ts';
 import { connectStream } from './pod-flows.ts';
 import { LinkTunnel } from './tunnel.ts';
 
@@ -138,6 +139,21 @@ test('a break is passed on as a break, not as an end', async () => {
   const ending = textOf(clients[1] as Socket);
   near.tunnel.close();
   await expect(ending).rejects.toMatchObject({ code: 'ECONNRESET' });
+});
+
+test('more connections are broken off than HTTP/2 lets a client reset, and others go on', async () => {
+  let broken = 0;
+  const pod = await startPod((client) => client.on('error', () => broken++).pipe(client));
+  const { near } = await startPair();
+  const lasting = await near.tunnel.open(pod);
+  const breakOff = async () => {
+    const local = new PassThrough();
+    join(local, await near.tunnel.open(pod));
+    local.destroy(new Error('reset'));
+  };
+  for (let round = 0; round < 30; round++) await Promise.all(Array.from({ length: 50 }, breakOff));
+  await expect.poll(() => broken).toBe(1500);
+  expect(await textOf(lasting.end('still here'))).toBe('still here');
 });
 
 test('a peer that falls silent is given up', async () => {
