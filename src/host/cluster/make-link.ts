@@ -12,7 +12,7 @@ import {
   readLink,
   type Link,
 } from '../../api/multicluster/link-secret.ts';
-import { tunnelStateOf } from '../../api/multicluster/link-tunnel.ts';
+import { STATE_ANNOTATION, tunnelStateOf } from '../../api/multicluster/link-tunnel.ts';
 import type { LinkTunnel, TunnelAddress, TunnelState } from '../../api/multicluster/link-tunnel.ts';
 import { serviceExports } from '../../api/multicluster/service-resources.ts';
 import { LINK_NUMBER_MAX } from '../../api/multicluster/stand-ins.ts';
@@ -72,11 +72,13 @@ async function joinByTunnel(one: Half, two: Half): Promise<void> {
       return { end, peer, tunnel, port: state.port };
     }),
   );
-  for (const { end, peer, tunnel } of opened) {
+  for (const { end, peer, tunnel, port: ownPort } of opened) {
     const port = opened.find((other) => other.end === peer)?.port;
     if (!tunnel.dial || port === undefined) continue;
     const told = linkSecret({ ...end.link, tunnel: { ...tunnel, dial: { ...tunnel.dial, port } } });
-    const patch = { type: 'merge', body: { data: told.data } } as const;
+    // The tunnel starts anew at the same port: it may have been up for a moment already.
+    const annotations = { [STATE_ANNOTATION]: JSON.stringify({ isUp: false, port: ownPort }) };
+    const patch = { type: 'merge', body: { metadata: { annotations }, data: told.data } } as const;
     await end.client.resource(secrets).patch(splitKey(keyOf(told)), patch);
   }
   // Who dials knows best why it is down.
