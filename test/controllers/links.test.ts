@@ -123,7 +123,9 @@ test('a watch through a tunnel ends with it', async () => {
   const [a, b] = await startPair(true);
   await makeLink(a, b);
   const rules = [{ apiGroups: [''], resources: ['namespaces'], verbs: ['watch'] }];
-  await b.client.resource(clusterRoles).patch({ name: 'ordinal-link-a' }, { type: 'merge', body: { rules } });
+  await b.client
+    .resource(clusterRoles)
+    .patch({ name: 'ordinal-link-a' }, { type: 'merge', body: { rules } });
   const told: string[] = [];
   const watch = () => {
     told.length = 0;

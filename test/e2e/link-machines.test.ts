@@ -45,13 +45,28 @@ describeUnless(noPods ?? noMounts, 'a link between two machines', () => {
     await ip(near, `link add eth0 type veth peer name eth0 netns ${farPid}`);
     await ip(near, `addr add ${NEAR}/24 dev eth0`, 'link set eth0 up');
     await ip(far, `addr add ${FAR}/24 dev eth0`, 'link set eth0 up');
-    await Promise.all([near, far].map(async (one, index) => startMember(await one.start(), index * 2)));
+    await Promise.all(
+      [near, far].map(async (one, index) => startMember(await one.start(), index * 2)),
+    );
     const port = new URL(far.ready.server).port;
     const forwarder = await startChild([...far.prefix, process.execPath, '--eval', FORWARD, port]);
     const file = `${near.environment['HOME']}/far.yaml`;
-    const printed = await ordinal(['kubeconfig', '--data-dir', far.dataDir, '--server', `${FAR}:16443`]);
+    const printed = await ordinal([
+      'kubeconfig',
+      '--data-dir',
+      far.dataDir,
+      '--server',
+      `${FAR}:16443`,
+    ]);
     writeFileSync(file, printed.stdout);
-    const linked = await linkOf(near, 'far', '--other-kubeconfig', file, '--address', `${FAR}:7443`);
+    const linked = await linkOf(
+      near,
+      'far',
+      '--other-kubeconfig',
+      file,
+      '--address',
+      `${FAR}:7443`,
+    );
     expect(linked).toMatchObject({ code: 0, stderr: '' });
     forwarder.kill();
   });

@@ -101,6 +101,7 @@ function abort(stream: Duplex): void {
   if (stream.destroyed) return;
   const breakOff = breakers.get(stream);
   if (breakOff) breakOff();
-  else if ('resetAndDestroy' in stream && !stream.writableEnded) (stream as Socket).resetAndDestroy();
+  else if ('resetAndDestroy' in stream && !stream.writableEnded)
+    (stream as Socket).resetAndDestroy();
   else stream.destroy(new Error('the other side broke off'));
 }

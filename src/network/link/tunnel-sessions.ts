@@ -57,7 +57,10 @@ export function answerOn(
     stream.respond({ ':status': 200 }, { endStream: isBreak });
     if (isBreak) return void open.get(String(headers['stream']))?.destroy(new Error('broken off'));
     const id = String(stream.id);
-    open.set(id, stream.once('close', () => open.delete(id)));
+    open.set(
+      id,
+      stream.once('close', () => open.delete(id)),
+    );
     onStream(stream, headers[':path']?.slice(1) ?? '');
   });
   server.emit('connection', socket);
