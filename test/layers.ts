@@ -61,11 +61,12 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     'node/image/store/tar-reader',
     'node/volume/atomic-writer',
   ],
+  move: ['base', 'api', 'client', 'workload', 'backup'],
 };
 
 /** What decides and does nothing else: pure functions, nothing asynchronous. */
 export const planFiles =
-  /^src\/(controllers\/[a-z0-9]+|workload|explain|node|network|proxy)\/plan\/|^src\/dns\/(service|clusterset)-records\.ts$/;
+  /^src\/(controllers\/[a-z0-9]+|workload|explain|move|node|network|proxy)\/plan\/|^src\/dns\/(service|clusterset)-records\.ts$/;
 
 /** What they may import besides their own folder and api/. */
 export const planImports = [
@@ -87,12 +88,12 @@ export const builtInRules: readonly BuiltInRule[] = [
   {
     modules: ['node:child_process', 'node:worker_threads', 'node:cluster'],
     // Who removes what a killed backup was writing is a process of its own.
-    allowed: /^src\/(node|host|cmd)\/|^src\/backup\/unfinished-files\.ts$/,
+    allowed: /^src\/(node|host|cmd|move\/agent)\/|^src\/backup\/unfinished-files\.ts$/,
   },
   {
     modules: ['node:fs', 'node:fs/promises'],
     // A kubeconfig names files of certificates; the testing library keeps volumes somewhere.
-    allowed: /^src\/(storage|node|host|backup|cmd)\/|^src\/(client\/kubeconfig|testing)\.ts$/,
+    allowed: /^src\/(storage|node|host|backup|cmd|move\/agent)\/|^src\/(client\/kubeconfig|testing)\.ts$/,
   },
   {
     modules: ['node:net', 'node:dgram'],

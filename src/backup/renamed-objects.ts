@@ -154,7 +154,7 @@ function renamedSet(set: AnySet, { rename, relabel, claimName }: Names): Kuberne
 }
 
 /** The first Service may still have them. */
-function withoutNodePorts(object: KubernetesObject): KubernetesObject {
+export function withoutNodePorts(object: KubernetesObject): KubernetesObject {
   const { spec } = object as Service;
   if (groupKindOf(object) !== '/Service' || !spec?.ports) return object;
   const ports = spec.ports.map(({ nodePort: _taken, ...port }) => port);

@@ -10,6 +10,7 @@ import { podReferences } from '../api/core/pod/pod-references.ts';
 import { matches, selectorFromMap, selectorFromObject, type Selector } from '../api/meta/labels.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
 import { ORDINAL_GROUP, type AnySet } from '../api/ordinal/any-set.ts';
+import { mergeTemplate } from '../api/ordinal/overrides.ts';
 import { groupKindOf } from './kept-objects.ts';
 import type { SetName } from './set-name.ts';
 
@@ -21,8 +22,23 @@ export function setObjects(
   const near = objects.filter((object) => namespaceOf(object) === namespace);
   const set = near.filter(isSet).find((one) => one.kind === kind && nameOf(one) === name);
   if (!set) return [];
-  const belongs = belongingTo(set, near);
-  return near.filter((object) => object === set || belongs(object));
+  const tests = variantsOf(set).map((variant) => belongingTo(variant, near));
+  return near.filter((object) => object === set || tests.some((belongs) => belongs(object)));
+}
+
+/** The set, and what it is for the members of each override: they may use other objects. */
+export function variantsOf(set: AnySet): AnySet[] {
+  const { spec } = set;
+  const variants = (spec?.overrides ?? []).flatMap(({ template }) => {
+    try {
+      return spec && template
+        ? [{ ...set, spec: { ...spec, template: mergeTemplate(spec.template, template) } }]
+        : [];
+    } catch {
+      return []; // no member runs with it
+    }
+  });
+  return [set, ...variants];
 }
 
 export function isSet(object: KubernetesObject): object is AnySet {

@@ -1,7 +1,7 @@
 // A short-lived pod that has volumes mounted, for programs that read or fill them. It belongs to a
 // Job whose deadline we put off while we live: if this command is killed, the control plane
 // removes the Job, and with it the pod and whatever else the Job owns.
-import type { Job, OwnerReference, Pod } from '../api/generated/types.ts';
+import type { Job, OwnerReference, Pod, PodSpec } from '../api/generated/types.ts';
 import { jobs } from '../api/other-resources.ts';
 import { pods } from '../api/resources.ts';
 import { nameOf, uidOf } from '../api/meta/object.ts';
@@ -25,6 +25,12 @@ export interface VolumePodOptions extends Work {
   /** Is it a raw volume? Then it is a device at that path. */
   readonly isRaw: (index: number) => boolean;
   readonly readOnly: boolean;
+  /** Default: the programs of the machine. */
+  readonly image?: string;
+  /** Of the job and its pod, to find them again. */
+  readonly labels?: Readonly<Record<string, string>>;
+  /** More for the pod, such as where it runs. */
+  readonly spec?: Partial<PodSpec>;
 }
 
 export interface VolumePod {
@@ -47,13 +53,11 @@ const REMOVAL_MS_MAX = 60_000;
 
 export async function createVolumePod(
   { client, connection }: OpenCluster,
-  { namespace, readOnly, isRaw, signal, warn, ...options }: VolumePodOptions,
+  { namespace, signal, warn, ...options }: VolumePodOptions,
 ): Promise<VolumePod> {
   const name = `${BACKUP_MANAGER}-${nameSuffix(systemRandom)}`;
   const claims = typeof options.claims === 'function' ? options.claims(name) : options.claims;
-  const job = await client
-    .resource(jobs)
-    .create(jobFor({ name, namespace, claims, isRaw, readOnly }));
+  const job = await client.resource(jobs).create(jobFor({ ...options, name, namespace, claims }));
   const place = { namespace, name };
   const endLease = keepLease(async (activeDeadlineSeconds) => {
     const body = { spec: { activeDeadlineSeconds } };
@@ -145,7 +149,10 @@ function jobFor({
   claims,
   isRaw,
   readOnly,
-}: Pick<VolumePodOptions, 'namespace' | 'isRaw' | 'readOnly'> & {
+  image = 'host',
+  labels,
+  spec,
+}: Omit<VolumePodOptions, 'claims' | keyof Work> & {
   name: string;
   claims: readonly string[];
 }): Job {
@@ -155,7 +162,7 @@ function jobFor({
   }));
   const container = {
     name: 'volumes',
-    image: 'host',
+    image,
     // Ends at once with its pod: a shell that waits for a signal does, the first process does not.
     command: ['sh', '-c', 'trap "exit 0" TERM; while :; do sleep 3600 & wait $!; done'],
     volumeMounts: volumes.flatMap(({ name: volume }, index) =>
@@ -168,13 +175,15 @@ function jobFor({
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',
-    metadata: { name, namespace, labels: { [MANAGED_BY]: BACKUP_MANAGER } },
+    metadata: { name, namespace, labels: { ...labels, [MANAGED_BY]: BACKUP_MANAGER } },
     spec: {
       activeDeadlineSeconds: LEASE_SECONDS,
       ttlSecondsAfterFinished: 0,
       backoffLimit: 0,
       template: {
+        ...(labels ? { metadata: { labels: { ...labels } } } : {}),
         spec: {
+          ...spec,
           // Until all claims are made.
           schedulingGates: [{ name: 'ordinal.dev/claims' }],
           restartPolicy: 'Never',

@@ -48,7 +48,7 @@ export async function df(options: DfOptions): Promise<void> {
 }
 
 /** A node that does not answer is told, and takes nothing away from the others. */
-async function summaries(client: Client): Promise<VolumeSummary[]> {
+export async function summaries(client: Client): Promise<VolumeSummary[]> {
   const { items } = await client.resource(nodes).list();
   const answers = items.map(async (node) => {
     const path = `/api/v1/nodes/${nameOf(node)}/proxy/stats/summary`;

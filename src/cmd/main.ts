@@ -21,6 +21,7 @@ import { linkCommand } from './commands/link.ts';
 import { logsCommand } from './commands/logs.ts';
 import { lsCommand } from './commands/ls.ts';
 import { mendCommand } from './commands/mend.ts';
+import { moveCommand } from './commands/move.ts';
 import { operatorCommand } from './commands/operator.ts';
 import { planCommand } from './commands/plan.ts';
 import { restoreCommand } from './commands/restore.ts';
@@ -47,6 +48,7 @@ export function main(): Promise<void> {
     planCommand(),
     backupCommand(),
     restoreCommand(),
+    moveCommand(),
     breakCommand(),
     mendCommand(),
     adoptCommand(),

@@ -98,7 +98,7 @@ export function ordinalCommand(...args: readonly string[]): string {
 
 const VERBS =
   'adopt|backup|break|container|controller|df|doctor|down|example|image|install|kubeconfig|' +
-  'learn|logs|ls|mend|plan|restore|run|status|ui|up|watch|why';
+  'learn|logs|ls|mend|move|plan|restore|run|status|ui|up|watch|why';
 
 /** A sentence that tells people to type `ordinal …`, with what they have to type here. */
 export function asCalledHere(text: string): string {

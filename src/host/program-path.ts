@@ -8,6 +8,7 @@ const SOURCES = {
   'inner-server': '../cmd/server/inner-server.ts',
   'host-dialer': 'network/host-dialer.ts',
   'network-process': 'network/network-process.ts',
+  'move-agent': '../move/agent/move-agent.ts',
   'image-program': 'image/image-program.ts',
 } as const;
 

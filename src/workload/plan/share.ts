@@ -10,3 +10,10 @@ export function shareOf(
   const exact = (Number(value.replace(/%$/, '')) * total) / 100;
   return round === 'up' ? Math.ceil(exact) : Math.floor(exact);
 }
+
+/** How many of `members` must be ready by the `minAvailable` of an OrdinalSet. */
+export function quorumSize(asked: number | string | undefined, members: number): number {
+  if (asked !== 'Majority') return shareOf(asked, members, 'up');
+  // Two have no majority without each other: then one at a time, while the other is ready.
+  return Math.max(0, Math.min(Math.floor(members / 2) + 1, members - 1));
+}

@@ -1,0 +1,94 @@
+// The words of `ordinal move`.
+import { nameOf } from '../../api/meta/object.ts';
+import type { MoveEvent } from '../../move/move.ts';
+import type { MemberForecast } from '../../move/plan/forecast.ts';
+import type { SideView } from '../../move/plan/next-step.ts';
+import { annotationOf, COPY_OF, STANDS_FOR } from '../../move/plan/record.ts';
+import type { Preview } from '../../move/preview.ts';
+import type { Journey } from '../../move/situation.ts';
+import { formatBytes, textTable } from '../text-table.ts';
+
+/** A plan changes nothing, so it can't measure the way between the clusters. */
+export const ASSUMED_BYTES_PER_SECOND = 50_000_000;
+
+function timeText(seconds: number): string {
+  if (seconds < 120) return `${Number(seconds.toFixed(1))} s`;
+  return seconds < 7200 ? `${Math.round(seconds / 60)} min` : `${(seconds / 3600).toFixed(1)} h`;
+}
+
+export function eventText(event: MoveEvent): string {
+  if (event.type === 'waits') return `waiting until ${event.what}\n`;
+  const who = event.pods.join(', ');
+  if (event.type === 'starts') return `${who}: starts at ${event.at}\n`;
+  if (event.type !== 'copied') {
+    const words = {
+      copies: 'copying',
+      'hands-over': 'hands over',
+      stops: 'stops',
+      stays: 'starts again where it was',
+    };
+    return `${who}: ${words[event.type]}\n`;
+  }
+  const { sentBytes, totalBytes, tookMs, isLast } = event;
+  const amount = `${formatBytes(sentBytes)} of ${formatBytes(totalBytes)}`;
+  return `${who}: copied ${isLast ? 'the last ' : ''}${amount} in ${timeText(tookMs / 1000)}\n`;
+}
+
+/** `left`: what the cluster shows that the set has left. */
+export function arrivalText({ from, to, name }: Journey, left: SideView | undefined): string {
+  const arrived = `${name.name} runs at ${to.name}\n`;
+  if (!left) return arrived;
+  const [original] = annotationOf(left.set, STANDS_FOR)?.split(' ') ?? [];
+  const claims = left.claims.filter((claim) => annotationOf(claim, COPY_OF) === original);
+  const objects = [
+    `${name.kind.toLowerCase()}/${name.name}`,
+    ...claims.map((claim) => `pvc/${nameOf(claim)}`),
+  ];
+  return (
+    `${arrived}${from.name} still has the set, without members, and its claims with older data. ` +
+    'Do not apply or scale it there. To remove them, there:\n' +
+    `  kubectl -n ${name.namespace} delete ${objects.join(' ')}\n`
+  );
+}
+
+export function planText(
+  { from, to, name }: Journey,
+  { objects, remarks, record }: Preview,
+  members: readonly MemberForecast[],
+): string {
+  const rows = members.map((member) => [
+    member.pod,
+    member.claims.join(',') || '-',
+    `${member.isMeasured ? '' : 'up to '}${formatBytes(member.bytes)}`,
+    timeText(member.copySeconds),
+    member.isAtRest ? '-' : timeText(member.downSeconds),
+    stepsOf(member, to.name),
+  ]);
+  const sum = (of: (member: MemberForecast) => number) =>
+    members.reduce((total, member) => total + of(member), 0);
+  const downs = members.map(({ downSeconds }) => downSeconds);
+  const downSeconds = record.isAtOnce ? Math.max(0, ...downs) : sum((one) => one.downSeconds);
+  const total = timeText(sum(({ copySeconds }) => copySeconds) + downSeconds);
+  const pace = record.isAtOnce ? 'all members together' : 'one member after the other';
+  return [
+    `${name.kind} ${name.namespace}/${name.name} from ${from.name} to ${to.name}, ${pace}\n`,
+    objects.length > 0 ? `First, where ${to.name} has none: ${objects.join(', ')}\n` : '',
+    `\n${textTable([['MEMBER', 'CLAIMS', 'DATA', 'COPY', 'DOWN', 'STEPS'], ...rows])}\n`,
+    `${formatBytes(sum(({ bytes }) => bytes))} in about ${total}, `,
+    `at ${formatBytes(ASSUMED_BYTES_PER_SECOND)}/s and if members start as fast as last time.\n`,
+    `${from.name} keeps the set without members, and its claims, until you delete them.\n`,
+    ...remarks.map((remark) => `Warning: ${remark}\n`),
+  ].join('');
+}
+
+function stepsOf({ claims, isAtRest, handsOver, copySeconds }: MemberForecast, to: string): string {
+  if (isAtRest) return claims.length > 0 ? 'copy; stays at rest' : 'stays at rest';
+  const steps = [
+    copySeconds > 0 && 'copy',
+    handsOver && 'hand over',
+    'stop',
+    claims.length > 0 && (copySeconds > 0 ? 'copy the rest' : 'copy'),
+    `start at ${to}`,
+  ];
+  return steps.filter(Boolean).join(', ');
+}

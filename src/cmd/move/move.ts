@@ -1,0 +1,91 @@
+// `ordinal move`: says each step, and what is left behind.
+import { readFileSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { readSetName } from '../../backup/set-name.ts';
+import { systemClock } from '../../base/clock.ts';
+import { OrdinalError } from '../../base/errors.ts';
+import { nameSuffix, systemRandom } from '../../base/random.ts';
+import type { KubeconfigConnection } from '../../client/kubeconfig.ts';
+import type { ClusterOptions } from '../../client/open-cluster.ts';
+import { openCluster } from '../../host/cluster/open-cluster.ts';
+import { programPath } from '../../host/program-path.ts';
+import { move } from '../../move/move.ts';
+import { forecastOf } from '../../move/plan/forecast.ts';
+import type { Wishes } from '../../move/plan/obstacles.ts';
+import { podHands } from '../../move/pod-hands.ts';
+import { preview } from '../../move/preview.ts';
+import { readSide, type Site } from '../../move/site.ts';
+import type { Journey } from '../../move/situation.ts';
+import { fillOf, summaries } from '../df.ts';
+import { untilInterrupted, warn } from '../until-interrupted.ts';
+import { arrivalText, ASSUMED_BYTES_PER_SECOND, eventText, planText } from './move-text.ts';
+
+export interface MoveCommandOptions extends ClusterOptions {
+  readonly to: string;
+  readonly toKubeconfig?: string;
+  readonly plan?: boolean;
+  readonly back?: boolean;
+  readonly atOnce?: boolean;
+  readonly oneByOne?: boolean;
+  readonly storageClass?: string;
+  readonly image?: string;
+  readonly timeout: number;
+}
+
+const print = (text: string) => void process.stdout.write(text);
+
+export async function moveSet(words: string, options: MoveCommandOptions): Promise<void> {
+  const { toKubeconfig: kubeconfig = options.kubeconfig, storageClass, image } = options;
+  const here = openCluster(options);
+  const there = openCluster({ context: options.to, ...(kubeconfig ? { kubeconfig } : {}) });
+  const name = await readSetName(words, here).catch((error: unknown) => {
+    if (!(error instanceof OrdinalError) || error.code !== 'ORD_BACKUP_WHAT') throw error;
+  });
+  if (!name || name.custom) {
+    throw new OrdinalError('ORD_MOVE_REFUSED', `"${words}" is no StatefulSet or OrdinalSet`, {
+      action: 'name one as sts/web or oset/web',
+    });
+  }
+  const { context = 'this cluster' } = here.connection as KubeconfigConnection;
+  const first: Site = { name: context, client: here.client };
+  // Two files may well call their contexts the same.
+  const second: Site = {
+    name: options.to === context ? `the other ${context}` : options.to,
+    client: there.client,
+  };
+  const isBack = options.back === true;
+  const journey = { from: isBack ? second : first, to: isBack ? first : second, name, isBack };
+  const wishes = { isAtOnce: options.oneByOne ? false : options.atOnce, storageClass };
+  if (options.plan) return await printPlan(journey, wishes);
+
+  // Timers of the system clock keep no process alive.
+  setInterval(() => {}, 2 ** 30);
+  const said = new Set<string>();
+  const warnOnce = (text: string) => said.size < said.add(text).size && warn(text);
+  const work = { signal: untilInterrupted(), warn: warnOnce };
+  const agent = readFileSync(programPath('move-agent'));
+  const clusterOf = (site: Site) => (site === first ? here : there);
+  const arrival = await move(journey, {
+    ...work,
+    ...wishes,
+    hands: podHands({ ...work, clusterOf, set: name, agent, image }),
+    clock: systemClock,
+    mover: `${hostname()}-${process.pid}-${nameSuffix(systemRandom)}`,
+    timeoutMs: options.timeout,
+    tell: (event) => print(eventText(event)),
+  });
+  const left = arrival.left && (await readSide(journey.from, arrival.left));
+  print(arrivalText(journey, left));
+}
+
+async function printPlan(journey: Journey, wishes: Wishes): Promise<void> {
+  const seen = await preview(journey, wishes);
+  if (!seen) return print(`${journey.name.name} is at ${journey.to.name}: nothing to move\n`);
+  // Who may not ask nodes gets the sizes of the claims.
+  const fills = fillOf(seen.side.claims, await summaries(journey.from.client).catch(() => []));
+  const usedBytes = new Map(
+    fills.flatMap(({ claim, usedBytes: used }) => (used === undefined ? [] : [[claim, used]])),
+  );
+  const members = forecastOf({ ...seen, usedBytes, bytesPerSecond: ASSUMED_BYTES_PER_SECOND });
+  print(planText(journey, seen, members));
+}

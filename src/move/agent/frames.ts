@@ -1,0 +1,84 @@
+// What the two ends of a copy say to each other: frames of a message in JSON and some bytes.
+
+export interface Stat {
+  readonly mode: number;
+  readonly uid: number;
+  readonly gid: number;
+  readonly mtimeUs: number;
+}
+
+export interface Entry extends Stat {
+  /**
+   * `link`: one more name of a file. `packed`: what only tar can make: pipes, devices, and files
+   * with extended attributes or access lists. `raw`: a volume without a file system.
+   */
+  readonly type: 'file' | 'directory' | 'symlink' | 'link' | 'packed' | 'socket' | 'raw';
+  readonly size: number;
+  /** Of links of both sorts. */
+  readonly to?: string;
+}
+
+export interface PassResult {
+  /** Of all files. */
+  readonly totalBytes: number;
+  /** Those that differed. */
+  readonly sentBytes: number;
+  /** Nothing has changed while it was read; only the last pass looks. */
+  readonly isQuiet: boolean;
+}
+
+/** Paths begin with the number of their volume, and have a character for each byte. */
+export type Message =
+  // From the receiver.
+  | { op: 'have'; path: string; entry: Entry; hashes: string[] }
+  | { op: 'ready' }
+  // From the command.
+  | { op: 'pass'; isLast: boolean }
+  // From the sender.
+  | { op: 'remove' | 'directory'; path: string }
+  | { op: 'rename' | 'link' | 'symlink'; path: string; to: string }
+  | { op: 'open'; path: string; size?: number }
+  | { op: 'block'; at: number; mayHaveHoles: boolean }
+  | { op: 'stat'; path: string; stat: Stat; isSymlink: boolean }
+  | { op: 'archive' | 'flush' }
+  | { op: 'unpacked'; paths: string[] }
+  // From the sender, and from the receiver when all before it is done.
+  | { op: 'end'; result: PassResult };
+
+export interface Frame {
+  readonly message: Message;
+  readonly bytes: Buffer;
+}
+
+export type Send = (message: Message, bytes?: Buffer) => Promise<void>;
+
+const HEAD_BYTES = 8;
+
+export function encodeFrame(message: Message, bytes: Buffer = Buffer.alloc(0)): Buffer {
+  const text = Buffer.from(JSON.stringify(message));
+  const head = Buffer.alloc(HEAD_BYTES);
+  head.writeUInt32BE(text.length, 0);
+  head.writeUInt32BE(bytes.length, 4);
+  return Buffer.concat([head, text, bytes]);
+}
+
+/** A frame that is cut off at the end is none. */
+export async function* readFrames(input: AsyncIterable<Buffer>): AsyncGenerator<Frame> {
+  let pieces: Buffer[] = [];
+  let [length, needed] = [0, HEAD_BYTES];
+  for await (const piece of input) {
+    pieces.push(piece);
+    length += piece.length;
+    if (length < needed) continue;
+    let rest = Buffer.concat(pieces);
+    for (needed = HEAD_BYTES; rest.length >= needed; needed = HEAD_BYTES) {
+      const textEnd = HEAD_BYTES + rest.readUInt32BE(0);
+      needed = textEnd + rest.readUInt32BE(4);
+      if (rest.length < needed) break;
+      const message = JSON.parse(rest.toString('utf8', HEAD_BYTES, textEnd)) as Message;
+      yield { message, bytes: rest.subarray(textEnd, needed) };
+      rest = rest.subarray(needed);
+    }
+    [pieces, length] = [[rest], rest.length];
+  }
+}

@@ -1,0 +1,26 @@
+// The program in the pods that copy volumes, as `send` or `receive` with the directory of the
+// volumes. `ordinal move` brings it along as one file, so their image needs only Node.js and tar.
+import { setTimeout as wait } from 'node:timers/promises';
+import { steadyMs, systemClock } from '../../base/clock.ts';
+import { errorMessage } from '../../base/errors.ts';
+import { encodeFrame, readFrames, type Send } from './frames.ts';
+import { runReceiver } from './receiver.ts';
+import { runSender } from './sender.ts';
+
+const [role, base = ''] = process.argv.slice(-2);
+const frames = readFrames(process.stdin);
+const send: Send = async (message, bytes) => {
+  if (process.stdout.write(encodeFrame(message, bytes))) return;
+  await new Promise((resolve) => process.stdout.once('drain', resolve));
+};
+const nowMs = () => steadyMs(systemClock);
+// Timers may come a little early by that clock.
+const work =
+  role === 'send'
+    ? runSender(frames, { base, send, nowMs, wait: (ms) => wait(ms + 20) })
+    : runReceiver(frames, { base, send });
+
+// Nothing else must keep it running: tar may be waiting for more.
+void work.catch((error: unknown) => {
+  process.stderr.write(`${errorMessage(error)}\n`, () => process.kill(process.pid, 'SIGKILL'));
+});

@@ -1,0 +1,93 @@
+// What Node.js has no calls for is left to GNU tar: pipes, devices, extended attributes and access
+// lists.
+import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { bytesOf } from './volumes.ts';
+
+/** Labels of SELinux and lists of NFS are on every file, and mean something in one place only. */
+const ATTRIBUTES = [
+  '--numeric-owner',
+  '--acls',
+  '--xattrs',
+  '--xattrs-include=*',
+  '--xattrs-exclude=security.selinux',
+  '--xattrs-exclude=system.nfs4*',
+];
+const CREATE = ['--create', '--format=posix', '--no-recursion', '--null', '--files-from=-'];
+const COMPLAINT_CHARS_MAX = 2000;
+
+export interface Tar {
+  readonly child: ChildProcessWithoutNullStreams;
+  /** Throws with its complaint when it ends with another code than these. */
+  ended(...codes: number[]): Promise<void>;
+}
+
+function startTar(base: string, words: readonly string[]): Tar {
+  const child = spawn('env', ['LC_ALL=C', 'tar', ...ATTRIBUTES, ...words], { cwd: base });
+  let complaint = '';
+  child.stderr.on('data', (piece: Buffer) => {
+    complaint = (complaint + piece.toString()).slice(0, COMPLAINT_CHARS_MAX);
+  });
+  // Why it does not read is in its complaint.
+  child.stdin.on('error', () => {});
+  const code = new Promise<number | null>((resolve) => {
+    child.on('close', resolve).on('error', () => resolve(null));
+  });
+  return {
+    child,
+    async ended(...codes) {
+      if (!codes.includes((await code) ?? -1)) throw new Error(`GNU tar: ${complaint.trim()}`);
+    },
+  };
+}
+
+function startWithPaths(base: string, paths: readonly string[], words: readonly string[]): Tar {
+  const tar = startTar(base, [...CREATE, ...words]);
+  tar.child.stdin.end(bytesOf(paths.map((path) => `${path}\0`).join('')));
+  return tar;
+}
+
+/** The code of tar for files that have changed while it read them. */
+const CHANGED = 1;
+
+/** Those of the paths that have extended attributes or access lists. */
+export async function withAttributes(base: string, paths: readonly string[]): Promise<Set<string>> {
+  const marked = new Set<string>();
+  if (paths.length === 0) return marked;
+  // For this archive it reads no file. Its list has a sign after the modes, as that of `ls`.
+  const words = ['--file=/dev/null', '-vv', '--quoting-style=c', '--ignore-failed-read'];
+  const tar = startWithPaths(base, paths, words);
+  let begun = '';
+  for await (const piece of tar.child.stdout.setEncoding('latin1')) {
+    const lines = `${begun}${piece as string}`.split('\n');
+    begun = lines.pop() ?? '';
+    for (const line of lines) {
+      const [, name] = /^\S{10}[*+] [^"]*"((?:[^"\\]|\\.)*)"/.exec(line) ?? [];
+      if (name !== undefined) marked.add(unquoted(name).replace(/\/$/, ''));
+    }
+  }
+  await tar.ended(0, CHANGED);
+  return marked;
+}
+
+const ESCAPES: Readonly<Record<string, number>> = { a: 7, b: 8, t: 9, n: 10, v: 11, f: 12, r: 13 };
+
+const unquoted = (name: string) =>
+  name.replace(/\\([0-7]{3}|.)/g, (_, sign: string) => {
+    const code = sign.length === 3 ? Number.parseInt(sign, 8) : ESCAPES[sign];
+    return code === undefined ? sign : String.fromCharCode(code);
+  });
+
+/** An archive of just these paths. While their program runs they may change or go. */
+export async function* pack(
+  base: string,
+  paths: readonly string[],
+  { isAtRest }: { isAtRest: boolean },
+): AsyncGenerator<Buffer> {
+  const lenient = isAtRest ? [] : ['--ignore-failed-read'];
+  const tar = startWithPaths(base, paths, ['--file=-', '--sparse', ...lenient]);
+  yield* tar.child.stdout as AsyncIterable<Buffer>;
+  await tar.ended(0, isAtRest ? 0 : CHANGED);
+}
+
+export const startUnpacking = (base: string): Tar =>
+  startTar(base, ['--extract', '--file=-', '--same-owner', '--preserve-permissions']);

@@ -1,0 +1,320 @@
+// Takes a set to another cluster: looks at both, does the one next step, and looks again. Nothing
+// that counts is kept in this process, so it may be killed at any moment.
+import { nameOf, namespaceOf, uidOf } from '../api/meta/object.ts';
+import { ignoring, isAlreadyExists, isConflict, isNotFound } from '../api/meta/status-error.ts';
+import { StatusError } from '../api/meta/status-error.ts';
+import type { AnySet } from '../api/ordinal/any-set.ts';
+import { podDisruptionBudgets, pods } from '../api/resources.ts';
+import type { Work } from '../backup/work.ts';
+import { sleep, steadyMs, type Clock } from '../base/clock.ts';
+import { errorMessage, OrdinalError } from '../base/errors.ts';
+import { begin } from './begin.ts';
+import { Carrier, type Pass } from './carrier.ts';
+import { end, endAtHome } from './end.ts';
+import type { Hands } from './hands.ts';
+import { anotherMover, lock } from './lock.ts';
+import { drainHold } from './plan/new-objects.ts';
+import { nextStep, type Passage, type Step, type View } from './plan/next-step.ts';
+import type { Wishes } from './plan/obstacles.ts';
+import { annotationOf, askedOf, MOVE, MOVER, podNameOf, type Side } from './plan/record.ts';
+import { patchTo } from './plan/shape.ts';
+import { changeSet, placeOf, readSide, setsAt } from './site.ts';
+import { situationOf, type Journey, type Situation, type UnderWay } from './situation.ts';
+
+export type MoveEvent =
+  | { readonly type: 'waits'; readonly what: string }
+  | ({ readonly type: 'copied'; readonly pods: string[]; readonly isLast: boolean } & Pass)
+  | { readonly type: 'copies' | 'hands-over' | 'stops' | 'stays'; readonly pods: string[] }
+  | { readonly type: 'starts'; readonly pods: string[]; readonly at: string };
+
+export interface MoveOptions extends Work, Wishes {
+  readonly hands: Hands;
+  readonly clock: Clock;
+  /** Differs from that of any other command. */
+  readonly mover: string;
+  /** How long one thing is waited for. */
+  readonly timeoutMs: number;
+  readonly tell: (event: MoveEvent) => void;
+}
+
+export type Arrival = Extract<Situation, { type: 'arrived' }>;
+
+/** While a member is down, each look counts. */
+const LOOK_MS = 20;
+const STOPPED_LOOK_MS_MAX = 100;
+const LOOK_MS_MAX = 500;
+/** What comes sooner is not worth a word. */
+const QUIET_WAIT_MS = 3000;
+const RETRY_MS = 1000;
+const HOOK_RETRY_MS = 5000;
+/** As for the engine: then the member may lead again. */
+const HANDED_OVER_MS = 60_000;
+const COPY_FAILURES_MAX = 3;
+/** For a member that is stopped to start again where it was, when the command fails. */
+const GIVING_UP_MS = 15_000;
+
+/** Throws OrdinalError or StatusError. Then no member is left stopped, if the clusters answer. */
+export async function move(journey: Journey, options: MoveOptions): Promise<Arrival> {
+  // What is plainly wrong is told before anything is written.
+  await situationOf(journey);
+  const unlock = await lock(journey.isBack ? journey.to : journey.from, journey.name, options);
+  const mover = new Mover(journey, options);
+  try {
+    return await mover.run();
+  } catch (error) {
+    await mover.giveUp().catch((cause: unknown) => {
+      options.warn(`a member may be stopped until the move goes on: ${errorMessage(cause)}`);
+    });
+    throw error;
+  } finally {
+    await mover.carrier.close();
+    await unlock();
+  }
+}
+
+class Mover {
+  readonly carrier: Carrier;
+  readonly #journey: Journey;
+  readonly #options: MoveOptions;
+  #signal: AbortSignal;
+  #timeoutMs: number;
+  /** Uids of the sets that have been seen with our name. */
+  readonly #taken = new Set<string>();
+  #isFenced = false;
+  #handedOver: { uid: string; atMs: number } | undefined;
+  #waiting: { what: string; sinceMs: number; isTold: boolean } | undefined;
+  #copyFailures = 0;
+
+  constructor(journey: Journey, options: MoveOptions) {
+    [this.#journey, this.#options] = [journey, options];
+    [this.#signal, this.#timeoutMs] = [options.signal, options.timeoutMs];
+    this.carrier = new Carrier(options);
+  }
+
+  async run(): Promise<Arrival> {
+    for (;;) {
+      const arrival = await this.#persist(async () => {
+        const situation = await situationOf(this.#journey);
+        if (situation.type === 'under-way') return void (await this.#advance(situation, true));
+        // The next record is of another move.
+        this.#taken.clear();
+        this.#isFenced = false;
+        return await this.#withoutRecord(situation);
+      });
+      if (arrival) return arrival;
+    }
+  }
+
+  /** Leaves the members where they are, and running. */
+  async giveUp(): Promise<void> {
+    this.carrier.drop();
+    [this.#signal, this.#timeoutMs] = [new AbortController().signal, GIVING_UP_MS];
+    this.#waiting = undefined;
+    for (let isAtRest = this.#taken.size === 0; !isAtRest;) {
+      const rested = await this.#persist(async () => {
+        const situation = await situationOf(this.#journey);
+        if (situation.type !== 'under-way' || !this.#isOurs(situation.sets.home)) return true;
+        return await this.#advance(situation, false);
+      });
+      isAtRest = rested === true;
+    }
+  }
+
+  /** A server that is away for a while, or a write that another came before, ends nothing. */
+  async #persist<T>(work: () => Promise<T>): Promise<T | undefined> {
+    this.#signal.throwIfAborted();
+    try {
+      return await work();
+    } catch (error) {
+      this.#signal.throwIfAborted();
+      if (isConflict(error) || isAlreadyExists(error)) await this.#wait('a write gets through');
+      else if (isPassing(error)) {
+        this.#options.warn(`${errorMessage(error)}; trying again`);
+        await this.#wait('both clusters answer', { pauseMs: RETRY_MS });
+      } else throw error;
+      return undefined;
+    }
+  }
+
+  async #withoutRecord(situation: Exclude<Situation, UnderWay>): Promise<Arrival | undefined> {
+    const { set } = situation;
+    if (situation.type === 'deserted') await endAtHome(this.#journey.to, set, situation.record);
+    else if (situation.type === 'not-begun') {
+      const hasBegun = await begin(this.#journey, set, this.#options);
+      if (!hasBegun) await this.#wait(`the old ${nameOf(set)} is gone`);
+    } else if ((set.status?.availableReplicas ?? 0) >= askedOf(set).length) return situation;
+    else await this.#wait(`all members of ${nameOf(set)} are available`);
+    return undefined;
+  }
+
+  #isOurs = (set: AnySet) => annotationOf(set, MOVER) === this.#options.mover;
+
+  /**
+   * True when this command alone can change anything: both sets have its name, and the pods that
+   * copied for others are gone.
+   */
+  async #takeOver({ sites, sets, record }: UnderWay): Promise<boolean> {
+    const sides: Side[] = record.isEnding ? ['home'] : ['home', 'away'];
+    for (const side of sides) {
+      const set = sets[side];
+      if (this.#isOurs(set)) this.#taken.add(uidOf(set));
+      else if (this.#taken.has(uidOf(set))) throw anotherMover(this.#journey.name);
+      else {
+        await changeSet(sites[side], set, { annotations: { [MOVER]: this.#options.mover } });
+        this.#taken.add(uidOf(set));
+        return false;
+      }
+    }
+    if (this.#isFenced) return true;
+    const { hands } = this.#options;
+    const answers = await Promise.all([hands.fence(sites.home), hands.fence(sites.away)]);
+    this.#isFenced = answers.every(Boolean);
+    if (!this.#isFenced)
+      await this.#wait('the pods of an earlier copy are gone', { isUrgent: true });
+    return false;
+  }
+
+  /** True: there is nothing to do. */
+  async #advance(situation: UnderWay, mayMove: boolean): Promise<boolean> {
+    if (!(await this.#takeOver(situation))) return false;
+    const { sites, sets, record, goal } = situation;
+    const [home, away] = await Promise.all([
+      readSide(sites.home, sets.home, record.stopped),
+      readSide(sites.away, sets.away, record.stopped),
+    ]);
+    const { clock, isAtOnce = record.isAtOnce } = this.#options;
+    const view = { home, away, record: { ...record, isAtOnce } };
+    const { uid, atMs = 0 } = this.#handedOver ?? {};
+    const handedOver = steadyMs(clock) - atMs < HANDED_OVER_MS ? uid : undefined;
+    const progress = { copy: this.carrier.state, handedOver };
+    const step = nextStep(view, mayMove ? goal : undefined, progress);
+    if (step.type === 'rest') return true;
+    if (step.type === 'wait') await this.#wait(step.what, { isUrgent: !!record.stopped });
+    else if (step.type === 'hand-over') await this.#handOver(situation, step);
+    else {
+      await this.#carryOut(situation, view, step);
+      this.#waiting = undefined;
+    }
+    return false;
+  }
+
+  async #carryOut({ sites }: UnderWay, view: View, step: Step): Promise<void> {
+    const { carrier } = this;
+    const { name } = this.#journey;
+    // A pod at the end that is written to may have changed what the copy believes to be there.
+    if (step.type === 'shape' || step.type === 'delete-pod') {
+      if (step.side !== carrier.from) carrier.drop();
+    }
+    if (step.type === 'end') await end(sites, view);
+    else if (step.type === 'open-copy' || step.type === 'copy') await this.#copy(sites, view, step);
+    else if (step.type === 'shape') {
+      const { set } = view[step.side];
+      await changeSet(sites[step.side], set, { spec: patchTo(set, step.shape) });
+    } else if (step.type === 'hold-drains') {
+      const api = sites[step.side].client.resource(podDisruptionBudgets);
+      await api.create(drainHold(view[step.side].set));
+    } else if (step.type === 'tell-joined') {
+      const { resourceVersion } = view.away.set.metadata;
+      const body = { metadata: { resourceVersion }, status: { members: step.members } };
+      const status = { ...placeOf(name), subresource: 'status' };
+      await setsAt(sites.away, name).patch(status, { type: 'merge', body });
+    } else if (step.type === 'delete-pod') {
+      const pod = { namespace: namespaceOf(step.pod), name: nameOf(step.pod) };
+      const preconditions = { uid: uidOf(step.pod) };
+      const api = sites[step.side].client.resource(pods);
+      await api.delete(pod, { preconditions }).catch(ignoring(isNotFound));
+    } else if ('record' in step) await this.#write(sites, view, step);
+  }
+
+  async #write(sites: UnderWay['sites'], view: View, step: Extract<Step, { record: object }>) {
+    const { type, record, passage } = step;
+    const annotations = { [MOVE]: JSON.stringify(record) };
+    // Before the write, of which we may never hear: a copy is of one passage, and of one stop.
+    if (type !== 'stop' && type !== 'give') this.carrier.drop();
+    try {
+      await changeSet(sites.home, view.home.set, { annotations });
+    } catch (error) {
+      if (type === 'give' && !isConflict(error)) this.carrier.drop();
+      throw error;
+    }
+    const names = podNames(view, passage ?? view.record.stopped);
+    const { tell } = this.#options;
+    if (type === 'stop') tell({ type: 'stops', pods: names });
+    else if (type === 'restart') tell({ type: 'stays', pods: names });
+    else if (type === 'give') {
+      this.carrier.drop();
+      this.#copyFailures = 0;
+      const at = (passage?.from === 'home' ? sites.away : sites.home).name;
+      tell({ type: 'starts', pods: names, at });
+    }
+  }
+
+  async #copy(
+    sites: UnderWay['sites'],
+    view: View,
+    step: Extract<Step, { type: 'open-copy' | 'copy' }>,
+  ): Promise<void> {
+    try {
+      if (step.type === 'open-copy') {
+        this.#options.tell({ type: 'copies', pods: podNames(view, step.passage) });
+        return await this.carrier.open(sites, view, step.passage);
+      }
+      const { isLast, passage } = step;
+      const pass = await this.carrier.pass(isLast);
+      this.#options.tell({ type: 'copied', pods: podNames(view, passage), isLast, ...pass });
+    } catch (error) {
+      // What was on its way must not arrive after the next copy has looked at the volume.
+      this.carrier.drop();
+      this.#isFenced = false;
+      this.#signal.throwIfAborted();
+      const isBroken = error instanceof OrdinalError && error.code === 'ORD_VOLUME_DATA';
+      if (!isBroken || ++this.#copyFailures >= COPY_FAILURES_MAX) throw error;
+      this.#options.warn(`${error.message}; trying again`);
+    }
+  }
+
+  async #handOver({ sites }: UnderWay, step: Extract<Step, { type: 'hand-over' }>): Promise<void> {
+    const { hands, clock, tell, warn } = this.#options;
+    const { side, pod, hook } = step;
+    tell({ type: 'hands-over', pods: [nameOf(pod)] });
+    try {
+      await hands.runHook(sites[side], pod, hook);
+      this.#handedOver = { uid: uidOf(pod), atMs: steadyMs(clock) };
+    } catch (error) {
+      this.#signal.throwIfAborted();
+      warn(`handOver in ${nameOf(pod)}: ${errorMessage(error)}`);
+      await this.#wait(`${nameOf(pod)} has handed over`, { pauseMs: HOOK_RETRY_MS });
+    }
+  }
+
+  /** One pause of a wait. Throws OrdinalError `ORD_TIMEOUT` when it has been the same for long. */
+  async #wait(what: string, how: { isUrgent?: boolean; pauseMs?: number } = {}): Promise<void> {
+    const { clock, tell } = this.#options;
+    const nowMs = steadyMs(clock);
+    // Since the last step: a pod that flaps changes what is waited for, and gets nowhere.
+    const waiting = (this.#waiting ??= { what, sinceMs: nowMs, isTold: false });
+    if (waiting.what !== what) [waiting.what, waiting.isTold] = [what, false];
+    const waitedMs = nowMs - waiting.sinceMs;
+    if (waitedMs > this.#timeoutMs) {
+      const action = 'see ordinal why; the same command goes on, and with --back it turns back';
+      throw new OrdinalError('ORD_TIMEOUT', `waited in vain until ${what}`, { action });
+    }
+    if (waitedMs >= QUIET_WAIT_MS) {
+      if (!waiting.isTold) tell({ type: 'waits', what });
+      waiting.isTold = true;
+      if (!how.isUrgent) this.carrier.age();
+    }
+    const mostMs = how.isUrgent ? STOPPED_LOOK_MS_MAX : LOOK_MS_MAX;
+    await sleep(clock, how.pauseMs ?? Math.min(LOOK_MS + waitedMs / 10, mostMs), this.#signal);
+  }
+}
+
+const podNames = ({ home }: View, { ordinals }: Pick<Passage, 'ordinals'> = { ordinals: [] }) =>
+  ordinals.map((ordinal) => podNameOf(home.set, ordinal));
+
+/** Of the network or a busy server; not a refusal, nor a mistake of ours. */
+function isPassing(error: unknown): boolean {
+  if (error instanceof StatusError) return error.code >= 500 || error.code === 429;
+  if (error instanceof OrdinalError) return error.code === 'ORD_CONNECTION';
+  return !(error instanceof TypeError || error instanceof RangeError);
+}

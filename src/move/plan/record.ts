@@ -1,0 +1,126 @@
+// All that a move knows stands on its two sets, so that any command can go on with it.
+import type { AnySet, AnySetSpec } from '../../api/ordinal/any-set.ts';
+import { fnv32 } from '../../api/meta/fnv.ts';
+import { nameOf, uidOf } from '../../api/meta/object.ts';
+import { ordinalsOf } from '../../api/ordinal/chosen-ordinals.ts';
+import { parseRanges, rangeWith } from '../../api/ordinal/ordinal-ranges.ts';
+
+/** On the set where a move began, its home: the record. */
+export const MOVE = 'ordinal.dev/move';
+/** On both sets: the command that may write. Another takes over by changing it on both. */
+export const MOVER = 'ordinal.dev/mover';
+/** On a set without members: the uid of the one that has them, and a hash of that one's spec. */
+export const STANDS_FOR = 'ordinal.dev/stands-for';
+/** On a claim that a move may write over: the uid of the set that has the data. */
+export const COPY_OF = 'ordinal.dev/copy-of';
+
+/** What a move changes in the spec of both sets, and gives back to one of them. */
+export const HELD_FIELDS = [
+  'replicas',
+  'ordinals',
+  'persistentVolumeClaimRetentionPolicy',
+  'minAvailable',
+  'leader',
+  'paused',
+] as const;
+
+export type HeldFields = Pick<AnySetSpec, (typeof HELD_FIELDS)[number]>;
+
+export interface MoveRecord {
+  /** The context of the other cluster, for people. */
+  readonly to: string;
+  /** Of the set there. */
+  readonly awayUid: string;
+  /** As they were before. */
+  readonly own: HeldFields;
+  /** The data of so many members, the lowest, are at home; those of the others are away. */
+  readonly atHome: number;
+  /** Members that neither set runs for now, and the nodes that ran them. */
+  readonly stopped?: { readonly ordinals: number[]; readonly nodes: string[] } | undefined;
+  /** Claims that the template names, and that go with the only member. */
+  readonly shared: readonly string[];
+  readonly isAtOnce: boolean;
+  /** All members are on one side for good; what is left is to put things away. */
+  readonly isEnding?: boolean;
+}
+
+export type Side = 'home' | 'away';
+export const otherSide = (side: Side): Side => (side === 'home' ? 'away' : 'home');
+
+export const annotationOf = (object: Pick<AnySet, 'metadata'> | undefined, key: string) =>
+  object?.metadata.annotations?.[key];
+
+/** `unreadable`: somebody has written there who should not. */
+export function recordOf(set: AnySet | undefined): MoveRecord | 'unreadable' | undefined {
+  const text = annotationOf(set, MOVE);
+  if (text === undefined) return undefined;
+  try {
+    const record = JSON.parse(text) as MoveRecord;
+    const { atHome, shared, awayUid } = record;
+    const fits = Number.isInteger(atHome) && atHome >= 0 && atHome <= membersOf(record).length;
+    return fits && Array.isArray(shared) && typeof awayUid === 'string' ? record : 'unreadable';
+  } catch {
+    return 'unreadable';
+  }
+}
+
+export function heldFieldsOf({ spec }: AnySet): HeldFields {
+  const given = HELD_FIELDS.filter((field) => spec?.[field] !== undefined);
+  return Object.fromEntries(given.map((field) => [field, spec?.[field]]));
+}
+
+type WithOwn = Pick<MoveRecord, 'own'>;
+
+/** Their ordinals, rising; also of those at rest. */
+export function membersOf({ own: { replicas, ordinals } }: WithOwn): number[] {
+  return ordinalsOf({ spec: { replicas, ordinals } } as AnySet);
+}
+
+export const isAtRest = ({ own }: WithOwn, ordinal: number) =>
+  rangeWith(parseRanges(own.ordinals?.offline), ordinal) !== undefined;
+
+/** The members whose data are on this side. */
+export function membersAt(record: MoveRecord, side: Side): number[] {
+  const members = membersOf(record);
+  return side === 'home' ? members.slice(0, record.atHome) : members.slice(record.atHome);
+}
+
+/** Those of them that are to have a pod. */
+export function runningAt(record: MoveRecord, side: Side): number[] {
+  const isStopped = (ordinal: number) => record.stopped?.ordinals.includes(ordinal);
+  return membersAt(record, side).filter((one) => !isAtRest(record, one) && !isStopped(one));
+}
+
+/** Those that the spec of a set asks a pod for. */
+export function askedOf(set: AnySet): number[] {
+  return ordinalsOf(set).filter((ordinal) => !isAtRest({ own: heldFieldsOf(set) }, ordinal));
+}
+
+export const podNameOf = (set: AnySet, ordinal: number) => `${nameOf(set)}-${ordinal}`;
+
+/** The claims that go with a member. */
+export function claimNamesOf(
+  set: AnySet,
+  ordinal: number,
+  { shared }: Pick<MoveRecord, 'shared'>,
+): string[] {
+  const templates = set.spec?.volumeClaimTemplates ?? [];
+  const own = templates.map((template) => `${nameOf(template)}-${podNameOf(set, ordinal)}`);
+  return [...new Set([...own, ...shared])];
+}
+
+/** What a set without members says of the one that has them. */
+export function standsFor(set: AnySet): string {
+  const isHeld = (field: string) => (HELD_FIELDS as readonly string[]).includes(field);
+  const rest = Object.entries(set.spec ?? {}).filter(([field]) => !isHeld(field));
+  return `${uidOf(set)} ${fnv32(JSON.stringify(rest)).toString(16)}`;
+}
+
+export const isStandIn = (empty: AnySet | undefined, set: AnySet) =>
+  annotationOf(empty, STANDS_FOR)?.split(' ')[0] === uidOf(set);
+
+/** It was left by a move, and for another set or spec. One that people have made has no hash. */
+export function isOutdated(empty: AnySet, set: AnySet): boolean {
+  const mark = annotationOf(empty, STANDS_FOR) ?? '';
+  return mark.includes(' ') && mark !== standsFor(set);
+}

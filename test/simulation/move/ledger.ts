@@ -1,0 +1,146 @@
+// What the members write, and the copies of their volumes: all that happens inside pods.
+import type { PersistentVolumeClaim, Pod } from '../../../src/api/generated/types.ts';
+import { keyOf, nameOf, uidOf } from '../../../src/api/meta/object.ts';
+import { persistentVolumeClaims, pods } from '../../../src/api/resources.ts';
+import { sleep } from '../../../src/base/clock.ts';
+import { OrdinalError } from '../../../src/base/errors.ts';
+import type { Random } from '../../../src/base/random.ts';
+import type { Copy, CopyOrder, Hands } from '../../../src/move/hands.ts';
+import { works } from '../../../src/move/plan/budgets.ts';
+import type { Reality } from '../reality.ts';
+import type { SimulatedProcess } from '../simulated-process.ts';
+import type { World } from '../world.ts';
+import { LEADS, PLACE } from './random-mover-set.ts';
+import type { SmallCluster } from './small-cluster.ts';
+
+const WRITE_MS = 100;
+
+export interface LedgerOptions {
+  readonly world: World;
+  readonly reality: Reality;
+  readonly random: Random;
+  readonly clusters: () => readonly SmallCluster[];
+}
+
+export class Ledger {
+  /** How many writes each claim name has acknowledged, on whichever side. */
+  readonly acknowledged = new Map<string, number>();
+  /** Each call of a hook, as `join db-0`. */
+  readonly calls: string[] = [];
+  /** One pass in so many breaks off; 0: none. */
+  breaksOneIn = 0;
+  readonly #options: LedgerOptions;
+  /** How many writes each volume has; -1 while a copy is torn. */
+  readonly #volumes = new Map<string, number>();
+  /** Copies whose pods are there, by the cluster that they write to. */
+  readonly #copies = new Map<object, string>();
+
+  constructor(options: LedgerOptions) {
+    this.#options = options;
+    const write = () => {
+      this.write();
+      options.world.schedule(WRITE_MS, write);
+    };
+    write();
+  }
+
+  /** Each member that runs checks that it has all it ever acknowledged, and writes one more. */
+  write(): void {
+    const { world, reality } = this.#options;
+    for (const { volumes } of reality.processes.values()) {
+      for (const [claim, volume] of volumes) {
+        const [has, owes] = [this.#volumes.get(volume) ?? 0, this.acknowledged.get(claim) ?? 0];
+        if (has !== owes) world.fail('keepsAcknowledgedWrites', `${claim} has ${has} of ${owes}`);
+        this.#volumes.set(volume, has + 1);
+        this.acknowledged.set(claim, owes + 1);
+      }
+    }
+  }
+
+  members(): { cluster: SmallCluster; pod: Pod }[] {
+    return this.#options
+      .clusters()
+      .flatMap((cluster) =>
+        [...cluster.history.objects(pods).values()].map((pod) => ({ cluster, pod })),
+      );
+  }
+
+  async lead({ cluster, pod }: { cluster: SmallCluster; pod: Pod }, role: string | null) {
+    const body = { metadata: { labels: { role } } };
+    const name = { ...PLACE, name: nameOf(pod) };
+    await cluster.users.client.resource(pods).patch(name, { type: 'merge', body });
+  }
+
+  async runHook(pod: Pod, [hook]: readonly string[]): Promise<void> {
+    this.calls.push(`${hook} ${nameOf(pod)}`);
+    const all = this.members();
+    const own = all.find((one) => uidOf(one.pod) === uidOf(pod));
+    if (hook !== 'hand-over' || own?.pod.metadata.labels?.['role'] !== LEADS.role) return;
+    const heirs = all.filter((one) => one !== own && works(one.pod));
+    const heir = heirs[this.#options.random.integer(Math.max(heirs.length, 1))];
+    if (!heir) throw new Error('nobody can take over');
+    await this.lead(own, null);
+    await this.lead(heir, LEADS.role);
+  }
+
+  handsOf(process: SimulatedProcess): Hands {
+    const pause = () => sleep(process.clock, 1 + this.#options.random.integer(400));
+    return {
+      fence: async ({ name }) => {
+        await pause();
+        for (const [copy, to] of this.#copies) if (to === name) this.#copies.delete(copy);
+        return true;
+      },
+      open: async (order) => {
+        await pause();
+        const copy = this.#copy(order, process);
+        this.#copies.set(copy, order.to.site.name);
+        await pause();
+        return copy;
+      },
+      runHook: async (_site, pod, { command }) => {
+        await this.runHook(pod, command);
+        await pause();
+      },
+    };
+  }
+
+  /** Undefined until it is bound, which its first pod does. */
+  #volumeAt(name: string, claim: PersistentVolumeClaim): string | undefined {
+    const { history } = this.#options.clusters().find((cluster) => cluster.name === name)!;
+    const there = history.objects(persistentVolumeClaims).get(keyOf(claim));
+    return there && (there.spec?.volumeName ?? `pvc-${uidOf(there)}`);
+  }
+
+  /** What it has sent arrives also when its command is dead, as long as its pod is there. */
+  #copy({ claims, from, to }: CopyOrder, process: SimulatedProcess): Copy {
+    const { world, reality, random } = this.#options;
+    const ends = claims.map((claim) => ({
+      source: this.#volumeAt(from.site.name, claim) ?? '',
+      target: this.#volumeAt(to.site.name, claim) ?? '',
+    }));
+    const read = () => ends.map(({ source }) => this.#volumes.get(source) ?? 0);
+    const put = (counts: readonly number[]) => {
+      if (!this.#copies.has(copy)) return;
+      const used = [...reality.processes.values()].flatMap(({ volumes }) => [...volumes.values()]);
+      for (const [at, { target }] of ends.entries()) {
+        if (used.includes(target)) world.fail('oneWriterPerVolume', `a copy writes to ${target}`);
+        this.#volumes.set(target, counts[at] ?? -1);
+      }
+    };
+    const copy: Copy = {
+      pass: async () => {
+        const [counts, tookMs] = [read(), 1 + random.integer(600)];
+        const breaks = this.breaksOneIn > 0 && random.integer(this.breaksOneIn) === 0;
+        put([]);
+        if (!breaks) world.schedule(tookMs, () => put(counts));
+        await sleep(process.clock, tookMs + 1);
+        if (breaks || !this.#copies.has(copy)) throw new OrdinalError('ORD_VOLUME_DATA', 'broken');
+        // Always quiet: the order of the steps alone has to keep the writes.
+        return { sentBytes: 1, totalBytes: 1, isQuiet: true };
+      },
+      close: async () => void this.#copies.delete(copy),
+    };
+    return copy;
+  }
+}

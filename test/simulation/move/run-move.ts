@@ -1,0 +1,298 @@
+// One seed: a set whose members write all the time is moved between two clusters, by commands that
+// are killed, frozen or interrupted at any request, and that go on or turn back at random.
+import type { Pod } from '../../../src/api/generated/types.ts';
+import { semanticEqual } from '../../../src/api/meta/json-equal.ts';
+import { nameOf, uidOf } from '../../../src/api/meta/object.ts';
+import type { AnySet } from '../../../src/api/ordinal/any-set.ts';
+import { podDisruptionBudgets, pods } from '../../../src/api/resources.ts';
+import { loadEngines } from '../../../src/apiserver/custom-resources/load-engines.ts';
+import { errorMessage, OrdinalError } from '../../../src/base/errors.ts';
+import { seededRandom, type Random } from '../../../src/base/random.ts';
+import { createClient } from '../../../src/client/create-client.ts';
+import type { TransportRequest } from '../../../src/client/transport.ts';
+import type { Hands } from '../../../src/move/hands.ts';
+import { move } from '../../../src/move/move.ts';
+import { works } from '../../../src/move/plan/budgets.ts';
+import { MOVE, recordOf } from '../../../src/move/plan/record.ts';
+import { setsAt, type Site } from '../../../src/move/site.ts';
+import { Reality } from '../reality.ts';
+import { SimulatedProcess } from '../simulated-process.ts';
+import { World, type Violation } from '../world.ts';
+import { Ledger } from './ledger.ts';
+import { drawSet, LEADS, PLACE, type DrawnSet } from './random-mover-set.ts';
+import { SmallCluster } from './small-cluster.ts';
+
+/** Each takes one safety away, from outside. */
+export type MoveBug = 'skips-last-pass' | 'overlooks-pods' | 'overlooks-budgets';
+
+export interface MoveRun {
+  readonly violation: Violation | undefined;
+  readonly trace: readonly string[];
+  /** Commands that were killed, frozen or interrupted. */
+  readonly blows: number;
+}
+
+type Blow = 'kill' | 'freeze' | 'interrupt';
+
+const COMMANDS_MAX = 12;
+const PATIENCE_MS = 600_000;
+
+export async function runMove(seed: number, bug?: MoveBug): Promise<MoveRun> {
+  await loadEngines();
+  const run = new Run(seed, bug);
+  await run.play();
+  return { violation: run.world.violation, trace: run.world.trace, blows: run.blows };
+}
+
+class Run {
+  readonly world = new World();
+  blows = 0;
+  readonly #reality = new Reality(this.world);
+  readonly #random: Random;
+  readonly #bug: MoveBug | undefined;
+  readonly #drawn: DrawnSet;
+  readonly #clusters: readonly [SmallCluster, SmallCluster];
+  readonly #ledger: Ledger;
+  readonly #isAtOnce: boolean;
+  #commands = 0;
+  /** Not killed, and not ended. */
+  readonly #living = new Set<SimulatedProcess>();
+  /** Uids of pods that a fault has made unready. */
+  readonly #ailing = new Set<string>();
+
+  constructor(seed: number, bug: MoveBug | undefined) {
+    const [world, reality, random] = [this.world, this.#reality, seededRandom(seed)];
+    [this.#random, this.#bug, this.#drawn] = [random, bug, drawSet(random)];
+    this.#isAtOnce = random.integer(8) === 0;
+    const ledger = new Ledger({ world, reality, random, clusters: () => this.#clusters });
+    const pace = { latencyMs: [2, 10, 60][random.integer(3)]!, paceMs: 100 + random.integer(2000) };
+    const runInPod = async (pod: Pod, { command }: { command: readonly string[] }) => {
+      await ledger.runHook(pod, command);
+      return { exitCode: 0, output: '' };
+    };
+    const options = { world, reality, random, kind: this.#drawn.set.kind, runInPod, ...pace };
+    const [a, b] = ['a', 'b'].map((name) => new SmallCluster({ name, ...options }));
+    [this.#clusters, this.#ledger] = [[a!, b!], ledger];
+  }
+
+  async play(): Promise<void> {
+    const [{ world }, random] = [this, this.#random];
+    const before = await this.#until(this.#setUp());
+    await world.run(world.elapsedMs + PATIENCE_MS, () => this.#ready().length === this.#count);
+    await this.#until(this.#elect());
+    this.#ledger.calls.length = 0;
+    this.#ledger.breaksOneIn = 12;
+    let isBack = false;
+    for (let left = random.integer(COMMANDS_MAX); left > 0 && !world.violation; left--) {
+      this.#trouble();
+      const blow = (['kill', 'kill', 'kill', 'freeze', 'interrupt'] as const)[random.integer(5)]!;
+      const requests = 1 + random.integer([20, 150, 600][random.integer(3)]!);
+      await this.#until(this.#command(isBack, { blow, requests }));
+      await world.run(world.elapsedMs + random.integer(1500));
+      if (random.integer(4) === 0) isBack = !isBack;
+    }
+    // A frozen one wakes up while the next works; the last word has one that is alone.
+    await this.#until(this.#command(isBack));
+    await world.run(world.elapsedMs + PATIENCE_MS, () => this.#living.size === 0);
+    this.#ledger.breaksOneIn = 0;
+    await world.run(world.elapsedMs + 10_000);
+    const complaint = await this.#until(this.#command(isBack));
+    if (complaint) world.fail('comesRight', complaint);
+    await world.run(world.elapsedMs + 1000);
+    if (before && !world.violation) await this.#until(this.#checkEnd(before, isBack));
+  }
+
+  get #count(): number {
+    return this.#drawn.running.length;
+  }
+
+  #ready = () => this.#ledger.members().filter(({ pod }) => works(pod));
+
+  #siteOf = ({ name, users }: SmallCluster): Site => ({ name, client: users.client });
+
+  async #until<T>(work: Promise<T>): Promise<T | undefined> {
+    let outcome: { value?: T } | undefined;
+    work.then(
+      (value) => (outcome = { value }),
+      (error: unknown) => this.world.fail('noInternalErrors', (error as Error).stack ?? ''),
+    );
+    await this.world.run(this.world.elapsedMs + PATIENCE_MS, () => outcome !== undefined);
+    if (!outcome) this.world.fail('comesRight', 'a command does not end');
+    return outcome?.value;
+  }
+
+  async #setUp(): Promise<AnySet> {
+    const [{ set, budget }, [a]] = [this.#drawn, this.#clusters];
+    for (const cluster of this.#clusters) await cluster.start();
+    if (budget) await a.users.client.resource(podDisruptionBudgets).create(budget);
+    return await setsAt(this.#siteOf(a), set).create(set);
+  }
+
+  async #elect(): Promise<void> {
+    const ready = this.#ready();
+    if (this.#drawn.set.kind !== 'OrdinalSet') return;
+    await this.#ledger.lead(ready[this.#random.integer(ready.length)]!, LEADS.role);
+    // Until all have joined, and the set says so.
+    await new Promise<void>((resolve) => this.world.schedule(5000, resolve));
+  }
+
+  /** Something else goes wrong, for some seconds. */
+  #trouble(): void {
+    const [{ world }, random] = [this, this.#random];
+    const cluster = this.#clusters[random.integer(2)]!;
+    const forMs = 500 + random.integer(8000);
+    const ail = () => {
+      const [member] = this.#ready().slice(random.integer(this.#count));
+      if (!member) return;
+      const uid = uidOf(member.pod);
+      this.#ailing.add(uid);
+      member.cluster.moods.set(uid, 'unready');
+      world.schedule(forMs, () => member.cluster.moods.set(uid, undefined));
+    };
+    const troubles = [
+      () => cluster.engine.freeze(forMs),
+      () => cluster.engine.crash(forMs),
+      () => cluster.nodes[random.integer(2)]!.freeze(forMs),
+      () => cluster.server.crash(),
+    ];
+    const number = random.integer(troubles.length * 2);
+    // Before the command looks: one that falls ill after the last look is beyond any budget.
+    if (number === troubles.length) ail();
+    else world.schedule(random.integer(4000), () => troubles[number]?.());
+  }
+
+  /** Resolves when it ends or is struck: with its complaint, if it has one. */
+  #command(isBack: boolean, strike?: { blow: Blow; requests: number }): Promise<string> {
+    const { world } = this;
+    const process = new SimulatedProcess(world, `mover-${this.#commands++}`);
+    const interruption = new AbortController();
+    world.log(process.name, `${isBack ? 'back' : 'on'} ${JSON.stringify(strike)}`);
+    this.#living.add(process);
+    return new Promise((resolve) => {
+      let left = strike?.requests ?? Infinity;
+      const onSend = (request: TransportRequest) => {
+        if (--left === 0) {
+          this.blows++;
+          world.log(process.name, `struck at ${request.method} ${request.path}`);
+          if (strike?.blow === 'interrupt') interruption.abort(new OrdinalError('ORD_', 'Ctrl-C'));
+          else {
+            if (strike?.blow === 'freeze') process.freeze(4000 + this.#random.integer(20_000));
+            else if (this.#living.delete(process)) process.kill();
+            resolve('');
+          }
+        }
+        return request;
+      };
+      const [a, b] = this.#clusters.map((one) => this.#site(one, { process, onSend }, !!strike));
+      const name = { ...PLACE, kind: this.#drawn.set.kind };
+      const journey = { from: isBack ? b! : a!, to: isBack ? a! : b!, name, isBack };
+      const ended = (complaint: string) => {
+        world.log(process.name, `ends ${complaint}`);
+        this.#living.delete(process);
+        resolve(complaint);
+      };
+      move(journey, {
+        hands: this.#hands(process),
+        clock: process.clock,
+        mover: process.name,
+        signal: interruption.signal,
+        timeoutMs: 90_000,
+        isAtOnce: this.#isAtOnce,
+        warn: (text) => world.log(process.name, text),
+        tell: (event) => world.log(process.name, JSON.stringify(event)),
+      }).then(
+        () => ended(''),
+        (error: unknown) => {
+          if (error instanceof TypeError) world.fail('noInternalErrors', error.stack ?? '');
+          ended(errorMessage(error));
+        },
+      );
+    });
+  }
+
+  #site(
+    cluster: SmallCluster,
+    { process, onSend }: { process: SimulatedProcess; onSend: Watcher },
+    isTroubled: boolean,
+  ): Site {
+    const link = cluster.link({ onSend });
+    if (isTroubled && this.#random.integer(3) === 0) link.requestFaults.set('lost-answer', 8);
+    const inner = link.transportFor(process);
+    const request: typeof inner.request = async (asked) => {
+      const isOf = (path: RegExp) => asked.method === 'GET' && path.test(asked.path);
+      const stop = this.#stopIn(asked);
+      const answer = await inner.request(this.#bug === 'overlooks-pods' ? blind(asked) : asked);
+      stop?.();
+      if (this.#bug !== 'overlooks-budgets' || !isOf(/\/pods$/)) return answer;
+      return JSON.parse(JSON.stringify(answer).replaceAll('"False"', '"True"')) as typeof answer;
+    };
+    return { name: cluster.name, client: createClient({ ...inner, request }) };
+  }
+
+  /** For a write that stops a member: what is to be checked, if the write takes effect. */
+  #stopIn({ body }: TransportRequest): (() => void) | undefined {
+    const text = (body as Partial<AnySet> | undefined)?.metadata?.annotations?.[MOVE];
+    const record = text ? recordOf(body as AnySet) : undefined;
+    const [ordinal] = (typeof record === 'object' && record.stopped?.ordinals) || [];
+    const ready = this.#ready().map(({ pod }) => pod);
+    const pod = ready.find((one) => nameOf(one) === `${PLACE.name}-${ordinal}`);
+    if (!pod || this.#isAtOnce) return undefined;
+    // The command can't know what has changed since it last looked.
+    const isLate = (one: Pod) => !works(one) && this.#fellMs(one) < 2000;
+    const late = this.#ledger.members().filter((one) => isLate(one.pod)).length;
+    const leads = pod.metadata.labels?.['role'] === LEADS.role && this.#count > 1;
+    const isFrozen = this.#living.size > 1;
+    return () => {
+      if (isFrozen) return;
+      if (ready.length + late <= this.#drawn.needed) {
+        this.world.fail('keepsBudgets', `${nameOf(pod)} stops with ${ready.length} ready`);
+      }
+      if (leads) this.world.fail('handsOver', `${nameOf(pod)} stops while it leads`);
+    };
+  }
+
+  /** Since a fault has taken its readiness. */
+  #fellMs(pod: Pod): number {
+    const { lastTransitionTime = '' } = pod.status?.conditions?.at(-1) ?? {};
+    return this.#ailing.has(uidOf(pod)) ? this.world.nowMs - Date.parse(lastTransitionTime) : 1e9;
+  }
+
+  #hands(process: SimulatedProcess): Hands {
+    const hands = this.#ledger.handsOf(process);
+    if (this.#bug !== 'skips-last-pass') return hands;
+    const nothing = { sentBytes: 0, totalBytes: 0, isQuiet: true };
+    const open: Hands['open'] = async (order) => {
+      const copy = await hands.open(order);
+      return { ...copy, pass: async (isLast) => (isLast ? nothing : await copy.pass(false)) };
+    };
+    return { ...hands, open };
+  }
+
+  async #checkEnd(before: AnySet, isBack: boolean): Promise<void> {
+    const fail = (text: string) => this.world.fail('comesRight', text);
+    const goal = this.#clusters[isBack ? 0 : 1];
+    const set = await setsAt(this.#siteOf(goal), before).get(PLACE);
+    if (!semanticEqual(set.spec, before.spec)) fail(`the spec is ${JSON.stringify(set.spec)}`);
+    const marks = Object.keys(set.metadata.annotations ?? {});
+    if (marks.length > 0) fail(`the set has ${marks.join()}`);
+    const where = this.#ledger.members().map(({ cluster, pod }) => cluster.name + nameOf(pod));
+    const wanted = this.#drawn.running.map((ordinal) => `${goal.name}${PLACE.name}-${ordinal}`);
+    if (where.toSorted().join() !== wanted.toSorted().join()) fail(`the pods are ${where.join()}`);
+    if (goal.history.objects(pods).size !== this.#reality.processes.size) fail('not all pods run');
+    const call = this.#ledger.calls.find((one) => !one.startsWith('hand-over'));
+    if (call) this.world.fail('staysMember', `a hook was called: ${call}`);
+    for (const { users } of this.#clusters) {
+      const { items } = await users.client.resource(podDisruptionBudgets).list();
+      if (items.some((one) => nameOf(one).endsWith('-move'))) fail('drains are still held');
+    }
+    this.#ledger.write();
+  }
+}
+
+type Watcher = (request: TransportRequest) => TransportRequest;
+
+/** Asks for a pod that is never there. */
+const blind: Watcher = (request) =>
+  request.method === 'GET' && /\/pods\/./.test(request.path)
+    ? { ...request, path: `${request.path}-none` }
+    : request;
