@@ -126,12 +126,12 @@ async function makeTwin({ to, name }: Route, survey: Survey, wishes: Wishes): Pr
   } else {
     const classes = { known: survey.target.classes, chosen: wishes.storageClass };
     const [plain] = portableOf([set]) as [AnySet];
-    await objectMaker(to.client)
-      .make([emptyTwin(set, plain, classes)])
-      .catch((error: unknown) => {
-        throw (error as Error).cause ?? error;
-      });
-    twin = await setsAt(to, name).get(placeOf(name));
+    const { metadata: all, ...rest } = emptyTwin(set, plain, classes);
+    const { uid: _uid, ownerReferences: _owners, managedFields, ...metadata } = all;
+    twin = await setsAt(to, name).create({ ...rest, metadata });
+    // A list that comes with a new object is not taken as it is.
+    const body = { metadata: { managedFields } };
+    if (managedFields) await setsAt(to, name).patch(placeOf(name), { type: 'merge', body });
   }
   if (isStandIn(twin, set) && hasShape(twin, shape)) return twin;
   throw new OrdinalError('ORD_MOVE_REFUSED', `${to.name} does not keep ${nameOf(set)} as made`, {

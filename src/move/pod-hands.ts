@@ -15,14 +15,14 @@ import { execInPod } from '../client/exec.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
 import { encodeFrame, readFrames, type PassResult } from './agent/frames.ts';
 import type { Copy, CopyEnd, CopyOrder, Hands } from './hands.ts';
-import type { Site } from './site.ts';
+import { isOurs, type Site } from './site.ts';
 
 export interface PodHandsOptions extends Work {
   readonly clusterOf: (site: Site) => OpenCluster;
   readonly set: SetName;
   /** The text of the bundled agent. */
   readonly agent: Buffer;
-  /** For clusters whose nodes are not ours. */
+  /** With Node.js and GNU tar. */
   readonly image: string | undefined;
 }
 
@@ -79,7 +79,8 @@ async function openCopy(order: CopyOrder, options: PodHandsOptions): Promise<Cop
       claims: order.claims.map(nameOf),
       isRaw: (index) => isBlock(order.claims[index]!),
       readOnly: role === 'send',
-      image: await imageAt(end.site, options.image),
+      // Nodes of ours have the Node.js that runs them, and need no registry.
+      image: options.image ?? ((await isOurs(end.site)) ? 'host' : DEFAULT_IMAGE),
       labels: { [COPIES_FOR]: markOf(options.set), [ROLE]: role },
       spec: { ...end.placement, securityContext: { runAsUser: 0, runAsGroup: 0 } },
       signal,
@@ -99,13 +100,6 @@ async function openCopy(order: CopyOrder, options: PodHandsOptions): Promise<Cop
     await close();
     throw error;
   }
-}
-
-/** Nodes of ours have the Node.js that runs them, and need no registry. */
-async function imageAt({ client }: Site, chosen: string | undefined): Promise<string> {
-  const version = await client.transport.request({ method: 'GET', path: '/version' });
-  const isOurs = (version as { compiler?: string }).compiler === 'node';
-  return chosen ?? (isOurs ? 'host' : DEFAULT_IMAGE);
 }
 
 /** The agent comes first on standard input: it is too long for the address of a request. */

@@ -4,16 +4,17 @@ import { define } from '../api/define-resource.ts';
 import type { Pod } from '../api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../api/meta/object.ts';
 import { ignoring, isNotFound } from '../api/meta/status-error.ts';
+import { LINK_SECRETS, readLink } from '../api/multicluster/link-secret.ts';
 import type { AnySet } from '../api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
-import { storageClasses } from '../api/resources.ts';
+import { secrets, storageClasses } from '../api/resources.ts';
 import { readObjects } from '../backup/read-objects.ts';
 import type { SetName } from '../backup/set-name.ts';
 import { isSet, setObjects, variantsOf } from '../backup/set-objects.ts';
 import { listAll } from '../client/list-all.ts';
 import { holdNameOf } from './plan/budgets.ts';
 import type { Survey } from './plan/obstacles.ts';
-import { isHidden, placeOf, readSide, setsAt, type Site } from './site.ts';
+import { isHidden, isOurs, placeOf, readSide, setsAt, type Site } from './site.ts';
 
 interface Autoscaler extends KubernetesObject {
   readonly spec?: { readonly scaleTargetRef?: { readonly kind: string; readonly name: string } };
@@ -75,6 +76,7 @@ export async function surveyOf({ from, to, name }: Route, set: AnySet): Promise<
     .map(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName);
   const isOfSet = ({ spec }: Autoscaler) =>
     spec?.scaleTargetRef?.kind === set.kind && spec.scaleTargetRef.name === name.name;
+  const canExport = exported.every((list) => list !== undefined);
   return {
     source,
     objects: setObjects(all, name).filter(comesAlong),
@@ -89,6 +91,22 @@ export async function surveyOf({ from, to, name }: Route, set: AnySet): Promise<
       claims,
       classes,
     },
-    canExport: exported.every((list) => list !== undefined),
+    canExport,
+    isLinked: canExport && (await areLinked(from, to)),
   };
+}
+
+/** Ours always serve the API, and need a link for it. Who has installed it elsewhere has one. */
+async function areLinked(...sites: readonly [Site, Site]): Promise<boolean> {
+  if (!(await Promise.all(sites.map(isOurs))).includes(true)) return true;
+  const [here, there] = await Promise.all(
+    sites.map(async ({ client }) => {
+      const list = await client.resource(secrets).list(LINK_SECRETS).catch(ignoring(isHidden));
+      return list?.items.flatMap((secret) => readLink(secret) ?? []);
+    }),
+  );
+  if (!here || !there) return true;
+  return here.some(({ name, ownName, tunnel }) =>
+    there.some((other) => tunnel && other.name === ownName && other.ownName === name),
+  );
 }

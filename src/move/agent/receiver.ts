@@ -144,7 +144,7 @@ function setStat(place: Buffer, { stat, isSymlink }: Extract<Message, { op: 'sta
   const { uid, gid } = lstatSync(place);
   if (uid !== stat.uid || gid !== stat.gid) lchownSync(place, stat.uid, stat.gid);
   if (!isSymlink) chmodSync(place, stat.mode);
-  // As text it may be before 1970; the half is against rounding down.
-  const seconds = String((stat.mtimeUs + 0.5) / 1e6);
+  // As text it may be before 1970; the half is against being cut off.
+  const seconds = String((stat.mtimeUs + Math.sign(stat.mtimeUs) / 2) / 1e6);
   lutimesSync(place, seconds, seconds);
 }

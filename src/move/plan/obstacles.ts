@@ -30,6 +30,8 @@ export interface Survey {
   };
   /** Both serve the Multi-Cluster Services API. */
   readonly canExport: boolean;
+  /** As far as can be seen, what one exports gets to the other. */
+  readonly isLinked: boolean;
 }
 
 export interface Wishes {
@@ -191,7 +193,7 @@ export function remarksOn(survey: Survey, { isAtOnce }: Wishes): string[] {
   const single = source.claims.filter((claim) => moving.has(nameOf(claim)) && isForOnePod(claim));
   const keys = Object.keys({ ...set.metadata.labels, ...set.metadata.annotations });
   const keeper = keys.find((key) => /^(argocd\.argoproj|\w+\.toolkit\.fluxcd)\.io\//.test(key));
-  const isApart = !survey.canExport && isAtOnce !== true && askedOf(set).length > 1;
+  const isApart = !survey.isLinked && isAtOnce !== true && askedOf(set).length > 1;
   const hasPaths = set.spec?.template.spec?.volumes?.some(({ hostPath }) => hostPath);
   return [
     isApart &&
