@@ -163,6 +163,7 @@ try {
   runProgram('images.mjs');
   runProgram('snapshots.mjs');
   runProgram('backup.mjs');
+  runProgram('move.mjs');
   runProgram('memory.mjs');
   runProgram('ui.mjs');
   row('bare Node.js start', `${bareNodeMs().toFixed(0)} ms`);

@@ -56,7 +56,7 @@ describeWithPods('ordinal move', () => {
     TestServer,
   ];
   const wordsOf = (...more: string[]) => {
-    const to = ['--to', 'ordinal-next', '--to-kubeconfig', next.ready.kubeconfig];
+    const to = ['--to', 'next', '--to-kubeconfig', next.ready.kubeconfig];
     return ['move', 'sts/web', '-n', 'shop', ...to, ...more];
   };
   const move = (...more: string[]) =>
@@ -79,7 +79,9 @@ describeWithPods('ordinal move', () => {
     const { stdout, stderr } = await move('--plan');
     expect(stderr).toBe('');
     expect(stdout).toMatch(/Service\/nginx, ConfigMap\/settings, .*StatefulSet\/web\n/);
-    expect(stdout).toMatch(/web-1 +data-web-1,log-web-1 +[\d.]+ .?B +\d+ s +\d+ s +copy, stop.*\nweb-0/);
+    expect(stdout).toMatch(
+      /web-1 +data-web-1,log-web-1 +[\d.]+ .?B +\d+ s +\d+ s +copy, stop.*\nweb-0/,
+    );
     expect(stdout).toContain('Warning: members will not find each other');
     expect(await next.kubectl('get', 'namespaces', '-o', 'name')).not.toContain('shop');
   });

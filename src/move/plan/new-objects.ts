@@ -41,7 +41,11 @@ export function emptyTwin(set: AnySet, portable: AnySet, classes: Classes): AnyS
     ...shapeOf(set.kind, heldFieldsOf(set), []),
   };
   const annotations = { ...portable.metadata.annotations, [STANDS_FOR]: standsFor(set) };
-  return { ...portable, metadata: { ...portable.metadata, annotations }, spec: spec as AnySet['spec'] };
+  return {
+    ...portable,
+    metadata: { ...portable.metadata, annotations },
+    spec: spec as AnySet['spec'],
+  };
 }
 
 /** What it has room for: volumes grow, and may be larger than they were asked for. */
