@@ -36,7 +36,16 @@ process.exit();
 async function measure(name, files, { from, to }) {
   await createSet(from.client, name, files);
   const [here, there] = [from, to].map(({ data }) => join(data, 'kubeconfig'));
-  const words = ['move', name, '--kubeconfig', here, '--to', 'ordinal', '--to-kubeconfig', there];
+  const words = [
+    'move',
+    name,
+    '--kubeconfig',
+    here,
+    '--to',
+    'ordinal',
+    '--other-kubeconfig',
+    there,
+  ];
   let lives = 1;
   await noted(name, 1);
   const downMs = async () => {

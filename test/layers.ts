@@ -93,7 +93,8 @@ export const builtInRules: readonly BuiltInRule[] = [
   {
     modules: ['node:fs', 'node:fs/promises'],
     // A kubeconfig names files of certificates; the testing library keeps volumes somewhere.
-    allowed: /^src\/(storage|node|host|backup|cmd|move\/agent)\/|^src\/(client\/kubeconfig|testing)\.ts$/,
+    allowed:
+      /^src\/(storage|node|host|backup|cmd|move\/agent)\/|^src\/(client\/kubeconfig|testing)\.ts$/,
   },
   {
     modules: ['node:net', 'node:dgram'],

@@ -3,6 +3,7 @@
 import { semanticEqual } from '../api/meta/json-equal.ts';
 import { isTerminating, nameOf, uidOf, type KubernetesObject } from '../api/meta/object.ts';
 import { ignoring, isAlreadyExists, isForbidden, isInvalid } from '../api/meta/status-error.ts';
+import { serviceExports } from '../api/multicluster/service-resources.ts';
 import type { AnySet } from '../api/ordinal/any-set.ts';
 import { namespaces } from '../api/resources.ts';
 import { fieldOwners, withFieldOwners } from '../backup/field-owners.ts';
@@ -19,7 +20,7 @@ import { annotationOf, heldFieldsOf, isOutdated, isStandIn } from './plan/record
 import { MOVE, MOVER, STANDS_FOR, type MoveRecord } from './plan/record.ts';
 import { hasShape, patchTo, shapeOf } from './plan/shape.ts';
 import { changeSet, placeOf, readSet, setsAt } from './site.ts';
-import { serviceExports, surveyOf, type Route } from './survey.ts';
+import { surveyOf, type Route } from './survey.ts';
 
 export interface Beginning extends Wishes {
   readonly mover: string;

@@ -77,5 +77,5 @@ export async function readSide(
 /** Is it an `ordinal up`? */
 export async function isOurs({ client }: Site): Promise<boolean> {
   const version = await client.transport.request({ method: 'GET', path: '/version' });
-  return (version as { compiler?: string }).compiler === 'node';
+  return (version as { gitVersion?: string }).gitVersion?.endsWith('+ordinal') === true;
 }

@@ -4,7 +4,8 @@ import { define } from '../api/define-resource.ts';
 import type { Pod } from '../api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../api/meta/object.ts';
 import { ignoring, isNotFound } from '../api/meta/status-error.ts';
-import { LINK_LABEL, LINK_NAMESPACE, readLink } from '../api/multicluster/link-secret.ts';
+import { LINK_SECRETS, readLink } from '../api/multicluster/link-secret.ts';
+import { serviceExports } from '../api/multicluster/service-resources.ts';
 import type { AnySet } from '../api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { secrets, storageClasses } from '../api/resources.ts';
@@ -23,10 +24,6 @@ interface Autoscaler extends KubernetesObject {
 const autoscalers = define<Autoscaler>('autoscaling/v2', [
   'horizontalpodautoscalers',
   'HorizontalPodAutoscaler',
-]);
-export const serviceExports = define('multicluster.x-k8s.io/v1alpha1', [
-  'serviceexports',
-  'ServiceExport',
 ]);
 
 export interface Route {
@@ -101,15 +98,12 @@ async function areLinked(...sites: readonly [Site, Site]): Promise<boolean> {
   if (!(await Promise.all(sites.map(isOurs))).includes(true)) return true;
   const [here, there] = await Promise.all(
     sites.map(async ({ client }) => {
-      const list = await client
-        .resource(secrets)
-        .list({ namespace: LINK_NAMESPACE, labelSelector: LINK_LABEL })
-        .catch(ignoring(isHidden));
+      const list = await client.resource(secrets).list(LINK_SECRETS).catch(ignoring(isHidden));
       return list?.items.flatMap((secret) => readLink(secret) ?? []);
     }),
   );
   if (!here || !there) return true;
-  return here.some(({ name, ownName }) =>
-    there.some((other) => other.name === ownName && other.ownName === name),
+  return here.some(({ name, ownName, tunnel }) =>
+    there.some((other) => tunnel && other.name === ownName && other.ownName === name),
   );
 }

@@ -56,7 +56,7 @@ describeWithPods('ordinal move', () => {
     TestServer,
   ];
   const wordsOf = (...more: string[]) => {
-    const to = ['--to', 'next', '--to-kubeconfig', next.ready.kubeconfig];
+    const to = ['--to', 'next', '--other-kubeconfig', next.ready.kubeconfig];
     return ['move', 'sts/web', '-n', 'shop', ...to, ...more];
   };
   const move = (...more: string[]) =>
@@ -78,7 +78,9 @@ describeWithPods('ordinal move', () => {
   test('--plan tells steps, sizes and times, and changes nothing', async () => {
     const { stdout, stderr } = await move('--plan');
     expect(stderr).toBe('');
-    expect(stdout).toMatch(/Service\/nginx, ConfigMap\/settings, .*StatefulSet\/web\n/);
+    expect(stdout).toMatch(
+      /Service\/nginx, ConfigMap\/settings, ServiceExport\/nginx, StatefulSet\/web\n/,
+    );
     expect(stdout).toMatch(
       /web-1 +data-web-1,log-web-1 +[\d.]+ .?B +\d+ s +\d+ s +copy, stop.*\nweb-0/,
     );

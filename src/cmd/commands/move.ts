@@ -9,7 +9,7 @@ export function moveCommand(): Command {
     .argument('<set>', 'sts/web or oset/web')
     .requiredOption('--to <context>', 'the other cluster', nonEmpty);
   return addClusterOptions(command)
-    .option('--to-kubeconfig <file>', 'has that context (default: as --kubeconfig)', nonEmpty)
+    .option('--other-kubeconfig <file>', 'has that context (default: as --kubeconfig)', nonEmpty)
     .option('--plan', 'say all steps, sizes and times, and change nothing')
     .option('--back', 'turn back: the members return, with what they have written meanwhile')
     .option('--at-once', 'stop all members together: they never run on both sides')

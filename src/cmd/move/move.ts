@@ -22,7 +22,7 @@ import { arrivalText, ASSUMED_BYTES_PER_SECOND, eventText, planText } from './mo
 
 export interface MoveCommandOptions extends ClusterOptions {
   readonly to: string;
-  readonly toKubeconfig?: string;
+  readonly otherKubeconfig?: string;
   readonly plan?: boolean;
   readonly back?: boolean;
   readonly atOnce?: boolean;
@@ -35,7 +35,7 @@ export interface MoveCommandOptions extends ClusterOptions {
 const print = (text: string) => void process.stdout.write(text);
 
 export async function moveSet(words: string, options: MoveCommandOptions): Promise<void> {
-  const { toKubeconfig: kubeconfig = options.kubeconfig, storageClass, image } = options;
+  const { otherKubeconfig: kubeconfig = options.kubeconfig, storageClass, image } = options;
   const here = openCluster(options);
   const there = openCluster({ context: options.to, ...(kubeconfig ? { kubeconfig } : {}) });
   const name = await readSetName(words, here).catch((error: unknown) => {

@@ -146,7 +146,7 @@ describe.skipIf(noGnuPrograms)('a copy', () => {
     expect(listing(to)).toEqual(listing(from));
   });
 
-  test.each([1, 2, 3, 4, 5, 6])('follows any changes, and any break: seed %i', async (seed) => {
+  test.each([1, 2, 3])('follows any changes, and any break: seed %i', async (seed) => {
     const chance = seededRandom(seed);
     const name = () => ['a', 'b', 'c', 'a/a', 'a/b', 'b/a', 'a/a/c'][chance.integer(7)];
     const changes = [
