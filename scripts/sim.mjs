@@ -2,6 +2,7 @@
 //   npm run sim -- SEED [--trace] [--only 1,2,3] [--without name,…] [--bug name] [--no-shrink]
 //   npm run sim -- --seeds N [--from SEED] [--step S] [--jobs J]
 //   npm run sim -- SEED --database                          its one set runs a database
+//   npm run sim -- SEED --move                              a set moves between two clusters
 //   npm run sim -- --seconds S [--from SEED] [--jobs J]     from a random seed unless one is given
 import { fork } from 'node:child_process';
 import { randomInt } from 'node:crypto';
@@ -28,6 +29,7 @@ const { values: options, positionals } = parseArgs({
     bug: { type: 'string' },
     trace: { type: 'boolean', default: false },
     database: { type: 'boolean', default: false },
+    move: { type: 'boolean', default: false },
     'no-shrink': { type: 'boolean', default: false },
     worker: { type: 'string' },
   },
@@ -66,7 +68,16 @@ async function report(simulation, scenario, failed) {
   say(`  replay: npm run sim -- ${scenario.seed}${kind} --only '${only}' --trace${planted}`);
 }
 
+async function runOneMove(simulation, seed) {
+  const { violation, trace, blows } = await simulation.runMove(seed, options.bug);
+  if (options.trace) for (const line of trace) say(line);
+  const end = violation ? `FAILED: ${violation.invariant}: ${violation.message}` : 'passed';
+  say(`seed ${seed}, with ${blows} commands struck, ${end}`);
+  return !violation;
+}
+
 async function runOne(simulation, seed) {
+  if (options.move) return await runOneMove(simulation, seed);
   const scenario = scenarioFor(simulation, seed);
   const bug = options.bug === undefined ? {} : { bug: options.bug };
   const startMs = performance.now();
@@ -94,8 +105,10 @@ async function work(file) {
   });
   const bug = options.bug === undefined ? {} : { bug: options.bug };
   const runSeed = async () => {
-    const { violation, plans } = await simulation.run(scenarioFor(simulation, seed), bug);
-    process.send({ seed, violation, plans });
+    const { violation, plans, blows } = await (options.move
+      ? simulation.runMove(seed, options.bug)
+      : simulation.run(scenarioFor(simulation, seed), bug));
+    process.send({ seed, violation, plans: plans ?? blows });
   };
   process.on('message', (message) => {
     seed = message;
@@ -116,6 +129,7 @@ async function runMany(file, { first, more }) {
         '--worker',
         file,
         ...(options.database ? ['--database'] : []),
+        ...(options.move ? ['--move'] : []),
         ...['without', 'only', 'bug'].flatMap((name) =>
           options[name] === undefined ? [] : [`--${name}`, options[name]],
         ),
@@ -155,7 +169,7 @@ async function runMany(file, { first, more }) {
   const seconds = (performance.now() - startMs) / 1000;
   say(
     `${done} seeds from ${first} in ${seconds.toFixed(0)} s: ${failed.length} failed, ` +
-      `${decisions} decisions looked at`,
+      `${decisions} ${options.move ? 'commands struck' : 'decisions looked at'}`,
   );
   return failed;
 }

@@ -5,3 +5,4 @@ export { shrink } from './shrink.ts';
 export { only, without } from './schedule-filter.ts';
 export { faults } from './faults.ts';
 export { workloads } from './workloads.ts';
+export { runMove } from './move/run-move.ts';

@@ -1,17 +1,31 @@
-// `ordinal move` over two simulated clusters. `MOVE_SEEDS=1-2000` runs others, and tells the end of
-// the trace of one that fails.
+// `ordinal move` over two simulated clusters; `npm run sim -- --move --seeds 1000` runs more.
 import { expect, test } from 'vitest';
-import { runMove, type MoveBug } from './run-move.ts';
+import { runKilledMove, runMove, type MoveBug } from './run-move.ts';
 
-const [first = 1, last = first] = (process.env['MOVE_SEEDS'] ?? '1-16').split('-').map(Number);
-const seeds = Array.from({ length: last - first + 1 }, (_, index) => first + index);
-const TRACE_LINES = 150;
+const seeds = Array.from({ length: 6 }, (_, index) => index + 1);
+/** Draws an OrdinalSet of two members with hooks and a budget. */
+const SWEPT_SEED = 51;
 
 test.each(seeds)('seed %i: no write is lost, no ordinal runs twice, budgets hold', async (seed) => {
-  const { violation, trace } = await runMove(seed);
-  const told = trace.filter((line) => !/ GET |leases/.test(line)).slice(-TRACE_LINES);
-  expect(violation, violation && told.join('\n')).toBeUndefined();
+  expect((await runMove(seed)).violation).toBeUndefined();
 });
+
+test.each([
+  ['goes on', false],
+  ['turns back', true],
+])(
+  'a move that is killed at any of its writes %s',
+  async (_, isBack) => {
+    let write = 0;
+    for (let wasKilled = true; wasKilled;) {
+      const run = await runKilledMove(SWEPT_SEED, ++write, isBack);
+      expect(run.violation, `write ${write}`).toBeUndefined();
+      ({ wasKilled } = run);
+    }
+    expect(write).toBeGreaterThan(20);
+  },
+  600_000,
+);
 
 test.each<[MoveBug, RegExp]>([
   ['skips-last-pass', /^keepsAcknowledgedWrites$/],
@@ -19,7 +33,7 @@ test.each<[MoveBug, RegExp]>([
   ['overlooks-budgets', /^keepsBudgets$/],
 ])('a move that %s is found out', async (bug, invariant) => {
   let found: string | undefined;
-  for (let seed = 1; seed <= 200 && found === undefined; seed++) {
+  for (let seed = 1; seed <= 30 && found === undefined; seed++) {
     found = (await runMove(seed, bug)).violation?.invariant;
   }
   expect(found).toMatch(invariant);

@@ -32,7 +32,19 @@ export interface MoveRun {
   readonly blows: number;
 }
 
-type Blow = 'kill' | 'freeze' | 'interrupt';
+interface Command {
+  readonly process: SimulatedProcess;
+  readonly onSend: Watcher;
+  /** By cluster: the pods that really were ready while it last looked. */
+  readonly seenReady: Map<string, string[]>;
+}
+
+interface Strike {
+  readonly blow: 'kill' | 'freeze' | 'interrupt';
+  /** At which one; with `ofWrites` only those count that change more than the lease. */
+  readonly requests: number;
+  readonly ofWrites?: boolean;
+}
 
 const COMMANDS_MAX = 12;
 const PATIENCE_MS = 600_000;
@@ -42,6 +54,14 @@ export async function runMove(seed: number, bug?: MoveBug): Promise<MoveRun> {
   const run = new Run(seed, bug);
   await run.play();
   return { violation: run.world.violation, trace: run.world.trace, blows: run.blows };
+}
+
+/** Without other trouble: one kill as the command's write of this number is sent. */
+export async function runKilledMove(seed: number, write: number, isBack: boolean) {
+  await loadEngines();
+  const run = new Run(seed, undefined);
+  await run.playKill(write, isBack);
+  return { violation: run.world.violation, wasKilled: run.blows > 0 };
 }
 
 class Run {
@@ -57,8 +77,6 @@ class Run {
   #commands = 0;
   /** Not killed, and not ended. */
   readonly #living = new Set<SimulatedProcess>();
-  /** Uids of pods that a fault has made unready. */
-  readonly #ailing = new Set<string>();
 
   constructor(seed: number, bug: MoveBug | undefined) {
     const [world, reality, random] = [this.world, this.#reality, seededRandom(seed)];
@@ -75,12 +93,33 @@ class Run {
     [this.#clusters, this.#ledger] = [[a!, b!], ledger];
   }
 
-  async play(): Promise<void> {
-    const [{ world }, random] = [this, this.#random];
+  /** Returns the set as it is before the move. */
+  async #begin(): Promise<AnySet | undefined> {
+    const { world } = this;
     const before = await this.#until(this.#setUp());
     await world.run(world.elapsedMs + PATIENCE_MS, () => this.#ready().length === this.#count);
     await this.#until(this.#elect());
     this.#ledger.calls.length = 0;
+    return before;
+  }
+
+  async #finish(before: AnySet | undefined, isBack: boolean): Promise<void> {
+    const { world } = this;
+    const complaint = await this.#until(this.#command(isBack));
+    if (complaint) world.fail('comesRight', complaint);
+    await world.run(world.elapsedMs + 1000);
+    if (before && !world.violation) await this.#until(this.#checkEnd(before, isBack));
+  }
+
+  async playKill(write: number, isBack: boolean): Promise<void> {
+    const before = await this.#begin();
+    await this.#until(this.#command(false, { blow: 'kill', requests: write, ofWrites: true }));
+    await this.#finish(before, isBack);
+  }
+
+  async play(): Promise<void> {
+    const [{ world }, random] = [this, this.#random];
+    const before = await this.#begin();
     this.#ledger.breaksOneIn = 12;
     let isBack = false;
     for (let left = random.integer(COMMANDS_MAX); left > 0 && !world.violation; left--) {
@@ -96,10 +135,7 @@ class Run {
     await world.run(world.elapsedMs + PATIENCE_MS, () => this.#living.size === 0);
     this.#ledger.breaksOneIn = 0;
     await world.run(world.elapsedMs + 10_000);
-    const complaint = await this.#until(this.#command(isBack));
-    if (complaint) world.fail('comesRight', complaint);
-    await world.run(world.elapsedMs + 1000);
-    if (before && !world.violation) await this.#until(this.#checkEnd(before, isBack));
+    await this.#finish(before, isBack);
   }
 
   get #count(): number {
@@ -141,14 +177,6 @@ class Run {
     const [{ world }, random] = [this, this.#random];
     const cluster = this.#clusters[random.integer(2)]!;
     const forMs = 500 + random.integer(8000);
-    const ail = () => {
-      const [member] = this.#ready().slice(random.integer(this.#count));
-      if (!member) return;
-      const uid = uidOf(member.pod);
-      this.#ailing.add(uid);
-      member.cluster.moods.set(uid, 'unready');
-      world.schedule(forMs, () => member.cluster.moods.set(uid, undefined));
-    };
     const troubles = [
       () => cluster.engine.freeze(forMs),
       () => cluster.engine.crash(forMs),
@@ -156,13 +184,20 @@ class Run {
       () => cluster.server.crash(),
     ];
     const number = random.integer(troubles.length * 2);
-    // Before the command looks: one that falls ill after the last look is beyond any budget.
-    if (number === troubles.length) ail();
-    else world.schedule(random.integer(4000), () => troubles[number]?.());
+    world.schedule(random.integer(4000), () => troubles[number]?.());
+  }
+
+  /** Now and then a member is not ready for some seconds, just when another is to stop. */
+  #ail(): void {
+    const member = this.#ready()[this.#random.integer(3 * this.#count)];
+    if (!member) return;
+    const [{ moods }, uid] = [member.cluster, uidOf(member.pod)];
+    moods.set(uid, 'unready');
+    this.world.schedule(1000 + this.#random.integer(8000), () => moods.set(uid, undefined));
   }
 
   /** Resolves when it ends or is struck: with its complaint, if it has one. */
-  #command(isBack: boolean, strike?: { blow: Blow; requests: number }): Promise<string> {
+  #command(isBack: boolean, strike?: Strike): Promise<string> {
     const { world } = this;
     const process = new SimulatedProcess(world, `mover-${this.#commands++}`);
     const interruption = new AbortController();
@@ -171,7 +206,8 @@ class Run {
     return new Promise((resolve) => {
       let left = strike?.requests ?? Infinity;
       const onSend = (request: TransportRequest) => {
-        if (--left === 0) {
+        const isWrite = request.method !== 'GET' && !request.path.includes('/leases');
+        if ((isWrite || !strike?.ofWrites) && --left === 0) {
           this.blows++;
           world.log(process.name, `struck at ${request.method} ${request.path}`);
           if (strike?.blow === 'interrupt') interruption.abort(new OrdinalError('ORD_', 'Ctrl-C'));
@@ -183,7 +219,10 @@ class Run {
         }
         return request;
       };
-      const [a, b] = this.#clusters.map((one) => this.#site(one, { process, onSend }, !!strike));
+      const command = { process, onSend, seenReady: new Map<string, string[]>() };
+      const [a, b] = this.#clusters.map((one) =>
+        this.#site(one, command, !!strike && !strike.ofWrites),
+      );
       const name = { ...PLACE, kind: this.#drawn.set.kind };
       const journey = { from: isBack ? b! : a!, to: isBack ? a! : b!, name, isBack };
       const ended = (complaint: string) => {
@@ -210,59 +249,51 @@ class Run {
     });
   }
 
-  #site(
-    cluster: SmallCluster,
-    { process, onSend }: { process: SimulatedProcess; onSend: Watcher },
-    isTroubled: boolean,
-  ): Site {
+  #site(cluster: SmallCluster, { process, onSend, seenReady }: Command, isTroubled: boolean): Site {
     const link = cluster.link({ onSend });
     if (isTroubled && this.#random.integer(3) === 0) link.requestFaults.set('lost-answer', 8);
     const inner = link.transportFor(process);
     const request: typeof inner.request = async (asked) => {
-      const isOf = (path: RegExp) => asked.method === 'GET' && path.test(asked.path);
-      const stop = this.#stopIn(asked);
+      const isLook = asked.method === 'GET' && asked.path.endsWith('/pods');
+      const readyHere = () =>
+        this.#ready().flatMap((one) => (one.cluster === cluster ? nameOf(one.pod) : []));
+      const [before, stop] = [isLook ? readyHere() : [], this.#stopIn(asked, seenReady)];
       const answer = await inner.request(this.#bug === 'overlooks-pods' ? blind(asked) : asked);
       stop?.();
-      if (this.#bug !== 'overlooks-budgets' || !isOf(/\/pods$/)) return answer;
+      if (isLook) seenReady.set(cluster.name, [...before, ...readyHere()]);
+      if (this.#bug !== 'overlooks-budgets' || !isLook) return answer;
       return JSON.parse(JSON.stringify(answer).replaceAll('"False"', '"True"')) as typeof answer;
     };
     return { name: cluster.name, client: createClient({ ...inner, request }) };
   }
 
   /** For a write that stops a member: what is to be checked, if the write takes effect. */
-  #stopIn({ body }: TransportRequest): (() => void) | undefined {
+  #stopIn({ body }: TransportRequest, seenReady: Command['seenReady']): (() => void) | undefined {
     const text = (body as Partial<AnySet> | undefined)?.metadata?.annotations?.[MOVE];
     const record = text ? recordOf(body as AnySet) : undefined;
     const [ordinal] = (typeof record === 'object' && record.stopped?.ordinals) || [];
-    const ready = this.#ready().map(({ pod }) => pod);
-    const pod = ready.find((one) => nameOf(one) === `${PLACE.name}-${ordinal}`);
-    if (!pod || this.#isAtOnce) return undefined;
-    // The command can't know what has changed since it last looked.
-    const isLate = (one: Pod) => !works(one) && this.#fellMs(one) < 2000;
-    const late = this.#ledger.members().filter((one) => isLate(one.pod)).length;
+    const name = `${PLACE.name}-${ordinal}`;
+    const pod = this.#ready().find((one) => nameOf(one.pod) === name)?.pod;
+    // A command can't know what has changed since it last looked.
+    const ready = new Set([...seenReady.values()].flat());
+    if (!pod || !ready.has(name) || this.#isAtOnce) return undefined;
     const leads = pod.metadata.labels?.['role'] === LEADS.role && this.#count > 1;
-    const isFrozen = this.#living.size > 1;
+    const isAlone = this.#living.size === 1;
     return () => {
-      if (isFrozen) return;
-      if (ready.length + late <= this.#drawn.needed) {
-        this.world.fail('keepsBudgets', `${nameOf(pod)} stops with ${ready.length} ready`);
+      if (ready.size <= this.#drawn.needed) {
+        this.world.fail('keepsBudgets', `${name} stops with ${ready.size} ready`);
       }
-      if (leads) this.world.fail('handsOver', `${nameOf(pod)} stops while it leads`);
+      if (leads && isAlone) this.world.fail('handsOver', `${name} stops while it leads`);
     };
-  }
-
-  /** Since a fault has taken its readiness. */
-  #fellMs(pod: Pod): number {
-    const { lastTransitionTime = '' } = pod.status?.conditions?.at(-1) ?? {};
-    return this.#ailing.has(uidOf(pod)) ? this.world.nowMs - Date.parse(lastTransitionTime) : 1e9;
   }
 
   #hands(process: SimulatedProcess): Hands {
     const hands = this.#ledger.handsOf(process);
-    if (this.#bug !== 'skips-last-pass') return hands;
     const nothing = { sentBytes: 0, totalBytes: 0, isQuiet: true };
     const open: Hands['open'] = async (order) => {
+      if (this.#ledger.breaksOneIn > 0) this.#ail();
       const copy = await hands.open(order);
+      if (this.#bug !== 'skips-last-pass') return copy;
       return { ...copy, pass: async (isLast) => (isLast ? nothing : await copy.pass(false)) };
     };
     return { ...hands, open };
