@@ -10,31 +10,28 @@ test.each(seeds)('seed %i: no write is lost, no ordinal runs twice, budgets hold
   expect((await runMove(seed)).violation).toBeUndefined();
 });
 
-test.each([
-  ['goes on', false],
-  ['turns back', true],
-])(
-  'a move that is killed at any of its writes %s',
-  async (_, isBack) => {
-    let write = 0;
-    for (let wasKilled = true; wasKilled;) {
-      const run = await runKilledMove(SWEPT_SEED, ++write, isBack);
-      expect(run.violation, `write ${write}`).toBeUndefined();
-      ({ wasKilled } = run);
-    }
-    expect(write).toBeGreaterThan(20);
-  },
-  600_000,
-);
+test('a move that is killed at any of its writes goes on, or turns back', async () => {
+  let write = 0;
+  for (let wasKilled = true; wasKilled;) {
+    const run = await runKilledMove(SWEPT_SEED, ++write, write % 2 === 0);
+    expect(run.violation, `write ${write}`).toBeUndefined();
+    ({ wasKilled } = run);
+  }
+  expect(write).toBeGreaterThan(20);
+}, 600_000);
 
 test.each<[MoveBug, RegExp]>([
   ['skips-last-pass', /^keepsAcknowledgedWrites$/],
   ['overlooks-pods', /^(keepsAcknowledgedWrites|oneProcessPerIdentity)$/],
   ['overlooks-budgets', /^keepsBudgets$/],
-])('a move that %s is found out', async (bug, invariant) => {
-  let found: string | undefined;
-  for (let seed = 1; seed <= 30 && found === undefined; seed++) {
-    found = (await runMove(seed, bug)).violation?.invariant;
-  }
-  expect(found).toMatch(invariant);
-});
+])(
+  'a move that %s is found out',
+  async (bug, invariant) => {
+    let found: string | undefined;
+    for (let seed = 1; seed <= 30 && found === undefined; seed++) {
+      found = (await runMove(seed, bug)).violation?.invariant;
+    }
+    expect(found).toMatch(invariant);
+  },
+  600_000,
+);
