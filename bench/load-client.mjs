@@ -1,16 +1,14 @@
 // The load generator of load.mjs and requests.mjs, in a process of its own:
-// `node load-client.mjs '<json>'` sends requests over HTTPS from so many clients at once, each with
+// `LOAD='<json>' node load-client.mjs` sends requests over HTTPS from so many clients at once, each with
 // a connection of its own, and prints how long it took, as JSON. HTTP/1.1 as the reference was
 // measured; watches and `http2` by HTTP/2.
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { connect, constants } from 'node:http2';
-import { openConnection } from './raw-client.mjs';
+import { headersOf, openConnection, tlsOf } from './raw-client.mjs';
 
-const options = JSON.parse(process.argv[2]);
-const { server, caFile, token, work, count, clients, first = 0, http2 = false } = options;
-const ca = readFileSync(caFile);
-const authorization = `Bearer ${token}`;
+const options = JSON.parse(process.env.LOAD);
+const { server, work, count, clients, first = 0, http2 = false } = options;
+const login = headersOf(options);
 const PODS = '/api/v1/namespaces/default/pods';
 const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps';
 const MERGE = 'application/merge-patch+json';
@@ -62,7 +60,7 @@ const requests = {
 };
 
 function openSession() {
-  const session = connect(server, { ca, settings: { initialWindowSize: 16 << 20 } });
+  const session = connect(server, { ...tlsOf(options), settings: { initialWindowSize: 16 << 20 } });
   session.on('connect', () => session.setLocalWindowSize(16 << 20));
   return session;
 }
@@ -73,7 +71,7 @@ async function openHttp2() {
   await once(session, 'connect');
   const send = ({ method, path, body }) =>
     new Promise((resolve, reject) => {
-      const head = { ':method': method, ':path': path, authorization };
+      const head = { ':method': method, ':path': path, ...login };
       if (body) head['content-type'] = 'application/json';
       const stream = session.request(head, { endStream: !body });
       let status = 0;
@@ -110,7 +108,7 @@ async function load(connections) {
 /** Opens watches that stay; says so, and how many events have come when asked to end. */
 async function watch(sessions) {
   let events = 0;
-  const head = { ':path': `${PODS}?watch=true&resourceVersion=${options.from}`, authorization };
+  const head = { ':path': `${PODS}?watch=true&resourceVersion=${options.from}`, ...login };
   await Promise.all(
     Array.from({ length: count }, (_, index) => {
       const stream = sessions[index % sessions.length].request(head);
@@ -127,7 +125,7 @@ async function watch(sessions) {
 }
 
 async function measure() {
-  const open = http2 ? openHttp2 : () => openConnection({ server, ca, token });
+  const open = http2 ? openHttp2 : () => openConnection(options);
   const connections = await Promise.all(Array.from({ length: clients }, open));
   await send(connections[0], work.startsWith('hello') ? requests.hello() : requests.one());
   const startMs = performance.now();

@@ -1,22 +1,33 @@
-// Whom load-client.mjs sends its requests to, and what a server without controllers lacks for pods.
-import { randomUUID } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { parse } from 'yaml';
+// Whom the requests of a bench go to, and what a server without controllers lacks for pods.
+import { openCluster } from '../dist/index.js';
 import { openConnection } from './raw-client.mjs';
 
-/** What the client needs of a kubeconfig with a token; a file of it is written to the directory. */
-export function targetOf(kubeconfig, directory) {
-  const { clusters, users } = parse(readFileSync(kubeconfig, 'utf8'));
-  const { server, 'certificate-authority-data': ca } = clusters[0].cluster;
-  const caFile = join(directory, `${randomUUID()}.crt`);
-  writeFileSync(caFile, Buffer.from(ca, 'base64'));
-  return { server, caFile, token: users[0].user.token };
+/** The current context of any kubeconfig, as JSON: `server`, `token`, and options of TLS. */
+export async function targetOf(kubeconfig) {
+  const { connection } = openCluster({ kubeconfig });
+  const { server, ca, insecureSkipTlsVerify, tlsServerName: servername } = connection;
+  const token = await (typeof connection.token === 'function'
+    ? connection.token()
+    : connection.token);
+  const { cert, key } = (await connection.identity?.()) ?? connection;
+  const [pemOfCa, pemOfCert, pemOfKey] = [ca, cert, key].map((pem) => pem?.toString());
+  return {
+    server: server.replace(/\/$/, ''),
+    token,
+    ca: pemOfCa,
+    cert: pemOfCert,
+    key: pemOfKey,
+    servername,
+    rejectUnauthorized: insecureSkipTlsVerify !== true,
+  };
 }
 
+/** For load-client.mjs, which is told by its environment: others can read arguments. */
+export const environmentWith = (options) => ({ ...process.env, LOAD: JSON.stringify(options) });
+
 /** Without controllers nobody makes the account that pods need; elsewhere it is there. */
-export async function createAccount({ server, caFile, token }) {
-  const connection = await openConnection({ server, ca: readFileSync(caFile), token });
+export async function createAccount(target) {
+  const connection = await openConnection(target);
   const path = '/api/v1/namespaces/default/serviceaccounts';
   const body = JSON.stringify({ metadata: { name: 'default' } });
   await connection.send({ method: 'POST', path, body });

@@ -2,13 +2,14 @@
 // Rates stand beside those of a server that only says hello, measured in the same minute.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { get } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { createAccount, targetOf } from './load-target.mjs';
+import { createAccount, environmentWith, targetOf } from './load-target.mjs';
 import { cpuSeconds, residentMiB, row, stop } from './measures.mjs';
+import { headersOf, tlsOf } from './raw-client.mjs';
 
 const CLIENTS = 32;
 const PODS = 10_000;
@@ -29,7 +30,8 @@ async function up() {
 }
 
 function startClient(options) {
-  const child = spawn(process.execPath, [at('load-client.mjs'), JSON.stringify(options)], {
+  const child = spawn(process.execPath, [at('load-client.mjs')], {
+    env: environmentWith(options),
     stdio: ['pipe', 'pipe', 'inherit'],
   });
   const died = once(child, 'exit').then(([code]) => {
@@ -97,8 +99,8 @@ async function fanOut(target, { pid }) {
 }
 
 /** Resource version of now, as lists say it. */
-async function revision({ server, caFile, token }) {
-  const options = { ca: readFileSync(caFile), headers: { authorization: `Bearer ${token}` } };
+async function revision({ server, ...target }) {
+  const options = { ...tlsOf(target), headers: headersOf(target) };
   const [reply] = await once(get(`${server}/api/v1/namespaces?limit=1`, options), 'response');
   let text = '';
   for await (const chunk of reply) text += chunk;
@@ -107,7 +109,7 @@ async function revision({ server, caFile, token }) {
 
 async function main() {
   let server = await up();
-  const target = targetOf(server.kubeconfig, directory);
+  const target = await targetOf(server.kubeconfig);
   await createAccount(target);
   const yardstick = await hello(target);
   const name = (what) => `${what}, ${CLIENTS} clients`;

@@ -1,10 +1,10 @@
 // A control plane whose nodes are only played, so that little else is measured.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parse } from 'yaml';
+import { targetOf } from './load-target.mjs';
 import { playNodes } from './played-nodes.mjs';
 
 /** The nodes that are played have no objects and no heartbeats, for which others would end pods. */
@@ -20,11 +20,9 @@ export async function start(program, ...words) {
   return { child, line: String(line) };
 }
 
-/** Plays the nodes of a control plane that runs; its user needs a token. */
+/** Plays the nodes of a control plane that runs. */
 export async function withNodes(kubeconfig, work) {
-  const { clusters, users } = parse(readFileSync(kubeconfig, 'utf8'));
-  const { server, 'certificate-authority-data': ca } = clusters[0].cluster;
-  const target = { server, ca: Buffer.from(ca, 'base64'), token: users[0].user.token };
+  const target = await targetOf(kubeconfig);
   const nodes = await playNodes(target);
   const result = await work({ target, nodes, kubeconfig });
   nodes.stop();

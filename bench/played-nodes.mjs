@@ -3,18 +3,18 @@
 // little else is measured.
 import { get } from 'node:https';
 import { createInterface } from 'node:readline';
-import { openConnection } from './raw-client.mjs';
+import { headersOf, openConnection, tlsOf } from './raw-client.mjs';
 
 const CONNECTIONS = 16;
 const JSON_TYPE = 'application/json';
 const MERGE = 'application/merge-patch+json';
 
 /** Events of all objects of a resource, from its first one on; resolves when it is open. */
-export async function watch({ server, ca, token }, path, onEvent) {
+export async function watch({ server, ...target }, path, onEvent) {
   const url = `${server}${path}?watch=true&resourceVersion=0`;
-  const headers = { authorization: `Bearer ${token}` };
+  const options = { ...tlsOf(target), headers: headersOf(target), agent: false };
   const response = await new Promise((resolve, reject) =>
-    get(url, { ca, headers, agent: false }, resolve).on('error', reject),
+    get(url, options, resolve).on('error', reject),
   );
   createInterface({ input: response }).on('line', (line) => onEvent(JSON.parse(line)));
   return () => response.destroy();

@@ -34,16 +34,30 @@ function isComplete(reply, bytes) {
   return reply.end === LAST_CHUNK;
 }
 
+/** Of a target, for Node's clients. */
+export const tlsOf = ({ ca, cert, key, servername, rejectUnauthorized = true }) => ({
+  ca,
+  cert,
+  key,
+  rejectUnauthorized,
+  ...(servername && { servername }),
+});
+export const headersOf = ({ token }) => (token ? { authorization: `Bearer ${token}` } : {});
+
 /**
  * Opens a connection; `send({ method, path, type, body })` resolves with the status of the reply.
  * Bodies are JSON unless `type` says otherwise.
  */
-export async function openConnection({ server, ca, token }) {
-  const { host, hostname, port } = new URL(server);
-  const socket = connect({ host: hostname, port: Number(port), ca, ALPNProtocols: ['http/1.1'] });
+export async function openConnection(target) {
+  const { host, hostname, port, pathname } = new URL(target.server);
+  const prefix = pathname.replace(/\/$/, '');
+  const address = { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || 443) };
+  const socket = connect({ ...address, ...tlsOf(target), ALPNProtocols: ['http/1.1'] });
   await once(socket, 'secureConnect');
   socket.setNoDelay(true);
-  const fixed = `Host: ${host}\r\nAuthorization: Bearer ${token}\r\nAccept: application/json\r\n`;
+  const fixed = Object.entries({ host, accept: 'application/json', ...headersOf(target) })
+    .map(([name, value]) => `${name}: ${value}\r\n`)
+    .join('');
   let waiting;
   let reply;
   let head = Buffer.alloc(0);
@@ -72,7 +86,7 @@ export async function openConnection({ server, ca, token }) {
       return new Promise((resolve, reject) => {
         if (socket.destroyed) return reject(new Error('the server has hung up'));
         waiting = { resolve, reject };
-        socket.write(`${method} ${path} HTTP/1.1\r\n${fixed}${more}\r\n${body ?? ''}`);
+        socket.write(`${method} ${prefix}${path} HTTP/1.1\r\n${fixed}${more}\r\n${body ?? ''}`);
       });
     },
     close: () => socket.destroy(),

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { buildsToMeasure } from './against.mjs';
-import { createAccount, targetOf } from './load-target.mjs';
+import { createAccount, environmentWith, targetOf } from './load-target.mjs';
 import { median, row } from './measures.mjs';
 import { withServer } from './played-cluster.mjs';
 
@@ -37,8 +37,9 @@ const client = fileURLToPath(new URL('load-client.mjs', import.meta.url));
 
 /** Seconds that a target takes for some requests of a kind. */
 function secondsFor(target, work, first) {
-  const words = JSON.stringify({ ...target, work, first, count: SLICE, clients: CLIENTS });
-  const { stdout } = spawnSync(process.execPath, [client, words], {
+  const env = environmentWith({ ...target, work, first, count: SLICE, clients: CLIENTS });
+  const { stdout } = spawnSync(process.execPath, [client], {
+    env,
     stdio: ['ignore', 'pipe', 'inherit'],
     encoding: 'utf8',
   });
@@ -53,7 +54,7 @@ let used = 0;
  * requests: so what else the machine does concerns all of them.
  */
 async function measure(kubeconfigs) {
-  const targets = kubeconfigs.map((kubeconfig) => targetOf(kubeconfig, directory));
+  const targets = await Promise.all(kubeconfigs.map(targetOf));
   for (const target of targets) await createAccount(target);
   const rates = targets.map(() => ({}));
   for (const work of Object.keys(WORKS)) {

@@ -11,6 +11,7 @@ import {
   createClient,
   createHttpTransport,
   loadKubeconfig,
+  openCluster,
   pods,
   silentLogger,
   statefulSets,
@@ -20,6 +21,7 @@ import { buildsToMeasure, comparison } from './against.mjs';
 import { cpuSeconds, median, residentMiB, row } from './measures.mjs';
 
 const PODS = 60;
+const IDLE_PODS = 100;
 const IDLE_SECONDS = 20;
 const { values } = parseArgs({
   options: { against: { type: 'string' }, rounds: { type: 'string', default: '5' } },
@@ -68,6 +70,23 @@ async function idle() {
     await seconds(IDLE_SECONDS);
     const share = (100 * (cpuSeconds(pid) - before)) / IDLE_SECONDS;
     row('idle, with a node', `${residentMiB(pid).toFixed(0)} MiB, ${share.toFixed(1)} % of a core`);
+  });
+}
+
+/** Two minutes, in each of which the node brings the volumes of its pods up to date. */
+async function idleWithPods() {
+  await withCluster(builds[0], async ({ pid, kubeconfig }) => {
+    const { client } = openCluster({ kubeconfig });
+    const sets = client.resource(statefulSets);
+    const { metadata } = await sets.create(setOf(IDLE_PODS));
+    while ((await sets.get(metadata)).status?.readyReplicas !== IDLE_PODS) await seconds(1);
+    // Until then the JavaScript engine still gives back memory.
+    await seconds(180);
+    const before = cpuSeconds(pid);
+    await seconds(120);
+    const share = (100 * (cpuSeconds(pid) - before)) / 120;
+    const text = `${residentMiB(pid).toFixed(0)} MiB, ${share.toFixed(2)} % of a core`;
+    row(`idle, with ${IDLE_PODS} pods`, text);
   });
 }
 
@@ -154,5 +173,6 @@ async function smallPods() {
 
 await start();
 await idle();
+await idleWithPods();
 await smallPods();
 process.exit();
