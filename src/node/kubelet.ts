@@ -144,7 +144,7 @@ function createSharedParts(
 ) {
   const { client, clock, logger, nodeName, runtime, stateDir, version, images: service } = options;
   const events = createPodEvents(recorder);
-  const reader = createObjectReader(client);
+  const reader = createObjectReader(client, clock);
   const tokens = createTokenSource(reader, clock);
   const room: RoomReader = { memory: memoryRoom, disk: () => diskRoom(stateDir) };
   const storage = { runtime, directories: podDirectories(stateDir), runner: commandRunner() };

@@ -97,7 +97,7 @@ export class PodRunner {
     if (actions.ending) return undefined;
     const resizeRetryMs = await this.#resize(pod, actions.resize);
     await this.#collectGarbage(pod, actions);
-    if (actions.mountVolumes) await this.#mountVolumes(pod);
+    if (actions.mountVolumes) await this.mountVolumes(pod).then(this.#options.poke);
     if (actions.createSandbox) return this.#createSandbox(pod);
     for (const { container } of actions.pull) this.#pull(pod, container);
     for (const start of actions.start) {
@@ -141,8 +141,8 @@ export class PodRunner {
   }
 
   /** Mounts on first use, later keeps files in step. */
-  async #mountVolumes(pod: Pod): Promise<void> {
-    const { clock, volumes, poke, report } = this.#options;
+  async mountVolumes(pod: Pod): Promise<void> {
+    const { clock, volumes, report } = this.#options;
     const running = this.#state.mounted(pod) !== undefined || this.#sandbox(pod) !== undefined;
     try {
       const mounted = await volumes.mount(pod, this.#facts(pod), { running });
@@ -155,7 +155,6 @@ export class PodRunner {
       const nextMs = steadyMs(clock) + this.#retryDelay('volumes', VOLUME_RETRY);
       report({ type: 'volumes-failed', pod, nextMs });
     }
-    poke();
   }
 
   /** What others are about to do is no failure yet. */

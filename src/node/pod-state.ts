@@ -105,6 +105,11 @@ export class PodState {
     return (spec?.volumes ?? []).length === 0 ? new Map() : this.#volumes.mounted;
   }
 
+  /** When volumes that are mounted are to be brought up to date. */
+  get refreshAtMs(): number | undefined {
+    return this.#volumes.mounted && this.#volumes.nextMs;
+  }
+
   /**
    * Takes over from an earlier agent what the API still tells about containers that go on running.
    */

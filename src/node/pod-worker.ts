@@ -64,6 +64,7 @@ export class PodWorker {
   #again = false;
   #flight: Promise<void> | undefined;
   #timer: Timer | undefined;
+  #refresh: Timer | undefined;
 
   constructor(options: PodWorkerOptions, pod: Pod) {
     this.#options = options;
@@ -142,8 +143,13 @@ export class PodWorker {
   /** Something has changed: have a look soon. */
   poke(): void {
     this.#again = true;
+    this.#begin(() => this.#run());
+  }
+
+  /** Nothing is begun while something is under way: that sees to what is due. */
+  #begin(work: () => Promise<void>): void {
     if (this.#stopped || this.#flight !== undefined) return;
-    this.#flight = this.#run().finally(() => {
+    this.#flight = work().finally(() => {
       this.#flight = undefined;
       if (this.#again) this.poke();
     });
@@ -153,6 +159,7 @@ export class PodWorker {
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#timer?.cancel();
+    this.#refresh?.cancel();
     this.#options.probes.remove(uidOf(this.#pod));
     await this.#flight;
   }
@@ -187,6 +194,7 @@ export class PodWorker {
       ? steadyMs(clock) + RETRY_MS
       : await this.#runner.apply(pod, actions, { gone: this.#gone });
     const wakeAtMs = earliest(actions.wakeAtMs, retryAtMs);
+    this.#refreshAt(actions.ending || actions.ended ? undefined : this.#state.refreshAtMs);
     this.#wakeAt(actions.ended ? earliest(wakeAtMs, await this.#end(pod)) : wakeAtMs);
   }
 
@@ -243,6 +251,19 @@ export class PodWorker {
       this.#options.statuses.remove(pod);
     }
     return undefined;
+  }
+
+  /** A pod at rest needs no more than that, which costs far less than a whole look. */
+  #refreshAt(atMs: number | undefined): void {
+    const { clock } = this.#options;
+    this.#refresh?.cancel();
+    if (atMs === undefined || this.#stopped) return;
+    const refresh = () =>
+      this.#runner.mountVolumes(this.pod).then(
+        () => this.#refreshAt(this.#state.refreshAtMs),
+        () => this.poke(),
+      );
+    this.#refresh = clock.schedule(Math.max(atMs - steadyMs(clock), 0), () => this.#begin(refresh));
   }
 
   #wakeAt(atMs: number | undefined): void {

@@ -13,7 +13,9 @@ export function withVolumes(actions: PodActions, snapshot: PodSnapshot): PodActi
   // A container that starts again, or after others, finds what has appeared since.
   const startsLater = volumes.mounted && actions.start.length > 0 && snapshot.containers.length > 0;
   const isDue = volumes.isStale || startsLater || steadyTime(snapshot) >= volumes.nextMs;
-  const wakeAtMs = earliest(actions.wakeAtMs, isDue ? undefined : volumes.nextMs);
+  // Those that are mounted are brought up to date without a plan.
+  const isAwaited = !isDue && !volumes.mounted;
+  const wakeAtMs = earliest(actions.wakeAtMs, isAwaited ? volumes.nextMs : undefined);
   const next = { ...actions, mountVolumes: isDue, wakeAtMs };
   return volumes.mounted ? next : { ...next, createSandbox: false, pull: [], start: [] };
 }

@@ -37,6 +37,9 @@ const RETRY_DELAY_MS = 1000;
 const RELAY_WAIT_MS_MAX = 2000;
 const RELAY_POLL_MS = 2;
 
+/** For all reads: a buffer for each made the engine collect its whole heap every few seconds. */
+const scratch = Buffer.allocUnsafe(CHUNK_BYTES);
+
 export type StreamName = 'stdout' | 'stderr';
 export type OutputListener = (stream: StreamName, bytes: Buffer) => void;
 
@@ -163,9 +166,9 @@ export class ContainerLog {
 
   /** Copies one chunk; true when there may be more. With `atEnd` also the line without an end. */
   #copy(raw: RawStream, atEnd: boolean): boolean {
-    const buffer = Buffer.allocUnsafe(CHUNK_BYTES);
-    const length = readSync(raw.fd, buffer, 0, CHUNK_BYTES, raw.offset);
-    const chunk = buffer.subarray(0, length);
+    const length = readSync(raw.fd, scratch, 0, CHUNK_BYTES, raw.offset);
+    if (length === 0) return false;
+    const chunk = scratch.subarray(0, length);
     this.#show(raw, chunk);
     const flush = atEnd && length < CHUNK_BYTES;
     const stamp = new Date(this.#options.clock.now()).toISOString().replace('Z', '000000Z');
@@ -183,8 +186,10 @@ export class ContainerLog {
   #show(raw: RawStream, chunk: Buffer): void {
     const end = raw.offset + chunk.length;
     if (end <= raw.seen) return;
-    const fresh = chunk.subarray(Math.max(raw.seen - raw.offset, 0));
+    const from = Math.max(raw.seen - raw.offset, 0);
     raw.seen = end;
+    if (this.#listeners.size === 0) return;
+    const fresh = Buffer.from(chunk.subarray(from));
     for (const listener of this.#listeners) listener(raw.name, fresh);
   }
 

@@ -8,10 +8,12 @@ import type { Logger } from '../../base/logger.ts';
 import { ContainerLog, type OutputListener } from './container-log.ts';
 import { writeRecord } from './disk-record.ts';
 import {
+  holdProcess,
   isAlive,
   readIdentity,
   readText,
   sendSignal,
+  type HeldProcess,
   type ProcessIdentity,
 } from './process-identity.ts';
 import { recordOutcome, type ContainerRecord, type Outcome, type PodRecord } from './records.ts';
@@ -19,9 +21,12 @@ import type { ContainerLimits, ContainerStatus } from './runtime.ts';
 import type { RuntimeDriver } from './runtime-driver.ts';
 import { forgetLaunch, launchShim, releaseInput, setupFailure } from './shim.ts';
 import { stopSignalNumber } from './stop-signal.ts';
+import type { Ticker } from './ticker.ts';
 
 /** How often to look for a shim that was killed: it can't tell, its exit file stays empty. */
-const LIVENESS_CHECK_MS = 2000;
+export const LIVENESS_CHECK_MS = 2000;
+/** Every so many of those its files are read too: the kernel may drop news of them. */
+const LOOKS_A_CHECK = 30;
 /** From the start of the shim's shell to its first line, on a busy machine. */
 const SHIM_WAIT_MS_MAX = 2000;
 const START_POLL_MS = 10;
@@ -38,6 +43,8 @@ export interface ContainerOptions {
   /** The program that makes system calls. */
   readonly caller: string;
   readonly clock: Clock;
+  /** With a period of LIVENESS_CHECK_MS. */
+  readonly ticker: Ticker;
   readonly logger: Logger;
   readonly onChange: (containerId: string) => void;
   /** An earlier agent ended before its program ran, which it never will now. */
@@ -62,6 +69,8 @@ export class Container {
   #attached = false;
   #watcher: FSWatcher | undefined;
   #timer: Timer | undefined;
+  #shim: HeldProcess | undefined;
+  #looks = 0;
   #resolveEnded: (exitCode: number) => void = () => {};
 
   constructor(options: ContainerOptions) {
@@ -182,9 +191,15 @@ export class Container {
   /** Lets go of it without stopping it. */
   release(): void {
     this.#phase = 'released';
+    this.#stopLooking();
+    this.log.close();
+  }
+
+  #stopLooking(): void {
     this.#watcher?.close();
     this.#timer?.cancel();
-    this.log.close();
+    this.#shim?.release();
+    this.#shim = undefined;
   }
 
   async #launch(pod: PodRecord): Promise<void> {
@@ -223,12 +238,18 @@ export class Container {
         if (file === 'out' || file === 'err') this.log.pump();
         else if (file === 'exit') this.#check();
       });
-      this.#watcher.on('error', () => {});
+      this.#watcher.on('error', () => (this.#watcher = undefined));
     } catch (error) {
       // Out of inotify watches: the timer below still notices everything, only later.
       this.#options.logger.warn('container directory not watched', { error: String(error) });
     }
+    this.#timer = this.#options.ticker.every(() => this.#look());
     this.#check();
+  }
+
+  #look(): void {
+    const isQuiet = this.#watcher && this.#init && this.#shim?.isAlive();
+    if (!isQuiet || ++this.#looks % LOOKS_A_CHECK === 0) this.#check();
   }
 
   #readStart(): void {
@@ -252,16 +273,14 @@ export class Container {
       this.#end(outcome).catch((error: unknown) => {
         logger.error('end of container not recorded', { error: errorMessage(error) });
       });
-      return;
     }
-    this.#timer?.cancel();
-    this.#timer = this.#options.clock.schedule(LIVENESS_CHECK_MS, () => this.#check());
   }
 
   /** How it ended, or undefined while it runs. */
   #observe(): Outcome | 'never-run' | undefined {
     // In this order: the shim writes the exit code just before it ends.
     const shim = readIdentity(join(this.dir, 'shim'));
+    this.#shim ??= shim && holdProcess(shim);
     const shimAlive = isAlive(shim) || (!shim && this.#mayStillStart());
     const exit = readExit(join(this.dir, 'exit'));
     if (exit) return this.#outcome(exit);
@@ -300,8 +319,7 @@ export class Container {
     this.#options.driver.sweepContainer(this.#record);
     releaseInput(this.dir);
     await this.log.finish();
-    this.#watcher?.close();
-    this.#timer?.cancel();
+    this.#stopLooking();
     this.#record = { ...this.#record, outcome };
     this.#saveOutcome(outcome);
     // The outcome knows all that control groups could tell; a stopped server leaves none behind.

@@ -10,7 +10,7 @@ import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Random } from '../../base/random.ts';
 import { containerDetails } from './container-details.ts';
-import { Container, notStarted } from './container.ts';
+import { Container, LIVENESS_CHECK_MS, notStarted } from './container.ts';
 import type { OutputListener } from './container-log.ts';
 import { writeRecord } from './disk-record.ts';
 import { searchPath } from './environment.ts';
@@ -52,6 +52,7 @@ import type {
 } from './runtime.ts';
 import { RootView } from './root-view.ts';
 import type { RuntimeDriver } from './runtime-driver.ts';
+import { Ticker } from './ticker.ts';
 
 /** Linux counts CPU time of processes in hundredths of a second (USER_HZ) on every architecture. */
 const NANOSECONDS_PER_TICK = 10_000_000;
@@ -75,10 +76,13 @@ export class PodRuntime implements ContainerRuntime {
   readonly #options: PodRuntimeOptions;
   readonly #driver: RuntimeDriver;
   readonly #pods = new Map<string, PodRecord>();
+  /** Their ids by the uid of their pod. */
+  readonly #ofPod = new Map<string, Set<string>>();
   readonly #live = new Set<string>();
   readonly #containers = new Map<string, Container>();
   readonly #bySandbox = new Map<string, Set<Container>>();
   readonly #listeners = new Set<ContainerListener>();
+  readonly #ticker: Ticker;
   #pipes: ExecPipes | undefined;
   /** The program that makes system calls. */
   #caller = '';
@@ -87,6 +91,7 @@ export class PodRuntime implements ContainerRuntime {
   constructor(options: PodRuntimeOptions, driver: RuntimeDriver) {
     this.#options = options;
     this.#driver = driver;
+    this.#ticker = new Ticker(options.clock, LIVENESS_CHECK_MS);
     this.name = driver.name;
     this.abilities = driver.abilities;
   }
@@ -113,6 +118,7 @@ export class PodRuntime implements ContainerRuntime {
     this.#containers.clear();
     this.#bySandbox.clear();
     this.#pods.clear();
+    this.#ofPod.clear();
     this.#live.clear();
     this.#listeners.clear();
   }
@@ -156,15 +162,15 @@ export class PodRuntime implements ContainerRuntime {
       await this.removeContainer(container.record.id);
     }
     await rm(podDirectory(this.#options.stateDir, sandboxId), { recursive: true, force: true });
+    const uid = this.#pods.get(sandboxId)?.config.uid ?? '';
     this.#pods.delete(sandboxId);
+    this.#ofPod.get(uid)?.delete(sandboxId);
+    if (this.#ofPod.get(uid)?.size === 0) this.#ofPod.delete(uid);
   }
 
   listPodSandboxes(podUid?: string): PodSandbox[] {
-    const sandboxes: PodSandbox[] = [];
-    for (const pod of this.#pods.values()) {
-      if (podUid === undefined || pod.config.uid === podUid) sandboxes.push(this.#sandbox(pod));
-    }
-    return sandboxes;
+    const ids = podUid === undefined ? this.#pods.keys() : (this.#ofPod.get(podUid) ?? []);
+    return Array.from(ids, (id) => this.#sandbox(this.#pod(id)));
   }
 
   findPodSandbox(sandboxId: string): PodSandbox | undefined {
@@ -353,7 +359,7 @@ export class PodRuntime implements ContainerRuntime {
 
   #loadPod(id: string): void {
     const pod = readPodRecord(podDirectory(this.#options.stateDir, id));
-    if (pod) this.#pods.set(id, pod);
+    if (pod) this.#keep(pod);
     else rmSync(podDirectory(this.#options.stateDir, id), { recursive: true, force: true });
   }
 
@@ -373,6 +379,7 @@ export class PodRuntime implements ContainerRuntime {
       driver: this.#driver,
       caller: this.#caller,
       clock,
+      ticker: this.#ticker,
       logger: logger.child({ container: record.config.name, id: record.id }),
       onChange: (id) => this.#notify(id),
       // As if it had not been begun: it is started again even where containers run once only.
@@ -439,7 +446,13 @@ export class PodRuntime implements ContainerRuntime {
 
   #savePod(pod: PodRecord): void {
     writeRecord(join(podDirectory(this.#options.stateDir, pod.id), 'pod.json'), pod);
+    this.#keep(pod);
+  }
+
+  #keep(pod: PodRecord): void {
     this.#pods.set(pod.id, pod);
+    const ids = this.#ofPod.get(pod.config.uid) ?? new Set<string>();
+    this.#ofPod.set(pod.config.uid, ids.add(pod.id));
   }
 
   #sandbox(pod: PodRecord): PodSandbox {

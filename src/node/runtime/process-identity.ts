@@ -1,6 +1,6 @@
 // Which process is meant, surviving pid reuse, agent restarts and reboots: boot id + pid + start
 // time. Shell scripts record it with builtins only, as one line: "<boot id> </proc/PID/stat line>".
-import { readFileSync, readdirSync, statSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, readdirSync, readSync, statSync } from 'node:fs';
 import { OrdinalError } from '../../base/errors.ts';
 
 export interface ProcessIdentity {
@@ -39,6 +39,37 @@ export function isAlive(identity: ProcessIdentity | undefined): boolean {
   if (!identity || identity.bootId !== bootId()) return false;
   const stat = processStat(identity.pid);
   return stat?.startTicks === identity.startTicks && stat.state !== 'Z';
+}
+
+export interface HeldProcess {
+  isAlive(): boolean;
+  release(): void;
+}
+
+/** `statm` begins with the size of a process, which is 0 for one that has ended. */
+const size = Buffer.alloc(1);
+const ZERO = 0x30;
+
+/** For many looks at a process, each a single system call. Undefined when it does not run. */
+export function holdProcess(identity: ProcessIdentity): HeldProcess | undefined {
+  let fd: number;
+  try {
+    fd = openSync(`/proc/${identity.pid}/statm`, 'r');
+  } catch {
+    return undefined;
+  }
+  // The file stays that of the process that had the pid when it was opened.
+  if (!isAlive(identity)) return void closeSync(fd);
+  return {
+    isAlive() {
+      try {
+        return readSync(fd, size, 0, 1, 0) === 1 && size[0] !== ZERO;
+      } catch {
+        return false;
+      }
+    },
+    release: () => closeSync(fd),
+  };
 }
 
 /** The identity of this very process. Throws OrdinalError `ORD_NEEDS_LINUX` without /proc. */

@@ -24,6 +24,7 @@ import {
   serviceAccounts,
 } from '../../api/resources.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
+import type { Clock } from '../../base/clock.ts';
 import type { Client, ObjectName } from '../../client/client.ts';
 
 /** Methods resolve with undefined if there is no such object and throw every other error. */
@@ -40,16 +41,31 @@ export interface ObjectReader {
   token(account: ObjectName, spec: TokenRequestSpec): Promise<TokenRequest>;
 }
 
-export function createObjectReader(client: Client): ObjectReader {
+/** Nearly every pod has it, and it changes with the cluster's authority alone. */
+const ROOT_CA = 'kube-root-ca.crt';
+const ROOT_CA_MS = 30_000;
+
+export function createObjectReader(client: Client, clock: Clock): ObjectReader {
   const read = async <T extends KubernetesObject>(
     resource: ResourceDefinition<T>,
     name: ObjectName,
   ): Promise<T | undefined> => {
     return await client.resource(resource).get(name).catch(ignoring(isNotFound));
   };
+  const rootCas = new Map<string | undefined, Promise<ConfigMap | undefined>>();
+  const rootCa = (name: ObjectName) => {
+    const { namespace } = name;
+    const known = rootCas.get(namespace);
+    if (known) return known;
+    const asked = read(configMaps, name);
+    rootCas.set(namespace, asked);
+    const forget = () => void rootCas.delete(namespace);
+    asked.then((found) => (found ? clock.schedule(ROOT_CA_MS, forget) : forget()), forget);
+    return asked;
+  };
   return {
     pod: (name) => read(pods, name),
-    configMap: (name) => read(configMaps, name),
+    configMap: (name) => (name.name === ROOT_CA ? rootCa(name) : read(configMaps, name)),
     secret: (name) => read(secrets, name),
     claim: (name) => read(persistentVolumeClaims, name),
     volume: (name) => read(persistentVolumes, { name }),

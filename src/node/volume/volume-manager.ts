@@ -1,4 +1,5 @@
 // Provides the volumes of pods as directories of this node and takes them away again.
+import { createHash } from 'node:crypto';
 import { chmod, mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ImageVolumeSource, Pod, Volume } from '../../api/generated/types.ts';
@@ -79,6 +80,8 @@ const MODE_DEFAULT = 0o644;
 interface Context extends ProjectionContext {
   readonly options: VolumeManagerOptions;
   readonly users: VolumeUsers;
+  /** Digests of the files that the pod's volumes have, by their directories. */
+  readonly written: Map<string, string>;
   readonly directory: string;
   readonly running: boolean;
   readonly ownership: (readOnly: boolean) => Ownership;
@@ -87,6 +90,7 @@ interface Context extends ProjectionContext {
 export function createVolumeManager(options: VolumeManagerOptions): VolumeManager {
   const volumesOf = (podUid: string) => join(options.podsDirectory, podUid, 'volumes');
   const users = new VolumeUsers();
+  const writtenFor = new Map<string, Context['written']>();
   let recalled: Promise<void> | undefined;
   /** What pods have since an earlier server. */
   const recall = () =>
@@ -97,6 +101,8 @@ export function createVolumeManager(options: VolumeManagerOptions): VolumeManage
     async mount(pod, facts, { running }) {
       await recall();
       const mounted = new Map<string, MountedVolume>();
+      const written = (running && writtenFor.get(uidOf(pod))) || new Map<string, string>();
+      writtenFor.set(uidOf(pod), written);
       for (const volume of pod.spec?.volumes ?? []) {
         const directory = join(volumesOf(uidOf(pod)), volume.name);
         const { reader, tokens } = options;
@@ -104,6 +110,7 @@ export function createVolumeManager(options: VolumeManagerOptions): VolumeManage
         const context = {
           options,
           users,
+          written,
           pod,
           facts,
           reader,
@@ -120,6 +127,7 @@ export function createVolumeManager(options: VolumeManagerOptions): VolumeManage
       await recall();
       await options.csi?.release(podUid);
       options.tokens.forget(podUid);
+      writtenFor.delete(podUid);
       // Before the links to them go: by those the next server would find them.
       await options.disks?.release(podUid);
       users.release(podUid);
@@ -169,7 +177,11 @@ async function filesOf(context: Context, volume: Volume): Promise<VolumeFiles | 
 }
 
 async function mountFiles(context: Context, files: VolumeFiles): Promise<MountedVolume> {
-  const { directory, options, ownership } = context;
+  const { directory, options, ownership, written } = context;
+  const mounted = { hostPath: directory, readOnly: true };
+  const digest = digestOf(files);
+  if (written.get(directory) === digest) return mounted;
+  written.delete(directory);
   const version = `..${options.clock.now()}.${options.random.integer(2 ** 31)}`;
   await writeAtomically({
     directory,
@@ -180,7 +192,15 @@ async function mountFiles(context: Context, files: VolumeFiles): Promise<Mounted
       await applyOwnership(path, { ...ownership(true), onRootMismatch: false });
     },
   });
-  return { hostPath: directory, readOnly: true };
+  written.set(directory, digest);
+  return mounted;
+}
+
+function digestOf(files: VolumeFiles): string {
+  const hash = createHash('sha256');
+  for (const [path, { content }] of files)
+    hash.update(`${content.length} ${path}\0`).update(content);
+  return hash.digest('base64');
 }
 
 async function mountDirectory(context: Context, volume: Volume): Promise<MountedVolume> {
