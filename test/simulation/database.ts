@@ -17,7 +17,7 @@ import type { HookOutcome } from '../../src/controllers/statefulset/hook-runner.
 import type { FillLevel } from '../../src/controllers/statefulset/plan/fill-level.ts';
 import type { Cluster } from './cluster.ts';
 import { isReady, ordinalOf } from './plan-rules.ts';
-import { runningOrdinals } from './random-database.ts';
+import { memberOrdinals, runningOrdinals } from './random-database.ts';
 
 const TICK_MS = 1_000;
 /** A command in a pod takes so long. */
@@ -44,6 +44,8 @@ export class Database {
   abandoned: number | undefined;
   /** Ordinals that the set asks for. */
   #wanted: readonly number[] = [];
+  /** The same with those at rest. */
+  #ordinals: readonly number[] = [];
   /** Uids of pods. */
   #leader: string | undefined;
   #standby: string | undefined;
@@ -73,7 +75,8 @@ export class Database {
   }
 
   #noteAbandoned(set: AnySet): void {
-    const before = this.#wanted;
+    const before = this.#ordinals;
+    this.#ordinals = memberOrdinals(set);
     this.#wanted = runningOrdinals(set);
     if (this.hasLeader) return;
     const whole = [...this.#data.keys()].filter(

@@ -1,12 +1,13 @@
 // Step 2: pods outside the range go, highest ordinal first (SS-328 … SS-339).
-import type { Pod } from '../../../api/generated/types.ts';
-import { nameOf } from '../../../api/meta/object.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../api/generated/types.ts';
+import { nameOf, uidOf } from '../../../api/meta/object.ts';
 import { departures, heirWait } from './departures.ts';
 import type { GateName } from './gates.ts';
 import { endPod } from './hooks.ts';
 import { ordinalOf } from './identity.ts';
 import { isTerminating } from '../../../workload/plan/pod-state.ts';
-import { claimChanges, type Layout } from './slots.ts';
+import { retentionPolicy } from './retention.ts';
+import { claimChanges, claimsOf, type Layout } from './slots.ts';
 import type { Snapshot, Task, Wait } from './snapshot.ts';
 import { hookWaits, podObject, podWait, targetOf, type Blocker } from './waits.ts';
 
@@ -22,6 +23,28 @@ export function planCondemnedClaims(snapshot: Snapshot, { condemned, slots }: La
     const claims = { ...changes, create: [], terminating: [] };
     if (claims.update.length === 0) return [];
     return [{ ordinal, actions: [{ type: 'update-claims' as const, claims }] }];
+  });
+}
+
+/**
+ * OS-324: claims that were to go with a pod, and are needed again, are taken from it before all
+ * else: it may end while the set waits for another member.
+ */
+export function planKeptClaims(snapshot: Snapshot, { slots }: Layout): Task[] {
+  const { set, pods } = snapshot;
+  if (set.kind !== 'OrdinalSet' || retentionPolicy(set).whenScaled !== 'Delete') return [];
+  return pods.flatMap((pod) => {
+    const ordinal = ordinalOf(pod);
+    const isOwned = ({ metadata }: PersistentVolumeClaim) =>
+      metadata.ownerReferences?.some(({ uid }) => uid === uidOf(pod)) === true;
+    if (!claimsOf(snapshot, ordinal).some(isOwned)) return [];
+    const isNeeded = heirWait(snapshot, slots, pod) !== undefined;
+    const changes = claimChanges(snapshot, ordinal, pod, { isNeeded });
+    const update = changes.update.filter((claim) => !isOwned(claim));
+    const claims = { ...changes, update, create: [], terminating: [] };
+    return update.length > 0
+      ? [{ ordinal, actions: [{ type: 'update-claims' as const, claims }] }]
+      : [];
   });
 }
 

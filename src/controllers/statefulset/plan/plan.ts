@@ -7,7 +7,12 @@ import { releaseOverdue } from './fence.ts';
 import { forgetHandOvers } from './hooks.ts';
 import { ordinalOf } from './identity.ts';
 import type { Slot } from './member.ts';
-import { condemnedWaits, planCondemned, planCondemnedClaims } from './plan-condemned.ts';
+import {
+  condemnedWaits,
+  planCondemned,
+  planCondemnedClaims,
+  planKeptClaims,
+} from './plan-condemned.ts';
 import { nextLookMs, planLeftCopies, planReservations } from './migration.ts';
 import { planRecreate, recreateProgress } from './plan-recreate.ts';
 import { type Growth, planGrowth } from './plan-growth.ts';
@@ -110,6 +115,10 @@ function planSteps(snapshot: Snapshot, layout: Layout): { stages: Stage[]; waits
   const { condemned } = layout;
 
   const replicas = planReplicas(snapshot, layout, monotonic);
+  const kept = planKeptClaims(snapshot, layout);
+  if (kept.length > 0) {
+    return { stages: [{ step: 'condemned-claims', order, tasks: kept }], waits: replicas.waits };
+  }
   const stages: Stage[] = [{ step: 'replicas', order, tasks: replicas.tasks }];
   const waits: Wait[] = replicas.waits;
   if (replicas.blocker && !goesAnyway(snapshot, condemned, replicas.unhealthy)) {

@@ -6,18 +6,34 @@ import type { AnySetSpec } from '../../../api/ordinal/any-set.ts';
 import { OLD } from './set-builder.ts';
 import {
   buildOrdinalSet,
+  claimOwners,
   claimsIn,
   claimTemplate,
   createdClaims,
   createdPods,
   decide,
   members,
+  ownerPod,
   parallel,
   storedClaim,
   texts,
 } from './rules-test-kit.ts';
 
 describe('claims', () => {
+  it('OS-324: are taken from a pod that is wanted again, though a lower one holds all up', () => {
+    const set = buildOrdinalSet({
+      persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete', whenDeleted: 'Retain' },
+      volumeClaimTemplates: [claimTemplate('data')],
+    });
+    const claim = claimsIn([
+      storedClaim('data-web-0'),
+      storedClaim('data-web-1'),
+      storedClaim('data-web-2', { ownerReferences: [ownerPod('web-2', 'uid-2')] }),
+    ]);
+    const decided = decide(set, members(set, ['unready', 'ready', 'ready']), { claim });
+    expect(claimOwners(decided)).toEqual({ 'data-web-2': [] });
+  });
+
   const claimOf = (name: string, asked: string, has = asked): PersistentVolumeClaim => ({
     ...storedClaim(name),
     spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: asked } } },
