@@ -1,7 +1,7 @@
-// The load generator of load.mjs and requests.mjs, in a process of its own:
-// `LOAD='<json>' node load-client.mjs` sends requests over HTTPS from so many clients at once, each with
-// a connection of its own, and prints how long it took, as JSON. HTTP/1.1 as the reference was
-// measured; watches and `http2` by HTTP/2.
+// The load generator of load.mjs and requests.mjs, in a process of its own: `LOAD='<json>' node
+// load-client.mjs` sends requests over HTTPS from so many clients at once, each with a connection
+// of its own, and prints how long it took, as JSON. HTTP/1.1 as the reference was measured; watches
+// and `http2` by HTTP/2.
 import { once } from 'node:events';
 import { connect, constants } from 'node:http2';
 import { headersOf, openConnection, tlsOf } from './raw-client.mjs';

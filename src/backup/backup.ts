@@ -1,6 +1,7 @@
 // Keeps objects as YAML and the data of their claims, while everything runs.
 import type { PersistentVolumeClaim } from '../api/generated/types.ts';
-import { namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
+import { keyOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
+import { isDivided, type AnySet } from '../api/ordinal/any-set.ts';
 import { isBlock } from '../api/storage/volume-disk.ts';
 import { steadyMs, systemClock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
@@ -66,6 +67,9 @@ export async function backup(cluster: OpenCluster, options: BackupOptions): Prom
     throw new OrdinalError('ORD_BACKUP_NAME', `${target} is one backup`, { action });
   }
   const objects = await wantedObjects(cluster, set);
+  for (const one of objects.filter(isDividedSet)) {
+    warn(`${keyOf(one)} has members in other clusters: their data need a backup made there`);
+  }
   const [beganMs, startMs] = [systemClock.now(), steadyMs(systemClock)];
   const created = new Date(beganMs).toISOString();
   const setKey = set && setKeyOf(set);
@@ -134,6 +138,9 @@ async function writeBackup(
     throw error;
   }
 }
+
+const isDividedSet = (object: KubernetesObject) =>
+  object.kind === 'OrdinalSet' && isDivided(object as AnySet);
 
 function hasData(object: KubernetesObject): object is PersistentVolumeClaim {
   if (groupKindOf(object) !== '/PersistentVolumeClaim') return false;

@@ -38,6 +38,9 @@ const BUILT_IN_LABELS = [
   'kubernetes.io/bootstrapping',
   'kube-aggregator.kubernetes.io/automanaged',
   'endpointslice.kubernetes.io/managed-by',
+  // Keys of links are those of two clusters as they run, and imports follow from them.
+  'ordinal.dev/link',
+  'multicluster.ordinal.dev/imported',
 ];
 export const MANAGED_BY = 'app.kubernetes.io/managed-by';
 /** The label of jobs that read and fill volumes, and how their names begin. */

@@ -161,6 +161,7 @@ it('what controllers make again is not kept, what people and operators make is',
     object('v1/Pod', 'x', ownedBy('apps/v1')),
     object('v1/ConfigMap', 'kube-root-ca.crt'),
     object('v1/Secret', 'x', { type: 'kubernetes.io/service-account-token' }),
+    object('v1/Secret', 'x', { metadata: { name: 'x', labels: { 'ordinal.dev/link': 'two' } } }),
     object('v1/Namespace', 'kube-system'),
     object('rbac.authorization.k8s.io/v1/ClusterRole', 'admin', {
       metadata: { name: 'admin', labels: { 'kubernetes.io/bootstrapping': 'rbac-defaults' } },

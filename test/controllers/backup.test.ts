@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { backup, openCluster, restore } from '../../src/index.ts';
 import { configMaps } from '../../src/api/resources.ts';
+import { ordinalSets } from '../../src/api/ordinal/any-set.ts';
 import { useCluster } from './control-plane.ts';
 
 const cluster = useCluster({});
@@ -37,4 +38,19 @@ test('a program keeps what is there, and makes it again', async () => {
   await expect(backup(open, { to, set: 'sts/none' })).rejects.toMatchObject({
     code: 'ORD_BACKUP_WHAT',
   });
+});
+
+test('a backup says that it lacks the members of a set in other clusters', async () => {
+  const namespace = await cluster.namespace('divided');
+  const labels = { app: 'db' };
+  const spec = {
+    clusters: [{ context: 'a', ordinals: '0-9' }],
+    selector: { matchLabels: labels },
+    template: { metadata: { labels }, spec: { containers: [{ name: 'main', image: 'db' }] } },
+  };
+  await cluster.create(ordinalSets, { metadata: { namespace, name: 'db' }, spec });
+  const said: string[] = [];
+  const open = openCluster({ kubeconfig: cluster.kubeconfig, namespace });
+  await backup(open, { to, set: 'oset/db', warn: (text) => said.push(text) });
+  expect(said).toEqual([expect.stringContaining('db has members in other clusters')]);
 });
