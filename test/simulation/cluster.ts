@@ -217,7 +217,7 @@ export class Cluster {
 }
 
 /** Runs the world until the promise has settled. */
-export async function withWorld<T>(world: World, promise: Promise<T>): Promise<T> {
+async function withWorld<T>(world: World, promise: Promise<T>): Promise<T> {
   let isSettled = false;
   const done = () => void (isSettled = true);
   promise.then(done, done);

@@ -13,3 +13,8 @@ test.each(seeds)(
   },
   120_000,
 );
+
+test('it sees budgets that do not keep the quorum', async () => {
+  const { world } = await runDivided(5, 'budgets-ask-nothing');
+  expect(world.violation?.invariant).toBe('quorum');
+});

@@ -12,7 +12,7 @@ import type { TransportRequest } from '../../../src/client/transport.ts';
 import { SET, type Site } from './site.ts';
 import { reasonOf, Sites, templateOf } from './sites.ts';
 
-export type DividedBug = 'fence-lies' | 'budgets-ask-nothing';
+export type DividedBug = 'budgets-ask-nothing';
 
 const STEPS = 14;
 const ORDINALS = [0, 1, 2, 3, 4, 5];
@@ -32,8 +32,18 @@ export async function runDivided(seed: number, bug?: DividedBug): Promise<Sites>
   const random = seededRandom(seed ^ 0xd171);
   const names = ['a', 'b', 'c'].slice(0, 2 + random.integer(2));
   const onSend = bug === 'budgets-ask-nothing' ? withoutQuorum : undefined;
-  const sites = new Sites({ seed, names, fenceLies: bug === 'fence-lies', onSend });
-  const run = { sites, random, losesClusters: random.integer(3) > 0 };
+  const sites = new Sites({ seed, names, onSend });
+  try {
+    await play({ sites, random, losesClusters: random.integer(3) > 0 });
+  } catch (error) {
+    if (!sites.world.violation) throw error;
+  }
+  return sites;
+}
+
+async function play(run: Run): Promise<void> {
+  const { sites, random } = run;
+  const names = sites.all.map(({ name }) => name);
   await sites.start();
   const fence = run.losesClusters && random.integer(2) === 0;
   const spec: Partial<AnySetSpec> = {
@@ -59,7 +69,6 @@ export async function runDivided(seed: number, bug?: DividedBug): Promise<Sites>
   }
   if (!sites.world.violation) await mend(run);
   if (!sites.world.violation) await remove(sites);
-  return sites;
 }
 
 function withoutQuorum(request: TransportRequest): TransportRequest {

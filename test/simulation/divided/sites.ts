@@ -10,7 +10,6 @@ import { seededRandom } from '../../../src/base/random.ts';
 import { createClient } from '../../../src/client/create-client.ts';
 import { isNewer } from '../../../src/controllers/statefulset/plan/divided/division.ts';
 import { isReady } from '../../../src/workload/plan/pod-state.ts';
-import { withWorld } from '../cluster.ts';
 import { World } from '../world.ts';
 import { SET, Site, type SiteOptions } from './site.ts';
 
@@ -95,8 +94,14 @@ export class Sites {
     }
   }
 
-  during<T>(work: Promise<T>): Promise<T> {
-    return withWorld(this.world, work);
+  /** Lets time pass until the work is done. Throws when a rule is broken: time ends then. */
+  async during<T>(work: Promise<T>): Promise<T> {
+    let isSettled = false;
+    const done = () => void (isSettled = true);
+    work.then(done, done);
+    await this.pass(Infinity, () => isSettled);
+    if (!isSettled) throw new Error(this.world.violation?.message);
+    return await work;
   }
 
   /** Lets time pass, until `done` says so at most. */

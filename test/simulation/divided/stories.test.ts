@@ -146,6 +146,40 @@ test('OS-703, OS-711: a lost cluster is seen, keeps its members and holds the ro
   );
 });
 
+test('a cluster that keeps every request waiting holds up no other set', async () => {
+  await startSet();
+  sites.at('a').cuts.set('b', 'holds');
+  await sites.pass(4000);
+  const { apiVersion, kind, spec } = sites.at('a').set as AnySet;
+  const { selector, template } = spec as AnySetSpec;
+  const other = {
+    apiVersion,
+    kind,
+    metadata: { namespace, name: 'other' },
+    spec: { selector, template },
+  };
+  await sites.during(clientOf('a').resource(ordinalSets).create(other));
+  await sites.pass(2000);
+  expect(sites.running).toContain('a/other-0');
+  await untilSaid('a', 'ClustersReady', 'ClusterLost');
+});
+
+test('OS-708: the leader hands over in its own cluster, and is updated last', async () => {
+  const leader = { selector: { matchLabels: { role: 'primary' } } };
+  await startSet({ leader, hooks: { handOver: { command: ['hand-over'] } } });
+  const leads = {
+    type: 'merge',
+    body: { metadata: { labels: leader.selector.matchLabels } },
+  } as const;
+  await sites.during(clientOf('b').resource(pods).patch({ namespace, name: 'db-2' }, leads));
+  await sites.edit('a', () => ({ template: templateOf('app:2') }));
+  await until(() => sites.hooks, ['b db-2 hand-over']);
+  const images = sites.all
+    .flatMap((site) => site.pods)
+    .map(({ spec }) => spec?.containers[0]?.image);
+  expect(images).toEqual(['app:2', 'app:2', 'app:1']);
+});
+
 test('OS-704, OS-707: a hook fences; the cluster comes back without members until it is told', async () => {
   await startSet({ hooks: { fence: { command: ['fence'], afterSeconds: 5 } } });
   cut();

@@ -62,7 +62,8 @@ export class SetMemory {
     this.#engine = engine;
     this.members = routedClient((ordinal) => {
       const { context, there } = this.#holderOf(ordinal);
-      return { client: this.clientOf(context), owner: { home: this.uid, there } };
+      const pods = this.#sight?.seen.get(context)?.pods ?? [];
+      return { client: this.clientOf(context), pods, owner: { home: this.uid, there } };
     });
     const runInPod: RunInPod = async (pod, hook, signal) =>
       await this.#runIn(this.#holderOf(ordinalOf(pod)).context)(pod, hook, signal);

@@ -18,6 +18,7 @@ export const CLUSTERS_READY = 'ClustersReady';
 
 /** Why nothing is done for a set that is valid by itself. */
 export function linkFaults({ self, set, seen, silent }: Sight): string[] {
+  if (self === '') return ['spec.clusters: there is no link to any of them: see ordinal link'];
   const division = set.status?.division;
   const faults = (set.spec?.clusters ?? []).flatMap(({ context, fenced }, at) => {
     const path = `spec.clusters[${at}].context`;
@@ -30,8 +31,7 @@ export function linkFaults({ self, set, seen, silent }: Sight): string[] {
     return [`${path}: there is no link to ${JSON.stringify(context)}: see ordinal link`];
   });
   if (faults.length > 0 || !set.spec?.clusters || entryOf(set, self)) return faults;
-  const name = self === '' ? 'this cluster' : `this cluster, ${self},`;
-  return [`spec.clusters: ${name} must be one of them; it needs no ordinals`];
+  return [`spec.clusters: this cluster, ${self}, must be one of them; it needs no ordinals`];
 }
 
 const works = (pod: Pod) => isRunningReady(pod) && !isTerminating(pod);
