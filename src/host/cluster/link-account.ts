@@ -39,6 +39,7 @@ const tokenName = (name: string) => `${linkObjectName(name)}.token`;
 export async function grantAccount(
   client: Client,
   name: string,
+  ownName: string,
 ): Promise<{ token: string; ca: string }> {
   const own = linkObjectName(name);
   const apply = (resource: ResourceDefinition, fields: object, more: object = {}) => {
@@ -56,7 +57,9 @@ export async function grantAccount(
   const subjects = [{ kind: 'ServiceAccount', namespace, name: own }, ...(engine?.subjects ?? [])];
   await apply(clusterRoleBindings, { roleRef: roleRef('ClusterRole'), subjects });
   if (engine) {
-    const reading = { ...may(secrets, 'get', 'list', 'watch'), names: [own] };
+    // It asks for each cluster of a set, and learns only so which of them is its own.
+    const names = [own, linkObjectName(ownName)];
+    const reading = { ...may(secrets, 'get', 'list', 'watch'), names };
     await apply(roles, { rules: policyRules([reading]) });
     await apply(roleBindings, { roleRef: roleRef('Role'), subjects: engine.subjects });
   }

@@ -129,7 +129,7 @@ function assertLinkable(own: Seen, other: Seen, hasTunnel: boolean): void {
 
 /** As `end` keeps it, without a tunnel. */
 async function linkOf(end: Seen, peer: Seen): Promise<Link> {
-  const account = await grantAccount(peer.client, end.name);
+  const account = await grantAccount(peer.client, end.name, peer.name);
   const { connection, server = connection.server } = peer;
   // Where the user checks nothing, or the address is another, the cluster's own authority counts.
   const isOwn = connection.insecureSkipTlsVerify || peer.hasTunnels || peer.server !== undefined;
