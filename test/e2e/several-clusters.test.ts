@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import { askFrom, linkOf, listOf, serviceOf, setOf } from './link-members.ts';
 import {
@@ -12,6 +12,9 @@ import {
   ordinalWords,
   TestServer,
 } from './server.ts';
+
+// Each test starts two servers, or waits for them several times.
+vi.setConfig({ testTimeout: 400_000 });
 
 const WAIT = { timeout: 90_000, interval: 200 };
 const SET = '-n shop oset/web';

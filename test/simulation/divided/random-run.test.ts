@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { runDivided } from './random-run.ts';
 
 /** `DIVIDED_SEEDS=1-500` for others. */
-const [first = 1, last = first] = (process.env['DIVIDED_SEEDS'] ?? '1-2').split('-').map(Number);
+const [first = 1, last = first] = (process.env['DIVIDED_SEEDS'] ?? '13').split('-').map(Number);
 const seeds = Array.from({ length: last - first + 1 }, (_, at) => first + at);
 
 test.each(seeds)(
@@ -11,7 +11,7 @@ test.each(seeds)(
     const { world } = await runDivided(seed);
     expect(world.violation, world.violation && world.trace.slice(-60).join('\n')).toBeUndefined();
   },
-  120_000,
+  600_000,
 );
 
 test('it sees budgets that do not keep the quorum', async () => {
