@@ -7,7 +7,7 @@ import { persistentVolumeClaims, podDisruptionBudgets } from '../api/resources.t
 import { holdNameOf } from './plan/budgets.ts';
 import type { SideView, View } from './plan/next-step.ts';
 import { annotationOf, claimNamesOf, COPY_OF, membersOf, MOVE, MOVER } from './plan/record.ts';
-import { STANDS_FOR, standsFor, type MoveRecord, type Side } from './plan/record.ts';
+import { MOVED_FROM, STANDS_FOR, standsFor, type MoveRecord, type Side } from './plan/record.ts';
 import { patchTo } from './plan/shape.ts';
 import { changeSet, type Site } from './site.ts';
 
@@ -23,7 +23,7 @@ export async function end(sites: Readonly<Record<Side, Site>>, view: View): Prom
   await dropHold(sites.away, away.set);
   await dropHold(sites.home, home.set);
   if (annotationOf(away.set, STANDS_FOR) !== undefined) {
-    const annotations = { [MOVER]: null, [STANDS_FOR]: null };
+    const annotations = { [MOVER]: null, [STANDS_FOR]: null, [MOVED_FROM]: sites.home.name };
     await changeSet(sites.away, away.set, { annotations, spec: patchTo(away.set, record.own) });
   }
   const annotations = { [MOVE]: null, [MOVER]: null, [STANDS_FOR]: standsFor(away.set) };

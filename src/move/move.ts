@@ -16,7 +16,15 @@ import { anotherMover, lock } from './lock.ts';
 import { drainHold } from './plan/new-objects.ts';
 import { nextStep, type Passage, type Step, type View } from './plan/next-step.ts';
 import type { Wishes } from './plan/obstacles.ts';
-import { annotationOf, askedOf, MOVE, MOVER, podNameOf, type Side } from './plan/record.ts';
+import {
+  annotationOf,
+  askedOf,
+  isAtRest,
+  MOVE,
+  MOVER,
+  podNameOf,
+  type Side,
+} from './plan/record.ts';
 import { patchTo } from './plan/shape.ts';
 import { changeSet, placeOf, readSide, setsAt } from './site.ts';
 import { situationOf, type Journey, type Situation, type UnderWay } from './situation.ts';
@@ -110,13 +118,13 @@ class Mover {
     this.carrier.drop();
     [this.#signal, this.#timeoutMs] = [new AbortController().signal, GIVING_UP_MS];
     this.#waiting = undefined;
-    for (let isAtRest = this.#taken.size === 0; !isAtRest;) {
+    for (let isDone = this.#taken.size === 0; !isDone;) {
       const rested = await this.#persist(async () => {
         const situation = await situationOf(this.#journey);
         if (situation.type !== 'under-way' || !this.#isOurs(situation.sets.home)) return true;
         return await this.#advance(situation, false);
       });
-      isAtRest = rested === true;
+      isDone = rested === true;
     }
   }
 
@@ -237,8 +245,9 @@ class Mover {
       if (type === 'give' && !isConflict(error)) this.carrier.drop();
       throw error;
     }
-    const names = podNames(view, passage ?? view.record.stopped);
-    const { tell } = this.#options;
+    const { ordinals = [] } = passage ?? view.record.stopped ?? {};
+    const names = podNames(view, { ordinals: ordinals.filter((one) => !isAtRest(record, one)) });
+    const tell: MoveOptions['tell'] = (event) => names.length > 0 && this.#options.tell(event);
     if (type === 'stop') tell({ type: 'stops', pods: names });
     else if (type === 'restart') tell({ type: 'stays', pods: names });
     else if (type === 'give') {
@@ -309,7 +318,7 @@ class Mover {
   }
 }
 
-const podNames = ({ home }: View, { ordinals }: Pick<Passage, 'ordinals'> = { ordinals: [] }) =>
+const podNames = ({ home }: View, { ordinals }: Pick<Passage, 'ordinals'>) =>
   ordinals.map((ordinal) => podNameOf(home.set, ordinal));
 
 /** Of the network or a busy server; not a refusal, nor a mistake of ours. */

@@ -2,7 +2,7 @@
 import { uidOf } from '../api/meta/object.ts';
 import type { AnySet } from '../api/ordinal/any-set.ts';
 import { OrdinalError } from '../base/errors.ts';
-import { isStandIn, membersAt, MOVE, recordOf } from './plan/record.ts';
+import { annotationOf, isStandIn, membersAt, MOVE, MOVED_FROM, recordOf } from './plan/record.ts';
 import type { MoveRecord, Side } from './plan/record.ts';
 import { readSet, type Site } from './site.ts';
 import type { Route } from './survey.ts';
@@ -24,7 +24,7 @@ export type Situation =
   | { readonly type: 'arrived'; readonly set: AnySet; readonly left: AnySet | undefined };
 
 export interface Journey extends Route {
-  /** It was asked for as the way back: that begins no move of a set that never went this way. */
+  /** It was asked for as the way back: that begins no move of a set that has never moved. */
   readonly isBack: boolean;
 }
 
@@ -62,10 +62,12 @@ export async function situationOf({ from, to, name, isBack }: Journey): Promise<
   if (target && (isStandIn(source, target) || (isBack && !source))) {
     return { type: 'arrived', set: target, left: source };
   }
-  if (source && (!isBack || isStandIn(target, source))) return { type: 'not-begun', set: source };
+  // The set that it has left may be deleted, also by a move that makes it anew.
+  const hasCome = annotationOf(source, MOVED_FROM) !== undefined;
+  if (source && (!isBack || hasCome)) return { type: 'not-begun', set: source };
   if (isBack && source) {
     throw refusal(
-      `${name.name} of ${from.name} has not come from ${to.name}, or its set there is deleted`,
+      `${name.name} of ${from.name} has not come there by a move`,
       `move it with --context ${from.name} --to ${to.name}`,
     );
   }

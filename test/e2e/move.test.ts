@@ -105,9 +105,11 @@ describeWithPods('ordinal move', () => {
     const policy = '{.spec.persistentVolumeClaimRetentionPolicy.whenScaled}';
     expect(await next.field('sts web', policy, '-n', 'shop')).toBe('Delete');
 
+    await shop(next, 'patch', 'sts/web', '-p', '{"spec":{"revisionHistoryLimit":3}}');
     const back = await move('--back', '--at-once');
     expect(back, back.stderr).toMatchObject({ code: 0 });
     expect(await names(next, 'pods')).toEqual([]);
+    expect(await old.field('sts web', '{.spec.revisionHistoryLimit}', '-n', 'shop')).toBe('3');
     for (const pod of ['web-0', 'web-1']) {
       const thrice = 'until [ $(grep -c first /log/lasts) = 3 ]; do sleep 0.1; done';
       const told = await inPod(old, pod, `${thrice}; cat /data/life /log/lasts`);

@@ -44,9 +44,10 @@ export function arrivalText({ from, to, name }: Journey, left: SideView | undefi
     `${name.kind.toLowerCase()}/${name.name}`,
     ...claims.map((claim) => `pvc/${nameOf(claim)}`),
   ];
+  const data = claims.length > 0 ? ', and its claims with older data' : '';
   return (
-    `${arrived}${from.name} still has the set, without members, and its claims with older data. ` +
-    'Do not apply or scale it there. To remove them, there:\n' +
+    `${arrived}${from.name} still has the set without members${data}. ` +
+    'Do not apply or scale it there. To remove it, there:\n' +
     `  kubectl -n ${name.namespace} delete ${objects.join(' ')}\n`
   );
 }

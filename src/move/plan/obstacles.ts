@@ -2,7 +2,7 @@
 import type { PersistentVolumeClaim, Pod, Role } from '../../api/generated/types.ts';
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../api/meta/object.ts';
 import type { KubernetesObject } from '../../api/meta/object.ts';
-import type { AnySet } from '../../api/ordinal/any-set.ts';
+import { isDivided, type AnySet } from '../../api/ordinal/any-set.ts';
 import { countsFor } from './budgets.ts';
 import { isForOnePod, type SideView } from './next-step.ts';
 import { annotationOf, askedOf, claimNamesOf, COPY_OF, heldFieldsOf } from './record.ts';
@@ -84,10 +84,7 @@ function ofSource(survey: Survey): Found[] {
       `${name} belongs to ${owner.kind} ${owner.name}, whose operator would undo each step`,
       'take that along with ordinal backup and ordinal restore',
     ],
-    'clusters' in (set.spec ?? {}) && [
-      `${name} is divided over clusters`,
-      'change spec.clusters instead',
-    ],
+    isDivided(set) && [`${name} is divided over clusters`, 'change spec.clusters instead'],
     autoscaler !== undefined && [
       `the autoscaler ${autoscaler} would start members again that have moved`,
       'delete it, and make it at the target after the move',

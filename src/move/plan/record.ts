@@ -11,6 +11,8 @@ export const MOVE = 'ordinal.dev/move';
 export const MOVER = 'ordinal.dev/mover';
 /** On a set without members: the uid of the one that has them, and a hash of that one's spec. */
 export const STANDS_FOR = 'ordinal.dev/stands-for';
+/** On a set that a move has brought: from which context. */
+export const MOVED_FROM = 'ordinal.dev/moved-from';
 /** On a claim that a move may write over: the uid of the set that has the data. */
 export const COPY_OF = 'ordinal.dev/copy-of';
 

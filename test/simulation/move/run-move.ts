@@ -13,7 +13,7 @@ import type { TransportRequest } from '../../../src/client/transport.ts';
 import type { Hands } from '../../../src/move/hands.ts';
 import { move } from '../../../src/move/move.ts';
 import { works } from '../../../src/move/plan/budgets.ts';
-import { MOVE, recordOf } from '../../../src/move/plan/record.ts';
+import { MOVE, MOVED_FROM, recordOf } from '../../../src/move/plan/record.ts';
 import { setsAt, type Site } from '../../../src/move/site.ts';
 import { Reality } from '../reality.ts';
 import { SimulatedProcess } from '../simulated-process.ts';
@@ -304,7 +304,7 @@ class Run {
     const goal = this.#clusters[isBack ? 0 : 1];
     const set = await setsAt(this.#siteOf(goal), before).get(PLACE);
     if (!semanticEqual(set.spec, before.spec)) fail(`the spec is ${JSON.stringify(set.spec)}`);
-    const marks = Object.keys(set.metadata.annotations ?? {});
+    const marks = Object.keys(set.metadata.annotations ?? {}).filter((key) => key !== MOVED_FROM);
     if (marks.length > 0) fail(`the set has ${marks.join()}`);
     const where = this.#ledger.members().map(({ cluster, pod }) => cluster.name + nameOf(pod));
     const wanted = this.#drawn.running.map((ordinal) => `${goal.name}${PLACE.name}-${ordinal}`);
