@@ -1,5 +1,6 @@
 // Runs a command in a container, over the WebSocket channel protocol (API-730 … API-736).
 import type { WebSocket } from 'ws';
+import { systemClock } from '../base/clock.ts';
 import type { HttpConnection } from './connection/http-transport.ts';
 import { openSocket } from './connection/open-socket.ts';
 
@@ -57,6 +58,7 @@ export async function execInPod(
     const stdout = inTurn(take, { socket, fail });
     command.signal?.addEventListener('abort', abort, { once: true });
     socket.on('open', () => {
+      keepAlive(socket);
       if (command.stdin !== undefined) sendInput(socket, command.stdin).catch(fail);
     });
     socket.on('message', (data) => {
@@ -81,6 +83,19 @@ export async function execInPod(
       stdout.end().then(done, reject);
     });
   });
+}
+
+/** Load balancers end a connection that is silent for a minute; a command may be so for hours. */
+const PING_MS = 20_000;
+
+function keepAlive(socket: WebSocket): void {
+  const next = () =>
+    systemClock.schedule(PING_MS, () => {
+      socket.ping();
+      timer = next();
+    });
+  let timer = next();
+  socket.once('close', () => timer.cancel());
 }
 
 /** Pieces of up to 64 KiB that may wait for whoever takes them. */

@@ -24,6 +24,8 @@ export interface PodHandsOptions extends Work {
   readonly agent: Buffer;
   /** With Node.js and GNU tar. */
   readonly image: string | undefined;
+  /** Told of the compressed bytes that pass. */
+  readonly onPassed: (bytes: number) => void;
 }
 
 /** On the pods that copy and their jobs: for which set, and whether they `send` or `receive`. */
@@ -93,7 +95,7 @@ async function openCopy(order: CopyOrder, options: PodHandsOptions): Promise<Cop
   const starts = [start(order.from, 'send'), start(order.to, 'receive')] as const;
   try {
     const [sender, receiver] = await Promise.all(starts);
-    return { pass: connect({ sender, receiver }, options.agent), close };
+    return { pass: connect({ sender, receiver }, options), close };
   } catch (error) {
     closing.abort();
     await Promise.allSettled(starts);
@@ -115,10 +117,15 @@ exec node -e '${load}' ${role} /volumes`;
 }
 
 /** Starts both agents; returns what makes a pass. */
-function connect(ends: { sender: VolumePod; receiver: VolumePod }, agent: Buffer): Copy['pass'] {
+function connect(
+  ends: { sender: VolumePod; receiver: VolumePod },
+  { agent, onPassed }: PodHandsOptions,
+): Copy['pass'] {
   const [toSender, toReceiver, answers] = [new PassThrough(), new PassThrough(), new PassThrough()];
-  const into = (stream: PassThrough) => (piece: Buffer) =>
-    new Promise<void>((resolve) => stream.write(piece, () => resolve()));
+  const into = (stream: PassThrough) => (piece: Buffer) => {
+    if (stream === toReceiver) onPassed(piece.length);
+    return new Promise<void>((resolve) => stream.write(piece, () => resolve()));
+  };
   toSender.write(agent);
   toReceiver.write(agent);
   const run = async (pod: VolumePod, role: Role, [stdin, output]: [PassThrough, PassThrough]) => {

@@ -17,6 +17,7 @@ import { preview } from '../../move/preview.ts';
 import { readSide, type Site } from '../../move/site.ts';
 import type { Journey } from '../../move/situation.ts';
 import { fillOf, summaries } from '../df.ts';
+import { formatBytes } from '../text-table.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { arrivalText, ASSUMED_BYTES_PER_SECOND, eventText, planText } from './move-text.ts';
 
@@ -31,6 +32,8 @@ export interface MoveCommandOptions extends ClusterOptions {
   readonly image?: string;
   readonly timeout: number;
 }
+
+const PROGRESS_MS = 30_000;
 
 const print = (text: string) => void process.stdout.write(text);
 
@@ -58,8 +61,12 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   const wishes = { isAtOnce: options.oneByOne ? false : options.atOnce, storageClass };
   if (options.plan) return await printPlan(journey, wishes);
 
-  // Timers of the system clock keep no process alive.
-  setInterval(() => {}, 2 ** 30);
+  let passed = 0;
+  // It also keeps the process alive, which timers of the system clock do not.
+  setInterval(() => {
+    if (passed > 0) print(`  ${formatBytes(passed)} so far, compressed\n`);
+  }, PROGRESS_MS);
+  const onPassed = (bytes: number) => void (passed += bytes);
   const said = new Set<string>();
   const warnOnce = (text: string) => said.size < said.add(text).size && warn(text);
   const work = { signal: untilInterrupted(), warn: warnOnce };
@@ -68,11 +75,14 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   const arrival = await move(journey, {
     ...work,
     ...wishes,
-    hands: podHands({ ...work, clusterOf, set: name, agent, image }),
+    hands: podHands({ ...work, clusterOf, set: name, agent, image, onPassed }),
     clock: systemClock,
     mover: `${hostname()}-${process.pid}-${nameSuffix(systemRandom)}`,
     timeoutMs: options.timeout,
-    tell: (event) => print(eventText(event)),
+    tell(event) {
+      passed = 0;
+      print(eventText(event));
+    },
   });
   const left = arrival.left && (await readSide(journey.from, arrival.left));
   print(arrivalText(journey, left));
