@@ -147,7 +147,8 @@ function connect(
     for (;;) {
       const next = await frames.next();
       const message = next.done ? undefined : next.value.message;
-      if (message?.op !== 'have') return message?.op === 'end' ? message.result : undefined;
+      if (message?.op === 'end') return message.result;
+      if (!message || message.op === 'ready') return undefined;
       await into(toSender)(encodeFrame(message));
     }
   };

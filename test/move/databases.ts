@@ -92,7 +92,8 @@ export function postgresql(locks: string): Database {
 const JAR = '/usr/share/java/zookeeper.jar';
 const ZOOKEEPER = `echo $((\${HOSTNAME##*-} + 1)) >/data/myid
 exec java -Xmx64m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dsun.net.inetaddr.ttl=1 \\
-  -Dsun.net.inetaddr.negative.ttl=0 -Dzookeeper.electionPortBindRetry=0 -cp ${JAR} \\
+  -Dsun.net.inetaddr.negative.ttl=0 -Dzookeeper.electionPortBindRetry=0 \\
+  -cp ${JAR}:/usr/share/java/slf4j-simple.jar \\
   org.apache.zookeeper.server.quorum.QuorumPeerMain /files/zoo.cfg`;
 const ZOO_CFG = `dataDir=/data
 clientPort=2181

@@ -43,7 +43,7 @@ async function setUp(namespace: string, given: { set: string; manifest: string; 
   const isReady = async () => (await old.run(['wait', given.set, ready, ...here])).code === 0;
   await until('all members are ready', isReady, { seconds: 300 });
   await old.apply(given.writer, ...here);
-  const words = ['move', given.set, ...here, '--to', 'next', ...other(), '--timeout', '3m'];
+  const words = ['move', given.set, ...here, '--to', 'next', ...other(), '--timeout', '90s'];
   const acknowledged = async () =>
     (await old.run(['logs', 'writer', ...here])).stdout
       .split('\n')
@@ -66,6 +66,15 @@ async function setUp(namespace: string, given: { set: string; manifest: string; 
     remove: () =>
       Promise.all([old, next].map((one) => one.run(['delete', 'namespace', namespace]))),
   };
+}
+
+/** What the members on both sides have said last. */
+async function logsOf(namespace: string): Promise<string> {
+  const asked = [
+    ['get', 'pods', '-o', 'wide'],
+    ['logs', '-l', 'app=db', '--prefix', '--tail', '60'],
+  ].flatMap((words) => [old, next].map((one) => one.run([...words, '-n', namespace])));
+  return (await Promise.all(asked)).map(({ stdout }) => stdout).join('');
 }
 
 test.for([
@@ -92,7 +101,9 @@ test.for([
     await sleep(random.integer(random.integer(2) === 0 ? 100 : 1000));
     await command.stop();
     const isKilled = command.child.signalCode === 'SIGKILL';
-    if (!isKilled) expect(command.child.exitCode, command.output()).toBe(0);
+    if (!isKilled && command.child.exitCode !== 0) {
+      throw new Error(command.output() + (await logsOf(name)));
+    }
     kills += Number(isKilled);
     passages += lines().filter((line) => line.includes('starts at')).length;
     say(

@@ -34,6 +34,7 @@ export interface MoveCommandOptions extends ClusterOptions {
 }
 
 const PROGRESS_MS = 30_000;
+const PROGRESS_BYTES_MIN = 10_000_000;
 
 const print = (text: string) => void process.stdout.write(text);
 
@@ -64,7 +65,7 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   let passed = 0;
   // It also keeps the process alive, which timers of the system clock do not.
   setInterval(() => {
-    if (passed > 0) print(`  ${formatBytes(passed)} so far, compressed\n`);
+    if (passed >= PROGRESS_BYTES_MIN) print(`  ${formatBytes(passed)} so far, compressed\n`);
   }, PROGRESS_MS);
   const onPassed = (bytes: number) => void (passed += bytes);
   const said = new Set<string>();

@@ -1,11 +1,11 @@
 // Files are compared block by block, by hashes: only blocks that differ are sent.
-import { createHash } from 'node:crypto';
+import { createCipheriv, randomBytes } from 'node:crypto';
 import { constants, lstatSync, openSync, readSync } from 'node:fs';
 import { READ_PLAINLY } from './volumes.ts';
 
 /** A changed page of a database costs so much; the hashes of a terabyte take 200 MB. */
 export const BLOCK_BYTES = 256 * 1024;
-const HASH_BYTES = 18;
+const NONCE = Buffer.alloc(12);
 
 declare const WebAssembly: {
   Memory: new (pages: { initial: number }) => { buffer: ArrayBuffer };
@@ -15,9 +15,18 @@ const ZEROS = Buffer.alloc(BLOCK_BYTES);
 
 export const isEmpty = (bytes: Buffer) => bytes.equals(ZEROS.subarray(0, bytes.length));
 
-export function hashOf(block: Buffer): string {
+export const newHashKey = () => randomBytes(16);
+
+/**
+ * GMAC, three times as fast as SHA-256, and a member is down while its changed files are read. Two
+ * blocks have the same one in 2^114 cases, unless their writer knows key or hashes: those stay in
+ * one copy.
+ */
+export function hashOf(block: Buffer, key: Buffer): string {
   if (isEmpty(block)) return String(block.length);
-  return createHash('sha256').update(block).digest().toString('base64', 0, HASH_BYTES);
+  const cipher = createCipheriv('aes-128-gcm', key, NONCE).setAAD(block);
+  cipher.final();
+  return cipher.getAuthTag().toString('base64');
 }
 
 /** A device is read past the cache, which need not know what its program has written directly. */

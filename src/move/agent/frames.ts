@@ -30,6 +30,7 @@ export interface PassResult {
 /** Paths begin with the number of their volume, and have a character for each byte. */
 export type Message =
   // From the receiver.
+  | { op: 'key'; key: string }
   | { op: 'have'; path: string; entry: Entry; hashes: string[] }
   | { op: 'ready' }
   // From the command.

@@ -18,7 +18,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { brotliDecompressSync } from 'node:zlib';
-import { BLOCK_BYTES, blockReader, hashOf, isEmpty, openToRead } from './blocks.ts';
+import { BLOCK_BYTES, blockReader, hashOf, isEmpty, newHashKey, openToRead } from './blocks.ts';
 import type { Frame, Message, Send } from './frames.ts';
 import { startUnpacking, withAttributes, type Tar } from './tar.ts';
 import { bytesOf, flush, parentOf, placeOf, scan, unlessGone } from './volumes.ts';
@@ -44,14 +44,15 @@ async function tellWhatIsThere(base: string, send: Send): Promise<void> {
   // A copy that was broken off has left them in the cache, and they will not be sent again.
   flush(base, pathsOf('file', 'raw', 'directory'));
   const marked = await withAttributes(base, pathsOf('file'));
-  const readBlocks = blockReader();
+  const [readBlocks, key] = [blockReader(), newHashKey()];
+  await send({ op: 'key', key: key.toString('base64') });
   for (const [path, { inode: _inode, stamp: _stamp, isSparse: _isSparse, ...plain }] of found) {
     const entry = marked.has(path) ? { ...plain, type: 'packed' as const } : plain;
     const hashes: string[] = [];
     if (entry.type === 'file' || entry.type === 'raw') {
       const descriptor = openToRead(placeOf(base, path));
       const size = entry.type === 'raw' ? undefined : entry.size;
-      for (const block of readBlocks(descriptor, size)) hashes.push(hashOf(block));
+      for (const block of readBlocks(descriptor, size)) hashes.push(hashOf(block, key));
       closeSync(descriptor);
     }
     await send({ op: 'have', path, entry, hashes });

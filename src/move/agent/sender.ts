@@ -38,7 +38,8 @@ const FAST = { params: { [constants.BROTLI_PARAM_QUALITY]: 0 } };
 export async function runSender(frames: AsyncIterable<Frame>, options: SenderOptions) {
   const sender = new Sender(options);
   for await (const { message } of frames) {
-    if (message.op === 'have') {
+    if (message.op === 'key') sender.key = Buffer.from(message.key, 'base64');
+    else if (message.op === 'have') {
       sender.sent.set(message.path, { ...message.entry, hashes: message.hashes });
     } else if (message.op === 'pass') await sender.pass(message.isLast);
   }
@@ -46,6 +47,8 @@ export async function runSender(frames: AsyncIterable<Frame>, options: SenderOpt
 
 class Sender {
   readonly sent = new Map<string, Sent>();
+  /** Of hashes. */
+  key = Buffer.alloc(0);
   readonly #options: SenderOptions;
   readonly #readBlocks = blockReader();
   /** By path: its stamp, and when that was first seen. */
@@ -224,7 +227,7 @@ class Sender {
     };
     if (size !== undefined && sent?.size !== size) await open();
     for (const block of this.#readBlocks(descriptor, size)) {
-      const index = hashes.push(hashOf(block)) - 1;
+      const index = hashes.push(hashOf(block, this.key)) - 1;
       const mayHaveHoles = entry.isSparse && size !== undefined && index >= old.length;
       if (hashes[index] === old[index] || (mayHaveHoles && isEmpty(block))) continue;
       await open();
