@@ -59,7 +59,10 @@ export function holdProcess(identity: ProcessIdentity): HeldProcess | undefined 
     return undefined;
   }
   // The file stays that of the process that had the pid when it was opened.
-  if (!isAlive(identity)) return void closeSync(fd);
+  if (!isAlive(identity)) {
+    closeSync(fd);
+    return undefined;
+  }
   return {
     isAlive() {
       try {

@@ -20,6 +20,6 @@ test('pods of a namespace share one reading of the authority, unless it was miss
     return asked.splice(0).length;
   };
   expect([await twice('a'), await twice('new'), await twice('a', 'other')]).toEqual([1, 2, 2]);
-  await clock.advance(30_000);
+  clock.advance(30_000);
   expect(await twice('a')).toBe(1);
 });

@@ -6,7 +6,7 @@ import { findCondition } from '../../../api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../../../api/meta/object.ts';
 import type { AnySet } from '../../../api/ordinal/any-set.ts';
 import { liesAhead, parseTime } from '../../../base/time.ts';
-import { shareOf } from '../../../workload/plan/share.ts';
+import { quorumSize } from '../../../workload/plan/share.ts';
 import { heirWait } from './departures.ts';
 import { endPod, HOOK_DONE, isLeaving } from './hooks.ts';
 import { ordinalOf } from './identity.ts';
@@ -19,14 +19,6 @@ import { podObject, targetOf } from './waits.ts';
 /** It has said goodbye to its cluster: only its pod is left. */
 const hasLeft = ({ metadata }: Pod) => metadata.annotations?.[HOOK_DONE] === 'leave';
 
-/** How many of `members` must be ready. */
-function needed({ spec }: AnySet, members: number): number {
-  const asked = spec?.minAvailable;
-  if (asked !== 'Majority') return shareOf(asked, members, 'up');
-  // Two have no majority without each other: then one at a time, while the other is ready.
-  return Math.max(0, Math.min(Math.floor(members / 2) + 1, members - 1));
-}
-
 /**
  * OS-323: why no member can ever be taken down, if all that the set may run are needed: those at
  * rest count, and can't be ready.
@@ -35,7 +27,7 @@ export function neededByAll(set: AnySet): string | undefined {
   const { minAvailable, replicas = 1 } = set.spec ?? {};
   if (minAvailable === undefined) return undefined;
   const { count } = placesOf(set);
-  const least = needed(set, replicas);
+  const least = quorumSize(minAvailable, replicas);
   if (least < count || least === 0) return undefined;
   const resting = replicas - count;
   const rest = resting > 0 ? `, and ${resting} of ${replicas} at rest` : '';
@@ -68,7 +60,8 @@ function quorumOf({ set, pods }: Snapshot, outgoing: readonly Pod[]): Quorum {
   // Who leaves is ready for now, but nobody may count on it.
   const leaving = well.length - staying.length;
   const replicas = set.spec?.replicas ?? 1;
-  const of = (going: number) => needed(set, replicas + Math.max(going, 0)) + leaving;
+  const of = (going: number) =>
+    quorumSize(set.spec?.minAvailable, replicas + Math.max(going, 0)) + leaving;
   // Who goes counts until it has gone, but where that leaves too few for anybody to go (OS-312).
   const counted = outgoing.findIndex((_, gone) => of(outgoing.length - gone) <= well.length);
   const going = counted < 0 ? 0 : outgoing.length - counted;
