@@ -146,6 +146,6 @@ function setStat(place: Buffer, { stat, isSymlink }: Extract<Message, { op: 'sta
   if (uid !== stat.uid || gid !== stat.gid) lchownSync(place, stat.uid, stat.gid);
   if (!isSymlink) chmodSync(place, stat.mode);
   // As text it may be before 1970; the half is against being cut off.
-  const seconds = String((stat.mtimeUs + Math.sign(stat.mtimeUs) / 2) / 1e6);
+  const seconds = String((stat.mtimeUs + Math.sign(stat.mtimeUs % 1e6) / 2) / 1e6);
   lutimesSync(place, seconds, seconds);
 }
