@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { statefulSets } from '../dist/index.js';
 import { median, row } from './measures.mjs';
-import { podOf, withServer } from './pod-server.mjs';
+import { podOf, setOf, withServer } from './pod-server.mjs';
 
 const ROUNDS = 3;
 const MEBIBYTES = 512;
@@ -75,22 +75,7 @@ async function createSet(client, source) {
   ];
   main.readinessProbe = { exec: { command: ['test', '-e', '/tmp/full'] }, periodSeconds: 1 };
   spec.volumes = [{ name: 'source', hostPath: { path: source } }];
-  const labels = { app: name };
-  const claim = {
-    metadata: { name: 'data' },
-    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
-  };
-  await client.resource(statefulSets).create({
-    apiVersion: 'apps/v1',
-    kind: 'StatefulSet',
-    metadata: { name, namespace },
-    spec: {
-      serviceName: name,
-      selector: { matchLabels: labels },
-      template: { metadata: { labels }, spec },
-      volumeClaimTemplates: [claim],
-    },
-  });
+  await client.resource(statefulSets).create(setOf(name, spec, '1Gi'));
   for (;;) {
     const { status } = await client.resource(statefulSets).get({ namespace, name });
     if (status?.readyReplicas === 1) return;

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { pods, statefulSets } from '../dist/index.js';
 import { median, row } from './measures.mjs';
-import { podOf, withServer } from './pod-server.mjs';
+import { podOf, setOf, withServer } from './pod-server.mjs';
 
 const ROUNDS = 3;
 const namespace = 'default';
@@ -85,20 +85,5 @@ async function createSet(client, name, files) {
   main.command = ['sh', '-c', member(name, files)];
   main.volumeMounts = ['data', 'notes'].map((one) => ({ name: one, mountPath: `/${one}` }));
   spec.volumes = [{ name: 'notes', hostPath: { path: notes } }];
-  const labels = { app: name };
-  const claim = {
-    metadata: { name: 'data' },
-    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '2Gi' } } },
-  };
-  await client.resource(statefulSets).create({
-    apiVersion: 'apps/v1',
-    kind: 'StatefulSet',
-    metadata: { name, namespace },
-    spec: {
-      serviceName: name,
-      selector: { matchLabels: labels },
-      template: { metadata: { labels }, spec },
-      volumeClaimTemplates: [claim],
-    },
-  });
+  await client.resource(statefulSets).create(setOf(name, spec, '2Gi'));
 }
