@@ -168,6 +168,26 @@ describe('the scheduler', () => {
     }
   });
 
+  it('SS-864: a claim that is made anew for a member that has its node gets that node', async () => {
+    const namespace = await cluster.namespace('late');
+    const spec = { nodeName: 'room-2' };
+    const member = podOf(namespace, 'web-0', { claim: 'data-web-0', spec });
+    const labels = { 'statefulset.kubernetes.io/pod-name': 'web-0' };
+    await cluster.create(pods, podOf(namespace, 'plain', { claim: 'plain', spec }));
+    await cluster.create(pods, { ...member, metadata: { ...member.metadata, labels } });
+    for (const name of ['plain', 'data-web-0']) {
+      const claim = claimOf(namespace, name, { storageClassName: 'local' });
+      await cluster.create(persistentVolumeClaims, claim);
+    }
+    const state = async (name: string) => {
+      const claim = await cluster.get(persistentVolumeClaims, { namespace, name });
+      const node = claim?.metadata.annotations?.['volume.kubernetes.io/selected-node'];
+      return [claim?.status?.phase, node];
+    };
+    await cluster.eventually(() => state('data-web-0'), ['Bound', 'room-2']);
+    expect(await state('plain')).toEqual(['Pending', undefined]);
+  });
+
   it('places hundreds of pods, none twice, as many a node as it can hold', async () => {
     const namespace = await cluster.namespace('many');
     const spec = { nodeSelector: { crowd: 'yes' } };

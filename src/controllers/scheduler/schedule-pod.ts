@@ -10,7 +10,8 @@ import type { Client } from '../../client/client.ts';
 import type { EventRecorder, ReconcileResult } from '../../client/controller-context.ts';
 import { bindPod, promiseVolumes } from './bind-pod.ts';
 import type { ClusterState } from './plan/cluster-state.ts';
-import { isWaiting } from './plan/cluster-state.ts';
+import { isWaiting, mayGetLateClaims } from './plan/cluster-state.ts';
+import { promiseLateClaims } from './late-claims.ts';
 import type { PendingPods } from './pending-pods.ts';
 import { chooseNode, type ClusterView } from './plan/choose-node.ts';
 import { planPreemption } from './plan/plan-preemption.ts';
@@ -44,6 +45,7 @@ export async function schedulePod(
   if (state.isConfirmed(key)) return;
   const pod = context.pod(key);
   state.forget(key);
+  if (pod && mayGetLateClaims(pod)) return await promiseLateClaims(pod, context);
   if (!pod || !isWaiting(pod)) return pending.delete(key);
   const facts = podFacts(pod);
   const decision = chooseNode(facts, context.view());

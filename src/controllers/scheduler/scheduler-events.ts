@@ -3,7 +3,7 @@ import type { Node, Pod } from '../../api/generated/types.ts';
 import { semanticEqual } from '../../api/meta/json-equal.ts';
 import { keyOf, nameOf } from '../../api/meta/object.ts';
 import type { EventHandler } from '../../client/informer.ts';
-import { hasEnded, isWaiting, type ClusterState } from './plan/cluster-state.ts';
+import { hasEnded, isWaiting, mayGetLateClaims, type ClusterState } from './plan/cluster-state.ts';
 import type { PendingPods } from './pending-pods.ts';
 import type { VolumeInformers, VolumeReservations } from './volume-reservations.ts';
 
@@ -20,7 +20,7 @@ export function podEvents(context: PodEventContext): EventHandler<Pod> {
   return {
     add(pod: Pod) {
       state.setPod(pod);
-      if (isWaiting(pod)) enqueue(keyOf(pod));
+      if (isWaiting(pod) || mayGetLateClaims(pod)) enqueue(keyOf(pod));
     },
     update(previous: Pod, pod: Pod) {
       state.setPod(pod);
@@ -33,6 +33,7 @@ export function podEvents(context: PodEventContext): EventHandler<Pod> {
         return;
       }
       pending.delete(keyOf(pod));
+      if (!wasPlaced && mayGetLateClaims(pod)) enqueue(keyOf(pod));
       const frees = wasPlaced && !hasEnded(previous) && hasEnded(pod);
       if (frees || !wasPlaced) wake();
     },

@@ -1,6 +1,6 @@
 // The scheduler: gives every pod without a node the best of those that fit it. Deciding is
 // synchronous, so pods are decided on one after the other; writing goes on in parallel.
-import type { PodDisruptionBudget } from '../../api/generated/types.ts';
+import type { Pod, PodDisruptionBudget } from '../../api/generated/types.ts';
 import { matches, selectorFromObject } from '../../api/meta/labels.ts';
 import { keyOf, splitKey } from '../../api/meta/object.ts';
 import { namespaces, nodes, podDisruptionBudgets, pods } from '../../api/resources.ts';
@@ -8,7 +8,7 @@ import type { Runnable } from '../../base/runnable.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { createController } from '../../client/controller.ts';
 import { createEventRecorder } from '../../client/event-recorder.ts';
-import { ClusterState, isWaiting, SCHEDULER_NAME } from './plan/cluster-state.ts';
+import { ClusterState, isWaiting, mayGetLateClaims, SCHEDULER_NAME } from './plan/cluster-state.ts';
 import { PendingPods } from './pending-pods.ts';
 import { claimKeys } from '../../api/core/volume/claims-of-pod.ts';
 import { schedulePod, type SchedulingContext } from './schedule-pod.ts';
@@ -21,7 +21,7 @@ import {
 
 /** Bindings under way at once. */
 const WORKERS = 32;
-const UNPLACED_BY_CLAIM = 'claim of unplaced pod';
+const WAITING_BY_CLAIM = 'claim of pod that waits';
 
 /** A status that is older than what the budget asks for allows nothing. */
 function allowedBy({ metadata, status }: PodDisruptionBudget): number {
@@ -29,11 +29,14 @@ function allowedBy({ metadata, status }: PodDisruptionBudget): number {
   return isSeen ? (status?.disruptionsAllowed ?? 0) : 0;
 }
 
+const claimsWaitedFor = (pod: Pod) =>
+  isWaiting(pod) || mayGetLateClaims(pod) ? claimKeys(pod) : [];
+
 /** Serves pods whose schedulerName is `default-scheduler`. */
 export function createScheduler(context: ControllerContext): Runnable {
   const { client, clock, logger, metrics, informers } = context;
   const podInformer = informers.informer(pods);
-  podInformer.addIndex(UNPLACED_BY_CLAIM, (pod) => (isWaiting(pod) ? claimKeys(pod) : []));
+  podInformer.addIndex(WAITING_BY_CLAIM, claimsWaitedFor);
   const nodeInformer = informers.informer(nodes);
   const namespaceInformer = informers.informer(namespaces);
   const budgetInformer = informers.informer(podDisruptionBudgets);
@@ -81,7 +84,7 @@ export function createScheduler(context: ControllerContext): Runnable {
   const enqueue = (key: string) => controller.enqueue(key);
   const wake = () => pending.wake((key, delayMs) => controller.enqueueAfter(key, delayMs));
   const wakeUsers = (claimKey: string) => {
-    for (const pod of podInformer.lister.byIndex(UNPLACED_BY_CLAIM, claimKey)) enqueue(keyOf(pod));
+    for (const pod of podInformer.lister.byIndex(WAITING_BY_CLAIM, claimKey)) enqueue(keyOf(pod));
   };
   const unsubscribe = [
     podInformer.addEventHandler(podEvents({ enqueue, state, pending, wake })),

@@ -1,5 +1,6 @@
 // The scheduler's picture of nodes and placed pods, kept up by informer events. Pods that it has
 // placed itself count at once, before the informer shows them.
+import { claimNames } from '../../../api/core/volume/claims-of-pod.ts';
 import type { Node, Pod } from '../../../api/generated/types.ts';
 import { isTerminating, keyOf, nameOf, namespaceOf, uidOf } from '../../../api/meta/object.ts';
 import { nodeBase, type NodeFacts } from './node-facts.ts';
@@ -166,5 +167,21 @@ export function isWaiting(pod: Pod): boolean {
     schedulingGates.length === 0 &&
     !isTerminating(pod) &&
     !hasEnded(pod)
+  );
+}
+
+/** Sets give it to their pods. */
+const MEMBER_LABEL = 'statefulset.kubernetes.io/pod-name';
+
+/** True for a member of a set that has its node and has not started. */
+export function mayGetLateClaims(pod: Pod): boolean {
+  const { nodeName = '', schedulerName = SCHEDULER_NAME } = pod.spec ?? {};
+  return (
+    nodeName !== '' &&
+    schedulerName === SCHEDULER_NAME &&
+    pod.status?.phase === 'Pending' &&
+    pod.metadata.labels?.[MEMBER_LABEL] !== undefined &&
+    !isTerminating(pod) &&
+    claimNames(pod).length > 0
   );
 }
