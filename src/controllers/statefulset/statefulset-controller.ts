@@ -7,7 +7,6 @@ import type { ControllerContext } from '../../client/controller-context.ts';
 import { createController } from '../../client/controller.ts';
 import { createEventRecorder } from '../../client/event-recorder.ts';
 import { WriteLog } from '../../workload/write-log.ts';
-import { WritePace } from '../../workload/write-pace.ts';
 import { rebuildsTheSame, revisionDecider } from './plan/revisions.ts';
 import type { EngineOptions, Plan, Snapshot, Wait } from './plan/snapshot.ts';
 import { ClaimNames } from './claim-names.ts';
@@ -21,6 +20,7 @@ import { createSetCaches, type TrackedCache } from './set-caches.ts';
 import { type SetKind, STATEFUL_SETS } from './set-kind.ts';
 import { createSetMetrics } from './set-metrics.ts';
 import { subscribeTriggers } from './set-triggers.ts';
+import { StatusPace } from './status-pace.ts';
 import { VolumeWatcher, type VolumeWatcherOptions } from './volume-watcher.ts';
 import { WaitIndex } from './wait-index.ts';
 import { syncSet } from './sync-set.ts';
@@ -30,7 +30,7 @@ export interface StatefulSetControllerOptions extends EngineOptions {
   readonly workers?: number;
   /**
    * Milliseconds between writes of a status in which only counts have changed, while pods of the
-   * set come and go (SS-549); default 100. 0: all are written.
+   * set come and go (SS-549); default 100, and more while many sets do. 0: all are written.
    */
   readonly statusPeriodMs?: number;
   /** Told of every decision before it is carried out: for audits of the engine. */
@@ -58,7 +58,7 @@ export function createStatefulSetController(
   const caches = createSetCaches(context.informers, kind);
   const writes = new WriteLog<TrackedCache>();
   const { statusPeriodMs = STATUS_PERIOD_MS } = options;
-  const statusPace = new WritePace(() => statusPeriodMs);
+  const statusPace = new StatusPace(statusPeriodMs);
   const endingPods = new EndingPods();
   const lastLeaders = new LastLeaders();
   const name = kind.resource.singular;

@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest';
+import { StatusPace } from './status-pace.ts';
+
+function paceOf(sets: number): StatusPace {
+  const pace = new StatusPace(100);
+  for (let set = 0; set < sets; set++) pace.written(`set-${set}`, 0);
+  return pace;
+}
+
+test('SS-549: the period of counts grows with the sets that are busy, up to ten times', () => {
+  const waits = [1, 4, 5, 20, 40, 1_000].map((sets) => paceOf(sets).waitMs('set-0', 0));
+  expect(waits).toEqual([100, 100, 200, 500, 1_000, 1_000]);
+  expect(paceOf(1_000).waitMs('another', 0)).toBe(0);
+});
+
+test('SS-549: sets that have come to rest or are gone hold up nobody', () => {
+  const rested = paceOf(100);
+  rested.written('set-0', 2_000);
+  expect(rested.waitMs('set-0', 2_000)).toBe(100);
+  const gone = paceOf(5);
+  gone.forget('set-4');
+  expect(gone.waitMs('set-0', 0)).toBe(100);
+});
