@@ -11,13 +11,27 @@ const MERGE = 'application/merge-patch+json';
 
 /** Events of all objects of a resource, from its first one on; resolves when it is open. */
 export async function watch({ server, ...target }, path, onEvent) {
-  const url = `${server}${path}?watch=true&resourceVersion=0`;
   const options = { ...tlsOf(target), headers: headersOf(target), agent: false };
-  const response = await new Promise((resolve, reject) =>
-    get(url, options, resolve).on('error', reject),
-  );
-  createInterface({ input: response }).on('line', (line) => onEvent(JSON.parse(line)));
-  return () => response.destroy();
+  let [response, version, isStopped] = [undefined, '0', false];
+  const open = async () => {
+    const url = `${server}${path}?watch=true&resourceVersion=${version}`;
+    response = await new Promise((resolve, reject) =>
+      get(url, options, resolve).on('error', reject),
+    );
+    createInterface({ input: response }).on('line', (line) => {
+      const event = JSON.parse(line);
+      if (event.type === 'ERROR') throw new Error(`watch of ${path}: ${event.object.message}`);
+      version = event.object.metadata.resourceVersion;
+      onEvent(event);
+    });
+    // Kubernetes ends the watch of a client that is slow to read.
+    response.on('end', () => isStopped || open());
+  };
+  await open();
+  return () => {
+    isStopped = true;
+    response.destroy();
+  };
 }
 
 /** `run(request)` sends a request by a connection that is free; the server closes idle ones. */
