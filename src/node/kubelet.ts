@@ -243,6 +243,7 @@ function workerOptions(options: NodeAgentOptions, parts: WorkerParts): PodWorker
     admit: (pod) => admitPod(pod, workers.beside(pod), allocatable),
     admitResize: (pod) => admitResize(pod, workers.beside(pod), allocatable),
     async exists(pod) {
+      if (parts.tokens.vouchesFor(uidOf(pod))) return true;
       const live = await reader.pod({ namespace: namespaceOf(pod), name: nameOf(pod) });
       return live !== undefined && uidOf(live) === uidOf(pod);
     },

@@ -2,7 +2,7 @@
 import type { Pod, ServiceAccountTokenProjection } from '../../api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import { parseTime } from '../../base/time.ts';
-import type { Clock } from '../../base/clock.ts';
+import { steadyMs, type Clock } from '../../base/clock.ts';
 import type { ObjectReader } from './object-reader.ts';
 import { VolumeError } from './volume-error.ts';
 
@@ -14,6 +14,8 @@ export interface IssuedToken {
 export interface TokenSource {
   /** A token that is good for a while yet. Throws what the server answers. */
   token(pod: Pod, projection: ServiceAccountTokenProjection): Promise<IssuedToken>;
+  /** True if the server has issued one for the pod just now, as it does only for pods that it has. */
+  vouchesFor(podUid: string): boolean;
   /** Forgets the tokens of a pod. */
   forget(podUid: string): void;
 }
@@ -21,6 +23,8 @@ export interface TokenSource {
 const LIFETIME_SECONDS_DEFAULT = 3600;
 /** Renewed after 80 % of its life, as a kubelet does. */
 const RENEW_AFTER = 0.8;
+/** Time enough to mount the other volumes of a pod that waits for none. */
+const JUST_NOW_MS = 1000;
 
 interface Entry {
   readonly podUid: string;
@@ -35,6 +39,8 @@ const isGood = ({ issuedMs, renewAtMs }: Entry, nowMs: number): boolean =>
 
 export function createTokenSource(reader: ObjectReader, clock: Clock): TokenSource {
   const entries = new Map<string, Entry>();
+  /** When each pod was last given a token, by the steady clock. */
+  const lastIssuedMs = new Map<string, number>();
   const request = async (pod: Pod, projection: ServiceAccountTokenProjection): Promise<Entry> => {
     const { audience, expirationSeconds = LIFETIME_SECONDS_DEFAULT } = projection;
     const podUid = uidOf(pod);
@@ -49,6 +55,7 @@ export function createTokenSource(reader: ObjectReader, clock: Clock): TokenSour
     });
     const { token, expirationTimestamp = '' } = reply.status ?? {};
     if (token === undefined) throw new VolumeError('the server sent no service account token');
+    lastIssuedMs.set(podUid, steadyMs(clock));
     const nowMs = clock.now();
     const endMs = parseTime(expirationTimestamp) ?? nowMs + expirationSeconds * 1000;
     const issued = { token, expirationTimestamp };
@@ -64,7 +71,9 @@ export function createTokenSource(reader: ObjectReader, clock: Clock): TokenSour
       entries.set(key, entry);
       return entry.issued;
     },
+    vouchesFor: (podUid) => steadyMs(clock) - (lastIssuedMs.get(podUid) ?? -Infinity) < JUST_NOW_MS,
     forget(podUid) {
+      lastIssuedMs.delete(podUid);
       for (const [key, entry] of entries) if (entry.podUid === podUid) entries.delete(key);
     },
   };
