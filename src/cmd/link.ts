@@ -88,10 +88,12 @@ async function remove(own: LinkEnd, name: string, options: LinkOptions): Promise
 
 function madeText(own: LinkEnd, other: LinkEnd, made: ListedLink | undefined): string {
   const linked = `${own.name} and ${other.name} are linked`;
-  if (made?.standIns !== undefined) {
+  if (made && made.state !== 'accounts') {
     if (made.message !== undefined) return `${linked}, ${made.message}\n`;
     const name = 'SERVICE.NAMESPACE.svc.clusterset.local';
-    return `${linked}; a Service with a ServiceExport is in both as ${name}\n`;
+    const shared = `${linked}; a Service with a ServiceExport is in both as ${name}\n`;
+    const { network, knownAs } = made.pods ?? {};
+    return network === knownAs ? shared : `${shared}${standInNote(other.name, network)}\n`;
   }
   const warnings = [own, other].flatMap(({ name, server, connection }) => {
     if (server !== undefined || !isLoopback(new URL(connection.server).hostname)) return [];
@@ -106,11 +108,19 @@ function madeText(own: LinkEnd, other: LinkEnd, made: ListedLink | undefined): s
   return `${lines.join('\n')}\n`;
 }
 
+function standInNote(name: string, network = ''): string {
+  const free = network === '10.245.0.0/16' ? '10.246.0.0/16' : '10.245.0.0/16';
+  return (
+    `the addresses of its pods, ${network}, are taken here, so members must know each other by name; ` +
+    `for Cassandra or ZooKeeper stop ${name} and start it again with --pod-network ${free}`
+  );
+}
+
 function listText(links: readonly ListedLink[], output: LinkOptions['output']): string {
   if (output === 'json') return `${JSON.stringify(links)}\n`;
   if (links.length === 0) return `no links; to make one: ${ordinalCommand('link', 'CONTEXT')}\n`;
-  const rows = links.map(({ name, state, reachedAt, listensAt, standIns, message }) =>
-    [name, state, reachedAt ?? '-', listensAt ?? '-', standIns ?? '-', message ?? ''].map(
+  const rows = links.map(({ name, state, reachedAt, listensAt, pods, message }) =>
+    [name, state, reachedAt ?? '-', listensAt ?? '-', pods?.knownAs ?? '-', message ?? ''].map(
       terminalLine,
     ),
   );

@@ -14,7 +14,12 @@ const importOf = (spec: Omit<ServiceImportSpec, 'ports'>): ServiceImport => ({
 const sliceOf = (cluster: string, ...endpoints: Endpoint[]): EndpointSlice => ({
   apiVersion: 'discovery.k8s.io/v1',
   kind: 'EndpointSlice',
-  metadata: { labels: { 'multicluster.kubernetes.io/source-cluster': cluster } },
+  metadata: {
+    labels: {
+      'multicluster.kubernetes.io/source-cluster': cluster,
+      ...(cluster === 'b' && { 'ordinal.dev/linked': 'true' }),
+    },
+  },
   addressType: 'IPv4',
   ports,
   endpoints,

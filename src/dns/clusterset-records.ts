@@ -3,13 +3,18 @@
 import { isReady } from '../api/discovery/slices-of-service.ts';
 import type { EndpointSlice } from '../api/generated/types.ts';
 import { nameOf, namespaceOf } from '../api/meta/object.ts';
-import { SOURCE_CLUSTER_LABEL, type ServiceImport } from '../api/multicluster/service-resources.ts';
-import { behindStandIn } from '../api/multicluster/stand-ins.ts';
+import {
+  LINKED_LABEL,
+  SOURCE_CLUSTER_LABEL,
+  type ServiceImport,
+} from '../api/multicluster/service-resources.ts';
 import { addressRecord, CLUSTERSET_ZONE, reverseName, type DnsRecord } from './record.ts';
 import { endpointLabel, portRecords } from './service-records.ts';
 
 const nameIn = (zone: string, service: ServiceImport) =>
   `${nameOf(service)}.${namespaceOf(service)}.svc.${zone}`;
+
+const isLinked = ({ metadata }: EndpointSlice) => metadata.labels?.[LINKED_LABEL] !== undefined;
 
 /** `slices` are those of the import. */
 export function importRecords(
@@ -39,7 +44,7 @@ function headlessRecords(slice: EndpointSlice, name: string): DnsRecord[] {
         addressRecord(host, address),
         ...portRecords(slice, { name, host }),
         ...(endpoint.hostname ? [addressRecord(`${endpoint.hostname}.${name}`, address)] : []),
-        ...(endpoint.hostname && behindStandIn(address) ? [reverse] : []),
+        ...(endpoint.hostname && isLinked(slice) ? [reverse] : []),
       ];
     }),
   );
@@ -62,11 +67,9 @@ export function absentMemberRecords(
       .filter((endpoint) => isReady(endpoint) || endpoint.conditions?.terminating !== true)
       .map(({ hostname }) => hostname),
   );
-  return endpointsOf(imported)
+  return endpointsOf(imported.filter(isLinked))
     .filter((endpoint) => isReady(endpoint) && endpoint.hostname && !here.has(endpoint.hostname))
     .flatMap(({ hostname, addresses }) =>
-      addresses
-        .filter((address) => behindStandIn(address))
-        .map((address) => addressRecord(`${hostname}.${nameIn(zone, service)}`, address)),
+      addresses.map((address) => addressRecord(`${hostname}.${nameIn(zone, service)}`, address)),
     );
 }

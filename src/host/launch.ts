@@ -50,6 +50,8 @@ export interface LaunchOptions {
    * State directory of the cluster namespace; undefined: no namespace, only a process of its own.
    */
   readonly namespaceDir: string | undefined;
+  /** Of that namespace, if it is created. */
+  readonly podNetwork: string;
   readonly rootless: boolean;
   readonly ids: 'all' | 'single';
   readonly host: string;
@@ -192,10 +194,10 @@ function startDialer(
 }
 
 function outerCommand(options: LaunchOptions): { command: string; args: string[] } {
-  const { namespaceDir: stateDir, rootless, ids } = options;
+  const { namespaceDir: stateDir, rootless, ids, podNetwork } = options;
   const argv = innerCommand(options);
   if (stateDir !== undefined)
-    return clusterNamespaceCommand({ stateDir, rootless, ids, argv, cwd: '/' });
+    return clusterNamespaceCommand({ stateDir, rootless, ids, podNetwork, argv, cwd: '/' });
   const [command = '', ...args] = argv;
   return { command, args };
 }

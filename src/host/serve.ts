@@ -30,15 +30,19 @@ import {
   DNS_SERVICE_ADDRESS,
   KUBERNETES_SERVICE_ADDRESS,
   loopbackAddress,
-  nodeAddress,
+  type AddressPlan,
 } from '../node/runtime/cluster-network.ts';
 import { commandRunner } from '../node/runtime/command-runner.ts';
 import { connectTo } from '../node/runtime/connect-to.ts';
 import { dnsFile } from '../node/runtime/process/pod-programs.ts';
 import type { ContainerRuntime } from '../node/runtime/runtime.ts';
-import { endClusterNamespace } from '../node/runtime/sandbox/cluster-namespace.ts';
+import {
+  clusterAddressPlan,
+  endClusterNamespace,
+} from '../node/runtime/sandbox/cluster-namespace.ts';
 import { agentAddress, cutOffPods, rejoinPods } from '../node/runtime/sandbox/cut-off.ts';
 import { createMachineHttp, type MachineHttp } from './network/http-settings.ts';
+import type { createLinkCarrier } from './network/link-carrier.ts';
 import { createPlainTraffic, PLAIN_POLICIES } from './network/plain-traffic.ts';
 import { createPodNetworking, type PodNetworking } from './network/pod-networking.ts';
 import { endAbsentNodes } from './absent-nodes.ts';
@@ -132,7 +136,7 @@ export async function serve(
     ...volumeStorage(options, { directory: directory.volumes, controllers, logger }),
     controllers,
     http: http.settings,
-    tunnels: tunnelsOf(options, network && outside, logger),
+    tunnels: tunnelsOf(options, network && outside && { outside, pods: network.pods }, logger),
     operators: operatorsAmong(controllers),
     layout: options.layout,
     nodeMonitor: options.nodeMonitor,
@@ -148,9 +152,13 @@ export async function serve(
   return watchOver({ ...parts, directory, options, logger });
 }
 
-function tunnelsOf({ name }: ServeOptions, outside: Outside | undefined, logger: Logger) {
+function tunnelsOf(
+  { name }: ServeOptions,
+  inside: Parameters<typeof createLinkCarrier>[0],
+  logger: Logger,
+) {
   const loadCarrier = async () =>
-    (await import('./network/link-carrier.ts')).createLinkCarrier(outside, logger);
+    (await import('./network/link-carrier.ts')).createLinkCarrier(inside, logger);
   return { name, loadCarrier };
 }
 
@@ -321,26 +329,28 @@ export async function createNodes(
   logger: Logger,
 ): Promise<EmbeddedNode[]> {
   const nodes: EmbeddedNode[] = [];
+  const plan = clusterAddressPlan(directory.runtime);
   for (let index = 0; index < options.nodes; index++) {
     const name = `ordinal-${index}`;
     const stateDir = join(directory.nodes, name);
     protectNode(stateDir);
     const runtime = await createRuntime(options.runtime, { index, name, directory, logger });
     if (!runtime) break;
-    const address = runtime.name === 'sandbox' ? nodeAddress(index) : loopbackAddress(index, 1);
-    const podCable = runtime.name === 'sandbox' ? podCableOf(index) : undefined;
+    const address =
+      runtime.name === 'sandbox' ? plan.nodeAddress(index) : loopbackAddress(index, 1);
+    const podCable = runtime.name === 'sandbox' ? podCableOf(plan, index) : undefined;
     nodes.push({ name, runtime, stateDir, address, podCable });
   }
   return nodes;
 }
 
 /** Of a server that is in the cluster namespace. */
-function podCableOf(index: number): PodCable {
+function podCableOf(plan: AddressPlan, index: number): PodCable {
   const runner = commandRunner();
   return {
-    agentAddress: agentAddress(index),
-    cut: () => cutOffPods(runner, index),
-    plugIn: () => rejoinPods(runner, index),
+    agentAddress: agentAddress(plan, index),
+    cut: () => cutOffPods(runner, plan, index),
+    plugIn: () => rejoinPods(runner, plan, index),
   };
 }
 

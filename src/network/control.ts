@@ -24,6 +24,8 @@ export type ServerMessage =
   | { readonly kind: 'traffic'; readonly owner: string; readonly traffic: Traffic }
   /** Whether the kernel carries what pods ask Services for; until this comes, it does. */
   | { readonly kind: 'carrier'; readonly isKernel: boolean }
+  /** Where pods of linked clusters are known; holds while servers come and go. */
+  | { readonly kind: 'linked'; readonly networks: readonly string[] }
   /** Take nothing new, and end with the last connection. */
   | { readonly kind: 'retire' }
   | { readonly kind: 'end' };

@@ -4,13 +4,14 @@ import type { Server, Socket } from 'node:net';
 import { findInZone } from '../dns/search.ts';
 import type { Zone } from '../dns/zone.ts';
 import { dialFirst } from './dial.ts';
-import { inNetwork, isIpv4 } from './plan/ipv4.ts';
+import { isIpv4 } from './plan/ipv4.ts';
 import type { Services } from './services.ts';
 import { createSocksServer } from './socks.ts';
 
 export interface SocksWayOptions {
   readonly zone: () => Zone;
-  readonly clusterNetworks: readonly string[];
+  /** Of the cluster, or of one that it is linked to. */
+  readonly isInside: (address: string) => boolean;
   readonly services: Pick<Services, 'connect'>;
   readonly onError: (error: Error) => void;
 }
@@ -21,8 +22,7 @@ export interface SocksWay {
 }
 
 export function createSocksWay(options: SocksWayOptions): SocksWay {
-  const { zone, clusterNetworks, services, onError } = options;
-  const isInside = (address: string) => clusterNetworks.some((one) => inNetwork(address, one));
+  const { zone, isInside, services, onError } = options;
   const connect = async (host: string, port: number): Promise<Socket> => {
     const found = isIpv4(host) ? [host] : findInZone(zone(), host);
     if (typeof found === 'string') return await dialFirst([found], port);

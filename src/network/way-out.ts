@@ -5,7 +5,7 @@ import type { Server, Socket } from 'node:net';
 import { steadyMs, type Clock } from '../base/clock.ts';
 import type { Random } from '../base/random.ts';
 import { dialFirst } from './dial.ts';
-import { StandInWay } from './link/stand-in-way.ts';
+import { LinkedWay } from './link/linked-way.ts';
 import { createListeners } from './listeners.ts';
 import { isFirst } from './packet.ts';
 import {
@@ -15,7 +15,6 @@ import {
   type AccessDecision,
   type Destination,
 } from './plan/access.ts';
-import { inNetwork } from './plan/ipv4.ts';
 import { createServices, type Services, type ServicesOptions } from './services.ts';
 import { createTcpGateway } from './tcp-gateway.ts';
 import { createUdpGateway } from './udp-gateway.ts';
@@ -41,8 +40,7 @@ export interface WayOutOptions extends Pick<
   readonly lead: (target: Destination) => Promise<Socket>;
   /** The way to the pods of linked clusters. */
   readonly links: {
-    /** Of the stand-ins. */
-    readonly network: string;
+    readonly isLinked: (address: string) => boolean;
     /** As whom programs of the machine ask. */
     readonly nodeAddress: string;
     readonly dialDoor: () => Promise<Socket>;
@@ -76,15 +74,15 @@ export function openWayOut(options: WayOutOptions): WayOut {
   const wire = openWire(options.wireSocket, options.wire, (packet) => {
     if (packet.protocol === 'tcp') {
       if (isFirst(packet)) tcp.onFirst(packet);
-    } else if (isLinked(packet.destination)) standIns.onDatagram(packet);
+    } else if (isLinked(packet.destination)) linked.onDatagram(packet);
     else if (!services.takes(packet)) udp.onDatagram(packet);
   });
   const { hostAddress: address, links } = options;
-  const standIns = new StandInWay({ ...links, clock, wire });
-  const isLinked = (one: string) => inNetwork(one, links.network);
+  const linked = new LinkedWay({ ...links, clock, wire });
+  const { isLinked } = links;
   const lead = (target: Destination, source = links.nodeAddress) =>
     isLinked(target.address)
-      ? standIns.connect({ ...target, protocol: 'tcp', source })
+      ? linked.connect({ ...target, protocol: 'tcp', source })
       : options.lead(target);
   const services = createServices({ ...options, wire, address, connect: lead });
   const listeners = createListeners({
@@ -118,7 +116,7 @@ export function openWayOut(options: WayOutOptions): WayOut {
       wire.close();
       listeners.stop();
       udp.stop();
-      standIns.stop();
+      linked.stop();
       await Promise.all([tcp.retire(), services.retire()]);
     },
   };

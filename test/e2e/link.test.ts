@@ -17,13 +17,15 @@ describeWithPods('a link on one machine', () => {
   const listed = async (server: TestServer) =>
     JSON.parse((await linkOf(server, '-o', 'json')).stdout) as ListedLink[];
   const standInOf = async (pod: string) =>
-    (await two.field(`-n shop pod/${pod}`, '{.status.podIP}')).replace('10.244', '242.1');
+    (await two.field(`-n shop pod/${pod}`, '{.status.podIP}')).replace(/^10\.\d+/, '242.1');
 
   beforeAll(async () => {
     await Promise.all(
       [one, two].map(async (server, index) => startMember(await server.start(), index * 2)),
     );
-    expect(await linkOf(one, ...toTwo())).toMatchObject({ code: 0, stderr: '' });
+    const linked = await linkOf(one, ...toTwo());
+    expect(linked).toMatchObject({ code: 0, stderr: '' });
+    expect(linked.stdout).toContain('start it again with --pod-network 10.245.0.0/16');
   });
   afterAll(() => Promise.all([one.dispose(), two.dispose()]));
 
@@ -87,6 +89,37 @@ describeWithPods('a link on one machine', () => {
     await two.apply(setOf('web', { start: 1, replicas: 1 }));
     const members = () => fromOne('web-1.nginx', 'web-2.nginx');
     await expect.poll(members, WAIT).toEqual(['web-1', 'ENOTFOUND']);
+  });
+
+  test('with a network of its own, pods of a cluster are reached at the addresses that they have', async () => {
+    await two.down();
+    await two.start('--pod-network', '10.245.0.0/16');
+    // Until then these addresses would lead out of the machine.
+    await expect
+      .poll(() => listed(one), WAIT)
+      .toMatchObject([{ pods: { knownAs: '10.245.0.0/16' } }]);
+    await expect
+      .poll(() => listed(two), WAIT)
+      .toMatchObject([{ pods: { knownAs: '10.244.0.0/16' } }]);
+    const addressOf = (server: TestServer, pod: string) =>
+      server.field(`-n shop pod/${pod}`, '{.status.podIP}');
+    await expect.poll(() => addressOf(two, 'web-1'), WAIT).toMatch(/^10\.245\./);
+    const [near, far] = [await addressOf(one, 'web-0'), await addressOf(two, 'web-1')];
+    await expect
+      .poll(() => fromOne(`${far}:81:2`, 'web-1.nginx:80:2'), WAIT)
+      .toEqual(['web-1', 'web-1']);
+    const back = [`${near}:81`, 'web-0.nginx'];
+    const asked = () => askFrom(two, 'web-1', back);
+    await expect.poll(asked, WAIT).toEqual(['web-0', 'web-0']);
+    const named = `require('node:dns').lookup('web-1.nginx', (_, address) => console.log(address))`;
+    expect(await runIn(one, 'web-0', named)).toBe(`${far}\n`);
+    expect(await fromOne('10.245.0.1:10250')).toEqual(['EHOSTUNREACH']);
+    expect(await two.kubectl('logs', '-n', 'shop', 'web-1')).toBe('');
+
+    await two.down();
+    await two.start('--pod-network', '10.244.0.0/16');
+    await expect.poll(() => addressOf(two, 'web-1'), WAIT).toMatch(/^10\.244\./);
+    await expect.poll(() => fromOne('web-1.nginx:80:2'), WAIT).toEqual(['web-1']);
   });
 
   test('removed, it leaves no account, no import of the other and no way', async () => {

@@ -85,9 +85,9 @@ export class TestServer {
   }
 
   /** Runs `ordinal up` until its ready line. Throws with its complaint when it ends before. */
-  async start(): Promise<this> {
+  async start(...more: readonly string[]): Promise<this> {
     mkdirSync(this.#home, { recursive: true });
-    const [command = '', ...args] = [...this.#ordinal, 'up', ...this.#arguments];
+    const [command = '', ...args] = [...this.#ordinal, 'up', ...this.#arguments, ...more];
     const child = spawn(command, args, {
       env: { ...process.env, ...NO_REGISTRIES, ...this.#userData },
       stdio: ['ignore', 'pipe', 'pipe'],

@@ -15,10 +15,9 @@ import { PG_ROWS, PG_WRITER, postgresql, zookeeper } from './databases.ts';
 /** For each database. */
 const KILLS = Number(process.env['KILLS'] ?? 25);
 
-const [old, next] = ['old', 'next'].map((name) => new TestServer('--detach', '--name', name)) as [
-  TestServer,
-  TestServer,
-];
+const old = new TestServer('--detach', '--name', 'old');
+// ZooKeeper asks to be called back at its address.
+const next = new TestServer('--detach', '--name', 'next', '--pod-network', '10.245.0.0/16');
 const locks = mkdtempSync(join(tmpdir(), 'ordinal-locks-'));
 const other = () => ['--other-kubeconfig', next.ready.kubeconfig];
 const say = (text: string) => process.stderr.write(`${text}\n`);

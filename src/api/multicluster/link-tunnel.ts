@@ -1,8 +1,9 @@
 // What two clusters of ours have in the Secret of their link beyond the way to the API: the tunnel
 // that joins their networks, and what the server says of it.
+import { isPodNetwork } from '../core/node/pod-network.ts';
 import type { Secret } from '../generated/types.ts';
 import { isJsonObject } from '../meta/object.ts';
-import { LINK_NUMBER_MAX } from './stand-ins.ts';
+import { LINK_NUMBER_MAX, type LinkedPods } from './stand-ins.ts';
 
 export interface LinkTunnel {
   /** PEM: the authority of this one link, and what it has issued to this cluster. */
@@ -33,6 +34,8 @@ export interface TunnelState {
   /** Where this cluster and the other one listen, or did last. */
   readonly port?: number;
   readonly peerPort?: number;
+  /** Of the other cluster, as it has told last. */
+  readonly pods?: LinkedPods;
 }
 
 export const STATE_ANNOTATION = 'ordinal.dev/link-state';
@@ -56,13 +59,15 @@ export function parseTunnel(text: string): LinkTunnel | undefined {
 export function tunnelStateOf({ metadata }: Secret): TunnelState | undefined {
   const value = parseObject(metadata.annotations?.[STATE_ANNOTATION] ?? '');
   if (!value) return undefined;
-  const { isUp, message, isListening, port, peerPort } = value;
+  const { isUp, message, isListening, port, peerPort, pods } = value;
+  const { network, knownAs } = isJsonObject(pods) ? pods : {};
   return {
     isUp: isUp === true,
     ...(typeof message === 'string' && { message }),
     ...(typeof isListening === 'boolean' && { isListening }),
     ...(isPort(port) && { port }),
     ...(isPort(peerPort) && { peerPort }),
+    ...(isPodNetwork(network) && typeof knownAs === 'string' && { pods: { network, knownAs } }),
   };
 }
 

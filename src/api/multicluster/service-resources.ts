@@ -47,6 +47,8 @@ export const serviceImports = define<ServiceImport>(VERSION, ['serviceimports', 
 /** On the endpoint slices of a ServiceImport. */
 export const IMPORT_NAME_LABEL = 'multicluster.kubernetes.io/service-name';
 export const SOURCE_CLUSTER_LABEL = 'multicluster.kubernetes.io/source-cluster';
+/** Ours: the endpoints are behind a link. */
+export const LINKED_LABEL = 'ordinal.dev/linked';
 
 /** `namespace/name` of the ServiceImport that a slice belongs to, if any. */
 export function importKeysOf(slice: EndpointSlice): string[] {

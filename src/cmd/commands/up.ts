@@ -1,5 +1,10 @@
 // `ordinal up`: its words on the command line. What it does is in ../up.ts.
-import { Command, Option } from 'commander';
+import { Command, InvalidArgumentError, Option } from 'commander';
+import {
+  isPodNetwork,
+  POD_NETWORK_RULE,
+  USUAL_POD_NETWORK,
+} from '../../api/core/node/pod-network.ts';
 import {
   baseImageOption,
   dataDirOption,
@@ -95,6 +100,13 @@ function nodeOptions(): Option[] {
       .choices(['registry', 'host'])
       .default('registry')
       .env('ORDINAL_IMAGES'),
+    new Option(
+      '--pod-network <cidr>',
+      'where pods have their addresses; give linked clusters others',
+    )
+      .argParser(podNetwork)
+      .default(USUAL_POD_NETWORK)
+      .env('ORDINAL_POD_NETWORK'),
     new Option('--socks-port <n>', "lets programs of the machine into the cluster's network")
       .argParser(wholeNumber(65_535))
       .default(0, 'none')
@@ -111,6 +123,11 @@ function nodeOptions(): Option[] {
       .default('none')
       .env('ORDINAL_LINK_LOCAL_ACCESS'),
   ];
+}
+
+function podNetwork(text: string): string {
+  if (isPodNetwork(text.trim())) return text.trim();
+  throw new InvalidArgumentError(`must be ${POD_NETWORK_RULE}`);
 }
 
 function waysInOptions(): Option[] {

@@ -10,7 +10,7 @@ const OF_KIND = `kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 name: shop
 featureGates: { MaxUnavailableStatefulSet: true, Unheard: true }
-networking: { apiServerPort: 7443, podSubnet: 10.244.0.0/16, disableDefaultCNI: true }
+networking: { apiServerPort: 7443, podSubnet: 10.250.0.0/16, disableDefaultCNI: true }
 nodes:
 - role: worker
   labels: { tier: 1 }
@@ -35,6 +35,7 @@ test("kind's file is read as it is, and what has no effect is named", () => {
     name: 'shop',
     nodes: 2,
     port: 7443,
+    podNetwork: '10.250.0.0/16',
     emulatedVersion: '1.37',
     featureGates: { MaxUnavailableStatefulSet: true },
     layout: {

@@ -1,5 +1,6 @@
 // A cluster as a file: kind's configuration as it is, with k3d's words and some of ours beside it.
 import { stringify } from 'yaml';
+import { isPodNetwork, POD_NETWORK_RULE } from '../../api/core/node/pod-network.ts';
 import { EMULATED_VERSIONS, type EmulatedVersion } from '../../api/emulated-version.ts';
 import { gatesOf } from '../../api/feature-gates.ts';
 import type { Layout } from '../../embedded/layout.ts';
@@ -159,17 +160,19 @@ function readGates(
 
 function readNetworking({ networking, kubeAPI }: Fields) {
   // prettier-ignore
-  const { apiServerPort, httpPort, httpsPort, ...others } = networking.members(
+  const { apiServerPort, httpPort, httpsPort, podSubnet, ...others } = networking.members(
     'apiServerPort', 'httpPort', 'httpsPort', 'apiServerAddress', 'ipFamily', 'podSubnet',
     'serviceSubnet', 'disableDefaultCNI', 'kubeProxyMode', 'dnsSearch',
   );
   const { hostPort, ...place } = kubeAPI.members('hostPort', 'host', 'hostIP');
-  const asHere: unknown[] = ['127.0.0.1', 'ipv4', '10.244.0.0/16', false];
+  const asHere: unknown[] = ['127.0.0.1', 'ipv4', false];
   for (const field of Object.values({ ...others, ...place })) {
     if (!asHere.includes(field.value)) field.noEffect('the network is always the same');
   }
   const port = apiServerPort.value === -1 ? 0 : (apiServerPort.port() ?? hostPort.port());
-  return { port, httpPort: httpPort.port(), httpsPort: httpsPort.port() };
+  const podNetwork = isPodNetwork(podSubnet.value) ? podSubnet.value : undefined;
+  if (!podNetwork) podSubnet.noEffect(`it takes ${POD_NETWORK_RULE}`);
+  return { port, podNetwork, httpPort: httpPort.port(), httpsPort: httpsPort.port() };
 }
 
 function registryPortOf(create: Field): UpOptions['registryPort'] {

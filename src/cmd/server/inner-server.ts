@@ -8,6 +8,7 @@ import {
   createOutsideDialer,
   startNetworkProcess,
 } from '../../host/network/dial-host.ts';
+import { dataDirectory } from '../../host/directory/data-directory.ts';
 import { isDiskFull, surviveFullDisk } from '../../host/full-disk.ts';
 import {
   INHERITED,
@@ -19,6 +20,7 @@ import { createLogSink } from '../../host/log-sink.ts';
 import { serverEnvironment } from '../../host/process-settings.ts';
 import type { ProgramHost } from '../../host/run-program.ts';
 import { serve, type RunningServer } from '../../host/serve.ts';
+import { clusterAddressPlan } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { stoppable } from './stop-report.ts';
 import { tolerateUnreadOutput } from '../../host/unread-output.ts';
 import { untilStopped } from '../../host/until-stopped.ts';
@@ -46,7 +48,8 @@ async function run({ keepCompiledCode }: ProgramHost): Promise<number> {
   surviveFullDisk(logger);
   let running: RunningServer;
   try {
-    const dial = process.send && createOutsideDialer();
+    const plan = clusterAddressPlan(dataDirectory(options.dataDir).runtime);
+    const dial = process.send && createOutsideDialer(plan);
     running = await serve(
       options,
       logger,

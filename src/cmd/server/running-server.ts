@@ -1,6 +1,7 @@
 // `ordinal up` while a server of ours runs on the data directory: it is what was asked for, unless
 // options were given that it does not have.
 import { isDeepStrictEqual } from 'node:util';
+import { USUAL_POD_NETWORK } from '../../api/core/node/pod-network.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { ordinalCommand, word } from '../pasteable.ts';
 import type { ReadyMessage } from '../../host/serve.ts';
@@ -19,6 +20,7 @@ const COMPARED: Readonly<Record<string, string>> = {
   layout: '--layout',
   runtime: '--runtime',
   images: '--images',
+  podNetwork: '--pod-network',
   hostAccess: '--host-access',
   linkLocalAccess: '--link-local-access',
   durability: '--durability',
@@ -68,6 +70,7 @@ export function differences(
   const { runtime, nodes, dnsPort, httpPort, httpsPort, registryPort } = record;
   const ports = { dnsPort, httpPort, httpsPort, registryPort, port: portOf(record) };
   const actual: Record<string, unknown> = { runtime, nodes, ...ports };
+  actual['podNetwork'] = called['podNetwork'] ?? USUAL_POD_NETWORK;
   const fits = (name: string) => {
     const asked = options[name];
     if (!given.has(name) || asked === undefined || asked === ANY[name]) return true;

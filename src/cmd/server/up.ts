@@ -7,6 +7,11 @@ import { OrdinalError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Access } from '../../network/plan/access.ts';
 import { hostDns } from '../../node/host-files.ts';
+import {
+  clusterAddressPlan,
+  clusterNamespaceHolder,
+} from '../../node/runtime/sandbox/cluster-namespace.ts';
+import { ordinalCommand } from '../pasteable.ts';
 import { chooseRuntime } from '../machine/choose-runtime.ts';
 import { placeRegistries } from '../config/place-registries.ts';
 import { announce, type Announcement } from './announce.ts';
@@ -74,6 +79,7 @@ export interface UpOptions extends PortOptions {
   readonly hostAccess: Access;
   readonly linkLocalAccess: Access;
   readonly socksPort: number;
+  readonly podNetwork: string;
   /** For registries.yaml, of `--config`; empty: it names none. */
   readonly registries?: string;
   readonly detach: boolean;
@@ -94,7 +100,9 @@ const LOOPBACK = '127.0.0.1';
  */
 export async function up(asked: UpOptions, logger: Logger): Promise<number> {
   const { options, directory } = await prepareUp(asked);
-  if (!readServerRecord(directory)?.alive) assertNotOfRoot(directory, 'up');
+  const isRunning = readServerRecord(directory)?.alive;
+  if (!isRunning) assertNotOfRoot(directory, 'up');
+  if (!isRunning) assertSameNetwork(options, directory);
   const found = await takeDirectory(directory, options);
   if ('running' in found) return await reportRunning(found.running, options, directory);
   return await start({ options, directory, held: found.held, logger });
@@ -186,6 +194,17 @@ interface StartOptions {
   readonly logger: Logger;
 }
 
+/** Pods that a killed server has left keep their addresses. */
+function assertSameNetwork({ podNetwork, given }: UpOptions, directory: DataDirectory): void {
+  if (!given.has('podNetwork') || !clusterNamespaceHolder(directory.runtime)) return;
+  const inUse = clusterAddressPlan(directory.runtime).podNetwork;
+  if (inUse === podNetwork) return;
+  const down = ordinalCommand('down', ...placeArguments(directory.root));
+  throw new OrdinalError('ORD_RUNNING', `pods of the last server are still in ${inUse}`, {
+    action: `leave --pod-network out, or end them first: ${down}`,
+  });
+}
+
 async function start({ options, directory, held, logger }: StartOptions): Promise<number> {
   const runtime = await chooseRuntime(options, directory, logger);
   if (runtime.name === 'sandbox') shareImages(directory, { isOwner: true });
@@ -211,6 +230,7 @@ async function start({ options, directory, held, logger }: StartOptions): Promis
     {
       serve: common,
       namespaceDir: runtime.name === 'sandbox' ? directory.runtime : undefined,
+      podNetwork: options.podNetwork,
       rootless: runtime.name === 'sandbox' && runtime.abilities.rootless,
       ids: runtime.name === 'sandbox' ? runtime.abilities.ids : 'all',
       host: LOOPBACK,

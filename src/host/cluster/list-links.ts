@@ -1,7 +1,7 @@
 // The links of a cluster with their states, and without their keys.
 import { LINK_SECRETS, readLink } from '../../api/multicluster/link-secret.ts';
 import { tunnelStateOf, type TunnelAddress } from '../../api/multicluster/link-tunnel.ts';
-import { standInNetwork } from '../../api/multicluster/stand-ins.ts';
+import type { LinkedPods } from '../../api/multicluster/stand-ins.ts';
 import { secrets } from '../../api/resources.ts';
 import type { Client } from '../../client/client.ts';
 
@@ -12,8 +12,8 @@ export interface ListedLink {
   readonly state: 'up' | 'down' | 'accounts';
   readonly reachedAt?: string | undefined;
   readonly listensAt?: string | undefined;
-  /** The network in which the other cluster's pods are known here. */
-  readonly standIns?: string;
+  /** Of the other cluster. */
+  readonly pods?: LinkedPods | undefined;
   readonly message?: string | undefined;
 }
 
@@ -24,10 +24,10 @@ export async function listLinks(client: Client): Promise<ListedLink[]> {
     if (!link) return [];
     const { name, ownName, api, tunnel } = link;
     if (!tunnel) return [{ name, ownName, state: 'accounts', reachedAt: api.server }];
-    const { isUp, message, port, peerPort } = tunnelStateOf(secret) ?? {};
+    const { isUp, message, port, peerPort, pods } = tunnelStateOf(secret) ?? {};
     const ends = { reachedAt: at(tunnel.dial, peerPort), listensAt: at(tunnel.listen, port) };
     const state = isUp ? 'up' : 'down';
-    return [{ name, ownName, state, ...ends, standIns: standInNetwork(tunnel.number), message }];
+    return [{ name, ownName, state, ...ends, pods, message }];
   });
 }
 

@@ -4,7 +4,7 @@
 import { Server, Socket } from 'node:net';
 import { isHostName } from '../../dns/machine-names.ts';
 import type { ImageChannel, ImageReply } from '../../node/image/image-messages.ts';
-import { isClusterAddress } from '../../node/runtime/cluster-network.ts';
+import type { AddressPlan } from '../../node/runtime/cluster-network.ts';
 import type { Outside } from '../serve-options.ts';
 
 export interface DialRequest {
@@ -49,7 +49,9 @@ interface Waiting {
  * Connects and listens by way of the launcher's channel (`process.send`), which starts the dialer
  * at the first use. Call it once in a process.
  */
-export function createOutsideDialer(): Pick<Outside, 'dial' | 'listen'> {
+export function createOutsideDialer({
+  isClusterAddress,
+}: AddressPlan): Pick<Outside, 'dial' | 'listen'> {
   const waiting = new Map<number, Waiting>();
   let lastId = 0;
 

@@ -43,6 +43,7 @@ const createKernel = (runner: CommandRunner, refusal?: string) => {
   return new KernelPolicies({
     runner,
     marker,
+    podNetwork: '10.244.0.0/16',
     refusal: () => refusal,
     clock,
     logger: silentLogger,

@@ -7,7 +7,6 @@ import type { Logger } from '../../base/logger.ts';
 import {
   BRIDGE_NAME,
   DNS_SERVICE_ADDRESS,
-  POD_NETWORK,
   SERVICE_NETWORK,
   WAY_OUT_ADDRESS,
 } from '../../node/runtime/cluster-network.ts';
@@ -19,6 +18,7 @@ import type { PolicyEnforcer } from '../../proxy/policy-feeder.ts';
 export interface KernelPoliciesOptions {
   /** In the cluster namespace. */
   readonly runner: CommandRunner;
+  readonly podNetwork: string;
   /** A file that exists while the kernel may have rules: the next server need not ask `nft`. */
   readonly marker: string;
   /** Why no rules are to be written at all. */
@@ -29,7 +29,6 @@ export interface KernelPoliciesOptions {
 
 const NETWORK = {
   bridge: BRIDGE_NAME,
-  pods: POD_NETWORK,
   services: SERVICE_NETWORK,
   served: [DNS_SERVICE_ADDRESS, WAY_OUT_ADDRESS],
 };
@@ -89,10 +88,10 @@ export class KernelPolicies implements PolicyEnforcer {
   }
 
   async #write(): Promise<void> {
-    const { runner, marker, refusal, logger } = this.#options;
+    const { runner, marker, refusal, logger, podNetwork: pods } = this.#options;
     const wanted = this.#plan();
     const plan = wanted && refusal() === undefined ? wanted : undefined;
-    const text = plan ? nftPolicies(plan, NETWORK) : NO_POLICY_RULES;
+    const text = plan ? nftPolicies(plan, { ...NETWORK, pods }) : NO_POLICY_RULES;
     const before = this.#written;
     if (text === before) return;
     const nft = (input: string) =>

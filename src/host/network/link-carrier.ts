@@ -1,5 +1,5 @@
 // Carries links for a server: tunnels in the machine's network, and a door in the cluster's, to
-// which the network process brings what pods send to stand-ins.
+// which the network process brings what pods send to those of other clusters.
 import { createServer, type Socket } from 'node:net';
 import { systemClock, type Timer } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -12,9 +12,19 @@ import type { Outside } from '../serve-options.ts';
 
 const AGAIN_MS = 15_000;
 
-/** `outside` is absent for a server that is in the machine's network itself. */
-export function createLinkCarrier(outside: Outside | undefined, logger: Logger): LinkCarrier {
-  const carriesPods = outside !== undefined;
+export interface CarriedPods {
+  readonly network: string;
+  /** Tells the network process what to bring. */
+  readonly setLinked: (networks: readonly string[]) => void;
+}
+
+/** `inside` is absent for a server that is in the machine's network itself. */
+export function createLinkCarrier(
+  inside: { readonly outside: Outside; readonly pods: CarriedPods } | undefined,
+  logger: Logger,
+): LinkCarrier {
+  const { outside, pods } = inside ?? {};
+  const carriesPods = pods !== undefined;
   const tools = {
     clock: systemClock,
     carriesPods,
@@ -23,7 +33,8 @@ export function createLinkCarrier(outside: Outside | undefined, logger: Logger):
     listen: outside?.listen ?? machineSockets.listen,
   };
   return {
-    carriesPods,
+    podNetwork: pods?.network,
+    setLinked: (networks) => pods?.setLinked(networks),
     openTunnel: (options) => new LinkTunnel(options, tools),
     takeFlows: (open) => (carriesPods ? openDoor(open, logger) : () => {}),
   };

@@ -16,6 +16,7 @@ import {
   type ServerMessage,
 } from '../../network/control.ts';
 import type { AccessPolicy } from '../../network/plan/access.ts';
+import type { AddressPlan } from '../../node/runtime/cluster-network.ts';
 import type { CommandRunner } from '../../node/runtime/command-runner.ts';
 import {
   createWayOutNamespace,
@@ -31,6 +32,7 @@ export interface NetworkLinkOptions {
   readonly runtimeDir: string;
   /** Is this the build of the network process that would be started now? */
   readonly isCurrent: (build: string) => boolean;
+  readonly plan: AddressPlan;
   readonly policy: AccessPolicy;
   readonly socksPort: number;
   /** `cluster.local` */
@@ -50,6 +52,8 @@ export interface NetworkLink extends ZoneFollower, TrafficFollower {
   want(): void;
   /** Whether the kernel carries what pods ask Services for. */
   setCarrier(isKernel: boolean): void;
+  /** The networks in which pods of linked clusters are known. */
+  setLinked(networks: readonly string[]): void;
   /** No pod is left: ends the process. */
   end(): Promise<void>;
 }
@@ -76,6 +80,7 @@ class Link implements NetworkLink {
   #report: DoorReport = () => {};
   /** Undefined: not known yet. */
   #isKernel: boolean | undefined;
+  #linked: readonly string[] | undefined;
   #isWanted = false;
   #isEnding = false;
   /** Made once; a process finds it there. */
@@ -112,6 +117,11 @@ class Link implements NetworkLink {
   setCarrier(isKernel: boolean): void {
     this.#isKernel = isKernel;
     this.#tell({ kind: 'carrier', isKernel });
+  }
+
+  setLinked(networks: readonly string[]): void {
+    this.#linked = networks;
+    this.#tell({ kind: 'linked', networks });
   }
 
   want(): void {
@@ -186,12 +196,13 @@ class Link implements NetworkLink {
     const traffic = this.#traffic?.() ?? [];
     writeLine(socket, { kind: 'serve', policy, domain, names, traffic, socksPort });
     if (this.#isKernel !== undefined) this.setCarrier(this.#isKernel);
+    if (this.#linked) this.setLinked(this.#linked);
   }
 
   /** While the process starts, as both take their time. */
   #makeNamespace(): Promise<void> {
-    const { runner, logger } = this.#options;
-    this.#namespace ??= createWayOutNamespace(runner)
+    const { runner, plan, logger } = this.#options;
+    this.#namespace ??= createWayOutNamespace(runner, plan)
       .then(
         (problem) => {
           if (problem) logger.warn('pods reach nothing outside the cluster', { problem });

@@ -67,6 +67,8 @@ async function obey(server: Socket, message: ServerMessage): Promise<void> {
       return (await service)?.redirect(message.owner, message.traffic);
     case 'carrier':
       return (await service)?.setCarrier(message.isKernel);
+    case 'linked':
+      return (await service)?.setLinked(message.networks);
     case 'retire':
       return await retire(server);
     case 'end':

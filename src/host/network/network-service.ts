@@ -16,21 +16,19 @@ import { Zone } from '../../dns/zone.ts';
 import type { MachineDns, Orders } from '../../network/control.ts';
 import type { DoorSockets } from '../../network/door-sockets.ts';
 import { LINK_DOOR } from '../../network/link/flow-bytes.ts';
+import { inNetwork } from '../../network/plan/ipv4.ts';
 import { acceptForRelay } from '../../network/relay.ts';
 import type { Services, ServicesOptions } from '../../network/services.ts';
 import { createSocksWay } from '../../network/socks-way.ts';
-import { openWayOut, type WayOutOptions } from '../../network/way-out.ts';
+import { openWayOut } from '../../network/way-out.ts';
 import { hostDns } from '../../node/host-files.ts';
 import { parseResolvConf } from '../../node/plan/pod-dns.ts';
-import {
-  CLUSTER_NETWORKS,
-  DNS_SERVICE_ADDRESS,
-  GATEWAY_ADDRESS,
-  isNodeAddress,
-  WAY_OUT_ADDRESS,
-} from '../../node/runtime/cluster-network.ts';
+import { DNS_SERVICE_ADDRESS, WAY_OUT_ADDRESS } from '../../node/runtime/cluster-network.ts';
 import { commandRunner } from '../../node/runtime/command-runner.ts';
-import { enterClusterNamespace } from '../../node/runtime/sandbox/cluster-namespace.ts';
+import {
+  clusterAddressPlan,
+  enterClusterNamespace,
+} from '../../node/runtime/sandbox/cluster-namespace.ts';
 import {
   namespaceSockets,
   type NamespaceSocketsOptions,
@@ -44,6 +42,8 @@ export interface NetworkService extends Pick<Services, 'redirect' | 'setCarrier'
   serve(orders: Orders): Promise<MachineDns>;
   /** Replaces the names that belong to `owner`. */
   rename(owner: string, records: readonly DnsRecord[]): void;
+  /** The networks in which pods of linked clusters are known. */
+  setLinked(networks: readonly string[]): void;
   /** Leaves the sockets to another; resolves when the last connection has ended. */
   retire(): Promise<void>;
 }
@@ -72,6 +72,7 @@ export async function openNetworkService(
 ): Promise<NetworkService> {
   const enter = enterClusterNamespace(runtimeDir);
   if (!enter) throw new OrdinalError('ORD_WAY_OUT', 'there is no cluster to serve');
+  const plan = clusterAddressPlan(runtimeDir);
   const runner = commandRunner(enter);
   const inCluster = { runner, clock: systemClock };
   const sockets = namespaceSockets({ ...inCluster, namespace: WAY_OUT_NAMESPACE });
@@ -81,30 +82,25 @@ export async function openNetworkService(
     sockets.bind(WAY_OUT_ADDRESS, WIRE.port),
   ]);
   let zone = zoneOf(orders);
-  const resolving: ResolveOptions = {
-    get zone() {
-      return zone;
-    },
-    forwarder: machineResolver(orders.domain),
-    clock: systemClock,
-  };
+  const resolving = resolvingBy(() => zone, orders.domain);
   answerDatagrams(dnsSocket, resolving);
+  const links = linksBy(dialers, plan.gateway);
   const wayOut = openWayOut({
     clock: systemClock,
     random: systemRandom,
     policy: orders.policy,
     hostAddress: WAY_OUT_ADDRESS,
-    clusterNetworks: CLUSTER_NETWORKS,
-    wire: WIRE,
+    clusterNetworks: plan.clusterNetworks,
+    wire: { ...WIRE, address: plan.gateway },
     wireSocket,
     ownAddresses: machineAddresses,
     listen: (port) => sockets.listen(port),
     // At once, so that nothing is read the ordinary way.
     lead: async ({ address, port }) =>
       acceptForRelay(await dialers.dial(OWN_NAMESPACE, port, address)),
-    links: linksBy(dialers),
+    links,
     nodeSockets: socketsOfNodes(inCluster),
-    isOfNode: (address) => isNodeAddress(address) || isLoopback(address),
+    isOfNode: (address) => plan.isNodeAddress(address) || isLoopback(address),
     report,
     takes: (pod) => takesQuestions(pod, resolving),
   });
@@ -112,7 +108,7 @@ export async function openNetworkService(
   await Promise.all([wayOut.listen(DNS_PORT), wayOut.listen(HTTPS_PORT)]);
   const socks = createSocksWay({
     zone: () => zone,
-    clusterNetworks: [...CLUSTER_NETWORKS, STAND_IN_NETWORK],
+    isInside: (address) => plan.isClusterAddress(address) || links.isLinked(address),
     services: wayOut.services,
     onError: (error) => report(SOCKS, [error.message]),
   });
@@ -127,6 +123,7 @@ export async function openNetworkService(
     },
     redirect: (owner, traffic) => wayOut.services.redirect(owner, traffic),
     setCarrier: (isKernel) => wayOut.services.setCarrier(isKernel),
+    setLinked: links.set,
     rename: (owner, records) => zone.replace(owner, records),
     async retire() {
       dnsSocket.close();
@@ -136,9 +133,24 @@ export async function openNetworkService(
   };
 }
 
-function linksBy(dialers: ReturnType<typeof podDialers>): WayOutOptions['links'] {
-  const dialDoor = () => dialers.dial(OWN_NAMESPACE, LINK_DOOR.port, LINK_DOOR.address);
-  return { network: STAND_IN_NETWORK, nodeAddress: GATEWAY_ADDRESS, dialDoor };
+function resolvingBy(zone: () => Zone, domain: string): ResolveOptions {
+  return {
+    get zone() {
+      return zone();
+    },
+    forwarder: machineResolver(domain),
+    clock: systemClock,
+  };
+}
+
+function linksBy(dialers: ReturnType<typeof podDialers>, nodeAddress: string) {
+  let networks = [STAND_IN_NETWORK];
+  return {
+    nodeAddress,
+    dialDoor: () => dialers.dial(OWN_NAMESPACE, LINK_DOOR.port, LINK_DOOR.address),
+    isLinked: (address: string) => networks.some((one) => inNetwork(address, one)),
+    set: (linked: readonly string[]) => void (networks = [STAND_IN_NETWORK, ...linked]),
+  };
 }
 
 function socketsOfNodes(options: Omit<NamespaceSocketsOptions, 'namespace'>): DoorSockets {

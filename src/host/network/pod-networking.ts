@@ -7,11 +7,13 @@ import { CLUSTER_DOMAIN } from '../../embedded/network.ts';
 import type { EmbeddedOptions } from '../../embedded/embedded.ts';
 import { DNS_SERVICE_ADDRESS, WAY_OUT_ADDRESS } from '../../node/runtime/cluster-network.ts';
 import { commandRunner, missingTools } from '../../node/runtime/command-runner.ts';
+import { clusterAddressPlan } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { parseResolvConf } from '../../node/plan/pod-dns.ts';
 import type { TrafficContent, TrafficFollower } from '../../proxy/traffic-feeder.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
 import { KernelPolicies } from './kernel-policies.ts';
 import { createKernelTraffic, type KernelTrafficOptions } from './kernel-traffic.ts';
+import type { CarriedPods } from './link-carrier.ts';
 import { machineFile, RESOLV_CONF } from './machine-files.ts';
 import { createNetworkLink } from './network-link.ts';
 import { heedWishes } from './network-wish.ts';
@@ -20,6 +22,8 @@ import type { Outside, ServeOptions } from '../serve-options.ts';
 
 export interface PodNetworking extends Pick<EmbeddedOptions, 'traffic' | 'policies'> {
   readonly dns: Pick<EmbeddedOptions['dns'], 'hostAddress' | 'follower' | 'machine'>;
+  /** For the carrier of links. */
+  readonly pods: CarriedPods;
   /** No pod is left. */
   end(): Promise<void>;
 }
@@ -32,28 +36,25 @@ export function createPodNetworking(
   outside: Outside,
   logger: Logger,
 ): PodNetworking {
-  let told = options.machineDns;
-  const present = machineFile(RESOLV_CONF, parseResolvConf);
-  const machine = () => {
-    const { nameservers, searches, options: words } = present();
-    // The file may be hidden to us, as it is behind a link into /run.
-    return nameservers.length > 0 ? { searches, options: words } : told;
-  };
+  const machine = machineDnsOf(options);
   const runner = commandRunner();
   const runtimeDir = dataDirectory(options.dataDir).runtime;
+  const plan = clusterAddressPlan(runtimeDir);
   const link = createNetworkLink({
     runtimeDir,
+    plan,
     isCurrent: (build) => isCurrentProgram('network-process', build),
     policy: options.access,
     socksPort: options.socksPort,
     domain: CLUSTER_DOMAIN,
     runner,
     order: () => outside.startNetworkProcess(),
-    onMachineDns: (dns) => (told = dns),
+    onMachineDns: machine.onTold,
     clock: systemClock,
     logger,
   });
-  const { kernel, policies } = createKernelParts({ runner, dir: runtimeDir, logger }, link);
+  const tools = { runner, dir: runtimeDir, logger, podNetwork: plan.podNetwork };
+  const { kernel, policies } = createKernelParts(tools, link);
   let content: (() => TrafficContent) | undefined;
   let isWanted = false;
   const carry = () => {
@@ -90,15 +91,29 @@ export function createPodNetworking(
         want,
       },
       // The machine's resolvers may be out of reach for a pod, and may change: it asks us.
-      machine: () => ({ ...machine(), nameservers: [DNS_SERVICE_ADDRESS] }),
+      machine: () => ({ ...machine.settings(), nameservers: [DNS_SERVICE_ADDRESS] }),
     },
+    pods: { network: plan.podNetwork, setLinked: (networks) => link.setLinked(networks) },
     end: () => link.end(),
+  };
+}
+
+function machineDnsOf({ machineDns }: ServeOptions) {
+  let told = machineDns;
+  const present = machineFile(RESOLV_CONF, parseResolvConf);
+  return {
+    onTold: (dns: typeof told) => void (told = dns),
+    settings() {
+      const { nameservers, searches, options } = present();
+      // The file may be hidden to us, as it is behind a link into /run.
+      return nameservers.length > 0 ? { searches, options } : told;
+    },
   };
 }
 
 /** Policies count on the kernel for Services too: pods see the network process as their node. */
 function createKernelParts(
-  tools: Omit<KernelTrafficOptions, 'onCarrier'>,
+  tools: Omit<KernelTrafficOptions, 'onCarrier'> & { readonly podNetwork: string },
   link: { setCarrier(isKernel: boolean): void },
 ) {
   let isCarriedByProcess = false;

@@ -2,8 +2,10 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { addressPool } from './address-pool.ts';
-import { macOfAddress, nodePodNetwork, podAddress } from './cluster-network.ts';
+import { addressPlan, macOfAddress } from './cluster-network.ts';
 import { temporaryDirectory } from './runtime-test-kit.ts';
+
+const { podAddress, nodePodNetwork } = addressPlan();
 
 let dir = '';
 beforeEach(() => void (dir = temporaryDirectory()));

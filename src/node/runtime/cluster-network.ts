@@ -1,5 +1,6 @@
 // The address plan of the cluster namespace, in one place.
 import { BlockList, isIPv4 } from 'node:net';
+import { prefixOf, USUAL_POD_NETWORK } from '../../api/core/node/pod-network.ts';
 import { assert } from '../../base/assert.ts';
 
 /** All pods of all nodes share one bridge. */
@@ -8,10 +9,7 @@ export const BRIDGE_NAME = 'ordinal0';
  * Fixed: an automatic MAC changes when a pod leaves, and the others lose their gateway for 30 s.
  */
 export const BRIDGE_MAC = '02:6f:72:64:00:01';
-export const POD_NETWORK = '10.244.0.0/16';
 export const POD_NETWORK_PREFIX_LENGTH = 16;
-/** The bridge's own address: the pods' default gateway and the address of node 0. */
-export const GATEWAY_ADDRESS = '10.244.0.1';
 export const SERVICE_NETWORK = '10.96.0.0/12';
 /** ClusterIP of `kubernetes.default`; the server can listen on it. */
 export const KUBERNETES_SERVICE_ADDRESS = '10.96.0.1';
@@ -24,41 +22,53 @@ export const DNS_SERVICE_ADDRESS = '10.96.0.10';
  */
 export const WAY_OUT_ADDRESS = '10.111.255.255';
 
-export const CLUSTER_NETWORKS = [POD_NETWORK, SERVICE_NETWORK];
-const clusterNetworks = new BlockList();
-for (const network of CLUSTER_NETWORKS) {
-  const [address = '', bits] = network.split('/');
-  clusterNetworks.addSubnet(address, Number(bits));
-}
-
-/** True for an IPv4 address of a pod, a node or a service; a name is none. */
-export function isClusterAddress(address: string): boolean {
-  return isIPv4(address) && clusterNetworks.check(address);
-}
-
 /** Nodes and pods per node that fit in the plan. */
 const NODES_MAX = 256;
 export const POD_HOST_NUMBERS = { first: 2, last: 254 } as const;
 
-/** Address of node `nodeIndex` (0 to 255) on the bridge. */
-export function nodeAddress(nodeIndex: number): string {
-  return podAddress(nodeIndex, 1);
+/** What depends on the network of the pods. */
+export interface AddressPlan {
+  readonly podNetwork: string;
+  /** The bridge's own address: the pods' default gateway and the address of node 0. */
+  readonly gateway: string;
+  readonly clusterNetworks: readonly string[];
+  /** True for an IPv4 address of a pod, a node or a service; a name is none. */
+  readonly isClusterAddress: (address: string) => boolean;
+  /** Address of node `nodeIndex` (0 to 255) on the bridge. */
+  readonly nodeAddress: (nodeIndex: number) => string;
+  readonly isNodeAddress: (address: string) => boolean;
+  /** Of the pods of node `nodeIndex`. */
+  readonly nodePodNetwork: (nodeIndex: number) => string;
+  /** Address number `hostNumber` of the node's pod network. */
+  readonly podAddress: (nodeIndex: number, hostNumber: number) => string;
 }
 
-export function isNodeAddress(address: string): boolean {
-  return /^10\.244\.\d+\.1$/.test(address);
+export function addressPlan(podNetwork = USUAL_POD_NETWORK): AddressPlan {
+  const prefix = prefixOf(podNetwork);
+  const clusterNetworks = [podNetwork, SERVICE_NETWORK];
+  const inside = new BlockList();
+  for (const network of clusterNetworks) {
+    const [address = '', bits] = network.split('/');
+    inside.addSubnet(address, Number(bits));
+  }
+  const podAddress = (nodeIndex: number, hostNumber: number) => {
+    assert(nodeIndex >= 0 && nodeIndex < NODES_MAX, `node index ${nodeIndex} fits the plan`);
+    return `${prefix}${nodeIndex}.${hostNumber}`;
+  };
+  return {
+    podNetwork,
+    gateway: gatewayOf(podNetwork),
+    clusterNetworks,
+    isClusterAddress: (address) => isIPv4(address) && inside.check(address),
+    nodeAddress: (nodeIndex) => podAddress(nodeIndex, 1),
+    isNodeAddress: (address) => address.startsWith(prefix) && address.endsWith('.1'),
+    nodePodNetwork: (nodeIndex) => `${podAddress(nodeIndex, 0)}/24`,
+    podAddress,
+  };
 }
 
-/** `spec.podCIDR` of node `nodeIndex`. */
-export function nodePodNetwork(nodeIndex: number): string {
-  return `${podAddress(nodeIndex, 0)}/24`;
-}
-
-/** Address number `hostNumber` of the node's pod network. */
-export function podAddress(nodeIndex: number, hostNumber: number): string {
-  assert(nodeIndex >= 0 && nodeIndex < NODES_MAX, `node index ${nodeIndex} fits the plan`);
-  return `10.244.${nodeIndex}.${hostNumber}`;
-}
+/** For the pod or node of this address. */
+export const gatewayOf = (address: string): string => `${prefixOf(address)}0.1`;
 
 /** Loopback counterpart for pods without a network namespace. */
 export function loopbackAddress(nodeIndex: number, hostNumber: number): string {

@@ -14,7 +14,7 @@ export interface IssuedToken {
 export interface TokenSource {
   /** A token that is good for a while yet. Throws what the server answers. */
   token(pod: Pod, projection: ServiceAccountTokenProjection): Promise<IssuedToken>;
-  /** True if the server has issued one for the pod just now, as it does only for pods that it has. */
+  /** True if the server has issued one just now, as it does only for pods that it has. */
   vouchesFor(podUid: string): boolean;
   /** Forgets the tokens of a pod. */
   forget(podUid: string): void;

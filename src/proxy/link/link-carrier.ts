@@ -40,9 +40,11 @@ export interface Tunnel {
 }
 
 export interface LinkCarrier {
-  /** False: pods have no network of their own, and a tunnel leads to the API only. */
-  readonly carriesPods: boolean;
+  /** Undefined: pods have no network of their own, and a tunnel leads to the API only. */
+  readonly podNetwork: string | undefined;
+  /** The networks in which pods of other clusters are known here. */
+  setLinked(networks: readonly string[]): void;
   openTunnel(options: TunnelOptions): Tunnel;
-  /** Takes what pods send to stand-ins from now on. The result ends that. */
+  /** Takes what pods send there from now on. The result ends that. */
   takeFlows(open: (flow: Flow) => Promise<Duplex>): () => void;
 }

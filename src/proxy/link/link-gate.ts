@@ -10,7 +10,7 @@ import type { Admission, Flow } from './link-carrier.ts';
 
 const BY_ADDRESS = 'link-address';
 
-/** The source of a flow is a stand-in here. */
+/** The source of a flow is as this cluster knows it. */
 export function createLinkGate(informers: InformerFactory): (flow: Flow) => Admission {
   const slices = informers.informer(endpointSlices);
   const exports = informers.informer(serviceExports);

@@ -1,6 +1,7 @@
 // Keeps a tunnel for each link that has one, says its state on the link's Secret, and is the
 // cluster set that these tunnels make.
 import type { Duplex } from 'node:stream';
+import { carriedOver } from '../../api/core/node/pod-network.ts';
 import type { Secret } from '../../api/generated/types.ts';
 import { jsonEqual } from '../../api/meta/json-equal.ts';
 import { keyOf, splitKey } from '../../api/meta/object.ts';
@@ -14,7 +15,7 @@ import { clusterIdOf, LINK_SECRETS, readLink } from '../../api/multicluster/link
 import type { Link } from '../../api/multicluster/link-secret.ts';
 import { STATE_ANNOTATION, tunnelStateOf } from '../../api/multicluster/link-tunnel.ts';
 import type { LinkTunnel } from '../../api/multicluster/link-tunnel.ts';
-import { behindStandIn, standInOf } from '../../api/multicluster/stand-ins.ts';
+import { placeLinkedPods, type LinkedPods } from '../../api/multicluster/stand-ins.ts';
 import { secrets } from '../../api/resources.ts';
 import type { Timer } from '../../base/clock.ts';
 import type { Runnable } from '../../base/runnable.ts';
@@ -22,7 +23,7 @@ import type { Controller, ControllerContext } from '../../client/controller-cont
 import { createController } from '../../client/controller.ts';
 import type { Informer } from '../../client/informer.ts';
 import { watchObjects } from '../../client/watches.ts';
-import { readPeerExports } from '../plan/peer-exports.ts';
+import { exportsHere, readPeerNews, type PeerNews } from '../plan/peer-exports.ts';
 import type { Admission, Flow, LinkCarrier, Tunnel, TunnelOptions } from './link-carrier.ts';
 import { createLinkGate } from './link-gate.ts';
 
@@ -35,7 +36,13 @@ export interface LinkKeeperOptions extends Pick<TunnelOptions, 'api'> {
 interface Kept {
   readonly link: Link;
   readonly tunnel: Tunnel;
-  exports: ClusterSetPeer['exports'];
+  readonly number: number;
+  /** As the other cluster has told them; the network may be what it told our last server. */
+  podNetwork: PeerNews['podNetwork'];
+  told?: PeerNews['exports'];
+  /** What follows from that here. */
+  pods?: LinkedPods | undefined;
+  exports?: ClusterSetPeer['exports'];
   forgetting?: Timer | undefined;
 }
 
@@ -104,7 +111,10 @@ export class LinkKeeper implements ClusterSet, Runnable {
 
   /** To the API of the cluster of this name. */
   openApi(name: string): Promise<Duplex> {
-    return this.#openBy(({ link }) => link.name === name, 'api');
+    return this.#openBy(
+      [...this.#kept.values()].find(({ link }) => link.name === name),
+      'api',
+    );
   }
 
   #links(): (readonly [key: string, Link])[] {
@@ -114,15 +124,15 @@ export class LinkKeeper implements ClusterSet, Runnable {
     });
   }
 
-  async #openBy(isMeant: (kept: Kept) => boolean, flow: Flow | 'api'): Promise<Duplex> {
-    const kept = [...this.#kept.values()].find(isMeant);
+  async #openBy(kept: Kept | undefined, flow: Flow | 'api'): Promise<Duplex> {
     if (kept) return await kept.tunnel.open(flow);
     throw Object.assign(new Error('no link leads there'), { code: 'ENETUNREACH' });
   }
 
   #openFlow(flow: Flow): Promise<Duplex> {
-    const { linkNumber, address = '' } = behindStandIn(flow.address) ?? {};
-    return this.#openBy(({ link }) => link.tunnel?.number === linkNumber, { ...flow, address });
+    const there = ({ pods }: Kept) => pods && carriedOver(flow.address, pods.knownAs, pods.network);
+    const kept = [...this.#kept.values()].find(there);
+    return this.#openBy(kept, { ...flow, address: (kept && there(kept)) ?? '' });
   }
 
   async #reconcile(key: string): Promise<void> {
@@ -131,9 +141,11 @@ export class LinkKeeper implements ClusterSet, Runnable {
     if (!jsonEqual(this.#kept.get(key)?.link, link)) {
       this.#close(key);
       if (secret && link?.tunnel) this.#open(secret, link, link.tunnel);
+      this.#place();
       this.#tell();
     }
-    const state = this.#kept.get(key)?.tunnel.state;
+    const { tunnel, pods } = this.#kept.get(key) ?? {};
+    const state = tunnel && { ...tunnel.state, ...(pods && { pods }) };
     if (!secret || !state || jsonEqual(tunnelStateOf(secret), state)) return;
     const { resourceVersion } = secret.metadata;
     const annotations = { [STATE_ANNOTATION]: JSON.stringify(state) };
@@ -147,25 +159,28 @@ export class LinkKeeper implements ClusterSet, Runnable {
   #open(secret: Secret, link: Link, settings: LinkTunnel): void {
     const { carrier, api } = this.#options;
     const key = keyOf(secret);
-    const standIn = (address: string) =>
-      carrier.carriesPods ? standInOf(address, settings.number) : undefined;
+    const last = tunnelStateOf(secret);
     this.#leaveFlows ??= carrier.takeFlows((flow) => this.#openFlow(flow));
     const tunnel = carrier.openTunnel({
       settings,
-      last: tunnelStateOf(secret),
+      last,
       api,
-      news: () => [...this.#published.values()],
-      onNews: (news) => this.#heard(kept, readPeerExports(news, standIn)),
+      news: (): PeerNews => ({
+        podNetwork: carrier.podNetwork,
+        exports: [...this.#published.values()],
+      }),
+      onNews: (news) => this.#heard(kept, readPeerNews(news)),
       onState: () => {
         this.#controller.enqueue(key);
         this.#watchSilence(kept);
       },
       admit: (flow) => {
-        const source = standIn(flow.source);
+        const { pods } = kept;
+        const source = pods && carriedOver(flow.source, pods.network, pods.knownAs);
         return source === undefined ? 'unknown' : this.#admit({ ...flow, source });
       },
     });
-    const kept: Kept = { link, tunnel, exports: undefined };
+    const kept: Kept = { link, tunnel, number: settings.number, podNetwork: last?.pods?.network };
     this.#kept.set(key, kept);
   }
 
@@ -173,16 +188,42 @@ export class LinkKeeper implements ClusterSet, Runnable {
     if (kept.tunnel.state.isUp || !kept.exports) return;
     kept.forgetting ??= this.#context.clock.schedule(ENDPOINTS_KEPT_MS, () => {
       if (kept.tunnel.isHeard) return void (kept.forgetting = undefined);
-      const known = [...(kept.exports ?? [])];
-      this.#heard(kept, new Map(known.map(([key, service]) => [key, { ...service, slices: [] }])));
+      const exports = (kept.told ?? []).map((service) => ({ ...service, slices: [] }));
+      this.#heard(kept, { podNetwork: kept.podNetwork, exports });
     });
   }
 
-  #heard(kept: Kept, exports: ReadonlyMap<string, ExportedService>): void {
-    const before = kept.exports;
-    kept.exports = exports;
+  #heard(kept: Kept, { podNetwork, exports }: PeerNews): void {
     kept.forgetting?.cancel();
     kept.forgetting = undefined;
+    const hasMoved = kept.podNetwork !== podNetwork;
+    [kept.podNetwork, kept.told] = [podNetwork, exports];
+    if (hasMoved) this.#place();
+    this.#import(kept);
+  }
+
+  /** Where the pods of one cluster are known depends on all others. */
+  #place(): void {
+    const { carrier } = this.#options;
+    if (carrier.podNetwork === undefined) return;
+    const networks = [...this.#kept.values()].flatMap(({ number, podNetwork }) =>
+      podNetwork === undefined ? [] : [[number, podNetwork] as const],
+    );
+    const placed = placeLinkedPods(carrier.podNetwork, new Map(networks));
+    carrier.setLinked([...placed.values()].map(({ knownAs }) => knownAs));
+    for (const [key, kept] of this.#kept) {
+      const pods = placed.get(kept.number);
+      if (jsonEqual(kept.pods, pods)) continue;
+      kept.pods = pods;
+      this.#controller.enqueue(key);
+      this.#import(kept);
+    }
+  }
+
+  #import(kept: Kept): void {
+    if (!kept.told) return;
+    const [before, exports] = [kept.exports, exportsHere(kept.told, kept.pods)];
+    kept.exports = exports;
     if (!before) return this.#tell();
     const keys = new Set([...before.keys(), ...exports.keys()]);
     this.#tell([...keys].filter((key) => !jsonEqual(before.get(key), exports.get(key))));

@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest';
 import type { EndpointSlice, NetworkPolicy, Pod, Service } from '../../api/generated/types.ts';
-import { standInOf } from '../../api/multicluster/stand-ins.ts';
 import { admitFlow } from './admit-flow.ts';
-import { readPeerExports } from './peer-exports.ts';
+import { exportsHere, readPeerNews } from './peer-exports.ts';
 
 const metadata = { namespace: 'shop', name: 'web' };
 const flow = { source: '242.1.0.2', address: '10.244.0.7', port: 80, protocol: 'TCP' };
@@ -43,9 +42,11 @@ test('a peer gives names to its own pods only, and nonsense is left out', () => 
   const slices = [{ name: 'x', ports: [], endpoints }];
   const told = { ...metadata, since: '', spec: { ports: [] }, labels: {}, annotations: {}, slices };
   const nonsense = [null, 7, { ...told, name: 'a/b' }, { ...told, name: 'c', slices: [{}] }];
-  const read = (news: unknown) => readPeerExports(news, (address) => standInOf(address, 2));
+  const pods = { network: '10.244.0.0/16', knownAs: '242.2.0.0/16' };
+  const read = (exports: unknown) => exportsHere(readPeerNews({ exports }).exports, pods);
   const exports = read([told, ...nonsense]);
   expect([...exports.keys()]).toEqual(['shop/web']);
   expect(exports.get('shop/web')?.slices[0]?.endpoints).toEqual([{ addresses: ['242.2.3.7'] }]);
   expect(read({}).size).toBe(0);
+  expect(readPeerNews({ podNetwork: '0.0.0.0/0' }).podNetwork).toBeUndefined();
 });

@@ -1,5 +1,5 @@
 // Whether a linked cluster may reach an address: only pods behind exported Services, and there as
-// NetworkPolicies allow it to the stand-in of who asks.
+// NetworkPolicies allow it to the address of who asks.
 import type { EndpointSlice, NetworkPolicy, Pod, Service } from '../../api/generated/types.ts';
 import { hasOwnNetwork, judge, NOT_ENFORCED_ANNOTATION } from './policy-meaning.ts';
 
@@ -12,7 +12,7 @@ export interface ExportedEndpoint {
 }
 
 export interface AskedFlow {
-  /** A stand-in. */
+  /** As this cluster knows it. */
   readonly source: string;
   readonly address: string;
   readonly port: number;

@@ -1,5 +1,6 @@
 // The plan of the policies as rules of the kernel (nftables). A text replaces all rules of ours
 // in one transaction. They come after those of Services, and so see the pod that has been chosen.
+import { prefixOf } from '../../api/core/node/pod-network.ts';
 import { addressText, type Range } from './address-ranges.ts';
 import type { Passage, PolicyPlan } from './plan-policies.ts';
 
@@ -14,9 +15,6 @@ export interface PolicyNetwork {
 
 const TABLE = 'ip ordinal-policies';
 const BRIDGE_TABLE = 'bridge ordinal-policies';
-
-/** Pods with `hostNetwork` have such an address, and no policy isolates them. */
-const IS_OF_A_NODE = '& 255.255.0.255 == 10.244.0.1';
 
 /** Safe to repeat. */
 const removal = (table: string) => `add table ${table}\ndelete table ${table}\n`;
@@ -38,10 +36,12 @@ add chain ${BRIDGE_TABLE} forward { type filter hook forward priority 0; policy 
 export function nftPolicies(plan: PolicyPlan, network: PolicyNetwork): string {
   const { egress, ingress } = plan;
   const own = plan.own.map((pair) => pair.map(addressText).join(' . '));
+  // Pods with `hostNetwork` have such an address, and no policy isolates them.
+  const isOfNode = `& 255.255.0.255 == ${prefixOf(network.pods)}0.1`;
   const first = [
     `iifname != "${network.bridge}" accept`,
     'ct state established,related accept',
-    `ip saddr ${IS_OF_A_NODE} accept`,
+    `ip saddr ${isOfNode} accept`,
     ...(own.length > 0 ? [`ip saddr . ip daddr ${oneOf(own)} accept`] : []),
     'jump egress',
   ];
@@ -57,7 +57,7 @@ export function nftPolicies(plan: PolicyPlan, network: PolicyNetwork): string {
     input: first,
     forward: [
       ...first,
-      `ip daddr ${IS_OF_A_NODE} accept`,
+      `ip daddr ${isOfNode} accept`,
       `ip daddr ${network.pods} jump ingress`,
       // A Service whose rules are still to come: the network process would carry it, as the node.
       `ip daddr ${network.services} ip daddr != ${oneOf(network.served)} drop`,

@@ -7,6 +7,8 @@ import type { ImportedPort } from '../../../api/multicluster/service-resources.t
 export interface Source {
   readonly cluster: string;
   readonly service: ExportedService;
+  /** It is not this cluster. */
+  readonly isLinked?: boolean;
 }
 
 export interface Conflict {

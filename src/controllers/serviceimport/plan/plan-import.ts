@@ -8,6 +8,7 @@ import type { ClusterSetPeer } from '../../../api/multicluster/exported-service.
 import {
   IMPORT_NAME_LABEL,
   MULTICLUSTER_GROUP,
+  LINKED_LABEL,
   SOURCE_CLUSTER_LABEL,
   type ServiceImport,
 } from '../../../api/multicluster/service-resources.ts';
@@ -35,7 +36,7 @@ export function sourcesOfPeers(
 ): Source[] {
   return peers.flatMap(({ id: cluster, exports }): Source[] => {
     const service = exports?.get(key);
-    if (service) return [{ cluster, service }];
+    if (service) return [{ cluster, service, isLinked: true }];
     const wasThere = current?.status?.clusters?.some((one) => one.cluster === cluster);
     if (exports || !wasThere || !current?.spec) return [];
     const { ips: _, ...spec } = current.spec;
@@ -85,12 +86,13 @@ export function planDependents(
     },
   };
   const hasAddress = type === 'ClusterSetIP';
-  const slices = sources.flatMap(({ cluster, service }) =>
+  const slices = sources.flatMap(({ cluster, service, isLinked }) =>
     service.slices.map((slice): EndpointSlice => ({
       apiVersion: 'discovery.k8s.io/v1',
       kind: 'EndpointSlice',
       metadata: metadataOf(`imported-${name}-${cluster}-${hashOf(name, cluster, slice.name)}`, {
         [SOURCE_CLUSTER_LABEL]: cluster,
+        ...(isLinked && { [LINKED_LABEL]: 'true' }),
         [SLICE_MANAGER_LABEL]: MANAGER,
         ...(hasAddress && { [SERVICE_NAME_LABEL]: derivedName(name) }),
       }),

@@ -4,11 +4,13 @@
 // rights.
 import { mkdirSync, readdirSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isPodNetwork } from '../../../api/core/node/pod-network.ts';
 import {
+  addressPlan,
+  type AddressPlan,
   BRIDGE_MAC,
   BRIDGE_NAME,
   DNS_SERVICE_ADDRESS,
-  GATEWAY_ADDRESS,
   KUBERNETES_SERVICE_ADDRESS,
   POD_NETWORK_PREFIX_LENGTH,
 } from '../cluster-network.ts';
@@ -60,11 +62,14 @@ export const ROUTE_PODS = `(
   [ ! -e bridge/bridge-nf-call-iptables ] || echo 0 >bridge/bridge-nf-call-iptables
 )`;
 
+/** In the state directory. Earlier releases wrote none, and had the usual network. */
+const POD_NETWORK_FILE = 'pod-network';
+
 /** Who connects to a pod that is gone is told after three times as long. */
 const NEIGHBOUR_WAIT_MS = 250;
 
 /** $1 state directory, $2 working directory, then the command; file descriptors 3 to 9 pass. */
-const SET_UP_SCRIPT = `set -e
+const setUpScript = ({ gateway }: AddressPlan) => `set -e
 umask 022
 mount -t tmpfs -o mode=755 ordinal /run
 mkdir -p /run/netns ${DEV_MOUNT} ${SHM_MOUNT} ${PODS_MOUNT}
@@ -73,7 +78,7 @@ ${ROUTE_PODS}
 ip -batch - <<END
 link set lo up
 link add ${BRIDGE_NAME} address ${BRIDGE_MAC} type bridge
-addr add ${GATEWAY_ADDRESS}/${POD_NETWORK_PREFIX_LENGTH} dev ${BRIDGE_NAME}
+addr add ${gateway}/${POD_NETWORK_PREFIX_LENGTH} dev ${BRIDGE_NAME}
 addr add ${KUBERNETES_SERVICE_ADDRESS}/32 dev ${BRIDGE_NAME}
 addr add ${DNS_SERVICE_ADDRESS}/32 dev ${BRIDGE_NAME}
 link set ${BRIDGE_NAME} up
@@ -100,6 +105,8 @@ export interface ClusterNamespaceOptions {
   readonly rootless: boolean;
   /** `all`: with the ids that /etc/subuid gives the user. */
   readonly ids?: SandboxAbilities['ids'];
+  /** Of a namespace that is created; default: the usual one. */
+  readonly podNetwork?: string | undefined;
   /** What to run inside, e.g. `[process.execPath, 'server.js']`. */
   readonly argv: readonly string[];
   readonly cwd: string;
@@ -119,10 +126,18 @@ export function clusterNamespaceCommand(options: ClusterNamespaceOptions): {
   if (enter) return commandLine([...enter, 'sh', '-c', ENTER_SCRIPT, 'ordinal', cwd, ...argv]);
   mkdirSync(stateDir, { recursive: true, mode: 0o700 });
   prepareDevices(stateDir, rootless);
+  const plan = addressPlan(options.podNetwork);
+  writeFileSync(join(stateDir, POD_NETWORK_FILE), plan.podNetwork);
   const users = ['--user', '--map-root-user', ...(ids === 'all' ? ['--map-auto'] : [])];
   const create = ['unshare', ...(rootless ? users : [])];
-  const script = ['sh', '-c', SET_UP_SCRIPT, 'ordinal', stateDir, cwd, ...argv];
+  const script = ['sh', '-c', setUpScript(plan), 'ordinal', stateDir, cwd, ...argv];
   return commandLine([...create, '--net', '--mount', ...script]);
+}
+
+/** That of the namespace of `stateDir`. */
+export function clusterAddressPlan(stateDir: string): AddressPlan {
+  const written = readText(join(stateDir, POD_NETWORK_FILE));
+  return addressPlan(isPodNetwork(written) ? written : undefined);
 }
 
 /** Command prefix that enters the existing namespace; undefined when its holder is not running. */
@@ -184,7 +199,7 @@ export function endClusterNamespace(stateDir: string): void {
 /** The same, and removes its files: from outside, as some are mounted inside. */
 export function removeClusterNamespace(stateDir: string): void {
   endClusterNamespace(stateDir);
-  for (const name of ['holder', 'holder.fstab', 'dev']) {
+  for (const name of ['holder', 'holder.fstab', 'dev', POD_NETWORK_FILE]) {
     rmSync(join(stateDir, name), { recursive: true, force: true });
   }
 }

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { GATEWAY_ADDRESS, KUBERNETES_SERVICE_ADDRESS, podAddress } from '../cluster-network.ts';
+import { addressPlan, KUBERNETES_SERVICE_ADDRESS } from '../cluster-network.ts';
 import { commandRunner, type CommandRunner } from '../command-runner.ts';
 import type { PodRecord } from '../records.ts';
 import { temporaryDirectory } from '../runtime-test-kit.ts';
@@ -17,6 +17,9 @@ import { agentAddress, cutOffPods, rejoinPods } from './cut-off.ts';
 import { createPodNamespaces, podNamespaces } from './pod-network.ts';
 import { installCaller } from '../caller-file.ts';
 import { probeSandbox } from './probe-sandbox.ts';
+
+const plan = addressPlan('10.250.0.0/16');
+const { podNetwork, gateway, podAddress } = plan;
 
 const { refusal, rootless } = await probeSandbox();
 
@@ -65,6 +68,7 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
 
     beforeAll(async () => {
       const { command, args } = clusterNamespaceCommand({
+        podNetwork,
         stateDir,
         rootless,
         argv: ['true'],
@@ -89,7 +93,7 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
     });
 
     const [a, b, c, d] = pods as [string, string, string, string];
-    const served = [GATEWAY_ADDRESS, KUBERNETES_SERVICE_ADDRESS];
+    const served = [gateway, KUBERNETES_SERVICE_ADDRESS];
     const everybody = [...served, ...pods].toSorted();
 
     /** Whom a program at `from` reaches; it reaches `expected` at least. */
@@ -105,27 +109,27 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
 
     test('its pods reach each other and nobody else, and only its agent reaches them', async () => {
       await expectOnly(c, everybody);
-      await cutOffPods(runner, 1);
-      await cutOffPods(runner, 1);
+      await cutOffPods(runner, plan, 1);
+      await cutOffPods(runner, plan, 1);
       await expectOnly(c, [c, d]);
-      await expectOnly(a, [GATEWAY_ADDRESS, a, b, KUBERNETES_SERVICE_ADDRESS]);
-      await expectOnly('0.0.0.0', [GATEWAY_ADDRESS, a, b, KUBERNETES_SERVICE_ADDRESS]);
-      expect(await reached(agentAddress(1), [c, d])).not.toContain(a);
+      await expectOnly(a, [gateway, a, b, KUBERNETES_SERVICE_ADDRESS]);
+      await expectOnly('0.0.0.0', [gateway, a, b, KUBERNETES_SERVICE_ADDRESS]);
+      expect(await reached(agentAddress(plan, 1), [c, d])).not.toContain(a);
     });
 
     test('node 0 is no exception, though it has an address of the machine', async () => {
-      await cutOffPods(runner, 0);
+      await cutOffPods(runner, plan, 0);
       await expectOnly(a, [a, b]);
       await expectOnly('0.0.0.0', served);
-      expect(await reached(agentAddress(0), [a, b])).not.toContain(c);
-      expect(await reached(agentAddress(1), [c, d])).not.toContain(a);
+      expect(await reached(agentAddress(plan, 0), [a, b])).not.toContain(c);
+      expect(await reached(agentAddress(plan, 1), [c, d])).not.toContain(a);
     });
 
     test('mended, everybody is there again', async () => {
-      await rejoinPods(runner, 0);
+      await rejoinPods(runner, plan, 0);
       await expectOnly(c, [c, d]);
-      await rejoinPods(runner, 1);
-      await rejoinPods(runner, 1);
+      await rejoinPods(runner, plan, 1);
+      await rejoinPods(runner, plan, 1);
       for (const from of [a, c, '0.0.0.0']) await expectOnly(from, everybody);
     });
   },

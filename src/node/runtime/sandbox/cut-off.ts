@@ -4,9 +4,7 @@
 import { OrdinalError } from '../../../base/errors.ts';
 import {
   BRIDGE_NAME,
-  GATEWAY_ADDRESS,
-  nodePodNetwork,
-  podAddress,
+  type AddressPlan,
   POD_NETWORK_PREFIX_LENGTH,
   SERVICE_NETWORK,
 } from '../cluster-network.ts';
@@ -15,34 +13,34 @@ import { RULES, RULES_BEFORE_LOCAL } from './routing-rules.ts';
 
 const USUAL = RULES.usual;
 /** A table of routes by which packets go to a neighbour that is not there. */
-const NOWHERE = { table: 20, address: '10.244.255.254', mac: '02:6f:72:64:00:05' } as const;
+const NOWHERE = { table: 20, mac: '02:6f:72:64:00:05' } as const;
 
 /**
  * From this address the node's own agent goes on reaching its pods. Node 0 shares its usual one
  * with the rest of the machine, which is cut off from them, and others with their own network.
  */
-export function agentAddress(nodeIndex: number): string {
-  return podAddress(nodeIndex, 255);
+export function agentAddress(plan: AddressPlan, nodeIndex: number): string {
+  return plan.podAddress(nodeIndex, 255);
 }
 
 /** Once for all nodes. */
-const PREPARE = `${RULES_BEFORE_LOCAL}
-neigh replace ${NOWHERE.address} lladdr ${NOWHERE.mac} nud permanent dev ${BRIDGE_NAME}
-route replace default via ${NOWHERE.address} dev ${BRIDGE_NAME} onlink table ${NOWHERE.table}`;
+function prepare(plan: AddressPlan): string {
+  const nobody = plan.podAddress(255, 254);
+  return `${RULES_BEFORE_LOCAL}
+neigh replace ${nobody} lladdr ${NOWHERE.mac} nud permanent dev ${BRIDGE_NAME}
+route replace default via ${nobody} dev ${BRIDGE_NAME} onlink table ${NOWHERE.table}`;
+}
 
 /** The first that fits holds. What the machine itself sends would be told of a `blackhole`. */
-function rulesOf(nodeIndex: number): string[] {
+function rulesOf({ gateway, nodePodNetwork }: AddressPlan, nodeIndex: number): string[] {
   const own = nodePodNetwork(nodeIndex);
   return [
-    `pref 10 from ${GATEWAY_ADDRESS} to ${own} lookup ${NOWHERE.table}`,
-    `pref 10 from ${own} to ${GATEWAY_ADDRESS} blackhole`,
+    `pref 10 from ${gateway} to ${own} lookup ${NOWHERE.table}`,
+    `pref 10 from ${own} to ${gateway} blackhole`,
     `pref 20 from ${own} to ${own} goto ${USUAL}`,
     // That address is in the network of node 0, but belongs to the machine.
     ...(nodeIndex === 0
-      ? [
-          `pref 20 from ${GATEWAY_ADDRESS} goto ${USUAL}`,
-          `pref 20 to ${GATEWAY_ADDRESS} goto ${USUAL}`,
-        ]
+      ? [`pref 20 from ${gateway} goto ${USUAL}`, `pref 20 to ${gateway} goto ${USUAL}`]
       : []),
     `pref 30 from ${own} blackhole`,
     `pref 30 iif lo to ${own} lookup ${NOWHERE.table}`,
@@ -51,7 +49,7 @@ function rulesOf(nodeIndex: number): string[] {
 }
 
 /** A Service would lead to pods of the same node, before any route is asked for. */
-function serviceTable(nodeIndex: number): string {
+function serviceTable({ nodePodNetwork }: AddressPlan, nodeIndex: number): string {
   const match = `iifname ${BRIDGE_NAME} ip saddr ${nodePodNetwork(nodeIndex)}`;
   return `table ip ordinal-cut-${nodeIndex} {
   chain services {
@@ -62,33 +60,41 @@ function serviceTable(nodeIndex: number): string {
 }
 
 /** `runner` enters the cluster namespace. Throws OrdinalError `ORD_CUT`. Safe to repeat. */
-export async function cutOffPods(runner: CommandRunner, nodeIndex: number): Promise<void> {
-  const rules = rulesOf(nodeIndex).map((rule) => `rule add ${rule}`);
-  const agent = `${agentAddress(nodeIndex)}/${POD_NETWORK_PREFIX_LENGTH}`;
+export async function cutOffPods(
+  runner: CommandRunner,
+  plan: AddressPlan,
+  nodeIndex: number,
+): Promise<void> {
+  const rules = rulesOf(plan, nodeIndex).map((rule) => `rule add ${rule}`);
+  const agent = `${agentAddress(plan, nodeIndex)}/${POD_NETWORK_PREFIX_LENGTH}`;
   const script = `ip -force -batch - <<END 2>/dev/null
-${PREPARE}
+${prepare(plan)}
 addr replace ${agent} dev ${BRIDGE_NAME}
 ${rules.join('\n')}
 END
 command -v nft >/dev/null && nft -f - <<END
-${serviceTable(nodeIndex)}
+${serviceTable(plan, nodeIndex)}
 END
 ip rule`;
   const { stdout, stderr } = await runner.run(['sh', '-c', script]);
-  if (stdout.includes(`from ${nodePodNetwork(nodeIndex)} blackhole`)) return;
+  if (stdout.includes(`from ${plan.nodePodNetwork(nodeIndex)} blackhole`)) return;
   const why = stderr.trim() || 'the kernel has no rules for routes';
   throw new OrdinalError('ORD_CUT', `the pods can't be cut off: ${why}`);
 }
 
 /** Undoes it; safe to repeat. */
-export async function rejoinPods(runner: CommandRunner, nodeIndex: number): Promise<void> {
-  const rules = rulesOf(nodeIndex).map((rule) => `rule del ${rule}`);
+export async function rejoinPods(
+  runner: CommandRunner,
+  plan: AddressPlan,
+  nodeIndex: number,
+): Promise<void> {
+  const rules = rulesOf(plan, nodeIndex).map((rule) => `rule del ${rule}`);
   const script = `ip -force -batch - <<END 2>/dev/null
 ${rules.join('\n')}
 END
 command -v nft >/dev/null && nft delete table ip ordinal-cut-${nodeIndex} 2>/dev/null
 ip rule`;
   const { stdout } = await runner.run(['sh', '-c', script]);
-  if (!stdout.includes(`from ${nodePodNetwork(nodeIndex)} blackhole`)) return;
+  if (!stdout.includes(`from ${plan.nodePodNetwork(nodeIndex)} blackhole`)) return;
   throw new OrdinalError('ORD_CUT', 'the pods are still cut off');
 }

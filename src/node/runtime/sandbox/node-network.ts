@@ -2,13 +2,7 @@
 // same ports free. It has the node's address, and so has the cluster namespace, where the server
 // answers for the node. Rules of routing on both sides say by the port which of them is meant.
 import { KUBELET_PORT } from '../../../base/node-connection.ts';
-import {
-  BRIDGE_MAC,
-  BRIDGE_NAME,
-  GATEWAY_ADDRESS,
-  macOfAddress,
-  nodeAddress,
-} from '../cluster-network.ts';
+import { BRIDGE_MAC, BRIDGE_NAME, gatewayOf, macOfAddress } from '../cluster-network.ts';
 import { runOrThrow, type CommandRunner } from '../command-runner.ts';
 import { RULES, RULES_BEFORE_LOCAL } from './routing-rules.ts';
 
@@ -26,14 +20,14 @@ const FIRST_TABLE = 1000;
 const fileOf = (nodeIndex: number) => `/run/ordinal/node-${nodeIndex}`;
 
 function inside(address: string): string {
-  const gateway = `via ${GATEWAY_ADDRESS} dev eth0 onlink`;
+  const gateway = `via ${gatewayOf(address)} dev eth0 onlink`;
   return `set -e
 echo 1 >/proc/sys/net/ipv4/conf/eth0/accept_local
 ip -batch - <<END
 link set lo up
 addr add ${address}/32 dev eth0
 link set eth0 up
-neigh replace ${GATEWAY_ADDRESS} lladdr ${BRIDGE_MAC} nud permanent dev eth0
+neigh replace ${gatewayOf(address)} lladdr ${BRIDGE_MAC} nud permanent dev eth0
 route add default ${gateway}
 ${OF_THE_SERVER.map((ports) => `rule add pref 10 to ${address} ${ports} lookup main`).join('\n')}
 rule add pref 20 lookup local
@@ -42,8 +36,7 @@ END`;
 }
 
 /** The rule that leads there comes last: until then all is as it was. */
-function script(nodeIndex: number): string {
-  const address = nodeAddress(nodeIndex);
+function script(nodeIndex: number, address: string): string {
   const [file, link, table] = [fileOf(nodeIndex), `node${nodeIndex}`, FIRST_TABLE + nodeIndex];
   const mac = macOfAddress(address);
   const toServer = (ports: string) =>
@@ -62,14 +55,18 @@ ${OF_THE_SERVER.map(toServer).join('\n')}
 END
 ip -batch - <<END
 neigh replace ${address} lladdr ${mac} nud permanent dev ${BRIDGE_NAME}
-route replace ${address} dev ${BRIDGE_NAME} src ${GATEWAY_ADDRESS} table ${table}
+route replace ${address} dev ${BRIDGE_NAME} src ${gatewayOf(address)} table ${table}
 rule add pref ${RULES.nodeNetworks} to ${address} lookup ${table}
 END`;
 }
 
 /** Makes it unless it is there, and resolves with its file. Throws OrdinalError. */
-export async function ensureNodeNetwork(runner: CommandRunner, nodeIndex: number): Promise<string> {
-  const argv = ['sh', '-c', script(nodeIndex), 'ordinal', inside(nodeAddress(nodeIndex))];
+export async function ensureNodeNetwork(
+  runner: CommandRunner,
+  nodeIndex: number,
+  address: string,
+): Promise<string> {
+  const argv = ['sh', '-c', script(nodeIndex, address), 'ordinal', inside(address)];
   const what = `can't give node ${nodeIndex} a network of its own`;
   await runOrThrow(runner, argv, { code: 'ORD_POD_NETWORK', what });
   return fileOf(nodeIndex);

@@ -12,7 +12,7 @@ import {
 } from '../calls/netlink.ts';
 import {
   BRIDGE_NAME,
-  GATEWAY_ADDRESS,
+  gatewayOf,
   macOfAddress,
   POD_NETWORK_PREFIX_LENGTH,
 } from '../cluster-network.ts';
@@ -99,7 +99,7 @@ export function addressPod(list: CallList, { ip }: PodLink): void {
     failure: `can't set the address ${ip}`,
   });
   start(DEVICE_NAME);
-  const gateway = ipBytes(GATEWAY_ADDRESS);
+  const gateway = ipBytes(gatewayOf(ip));
   const route = (bits: number, scope: number) =>
     Buffer.from([IPV4, bits, 0, 0, MAIN_TABLE, BY_US, scope, 1, 0, 0, 0, 0]);
   sendMessage(list, inside, {

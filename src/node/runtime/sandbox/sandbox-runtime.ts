@@ -4,12 +4,7 @@ import { readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage } from '../../../base/errors.ts';
 import { addressPool } from '../address-pool.ts';
-import {
-  BRIDGE_NAME,
-  nodeAddress,
-  POD_NETWORK_PREFIX_LENGTH,
-  podAddress,
-} from '../cluster-network.ts';
+import { BRIDGE_NAME, POD_NETWORK_PREFIX_LENGTH } from '../cluster-network.ts';
 import { canExecute, installCaller } from '../caller-file.ts';
 import type { CallList } from '../calls/call-list.ts';
 import { CLONE, OPEN } from '../calls/linux-calls.ts';
@@ -30,6 +25,7 @@ import { connectTo } from '../connect-to.ts';
 import { createCgroups, memoryInUse, moveIntoCgroups, oomKilled, removeCgroups } from './cgroup.ts';
 import {
   CHANGES_MOUNT,
+  clusterAddressPlan,
   COMMANDS_DIRECTORY,
   DEV_MOUNT,
   deviceTemplate,
@@ -78,6 +74,8 @@ export function createSandboxRuntime(options: SandboxRuntimeOptions): ContainerR
 function sandboxDriver(options: SandboxRuntimeOptions): RuntimeDriver {
   const { stateDir, nodeIndex, abilities } = options;
   const { runner = shellRunner(commandRunner(), `${COMMANDS_DIRECTORY}-${nodeIndex}`) } = options;
+  const { podAddress, nodeAddress } = clusterAddressPlan(options.namespaceDir);
+  const address = nodeAddress(nodeIndex);
   const podAddresses = addressPool({
     file: join(stateDir, 'address.json'),
     address: (hostNumber: number) => podAddress(nodeIndex, hostNumber),
@@ -91,14 +89,13 @@ function sandboxDriver(options: SandboxRuntimeOptions): RuntimeDriver {
     abilities: abilities.runtime,
     runner,
     async start() {
-      await addNodeAddress(runner, nodeIndex);
+      await addNodeAddress(runner, nodeIndex, address);
       caller = await installCallerInside(runner, stateDir);
       if (abilities.rootLevel === 'single-overlay') await hideFiles(runner);
       return caller;
     },
-    allocateAddress: (inUse, hostNetwork) =>
-      hostNetwork ? nodeAddress(nodeIndex) : podAddresses(inUse),
-    nodeNetwork: nodeNetworkOf(options, runner),
+    allocateAddress: (inUse, hostNetwork) => (hostNetwork ? address : podAddresses(inUse)),
+    nodeNetwork: nodeNetworkOf(options, runner, address),
     setUpPod: (pod) => setUpPod(options, toolsFor(pod), pod),
     hasOwnUsers: (pod) => abilities.rootless || firstUser(pod) !== undefined,
     tearDownPod: async (pod) => {
@@ -144,13 +141,17 @@ function sandboxDriver(options: SandboxRuntimeOptions): RuntimeDriver {
 }
 
 /** The first node has that of the server. So have others where the kernel can give them none. */
-function nodeNetworkOf({ nodeIndex, logger }: SandboxRuntimeOptions, runner: CommandRunner) {
+function nodeNetworkOf(
+  { nodeIndex, logger }: SandboxRuntimeOptions,
+  runner: CommandRunner,
+  address: string,
+) {
   let made: Promise<string | undefined> | undefined;
   return async (others: readonly PodRecord[]) => {
     // Those of earlier releases would lose their address.
     const isShared = others.some(({ config, nodeNetwork }) => config.hostNetwork && !nodeNetwork);
     if (nodeIndex === 0 || isShared) return undefined;
-    return await (made ??= ensureNodeNetwork(runner, nodeIndex).catch((error: unknown) => {
+    return await (made ??= ensureNodeNetwork(runner, nodeIndex, address).catch((error: unknown) => {
       logger.warn('pods with hostNetwork share their ports', { error: errorMessage(error) });
       return (made = undefined);
     }));
@@ -177,10 +178,14 @@ const canOwnUsers = ({ rootless, rootLevel }: SandboxAbilities) =>
 const changesInMemory = (containerId: string) => `${CHANGES_MOUNT}/${containerId}`;
 
 /** Every node answers on an address of its own; that of node 0 is the gateway's. */
-async function addNodeAddress(runner: CommandRunner, nodeIndex: number): Promise<void> {
+async function addNodeAddress(
+  runner: CommandRunner,
+  nodeIndex: number,
+  address: string,
+): Promise<void> {
   if (nodeIndex === 0) return;
-  const address = `${nodeAddress(nodeIndex)}/${POD_NETWORK_PREFIX_LENGTH}`;
-  await runOrThrow(runner, ['ip', 'addr', 'replace', address, 'dev', BRIDGE_NAME], {
+  const withBits = `${address}/${POD_NETWORK_PREFIX_LENGTH}`;
+  await runOrThrow(runner, ['ip', 'addr', 'replace', withBits, 'dev', BRIDGE_NAME], {
     code: 'ORD_POD_NETWORK',
     what: `can't give node ${nodeIndex} its address`,
   });

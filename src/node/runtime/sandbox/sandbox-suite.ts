@@ -13,7 +13,7 @@ import {
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { BRIDGE_MAC, GATEWAY_ADDRESS } from '../cluster-network.ts';
+import { addressPlan, BRIDGE_MAC } from '../cluster-network.ts';
 import { commandRunner, type CommandRunner } from '../command-runner.ts';
 import { shellRunner } from '../shell-runner.ts';
 import { runtimeConformance } from '../runtime-conformance.ts';
@@ -254,7 +254,7 @@ function networkTests(context: Context): void {
     const names = Object.keys(networkInterfaces());
     expect(names.filter((name) => name.startsWith('ordinal'))).toEqual([]);
     const addresses = Object.values(networkInterfaces()).flat();
-    expect(addresses.some((address) => address?.address === GATEWAY_ADDRESS)).toBe(false);
+    expect(addresses.some((address) => address?.address === addressPlan().gateway)).toBe(false);
   });
 
   test('pitfall 7: a removed pod leaves no namespace, link, mount or neighbour', async () => {
@@ -283,7 +283,7 @@ function networkTests(context: Context): void {
   test('a host network pod has the node’s address', async () => {
     const { runtime, harness } = context;
     const pod = await runtime.runPodSandbox(podConfig({ name: 'host', hostNetwork: true }));
-    expect(pod.ip).toBe(GATEWAY_ADDRESS);
+    expect(pod.ip).toBe(addressPlan().gateway);
     const config = shellContainer(harness.dir, 'ls /sys/class/net; ip -o link; hostname');
     const { stdout } = await runToEnd(runtime, pod, config);
     expect(stdout).toContain('ordinal0');

@@ -6,7 +6,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../../base/clock.ts';
-import { WAY_OUT_ADDRESS } from '../cluster-network.ts';
+import { addressPlan, WAY_OUT_ADDRESS } from '../cluster-network.ts';
 import { commandRunner, type CommandRunner } from '../command-runner.ts';
 import { temporaryDirectory, waitFor } from '../runtime-test-kit.ts';
 import {
@@ -61,7 +61,7 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
 
     /** Protocol, and flags of TCP, of what comes aside while the program above runs. */
     const seen = async () => {
-      const problem = await createWayOutNamespace(runner);
+      const problem = await createWayOutNamespace(runner, addressPlan());
       wire = await sockets().bind(WAY_OUT_ADDRESS, WIRE.port);
       const packets = new Set<string>();
       wire.on('message', (frame) => {
@@ -92,12 +92,12 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
     });
 
     test('is made once, and packets wait until somebody takes them', async () => {
-      expect(await createWayOutNamespace(runner)).toBe(undefined);
+      expect(await createWayOutNamespace(runner, addressPlan())).toBe(undefined);
       const space = async () =>
         (await runner.run(['stat', '-c', '%i', '/run/ordinal/way-out'])).stdout;
       const before = await space();
       const sending = runner.run([process.execPath, '--eval', PROGRAM]);
-      expect(await createWayOutNamespace(runner)).toBe(undefined);
+      expect(await createWayOutNamespace(runner, addressPlan())).toBe(undefined);
       expect(await space()).toBe(before);
       wire = await sockets().bind(WAY_OUT_ADDRESS, WIRE.port);
       let count = 0;

@@ -7,8 +7,7 @@ import { OrdinalError } from '../../../base/errors.ts';
 import {
   BRIDGE_NAME,
   DNS_SERVICE_ADDRESS,
-  GATEWAY_ADDRESS,
-  POD_NETWORK,
+  type AddressPlan,
   WAY_OUT_ADDRESS,
 } from '../cluster-network.ts';
 import type { CommandRunner } from '../command-runner.ts';
@@ -21,7 +20,6 @@ export const WAY_OUT_PENDING = '/run/ordinal/way-out.pending';
 
 /** The ends of the vxlan device; its far end is a UDP socket at WAY_OUT_ADDRESS. */
 export const WIRE = {
-  address: GATEWAY_ADDRESS,
   port: 24_789,
   network: 0x6f7264,
   mac: '02:6f:72:64:00:04',
@@ -45,7 +43,7 @@ const PATIENCE_SECONDS = 20;
  * still work, and connections are refused at once. Without `flowid` a filter of `tc` lets nothing
  * pass. Small images can't name protocols: 1 is icmp.
  */
-const INSIDE = `set -e
+const inside = ({ gateway, podNetwork }: AddressPlan) => `set -e
 cd /proc/sys/net/ipv4
 [ ! -e ../ipv6 ] || echo 1 >../ipv6/conf/all/disable_ipv6
 echo 1 >ip_forward
@@ -59,9 +57,9 @@ ip -batch - <<END
 link set lo up
 addr add ${WAY_OUT_ADDRESS}/32 dev cable
 link set cable up
-neigh add ${GATEWAY_ADDRESS} lladdr ${CLUSTER_MAC} nud permanent dev cable
-route add ${POD_NETWORK} via ${GATEWAY_ADDRESS} dev cable onlink
-rule add pref 10 to ${POD_NETWORK} lookup main
+neigh add ${gateway} lladdr ${CLUSTER_MAC} nud permanent dev cable
+route add ${podNetwork} via ${gateway} dev cable onlink
+rule add pref 10 to ${podNetwork} lookup main
 rule add pref 20 iif cable ipproto 1 prohibit
 rule add pref 100 lookup local
 rule del pref 0
@@ -92,14 +90,14 @@ END2
 `;
 
 /** $1 is the script above. Prints why pods can't leave, if so. Safe to repeat. */
-const SET_UP = `set -e
+const setUp = ({ gateway, podNetwork }: AddressPlan) => `set -e
 redirects=$(cat /proc/sys/net/ipv4/conf/all/send_redirects)
 if [ $redirects = 1 ]; then # made by an earlier release, and so are the pods
   ${ROUTE_PODS}
   for pod in /run/netns/*; do
     [ ! -e "$pod" ] || nsenter --net="$pod" ip -force -batch - <<END || :
-route add ${GATEWAY_ADDRESS} dev eth0
-route del ${POD_NETWORK} dev eth0
+route add ${gateway} dev eth0
+route del ${podNetwork} dev eth0
 END
   done
 fi
@@ -120,7 +118,7 @@ if [ "$form" != ${FORM} ]; then
 link add ${CABLE} address ${CLUSTER_MAC} mtu ${MTU} type veth \\
   peer name cable address ${OUR_MAC} mtu ${MTU} netns $space
 link set ${CABLE} up
-route add default via ${WAY_OUT_ADDRESS} dev ${CABLE} onlink src ${GATEWAY_ADDRESS}
+route add default via ${WAY_OUT_ADDRESS} dev ${CABLE} onlink src ${gateway}
 END
   echo ${PATIENCE_SECONDS} >neigh/${CABLE}/mcast_solicit
   vxlan="type vxlan id ${WIRE.network} dstport ${WIRE.port} remote ${WAY_OUT_ADDRESS} nolearning"
@@ -138,8 +136,12 @@ cat $space.problem
  * Makes it, unless it is there. `runner` enters the cluster namespace. Returns why pods can't
  * leave, if so; throws OrdinalError `ORD_WAY_OUT` when not even names can be served.
  */
-export async function createWayOutNamespace(runner: CommandRunner): Promise<string | undefined> {
-  const { exitCode, stdout, stderr } = await runner.run(['sh', '-c', SET_UP, 'ordinal', INSIDE]);
+export async function createWayOutNamespace(
+  runner: CommandRunner,
+  plan: AddressPlan,
+): Promise<string | undefined> {
+  const argv = ['sh', '-c', setUp(plan), 'ordinal', inside(plan)];
+  const { exitCode, stdout, stderr } = await runner.run(argv);
   if (exitCode === 0) return stdout.trim() || undefined;
   const detail = stderr.trim() || `exit code ${exitCode}`;
   throw new OrdinalError('ORD_WAY_OUT', `can't make the way out of the cluster: ${detail}`);

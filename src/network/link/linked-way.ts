@@ -1,4 +1,4 @@
-// The network process's part in links: what pods send to stand-ins goes to the server's door.
+// The network process's part in links: what pods send to other clusters goes to the server's door.
 import type { Socket } from 'node:net';
 import { steadyMs, type Clock, type Timer } from '../../base/clock.ts';
 import { readMessages, withLength } from '../../dns/tcp-messages.ts';
@@ -7,7 +7,7 @@ import { datagramOf, udpHeader, type Packet } from '../packet.ts';
 import type { Wire } from '../wire.ts';
 import { askForFlow, failure } from './flow-bytes.ts';
 
-export interface StandInWayOptions {
+export interface LinkedWayOptions {
   readonly clock: Clock;
   readonly wire: Pick<Wire, 'send'>;
   /** Connects to the door; throws Node's error. */
@@ -29,13 +29,13 @@ const FLOWS_MAX = 1024;
 /** More are dropped, as in a full queue. */
 const WAITING_BYTES_MAX = 256 * 1024;
 
-export class StandInWay {
-  readonly #options: StandInWayOptions;
+export class LinkedWay {
+  readonly #options: LinkedWayOptions;
   /** The longest silent first. */
   readonly #flows = new Map<string, Datagrams>();
   #sweep: Timer | undefined;
 
-  constructor(options: StandInWayOptions) {
+  constructor(options: LinkedWayOptions) {
     this.#options = options;
   }
 

@@ -1,0 +1,27 @@
+// The network in which a cluster of ours has its pods: 65,536 private addresses.
+
+export const USUAL_POD_NETWORK = '10.244.0.0/16';
+
+/** What `isPodNetwork` takes, for messages. */
+export const POD_NETWORK_RULE =
+  'a private network of 16 bits outside 10.96.0.0/12, such as 10.245.0.0/16';
+
+export function isPodNetwork(text: unknown): text is string {
+  const found = typeof text === 'string' && /^(10|172|192)\.(0|[1-9]\d{0,2})\.0\.0\/16$/.exec(text);
+  if (!found) return false;
+  const second = Number(found[2]);
+  if (found[1] === '172') return second >= 16 && second <= 31;
+  if (found[1] === '192') return second === 168;
+  // Services have those between.
+  return second < 96 || (second > 111 && second <= 255);
+}
+
+/** `10.244.`, of a network of 16 bits or of an address in it. */
+export const prefixOf = (address: string): string => `${address.split('.', 2).join('.')}.`;
+
+/** The address at the same place in `to`; undefined for one that is not in `from`. */
+export function carriedOver(address: string, from: string, to: string): string | undefined {
+  const host = address.slice(prefixOf(from).length);
+  const isInside = address.startsWith(prefixOf(from)) && /^\d{1,3}\.\d{1,3}$/.test(host);
+  return isInside ? `${prefixOf(to)}${host}` : undefined;
+}
