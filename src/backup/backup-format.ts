@@ -85,6 +85,10 @@ export function partFile(
   return `volumes/${namespace}/${claim}.${kind}.${compression}.${`${index}`.padStart(6, '0')}`;
 }
 
+/** By it the next backup knows that nothing has changed; a restore has no use for it. */
+export const stateFile = ({ namespace, claim }: Pick<VolumeFiles, 'namespace' | 'claim'>) =>
+  `volumes/${namespace}/${claim}.state`;
+
 export function volumesOf(sums: Sums): VolumeFiles[] {
   const volumes = new Map<string, VolumeFiles & { files: string[] }>();
   for (const file of [...sums.keys()].toSorted()) {

@@ -12,6 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { sha256 } from './backup-format.ts';
 import type { BackupPlace } from './backup-place.ts';
 import { filePlace } from './file-place.ts';
 import { folderPlace } from './folder-place.ts';
@@ -87,6 +88,13 @@ describe.each(kinds)('%s', (kind, open) => {
     expect(readdirSync(root).filter((name) => name.endsWith('.part'))).toEqual([]);
   });
 
+  it.skipIf(kind === 'a file')('knows whether parts are all there, and how large', async () => {
+    await write(place, FIRST);
+    const sums = new Map([[PART, sha256(DATA)]]);
+    expect(await place.sizeOfIntact(FIRST, sums)).toBe(DATA.length);
+    expect(await place.sizeOfIntact(FIRST, sums.set(`${PART}1`, sha256(DATA)))).toBeUndefined();
+  });
+
   it.skipIf(kind === 'a file')('takes over what did not change; each can be removed', async () => {
     await write(place, FIRST);
     expect(await write(place, SECOND, FIRST)).toBe(true);
@@ -104,6 +112,7 @@ it('a folder takes over nothing that its disk has damaged', async () => {
   const place = folderPlace(folder, Date.now);
   await write(place, FIRST);
   writeFileSync(join(folder, FIRST, PART), 'data of a valume');
+  expect(await place.sizeOfIntact(FIRST, new Map([[PART, sha256(DATA)]]))).toBeUndefined();
   expect(await write(place, SECOND, FIRST)).toBe(false);
   expect(await place.read(SECOND, PART)).toEqual(DATA);
 });

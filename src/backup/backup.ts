@@ -155,12 +155,11 @@ function byNamespace(claims: readonly PersistentVolumeClaim[]): PersistentVolume
 async function lastBackup(place: BackupPlace, scope: string): Promise<Earlier | undefined> {
   const last = (await place.list()).findLast((name) => scopeOf(name) === scope);
   if (last === undefined) return undefined;
-  const sums = await place.read(last, SUMS_FILE);
-  if (!sums) return undefined;
-  const files = [...parseSums(sums.toString(), last)].map(
-    ([file, digest]) => [digest, file] as const,
-  );
-  return { backup: last, files: new Map(files) };
+  const text = await place.read(last, SUMS_FILE);
+  if (!text) return undefined;
+  const sums = parseSums(text.toString(), last);
+  const files = new Map([...sums].map(([file, digest]) => [digest, file]));
+  return { place, backup: last, sums, files };
 }
 
 async function removeOld(place: BackupPlace, scope: string, keep: number): Promise<void> {

@@ -27,6 +27,8 @@ export function filePlace(path: string, nowMs: () => number): BackupPlace {
       const files = [...(await parts()).keys()];
       return files.filter((name) => name.endsWith(`/${SUMS_FILE}`)).map(dirname);
     },
+    // The next archive takes nothing from this one.
+    sizeOfIntact: async () => undefined,
     async read(backup, file) {
       const part = (await parts()).get(`${backup}/${file}`);
       if (!part) return undefined;

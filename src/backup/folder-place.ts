@@ -4,7 +4,7 @@ import { link, mkdir, open, readdir, readFile, rename, rm, stat, utimes } from '
 import { dirname, join } from 'node:path';
 import { systemErrorCode } from '../base/errors.ts';
 import { exists } from '../node/volume/atomic-writer.ts';
-import { isBackupName, SUMS_FILE } from './backup-format.ts';
+import { isBackupName, sha256, SUMS_FILE, type Sums } from './backup-format.ts';
 import type { BackupPlace } from './backup-place.ts';
 import { removeAtTheEnd } from './unfinished-files.ts';
 
@@ -30,6 +30,7 @@ export function folderPlace(root: string, nowMs: () => number): BackupPlace {
         throw error;
       }
     },
+    sizeOfIntact: (backup, files) => sizeOfIntact(join(root, backup), files),
     async create(backup) {
       await mkdir(root, { recursive: true, mode: 0o700 });
       await removeLeftDrafts(root, nowMs());
@@ -54,7 +55,7 @@ export function folderPlace(root: string, nowMs: () => number): BackupPlace {
           try {
             const source = join(root, from.backup, from.file);
             // What the disk has damaged must not go from one backup to the next.
-            if (!(await readFile(source)).equals(content)) return false;
+            if (content && !(await readFile(source)).equals(content)) return false;
             await link(source, await place(file));
             return true;
           } catch {
@@ -76,6 +77,16 @@ export function folderPlace(root: string, nowMs: () => number): BackupPlace {
       await rm(draft, { recursive: true, force: true });
     },
   };
+}
+
+async function sizeOfIntact(folder: string, files: Sums): Promise<number | undefined> {
+  let bytes = 0;
+  for (const [file, digest] of files) {
+    const content = await readFile(join(folder, file)).catch(() => undefined);
+    if (!content || sha256(content) !== digest) return undefined;
+    bytes += content.length;
+  }
+  return bytes;
 }
 
 /** Removes what a machine that lost its power has left in the folder. */

@@ -1,7 +1,7 @@
 // Writes the compressed archive of a volume in parts, several at once, and those that an earlier
 // backup has only by name.
-import { partFile, sha256, type VolumeFiles } from './backup-format.ts';
-import type { BackupDraft } from './backup-place.ts';
+import { partFile, sha256, type Sums, type VolumeFiles } from './backup-format.ts';
+import type { BackupDraft, BackupPlace } from './backup-place.ts';
 import { PartCutter } from './part-cutter.ts';
 
 /** Each is in memory: at most 16 MiB. */
@@ -9,7 +9,9 @@ const WRITES_MAX = 4;
 
 /** The last backup of the same things. */
 export interface Earlier {
+  readonly place: BackupPlace;
   readonly backup: string;
+  readonly sums: Sums;
   /** Its files by digest. */
   readonly files: ReadonlyMap<string, string>;
 }

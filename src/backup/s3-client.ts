@@ -10,6 +10,7 @@ import { encodeS3, signS3, type S3Credentials } from './s3-signature.ts';
 export interface S3Object {
   readonly key: string;
   readonly modifiedMs: number;
+  readonly bytes: number;
 }
 
 export interface S3Client {
@@ -120,6 +121,7 @@ function requestsWith(bucket: string, call: (wanted: Call) => Promise<Answer>): 
       return objects.map((text) => ({
         key: keyOf(valuesOf(text, 'Key')[0]),
         modifiedMs: Date.parse(valuesOf(text, 'LastModified')[0] ?? ''),
+        bytes: Number(valuesOf(text, 'Size')[0] ?? 0),
       }));
     },
     async folders(prefix) {

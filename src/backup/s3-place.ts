@@ -29,6 +29,11 @@ export function s3Place(s3: S3Client, prefix: string, nowMs: () => number): Back
   return {
     list: async () => (await all()).flatMap(({ name, isWhole }) => (isWhole ? [name] : [])),
     read: (backup, file) => s3.get(keyOf(backup, file)),
+    async sizeOfIntact(backup, files) {
+      const listed = new Map((await s3.list(keyOf(backup, ''))).map((one) => [one.key, one.bytes]));
+      const sizes = [...files.keys()].flatMap((file) => listed.get(keyOf(backup, file)) ?? []);
+      return sizes.length < files.size ? undefined : sizes.reduce((sum, size) => sum + size, 0);
+    },
     async create(backup) {
       await removeLeftDrafts();
       return {

@@ -115,8 +115,9 @@ function listing(objects: S3Server['objects'], query: URLSearchParams): string {
   const parts = entries.slice(start, next).map((key) => {
     const name = encodeURIComponent(key);
     if (isFolded) return `<CommonPrefixes><Prefix>${name}</Prefix></CommonPrefixes>`;
-    const modified = objects.get(key)?.modified;
-    return `<Contents><Key>${name}</Key><LastModified>${modified}</LastModified></Contents>`;
+    const { modified, content } = objects.get(key) ?? {};
+    const facts = `<LastModified>${modified}</LastModified><Size>${content?.length}</Size>`;
+    return `<Contents><Key>${name}</Key>${facts}</Contents>`;
   });
   if (next < entries.length) {
     parts.push(`<NextContinuationToken>${next}</NextContinuationToken>`);

@@ -37,6 +37,8 @@ export interface VolumePod {
   /** What it has will be removed with the pod. */
   readonly owner: OwnerReference;
   readonly claims: readonly string[];
+  /** By the cluster's clock. */
+  readonly createdMs: number;
   /** To be called when the claims are made. Resolves when programs can run in it. */
   started(): Promise<void>;
   /** Runs a shell script. Throws OrdinalError `ORD_VOLUME_DATA` with its complaint if it fails. */
@@ -66,6 +68,7 @@ export async function createVolumePod(
   let pod = '';
   return {
     claims,
+    createdMs: Date.parse(job.metadata.creationTimestamp ?? ''),
     owner: {
       apiVersion: 'batch/v1',
       kind: 'Job',

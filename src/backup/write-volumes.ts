@@ -3,8 +3,10 @@ import type { PersistentVolumeClaim } from '../api/generated/types.ts';
 import { nameOf, namespaceOf } from '../api/meta/object.ts';
 import { isBlock } from '../api/storage/volume-disk.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
+import { sha256, stateFile } from './backup-format.ts';
 import { freezeClaims, type ClaimGroup } from './frozen-claims.ts';
 import { partWriter, type PartWriterOptions } from './part-writer.ts';
+import { reuseVolume, stateOf } from './unchanged-volume.ts';
 import { CHOOSE_COMPRESSION, compressionOf, packScript } from './volume-archive.ts';
 import { createVolumePod } from './volume-pod.ts';
 import type { Work } from './work.ts';
@@ -31,9 +33,16 @@ export async function writeVolumes(
     await pod.started();
     const compression = compressionOf(await pod.run(CHOOSE_COMPRESSION));
     for (const [index, claim] of claims.entries()) {
+      const [volume, path] = [{ namespace, claim: nameOf(claim) }, `/volumes/${index}`];
+      const state = await stateOf(claim, { pod, path });
+      if (state !== undefined) {
+        options.sums.set(stateFile(volume), sha256(state));
+        await options.draft.write(stateFile(volume), Buffer.from(state));
+        if (await reuseVolume(volume, state, options)) continue;
+      }
       const packing = { kind: isRaw[index] ? 'raw' : 'tar', compression } as const;
-      const writer = partWriter({ namespace, claim: nameOf(claim), ...packing }, options);
-      await pod.run(packScript(`/volumes/${index}`, packing), { onStdout: writer.push });
+      const writer = partWriter({ ...volume, ...packing }, options);
+      await pod.run(packScript(path, packing), { onStdout: writer.push });
       await writer.end();
     }
   } finally {

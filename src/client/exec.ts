@@ -63,7 +63,7 @@ export async function execInPod(
     });
     socket.on('message', (data) => {
       const frame = data as Buffer;
-      const payload = Buffer.from(frame.subarray(1));
+      const payload = frame.subarray(1);
       if (frame[0] === CHANNEL.stdout) stdout.add(payload);
       else if (frame[0] === CHANNEL.stderr) output.stderr.push(payload);
       else if (frame[0] === CHANNEL.status) status = JSON.parse(payload.toString()) as ExecStatus;

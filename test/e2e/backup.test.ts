@@ -5,7 +5,7 @@ import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { probeSandbox } from '../../src/node/runtime/sandbox/probe-sandbox.ts';
 import { runCommand } from './kubectl.ts';
 import { nodeMount, nodeVolume, shell, WAIT_FOR_TERM } from './manifests.ts';
@@ -117,6 +117,35 @@ describeWithPods('backups', () => {
     expect(read).toMatchObject({ code: 0, stderr: '' });
     expect(second).toBeGreaterThan(0);
     expect([0, 1]).toContain(first - second);
+  });
+
+  test.skipIf(!volumeSizes)('a volume is read again only when a file has changed', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'ordinal-backups-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const volumeMounts = [{ name: 'data', mountPath: '/data' }];
+    const containers = [shell(`echo old >/data/rows; ${WAIT_FOR_TERM}`, { volumeMounts })];
+    const labels = { app: 'calm' };
+    const template = { metadata: { labels }, spec: { containers } };
+    const spec = { ...set.spec, replicas: 1, selector: { matchLabels: labels }, template };
+    await server.apply({ ...set, metadata: { name: 'calm' }, spec });
+    await server.kubectl('rollout', 'status', 'statefulset/calm', '--timeout=60s');
+    const inBackup = async (script: string) => {
+      await succeed('backup', folder, 'sts/calm');
+      const last = join(folder, readdirSync(folder).toSorted().at(-1) ?? '');
+      return (await runCommand(['sh', '-c', `cd "$1" && ${script}`, 'sh', last], {})).stdout;
+    };
+    const [state, part] = ['state', 'tar.*0'].map((end) => `volumes/default/data-calm-0.${end}`);
+    // A part that only the last backup can have, once the file is old enough to be relied on.
+    const mark = `[ -e ${state} ] && echo marked >$(echo ${part}) && echo done &&
+      sha256sum $(find * -type f ! -name SHA256SUMS) >SHA256SUMS`;
+    await until('the state is noted', async () => (await inBackup(mark)) === 'done\n');
+    expect(await inBackup(`sha256sum --quiet -c SHA256SUMS && cat ${part}`)).toBe('marked\n');
+
+    // Of the same size and time, and as long ago.
+    const rewrite = 'cp -p rows /tmp && echo new 1<>rows && touch -r /tmp/rows rows';
+    await inPod('calm-0', `cd /data && ${rewrite} && sleep 3`);
+    expect(await inBackup(`[ -e ${state} ] && tar -xOf ${part} ./rows`)).toBe('new\n');
+    await server.kubectl('delete', 'sts/calm', 'pvc/data-calm-0');
   });
 
   test('data are never written over', async () => {
