@@ -19,6 +19,7 @@ import {
 } from '../dist/index.js';
 import { buildsToMeasure, comparison } from './against.mjs';
 import { cpuSeconds, median, residentMiB, row } from './measures.mjs';
+import { bareShells, smallSet } from './small-pods.mjs';
 
 const PODS = 60;
 const IDLE_PODS = 100;
@@ -78,7 +79,7 @@ async function idleWithPods() {
   await withCluster(builds[0], async ({ pid, kubeconfig }) => {
     const { client } = openCluster({ kubeconfig });
     const sets = client.resource(statefulSets);
-    const { metadata } = await sets.create(setOf(IDLE_PODS));
+    const { metadata } = await sets.create(smallSet(IDLE_PODS));
     while ((await sets.get(metadata)).status?.readyReplicas !== IDLE_PODS) await seconds(1);
     // Until then the JavaScript engine still gives back memory.
     await seconds(180);
@@ -88,35 +89,6 @@ async function idleWithPods() {
     const text = `${residentMiB(pid).toFixed(0)} MiB, ${share.toFixed(2)} % of a core`;
     row(`idle, with ${IDLE_PODS} pods`, text);
   });
-}
-
-function setOf(replicas) {
-  const labels = { app: 'small' };
-  const script = 'trap "exit 0" TERM; sleep infinity & wait';
-  const main = { name: 'main', image: 'host', command: ['sh', '-c', script] };
-  return {
-    apiVersion: 'apps/v1',
-    kind: 'StatefulSet',
-    metadata: { name: 'small', namespace: 'default' },
-    spec: {
-      replicas,
-      serviceName: 'small',
-      podManagementPolicy: 'Parallel',
-      selector: { matchLabels: labels },
-      template: { metadata: { labels }, spec: { containers: [main] } },
-    },
-  };
-}
-
-/** Shells that each begin in new namespaces and end, one after the other: a second. */
-function bareShells() {
-  const words = ['--fork', '--pid', '--mount', '--uts', '--ipc', '--net', 'sh', '-c', 'exit'];
-  const startMs = performance.now();
-  for (let count = 0; count < PODS; count++) {
-    const { status } = spawnSync('unshare', words);
-    if (status !== 0) return undefined; // not everybody may
-  }
-  return (PODS * 1000) / (performance.now() - startMs);
 }
 
 /** Milliseconds until so many pods are ready, and until none is left. */
@@ -146,7 +118,7 @@ async function podTimes({ kubeconfig }) {
       check();
     });
   const startMs = performance.now();
-  await client.resource(statefulSets).create(setOf(PODS));
+  await client.resource(statefulSets).create(smallSet(PODS));
   await until(PODS);
   const upMs = performance.now();
   await client.resource(statefulSets).delete({ namespace: 'default', name: 'small' });
