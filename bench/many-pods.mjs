@@ -1,15 +1,19 @@
 // A thousand real pods on ten nodes of this machine: until all are ready, what they take, `kubectl
 // get pods`, and `ordinal down`. Run by bench.mjs; alone: `node bench/many-pods.mjs [--pods N]`.
 import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { get } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { openCluster, statefulSets } from '../dist/index.js';
 import { buildsToMeasure } from './against.mjs';
+import { targetOf } from './load-target.mjs';
 import { cpuSeconds, median, residentMiB, row } from './measures.mjs';
 import { NODE } from './played-cluster.mjs';
+import { headersOf, tlsOf } from './raw-client.mjs';
 import { bareShells, smallSet } from './small-pods.mjs';
 
 const NODES = 10;
@@ -39,6 +43,21 @@ function kubectl(kubeconfig) {
   row('kubectl get pods', text);
 }
 
+/** Without what kubectl takes to start, to decode it and to print it. */
+async function tableMs(kubeconfig) {
+  const { server, ...target } = await targetOf(kubeconfig);
+  const headers = { ...headersOf(target), accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
+  const times = [];
+  for (let round = 0; round < 5; round++) {
+    const startMs = performance.now();
+    const asked = get(`${server}/api/v1/namespaces/default/pods`, { ...tlsOf(target), headers });
+    const [reply] = await once(asked, 'response');
+    await once(reply.resume(), 'end');
+    times.push(performance.now() - startMs);
+  }
+  return median(times);
+}
+
 try {
   const shells = bareShells();
   const beforeMiB = availableMiB();
@@ -65,6 +84,7 @@ try {
     `${(beforeMiB - availableMiB()).toFixed(0)} MiB, ${server}`,
   );
   kubectl(kubeconfig);
+  row('the table for it, from the server', `${(await tableMs(kubeconfig)).toFixed(0)} ms`);
 } finally {
   const { ms } = timed(process.execPath, command, 'down', '--data-dir', data, '--wipe');
   row('ordinal down --wipe', `${(ms / 1000).toFixed(1)} s`);

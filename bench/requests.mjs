@@ -46,8 +46,8 @@ function secondsFor(target, work, first) {
   return SLICE / JSON.parse(stdout).perSecond;
 }
 
-/** How many objects there were: a control plane of yours keeps some of them. */
-let used = 0;
+/** The number in the next object's name: a control plane of yours keeps some, also of other runs. */
+let used = Date.now();
 
 /**
  * Requests a second of each kind, for each of the control planes. They take turns after few

@@ -1,7 +1,7 @@
 // Ends everything that the runtimes of stopped nodes still run, and tells what it waits for.
 import type { Pod } from '../api/generated/types.ts';
 import { uidOf } from '../api/meta/object.ts';
-import { systemClock } from '../base/clock.ts';
+import { systemClock, type Timer } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import type { EmbeddedNode } from '../embedded/machines.ts';
 import { ContainerStop } from '../node/container-stop.ts';
@@ -10,6 +10,10 @@ import type { ContainerRuntime, ContainerStatus, PodSandbox } from '../node/runt
 
 /** Time that a container has after SIGTERM when its pod does not say, in seconds. */
 const GRACE_SECONDS = 30;
+
+/** Whoever is told writes all of them down: of many it is told only now and then. */
+const TOLD_ONE_BY_ONE_MAX = 20;
+const TELLING_MS = 200;
 
 /** A pod that has not ended yet. */
 export interface WaitingPod {
@@ -24,7 +28,7 @@ export interface StopPodsOptions {
   /** What is known of the pods: their grace periods and preStop hooks count. */
   readonly pods: readonly Pod[];
   readonly logger: Logger;
-  /** Told of those that are left, at first and whenever one has ended. */
+  /** Told of those that are left, at first and when some have ended. */
   readonly onWaiting?: (pods: readonly WaitingPod[]) => void;
   /** Kills what is left when it is aborted. */
   readonly hurry?: AbortSignal | undefined;
@@ -39,7 +43,12 @@ export async function stopPods({ nodes, ...options }: StopPodsOptions): Promise<
   await Promise.all(nodes.map(({ runtime }) => startAndThaw(runtime)));
   const stops = nodes.flatMap(({ runtime }) => stopsOf(runtime, byUid, options));
   const waiting = new Set(stops);
-  const tell = () => options.onWaiting?.(podsOf([...waiting]));
+  let telling: Timer | undefined;
+  const tell = () => {
+    telling?.cancel();
+    telling = undefined;
+    options.onWaiting?.(podsOf([...waiting]));
+  };
   if (waiting.size > 0) tell();
   const hurry = () => {
     for (const { stop } of waiting) stop.shorten(0);
@@ -50,7 +59,8 @@ export async function stopPods({ nodes, ...options }: StopPodsOptions): Promise<
     stops.map(async (entry) => {
       await entry.stop.run();
       waiting.delete(entry);
-      tell();
+      if (waiting.size < TOLD_ONE_BY_ONE_MAX) tell();
+      else telling ??= systemClock.schedule(TELLING_MS, tell);
     }),
   );
   await Promise.all(nodes.map(({ runtime }) => removeSandboxes(runtime)));

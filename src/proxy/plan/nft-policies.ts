@@ -23,7 +23,7 @@ export const NO_POLICY_RULES = removal(TABLE);
 
 /**
  * Pods talk by way of the gateway, where the rules are. This closes the short cut over the bridge,
- * which their link-local addresses of IPv6 would take.
+ * which link-local addresses of IPv6 would take, as pods of earlier releases have them.
  */
 export const BRIDGE_RULES = {
   closed: `add table ${BRIDGE_TABLE}

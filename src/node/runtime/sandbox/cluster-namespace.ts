@@ -62,6 +62,12 @@ export const ROUTE_PODS = `(
   [ ! -e bridge/bridge-nf-call-iptables ] || echo 0 >bridge/bridge-nf-call-iptables
 )`;
 
+/**
+ * For new devices; the loopback keeps it. Each would announce itself to all others, again and
+ * again: a third of all work while a thousand pods start.
+ */
+export const NO_IPV6 = '/proc/sys/net/ipv6/conf/default/disable_ipv6';
+
 /** In the state directory. Earlier releases wrote none, and had the usual network. */
 const POD_NETWORK_FILE = 'pod-network';
 
@@ -75,6 +81,7 @@ mount -t tmpfs -o mode=755 ordinal /run
 mkdir -p /run/netns ${DEV_MOUNT} ${SHM_MOUNT} ${PODS_MOUNT}
 mount -a -T "$1/holder.fstab"
 ${ROUTE_PODS}
+[ ! -e ${NO_IPV6} ] || echo 1 >${NO_IPV6}
 ip -batch - <<END
 link set lo up
 link add ${BRIDGE_NAME} address ${BRIDGE_MAC} type bridge

@@ -35,7 +35,10 @@ export interface HostMount {
   readonly options: readonly string[];
 }
 
-const MOUNTS_AGE_MS = 1000;
+const MOUNTS_AGE_MS = { least: 1000, most: 30_000 };
+/** So a node spends a thousandth of its time on it. */
+const AGE_PER_READING_TIME = 1000;
+const OF_PODS = /^\/run\/(netns|ordinal)\//;
 
 /** Mount flags that a user namespace may not take away from a mount it inherited. */
 const LOCKED_OPTIONS = ['nosuid', 'nodev', 'noexec', 'noatime', 'relatime', 'nodiratime'];
@@ -63,13 +66,19 @@ export function hostMounts(): HostMount[] {
   });
 }
 
-/** Those of the machine hardly ever change, and among them are some of every pod. */
-export function recentMounts(clock: Clock): () => readonly HostMount[] {
+/**
+ * Those of the machine hardly ever change. Among them are some of every pod, which make the
+ * list slow to read and are left out.
+ */
+export function recentMounts(clock: Clock, read = hostMounts): () => readonly HostMount[] {
   let mounts: readonly HostMount[] = [];
-  let readAtMs = -Infinity;
+  let goodUntilMs = -Infinity;
   return () => {
-    if (steadyMs(clock) - readAtMs > MOUNTS_AGE_MS)
-      [mounts, readAtMs] = [hostMounts(), steadyMs(clock)];
+    const nowMs = steadyMs(clock);
+    if (nowMs <= goodUntilMs) return mounts;
+    mounts = read().filter(({ path }) => !OF_PODS.test(path));
+    const ageMs = (steadyMs(clock) - nowMs) * AGE_PER_READING_TIME;
+    goodUntilMs = nowMs + Math.min(Math.max(ageMs, MOUNTS_AGE_MS.least), MOUNTS_AGE_MS.most);
     return mounts;
   };
 }

@@ -8,7 +8,7 @@ import { close, open, writeText } from '../calls/processes.ts';
 import { openNetlink, PROTOCOL } from '../calls/netlink.ts';
 import { runOrThrow, type CommandRunner } from '../command-runner.ts';
 import type { PodRecord } from '../records.ts';
-import { PODS_MOUNT, SHM_MOUNT } from './cluster-namespace.ts';
+import { NO_IPV6, PODS_MOUNT, SHM_MOUNT } from './cluster-namespace.ts';
 import { addressPod, connectPod, disconnectPod } from './pod-link.ts';
 
 const podDir = ({ id }: PodRecord) => `${PODS_MOUNT}/${id}`;
@@ -91,6 +91,7 @@ function creation(pod: PodRecord): CallList {
   if (!config.hostNetwork) {
     const namespace = open(list, '/proc/self/ns/net', OPEN.RDONLY);
     list.call('dup3', [namespace, NAMESPACE_DESCRIPTOR, 0]);
+    writeText(list, NO_IPV6, { text: '1', optional: true });
     const link = { name: linkName(id), ip };
     connectPod(list, link, { outside, namespace: NAMESPACE_DESCRIPTOR });
     addressPod(list, link);
