@@ -46,7 +46,7 @@ function secondsFor(target, work, first) {
   return SLICE / JSON.parse(stdout).perSecond;
 }
 
-/** The number in the next object's name: a control plane of yours keeps some, also of other runs. */
+/** In the next object's name: a control plane of yours keeps some, also of other runs. */
 let used = Date.now();
 
 /**

@@ -173,6 +173,7 @@ class FakeState {
       return { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 };
     }
     if (subresource === 'binding') return this.#bind(route, body);
+    if (subresource === 'token') return { ...body, status: { token: 'token' } };
     const object = birth(route, body, this.#options);
     const key = keyIn(resource, { namespace: route.namespace, name: nameOf(object) });
     if (this.objects.has(key)) throw alreadyExists(resource, nameOf(object));

@@ -13,6 +13,7 @@ import {
   type MachineDns,
   type ServerMessage,
 } from '../../network/control.ts';
+import { addressPlan } from '../../node/runtime/cluster-network.ts';
 import type { CommandRunner } from '../../node/runtime/command-runner.ts';
 import { controlPath } from './network-files.ts';
 import { createNetworkLink, type NetworkLinkOptions } from './network-link.ts';
@@ -33,6 +34,7 @@ async function connectedLink(options: Pick<NetworkLinkOptions, 'isCurrent' | 'on
     ...options,
     runtimeDir,
     policy: { host: 'all', linkLocal: 'none' },
+    plan: addressPlan(),
     socksPort: 0,
     domain: 'cluster.local',
     runner,
