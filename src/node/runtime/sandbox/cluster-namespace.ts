@@ -81,7 +81,7 @@ mount -t tmpfs -o mode=755 ordinal /run
 mkdir -p /run/netns ${DEV_MOUNT} ${SHM_MOUNT} ${PODS_MOUNT}
 mount -a -T "$1/holder.fstab"
 ${ROUTE_PODS}
-[ ! -e ${NO_IPV6} ] || echo 1 >${NO_IPV6}
+{ echo 1 >${NO_IPV6}; } 2>/dev/null || :
 ip -batch - <<END
 link set lo up
 link add ${BRIDGE_NAME} address ${BRIDGE_MAC} type bridge
