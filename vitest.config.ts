@@ -8,8 +8,13 @@ const CHANGE_THEIR_PROCESS = [
   'src/node/image/store/unpack-rootless.test.ts',
 ];
 
-/** It fakes the timer of the one system clock, which must not run already for another file. */
-const OWN_PROCESS = [...CHANGE_THEIR_PROCESS, 'src/base/clock.test.ts'];
+const OWN_PROCESS = [
+  ...CHANGE_THEIR_PROCESS,
+  // It fakes the timer of the one system clock, which must not run already for another file.
+  'src/base/clock.test.ts',
+  // It judges the heap, and would count what other files have left there.
+  'test/fuzz/fuzz.test.ts',
+];
 
 export default defineConfig({
   // A type is called JSON, which an export of that name would hide.
