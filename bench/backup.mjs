@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { statefulSets } from '../dist/index.js';
 import { median, row } from './measures.mjs';
-import { podOf, setOf, withServer } from './pod-server.mjs';
+import { podOf, withServer } from './pod-server.mjs';
+import { setOf } from './stateful-set.mjs';
 
 const ROUNDS = 3;
 const MEBIBYTES = 512;
@@ -75,7 +76,7 @@ async function createSet(client, source) {
   ];
   main.readinessProbe = { exec: { command: ['test', '-e', '/tmp/full'] }, periodSeconds: 1 };
   spec.volumes = [{ name: 'source', hostPath: { path: source } }];
-  await client.resource(statefulSets).create(setOf(name, spec, '1Gi'));
+  await client.resource(statefulSets).create(setOf(name, spec, { storage: '1Gi' }));
   for (;;) {
     const { status } = await client.resource(statefulSets).get({ namespace, name });
     if (status?.readyReplicas === 1) return;

@@ -19,6 +19,7 @@ import {
 } from '../dist/index.js';
 import { buildsToMeasure } from './against.mjs';
 import { median, residentMiB, row } from './measures.mjs';
+import { setOf } from './stateful-set.mjs';
 
 const ROUNDS = 5;
 const command = fileURLToPath(new URL('../bin/ordinal.js', import.meta.url));
@@ -71,36 +72,10 @@ async function startUp() {
 }
 
 function trivialSet(name) {
-  const labels = { app: name };
-  const template = { metadata: { name: 'data' }, spec: {
-    accessModes: ['ReadWriteOnce'],
-    resources: { requests: { storage: '1Mi' } },
-  } }; // prettier-ignore
-  return {
-    apiVersion: 'apps/v1',
-    kind: 'StatefulSet',
-    metadata: { name, namespace: 'default' },
-    spec: {
-      serviceName: name,
-      replicas: 3,
-      selector: { matchLabels: labels },
-      template: {
-        metadata: { labels },
-        spec: {
-          terminationGracePeriodSeconds: 1,
-          containers: [
-            {
-              name: 'main',
-              image: 'host',
-              command: ['sleep', '1000000'],
-              volumeMounts: [{ name: 'data', mountPath: '/data' }],
-            },
-          ],
-        },
-      },
-      volumeClaimTemplates: [template],
-    },
-  };
+  const volumeMounts = [{ name: 'data', mountPath: '/data' }];
+  const main = { name: 'main', image: 'host', command: ['sleep', '1000000'], volumeMounts };
+  const spec = { terminationGracePeriodSeconds: 1, containers: [main] };
+  return setOf(name, spec, { replicas: 3, storage: '1Mi' });
 }
 
 /** Milliseconds from the creation of a set of three, with a claim each, until all are Ready. */

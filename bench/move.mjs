@@ -7,7 +7,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { pods, statefulSets } from '../dist/index.js';
 import { median, row } from './measures.mjs';
-import { podOf, setOf, withServer } from './pod-server.mjs';
+import { podOf, withServer } from './pod-server.mjs';
+import { setOf } from './stateful-set.mjs';
 
 const ROUNDS = 3;
 const namespace = 'default';
@@ -85,5 +86,5 @@ async function createSet(client, name, files) {
   main.command = ['sh', '-c', member(name, files)];
   main.volumeMounts = ['data', 'notes'].map((one) => ({ name: one, mountPath: `/${one}` }));
   spec.volumes = [{ name: 'notes', hostPath: { path: notes } }];
-  await client.resource(statefulSets).create(setOf(name, spec, '2Gi'));
+  await client.resource(statefulSets).create(setOf(name, spec, { storage: '2Gi' }));
 }

@@ -1,23 +1,12 @@
 // Sets on nodes that are played, and when they are as their specs want them.
 import { watch } from './played-nodes.mjs';
+import { setOf } from './stateful-set.mjs';
 
 export const SETS = '/apis/apps/v1/namespaces/default/statefulsets';
 
 export function setObject(name, { replicas, policy }, image) {
-  const labels = { app: name };
-  const template = { metadata: { labels }, spec: { containers: [{ name: 'main', image }] } };
-  return {
-    apiVersion: 'apps/v1',
-    kind: 'StatefulSet',
-    metadata: { name, namespace: 'default' },
-    spec: {
-      serviceName: name,
-      replicas,
-      podManagementPolicy: policy,
-      selector: { matchLabels: labels },
-      template,
-    },
-  };
+  const spec = { containers: [{ name: 'main', image }] };
+  return setOf(name, spec, { replicas, podManagementPolicy: policy });
 }
 
 /** True when the status says that all is as the spec wants it. */

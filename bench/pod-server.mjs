@@ -39,23 +39,3 @@ export function podOf(name, args) {
   const spec = { restartPolicy: 'Never', terminationGracePeriodSeconds: 0, containers: [main] };
   return { apiVersion: 'v1', kind: 'Pod', metadata, spec };
 }
-
-/** One member with the pod's `spec`, and a claim `data`. */
-export function setOf(name, spec, storage) {
-  const labels = { app: name };
-  const claim = {
-    metadata: { name: 'data' },
-    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage } } },
-  };
-  return {
-    apiVersion: 'apps/v1',
-    kind: 'StatefulSet',
-    metadata: { name, namespace: 'default' },
-    spec: {
-      serviceName: name,
-      selector: { matchLabels: labels },
-      template: { metadata: { labels }, spec },
-      volumeClaimTemplates: [claim],
-    },
-  };
-}

@@ -1,24 +1,13 @@
 // Pods that do next to nothing, and what the kernel alone takes for the like.
 import { spawnSync } from 'node:child_process';
+import { setOf } from './stateful-set.mjs';
 
 const SHELLS = 60;
 
 export function smallSet(replicas) {
-  const labels = { app: 'small' };
   const script = 'trap "exit 0" TERM; sleep infinity & wait';
   const main = { name: 'main', image: 'host', command: ['sh', '-c', script] };
-  return {
-    apiVersion: 'apps/v1',
-    kind: 'StatefulSet',
-    metadata: { name: 'small', namespace: 'default' },
-    spec: {
-      replicas,
-      serviceName: 'small',
-      podManagementPolicy: 'Parallel',
-      selector: { matchLabels: labels },
-      template: { metadata: { labels }, spec: { containers: [main] } },
-    },
-  };
+  return setOf('small', { containers: [main] }, { replicas, podManagementPolicy: 'Parallel' });
 }
 
 /** Shells that each begin in new namespaces and end, one after the other: a second. */
