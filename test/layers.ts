@@ -6,7 +6,7 @@ export function roomOf(path: string): string {
 }
 
 /** Files of src/ that join the rooms; no room may import them. */
-export const compositionRoot = ['index', 'operator', 'testing', 'cmd'];
+export const compositionRoot = ['index', 'operator', 'set-controller', 'testing', 'cmd'];
 
 /** Room → rooms it may import besides itself. The composition root may import all. */
 export const mayImport: Readonly<Record<string, readonly string[]>> = {
@@ -94,11 +94,11 @@ export const builtInRules: readonly BuiltInRule[] = [
     modules: ['node:fs', 'node:fs/promises'],
     // A kubeconfig names files of certificates; the testing library keeps volumes somewhere.
     allowed:
-      /^src\/(storage|node|host|backup|cmd|move\/agent)\/|^src\/(client\/kubeconfig|testing)\.ts$/,
+      /^src\/(storage|node|host|backup|cmd|set-controller|move\/agent)\/|^src\/(client\/kubeconfig|testing)\.ts$/,
   },
   {
     modules: ['node:net', 'node:dgram'],
-    allowed: /^src\/(apiserver|client|dns|network|node|host|cmd)\//,
+    allowed: /^src\/(apiserver|client|dns|network|node|host|cmd|set-controller)\//,
   },
 ];
 
@@ -121,4 +121,4 @@ export const bannedCalls: readonly BannedCall[] = [
 ];
 
 /** Rooms that are the door to them, and the one file that is it in a browser. */
-export const bannedCallsAllowed = /^src\/(base|host|cmd)\/|^src\/ui\/page\/browser-clock\.ts$/;
+export const bannedCallsAllowed = /^src\/(base|host|cmd)\/|^src\/set-controller\/guard\.ts$|^src\/ui\/page\/browser-clock\.ts$/;

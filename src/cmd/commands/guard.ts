@@ -1,14 +1,14 @@
-// `ordinal guard`, which runs beside the containers of fenced members: see ../guard.ts.
+// `ordinal guard`, which runs beside the containers of fenced members: see set-controller/guard.ts.
 import { Command } from 'commander';
 import { durationOption, wholeNumber } from '../options.ts';
-import type { GuardOptions } from '../controller/guard.ts';
+import type { GuardOptions } from '../../set-controller/guard.ts';
 
 export function guardCommand(): Command {
   return new Command('guard')
     .addOption(durationOption('--lease-duration', 'a lease this old may be taken', '30s'))
     .requiredOption('--port <port>', 'listened on while the lease is held', wholeNumber(65_535))
     .action(async (options: GuardOptions) => {
-      const { guard } = await import('../controller/guard.ts');
+      const { guard } = await import('../../set-controller/guard.ts');
       process.exit(await guard(options));
     });
 }
