@@ -29,7 +29,6 @@ const entryPoints = [
   'scripts/complete-lockfile.mjs',
   'scripts/generate-fact-tables.mjs',
   'scripts/generate-type-model.mjs',
-  'scripts/image.mjs',
   'scripts/prepare.mjs',
   'scripts/screenshots.mjs',
   'scripts/sim.mjs',

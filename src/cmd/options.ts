@@ -79,7 +79,7 @@ export function engineOption(description: string): Option {
 export function baseImageOption(): Option {
   return new Option(
     '--base-image <name>',
-    "what the container's image is built on: one with Node.js",
+    'image with Node.js to build on (default: node:24-bookworm-slim)',
   )
     .argParser(nonEmpty)
     .env('ORDINAL_BASE_IMAGE');

@@ -1,11 +1,8 @@
 // The engine as pods in a cluster: the image that the project builds, and the manifests and the
 // chart of `ordinal install`, on a control plane of ours that knows nothing of OrdinalSets.
-import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { objectsOf } from '../../src/client/manifest-objects.ts';
 import type { KubernetesObject } from '../../src/api/meta/object.ts';
@@ -14,7 +11,6 @@ import { shell, WAIT_FOR_TERM } from './manifests.ts';
 import { describeUnless, describeWithPods, ordinal, TestServer } from './server.ts';
 
 const BYTES_MAX = 80e6;
-const builder = fileURLToPath(new URL('../../scripts/image.mjs', import.meta.url));
 const hasHelm = (await runCommand(['helm', 'version'], {})).code === 0;
 const engine = ['deployment/ordinal-controller', '-n', 'ordinal-system'];
 
@@ -34,7 +30,7 @@ describeWithPods('ordinal install', () => {
   };
 
   beforeAll(async () => {
-    const built = promisify(execFile)(process.execPath, [builder, '--output', archive]);
+    const built = ordinal(['image', 'controller', '--output', archive]);
     await Promise.all([server.start(), built]);
     const loaded = await ordinal(['image', 'load', '--data-dir', server.dataDir, archive]);
     image = /loaded (\S+)/.exec(loaded.stdout)?.[1] ?? '';

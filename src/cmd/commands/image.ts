@@ -1,18 +1,28 @@
 // `ordinal image …`: its words on the command line. What it does is in ../image-list.ts,
 // ../image-pull.ts, ../image-load.ts and ../image-remove.ts.
 import { Command, Option } from 'commander';
-import { dataDirOption, nameOption, nonEmpty, outputOption } from '../options.ts';
+import { VERSION } from '../../base/version.ts';
+import type { ControllerImageOptions } from '../../host/image/controller-image.ts';
+import {
+  baseImageOption,
+  dataDirOption,
+  engineOption,
+  nameOption,
+  nonEmpty,
+  outputOption,
+} from '../options.ts';
+import { ROOT } from '../pasteable.ts';
 import { resolvePlace, type PlaceOptions } from '../server/place.ts';
 
 export function imageCommand(): Command {
   const command = new Command('image').description(
-    'pull, load, list and remove the images that containers start from',
+    "pull, load, list and remove container images, and build the controller's image",
   );
   for (const subcommand of [list(), pull(), load(), remove(), prune()]) {
     subcommand.addOption(nameOption()).addOption(dataDirOption());
     command.addCommand(subcommand.showHelpAfterError('(see --help)'));
   }
-  return command;
+  return command.addCommand(controller().showHelpAfterError('(see --help)'));
 }
 
 /** Does not return if the cluster is in a container. */
@@ -83,5 +93,27 @@ function prune(): Command {
       const { pruneImages } = await import('../image/image-remove.ts');
       await pruneImages(resolvePlace(options).dataDir, options.all);
       process.exit();
+    });
+}
+
+function controller(): Command {
+  const platform = new Option(
+    '--platform <platform>',
+    "platform of the cluster's nodes (default: Linux with this machine's architecture)",
+  ).choices(['linux/amd64', 'linux/arm64']);
+  return new Command('controller')
+    .description('build the image that `ordinal install` needs, and write it to an archive')
+    .option('--output <file>', 'the archive to write', nonEmpty, 'ordinal-image.tar')
+    .option('--tag <name>', 'name of the image', nonEmpty, `ordinal:${VERSION}`)
+    .addOption(platform)
+    .addOption(baseImageOption())
+    .addOption(
+      engineOption('container engine that fetches the base image (default: any that runs)'),
+    )
+    .action(async (options: ControllerImageOptions) => {
+      const { writeControllerImage } = await import('../../host/image/controller-image.ts');
+      const { bytes, platform: built } = await writeControllerImage(ROOT, options);
+      const line = `${options.output}: ${options.tag}, ${built}, ${(bytes / 1e6).toFixed(0)} MB\n`;
+      process.stdout.write(line, () => process.exit());
     });
 }

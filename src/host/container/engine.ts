@@ -70,9 +70,21 @@ export function exitCodeOf(child: ChildProcess): Promise<number> {
 
 const WITHOUT_ENGINE = '`ordinal up --nodes 0`, an API without pods, needs none';
 
+/** What to tell a user who has no container engine. */
+interface EngineNeed {
+  readonly reason: string;
+  readonly action: string;
+}
+
+const FOR_PODS: EngineNeed = {
+  reason: 'pods need a container engine here',
+  action: `${howToInstall(process.platform)}; ${WITHOUT_ENGINE}`,
+};
+
 /** The first of `commands` that runs. Throws OrdinalError `ORD_NO_ENGINE`. */
 export async function findEngine(
   commands: readonly EngineCommand[] = ENGINE_COMMANDS,
+  { reason, action }: EngineNeed = FOR_PODS,
 ): Promise<Engine> {
   const problems: OrdinalError[] = [];
   for (const command of commands) {
@@ -81,8 +93,7 @@ export async function findEngine(
     else if (found) return found;
   }
   if (problems[0]) throw problems[0];
-  const message = `pods need a container engine here, and there is no ${commands.join(' or ')}`;
-  const action = `${howToInstall(process.platform)}; ${WITHOUT_ENGINE}`;
+  const message = `${reason}, and there is no ${commands.join(' or ')}`;
   throw new OrdinalError('ORD_NO_ENGINE', message, { action });
 }
 

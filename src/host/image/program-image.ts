@@ -1,12 +1,12 @@
-// The container image of a program for Node.js, made of this machine's Node.js without a container
-// engine. It is an archive of an OCI layout: `ordinal image load`, `docker load` and
-// `skopeo copy oci-archive:…` take it. The same files make the same image.
+// The container image of a Node.js program, as an archive that is both an OCI layout and what
+// `docker save` writes. The same files give the same image.
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { OrdinalError } from '../../base/errors.ts';
+import { errorMessage, OrdinalError } from '../../base/errors.ts';
+import { formatReference, parseImageReference } from '../../node/image/reference.ts';
 import { archiveOf, filesOf, type Entry } from './file-archive.ts';
 
 export interface ProgramImage {
@@ -21,14 +21,42 @@ export interface ProgramImage {
   readonly version: string;
 }
 
-const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64' };
+/** The lowest layer of an image: Node.js for Linux and the files that it needs. */
+export interface NodeLayer {
+  /** An uncompressed tar archive. */
+  readonly archive: Buffer;
+  /** The absolute path of `node` in it. */
+  readonly node: string;
+  /** As images name it: `amd64`, `arm64`. */
+  readonly architecture: string;
+}
+
+export const OWN_ARCHITECTURE = process.arch === 'x64' ? 'amd64' : process.arch;
 const NOBODY = '65532:65532';
 const NODE = '/usr/bin/node';
 
-/** Returns the size in bytes. Throws OrdinalError `ORD_IMAGE` off Linux. */
-export function writeProgramImage(image: ProgramImage): number {
+/**
+ * Returns the size in bytes. Without `base` the image contains this machine's Node.js, which works
+ * on Linux only. Throws OrdinalError `ORD_IMAGE` and `ORD_IMAGE_NAME`.
+ */
+export function writeProgramImage(image: ProgramImage, base = ownNodeLayer()): number {
+  const program = archiveOf([
+    ...Object.entries(image.files).flatMap(([to, from]) => filesOf(to.slice(1), from)),
+    { name: 'tmp', mode: 0o1777 },
+  ]);
+  const archive = archiveOf(layoutOf(image, base, program));
+  try {
+    writeFileSync(image.output, archive);
+  } catch (cause) {
+    const message = `cannot write the image: ${errorMessage(cause)}`;
+    throw new OrdinalError('ORD_IMAGE', message, { cause, action: 'choose another --output' });
+  }
+  return archive.length;
+}
+
+function ownNodeLayer(): NodeLayer {
   if (process.platform !== 'linux') {
-    const message = "an image is made of this machine's Node.js, which is none for Linux";
+    const message = "the image would contain this machine's Node.js, which is not built for Linux";
     throw new OrdinalError('ORD_IMAGE', message, { action: 'build it from a Dockerfile' });
   }
   const libraries = execFileSync('ldd', [process.execPath], { encoding: 'utf8' });
@@ -36,54 +64,52 @@ export function writeProgramImage(image: ProgramImage): number {
     libraries.matchAll(/(?:=> |^\t)(\/\S+) \(0x/gm),
     ([, path = '']) => path,
   );
-  const sources = [
-    [NODE, process.execPath] as const,
-    ...paths.map((path) => [path, path] as const),
-    ...Object.entries(image.files),
-  ];
-  const layer = archiveOf([
-    ...sources.flatMap(([to, from]) => filesOf(to.slice(1), from)),
-    { name: 'tmp', mode: 0o1777 },
+  const archive = archiveOf([
+    ...filesOf(NODE.slice(1), process.execPath),
+    ...paths.flatMap((path) => filesOf(path.slice(1), path)),
   ]);
-  const archive = archiveOf(layoutOf(layer, image));
-  writeFileSync(image.output, archive);
-  return archive.length;
+  return { archive, node: NODE, architecture: OWN_ARCHITECTURE };
 }
 
-function layoutOf(layer: Buffer, { tag, main, version }: ProgramImage): Entry[] {
+function layoutOf({ tag, main, version }: ProgramImage, base: NodeLayer, program: Buffer): Entry[] {
   const entries: Entry[] = [];
   const put = (name: string, content: Buffer) => entries.push({ name, mode: 0o644, content });
   const json = (value: object) => Buffer.from(JSON.stringify(value));
-  const hashOf = (content: Buffer) => createHash('sha256').update(content).digest('hex');
+  const digestOf = (content: Buffer) =>
+    `sha256:${createHash('sha256').update(content).digest('hex')}`;
+  const pathOf = ({ digest }: { digest: string }) => `blobs/${digest.replace(':', '/')}`;
   const typeOf = (name: string) => `application/vnd.oci.image.${name}`;
   const blob = (type: string, content: Buffer) => {
-    const hash = hashOf(content);
-    put(`blobs/sha256/${hash}`, content);
-    return { mediaType: typeOf(type), digest: `sha256:${hash}`, size: content.length };
+    const descriptor = { mediaType: typeOf(type), digest: digestOf(content), size: content.length };
+    put(pathOf(descriptor), content);
+    return descriptor;
   };
-  const config = json({
-    architecture: ARCHITECTURES[process.arch] ?? process.arch,
+  const archives = [base.archive, program];
+  const settings = {
+    architecture: base.architecture,
     os: 'linux',
     config: {
       User: NOBODY,
-      Env: ['PATH=/usr/bin', 'NODE_ENV=production'],
-      Entrypoint: [NODE, main],
+      Env: [`PATH=${posix.dirname(base.node)}`, 'NODE_ENV=production'],
+      Entrypoint: [base.node, main],
       Labels: { 'org.opencontainers.image.version': version },
     },
-    rootfs: { type: 'layers', diff_ids: [`sha256:${hashOf(layer)}`] },
-  });
-  const manifest = json({
-    schemaVersion: 2,
-    mediaType: typeOf('manifest.v1+json'),
-    config: blob('config.v1+json', config),
-    layers: [blob('layer.v1.tar+gzip', gzipSync(layer))],
-  });
-  const annotations = {
-    'io.containerd.image.name': tag,
-    'org.opencontainers.image.ref.name': posix.basename(tag).split(':')[1] ?? 'latest',
+    rootfs: { type: 'layers', diff_ids: archives.map(digestOf) },
   };
-  const manifests = [{ ...blob('manifest.v1+json', manifest), annotations }];
+  const config = blob('config.v1+json', json(settings));
+  const layers = archives.map((archive) => blob('layer.v1.tar+gzip', gzipSync(archive)));
+  const manifest = { schemaVersion: 2, mediaType: typeOf('manifest.v1+json'), config, layers };
+  // containerd stores the name as it is written, but the kubelet asks for the full one.
+  const reference = parseImageReference(tag);
+  const name = formatReference(reference);
+  const annotations = {
+    'io.containerd.image.name': name,
+    'org.opencontainers.image.ref.name': reference.tag ?? 'latest',
+  };
+  const manifests = [{ ...blob('manifest.v1+json', json(manifest)), annotations }];
   put('index.json', json({ schemaVersion: 2, manifests }));
   put('oci-layout', json({ imageLayoutVersion: '1.0.0' }));
+  const saved = { Config: pathOf(config), RepoTags: [name], Layers: layers.map(pathOf) };
+  put('manifest.json', json([saved]));
   return entries;
 }
