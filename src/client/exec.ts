@@ -1,163 +1,69 @@
-// Runs a command in a container, over the WebSocket channel protocol (API-730 … API-736).
-import type { WebSocket } from 'ws';
-import { systemClock } from '../base/clock.ts';
+// Runs a command in a container, and returns its exit code only if it is known to have finished.
+import { nameSuffix, systemRandom } from '../base/random.ts';
 import type { HttpConnection } from './connection/http-transport.ts';
-import { openSocket } from './connection/open-socket.ts';
+import { brokenStream, ExecFailure, execStream } from './exec-stream.ts';
+import type { ExecCommand, ExecOutcome } from './exec-stream.ts';
 
-export interface ExecCommand {
-  readonly namespace: string;
-  readonly pod: string;
-  /** Absent: the pod's only or default container. */
-  readonly container?: string;
-  readonly command: readonly string[];
-  /** What comes in pieces is asked for as fast as the command reads. */
-  readonly stdin?: string | Buffer | AsyncIterable<Buffer>;
-  /**
-   * Gets the output in pieces, the next one when it is done with the last; `stdout` is empty then.
-   */
-  readonly onStdout?: (piece: Buffer) => void | Promise<void>;
-  readonly signal?: AbortSignal;
-}
-
-export interface ExecOutcome {
-  readonly exitCode: number;
-  readonly stdout: Buffer;
-  readonly stderr: Buffer;
-}
-
-const PROTOCOL = 'v5.channel.k8s.io';
-const CHANNEL = { stdin: 0, stdout: 1, stderr: 2, status: 3, close: 255 } as const;
-/** Servers refuse much larger messages. */
-const MESSAGE_BYTES = 256 * 1024;
-
-interface ExecStatus {
-  status?: string;
-  message?: string;
-  reason?: string;
-  details?: { causes?: { reason?: string; message?: string }[] };
-}
+export type { ExecCommand, ExecOutcome };
 
 /**
- * Resolves when the command has ended. Throws when it could not be run, or the connection broke,
- * and what `stdin` and `onStdout` throw.
+ * Resolves when the command has finished. Throws if it could not be run or the connection broke,
+ * and passes on what `stdin` and `onStdout` throw.
+ *
+ * A command with `stdin` runs under `sh`, which reports its exit status: the API server's own
+ * report can be wrong for such a stream. In a container without `sh`, only that report is left.
  */
 export async function execInPod(
   connection: HttpConnection,
   command: ExecCommand,
 ): Promise<ExecOutcome> {
-  const socket = await openSocket(connection, execUrl(connection.server, command), PROTOCOL);
-  const output: { stdout: Buffer[]; stderr: Buffer[] } = { stdout: [], stderr: [] };
-  const take = command.onStdout ?? ((piece: Buffer) => void output.stdout.push(piece));
-  let status: ExecStatus | undefined;
-  return await new Promise((resolve, reject) => {
-    const abort = () => socket.terminate();
-    const fail = (error: unknown) => {
-      reject(error instanceof Error ? error : new Error(String(error)));
-      abort();
-    };
-    const stdout = inTurn(take, { socket, fail });
-    command.signal?.addEventListener('abort', abort, { once: true });
-    socket.on('open', () => {
-      keepAlive(socket);
-      if (command.stdin !== undefined) sendInput(socket, command.stdin).catch(fail);
-    });
-    socket.on('message', (data) => {
-      const frame = data as Buffer;
-      const payload = frame.subarray(1);
-      if (frame[0] === CHANNEL.stdout) stdout.add(payload);
-      else if (frame[0] === CHANNEL.stderr) output.stderr.push(payload);
-      else if (frame[0] === CHANNEL.status) status = JSON.parse(payload.toString()) as ExecStatus;
-    });
-    socket.on('error', reject);
-    socket.on('close', () => {
-      command.signal?.removeEventListener('abort', abort);
-      const exitCode = status && exitCodeOf(status);
-      if (exitCode === undefined) {
-        reject(new Error(status?.message ?? 'the connection ended before the command'));
-        return;
-      }
-      const done = () => {
-        const [all, stderr] = [Buffer.concat(output.stdout), Buffer.concat(output.stderr)];
-        resolve({ exitCode, stdout: all, stderr });
-      };
-      stdout.end().then(done, reject);
-    });
-  });
+  if (command.stdin === undefined) return await execStream(connection, command);
+  const outcome = await execUnderShell(connection, command, command.stdin);
+  return outcome ?? (await execStream(connection, command));
 }
 
-/** Load balancers end a connection that is silent for a minute; a command may be so for hours. */
-const PING_MS = 20_000;
-
-function keepAlive(socket: WebSocket): void {
-  const next = () =>
-    systemClock.schedule(PING_MS, () => {
-      socket.ping();
-      timer = next();
-    });
-  let timer = next();
-  socket.once('close', () => timer.cancel());
-}
-
-/** Pieces of up to 64 KiB that may wait for whoever takes them. */
-const WAITING_MAX = 32;
-
-/** Hands on one piece after the other; the socket is not read while too many wait. */
-function inTurn(
-  take: (piece: Buffer) => void | Promise<void>,
-  { socket, fail }: { socket: WebSocket; fail: (error: unknown) => void },
-) {
-  let last = Promise.resolve();
-  let waiting = 0;
-  return {
-    add(piece: Buffer) {
-      if (++waiting > WAITING_MAX) socket.pause();
-      last = last.then(async () => {
-        await take(piece);
-        if (--waiting <= WAITING_MAX / 2 && socket.isPaused) socket.resume();
-      });
-      last.catch(fail);
-    },
-    end: () => last,
-  };
-}
-
-async function sendInput(
-  socket: WebSocket,
-  stdin: NonNullable<ExecCommand['stdin']>,
-): Promise<void> {
-  const send = (channel: number, bytes: Buffer) =>
-    new Promise<void>((resolve) => {
-      // What is wrong with the connection, its other events say.
-      socket.send(Buffer.concat([Buffer.of(channel), bytes]), () => resolve());
-    });
-  const isWhole = typeof stdin === 'string' || Buffer.isBuffer(stdin);
-  for await (const piece of isWhole ? [Buffer.from(stdin)] : stdin) {
-    for (let at = 0; at < piece.length; at += MESSAGE_BYTES) {
-      if (socket.readyState !== socket.OPEN) return;
-      await send(CHANNEL.stdin, piece.subarray(at, at + MESSAGE_BYTES));
-    }
+/** Returns undefined, without having read the input, if the shell could not be started. */
+async function execUnderShell(
+  connection: HttpConnection,
+  command: ExecCommand,
+  input: NonNullable<ExecCommand['stdin']>,
+): Promise<ExecOutcome | undefined> {
+  const mark = `ordinal-exec-${nameSuffix(systemRandom)}`;
+  const script = `printf ${mark}: >&2; "$@"; printf ${mark}=%d. $? >&2`;
+  const start = watchFor(`${mark}:`);
+  async function* stdin() {
+    await start.seen;
+    yield* typeof input === 'string' || Buffer.isBuffer(input) ? [Buffer.from(input)] : input;
   }
-  await send(CHANNEL.close, Buffer.of(CHANNEL.stdin));
+  const wrapped = { command: ['sh', '-c', script, 'sh', ...command.command], stdin: stdin() };
+  const outcome = await execStream(connection, { ...command, ...wrapped }, start.take).catch(
+    (error: unknown) => {
+      if (start.isSeen() || !(error instanceof ExecFailure)) throw error;
+    },
+  );
+  if (!outcome) return undefined;
+  const text = outcome.stderr.toString('latin1');
+  const end = new RegExp(`${mark}=(\\d+)\\.`).exec(text);
+  if (end) {
+    const stderr = Buffer.from(text.replace(end[0], '').replace(`${mark}:`, ''), 'latin1');
+    return { exitCode: Number(end[1]), stdout: outcome.stdout, stderr };
+  }
+  if (outcome.exitCode === 0) throw brokenStream();
+  // The shell was killed, or the container runtime reports a missing one by an exit code.
+  return start.isSeen() ? outcome : undefined;
 }
 
-function execUrl(server: string, command: ExecCommand): URL {
-  const { namespace, pod, container, command: argv, stdin } = command;
-  const names = [namespace, pod].map(encodeURIComponent);
-  const path = `/api/v1/namespaces/${names[0]}/pods/${names[1]}/exec`;
-  const url = new URL(server.replace(/^http/, 'ws'));
-  url.pathname = `${url.pathname.replace(/\/$/, '')}${path}`;
-  for (const argument of argv) url.searchParams.append('command', argument);
-  if (container !== undefined) url.searchParams.set('container', container);
-  if (stdin !== undefined) url.searchParams.set('stdin', 'true');
-  url.searchParams.set('stdout', 'true');
-  url.searchParams.set('stderr', 'true');
-  return url;
-}
-
-/** API-734; undefined when the command could not be run. */
-function exitCodeOf({ status, reason, details }: ExecStatus): number | undefined {
-  if (status === 'Success') return 0;
-  if (reason !== 'NonZeroExitCode') return undefined;
-  const cause = details?.causes?.find((candidate) => candidate.reason === 'ExitCode');
-  return Number(cause?.message ?? 1);
+/** Looks for a text in a stream that arrives in pieces. */
+function watchFor(wanted: string) {
+  let text = '';
+  let onSeen = () => {};
+  const isSeen = () => text.includes(wanted);
+  return {
+    seen: new Promise<void>((resolve) => (onSeen = resolve)),
+    isSeen,
+    take: (piece: Buffer) => {
+      if (!isSeen()) text += piece.toString('latin1');
+      if (isSeen()) onSeen();
+    },
+  };
 }

@@ -3,6 +3,7 @@ import type { IncomingMessage, RequestOptions } from 'node:http';
 import { resourcePath } from '../api/resource-definition.ts';
 import { pods } from '../api/resources.ts';
 import type { HttpConnection } from './connection/http-transport.ts';
+import { messageOf, refusalOf } from './connection/refusal.ts';
 import { socketOptions } from './connection/socket-options.ts';
 
 export interface ContainerName {
@@ -49,21 +50,6 @@ export async function readLogLines(connection: HttpConnection, reading: LogReadi
     for (const line of lines) onLine(line.slice(0, LINE_LENGTH_MAX));
   }
   if (begun !== '') onLine(begun);
-}
-
-async function refusalOf(response: IncomingMessage): Promise<Error> {
-  let text = '';
-  for await (const piece of response.setEncoding('utf8')) text += piece as string;
-  return new Error(messageOf(text) ?? `the server answered ${response.statusCode}`);
-}
-
-/** Of a Status that tells of a failure. */
-function messageOf(text: string): string | undefined {
-  try {
-    return (JSON.parse(text) as { message?: string }).message;
-  } catch {
-    return undefined;
-  }
 }
 
 export interface TerminalRequest extends ContainerName {

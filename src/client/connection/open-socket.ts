@@ -1,6 +1,8 @@
 // A WebSocket to an API server.
 import type { WebSocket } from 'ws';
+import { errorMessage } from '../../base/errors.ts';
 import type { HttpConnection } from './http-transport.ts';
+import { refusalOf } from './refusal.ts';
 import { socketOptions } from './socket-options.ts';
 
 /** Resolves before the socket is open: listen for `open` and `error` at once. */
@@ -11,13 +13,18 @@ export async function openSocket(
 ): Promise<WebSocket> {
   const { default: WebSocket } = await import('ws');
   const socket = new WebSocket(url, protocol, await socketOptions(connection));
-  const { onUpgrade } = connection;
-  if (!onUpgrade) return socket;
   const { pathname } = new URL(url);
-  socket.once('upgrade', () => onUpgrade(pathname, 101));
-  socket.once('error', ({ message }) => {
-    const code = /^Unexpected server response: (\d+)/.exec(message)?.[1];
-    if (code !== undefined) onUpgrade(pathname, Number(code));
+  socket.once('upgrade', () => connection.onUpgrade?.(pathname, 101));
+  socket.once('unexpected-response', (_request, response) => {
+    const code = response.statusCode ?? 0;
+    connection.onUpgrade?.(pathname, code);
+    const fail = (reason: unknown) => {
+      // Terminating the handshake emits a second error, which says less.
+      socket.on('error', () => {});
+      socket.emit('error', new Error(`${errorMessage(reason)} (HTTP ${code})`));
+      socket.terminate();
+    };
+    refusalOf(response).then(fail, fail);
   });
   return socket;
 }

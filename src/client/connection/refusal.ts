@@ -1,0 +1,17 @@
+// The reason that an API server gives for refusing a stream.
+import type { IncomingMessage } from 'node:http';
+
+export async function refusalOf(response: IncomingMessage): Promise<Error> {
+  let text = '';
+  for await (const piece of response.setEncoding('utf8')) text += piece as string;
+  return new Error(messageOf(text) ?? `the server answered ${response.statusCode}`);
+}
+
+/** Of a Status that tells of a failure. */
+export function messageOf(text: string): string | undefined {
+  try {
+    return (JSON.parse(text) as { message?: string }).message;
+  } catch {
+    return undefined;
+  }
+}

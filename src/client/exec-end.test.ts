@@ -1,0 +1,88 @@
+// A broken stream is never a success. The server here behaves as Kubernetes does: with protocol v5
+// it reports `Success` when its connection to the kubelet breaks, and with v4 it only closes.
+import { spawn } from 'node:child_process';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { WebSocketServer, type WebSocket } from 'ws';
+import { execInPod, type ExecCommand } from './exec.ts';
+
+const SUCCESS = { status: 'Success' };
+const exitStatus = (code: number) => ({
+  reason: 'NonZeroExitCode',
+  details: { causes: [{ reason: 'ExitCode', message: `${code}` }] },
+});
+
+/** The pod `broken` loses its kubelet at the first output, and `distroless` has no shell. */
+function serve(socket: WebSocket, url: URL) {
+  const send = (channel: number, bytes: Buffer) =>
+    socket.send(Buffer.concat([Buffer.of(channel), bytes]));
+  const end = (status?: object) => {
+    if (status) send(3, Buffer.from(JSON.stringify(status)));
+    socket.close(1000);
+  };
+  const [program = '', ...words] = url.searchParams.getAll('command');
+  if (url.pathname.includes('distroless') && program === 'sh') {
+    return end({ status: 'Failure', message: '"sh": executable file not found in $PATH' });
+  }
+  const child = spawn(program, words);
+  child.stdin.on('error', () => {});
+  socket.on('message', (frame: Buffer) =>
+    frame[0] === 255 ? child.stdin.end() : child.stdin.write(frame.subarray(1)),
+  );
+  socket.on('close', () => child.stdin.end());
+  child.stderr.on('data', (piece: Buffer) => send(2, piece));
+  child.stdout.on('data', (piece: Buffer) => {
+    if (!url.pathname.includes('broken')) return send(1, piece);
+    end(socket.protocol.startsWith('v5') ? SUCCESS : undefined);
+  });
+  child.on('close', (code) => end(code ? exitStatus(code) : SUCCESS));
+}
+
+const streams = new WebSocketServer({ noServer: true });
+const api = createServer().on('upgrade', (request, socket, head) => {
+  const url = new URL(request.url ?? '', 'http://api');
+  if (!url.pathname.includes('two-containers')) {
+    return streams.handleUpgrade(request, socket, head, (opened) => serve(opened, url));
+  }
+  const body = JSON.stringify({ message: 'a container name must be specified' });
+  socket.end(`HTTP/1.1 400 Bad Request\r\nContent-Length: ${body.length}\r\n\r\n${body}`);
+});
+beforeAll(() => new Promise<void>((resolve) => void api.listen(0, '127.0.0.1', resolve)));
+afterAll(() => void api.close());
+
+async function run(pod: string, command: string[], stdin?: ExecCommand['stdin']) {
+  const server = `http://127.0.0.1:${(api.address() as AddressInfo).port}`;
+  const call = { namespace: 'default', pod, command, ...(stdin === undefined ? {} : { stdin }) };
+  const { exitCode, stdout, stderr } = await execInPod({ server }, call);
+  return [exitCode, stdout.toString(), stderr.toString()];
+}
+
+async function* pieces() {
+  yield* [Buffer.from('one '), Buffer.from('two')];
+}
+
+test('a command with input returns its own output and exit code', async () => {
+  const command = ['sh', '-c', 'cat; printf "%s" "$0" >&2; exit 3', 'a $word'];
+  expect(await run('db-0', command, pieces())).toEqual([3, 'one two', 'a $word']);
+  expect(await run('db-0', ['cat'], 'text')).toEqual([0, 'text', '']);
+});
+
+test('a broken stream is an error, with or without input', async () => {
+  await expect(run('broken', ['sh', '-c', 'echo begun; cat'])).rejects.toThrow('broke before');
+  const neverEnds = async function* () {
+    yield Buffer.from('begun');
+    await new Promise(() => {});
+  };
+  await expect(run('broken', ['cat'], neverEnds())).rejects.toThrow('broke before');
+});
+
+test('a container without a shell still gets all of its input', async () => {
+  expect(await run('distroless', ['cat'], pieces())).toEqual([0, 'one two', '']);
+});
+
+test("a refusal has the server's reason", async () => {
+  await expect(run('two-containers', ['true'])).rejects.toThrow(
+    'a container name must be specified (HTTP 400)',
+  );
+});

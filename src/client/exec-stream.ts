@@ -1,0 +1,194 @@
+// One exec request over the WebSocket channel protocol (API-730 … API-736). Callers use exec.ts,
+// which also checks that the command ran to its end.
+import type { WebSocket } from 'ws';
+import { systemClock } from '../base/clock.ts';
+import type { HttpConnection } from './connection/http-transport.ts';
+import { openSocket } from './connection/open-socket.ts';
+
+export interface ExecCommand {
+  readonly namespace: string;
+  readonly pod: string;
+  /** May be left out only if the pod has a single container. */
+  readonly container?: string;
+  readonly command: readonly string[];
+  /** What comes in pieces is asked for as fast as the command reads. */
+  readonly stdin?: string | Buffer | AsyncIterable<Buffer>;
+  /**
+   * Gets the output in pieces, the next one when it is done with the last; `stdout` is empty then.
+   */
+  readonly onStdout?: (piece: Buffer) => void | Promise<void>;
+  readonly signal?: AbortSignal;
+}
+
+export interface ExecOutcome {
+  readonly exitCode: number;
+  readonly stdout: Buffer;
+  readonly stderr: Buffer;
+}
+
+/** The server reported that it could not run the command. */
+export class ExecFailure extends Error {}
+
+/**
+ * With v5 the API server translates the stream, and reports `Success` when its connection to the
+ * kubelet breaks. With v4 it passes the container runtime's own status through, or none. But only
+ * v5 can close standard input.
+ */
+const protocolFor = ({ stdin }: ExecCommand) =>
+  stdin === undefined ? 'v4.channel.k8s.io' : 'v5.channel.k8s.io';
+
+const CHANNEL = { stdin: 0, stdout: 1, stderr: 2, status: 3, close: 255 } as const;
+/** Servers refuse much larger messages. */
+const MESSAGE_BYTES = 256 * 1024;
+
+interface ExecStatus {
+  status?: string;
+  message?: string;
+  reason?: string;
+  details?: { causes?: { reason?: string; message?: string }[] };
+}
+
+/**
+ * Resolves when the command has ended. Throws when it could not be run, or the connection broke,
+ * and what `stdin` and `onStdout` throw.
+ */
+export async function execStream(
+  connection: HttpConnection,
+  command: ExecCommand,
+  onStderr?: (piece: Buffer) => void,
+): Promise<ExecOutcome> {
+  const url = execUrl(connection.server, command);
+  const socket = await openSocket(connection, url, protocolFor(command));
+  const output: { stdout: Buffer[]; stderr: Buffer[] } = { stdout: [], stderr: [] };
+  const take = command.onStdout ?? ((piece: Buffer) => void output.stdout.push(piece));
+  let status: ExecStatus | undefined;
+  return await new Promise((resolve, reject) => {
+    const abort = () => socket.terminate();
+    const fail = (error: unknown) => {
+      reject(error instanceof Error ? error : new Error(String(error)));
+      abort();
+    };
+    const stdout = inTurn(take, { socket, fail });
+    command.signal?.addEventListener('abort', abort, { once: true });
+    socket.on('open', () => {
+      if (command.signal?.aborted) return abort();
+      keepAlive(socket, command);
+      if (command.stdin !== undefined) sendInput(socket, command.stdin).catch(fail);
+    });
+    socket.on('message', (data) => {
+      const frame = data as Buffer;
+      const payload = frame.subarray(1);
+      // Container runtimes open the stream with an empty message.
+      if (payload.length === 0) return;
+      if (frame[0] === CHANNEL.stdout) stdout.add(payload);
+      else if (frame[0] === CHANNEL.status) status = JSON.parse(payload.toString()) as ExecStatus;
+      else if (frame[0] === CHANNEL.stderr) {
+        output.stderr.push(payload);
+        onStderr?.(payload);
+      }
+    });
+    socket.on('error', reject);
+    socket.on('close', () => {
+      command.signal?.removeEventListener('abort', abort);
+      const exitCode = status && exitCodeOf(status);
+      if (exitCode === undefined) {
+        reject(status ? new ExecFailure(status.message) : brokenStream());
+        return;
+      }
+      const done = () => {
+        const [all, stderr] = [Buffer.concat(output.stdout), Buffer.concat(output.stderr)];
+        resolve({ exitCode, stdout: all, stderr });
+      };
+      stdout.end().then(done, reject);
+    });
+  });
+}
+
+export const brokenStream = () =>
+  new Error('the connection to the container broke before the command had finished');
+
+/** Load balancers end a connection that is silent for a minute; a command may be so for hours. */
+const PING_MS = 20_000;
+const UNANSWERED_PINGS_MAX = 3;
+
+/** Also ends a connection whose other end stops answering, as when its node is cut off. */
+function keepAlive(socket: WebSocket, { stdin }: ExecCommand): void {
+  /** Undefined until the first answer: not every proxy passes pings on. */
+  let unanswered: number | undefined;
+  socket.on('pong', () => (unanswered = 0));
+  const next = () =>
+    systemClock.schedule(PING_MS, () => {
+      // Pings and their answers queue up behind data that is not being read.
+      const expectsAnswer = stdin === undefined && !socket.isPaused;
+      if (unanswered !== undefined) unanswered = expectsAnswer ? unanswered + 1 : 0;
+      if ((unanswered ?? 0) > UNANSWERED_PINGS_MAX) return socket.terminate();
+      socket.ping();
+      timer = next();
+    });
+  let timer = next();
+  socket.once('close', () => timer.cancel());
+}
+
+/** Pieces of up to 64 KiB that may wait for whoever takes them. */
+const WAITING_MAX = 32;
+
+/** Hands on one piece after the other; the socket is not read while too many wait. */
+function inTurn(
+  take: (piece: Buffer) => void | Promise<void>,
+  { socket, fail }: { socket: WebSocket; fail: (error: unknown) => void },
+) {
+  let last = Promise.resolve();
+  let waiting = 0;
+  return {
+    add(piece: Buffer) {
+      if (++waiting > WAITING_MAX) socket.pause();
+      last = last.then(async () => {
+        await take(piece);
+        if (--waiting <= WAITING_MAX / 2 && socket.isPaused) socket.resume();
+      });
+      last.catch(fail);
+    },
+    end: () => last,
+  };
+}
+
+async function sendInput(
+  socket: WebSocket,
+  stdin: NonNullable<ExecCommand['stdin']>,
+): Promise<void> {
+  const send = (channel: number, bytes: Buffer) =>
+    new Promise<void>((resolve) => {
+      // What is wrong with the connection, its other events say.
+      socket.send(Buffer.concat([Buffer.of(channel), bytes]), () => resolve());
+    });
+  const isWhole = typeof stdin === 'string' || Buffer.isBuffer(stdin);
+  for await (const piece of isWhole ? [Buffer.from(stdin)] : stdin) {
+    for (let at = 0; at < piece.length; at += MESSAGE_BYTES) {
+      if (socket.readyState !== socket.OPEN) return;
+      await send(CHANNEL.stdin, piece.subarray(at, at + MESSAGE_BYTES));
+    }
+  }
+  await send(CHANNEL.close, Buffer.of(CHANNEL.stdin));
+}
+
+function execUrl(server: string, command: ExecCommand): URL {
+  const { namespace, pod, container, command: argv, stdin } = command;
+  const names = [namespace, pod].map(encodeURIComponent);
+  const path = `/api/v1/namespaces/${names[0]}/pods/${names[1]}/exec`;
+  const url = new URL(server.replace(/^http/, 'ws'));
+  url.pathname = `${url.pathname.replace(/\/$/, '')}${path}`;
+  for (const argument of argv) url.searchParams.append('command', argument);
+  if (container !== undefined) url.searchParams.set('container', container);
+  if (stdin !== undefined) url.searchParams.set('stdin', 'true');
+  url.searchParams.set('stdout', 'true');
+  url.searchParams.set('stderr', 'true');
+  return url;
+}
+
+/** API-734; undefined when the command could not be run. */
+function exitCodeOf({ status, reason, details }: ExecStatus): number | undefined {
+  if (status === 'Success') return 0;
+  if (reason !== 'NonZeroExitCode') return undefined;
+  const cause = details?.causes?.find((candidate) => candidate.reason === 'ExitCode');
+  return Number(cause?.message ?? 1);
+}
