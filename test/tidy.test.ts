@@ -52,6 +52,7 @@ const entryPoints = [
   'test/cassandra/writer.ts',
   'test/mongodb/vitest.config.ts',
   'test/move/vitest.config.ts',
+  'test/real/storage/bundle.mjs',
   'test/exhaustive/exhaustive.mjs',
   'test/fuzz/fuzz.mjs',
   'test/fuzz/main.ts',

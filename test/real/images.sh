@@ -1,0 +1,146 @@
+#!/bin/bash
+# Builds a test image from the programs of this machine and prints the path of its archive: images.sh NAME.
+# Archives are cached in ~/.cache/ordinal-tests (or ORDINAL_TEST_CACHE) until this script or the programs change.
+#
+#   NAME         image                                     contents
+#   pause        localhost/pause:1                         the sandbox of every pod
+#   busybox      localhost/busybox:1                       Debian's busybox-static
+#   node         docker.io/library/node:22-bookworm-slim   Node.js, sh, GNU tar, gzip, coreutils, findutils, util-linux
+#   node-zstd    localhost/node-zstd:1                     the same with zstd, which the official image lacks
+#   postgresql   ghcr.io/zalando/spilo-17:4.0-p3           Debian's PostgreSQL and Patroni, for examples/postgresql.yaml
+#   mongodb      docker.io/library/mongo:8.0               the mongod on the PATH, or MONGOD=FILE
+#   controller   localhost/ordinal:test                    the controller of this checkout, as last built
+#
+# An image with a public name is a stand-in, so that manifests and defaults work unchanged. Its versions differ.
+set -euo pipefail
+[ $# -eq 1 ] || { sed -n '2,/^set/s/^# \?//p' "$0" >&2; exit 2; }
+name=$1 dir=
+source "$(dirname "$(realpath "$0")")/shell-library.sh"
+project=$(realpath "$here/../..")
+mongod=${MONGOD:-$(command -v mongod || true)}
+
+# Copies files to the same paths in the image, with the contents of symbolic links.
+add_files() { xargs --no-run-if-empty -d '\n' cp --parents --dereference --no-clobber -t "$root"; }
+
+# Lists the shared libraries that the given programs load. ldd fails for scripts and static programs.
+libraries_of() { { ldd "$@" 2>/dev/null || true; } | sed -n 's|^\t\(.* => \)\?\(/[^ ]*\) (0x.*|\2|p' | sed 's|^/lib|/usr&|' | sort -u; }
+add_libraries() { libraries_of "$@" | add_files; }
+
+add_programs_of() { # DEBIAN PACKAGES
+  local programs
+  mapfile -t programs < <(dpkg-query --listfiles "$@" | grep -E '^(/usr)?/s?bin/.')
+  printf '%s\n' "${programs[@]}" | add_files
+  add_libraries "${programs[@]}"
+}
+
+add_base() {
+  local folder
+  for folder in bin sbin lib lib64; do
+    mkdir -p "$root/usr/$folder"
+    ln -s "usr/$folder" "$root/$folder"
+  done
+  mkdir -p "$root"/{etc,root,usr/local/bin}
+  mkdir -m 1777 "$root/tmp"
+  printf '%s\n' root:x:0:0::/root:/bin/sh node:x:1000:1000::/tmp:/bin/sh nobody:x:65534:65534::/nonexistent:/bin/false >"$root/etc/passwd"
+  printf '%s\n' root:x:0: node:x:1000: nogroup:x:65534: >"$root/etc/group"
+}
+
+add_debian_base() {
+  add_base
+  add_programs_of dash bash coreutils findutils util-linux tar gzip grep sed diffutils hostname
+}
+
+build_pause() {
+  cp "$(command -v catatonit)" "$root/pause"
+  config='{ "User": "65535:65535", "Cmd": ["/pause", "-P"] }'
+}
+
+build_busybox() {
+  local applet
+  add_base
+  cp "$(command -v busybox)" "$root/bin"
+  for applet in $(busybox --list); do [ -e "$root/bin/$applet" ] || ln -s busybox "$root/bin/$applet"; done
+}
+
+build_node() {
+  add_debian_base
+  cp "$(node -p process.execPath)" "$root/usr/local/bin/node"
+  add_libraries "$root/usr/local/bin/node"
+  config='{ "Cmd": ["node"] }'
+}
+
+build_node_zstd() {
+  build_node
+  add_programs_of zstd
+}
+
+build_postgresql() {
+  local python binaries
+  python=$(basename "$(realpath /usr/bin/python3)")
+  add_debian_base
+  add_programs_of patroni
+  ln -s "$python" "$root/usr/bin/python3"
+  # The JIT compiler would add LLVM, which is larger than all the rest.
+  tar -C / -c --exclude='llvmjit*' --exclude=bitcode --exclude=man --exclude='config-3*' "usr/bin/$python" "usr/lib/$python" \
+    usr/lib/postgresql usr/share/postgresql usr/share/zoneinfo usr/lib/locale/C.utf8 \
+    usr/lib/python3/dist-packages | tar -C "$root" -x
+  ln -s "$(cd "$root" && ls -d usr/lib/postgresql/*/bin | tail -1 | sed 's|^|/|')/psql" "$root/usr/bin/psql"
+  mapfile -t binaries < <(find "$root/usr/lib" -type f \( -name '*.so' -o -path '*/postgresql/*/bin/*' \))
+  add_libraries "$root/usr/bin/$python" "${binaries[@]}"
+}
+
+build_mongodb() {
+  [ -x "$mongod" ] || fail 'there is no mongod: put it on the PATH, or set MONGOD'
+  add_debian_base
+  cp "$mongod" "$root/usr/bin/mongod"
+  # A mongod from conda-forge finds its own libraries in ../lib.
+  libraries_of "$mongod" | sed -n '\|/\.\./lib/|p' | xargs --no-run-if-empty cp --dereference -t "$root/usr/lib"
+  libraries_of "$mongod" | grep -v '/\.\./lib/' | add_files
+  config='{ "Cmd": ["mongod"] }'
+}
+
+# Writes the format of `docker save`. The layer is not compressed, because every node has to unpack it.
+write_archive() { # FILE
+  local digest architecture
+  tar -C "$root" --numeric-owner --owner=0 --group=0 -cf "$work/layer.tar" .
+  digest=$(openssl dgst -sha256 -r "$work/layer.tar" | cut -d' ' -f1)
+  architecture=$(dpkg --print-architecture)
+  jq -n --arg layer "sha256:$digest" --arg architecture "$architecture" --argjson config "$config" '{
+    $architecture, os: "linux", rootfs: { type: "layers", diff_ids: [$layer] },
+    config: ({ Env: ["PATH=/usr/local/bin:/usr/sbin:/usr/bin"] } + $config) }' >"$work/config.json"
+  jq -n --arg tag "$tag" '[{ Config: "config.json", RepoTags: [$tag], Layers: ["layer.tar"] }]' >"$work/manifest.json"
+  tar -C "$work" -cf "$1" manifest.json config.json layer.tar
+}
+
+case $name in
+  pause | busybox | node-zstd) tag=localhost/$name:1 ;;
+  node) tag=docker.io/library/node:22-bookworm-slim ;;
+  postgresql) tag=$(sed -n 's/^ *image: \([^ ]*\).*/\1/p' "$project/examples/postgresql.yaml") ;;
+  mongodb) tag=docker.io/library/mongo:8.0 ;;
+  controller) tag=localhost/ordinal:test ;;
+  *) fail "unknown image $name; run $0 without arguments for the list" ;;
+esac
+
+mkdir -p "$cache/images"
+if [ "$name" = controller ]; then
+  # There is one archive for each checkout, and it is always rebuilt.
+  archive=$cache/images/controller-$(sha256sum <<<"$project" | cut -c1-12).tar
+else
+  inputs=$(cat "$0"; echo "$tag"; node --version; dpkg-query --show; [ "$name" != mongodb ] || stat -Lc '%s %Y' "$mongod" 2>&1 || true)
+  archive=$cache/images/$name-$(sha256sum <<<"$inputs" | cut -c1-12).tar
+  [ ! -e "$archive" ] || { touch "$archive"; echo "$archive"; exit; }
+fi
+
+work=$(mktemp -d "$cache/images/build-XXXXXX")
+trap 'rm -rf "$work"' EXIT
+if [ "$name" = controller ]; then
+  node "$project/scripts/image.mjs" --output "$work/image.tar" --tag "$tag" >&2
+else
+  root=$work/root config='{ "Cmd": ["sh"] }'
+  mkdir -m 755 "$root"
+  "build_${name//-/_}"
+  write_archive "$work/image.tar"
+fi
+mv "$work/image.tar" "$archive"
+find "$cache/images" -maxdepth 1 -name '*.tar' -mtime +7 -delete
+echo "$archive"

@@ -1,0 +1,72 @@
+// The node plugin of the cloud disk driver: csi-node-plugin DIR NODE. It bind-mounts disks for the
+// kubelet, which applies fsGroup itself, and reports how full they are.
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdirSync, rmdirSync, statfsSync } from 'node:fs';
+import {
+  GET_INFO,
+  NODE_GET_CAPABILITIES,
+  NODE_GET_INFO,
+  NODE_PUBLISH_VOLUME,
+  NODE_UNPUBLISH_VOLUME,
+  NOTIFY_REGISTRATION_STATUS,
+} from '../../../src/node/csi/csi-messages.ts';
+import { handler, serveGrpc } from '../../../src/node/csi/testing/grpc-server.ts';
+import { integer, message, parts, text } from '../../../src/node/grpc/message-codec.ts';
+import { CLOUD_DRIVER, Disks } from './disks.ts';
+
+const [directory = '', nodeId = ''] = process.argv.slice(2);
+const disks = new Disks(directory);
+
+const GET_VOLUME_STATS_CAPABILITY = 2;
+const UNIT = { bytes: 1, inodes: 2 };
+const usage = { available: integer(1), total: integer(2), used: integer(3), unit: integer(4) };
+const NODE_GET_VOLUME_STATS = {
+  path: '/csi.v1.Node/NodeGetVolumeStats',
+  request: message({ volumeId: text(1), volumePath: text(2) }),
+  reply: message({ usage: parts(1, message(usage)) }),
+};
+
+const isMounted = (path: string) => spawnSync('mountpoint', ['-q', path]).status === 0;
+
+function usageOf(path: string) {
+  const { bsize, blocks, bfree, bavail, files, ffree } = statfsSync(path);
+  const used = (blocks - bfree) * bsize;
+  return [
+    { unit: UNIT.bytes, total: blocks * bsize, available: bavail * bsize, used },
+    { unit: UNIT.inodes, total: files, available: ffree, used: files - ffree },
+  ];
+}
+
+const endpoint = '/run/csi.sock';
+await serveGrpc(endpoint, [
+  handler(NODE_GET_INFO, () => ({ nodeId })),
+  handler(NODE_GET_CAPABILITIES, () => ({
+    capabilities: [{ rpc: { type: GET_VOLUME_STATS_CAPABILITY } }],
+  })),
+  handler(NODE_GET_VOLUME_STATS, ({ volumePath = '' }) => ({ usage: usageOf(volumePath) })),
+  handler(NODE_PUBLISH_VOLUME, ({ volumeId = '', targetPath = '', readonly }) => {
+    if (isMounted(targetPath)) return {};
+    mkdirSync(targetPath, { recursive: true });
+    const options = readonly ? 'bind,ro' : 'bind';
+    execFileSync('mount', ['-o', options, disks.mountPath(volumeId), targetPath]);
+    return {};
+  }),
+  handler(NODE_UNPUBLISH_VOLUME, ({ targetPath = '' }) => {
+    if (!isMounted(targetPath)) return {};
+    execFileSync('umount', [targetPath]);
+    rmdirSync(targetPath);
+    return {};
+  }),
+]);
+
+const registry = '/var/lib/kubelet/plugins_registry';
+mkdirSync(registry, { recursive: true });
+await serveGrpc(`${registry}/${CLOUD_DRIVER}-reg.sock`, [
+  handler(GET_INFO, () => ({
+    type: 'CSIPlugin',
+    name: CLOUD_DRIVER,
+    endpoint,
+    supportedVersions: ['1.0.0'],
+  })),
+  handler(NOTIFY_REGISTRATION_STATUS, () => ({})),
+]);
