@@ -6,7 +6,7 @@ import { foresee as foreseeCassandra } from './cassandra/objects.ts';
 import { mongodbOperator } from './mongodb/mongodb-operator.ts';
 import { foresee as foreseeMongoDB } from './mongodb/objects.ts';
 
-export { createOperator, openCluster, operatorManifests } from 'ordinalset';
+export { createOperator, openCluster } from 'ordinalset';
 
 /** By the names that `--with` and `--controllers` take. Each has one kind. */
 export const operators = {

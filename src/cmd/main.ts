@@ -29,6 +29,7 @@ import { runCommand } from './commands/run.ts';
 import { seeRootClusterCommand } from './commands/see-root-cluster.ts';
 import { statusCommand } from './commands/status.ts';
 import { uiCommand } from './commands/ui.ts';
+import { uninstallCommand } from './commands/uninstall.ts';
 import { upCommand } from './commands/up.ts';
 import { watchCommand } from './commands/watch.ts';
 import { whyCommand } from './commands/why.ts';
@@ -54,6 +55,7 @@ export function main(): Promise<void> {
     adoptCommand(),
     linkCommand(),
     installCommand(),
+    uninstallCommand(),
     operatorCommand(),
     imageCommand(),
     exampleCommand(),

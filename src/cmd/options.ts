@@ -2,7 +2,7 @@
 import { OPERATOR_NAMES, type OperatorName } from '../api/ordinal/operator-names.ts';
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { DEFAULT_VERSION, EMULATED_VERSIONS } from '../api/emulated-version.ts';
-import type { SetKindName } from './controller/controller.ts';
+import type { SetKindName } from '../set-controller/permissions.ts';
 import { createConsoleLogger, type LogLevel } from '../host/console-logger.ts';
 import { DEFAULT_NAME, defaultDataDirectory } from '../host/directory/data-directory.ts';
 import { parseFeatureGates } from './feature-gates.ts';
@@ -155,7 +155,7 @@ export function operatorsOption(): Option {
     if (known.length === new Set(names).size) return known;
     throw new InvalidArgumentError(`must be of ${OPERATOR_NAMES.join(', ')}`);
   };
-  const description = `operators besides: ${OPERATOR_NAMES.join(', ')}`;
+  const description = `comma-separated database operators to include: ${OPERATOR_NAMES.join(', ')}`;
   return new Option('--with <operators>', description).argParser(parse);
 }
 
@@ -166,7 +166,10 @@ export function kindsOption(byDefault: readonly SetKindName[]): Option {
     if (known.length === new Set(kinds).size) return known;
     throw new InvalidArgumentError(`must be of ${SET_KINDS.join(', ')}`);
   };
-  return new Option('--kinds <kinds>', `which sets it works on: ${SET_KINDS.join(', ')}`)
+  return new Option(
+    '--kinds <kinds>',
+    `comma-separated kinds that the controller manages: ${SET_KINDS.join(', ')}`,
+  )
     .argParser(parse)
     .default(byDefault, byDefault.join());
 }

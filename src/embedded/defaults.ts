@@ -15,6 +15,7 @@ import { multiClusterDefinitions } from '../api/multicluster/service-definitions
 import { MULTICLUSTER_GROUP } from '../api/multicluster/service-resources.ts';
 import { OWN_INGRESS_CLASS, ownGatewayClass } from '../api/networking/own-classes.ts';
 import { customResourceDefinitions, ingressClasses } from '../api/other-resources.ts';
+import { aggregatedRoles } from '../api/ordinal/aggregated-roles.ts';
 import { ordinalSetDefinition } from '../api/ordinal/ordinalset-definition.ts';
 import {
   clusterRoles,
@@ -74,9 +75,11 @@ export async function createDefaultObjects(options: DefaultObjects): Promise<voi
   const hasAccounts = options.controllers.has('serviceaccount');
   const hasNodes = options.nodes.length > 0;
   const dns = options.podListen && lacksDnsService(options) ? [dnsObjects()] : [];
+  const definitions = definitionsFor(options);
   // At once: one group of writes costs one write to the disk.
   await Promise.all([
-    ...create(customResourceDefinitions, definitionsFor(options)),
+    ...create(customResourceDefinitions, definitions),
+    ...create(clusterRoles, definitions.filter(isOrdinalDefinition).flatMap(aggregatedRoles)),
     ...create(ingressClasses, options.controllers.has('ingress') ? [OWN_INGRESS_CLASS] : []),
     options.controllers.has('gateway') &&
       ensureStored(options, {
@@ -104,6 +107,9 @@ export async function createDefaultObjects(options: DefaultObjects): Promise<voi
     ),
   ]);
 }
+
+const isOrdinalDefinition = ({ spec }: CustomResourceDefinition) =>
+  spec.group.endsWith('.ordinal.dev');
 
 /** Users of earlier releases may have made one themselves, of that name or with that address. */
 function lacksDnsService({ store }: DefaultObjects): boolean {

@@ -21,6 +21,7 @@ import { untilSignal } from '../host/until-stopped.ts';
 import type { OperatorDefinition } from './define-operator.ts';
 import { inNamespaces } from './in-namespaces.ts';
 import { createMetricsServer } from './metrics-server.ts';
+import type { OperatorContext } from './reconcile-context.ts';
 import { hasWebhooks } from './webhooks/webhook-objects.ts';
 import { createWebhookServer, type WebhookPlace } from './webhooks/webhook-server.ts';
 
@@ -37,6 +38,10 @@ export interface OperatorOptions extends OperatorDefinition {
   /** Of several with the same lease one works; absent: there is only one. */
   readonly leaderElection?: Pick<LeaderElectionOptions, Durations> & {
     readonly namespace: string;
+    /** Of the lease; default: the operator's. */
+    readonly name?: string;
+    /** Called as soon as the lease is lost, before the controllers have stopped. */
+    readonly onLost?: () => void;
     /** In the lease; default: the host's name, which in a pod is the pod's, and a UUID. */
     readonly identity?: string;
   };
@@ -139,40 +144,72 @@ function managerOf(options: OperatorOptions, { tools, informers, onLost }: Parts
   const recorder = createEventRecorder({ ...tools, component: name });
   const fence = createWriteFence(tools.client.transport, systemClock);
   const client = leaderElection ? createClient(fence.transport) : tools.client;
-  const context = { ...tools, client, informers, recorder, connection, operatorName: name };
+  const context: OperatorContext = {
+    ...tools,
+    client,
+    informers,
+    recorder,
+    connection,
+    operatorName: name,
+    ...(leaderElection && { whileLeading: (transport) => fence.around(transport) }),
+  };
   const controllers = options.controllers.map((create) => create(context));
   const parts = { informers, background: [recorder], controllers };
   if (!leaderElection) return createManager(parts);
-  const { namespace, identity = `${hostname()}_${systemRandom.uuid()}`, ...times } = leaderElection;
+  const { namespace, name: lease = name, onLost: onLeaseLost, ...rest } = leaderElection;
+  const { identity = `${hostname()}_${systemRandom.uuid()}`, ...times } = rest;
   checkDurations(times);
   const lead = async (value: number) => tools.metrics.set(LEADS, { name }, value);
   void lead(0);
-  const lock = { namespace, name };
+  const lock = { namespace, name: lease };
+  const ends = {
+    ...(onLeaseLost && { onLeaseLost }),
+    onLost() {
+      onLeaseLost?.();
+      onLost();
+    },
+  };
   return createManager({
     ...parts,
     controllers: [{ start: () => lead(1), stop: () => lead(0) }, ...controllers],
-    leaderElection: { ...tools, ...times, recorder, fence, identity, lock, onLost },
+    leaderElection: { ...tools, ...times, recorder, fence, identity, lock, ...ends },
   });
+}
+
+/** A retry is delayed by up to this factor, and the renew deadline must leave time for one. */
+export const RETRY_JITTER = 1.2;
+
+export function durationsFit(times: Required<Pick<LeaderElectionOptions, Durations>>): boolean {
+  const { leaseDurationMs, renewDeadlineMs, retryPeriodMs } = times;
+  const retryMs = RETRY_JITTER * retryPeriodMs;
+  return leaseDurationMs > renewDeadlineMs && renewDeadlineMs > retryMs && retryMs > 0;
 }
 
 function checkDurations(times: Pick<LeaderElectionOptions, Durations>): void {
   const { leaseDurationMs = 15_000, renewDeadlineMs = 10_000, retryPeriodMs = 2_000 } = times;
-  const isInOrder = leaseDurationMs > renewDeadlineMs && renewDeadlineMs > 1.2 * retryPeriodMs;
-  if (isInOrder && retryPeriodMs > 0) return;
+  if (durationsFit({ leaseDurationMs, renewDeadlineMs, retryPeriodMs })) return;
   const given = `lease ${leaseDurationMs}, renewal ${renewDeadlineMs}, retry ${retryPeriodMs} ms`;
   throw new OrdinalError('ORD_OPERATOR', `the durations of the lease don't fit: ${given}`, {
     action: 'the lease must be longer than the renewal, and that longer than 1.2 retries',
   });
 }
 
-/** Knows which caches are not filled yet. */
+/**
+ * Knows which caches are not filled yet. Those requested after the start do not count: a user's
+ * object may name something that the operator may not read, and must not make its pods unready.
+ */
 function tracked(factory: InformerFactory): InformerFactory & { waitsFor(): string[] } {
   const asked: { readonly hasSynced: boolean; readonly resource: { resource: string } }[] = [];
+  let isStarted = false;
   return {
     ...factory,
+    start() {
+      isStarted = true;
+      return factory.start();
+    },
     informer(resource, selection) {
       const informer = factory.informer(resource, selection);
-      if (!informer.hasSynced) asked.push(informer);
+      if (!isStarted) asked.push(informer);
       return informer;
     },
     waitsFor: () =>

@@ -2,7 +2,7 @@
 // its program are all made from this.
 import type { DefinedKind } from '../api/custom/define-custom-kind.ts';
 import { may, policyRules, type Right } from '../api/custom/rights.ts';
-import type { PolicyRule } from '../api/generated/types.ts';
+import type { CustomResourceDefinition, PolicyRule } from '../api/generated/types.ts';
 import { events } from '../api/resources.ts';
 import type { Runnable } from '../base/runnable.ts';
 import type { OperatorContext } from './reconcile-context.ts';
@@ -13,6 +13,8 @@ export interface OperatorDefinition {
   readonly name: string;
   /** What defineCustomKind makes: the definitions that come with it. */
   readonly kinds?: readonly DefinedKind[];
+  /** CRDs that come with it and are not made by defineCustomKind. */
+  readonly definitions?: readonly CustomResourceDefinition[];
   /** What controllerFor makes, or functions of your own. */
   readonly controllers: readonly (((context: OperatorContext) => Runnable) & {
     /** All that it needs. */
@@ -34,6 +36,11 @@ export function defineOperator(definition: OperatorDefinition): OperatorDefiniti
   if (NAME.test(definition.name)) return definition;
   const rule = 'up to 50 small letters, digits and dashes, beginning with a letter';
   throw new TypeError(`${JSON.stringify(definition.name)} is no name of an operator: ${rule}`);
+}
+
+export function definitionsOf(operator: OperatorDefinition): CustomResourceDefinition[] {
+  const { kinds = [], definitions = [] } = operator;
+  return [...kinds.map(({ definition }) => definition), ...definitions];
 }
 
 export function workingRights({ controllers, uses = [] }: OperatorDefinition): Right[] {

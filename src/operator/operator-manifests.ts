@@ -24,12 +24,16 @@ export interface ManifestOptions {
   readonly replicas?: number;
   /** Of the container; default: those of `runOperator`. */
   readonly args?: readonly string[];
+  /** Default: `operator`. */
+  readonly containerName?: string;
+  /** The Role for its lease. Default: `NAME-itself`, for the lease of the operator's name only. */
+  readonly leaseRole?: { readonly name: string; readonly rights: readonly Right[] };
 }
 
 type Manifest = KubernetesObject & Readonly<Record<string, unknown>>;
-type Place = Pick<ManifestOptions, 'namespace' | 'namespaces'>;
+type Place = Pick<ManifestOptions, 'namespace' | 'namespaces' | 'leaseRole'>;
 
-const METRICS_PORT = 8080;
+export const METRICS_PORT = 8080;
 const RBAC = 'rbac.authorization.k8s.io';
 const NOBODY = 65_532;
 export const RESOURCES = { requests: { cpu: '50m', memory: '128Mi' } };
@@ -48,10 +52,12 @@ export function operatorManifests(
   });
   return [
     ...definitions,
+    ...(operator.definitions ?? []),
     ...rightsObjects(operator, options),
     ...(hasWebhooks(operator) ? webhookServing(operator, options) : []),
     ...webhookConfigurations(operator, callee).map(({ object }) => object),
     deployment(operator, options),
+    disruptionBudget(operator, options),
   ];
 }
 
@@ -62,7 +68,7 @@ function calleeOf({ name }: OperatorDefinition, { namespace, namespaces = [] }: 
 /** The service account with its roles. */
 export function rightsObjects(operator: OperatorDefinition, place: Place): Manifest[] {
   const { name } = operator;
-  const { namespace, namespaces = [] } = place;
+  const { namespace, namespaces = [], leaseRole } = place;
   const subjects = [{ kind: 'ServiceAccount', name, namespace }];
   const granted = (rights: Right[], metadata: { name: string; namespace?: string }): Manifest[] => {
     const kind = metadata.namespace === undefined ? 'ClusterRole' : 'Role';
@@ -81,7 +87,10 @@ export function rightsObjects(operator: OperatorDefinition, place: Place): Manif
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name, namespace } },
     ...granted([...everywhere, ...registeringRights(operator, place)], { name }),
     ...[...new Set(namespaces)].flatMap((one) => granted(local, { name, namespace: one })),
-    ...granted(ownRights(operator), { name: `${name}-itself`, namespace }),
+    ...granted([...ownRights(operator), ...(leaseRole?.rights ?? [])], {
+      name: leaseRole?.name ?? `${name}-itself`,
+      namespace,
+    }),
   ];
 }
 
@@ -131,7 +140,7 @@ function deployment(operator: OperatorDefinition, options: ManifestOptions): Man
     ...(namespaces.length > 0 ? [`--namespaces=${namespaces.join()}`] : []),
   ];
   const container = {
-    name: 'operator',
+    name: options.containerName ?? 'operator',
     image,
     args,
     ports: [{ name: 'metrics', containerPort: METRICS_PORT }],
@@ -157,5 +166,15 @@ function deployment(operator: OperatorDefinition, options: ManifestOptions): Man
     kind: 'Deployment',
     metadata: { name, namespace, labels },
     spec: { replicas, selector: { matchLabels: labels }, template },
+  };
+}
+
+function disruptionBudget(operator: OperatorDefinition, { namespace }: Place): Manifest {
+  const labels = labelsOf(operator);
+  return {
+    apiVersion: 'policy/v1',
+    kind: 'PodDisruptionBudget',
+    metadata: { name: operator.name, namespace, labels },
+    spec: { maxUnavailable: 1, selector: { matchLabels: labels } },
   };
 }

@@ -7,12 +7,15 @@ import { OrdinalError } from '../base/errors.ts';
 import type { HttpConnection } from '../client/connection/http-transport.ts';
 import type { ControllerContext, EventRecorder } from '../client/controller-context.ts';
 import type { Informer, Lister } from '../client/informer.ts';
+import type { Transport } from '../client/transport.ts';
 
 export interface OperatorContext extends ControllerContext {
   readonly recorder: EventRecorder;
   /** The operator's: it manages the fields that `own` writes. */
   readonly operatorName?: string;
   readonly connection?: HttpConnection | undefined;
+  /** With leader election: wraps a transport to another cluster, so only the leader writes. */
+  readonly whileLeading?: (transport: Transport) => Transport;
 }
 
 type StatusOf<T> = T extends { status?: infer Status } ? NonNullable<Status> : never;

@@ -11,6 +11,7 @@ import { shell, WAIT_FOR_TERM } from './manifests.ts';
 import { describeUnless, describeWithPods, ordinal, TestServer } from './server.ts';
 
 const BYTES_MAX = 80e6;
+const IDENTITIES = '{range .items[*]}{.metadata.uid}{.metadata.deletionTimestamp} {end}';
 const hasHelm = (await runCommand(['helm', 'version'], {})).code === 0;
 const engine = ['deployment/ordinal-controller', '-n', 'ordinal-system'];
 
@@ -41,11 +42,11 @@ describeWithPods('ordinal install', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  const createSet = (name: string) =>
+  const createSet = (name: string, namespace = 'default') =>
     server.apply({
       apiVersion: 'apps.ordinal.dev/v1alpha1',
       kind: 'OrdinalSet',
-      metadata: { name },
+      metadata: { name, namespace },
       spec: {
         replicas: 2,
         hooks: { leave: { command: ['true'] } },
@@ -72,7 +73,7 @@ describeWithPods('ordinal install', () => {
   test('runs the operators from the same image', async () => {
     const options = ['--image', image, '--with', 'cassandra,mongodb', '--replicas=1'];
     const own = objectsOf((await ordinal(['install', ...options])).stdout, 'manifests').filter(
-      ({ metadata }) => /^(cassandra|mongodb)/.test(metadata.name ?? ''),
+      ({ metadata }) => /cassandra|mongodb/.test(metadata.name ?? ''),
     );
     const list = { apiVersion: 'v1', kind: 'List', items: own };
     await server.apply(list);
@@ -86,7 +87,81 @@ describeWithPods('ordinal install', () => {
     await server.untilField('cassandra shop', '{..reason}', { is: 'InvalidSpec', seconds: 90 });
     await server.apply({ ...shop, kind: 'MongoDB', spec: { members: 1, storage: '1Gi' } });
     await server.untilField('ordinalset shop', '{.spec.replicas}', { is: '1', seconds: 90 });
-    await server.run(['delete', '-f', '-'], { stdin: JSON.stringify(list) });
+  });
+
+  test('gives the built-in roles the same access as to StatefulSets', async () => {
+    const canI = async (role: string, ...words: string[]) =>
+      (await server.run(['auth', 'can-i', ...words, '--as', role])).stdout.trim();
+    for (const role of ['admin', 'edit', 'view']) {
+      await server.kubectl(
+        'create',
+        'rolebinding',
+        role,
+        `--clusterrole=${role}`,
+        `--user=${role}`,
+      );
+    }
+    for (const kind of ['ordinalsets', 'mongodbs', 'cassandras']) {
+      await expect.poll(() => canI('admin', 'create', kind)).toBe('yes');
+      expect(await canI('edit', 'delete', kind)).toBe('yes');
+      expect(await canI('view', 'list', kind)).toBe('yes');
+      expect(await canI('view', 'update', kind)).toBe('no');
+      expect(await canI('admin', 'update', kind, '--subresource=status')).toBe('no');
+    }
+  });
+
+  const members = () =>
+    server.kubectl('get', 'pods', '-A', '-l', 'app=kept', '-o', `jsonpath=${IDENTITIES}`);
+  const uninstall = (...args: string[]) =>
+    ordinal(['uninstall', '--kubeconfig', server.ready.kubeconfig, ...args]);
+  const installed = () =>
+    server.kubectl('get', 'deploy,pdb,rolebinding,lease', '-n', 'ordinal-system', '-o', 'name');
+
+  test('kubectl delete of the manifests keeps the sets, also when it is repeated', async () => {
+    await createSet('kept');
+    await createSet('kept', 'ordinal-system');
+    for (const set of ['ordinalset kept', 'ordinalset kept -n ordinal-system']) {
+      await server.untilField(set, '{.status.readyReplicas}', { is: '2' });
+    }
+    const before = await members();
+    const all = (await ordinal(['install', '--image', image, '--with', 'mongodb'])).stdout;
+    for (let round = 0; round < 2; round++) {
+      const { stderr } = await server.run(['delete', '-f', '-'], { stdin: all });
+      expect(stderr.match(/denied request: deleting this (CRD|namespace)/g)).toHaveLength(3);
+    }
+    expect(await installed()).not.toContain('deployment.apps/ordinal-controller');
+    expect(await server.field('mongodb shop', '{.metadata.deletionTimestamp}')).toBe('');
+
+    await server.apply(manifests);
+    await server.kubectl('rollout', 'status', ...engine, '--timeout=60s');
+    await createSet('later');
+    await server.untilField('ordinalset later', '{.status.readyReplicas}', { is: '2' });
+    expect(await members()).toBe(before);
+  });
+
+  test('ordinal uninstall keeps CRDs and sets, and removes CRDs only when unused', async () => {
+    const before = await members();
+    expect((await uninstall('-n', 'default')).stderr).toContain('in namespace ordinal-system');
+    expect((await uninstall('--crds')).stderr).toMatch(/still used by .*OrdinalSet default\/kept/);
+    expect(await installed()).toContain('deployment.apps/ordinal-controller');
+
+    expect(await uninstall()).toMatchObject({ code: 0 });
+    expect(await installed()).toBe('');
+    expect(await members()).toBe(before);
+    expect(await uninstall()).toMatchObject({ code: 0, stdout: 'Found nothing to remove.\n' });
+
+    const unblock = ['--type=merge', '-p', '{"metadata":{"finalizers":null}}'];
+    await server.kubectl('patch', 'mongodb/shop', 'cassandra/shop', ...unblock);
+    await server.kubectl('delete', 'mongodbs,cassandras,ordinalsets', '--all', '-A');
+    expect(await uninstall('--crds')).toMatchObject({ code: 0 });
+    const kinds = 'crd,clusterrole,clusterrolebinding,validatingadmissionpolicy';
+    expect(await server.kubectl('get', kinds, '-o', 'name')).not.toMatch(/ordinal|-operator/);
+
+    // A third party's role of the same name stays.
+    const foreign = ['clusterrole', 'mongodb-operator'];
+    await server.kubectl('create', ...foreign, '--verb=get', '--resource=pods');
+    expect((await uninstall()).stdout).toBe('Found nothing to remove.\n');
+    await server.kubectl('delete', ...foreign);
   });
 
   describeUnless(hasHelm ? undefined : 'there is no helm', 'as a chart', () => {
@@ -95,8 +170,6 @@ describeWithPods('ordinal install', () => {
       expect(written.stdout).toBe(
         `helm install ordinal ${chart} --namespace ordinal-system --create-namespace\n`,
       );
-      // Helm takes nothing over that it has not made.
-      await server.run(['delete', '-f', '-'], { stdin: manifests });
     });
 
     test.each(['ordinalset', 'statefulset', 'statefulset,ordinalset'])(
@@ -125,6 +198,7 @@ describeWithPods('ordinal install', () => {
       const one = ['--set', 'replicas=1,nodeSelector.kubernetes\\.io/os=linux'];
       await helm('upgrade', 'ordinal', chart, ...one, '--wait');
       expect(await server.field(engine.join(' '), '{.status.readyReplicas}')).toBe('1');
+      expect((await uninstall()).stderr).toContain('helm uninstall ordinal');
       await helm('uninstall', 'ordinal', '--wait');
       expect(await server.kubectl('get', 'ordinalsets', '-o', 'name')).toContain('charted');
     });

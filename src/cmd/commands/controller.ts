@@ -15,14 +15,18 @@ import {
 
 export function controllerCommand(): Command {
   return new Command('controller')
-    .description('run the StatefulSet engine alone, against any Kubernetes API')
+    .description('run the controller for StatefulSets or OrdinalSets against any Kubernetes API')
     .option(
       '--kubeconfig <file>',
       'how to reach the API (default: KUBECONFIG, the account of the pod, ~/.kube/config)',
     )
     .addOption(kindsOption(['statefulset']))
     .addOption(new Option('--operator <name>', 'run this operator instead').choices(OPERATOR_NAMES))
-    .option('--metrics-address <host:port>', 'serve /metrics and /healthz there', nonEmpty)
+    .option(
+      '--metrics-address <host:port>',
+      'serve /metrics, /healthz and /readyz on this address',
+      nonEmpty,
+    )
     .option('--leader-elect', 'work only while holding the lease', false)
     .addOption(
       durationOption('--leader-elect-lease-duration', 'a lease this old may be taken', '15s'),

@@ -1,24 +1,19 @@
-// `ordinal install`: its words on the command line. What it does is in ../install.ts.
+// `ordinal install`: its words on the command line. What it does is in set-controller/.
 import { Command } from 'commander';
-import type { InstallOptions } from '../controller/install.ts';
+import type { InstallOptions } from '../../set-controller/installation.ts';
 import { kindsOption, nonEmpty, operatorsOption, wholeNumber } from '../options.ts';
 
 export function installCommand(): Command {
   return new Command('install')
-    .description('print the manifests that run the engine in a cluster, for kubectl apply -f -')
-    .requiredOption('--image <image>', 'where the cluster gets the image of this program', nonEmpty)
-    .option('-n, --namespace <name>', 'where it runs', nonEmpty, 'ordinal-system')
+    .description('print the manifests that run the controller in a cluster, for kubectl apply -f -')
+    .requiredOption('--image <image>', 'the image built by `ordinal image controller`', nonEmpty)
+    .option('-n, --namespace <name>', 'namespace of the controller', nonEmpty, 'ordinal-system')
     .addOption(kindsOption(['ordinalset']))
     .addOption(operatorsOption())
-    .option('--replicas <n>', 'how many stand by; one of them works', wholeNumber(100), 2)
-    .option('--chart <dir>', 'write a chart for helm instead, to this new folder', nonEmpty)
+    .option('--replicas <n>', 'number of controller pods; one is the leader', wholeNumber(100), 2)
+    .option('--chart <dir>', 'write a Helm chart to this new folder instead', nonEmpty)
     .action(async ({ chart, ...options }: InstallOptions & { readonly chart?: string }) => {
-      process.stdout.write(await textFor(options, chart), () => process.exit());
+      const { install } = await import('../controller/install.ts');
+      process.stdout.write(install(options, chart), () => process.exit());
     });
-}
-
-async function textFor(options: InstallOptions, chart: string | undefined): Promise<string> {
-  if (chart === undefined)
-    return (await import('../controller/install.ts')).installManifests(options);
-  return (await import('../controller/chart.ts')).writeChart(chart, options);
 }

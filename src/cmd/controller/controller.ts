@@ -1,49 +1,22 @@
-// `ordinal controller`: the engine alone, against any Kubernetes API: for OrdinalSets, and for
-// StatefulSets where the built-in controller is switched off.
-import { hostname } from 'node:os';
-import type { EmulatedVersion } from '../../api/emulated-version.ts';
+// `ordinal controller`: runs the set controller, or one of the database operators, against any
+// Kubernetes API.
 import type { OperatorName } from '../../api/ordinal/operator-names.ts';
-import { systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
-import { MetricRegistry } from '../../base/metric-registry.ts';
-import { systemRandom } from '../../base/random.ts';
-import { createClient } from '../../client/create-client.ts';
-import { createEventRecorder } from '../../client/event-recorder.ts';
-import { createHttpTransport } from '../../client/connection/http-transport.ts';
-import { createInformerFactory } from '../../client/informer-factory.ts';
-import { connectByHttp, followLinks } from '../../client/linked-clusters.ts';
-import { createManager, type ManagerOptions } from '../../client/manager.ts';
-import type { Transport } from '../../client/transport.ts';
-import { createWriteFence } from '../../client/write-fence.ts';
-import { overLinks } from '../../controllers/statefulset/divided/over-links.ts';
-import { engineOptions } from '../../controllers/statefulset/engine-options.ts';
-import type { RunInPod } from '../../controllers/statefulset/hook-runner.ts';
-import { runOver } from '../../controllers/statefulset/run-over.ts';
-import { ordinalSetKind, STATEFUL_SETS } from '../../controllers/statefulset/set-kind.ts';
-import { createStatefulSetController } from '../../controllers/statefulset/statefulset-controller.ts';
-import { findConnection } from '../../host/cluster/api-connection.ts';
-import { runOperator } from './operators.ts';
-import { serveMetrics } from './serve-metrics.ts';
+import { loadOperators } from '../../host/bundled-operators.ts';
+import { openCluster } from '../../host/cluster/open-cluster.ts';
 import { untilStopped } from '../../host/until-stopped.ts';
+import { createOperator, durationsFit, RETRY_JITTER } from '../../operator/create-operator.ts';
+import type { OperatorDefinition } from '../../operator/define-operator.ts';
+import { setController, type SetControllerSettings } from '../../set-controller/set-controller.ts';
 
-/** The kinds of sets that the engine can work on. */
-export type SetKindName = 'statefulset' | 'ordinalset';
-
-export interface ControllerCommandOptions {
-  readonly kinds: readonly SetKindName[];
-  /** Runs in the place of the engine. */
+export interface ControllerCommandOptions extends SetControllerSettings {
+  /** Runs instead of the set controller. */
   readonly operator?: OperatorName;
   /** `HOST:PORT`; absent: nothing listens. */
   readonly metricsAddress?: string;
-  readonly guardImage?: string;
-  readonly copyImage?: string;
-  /** Absent: found as findConnection does. */
   readonly kubeconfig?: string;
-  readonly workers: number;
-  readonly featureGates: Readonly<Record<string, boolean>>;
-  readonly emulatedVersion: EmulatedVersion;
-  /** The other options of this name say how, in milliseconds. */
+  /** The other options of this name configure it; durations are in milliseconds. */
   readonly leaderElect: boolean;
   readonly leaderElectLeaseDuration: number;
   readonly leaderElectRenewDeadline: number;
@@ -52,54 +25,70 @@ export interface ControllerCommandOptions {
   readonly leaderElectResourceNamespace: string;
 }
 
-/** Waiting candidates retry after up to 2.2 periods; the deadline must leave time for one. */
-const RETRY_JITTER = 1.2;
-
 /**
- * Runs until told to stop or leadership is lost; resolves with the exit code. Throws OrdinalError
- * for an unusable kubeconfig (`ORD_KUBECONFIG`) or lease (`ORD_LEADER_ELECTION`).
+ * Runs until it is stopped or loses its lease; resolves with the exit code. Throws OrdinalError
+ * `ORD_KUBECONFIG`, `ORD_LEADER_ELECTION` and `ORD_METRICS`.
  */
 export async function controller(
   options: ControllerCommandOptions,
   logger: Logger,
 ): Promise<number> {
-  checkDurations(options);
-  const connection = findConnection(options.kubeconfig, process.env);
-  if (options.operator) return runOperator(options.operator, options, logger).then(() => 0);
-  const transport = createHttpTransport({
-    ...connection,
-    userAgent: 'ordinal-controller',
-    clock: systemClock,
+  const lease = leaseOf(options);
+  if (options.operator) return await runDatabaseOperator(options.operator, options, logger);
+  const { metricsAddress, leaderElectResourceName: name } = options;
+  const definition = setController({ ...options, environment: process.env });
+  const { client, connection } = openCluster({ ...options, userAgent: definition.name }, logger);
+  const running = createOperator({
+    ...definition,
+    client,
+    connection,
     logger,
-    environment: process.env,
+    ...(lease && { leaderElection: { ...lease, name, onLost: () => exitWithoutLease(logger) } }),
+    ...(metricsAddress && { metricsAddress }),
   });
-  const metrics = new MetricRegistry();
-  const manager = createManager(
-    managerOptions(options, { transport, logger, metrics, runInPod: runOver(connection) }),
-  );
-  const server =
-    options.metricsAddress === undefined
-      ? undefined
-      : await serveMetrics(options.metricsAddress, metrics);
-  await manager.start();
+  await running.start().catch((cause: unknown) => {
+    if (!(cause instanceof OrdinalError) || cause.code !== 'ORD_LISTEN') throw cause;
+    const action = 'choose another --metrics-address';
+    throw new OrdinalError('ORD_METRICS', cause.message, { cause, action });
+  });
   process.stdout.write(`ordinal controller runs against ${connection.server}\n`);
-  await untilStopped({
-    async stop() {
-      await manager.stop();
-      await transport.close();
-      server?.close();
-    },
-  });
+  return await untilStopped(running);
+}
+
+/** The operators have their own copy of the library, and recognise only its errors. */
+interface Bundle {
+  readonly createOperator: typeof createOperator;
+  readonly openCluster: typeof openCluster;
+  readonly operators: Record<OperatorName, { readonly definition: OperatorDefinition }>;
+}
+
+async function runDatabaseOperator(
+  name: OperatorName,
+  options: ControllerCommandOptions,
+  logger: Logger,
+): Promise<number> {
+  const bundle = loadOperators<Bundle>();
+  const { definition } = bundle.operators[name];
+  const { metricsAddress } = options;
+  const leaderElection = leaseOf(options);
+  const { client, connection } = bundle.openCluster({ ...options, userAgent: definition.name });
+  const how = {
+    ...(leaderElection && { leaderElection }),
+    ...(metricsAddress && { metricsAddress }),
+  };
+  await bundle.createOperator({ ...definition, client, connection, logger, ...how }).run();
   return 0;
 }
 
-function checkDurations(options: ControllerCommandOptions): void {
-  const { leaderElect, leaderElectLeaseDuration, leaderElectRenewDeadline } = options;
-  if (!leaderElect) return;
-  const retry = options.leaderElectRetryPeriod * RETRY_JITTER;
-  const ordered =
-    leaderElectLeaseDuration > leaderElectRenewDeadline && leaderElectRenewDeadline > retry;
-  if (ordered && options.leaderElectRetryPeriod > 0) return;
+function leaseOf(options: ControllerCommandOptions) {
+  if (!options.leaderElect) return undefined;
+  const lease = {
+    namespace: options.leaderElectResourceNamespace,
+    leaseDurationMs: options.leaderElectLeaseDuration,
+    renewDeadlineMs: options.leaderElectRenewDeadline,
+    retryPeriodMs: options.leaderElectRetryPeriod,
+  };
+  if (durationsFit(lease)) return lease;
   throw new OrdinalError('ORD_LEADER_ELECTION', 'the durations of the lease do not fit together', {
     action:
       'make --leader-elect-lease-duration longer than --leader-elect-renew-deadline, and that ' +
@@ -107,75 +96,8 @@ function checkDurations(options: ControllerCommandOptions): void {
   });
 }
 
-interface ManagerTools {
-  readonly transport: Transport;
-  readonly logger: Logger;
-  readonly metrics: MetricRegistry;
-  readonly runInPod: RunInPod;
-}
-
-/**
- * Half of the requests for a pod are for the counts in its set's status while pods come and go.
- * Over a connection each costs two processes, so there are fewer than inside the control plane.
- */
-const STATUS_PERIOD_MS = 500;
-
-/** At once: what is stopped in good order may go on for as long as the API does not answer. */
+/** At once: an orderly stop could last as long as the API server does not answer. */
 function exitWithoutLease(logger: Logger): never {
   logger.error('leadership was lost');
   process.exit(1);
-}
-
-/** The engine, and who may run it. */
-function managerOptions(
-  options: ControllerCommandOptions,
-  { transport, logger, metrics, runInPod }: ManagerTools,
-): ManagerOptions {
-  const { emulatedVersion, workers } = options;
-  const client = createClient(transport);
-  const fence = createWriteFence(transport, systemClock);
-  const tools = { client, clock: systemClock, random: systemRandom, logger };
-  const work = options.leaderElect ? { ...tools, client: createClient(fence.transport) } : tools;
-  const informers = createInformerFactory(tools);
-  const gates = { featureGates: new Map(Object.entries(options.featureGates)), emulatedVersion };
-  const { guardImage, copyImage } = options;
-  const guard = guardImage === undefined ? undefined : { image: guardImage };
-  const connect = connectByHttp({ ...tools, environment: process.env });
-  const links = followLinks(informers, (link) => {
-    const direct = connect(link);
-    return options.leaderElect ? { ...direct, ...fence.around(direct) } : direct;
-  });
-  const engine = { workers, guard, copyImage, statusPeriodMs: STATUS_PERIOD_MS };
-  const engines = options.kinds.map((name) =>
-    createStatefulSetController(
-      { ...work, informers, metrics },
-      { ...engineOptions(gates), ...engine, loadDivided: overLinks(links) },
-      name === 'ordinalset' ? ordinalSetKind(gates, runInPod) : STATEFUL_SETS,
-    ),
-  );
-  const controllers = [links, ...engines];
-  if (!options.leaderElect) return { informers, controllers };
-  const identity = `${hostname()}_${systemRandom.uuid()}`;
-  const recorder = createEventRecorder({ ...tools, component: 'ordinal-controller' });
-  return {
-    informers,
-    background: [recorder],
-    controllers,
-    leaderElection: {
-      ...tools,
-      recorder,
-      fence,
-      identity,
-      lock: {
-        namespace: options.leaderElectResourceNamespace,
-        name: options.leaderElectResourceName,
-      },
-      leaseDurationMs: options.leaderElectLeaseDuration,
-      renewDeadlineMs: options.leaderElectRenewDeadline,
-      retryPeriodMs: options.leaderElectRetryPeriod,
-      onLeaseLost: () => exitWithoutLease(logger),
-      // The work itself has failed.
-      onLost: () => exitWithoutLease(logger),
-    },
-  };
 }

@@ -3,6 +3,11 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { OrdinalError, systemErrorCode } from '../../base/errors.ts';
 
+export const CHART_FOLDER = {
+  code: 'ORD_CHART',
+  action: 'name a new folder; values that you have changed belong in a file of your own',
+};
+
 /** Throws OrdinalError with the given code and advice where something is there. */
 export function writeNewFolder(
   folder: string,

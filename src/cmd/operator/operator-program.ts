@@ -6,13 +6,12 @@ import { openCluster } from '../../host/cluster/open-cluster.ts';
 import type { LogLevel } from '../../host/console-logger.ts';
 import { writeProgramImage } from '../../host/image/program-image.ts';
 import { createOperator } from '../../operator/create-operator.ts';
-import type { OperatorDefinition } from '../../operator/define-operator.ts';
+import { definitionsOf, type OperatorDefinition } from '../../operator/define-operator.ts';
+import { manifestText } from '../../operator/manifest-text.ts';
+import { operatorChart } from '../../operator/operator-chart.ts';
 import { operatorManifests, type ManifestOptions } from '../../operator/operator-manifests.ts';
-import { CHART_FOLDER } from '../controller/chart.ts';
-import { manifest } from '../controller/install.ts';
 import { durationOption, logLevelOption, loggerAt, nonEmpty, wholeNumber } from '../options.ts';
-import { writeNewFolder } from './new-folder.ts';
-import { operatorChart } from './operator-chart.ts';
+import { CHART_FOLDER, writeNewFolder } from './new-folder.ts';
 import { projectFiles } from './project-files.ts';
 
 /**
@@ -77,8 +76,8 @@ async function run(operator: OperatorDefinition, options: RunOptions): Promise<v
   const { inCluster, webhookUrl, leaseDuration: leaseDurationMs, ...rest } = options;
   const { client, connection, namespace } = openCluster({ ...rest, userAgent: operator.name });
   const logger = loggerAt(options.logLevel);
-  const definitions = (operator.kinds ?? []).map(
-    ({ definition }) => `---\n${manifest(definition)}`,
+  const definitions = definitionsOf(operator).map(
+    (definition) => `---\n${manifestText(definition)}`,
   );
   if (!inCluster) await applyManifests(client, definitions);
   // In the proportions of Kubernetes' own: 15, 10 and 2 seconds.
@@ -112,7 +111,7 @@ function manifestsCommand(operator: OperatorDefinition): Command {
     .action((options: ManifestOptions) => {
       const home = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: options.namespace } };
       const objects = [home, ...operatorManifests(operator, options)];
-      process.stdout.write(objects.map(manifest).join('---\n'));
+      process.stdout.write(manifestText(...objects));
     });
 }
 

@@ -1,19 +1,22 @@
 // The cluster that the user means, as kubectl finds it.
 import { systemClock } from '../../base/clock.ts';
-import { silentLogger } from '../../base/logger.ts';
+import { silentLogger, type Logger } from '../../base/logger.ts';
 import { createClient } from '../../client/create-client.ts';
 import { createHttpTransport } from '../../client/connection/http-transport.ts';
 import type { ClusterOptions, OpenCluster } from '../../client/open-cluster.ts';
 import { findConnection } from './api-connection.ts';
 
 /** Throws OrdinalError `ORD_KUBECONFIG`. */
-export function openCluster(options: ClusterOptions = {}): OpenCluster {
+export function openCluster(
+  options: ClusterOptions = {},
+  logger: Logger = silentLogger,
+): OpenCluster {
   const connection = findConnection(options.kubeconfig, process.env, options.context);
   const transport = createHttpTransport({
     ...connection,
     userAgent: options.userAgent ?? 'ordinal',
     clock: systemClock,
-    logger: silentLogger,
+    logger,
     environment: process.env,
   });
   return {

@@ -11,7 +11,7 @@ import type { HttpConnection } from '../../client/connection/http-transport.ts';
 import { createClient } from '../../client/create-client.ts';
 import { applyManifests } from '../../host/cluster/apply-manifests.ts';
 import { createOperator, type OperatorOptions } from '../create-operator.ts';
-import type { OperatorDefinition } from '../define-operator.ts';
+import { definitionsOf, type OperatorDefinition } from '../define-operator.ts';
 import { rightsObjects } from '../operator-manifests.ts';
 import { RightsRecord } from './rights-record.ts';
 
@@ -43,8 +43,8 @@ export async function startWithItsRights(
   operator: OperatorDefinition,
   { leaderElection, logger = silentLogger, ...options }: TrialOptions,
 ): Promise<StartedOperator & { readonly complaints: () => string[] }> {
-  const { name, kinds = [] } = operator;
-  const definitions = kinds.map(({ definition }) => definition);
+  const { name } = operator;
+  const definitions = definitionsOf(operator);
   const objects = [...definitions, ...rightsObjects(operator, { ...options, namespace })];
   await applyManifests(plane.client, [
     `---\n${objects.map((one) => JSON.stringify(one)).join('\n---\n')}`,

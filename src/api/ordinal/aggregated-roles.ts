@@ -1,0 +1,28 @@
+// The ClusterRoles that add one of our kinds to the built-in roles admin, edit and view, with the
+// same permissions that those have for StatefulSets.
+import type { ClusterRole, CustomResourceDefinition } from '../generated/types.ts';
+
+const READ = ['get', 'list', 'watch'];
+const WRITE = ['create', 'delete', 'deletecollection', 'patch', 'update'];
+
+export function aggregatedRoles({ spec }: CustomResourceDefinition): ClusterRole[] {
+  const { plural } = spec.names;
+  const hasScale = spec.versions.some(({ subresources }) => subresources?.scale);
+  const writable = hasScale ? [plural, `${plural}/scale`] : [plural];
+  const role = (name: string, into: string[], resources: string[], verbs: string[]) => ({
+    apiVersion: 'rbac.authorization.k8s.io/v1' as const,
+    kind: 'ClusterRole' as const,
+    metadata: {
+      name: `ordinal:${plural}:${name}`,
+      labels: Object.fromEntries(
+        into.map((one) => [`rbac.authorization.k8s.io/aggregate-to-${one}`, 'true']),
+      ),
+    },
+    rules: [{ apiGroups: [spec.group], resources, verbs }],
+  });
+  return [
+    role('view', ['admin', 'edit', 'view'], [...writable, `${plural}/status`], READ),
+    // The status is the controller's alone: it holds state on which safety depends.
+    role('edit', ['admin', 'edit'], writable, WRITE),
+  ];
+}

@@ -1,0 +1,42 @@
+// `ordinal uninstall`: its flags and output. What it does is in set-controller/uninstall.ts.
+import { Command } from 'commander';
+import { systemClock } from '../../base/clock.ts';
+import type { ClusterOptions } from '../../client/open-cluster.ts';
+import { durationOption, nonEmpty } from '../options.ts';
+
+interface Options extends ClusterOptions {
+  readonly crds: boolean;
+  readonly timeout: number;
+}
+
+export function uninstallCommand(): Command {
+  return new Command('uninstall')
+    .description('remove the controller and the operators from a cluster; sets keep running')
+    .option('--kubeconfig <file>', 'how to reach the API (default: as kubectl)')
+    .option('--context <name>', 'context of the kubeconfig (default: its current one)')
+    .option('-n, --namespace <name>', 'namespace of the controller (default: detected)', nonEmpty)
+    .option('--crds', 'also remove the CRDs; fails if objects of their kinds exist', false)
+    .addOption(durationOption('--timeout', 'how long to wait for the deletions', '2m'))
+    .action(async (options: Options) => {
+      const { openCluster } = await import('../../host/cluster/open-cluster.ts');
+      const { uninstall } = await import('../../set-controller/uninstall.ts');
+      const { namespace, crds, timeout: timeoutMs } = options;
+      let summary = 'Found nothing to remove.';
+      await uninstall({
+        client: openCluster(options).client,
+        clock: systemClock,
+        namespace,
+        crds,
+        timeoutMs,
+        onDeleted({ kind, metadata }) {
+          process.stdout.write(`deleted ${kind} ${metadata.name}\n`);
+          summary = crds ? 'The namespace was kept.' : KEPT;
+        },
+      });
+      process.stdout.write(`${summary}\n`, () => process.exit());
+    });
+}
+
+const KEPT =
+  'CRDs, sets, pods and PVCs were kept. ' +
+  'Until the controller is installed again, lost pods are not replaced.';

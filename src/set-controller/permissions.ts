@@ -1,0 +1,49 @@
+// Everything that the controller may do in a cluster. Its ClusterRole is generated from this file,
+// and docs/guides/controller.md explains it to administrators.
+import { may, type Right } from '../api/custom/rights.ts';
+import { ordinalSets } from '../api/ordinal/any-set.ts';
+import { newEvents } from '../api/other-resources.ts';
+import type { ResourceDefinition } from '../api/resource-definition.ts';
+import {
+  controllerRevisions,
+  leases,
+  persistentVolumeClaims,
+  persistentVolumes,
+  podDisruptionBudgets,
+  pods,
+  statefulSets,
+} from '../api/resources.ts';
+
+const READ = ['get', 'list', 'watch'] as const;
+const MANAGE = [...READ, 'create', 'update', 'patch', 'delete'] as const;
+
+const forAnySet = (sets: ResourceDefinition): Right[] => [
+  may(sets, ...READ),
+  may([sets, 'status'], 'update'),
+  may([sets, 'finalizers'], 'update'),
+  may(controllerRevisions, ...MANAGE),
+  may(pods, ...MANAGE),
+  may([pods, 'finalizers'], 'update'),
+  may(persistentVolumeClaims, ...READ, 'create', 'update', 'delete'),
+  may(newEvents, 'create', 'patch'),
+];
+
+/** By the names that `--kinds` takes. */
+export const PERMISSIONS = {
+  statefulset: forAnySet(statefulSets),
+  ordinalset: [
+    ...forAnySet(ordinalSets),
+    may(statefulSets, 'get'),
+    may([pods, 'exec'], 'get', 'create'),
+    may([pods, 'eviction'], 'create'),
+    may([pods, 'resize'], 'patch'),
+    may(podDisruptionBudgets, ...MANAGE),
+    may(persistentVolumes, 'get', 'patch'),
+    may(leases, 'get'),
+  ],
+};
+
+export type SetKindName = keyof typeof PERMISSIONS;
+
+/** In the controller's own namespace. Any lease: `--leader-elect-resource-name` chooses it. */
+export const LEASE_PERMISSIONS = [may(leases, 'get', 'create', 'update')];
