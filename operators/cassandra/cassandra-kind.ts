@@ -1,5 +1,6 @@
 // The kind `Cassandra`: one datacenter.
-import { defineCustomKind, field, type ObjectOf, type ResourceRequirements } from 'ordinalset';
+import { defineCustomKind, field, pendingConditions } from 'ordinalset';
+import type { ObjectOf, ResourceRequirements } from 'ordinalset';
 
 const { array, integer, map, oneOf, string, unchecked } = field;
 const word = { pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$', maxLength: 20 };
@@ -39,13 +40,17 @@ export const cassandras = defineCustomKind({
   kind: 'Cassandra',
   plural: 'cassandras',
   spec: field.object(spec, { rules, description: 'A datacenter of Apache Cassandra.' }),
-  status: field.object({
-    conditions: field.conditions(),
-    nodes: integer({ optional: true }),
-    hostIDs: map(string(), { optional: true, description: 'By the names of the pods.' }),
-    version: string({ optional: true, description: 'The last one that all nodes had.' }),
-    lastRepairTime: string({ optional: true }),
-  }),
+  status: field.object(
+    {
+      observedGeneration: integer({ optional: true }),
+      conditions: field.conditions(),
+      nodes: integer({ optional: true }),
+      hostIDs: map(string(), { optional: true, description: 'By the names of the pods.' }),
+      version: string({ optional: true, description: 'The last one that all nodes had.' }),
+      lastRepairTime: string({ optional: true }),
+    },
+    { default: { observedGeneration: 0, conditions: pendingConditions() } },
+  ),
   columns: [
     { name: 'Nodes', type: 'integer', jsonPath: '.status.nodes' },
     { name: 'Version', type: 'string', jsonPath: '.status.version' },

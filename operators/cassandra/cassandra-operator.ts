@@ -2,7 +2,14 @@
 import { randomBytes } from 'node:crypto';
 import { configMaps, controllerFor, defineOperator, isConflict, isPodReady } from 'ordinalset';
 import { keptData, may, ordinalSets, peerCertificates, persistentVolumeClaims } from 'ordinalset';
-import { podDisruptionBudgets, pods, secrets, services, toldConditions } from 'ordinalset';
+import {
+  podDisruptionBudgets,
+  pods,
+  secrets,
+  services,
+  toldConditions,
+  withKstatus,
+} from 'ordinalset';
 import type { KubernetesObject, ReconcileContext } from 'ordinalset';
 import { act, runIn, type Reach } from './act.ts';
 import { cassandras, type Cassandra } from './cassandra-kind.ts';
@@ -153,8 +160,12 @@ async function reconcile(cassandra: Cassandra, context: Context) {
     version,
     lastRepairTime,
   };
-  const conditions = toldConditions(cassandra, { Ready, Maintained }, context);
-  await context.writeStatus({ ...cassandra.status, ...known, conditions });
+  const conditions = withKstatus(toldConditions(cassandra, { Ready, Maintained }, context), {
+    isStalled: (failure ?? told.wait)?.reason === 'InvalidSpec',
+    now: new Date(context.clock.now()),
+  });
+  const observedGeneration = cassandra.metadata.generation;
+  await context.writeStatus({ ...cassandra.status, ...known, observedGeneration, conditions });
   return { requeueAfterMs };
 }
 

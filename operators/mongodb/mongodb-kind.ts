@@ -1,5 +1,5 @@
 // The kind `MongoDB`: a replica set.
-import { defineCustomKind, field, snapshotsField } from 'ordinalset';
+import { defineCustomKind, field, pendingConditions, snapshotsField } from 'ordinalset';
 import type { ObjectOf, PodTemplateSpec } from 'ordinalset';
 
 const word = { pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$', maxLength: 40 };
@@ -45,6 +45,8 @@ const spec = field.object(
   },
 );
 
+const nothingYet = { uri: '', wasInitiated: false, readyMembers: 0, members: [] };
+
 export const mongodbs = defineCustomKind({
   group: 'databases.ordinal.dev',
   version: 'v1alpha1',
@@ -58,16 +60,20 @@ export const mongodbs = defineCustomKind({
       message: 'its name is that of hosts: up to 45 small letters, digits and dashes',
     },
   ],
-  status: field.object({
-    conditions: field.conditions(),
-    uri: field.string({ description: 'For drivers, without a user.' }),
-    primary: field.string({ optional: true }),
-    wasInitiated: field.boolean(),
-    readyMembers: field.integer(),
-    members: field.array(
-      field.object({ name: field.string(), state: field.string(), votes: field.integer() }),
-    ),
-  }),
+  status: field.object(
+    {
+      observedGeneration: field.integer({ optional: true }),
+      conditions: field.conditions(),
+      uri: field.string({ description: 'For drivers, without a user.' }),
+      primary: field.string({ optional: true }),
+      wasInitiated: field.boolean(),
+      readyMembers: field.integer(),
+      members: field.array(
+        field.object({ name: field.string(), state: field.string(), votes: field.integer() }),
+      ),
+    },
+    { default: { observedGeneration: 0, conditions: pendingConditions(), ...nothingYet } },
+  ),
   scale: { specReplicasPath: '.spec.members', statusReplicasPath: '.status.readyMembers' },
   columns: [
     { name: 'Ready', type: 'string', jsonPath: '.status.conditions[?(@.type=="Ready")].status' },

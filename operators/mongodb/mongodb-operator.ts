@@ -2,6 +2,7 @@
 import { connectToPod, controllerFor, defineOperator, isControlledBy, may } from 'ordinalset';
 import { keepSnapshots, markPod, podTrouble, toldConditions, watching } from 'ordinalset';
 import { ordinalSets, pods, secrets, services, volumeSnapshots } from 'ordinalset';
+import { findCondition, isStalled, withKstatus } from 'ordinalset';
 import type { KubernetesObject, Pod } from 'ordinalset';
 import { isInStep, readReport } from './look.ts';
 import { mongodbs, type MongoDB } from './mongodb-kind.ts';
@@ -16,7 +17,8 @@ const USUAL = { connect: connectToPod, busyMs: 1000, atRestMs: 5000, answerMs: 5
 /** Connections end then, whatever they wait for. */
 const CALL_MS = 60_000;
 
-type Call = Context & typeof USUAL & { readonly runs: Map<number, Run> };
+type Call = Context &
+  typeof USUAL & { readonly runs: Map<number, Run>; readonly sets: NonNullable<Facts['set']>[] };
 
 async function look({ mongodb, set, ...found }: Facts, call: Call): Promise<void> {
   const [{ namespace = '' }, key] = [mongodb.metadata, await keyOf(mongodb, call)];
@@ -76,6 +78,7 @@ async function work(facts: Facts, call: Call): Promise<Step | undefined> {
   await call.own(services, serviceOf(mongodb));
   const isNew = !mongodb.status?.wasInitiated;
   const set = await call.own(ordinalSets, setOf(mongodb, ordinalsFor(facts), isNew));
+  call.sets.push(set);
   const [step, run] = [plan({ ...facts, set }), call.runs.get(primary)];
   const act = async () => {
     if (!step?.command) return await (run && keepUsers(mongodb, call, run));
@@ -96,7 +99,7 @@ async function backUp(facts: Facts, call: Call) {
     return { reason: 'NoSecondary', message: 'no secondary is in step with a primary' };
   };
   const { backup } = mongodb.spec;
-  if (!backup) return mongodb.status?.conditions?.[1] && 'none is asked for';
+  if (!backup) return findCondition(mongodb.status?.conditions, 'BackedUp') && 'none is asked for';
   return await keepSnapshots(mongodb, { ...backup, labels: labelsOf(mongodb), source }, call);
 }
 
@@ -123,7 +126,7 @@ async function reconcile(mongodb: MongoDB, context: Context, reach: typeof USUAL
   const [{ namespace = '', name = '' }, end] = [mongodb.metadata, new AbortController()];
   const timer = context.clock.schedule(CALL_MS, () => end.abort(new Error('it takes too long')));
   const signal = AbortSignal.any([context.signal, end.signal]);
-  const call = { ...context, ...reach, signal, runs: new Map<number, Run>() };
+  const call: Call = { ...context, ...reach, signal, runs: new Map<number, Run>(), sets: [] };
   const set = context.cached(ordinalSets).get({ namespace, name });
   const facts: Facts = { mongodb, set, pods: new Map(), reports: new Map(), silent: new Map() };
   const step = await work(facts, call).catch(failing());
@@ -132,8 +135,12 @@ async function reconcile(mongodb: MongoDB, context: Context, reach: typeof USUAL
   end.abort(new Error('it is done'));
   const isQuiet = !step?.command && !step?.needsHelp;
   const told = { Ready: step ? { ...step, isQuiet } : 'all members are in step', BackedUp };
-  const conditions = toldConditions(mongodb, told, context);
-  await context.writeStatus({ ...statusOf(facts), conditions });
+  const conditions = withKstatus(toldConditions(mongodb, told, context), {
+    isStalled: call.sets.some(isStalled),
+    now: new Date(context.clock.now()),
+  });
+  const observedGeneration = mongodb.metadata.generation;
+  await context.writeStatus({ ...statusOf(facts), observedGeneration, conditions });
   return { requeueAfterMs: step || typeof BackedUp === 'object' ? reach.busyMs : reach.atRestMs };
 }
 

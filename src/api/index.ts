@@ -35,6 +35,7 @@ export {
   setCondition,
   type ConditionLike,
 } from './meta/conditions.ts';
+export { isStalled, pendingConditions, withKstatus } from './meta/kstatus.ts';
 export {
   ignoring,
   isAlreadyExists,

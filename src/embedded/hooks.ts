@@ -13,6 +13,7 @@ export function runThroughNodes(connections: ReadonlyMap<string, NodeConnection>
     const address = { namespace: namespaceOf(pod), pod: nameOf(pod), container };
     const process = await connection.exec(address, { command, stdin: false, tty: false });
     const kill = () => process.kill();
+    if (signal.aborted) kill();
     signal.addEventListener('abort', kill, { once: true });
     let output = '';
     const keep = (stream: Readable | undefined) =>
@@ -22,7 +23,10 @@ export function runThroughNodes(connections: ReadonlyMap<string, NodeConnection>
     keep(process.stdout);
     keep(process.stderr);
     try {
-      return { exitCode: await process.exitCode, output };
+      // Rejects when the connection to the node breaks.
+      const exitCode = await process.exitCode;
+      signal.throwIfAborted();
+      return { exitCode, output };
     } finally {
       signal.removeEventListener('abort', kill);
     }

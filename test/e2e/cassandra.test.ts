@@ -72,10 +72,13 @@ describeWithPods('a Cassandra, with the rights that `ordinal install` gives', ()
       '-p',
       JSON.stringify({ spec: fields }),
     );
+  const own = (part: string) =>
+    ['Ready', 'Maintained']
+      .map((type) => `{.status.conditions[?(@.type=="${type}")].${part}}`)
+      .join(' ');
   const untilSays = async (reasons: string, name = 'shop') => {
     const generation = await server.field(`cassandra ${name}`, '{.metadata.generation}');
-    const path =
-      '{.status.conditions[0].observedGeneration} {.status.conditions[*].reason}: {.status.conditions[*].message}';
+    const path = `{.status.observedGeneration} ${own('reason')}: ${own('message')}`;
     const is = new RegExp(`^${generation} ${reasons}`);
     await server.untilField(`cassandra ${name}`, path, { is, seconds: 100 });
   };

@@ -63,7 +63,9 @@ describeWithPods('a set over two clusters', () => {
     await one.apply(dividedSet({ hooks }, '2'));
     await expect.poll(() => podsIn(one, '.metadata.labels.version'), WAIT).toBe('2 2');
     expect(await podsIn(two, '.metadata.labels.version')).toBe('2');
-    await two.untilField(SET, '{.status.conditions[*].reason}', { is: 'Complete AllAnswer' });
+    await two.untilField(SET, '{.status.conditions[0:3].reason}', {
+      is: 'Complete AllAnswer Ready',
+    });
   });
 
   test('OS-704, OS-706: the home is lost, fenced as `why` says, and comes back as a copy', async () => {

@@ -1,6 +1,7 @@
 // The definition of OrdinalSets, for every cluster. Templates of pods and claims are not spelled
 // out: they would make it ten times as long, and the engine checks them as those of a StatefulSet.
 import type { CustomResourceDefinition } from '../generated/types.ts';
+import { pendingCondition, pendingConditions } from '../meta/kstatus.ts';
 import { ordinalSets } from './any-set.ts';
 
 type Schema = Readonly<Record<string, unknown>>;
@@ -264,7 +265,20 @@ export function ordinalSetDefinition(): CustomResourceDefinition {
   const openAPIV3Schema: Schema = {
     description: 'OrdinalSet is a StatefulSet without its limits.',
     type: 'object',
-    properties: { apiVersion: text, kind: text, metadata: { type: 'object' }, spec, status },
+    properties: {
+      apiVersion: text,
+      kind: text,
+      metadata: { type: 'object' },
+      spec,
+      status: {
+        ...status,
+        default: {
+          observedGeneration: 0,
+          replicas: 0,
+          conditions: [pendingCondition('Progressing', 'Unknown'), ...pendingConditions()],
+        },
+      },
+    },
     required: ['spec'],
   };
   return {

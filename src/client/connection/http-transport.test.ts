@@ -74,6 +74,21 @@ const failure = async (promise: Promise<unknown>) => {
 };
 
 describe('requests', () => {
+  test("SS-536: a ControllerRevision is sent with Go's escapes and key order", async () => {
+    let sent = '';
+    handler = async (request, response) => {
+      sent = await bodyOf(request);
+      json(response, 201, {});
+    };
+    const data = { b: 'x && y <z> \u2028', 10: 1, 9: 2 };
+    await transport.request({
+      method: 'POST',
+      path: '/x',
+      body: { kind: 'ControllerRevision', data },
+    });
+    expect(sent).toContain(String.raw`{"10":1,"9":2,"b":"x \u0026\u0026 y \u003cz\u003e \u2028"}`);
+  });
+
   test('path prefix, query, headers, body', async () => {
     handler = async (request, response) => {
       const { authorization, accept, 'user-agent': agent } = request.headers;

@@ -3,6 +3,7 @@
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { buildConnector, Dispatcher } from 'undici';
+import { canonicalJson } from '../../api/meta/canonical-json.ts';
 import { jsonText, parseExact } from '../../api/meta/exact-json.ts';
 import type { Json, JsonObject } from '../../api/meta/object.ts';
 import { isJsonObject } from '../../api/meta/object.ts';
@@ -160,9 +161,18 @@ function target({ method, path, query = {}, body, signal }: TransportRequest, ba
     origin: base.origin,
     path: `${prefix}${path}${search === '' ? '' : `?${search}`}`,
     method,
-    body: body === undefined ? null : jsonText(body),
+    body: body === undefined ? null : bodyText(body),
     ...(signal === undefined ? {} : { signal }),
   };
+}
+
+/**
+ * Kubernetes stores the data of a ControllerRevision as it was sent, encodes it again on every
+ * patch, and compares the bytes. Sent in any form but Go's, it can never be patched (SS-536).
+ */
+function bodyText(body: unknown): string {
+  const isRevision = (body as { kind?: unknown } | null)?.kind === 'ControllerRevision';
+  return isRevision ? canonicalJson(body) : jsonText(body);
 }
 
 async function createAgent(options: HttpTransportOptions): Promise<Dispatcher> {

@@ -2,13 +2,14 @@
 // moment there is a set for them: the new one is there before the old one goes.
 import type { DeleteOptions } from '../../api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
-import { isAlreadyExists, isNotFound } from '../../api/meta/status-error.ts';
+import { ignoring, isAlreadyExists, isForbidden, isNotFound } from '../../api/meta/status-error.ts';
 import { type AnySet, type AnySetSpec, isDivided, ordinalSets } from '../../api/ordinal/any-set.ts';
 import { groupVersion, type ResourceDefinition } from '../../api/resource-definition.ts';
 import { statefulSets } from '../../api/resources.ts';
 import { sleep, steadyMs, type Clock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import type { Client } from '../../client/client.ts';
+import { rewriteRevisions } from './rewrite-revisions.ts';
 
 /** On the new set: the uid of the old one, so that an interrupted change can be taken up again. */
 const ADOPTS = 'apps.ordinal.dev/adopts';
@@ -32,6 +33,8 @@ export async function adoptSet(options: AdoptOptions): Promise<AnySet> {
   if (!old || !wanted) throw new TypeError('there are two kinds');
   const set = await client.resource(old).get({ namespace, name });
   if (wanted === statefulSets) refuseWhatIsLost(set);
+  // The garbage collector patches the revisions. Without the permission the controller does this.
+  await rewriteRevisions(set, client).catch(ignoring(isForbidden));
   const adopter = await keepOwners(set, await createAdopter(set, wanted, client), {
     resource: wanted,
     client,

@@ -1,10 +1,13 @@
-// An OrdinalSet that can't be valid (OS-101): said in its status and in an event; its pods stay.
+// Reports in status and events why nothing is done for a set: its spec is invalid (OS-101), or its
+// sync keeps failing before there is a plan (OS-105). Its pods stay.
 import { setCondition } from '../../api/meta/conditions.ts';
+import { keyOf, splitKey } from '../../api/meta/object.ts';
 import type { AnySet, AnySetCondition, AnySetStatus } from '../../api/ordinal/any-set.ts';
 import type { Clock } from '../../base/clock.ts';
 import { formatTime } from '../../base/time.ts';
 import type { Client } from '../../client/client.ts';
 import type { EventRecorder } from '../../client/controller-context.ts';
+import { SYNC_FAILED, withReadiness } from './plan/readiness.ts';
 import { newFailure } from './plan/update-progress.ts';
 import { createSetEvents } from './set-events.ts';
 import type { SetCaches } from './set-caches.ts';
@@ -20,24 +23,47 @@ interface RefusalContext {
 export async function refuseSet(
   set: AnySet,
   faults: readonly string[],
+  context: RefusalContext,
+): Promise<void> {
+  const nowMs = context.clock.now();
+  const refused = notProgressing(set, { reason: 'InvalidSpec', message: faults.join('; ') }, nowMs);
+  const observedGeneration = set.metadata.generation;
+  await report(set, withReadiness(set, { ...refused, observedGeneration }, { nowMs }), context);
+}
+
+/** `observedGeneration` stays as it is: the counts are those of an earlier sync. */
+export async function reportFailedSync(
+  set: AnySet,
+  failure: string,
+  context: RefusalContext,
+): Promise<void> {
+  const nowMs = context.clock.now();
+  const status =
+    set.kind === 'OrdinalSet'
+      ? notProgressing(set, { reason: SYNC_FAILED, message: failure }, nowMs)
+      : { replicas: 0, ...set.status };
+  await report(set, withReadiness(set, status, { nowMs, failure }), context);
+}
+
+function notProgressing(
+  { status }: AnySet,
+  why: { reason: string; message: string },
+  nowMs: number,
+): AnySetStatus {
+  const condition = { type: 'Progressing', status: 'False', ...why };
+  const now = formatTime(nowMs);
+  const conditions = [...setCondition<AnySetCondition>(status?.conditions, condition, now)];
+  return { replicas: 0, ...status, conditions };
+}
+
+async function report(
+  set: AnySet,
+  status: AnySetStatus,
   { client, clock, caches, recorder }: RefusalContext,
 ): Promise<void> {
-  const { resource } = caches.informers.sets;
-  const refused = { type: 'Progressing', status: 'False', reason: 'InvalidSpec' };
-  const conditions = setCondition<AnySetCondition>(
-    set.status?.conditions,
-    { ...refused, message: faults.join('; ') },
-    formatTime(clock.now()),
-  );
-  const status: AnySetStatus = {
-    replicas: 0,
-    ...set.status,
-    observedGeneration: set.metadata.generation,
-    conditions: [...conditions],
-  };
   const failure = newFailure(set, status);
   if (failure) createSetEvents(recorder, set).failed(failure);
-  const { namespace, name = '' } = set.metadata;
-  const cached = () => caches.sets.get({ ...(namespace ? { namespace } : {}), name });
+  const { resource } = caches.informers.sets;
+  const cached = () => caches.sets.get(splitKey(keyOf(set)));
   await writeStatus(set, status, { resource, client, clock, cached });
 }

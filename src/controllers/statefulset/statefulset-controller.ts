@@ -2,6 +2,7 @@
 import type { PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
 import { keyOf, uidOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
+import type { Clock } from '../../base/clock.ts';
 import type { Runnable } from '../../base/runnable.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { createController } from '../../client/controller.ts';
@@ -21,6 +22,7 @@ import { type SetKind, STATEFUL_SETS } from './set-kind.ts';
 import { createSetMetrics } from './set-metrics.ts';
 import { subscribeTriggers } from './set-triggers.ts';
 import { StatusPace } from './status-pace.ts';
+import { SyncFailures } from './sync-failures.ts';
 import { VolumeWatcher, type VolumeWatcherOptions } from './volume-watcher.ts';
 import { WaitIndex } from './wait-index.ts';
 import { syncSet } from './sync-set.ts';
@@ -56,11 +58,8 @@ export function createStatefulSetController(
 ): StatefulSetController {
   const { client, clock, random, logger, metrics } = context;
   const caches = createSetCaches(context.informers, kind);
-  const writes = new WriteLog<TrackedCache>();
-  const { statusPeriodMs = STATUS_PERIOD_MS } = options;
-  const statusPace = new StatusPace(statusPeriodMs);
-  const endingPods = new EndingPods();
-  const lastLeaders = new LastLeaders();
+  const { forget, ...remembered } = createMemory(clock, options);
+  const { writes } = remembered;
   const name = kind.resource.singular;
   const component = `${name}-controller`;
   const recorder = createEventRecorder({ client, clock, random, logger, component });
@@ -75,17 +74,14 @@ export function createStatefulSetController(
   };
   const onStale = (cache: TrackedCache) => figures.skipped(cache);
   const onGone = (key: string) => {
-    writes.forget(key);
-    statusPace.forget(key);
-    endingPods.forget(key);
-    lastLeaders.forget(key);
+    forget(key);
     waits.delete(key);
     figures.gone(key);
     beside.volumes.forget(key);
     claimNames.forget(key);
   };
   const effects = { client, clock, logger, recorder };
-  const memory = { caches, writes, statusPace, endingPods, lastLeaders };
+  const memory = { caches, ...remembered };
   const enqueueAfter = (key: string, delayMs: number) => controller.enqueueAfter(key, delayMs);
   const beside = workBeside(kind, { ...effects, writes, claims: caches.claims, enqueueAfter });
   const claimNames = new ClaimNames({ client, sets: caches.sets });
@@ -118,6 +114,21 @@ export function createStatefulSetController(
       await recorder.stop();
     },
   };
+}
+
+/** What the controller keeps of its sets from sync to sync. All of it may be lost at any time. */
+function createMemory(clock: Clock, { statusPeriodMs }: StatefulSetControllerOptions) {
+  const parts = {
+    writes: new WriteLog<TrackedCache>(),
+    statusPace: new StatusPace(statusPeriodMs ?? STATUS_PERIOD_MS),
+    failures: new SyncFailures(clock),
+    endingPods: new EndingPods(),
+    lastLeaders: new LastLeaders(),
+  };
+  const forget = (key: string) => {
+    for (const part of Object.values(parts)) part.forget(key);
+  };
+  return { ...parts, forget };
 }
 
 interface BesideContext extends LostPodsOptions, Pick<VolumeWatcherOptions, 'claims'> {

@@ -24,6 +24,7 @@ import { guardFaults } from './plan/fence.ts';
 import { isMemberOf, keepsItsOwn, revisionOf } from './plan/identity.ts';
 import { startsRecreation } from './plan/plan-recreate.ts';
 import { plan } from './plan/plan.ts';
+import { withReadiness } from './plan/readiness.ts';
 import { sortRevisions } from '../../workload/plan/revision-data.ts';
 import {
   belongsTo,
@@ -39,10 +40,12 @@ import type { EndingPods } from './ending-pods.ts';
 import type { LastLeaders } from './last-leaders.ts';
 import type { HookRunner } from './hook-runner.ts';
 import type { LostPods } from './lost-pods.ts';
-import { refuseSet } from './refuse-set.ts';
+import { refuseSet, reportFailedSync } from './refuse-set.ts';
+import { patchableRevisions } from './rewrite-revisions.ts';
 import type { SetKind } from './set-kind.ts';
 import type { SetCaches, TrackedCache } from './set-caches.ts';
 import type { StatusPace } from './status-pace.ts';
+import type { SyncFailures } from './sync-failures.ts';
 import type { VolumeWatcher } from './volume-watcher.ts';
 import { ensureUpdateRevision } from './update-revision.ts';
 import { writeStatus } from './write-status.ts';
@@ -60,6 +63,7 @@ export interface SyncContext {
   readonly caches: SetCaches;
   readonly writes: WriteLog<TrackedCache>;
   readonly statusPace: StatusPace;
+  readonly failures: SyncFailures;
   readonly endingPods: EndingPods;
   readonly lastLeaders: LastLeaders;
   readonly options: EngineOptions;
@@ -114,11 +118,44 @@ async function syncSelected(
   selector: Selector,
   context: SyncContext,
 ): Promise<ReconcileResult | void> {
+  const { client, writes, clock } = context;
+  let observed: Awaited<ReturnType<typeof observe>>;
+  try {
+    observed = await observe(set, selector, context);
+  } catch (error) {
+    const failure = context.failures.note(set, error);
+    // The error that is thrown is the one that explains most.
+    if (failure !== undefined) await reportFailedSync(set, failure, context).catch(() => {});
+    throw error;
+  }
+  const { snapshot, history } = observed;
+  const { pods, budget } = snapshot;
+  const decided = plan(snapshot);
+  context.onPlan(snapshot, decided);
+  const budgetError = await keepBudget(set, decided.minAvailable, {
+    client,
+    pods,
+    cached: budget,
+    events: createSetEvents(context.recorder, set),
+    onWritten: (written) => writes.record({ key: keyOf(set), uid: uidOf(set) }, 'budgets', written),
+  });
+  const { status, error, statusDueMs } = await carryOut(set, { decided, budgetError }, context);
+  await truncate(set, { ...history, pods }, context);
+  if (error !== undefined) throw namespaceIsGoing(error) ? transient(error) : error;
+  const checkMs = nextAvailabilityCheckMs(set, { status, pods, nowMs: clock.now() });
+  const deadlineMs = (decided.dueAtMs ?? Infinity) - clock.now();
+  const dueMs = Math.min(checkMs ?? Infinity, statusDueMs ?? Infinity, deadlineMs);
+  return dueMs === Infinity ? undefined : { requeueAfterMs: dueMs };
+}
+
+/** Claims the set's pods and revisions, and reads all else that a plan needs. */
+async function observe(set: AnySet, selector: Selector, context: SyncContext) {
   const { client, caches, writes, clock, options, decide } = context;
   const nowMs = clock.now();
   const ownership = { client, owner: set, ownerResource: caches.informers.sets.resource };
 
-  const listed = caches.revisions(set).filter((revision) => belongsTo(set, selector, revision));
+  const cached = caches.revisions(set).filter((revision) => belongsTo(set, selector, revision));
+  const listed = await patchableRevisions(set, cached, client);
   const adopted = await adoptOrphans(listed, { ...ownership, resource: controllerRevisions });
   const pods = await claimDependents(caches.candidatePods(set), {
     ...ownership,
@@ -148,23 +185,7 @@ async function syncSelected(
     options,
     ...(budget ? { budget } : {}),
   };
-  const decided = plan(snapshot);
-  context.onPlan(snapshot, decided);
-  const budgetError = await keepBudget(set, decided.minAvailable, {
-    client,
-    pods,
-    cached: budget,
-    events: createSetEvents(context.recorder, set),
-    onWritten: (written) => writes.record({ key: keyOf(set), uid: uidOf(set) }, 'budgets', written),
-  });
-  const { status, error: failure, statusDueMs } = await carryOut(set, decided, context);
-  await truncate(set, { ...history, pods }, context);
-  const error = failure ?? budgetError;
-  if (error !== undefined) throw namespaceIsGoing(error) ? transient(error) : error;
-  const checkMs = nextAvailabilityCheckMs(set, { status, pods, nowMs: clock.now() });
-  const deadlineMs = (decided.dueAtMs ?? Infinity) - clock.now();
-  const dueMs = Math.min(checkMs ?? Infinity, statusDueMs ?? Infinity, deadlineMs);
-  return dueMs === Infinity ? undefined : { requeueAfterMs: dueMs };
+  return { snapshot, history };
 }
 
 /** The revisions of a snapshot, and what `truncate` needs of them; `own`: all that the set has. */
@@ -200,20 +221,28 @@ const transient = (cause: unknown) => new TransientError(errorMessage(cause), { 
  * Applies the plan and writes the status, also after an error (SS-302, SS-553); or says when it is
  * due, if pods still come and go.
  */
-async function carryOut(set: AnySet, decided: Plan, context: SyncContext) {
+async function carryOut(
+  set: AnySet,
+  { decided, budgetError }: { decided: Plan; budgetError: unknown },
+  context: SyncContext,
+) {
   const { client, writes, recorder, options, clock, caches, statusPace } = context;
   const events = createSetEvents(recorder, set);
   if (startsRecreation(set, decided.status)) events.recreateStarted();
-  const failure = newFailure(set, decided.status);
-  if (failure) events.failed(failure);
   const namespace = namespaceOf(set);
   const cachedPod = (name: string) => caches.pods.get({ namespace, name });
   const { hooks, lostPods } = context;
   const apply = { client, set, writes, events, clock, cachedPod, hooks, lostPods };
   const applied = await applyPlan(decided, apply);
   const { updateDeletions } = applied;
-  const error = decided.refusal === undefined ? applied.error : new Error(decided.refusal);
-  const status = finishStatus(set, decided.status, { ...decided, updateDeletions, options });
+  const ofActions = applied.error ?? budgetError;
+  const error = decided.refusal === undefined ? ofActions : new Error(decided.refusal);
+  // A StatefulSet reports failed actions by their events alone, as upstream does.
+  const lasting = context.failures.note(set, set.kind === 'OrdinalSet' ? ofActions : undefined);
+  const finished = finishStatus(set, decided.status, { ...decided, updateDeletions, options });
+  const status = withReadiness(set, finished, { nowMs: clock.now(), failure: lasting });
+  const failure = newFailure(set, status);
+  if (failure) events.failed(failure);
   const key = keyOf(set);
   const isSettled = decided.stages.length === 0 && decided.waits.length === 0;
   if (!isSettled && onlyCountsDiffer(set, status)) {

@@ -1,12 +1,13 @@
 // What a set as a whole waits for.
 import { findCondition } from '../../api/meta/conditions.ts';
 import type { AnySet, AnySetCondition } from '../../api/ordinal/any-set.ts';
+import { SYNC_FAILED } from '../../controllers/statefulset/plan/readiness.ts';
 import type { Plan, Snapshot } from '../../controllers/statefulset/plan/snapshot.ts';
 import { explainSilence, isObserved } from './controller-silence.ts';
 import { kubectl, unfinalizeCommand } from './command.ts';
 import { makeReason, type Reason } from './reason.ts';
 
-export function explainWhole(snapshot: Snapshot, { refusal }: Plan): Reason[] {
+export function explainWhole(snapshot: Snapshot, { refusal, stages }: Plan): Reason[] {
   const { set } = snapshot;
   const { deletionTimestamp, finalizers = [] } = set.metadata;
   const [finalizer = ''] = finalizers;
@@ -33,10 +34,24 @@ export function explainWhole(snapshot: Snapshot, { refusal }: Plan): Reason[] {
       }),
     ];
   }
+  const failedSync = findCondition(set.status?.conditions, SYNC_FAILED);
+  // Why a pod is refused is explained with the member.
+  const isOfMember = stages.some(({ step }) => step === 'replicas') && isObserved(set);
+  if (failedSync && !isOfMember) return [explainFailedSync(set, failedSync)];
   const silence = isObserved(set) ? undefined : explainSilence(snapshot);
   if (silence) return [silence];
   const progress = findCondition(set.status?.conditions, 'Progressing');
   return progress?.reason === 'UpdateUndone' ? [explainUndone(set, progress)] : [];
+}
+
+/** OS-105. */
+function explainFailedSync(set: AnySet, { message, lastTransitionTime }: AnySetCondition): Reason {
+  return makeReason(SYNC_FAILED, {
+    message: `the controller keeps failing to reconcile the set: ${message}`,
+    since: lastTransitionTime,
+    opens: 'remove the cause; the controller tries again by itself. The events show more:',
+    commands: [kubectl('describe', set)],
+  });
 }
 
 /** OS-305: nothing more happens, though the members have another template than the spec. */

@@ -1,15 +1,18 @@
 // The sets over several clusters of one engine. They have a queue of their own, so that a cluster
 // that is slow holds up no other set.
+import { findCondition } from '../../../api/meta/conditions.ts';
 import { splitKey, uidOf } from '../../../api/meta/object.ts';
 import { isAlreadyExists, isConflict } from '../../../api/meta/status-error.ts';
 import { type AnySet, isDivided } from '../../../api/ordinal/any-set.ts';
 import { errorMessage } from '../../../base/errors.ts';
 import { createController } from '../../../client/controller.ts';
 import { contextsOf, type Seen, type Sight, type Silence } from '../plan/divided/sight.ts';
+import { SYNC_FAILED } from '../plan/readiness.ts';
 import { readCluster, versionOf } from './look.ts';
 import { Peers } from './peers.ts';
 import { type DividedEngine, type Reach, SetMemory } from './set-memory.ts';
 import { syncDivided } from './sync-divided.ts';
+import { tellStatus, type Turn } from './turn.ts';
 import type { DividedSets, Engine } from './when-needed.ts';
 
 /** Clusters are looked at again so soon after a change, and ever later while there is none. */
@@ -66,8 +69,25 @@ async function syncKey(key: string, engine: DividedEngine, memories: Map<string,
   const longer = Math.min(memory.pace.pauseMs * PAUSE_FACTOR, PAUSE_MAX_MS);
   memory.pace = { version, pauseMs: version === memory.pace.version ? longer : PAUSE_MIN_MS };
   memory.see(sight);
-  await syncDivided({ sight, engine, memory });
+  await syncAndReport({ sight, engine, memory });
   return { requeueAfterMs: memory.pace.pauseMs };
+}
+
+/** OS-105. A sync that has written the status makes this write fail; the next one shows it. */
+async function syncAndReport(turn: Turn): Promise<void> {
+  const { sight, memory } = turn;
+  try {
+    await syncDivided(turn);
+    memory.failure = memory.failures.note(sight.set, undefined);
+  } catch (error) {
+    if (isConflict(error)) throw error;
+    memory.failure = memory.failures.note(sight.set, error) ?? memory.failure;
+    const isShown = findCondition(sight.set.status?.conditions, SYNC_FAILED) !== undefined;
+    if (memory.failure !== undefined && !isShown) {
+      await tellStatus(turn, sight.set.status).catch(() => {});
+    }
+    throw error;
+  }
 }
 
 /** Undefined: a cache is behind, and will tell when it is not. */

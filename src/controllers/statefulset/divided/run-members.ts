@@ -1,5 +1,5 @@
 // What the home does for the members of a set in all its clusters.
-import type { Pod } from '../../../api/generated/types.ts';
+import type { ControllerRevision, Pod } from '../../../api/generated/types.ts';
 import { controllerOf, isTerminating, keyOf, namespaceOf } from '../../../api/meta/object.ts';
 import { isConflict } from '../../../api/meta/status-error.ts';
 import { type Division, isDivided, ordinalSets } from '../../../api/ordinal/any-set.ts';
@@ -18,6 +18,7 @@ import { membersIn, PLACED_GATE, shareOf } from '../plan/divided/sight.ts';
 import { isGrowthHeld } from '../plan/held-growth.ts';
 import { belongsTo } from '../plan/revisions.ts';
 import { finishStatus } from '../plan/status.ts';
+import { patchableRevisions } from '../rewrite-revisions.ts';
 import { createSetEvents } from '../set-events.ts';
 import { settleRevisions, truncate } from '../sync-set.ts';
 import { removeStrays } from './copies.ts';
@@ -63,12 +64,14 @@ export async function runMembers(turn: Turn, division: Division, troubles: Map<s
   if (error !== undefined && !(error instanceof TransientError)) throw error;
 }
 
-async function ownRevisions({ sight: { set }, engine: { client } }: Turn) {
+async function ownRevisions({ sight: { set }, engine: { client, caches } }: Turn) {
   const selector = parsedSelector(set.spec?.selector);
+  const isOwn = (revision: ControllerRevision) => selector && belongsTo(set, selector, revision);
+  await patchableRevisions(set, caches.revisions(set).filter(isOwn), client);
   const { items } = await client
     .resource(controllerRevisions)
     .list({ namespace: namespaceOf(set) });
-  const own = items.filter((revision) => selector && belongsTo(set, selector, revision));
+  const own = items.filter(isOwn);
   const ownership = { client, owner: set, ownerResource: ordinalSets };
   return await adoptOrphans(own, { ...ownership, resource: controllerRevisions });
 }

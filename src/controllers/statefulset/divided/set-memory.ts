@@ -14,7 +14,9 @@ import { LastLeaders } from '../last-leaders.ts';
 import { holdersOf } from '../plan/divided/division.ts';
 import { dueFences } from '../plan/divided/role.ts';
 import { membersIn, type Sight } from '../plan/divided/sight.ts';
+import { withContainer } from '../plan/hook-target.ts';
 import { ordinalOf } from '../plan/identity.ts';
+import { SyncFailures } from '../sync-failures.ts';
 import { VolumeWatcher } from '../volume-watcher.ts';
 import type { Peers } from './peers.ts';
 import { routedClient } from './routed-client.ts';
@@ -46,6 +48,9 @@ export class SetMemory {
   readonly supplied = new Map<string, { readonly state: string; readonly atMs: number }>();
   /** The last division that all clusters were seen to have. */
   agreed: Division | undefined;
+  /** The error of the syncs before, if they keep failing. */
+  failure: string | undefined;
+  readonly failures: SyncFailures;
   claims: readonly PersistentVolumeClaim[] = [];
   /** What the last sync saw, and how long it paused then. */
   pace = { version: '', pauseMs: 0 };
@@ -60,6 +65,7 @@ export class SetMemory {
   constructor(set: AnySet, engine: DividedEngine) {
     this.uid = uidOf(set);
     this.#engine = engine;
+    this.failures = new SyncFailures(engine.clock);
     this.members = routedClient((ordinal) => {
       const { context, there } = this.#holderOf(ordinal);
       const pods = this.#sight?.seen.get(context)?.pods ?? [];
@@ -116,7 +122,8 @@ export class SetMemory {
       if (!runner) throw new Error('no member is ready to run it');
       say('Normal', 'HookStarted', `${hook.command.join(' ')} in Pod ${nameOf(runner.pod)}`);
       const run = this.#runIn(runner.context);
-      const { exitCode, output } = await run(runner.pod, hook, this.#abort.signal);
+      const call = withContainer(sight, runner.pod, hook);
+      const { exitCode, output } = await run(runner.pod, call, this.#abort.signal);
       if (exitCode !== 0) throw new Error(`exit code ${exitCode}: ${output.trim()}`);
       this.fencedByHook.add(lost);
       say('Normal', 'HookSucceeded', 'done');

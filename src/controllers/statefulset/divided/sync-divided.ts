@@ -1,6 +1,7 @@
 // One sync of a set over several clusters, in any of them: the home decides, a copy tells how
 // things stand, and takes over from a home that is fenced.
 import { setCondition } from '../../../api/meta/conditions.ts';
+import { pendingCondition } from '../../../api/meta/kstatus.ts';
 import { isTerminating } from '../../../api/meta/object.ts';
 import {
   type AnySetCondition,
@@ -11,7 +12,7 @@ import {
 import { formatOrdinals, ordinalsIn, parseOrdinals } from '../../../api/ordinal/ordinal-ranges.ts';
 import { formatTime } from '../../../base/time.ts';
 import { isFenced, movedOrdinals, nextDivision } from '../plan/divided/division.ts';
-import { linkFaults, readyMembers } from '../plan/divided/report.ts';
+import { CLUSTERS_READY, linkFaults, readyMembers } from '../plan/divided/report.ts';
 import { type Role, roleOf } from '../plan/divided/role.ts';
 import { entryOf } from '../plan/divided/sight.ts';
 import { podNameOf } from '../plan/identity.ts';
@@ -85,7 +86,7 @@ async function divide(turn: Turn, division: Division): Promise<void> {
 /** All members are here again, and the set is one like any other. */
 async function unite({ sight, engine }: Turn): Promise<void> {
   const { cluster: _own, clusters: _all, division: _last, ...rest } = sight.set.status ?? {};
-  const conditions = sight.set.status?.conditions?.filter(({ type }) => type === 'Progressing');
+  const conditions = sight.set.status?.conditions?.filter(({ type }) => type !== CLUSTERS_READY);
   const status = { replicas: 0, ...rest, conditions };
   await engine.client.resource(ordinalSets).updateStatus({ ...storedSet(sight), status });
 }
@@ -132,6 +133,10 @@ async function refuse(turn: Turn, message: string): Promise<void> {
 }
 
 function withoutRefusal({ sight: { set } }: Turn): Partial<AnySetStatus> {
-  const conditions = set.status?.conditions?.filter(({ reason }) => reason !== 'InvalidSpec');
+  const conditions = set.status?.conditions?.map((condition) =>
+    condition.type === 'Progressing' && condition.reason === 'InvalidSpec'
+      ? pendingCondition('Progressing', 'Unknown')
+      : condition,
+  );
   return { ...set.status, conditions };
 }

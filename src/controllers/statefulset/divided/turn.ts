@@ -4,6 +4,7 @@ import { jsonEqual } from '../../../api/meta/json-equal.ts';
 import { type AnySet, type AnySetStatus, ordinalSets } from '../../../api/ordinal/any-set.ts';
 import { CLUSTERS_READY, withReport } from '../plan/divided/report.ts';
 import type { Sight } from '../plan/divided/sight.ts';
+import { withReadiness } from '../plan/readiness.ts';
 import { newFailure } from '../plan/update-progress.ts';
 import { createSetEvents } from '../set-events.ts';
 import type { DividedEngine, SetMemory } from './set-memory.ts';
@@ -22,12 +23,13 @@ export const storedSet = ({ seen, self, set }: Sight): AnySet => seen.get(self)?
  * `troubles`: by cluster, what could not be done there.
  */
 export async function tellStatus(
-  { sight, engine }: Turn,
+  { sight, engine, memory }: Turn,
   given: AnySetStatus | undefined,
   troubles?: ReadonlyMap<string, string>,
 ): Promise<void> {
   const { set, self } = sight;
-  const status = withReport({ replicas: 0, ...given }, sight, troubles);
+  const reported = withReport({ replicas: 0, ...given }, sight, troubles);
+  const status = withReadiness(set, reported, { nowMs: sight.nowMs, failure: memory.failure });
   if (jsonEqual(status, set.status)) return;
   await engine.client.resource(ordinalSets).updateStatus({ ...storedSet(sight), status });
   const failure = newFailure(set, status);

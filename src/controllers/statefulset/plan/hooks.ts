@@ -7,6 +7,7 @@ import type { AnySet } from '../../../api/ordinal/any-set.ts';
 import { liesAhead, parseTime } from '../../../base/time.ts';
 import { isRunningReady, isTerminating } from '../../../workload/plan/pod-state.ts';
 import { parsedSelector } from '../../../workload/plan/selector.ts';
+import { withContainer } from './hook-target.ts';
 import { ordinalOf } from './identity.ts';
 import { placesOf } from './places.ts';
 import type { Action, HookCall, Snapshot, Stage } from './snapshot.ts';
@@ -43,8 +44,12 @@ export function endPod(snapshot: Snapshot, pod: Pod, why: Why): Action {
   const done = calls.findLastIndex(({ mark }) => isDone(snapshot, pod, { mark, expires }));
   const call = calls[done + 1];
   return call
-    ? { type: 'run-hook', pod, call }
+    ? runHook(snapshot, pod, call)
     : { type: 'delete-pod', name: nameOf(pod), uid: uidOf(pod), why };
+}
+
+export function runHook(snapshot: Snapshot, pod: Pod, { hook, mark }: HookCall): Action {
+  return { type: 'run-hook', pod, call: { hook: withContainer(snapshot, pod, hook), mark } };
 }
 
 /** All that has to succeed before it, in this order. */

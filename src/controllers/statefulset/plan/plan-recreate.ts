@@ -2,6 +2,7 @@
 // none is created before they are gone (SS-495 … SS-500).
 import type { Pod } from '../../../api/generated/types.ts';
 import type { AnySet, AnySetStatus } from '../../../api/ordinal/any-set.ts';
+import { PENDING } from '../../../api/meta/kstatus.ts';
 import { nameOf, uidOf } from '../../../api/meta/object.ts';
 import { formatTime } from '../../../base/time.ts';
 import { ordinalOf, revisionOf } from './identity.ts';
@@ -10,6 +11,7 @@ import type { Layout } from './slots.ts';
 import type { Plan, Snapshot, Task, Wait } from './snapshot.ts';
 import { podObject, podWait, setObject, targetOf, ownWait, waitsOfRuns } from './waits.ts';
 import { placesOf } from './places.ts';
+import { SYNC_FAILED } from './readiness.ts';
 
 const PROGRESSING = 'Progressing';
 
@@ -66,6 +68,7 @@ export function recreateProgress(snapshot: Snapshot, status: AnySetStatus): AnyS
   const { set } = snapshot;
   const stored = set.status?.conditions?.find(({ type }) => type === PROGRESSING);
   if (set.spec?.updateStrategy?.type !== 'Recreate' || !stored) return status;
+  if ([PENDING, SYNC_FAILED].includes(stored.reason ?? '')) return status;
   const replicas = placesOf(set).count;
   const { updatedReplicas, readyReplicas, replicas: created } = status;
   const done = [updatedReplicas, readyReplicas, created].every((count) => count === replicas);

@@ -6,7 +6,7 @@ import { sharedText } from '../../../base/shared-text.ts';
 import { storageMatches, volumesWithClaims } from './claims.ts';
 import { withGuard } from './fence.ts';
 import { heirWait } from './departures.ts';
-import { endPod, isLeaving } from './hooks.ts';
+import { endPod, isLeaving, runHook } from './hooks.ts';
 import { identityMatches, ordinalOf, setIdentity } from './identity.ts';
 import { joinCall } from './joined.ts';
 import type { Slot } from './member.ts';
@@ -64,7 +64,7 @@ function planSlot(
   const wait = podWait(snapshot, pod);
   if (isTerminal(pod)) return { ...planTerminal(pod), wait };
   if (isBrokenAndOld(snapshot, slot)) return { ...deletion(pod, 'update'), wait };
-  if (join) return planJoining(pod, join);
+  if (join) return planJoining(snapshot, pod, join);
   const actions: Action[] = [];
   if (isPending(pod)) {
     const claims = claimChanges(snapshot, slot.ordinal, pod);
@@ -84,9 +84,9 @@ function planMigration(slot: Slot, migration: ClaimMigration): SlotDecision {
 }
 
 /** OS-313: in an ordered set the next one comes after it. */
-function planJoining(pod: Pod, call: HookCall): SlotDecision {
+function planJoining(snapshot: Snapshot, pod: Pod, call: HookCall): SlotDecision {
   const wait = ownWait('MemberJoins', podObject(nameOf(pod)));
-  return { actions: [{ type: 'run-hook', pod, call }], stop: true, wait };
+  return { actions: [runHook(snapshot, pod, call)], stop: true, wait };
 }
 
 /**

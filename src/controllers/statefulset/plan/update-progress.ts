@@ -7,6 +7,7 @@ import { parsedSelector } from '../../../workload/plan/selector.ts';
 import { joinedMembers } from './joined.ts';
 import { sharedNameOf, type Slot } from './member.ts';
 import { neededByAll } from './quorum.ts';
+import { SYNC_FAILED } from './readiness.ts';
 import { isResizable } from './resize.ts';
 import { setAhead } from './rollout-group.ts';
 import { isReached } from './rollout-reach.ts';
@@ -143,6 +144,8 @@ export function failedRevision(
 
 /** The condition that is the first to say why the set can't go on. */
 export function newFailure(set: AnySet, status: AnySetStatus): AnySetCondition | undefined {
+  const failedSync = findCondition(status.conditions, SYNC_FAILED);
+  if (failedSync && !findCondition(set.status?.conditions, SYNC_FAILED)) return failedSync;
   if (set.kind !== 'OrdinalSet') return undefined;
   const now = findCondition(status.conditions, 'Progressing');
   const before = findCondition(set.status?.conditions, 'Progressing');

@@ -1,0 +1,57 @@
+// The conditions `Reconciling` and `Stalled`, by which kstatus tells whether to keep waiting for an
+// object or to give up. `helm --wait`, Flux and other deployment tools use it.
+import { type ConditionLike, findCondition, setCondition } from './conditions.ts';
+
+interface Explained extends ConditionLike {
+  reason?: string | undefined;
+  message?: string | undefined;
+}
+
+/**
+ * The conditions with `Reconciling` and `Stalled` derived from `Ready`. While `Ready` is not true,
+ * one of them is, with its reason: `Stalled` if the object cannot become ready without a change.
+ */
+export function withKstatus<C extends Explained>(
+  conditions: readonly C[],
+  options: { readonly isStalled: boolean; readonly now: string | Date },
+): readonly C[] {
+  const found = findCondition(conditions, 'Ready');
+  if (!found) return conditions;
+  const { lastTransitionTime: _own, ...ready } = found;
+  const active =
+    found.status === 'True' ? undefined : options.isStalled ? 'Stalled' : 'Reconciling';
+  return ['Reconciling', 'Stalled'].reduce((list, type) => {
+    const state = type === active ? { status: 'True' } : { status: 'False', message: '' };
+    return setCondition<C>(list, { ...ready, type, ...state }, options.now);
+  }, conditions);
+}
+
+/** The reason in the status that a new object has until its controller writes one. */
+export const PENDING = 'Pending';
+
+/** For the default of a status: kstatus takes an object without a status for up to date. */
+export function pendingCondition<S extends string>(type: string, status: S) {
+  const message = 'the controller has not seen this object yet';
+  return { type, status, reason: PENDING, message, lastTransitionTime: '1970-01-01T00:00:00Z' };
+}
+
+export const pendingConditions = () => [
+  pendingCondition('Ready', 'Unknown' as const),
+  pendingCondition('Reconciling', 'True' as const),
+];
+
+/** True when the controller of the object has seen its newest spec and cannot continue. */
+export function isStalled({ metadata, status }: Observed): boolean {
+  const isCurrent = status?.observedGeneration === metadata.generation;
+  return isCurrent && findCondition(status?.conditions, 'Stalled')?.status === 'True';
+}
+
+interface Observed {
+  readonly metadata: { readonly generation?: number | undefined };
+  readonly status?:
+    | {
+        readonly observedGeneration?: number | undefined;
+        readonly conditions?: readonly ConditionLike[] | undefined;
+      }
+    | undefined;
+}

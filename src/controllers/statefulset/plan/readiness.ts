@@ -1,0 +1,72 @@
+// The conditions that summarize a set for other tools: `Ready`, `Reconciling` and `Stalled` of an
+// OrdinalSet (OS-104), and `SyncFailed` of a set whose sync keeps failing (OS-105).
+import { findCondition, setCondition } from '../../../api/meta/conditions.ts';
+import { withKstatus } from '../../../api/meta/kstatus.ts';
+import { isTerminating } from '../../../api/meta/object.ts';
+import type { AnySet, AnySetCondition, AnySetStatus } from '../../../api/ordinal/any-set.ts';
+import { formatTime } from '../../../base/time.ts';
+import { placesOf } from './places.ts';
+
+export const SYNC_FAILED = 'SyncFailed';
+
+const SUMMARY = ['Ready', 'Reconciling', 'Stalled', SYNC_FAILED];
+
+/** Reasons of `Progressing` that waiting does not end. */
+const STALLED = ['InvalidSpec', 'ProgressDeadlineExceeded', 'UpdateUndone', 'FeatureGateDisabled'];
+
+interface Circumstances {
+  readonly nowMs: number;
+  /** The error of a sync that keeps failing. */
+  readonly failure?: string | undefined;
+}
+
+/** The status with its summary. It comes last, because scripts read `Progressing` by its index. */
+export function withReadiness(
+  set: AnySet,
+  status: AnySetStatus,
+  { nowMs, failure }: Circumstances,
+): AnySetStatus {
+  const isOurs = set.kind === 'OrdinalSet';
+  const stored = set.status?.conditions ?? [];
+  if (!isOurs && failure === undefined && !findCondition(stored, SYNC_FAILED)) return status;
+  const now = formatTime(nowMs);
+  const isKept = ({ type }: AnySetCondition) =>
+    SUMMARY.includes(type) && (type !== SYNC_FAILED || failure !== undefined);
+  let summary: readonly AnySetCondition[] = stored.filter(isKept);
+  if (isOurs) {
+    const obstacle = obstacleOf(set, status, failure);
+    const ready = obstacle ? { status: 'False', ...obstacle } : READY;
+    const isStalled = STALLED.includes(ready.reason);
+    summary = withKstatus(setCondition(summary, { type: 'Ready', ...ready }, now), {
+      isStalled,
+      now,
+    });
+  }
+  if (failure !== undefined) {
+    const failed = { type: SYNC_FAILED, status: 'True', reason: SYNC_FAILED, message: failure };
+    summary = setCondition(summary, failed, now);
+  }
+  const others = (status.conditions ?? []).filter(({ type }) => !SUMMARY.includes(type));
+  return { ...status, conditions: [...others, ...summary] };
+}
+
+const READY = { status: 'True', reason: 'Ready', message: 'all members are available' };
+
+/** Why the set is not ready. Messages have no counts: each change would be written at once. */
+function obstacleOf(set: AnySet, status: AnySetStatus, failure: string | undefined) {
+  const { reason = '', message } = findCondition(status.conditions, 'Progressing') ?? {};
+  if (isTerminating(set)) return { reason: 'Terminating', message: 'the set is being deleted' };
+  if (STALLED.includes(reason)) return { reason, message };
+  if (failure !== undefined) return { reason: SYNC_FAILED, message: failure };
+  // `Held` has no message when the set has reached what its partition, pause or strategy asks for.
+  const isSettled = ['', 'Complete', 'Held', 'RecreateComplete'].includes(reason) && !message;
+  if (!isSettled) return { reason, message: message ?? 'members are being created or updated' };
+  const { count } = placesOf(set);
+  if ((status.availableReplicas ?? 0) < count) {
+    return { reason: 'MembersUnavailable', message: 'some members are not available' };
+  }
+  if (status.replicas > count) {
+    return { reason: 'ScalingDown', message: 'some members are still to be removed' };
+  }
+  return undefined;
+}
