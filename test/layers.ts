@@ -6,7 +6,14 @@ export function roomOf(path: string): string {
 }
 
 /** Files of src/ that join the rooms; no room may import them. */
-export const compositionRoot = ['index', 'operator', 'set-controller', 'testing', 'cmd'];
+export const compositionRoot = [
+  'index',
+  'integrations',
+  'operator',
+  'set-controller',
+  'testing',
+  'cmd',
+];
 
 /** Room → rooms it may import besides itself. The composition root may import all. */
 export const mayImport: Readonly<Record<string, readonly string[]>> = {
@@ -18,7 +25,8 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   workload: ['base', 'api', 'client'],
   controllers: ['base', 'api', 'client', 'workload'],
   explain: ['base', 'api', 'client', 'workload', 'controllers', 'proxy/plan/policy-meaning'],
-  ui: ['base', 'api', 'client', 'workload', 'controllers', 'explain', 'lesson'],
+  ui: ['base', 'api', 'client', 'workload', 'controllers', 'explain', 'lesson', 'rollout'],
+  rollout: ['base', 'api', 'client', 'workload', 'controllers'],
   lesson: ['base', 'api', 'client', 'workload', 'explain'],
   node: ['base', 'api', 'client'],
   dns: ['base', 'api', 'client'],
@@ -66,7 +74,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
 
 /** What decides and does nothing else: pure functions, nothing asynchronous. */
 export const planFiles =
-  /^src\/(controllers\/[a-z0-9]+|workload|explain|move|node|network|proxy)\/plan\/|^src\/dns\/(service|clusterset)-records\.ts$/;
+  /^src\/(controllers\/[a-z0-9]+|workload|explain|move|node|network|proxy|rollout)\/plan\/|^src\/dns\/(service|clusterset)-records\.ts$/;
 
 /** What they may import besides their own folder and api/. */
 export const planImports = [
@@ -121,4 +129,5 @@ export const bannedCalls: readonly BannedCall[] = [
 ];
 
 /** Rooms that are the door to them, and the one file that is it in a browser. */
-export const bannedCallsAllowed = /^src\/(base|host|cmd)\/|^src\/set-controller\/guard\.ts$|^src\/ui\/page\/browser-clock\.ts$/;
+export const bannedCallsAllowed =
+  /^src\/(base|host|cmd)\/|^src\/set-controller\/guard\.ts$|^src\/ui\/page\/browser-clock\.ts$/;

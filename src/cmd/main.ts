@@ -15,6 +15,7 @@ import { exampleCommand } from './commands/example.ts';
 import { guardCommand } from './commands/guard.ts';
 import { imageCommand } from './commands/image.ts';
 import { installCommand } from './commands/install.ts';
+import { integrationCommand } from './commands/integration.ts';
 import { kubeconfigCommand } from './commands/kubeconfig.ts';
 import { learnCommand } from './commands/learn.ts';
 import { linkCommand } from './commands/link.ts';
@@ -24,7 +25,9 @@ import { mendCommand } from './commands/mend.ts';
 import { moveCommand } from './commands/move.ts';
 import { operatorCommand } from './commands/operator.ts';
 import { planCommand } from './commands/plan.ts';
+import { postRenderCommand } from './commands/post-render.ts';
 import { restoreCommand } from './commands/restore.ts';
+import { rolloutCommand } from './commands/rollout.ts';
 import { runCommand } from './commands/run.ts';
 import { seeRootClusterCommand } from './commands/see-root-cluster.ts';
 import { statusCommand } from './commands/status.ts';
@@ -47,6 +50,7 @@ export function main(): Promise<void> {
     whyCommand(),
     watchCommand(),
     planCommand(),
+    rolloutCommand(),
     backupCommand(),
     restoreCommand(),
     moveCommand(),
@@ -56,6 +60,8 @@ export function main(): Promise<void> {
     linkCommand(),
     installCommand(),
     uninstallCommand(),
+    integrationCommand(),
+    postRenderCommand(),
     operatorCommand(),
     imageCommand(),
     exampleCommand(),

@@ -17,7 +17,7 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
 
 const OF_KUBECTL =
   'annotate apply attach autoscale config cordon cp debug describe drain edit exec expose get label ' +
-  'patch port-forward proxy replace rollout scale set taint top uncordon wait';
+  'patch port-forward proxy replace scale set taint top uncordon wait';
 
 /** The whole command that was probably meant: `ordinal up`, `kubectl get`. */
 export function meantBy(typed: string): string | undefined {

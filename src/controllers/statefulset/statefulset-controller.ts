@@ -19,7 +19,7 @@ import { LostPods, type LostPodsOptions } from './lost-pods.ts';
 import { rememberInUse } from './revision-memory.ts';
 import { createSetCaches, type TrackedCache } from './set-caches.ts';
 import { type SetKind, STATEFUL_SETS } from './set-kind.ts';
-import { createSetMetrics } from './set-metrics.ts';
+import { createSetMetrics, publishOrdinalSets } from './set-metrics.ts';
 import { subscribeTriggers } from './set-triggers.ts';
 import { StatusPace } from './status-pace.ts';
 import { SyncFailures } from './sync-failures.ts';
@@ -65,6 +65,7 @@ export function createStatefulSetController(
   const recorder = createEventRecorder({ client, clock, random, logger, component });
   const waits = new WaitIndex();
   const figures = createSetMetrics(metrics);
+  if (metrics && name === 'ordinalset') publishOrdinalSets(metrics, kind, caches.sets);
   const { comparesRebuilt = true } = options;
   const decide = rememberInUse(revisionDecider(comparesRebuilt ? rebuildsTheSame : () => false));
   const onPlan = (snapshot: Snapshot, plan: Plan) => {

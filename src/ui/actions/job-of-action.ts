@@ -9,9 +9,14 @@ import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { BREAKAGES, BROKEN_TEXT, breakageNames } from '../../api/ordinal/breakage.ts';
 import { claimNames } from '../../controllers/statefulset/plan/claims.ts';
 import { ordinalOf } from '../../controllers/statefulset/plan/identity.ts';
-import { templateAtRevision } from '../../controllers/statefulset/plan/revisions.ts';
 import { kubectl, kubectlWords, wordsFor, type Command } from '../../explain/plan/command.ts';
 import type { Reason } from '../../explain/plan/reason.ts';
+import {
+  previousRevision,
+  restartPatch,
+  undoPatch,
+  type SetPatch,
+} from '../../rollout/plan/rollout-changes.ts';
 import { amountOf } from '../cluster/usage-history.ts';
 import type { Workload } from '../cluster/workloads.ts';
 import type { Action, ActionType } from '../protocol.ts';
@@ -46,6 +51,7 @@ const NAME_RULE = 'A name has lower-case letters, digits and dashes.';
 const ordinal = (...args: string[]): Command => ({ program: 'ordinal', args });
 const patch = (object: KubernetesObject, type: string, body: unknown) =>
   kubectl('patch', object, `--type=${type}`, '-p', jsonText(body));
+const patchSet = (object: KubernetesObject, { type, body }: SetPatch) => patch(object, type, body);
 
 const scale: Maker = ({ object, workload }, value) => {
   demand(/^\d{1,9}$/.test(value), 'The number of members is a whole number, 0 or more.');
@@ -65,12 +71,11 @@ const scale: Maker = ({ object, workload }, value) => {
 
 /** `kubectl rollout` knows built-in kinds only. `value` is the time. */
 const restart: Maker = ({ object, workload }, value) => {
-  const annotations = { 'kubectl.kubernetes.io/restartedAt': value };
   const isByHand = workload?.set?.spec?.updateStrategy?.type === 'OnDelete';
   return {
     commands: [
       object.kind === 'OrdinalSet'
-        ? patch(object, 'merge', { spec: { template: { metadata: { annotations } } } })
+        ? patchSet(object, restartPatch(value))
         : kubectlWords('rollout', 'restart', ...wordsFor(object)),
     ],
     note: isByHand
@@ -86,12 +91,13 @@ const undo: Maker = ({ object, workload }, value) => {
   if (!workload?.set) return { commands: [kubectlWords(...words)], note };
   const revisions = revisionsOf(workload.set, workload.facts);
   const wanted =
-    value === '' ? revisions.at(-2) : revisions.find(({ revision }) => `${revision}` === value);
+    value === ''
+      ? previousRevision(workload.set, revisions)
+      : revisions.find(({ revision }) => `${revision}` === value);
   demand(wanted, 'It has no earlier revision.');
-  const template = templateAtRevision(workload.set, wanted);
   const command =
     object.kind === 'OrdinalSet'
-      ? patch(object, 'json', [{ op: 'replace', path: '/spec/template', value: template }])
+      ? patchSet(object, undoPatch(workload.set, wanted))
       : kubectlWords(...words, `--to-revision=${wanted.revision}`);
   return { commands: [command], note };
 };

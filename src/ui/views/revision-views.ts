@@ -1,17 +1,17 @@
 // The revisions of a set, named as people know them.
 import { stringify } from 'yaml';
 import type { ControllerRevision, PodTemplateSpec } from '../../api/generated/types.ts';
-import { isControlledBy, nameOf } from '../../api/meta/object.ts';
+import { nameOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { templateAtRevision } from '../../controllers/statefulset/plan/revisions.ts';
 import type { Facts } from '../../explain/plan/facts.ts';
-import { sortRevisions } from '../../workload/plan/revision-data.ts';
+import { historyOf } from '../../rollout/plan/rollout-changes.ts';
 import type { RevisionMark, RevisionView } from '../protocol.ts';
 import { updateRevisionOf } from './diagnosis.ts';
 
 /** The oldest first. */
 export function revisionsOf(set: AnySet, { revisions = [] }: Facts): ControllerRevision[] {
-  return sortRevisions(revisions.filter((revision) => isControlledBy(revision, set)));
+  return historyOf(set, revisions);
 }
 
 /** By their names: the image's tag where that tells them apart, else their number. */

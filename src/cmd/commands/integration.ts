@@ -1,0 +1,75 @@
+// `ordinal integration …`: its flags and output. The content is in integrations/.
+import { join } from 'node:path';
+import { Command } from 'commander';
+import { nonEmpty } from '../options.ts';
+import { ROOT, word } from '../pasteable.ts';
+
+export function integrationCommand(): Command {
+  const command = new Command('integration').description(
+    'generate what kustomize, Helm, Argo CD and Prometheus need for OrdinalSets',
+  );
+  for (const subcommand of [kustomize(), helm(), argoCd(), prometheus()]) {
+    command.addCommand(subcommand.showHelpAfterError('(see --help)'));
+  }
+  return command;
+}
+
+function kustomize(): Command {
+  return new Command('kustomize')
+    .description('write a component that makes kustomize treat OrdinalSets like StatefulSets')
+    .argument('<dir>', 'a new folder', nonEmpty)
+    .action(async (folder: string) => {
+      const { kustomizeComponent } = await import('../../integrations/kustomize.ts');
+      await write(folder, await kustomizeComponent());
+      print(
+        `Add ${word(folder)} to \`components\` in the kustomization that has the OrdinalSet.\n`,
+      );
+    });
+}
+
+function helm(): Command {
+  return new Command('helm')
+    .description('write the Helm 4 plugin for `--post-renderer ordinal`')
+    .argument('<dir>', 'a new folder', nonEmpty)
+    .action(async (folder: string) => {
+      const { helmPlugin } = await import('../../integrations/helm.ts');
+      await write(folder, helmPlugin(join(ROOT, 'bin/ordinal.js')));
+      print(`helm plugin install ${word(folder)}\n`);
+    });
+}
+
+function argoCd(): Command {
+  return new Command('argocd')
+    .description('print health checks as a merge patch for the ConfigMap argocd-cm')
+    .action(async () => {
+      const { argoCdPatch } = await import('../../integrations/argo-cd.ts');
+      await printYaml(argoCdPatch());
+    });
+}
+
+function prometheus(): Command {
+  return new Command('prometheus')
+    .description('print alerting rules as a Prometheus rule file')
+    .option('--operator', 'print a PodMonitor and a PrometheusRule instead', false)
+    .option('-n, --namespace <name>', 'namespace of the controller', nonEmpty, 'ordinal-system')
+    .action(async ({ operator, namespace }: { operator: boolean; namespace: string }) => {
+      const { alertRules, prometheusOperatorObjects } =
+        await import('../../integrations/prometheus.ts');
+      await printYaml(...(operator ? prometheusOperatorObjects(namespace) : [alertRules()]));
+    });
+}
+
+async function write(folder: string, files: Readonly<Record<string, string>>): Promise<void> {
+  const { writeNewFolder } = await import('../operator/new-folder.ts');
+  const action = 'name a new folder, or delete this one to generate it again';
+  writeNewFolder(folder, files, { code: 'ORD_INTEGRATION', action });
+}
+
+async function printYaml(...objects: readonly object[]): Promise<void> {
+  const { manifestText } = await import('../../operator/manifest-text.ts');
+  print(manifestText(...objects));
+}
+
+function print(text: string): void {
+  process.stdout.write(text, () => process.exit());
+}

@@ -1,0 +1,32 @@
+// `ordinal post-render`: standard input to standard output. The rest is in integrations/helm.ts.
+import { Command } from 'commander';
+import { OrdinalError } from '../../base/errors.ts';
+
+/** Far more than the compressed 1 MiB that Helm can store as a release. */
+const INPUT_BYTES_MAX = 32 * 1024 * 1024;
+
+export function postRenderCommand(): Command {
+  return new Command('post-render')
+    .description(
+      'turn the StatefulSets on standard input into OrdinalSets, as a Helm post-renderer',
+    )
+    .argument('[name...]', 'names of the StatefulSets to convert (default: all)')
+    .action(async (names: string[]) => {
+      const { postRender } = await import('../../integrations/helm.ts');
+      process.stdout.write(postRender(await readInput(), names), () => process.exit());
+    });
+}
+
+async function readInput(): Promise<string> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of process.stdin as AsyncIterable<Buffer>) {
+    chunks.push(chunk);
+    bytes += chunk.length;
+    if (bytes > INPUT_BYTES_MAX) {
+      const message = `the manifests are larger than ${INPUT_BYTES_MAX / 2 ** 20} MiB`;
+      throw new OrdinalError('ORD_MANIFEST', message);
+    }
+  }
+  return Buffer.concat(chunks).toString();
+}

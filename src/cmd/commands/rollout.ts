@@ -1,0 +1,44 @@
+// `ordinal rollout …`: its flags. What it does is in ../rollout/rollout.ts.
+import { Command } from 'commander';
+import { addClusterOptions, durationOption, wholeNumber } from '../options.ts';
+import type { RolloutOptions, RolloutVerb } from '../rollout/rollout.ts';
+
+const revisionNumber = wholeNumber(Number.MAX_SAFE_INTEGER);
+
+export function rolloutCommand(): Command {
+  const command = new Command('rollout').description(
+    'follow, undo, restart or pause the rollout of an OrdinalSet or a StatefulSet',
+  );
+  const subcommands = [
+    new Command('status')
+      .description('wait until the rollout is complete; exits with 1 if it fails or times out')
+      .option('--no-watch', 'print the state once; exits with 2 if the rollout is still running'),
+    new Command('history')
+      .description('list the revisions')
+      .option('--revision <n>', 'print the pod template of this revision', revisionNumber),
+    waiting(new Command('undo'))
+      .description('return to the pod template of an earlier revision')
+      .option('--to-revision <n>', 'the revision (default: the previous one)', revisionNumber),
+    waiting(new Command('restart')).description('replace all pods, as an update does'),
+    new Command('pause').description('stop updating pods'),
+    waiting(new Command('resume')).description('continue a paused rollout'),
+  ];
+  for (const subcommand of subcommands) command.addCommand(onOneSet(subcommand));
+  return command;
+}
+
+function waiting(command: Command): Command {
+  return command.option('--wait', 'then wait for the rollout, as `status` does', false);
+}
+
+function onOneSet(command: Command): Command {
+  return addClusterOptions(command)
+    .argument('<set...>', 'the set, such as oset/db or sts/web')
+    .addOption(durationOption('--timeout', 'give up after this long', '30m'))
+    .showHelpAfterError('(see --help)')
+    .action(async (words: string[], options: RolloutOptions) => {
+      const { rollout } = await import('../rollout/rollout.ts');
+      const code = await rollout(command.name() as RolloutVerb, words, options);
+      process.stdout.write('', () => process.exit(code));
+    });
+}

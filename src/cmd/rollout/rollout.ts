@@ -1,0 +1,111 @@
+// `ordinal rollout`: finds the set, bounds the command in time, and prints.
+import type { ControllerRevision } from '../../api/generated/types.ts';
+import { nameOf } from '../../api/meta/object.ts';
+import { ordinalSets, type AnySet } from '../../api/ordinal/any-set.ts';
+import type { ResourceDefinition } from '../../api/resource-definition.ts';
+import { statefulSets } from '../../api/resources.ts';
+import { systemClock } from '../../base/clock.ts';
+import { OrdinalError } from '../../base/errors.ts';
+import { objectsOf } from '../../client/object-words.ts';
+import type { ClusterOptions } from '../../client/open-cluster.ts';
+import { templateAtRevision } from '../../controllers/statefulset/plan/revisions.ts';
+import { openCluster } from '../../host/cluster/open-cluster.ts';
+import { manifestText } from '../../operator/manifest-text.ts';
+import { rolloutState } from '../../rollout/plan/rollout-state.ts';
+import {
+  followRollout,
+  labelOf,
+  pause,
+  readHistory,
+  readSet,
+  restart,
+  resume,
+  revisionNumbered,
+  rolloutFailed,
+  undo,
+  type RolloutTarget,
+} from '../../rollout/rollout.ts';
+import { textTable } from '../text-table.ts';
+
+export interface RolloutOptions extends ClusterOptions {
+  readonly timeout: number;
+  readonly watch?: boolean;
+  readonly wait?: boolean;
+  readonly revision?: number;
+  readonly toRevision?: number;
+}
+
+export type RolloutVerb = 'status' | 'history' | 'undo' | 'restart' | 'pause' | 'resume';
+
+/** Exit code of `status --no-watch` while the rollout is running. */
+const STILL_RUNNING = 2;
+/** Node.js timers overflow above this. */
+const TIMEOUT_MS_MAX = 2 ** 31 - 1;
+
+/** Resolves with the exit code. Throws OrdinalError `ORD_TIMEOUT` and those of the rollout. */
+export async function rollout(
+  verb: RolloutVerb,
+  words: readonly string[],
+  options: RolloutOptions,
+): Promise<number> {
+  const target = targetOf(words, options);
+  let last = 'the API server has not answered';
+  const report = (text: string) => process.stdout.write(`${labelOf(target)}: ${(last = text)}\n`);
+  try {
+    if (verb === 'history') process.stdout.write(await historyText(target, options.revision));
+    else if (verb !== 'status') {
+      report(await { restart, undo, pause, resume }[verb](target, options.toRevision));
+    } else if (!options.watch) {
+      const { phase, message } = rolloutState(await readSet(target));
+      if (phase === 'Failed') throw rolloutFailed(target, message);
+      report(message);
+      return phase === 'Complete' ? 0 : STILL_RUNNING;
+    }
+    if (options.watch || options.wait) await followRollout(target, report);
+    return 0;
+  } catch (error) {
+    if (!target.signal.aborted) throw error;
+    const label = labelOf(target);
+    const message = `timed out after ${options.timeout / 1000}s waiting for ${label}: ${last}`;
+    const action = `see \`ordinal why ${label} -n ${target.namespace}\`, or raise --timeout`;
+    throw new OrdinalError('ORD_TIMEOUT', message, { action });
+  }
+}
+
+function targetOf(words: readonly string[], options: RolloutOptions): RolloutTarget {
+  const [named, ...others] = objectsOf(words, [statefulSets, ordinalSets]);
+  if (!named || others.length > 0) {
+    throw new OrdinalError('ORD_OBJECT', 'name exactly one set, such as sts/web or oset/db');
+  }
+  const { client, namespace } = openCluster(options);
+  return {
+    client,
+    namespace,
+    clock: systemClock,
+    resource: named.resource as ResourceDefinition<AnySet>,
+    name: named.name,
+    signal: AbortSignal.timeout(Math.min(Math.ceil(options.timeout), TIMEOUT_MS_MAX)),
+  };
+}
+
+async function historyText(target: RolloutTarget, number: number | undefined): Promise<string> {
+  const set = await readSet(target);
+  const history = await readHistory(target, set);
+  if (number) return manifestText(templateAtRevision(set, revisionNumbered(history, number)));
+  const rows = history.map((revision) => [
+    String(revision.revision),
+    stateOf(set, revision),
+    templateAtRevision(set, revision)
+      .spec?.containers.map(({ image }) => image)
+      .join(',') ?? '',
+    revision.metadata.annotations?.['kubernetes.io/change-cause'] ?? '<none>',
+  ]);
+  return textTable([['REVISION', 'STATE', 'IMAGES', 'CHANGE-CAUSE'], ...rows]);
+}
+
+function stateOf({ status }: AnySet, revision: ControllerRevision): string {
+  const name = nameOf(revision);
+  if (name === status?.failedRevision) return 'failed';
+  if (name === status?.currentRevision) return 'current';
+  return name === status?.updateRevision ? 'updating' : 'old';
+}

@@ -1,0 +1,87 @@
+# For `promtool test rules`. Two replicas of the controller report each set.
+rule_files: [rules.yaml]
+tests:
+  - name: a set that lacks a pod is reported once, after 15 minutes
+    interval: 1m
+    input_series:
+      - { series: 'ordinalset_replicas{namespace="a",ordinalset="db",pod="1"}', values: 3x30 }
+      - { series: 'ordinalset_replicas{namespace="a",ordinalset="db",pod="2"}', values: 3x30 }
+      - series: 'ordinalset_status_replicas_ready{namespace="a",ordinalset="db"}'
+        values: 2x20 3x10
+      - {
+          series: 'ordinalset_status_replicas_updated{namespace="a",ordinalset="db"}',
+          values: 3x30,
+        }
+    alert_rule_test:
+      - { eval_time: 14m, alertname: OrdinalSetReplicasMismatch }
+      - eval_time: 16m
+        alertname: OrdinalSetReplicasMismatch
+        exp_alerts:
+          - exp_labels: &db { namespace: a, ordinalset: db, severity: warning }
+            exp_annotations:
+              summary: OrdinalSet a/db does not have the desired number of ready pods.
+              description: &why 'Run: ordinal why oset/db -n a'
+      - { eval_time: 22m, alertname: OrdinalSetReplicasMismatch }
+
+  - name: a slow update is reported only when it has stopped
+    interval: 1m
+    input_series:
+      - { series: 'ordinalset_replicas{namespace="a",ordinalset="db"}', values: 30x60 }
+      - { series: 'ordinalset_status_replicas_ready{namespace="a",ordinalset="db"}', values: 29x60 }
+      - { series: 'ordinalset_status_updating{namespace="a",ordinalset="db"}', values: 1x60 }
+      - series: 'ordinalset_status_replicas_updated{namespace="a",ordinalset="db"}'
+        values: 0+1x20 20x40
+    alert_rule_test:
+      - { eval_time: 25m, alertname: OrdinalSetReplicasMismatch }
+      - { eval_time: 25m, alertname: OrdinalSetUpdateNotRolledOut }
+      - eval_time: 50m
+        alertname: OrdinalSetUpdateNotRolledOut
+        exp_alerts:
+          - exp_labels: *db
+            exp_annotations:
+              summary: The update of OrdinalSet a/db has not reached all pods.
+              description: *why
+
+  - name: a spec that is not observed, and a stalled set
+    interval: 1m
+    input_series:
+      - {
+          series: 'ordinalset_metadata_generation{namespace="a",ordinalset="db"}',
+          values: 1x5 2x25,
+        }
+      - series: 'ordinalset_status_observed_generation{namespace="a",ordinalset="db"}'
+        values: 1x30
+      - series: 'ordinalset_status_condition{namespace="a",ordinalset="db",condition="Stalled",reason="InvalidSpec"}'
+        values: 0x5 1x25
+    alert_rule_test:
+      - { eval_time: 18m, alertname: OrdinalSetGenerationMismatch }
+      - eval_time: 25m
+        alertname: OrdinalSetGenerationMismatch
+        exp_alerts:
+          - exp_labels: *db
+            exp_annotations:
+              summary: The controller has not acted on the newest spec of OrdinalSet a/db.
+              description: *why
+      - { eval_time: 5m, alertname: OrdinalSetStalled }
+      - eval_time: 8m
+        alertname: OrdinalSetStalled
+        exp_alerts:
+          - exp_labels: { namespace: a, ordinalset: db, severity: warning, reason: InvalidSpec }
+            exp_annotations:
+              summary: 'OrdinalSet a/db cannot continue without a change: InvalidSpec.'
+              description: *why
+
+  - name: only a standby controller is left
+    interval: 1m
+    input_series:
+      - { series: 'leader_election_master_status{name="ordinal-controller",pod="1"}', values: 1x10 }
+      - { series: 'leader_election_master_status{name="ordinal-controller",pod="2"}', values: 0x30 }
+    alert_rule_test:
+      - { eval_time: 10m, alertname: OrdinalControllerDown }
+      - eval_time: 25m
+        alertname: OrdinalControllerDown
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: No Ordinal controller is the leader, or Prometheus does not scrape it.
+              description: Lost pods of OrdinalSets are not replaced, and their other alerts may be silent.

@@ -1,0 +1,98 @@
+// What `ordinal integration` generates, judged by the real tools. No cluster is needed.
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { keyOf } from '../../src/api/meta/object.ts';
+import { objectsOf } from '../../src/client/manifest-objects.ts';
+import { missingTools } from '../../src/node/runtime/command-runner.ts';
+import { runCommand } from '../e2e/kubectl.ts';
+import { describeUnless, ordinalWords } from '../e2e/server.ts';
+import { at } from '../source-files.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'ordinal-integrations-'));
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+const lacking = (tool: string) =>
+  missingTools([tool]).length > 0 ? `there is no ${tool}` : undefined;
+
+async function run(command: readonly string[], stdin = ''): Promise<string> {
+  const { code, stdout, stderr } = await runCommand(command, { cwd: folder, stdin });
+  expect(code, stdout + stderr).toBe(0);
+  return stdout;
+}
+
+const integration = (...args: string[]) => run([...ordinalWords, 'integration', ...args]);
+
+const asOrdinalSet = (text: string) =>
+  text.replaceAll(/apps\/v1(\n\s*kind:) StatefulSet/g, 'apps.ordinal.dev/v1alpha1$1 OrdinalSet');
+
+for (const build of [
+  ['kustomize', 'build'],
+  ['kubectl', 'kustomize'],
+] as const) {
+  describeUnless(lacking(build[0]), build.join(' '), () => {
+    const original = at('test/integrations/kustomize');
+    const copy = join(folder, build[0]);
+    const byName = (text: string) =>
+      Object.fromEntries(objectsOf(text, 'output').map((one) => [one.kind + keyOf(one), one]));
+
+    test('gives the same output as for a StatefulSet', async () => {
+      cpSync(original, copy, { recursive: true });
+      await integration('kustomize', join(copy, 'ordinal'));
+      for (const file of ['base/objects', 'base/kustomization', 'overlay/kustomization']) {
+        const path = join(copy, `${file}.yaml`);
+        const component = file === 'base/kustomization' ? 'components: [../ordinal]\n' : '';
+        writeFileSync(path, asOrdinalSet(readFileSync(path, 'utf8')) + component);
+      }
+      const wanted = asOrdinalSet(await run([...build, join(original, 'overlay')]));
+      expect(byName(await run([...build, join(copy, 'overlay')]))).toEqual(byName(wanted));
+      expect(wanted.match(/kind: OrdinalSet/g)).toHaveLength(2);
+    });
+  });
+}
+
+describeUnless(lacking('promtool'), 'the alerting rules', () => {
+  test('are valid, and fire when they should', async () => {
+    writeFileSync(join(folder, 'rules.yaml'), await integration('prometheus'));
+    cpSync(at('test/integrations/alerts.yaml'), join(folder, 'alerts.yaml'));
+    await run(['promtool', 'check', 'rules', '--lint-fatal', 'rules.yaml']);
+    expect(await run(['promtool', 'test', 'rules', 'alerts.yaml'])).toContain('SUCCESS');
+  });
+
+  test('are the same for the Prometheus Operator', async () => {
+    const objects = objectsOf(await integration('prometheus', '--operator', '-n', 'a'), 'output');
+    expect(objects).toMatchObject([
+      { kind: 'PodMonitor', metadata: { namespace: 'a' } },
+      { kind: 'PrometheusRule', spec: parse(await integration('prometheus')) },
+    ]);
+  });
+});
+
+describeUnless(lacking('lua5.1'), 'the health check for Argo CD', () => {
+  let script = '';
+  beforeAll(async () => {
+    const { data } = parse(await integration('argocd'));
+    script = data['resource.customizations.health.apps.ordinal.dev_OrdinalSet'];
+  });
+  const seen = (...conditions: string[]) => {
+    const list = conditions.map((one) => one.replace(/(\w+)=(\w+)/, '{ type="$1", status="$2" }'));
+    return `{ observedGeneration=2, conditions={ ${list.join()} } }`;
+  };
+
+  test.each([
+    ['without a status', '', 'nil', 'Progressing'],
+    ['with an old status', '', seen('Ready=True').replace('=2', '=1'), 'Progressing'],
+    ['that is not ready', '', seen('Ready=False', 'Stalled=False'), 'Progressing'],
+    ['that is ready', '', seen('Ready=True', 'Stalled=False'), 'Healthy'],
+    ['that is stalled', '', seen('Ready=False', 'Stalled=True'), 'Degraded'],
+    ['that is paused', 'paused=true', seen('Ready=True'), 'Suspended'],
+  ])('judges a set %s', async (_, spec, status, health) => {
+    // As in Argo CD: Lua 5.1, without the standard libraries.
+    const program = `local check = assert(loadstring([[${script}]]))
+      local obj = { metadata={ generation=2 }, spec={ ${spec} }, status=${status} }
+      io.write(setfenv(check, { obj=obj, ipairs=ipairs })().status)`;
+    expect(await run(['lua5.1', '-'], program)).toBe(health);
+  });
+});
