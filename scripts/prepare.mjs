@@ -24,6 +24,7 @@ function hasTools() {
 /**
  * To prepare what it fetched from a git URL, `npm install --global` calls itself, which puts a link
  * to that temporary folder in the place of the folder into which the package is then unpacked.
+ * Dependencies that npm had put there are lost, which is why package.json bundles them.
  */
 function removeTemporaryLink() {
   if (process.env._PACOTE_NO_PREPARE_ === undefined) return;
