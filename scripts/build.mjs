@@ -115,7 +115,7 @@ await build({
     'run-program': 'src/host/run-program.ts',
     'host-dialer': 'src/host/network/host-dialer.ts',
     'network-process': 'src/host/network/network-process.ts',
-    'move-agent': 'src/move/agent/move-agent.ts',
+    'move-agent': 'src/volume-copy/agent/move-agent.ts',
   },
   banner: { js: ownUrl },
 });

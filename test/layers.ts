@@ -23,7 +23,8 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   client: ['base', 'api'],
   apiserver: ['base', 'api', 'storage'],
   workload: ['base', 'api', 'client'],
-  controllers: ['base', 'api', 'client', 'workload'],
+  'volume-copy': ['base', 'api', 'client'],
+  controllers: ['base', 'api', 'client', 'workload', 'volume-copy'],
   explain: ['base', 'api', 'client', 'workload', 'controllers', 'proxy/plan/policy-meaning'],
   ui: ['base', 'api', 'client', 'workload', 'controllers', 'explain', 'lesson', 'rollout'],
   rollout: ['base', 'api', 'client', 'workload', 'controllers'],
@@ -61,6 +62,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     'api',
     'client',
     'workload',
+    'volume-copy',
     'apiserver/wire/yaml-writer',
     'controllers/persistentvolume/plan/volume-facts',
     'controllers/volumesnapshot/plan/snapshot-facts',
@@ -69,12 +71,12 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     'node/image/store/tar-reader',
     'node/volume/atomic-writer',
   ],
-  move: ['base', 'api', 'client', 'workload', 'backup'],
+  move: ['base', 'api', 'client', 'workload', 'volume-copy', 'backup'],
 };
 
 /** What decides and does nothing else: pure functions, nothing asynchronous. */
 export const planFiles =
-  /^src\/(controllers\/[a-z0-9]+|workload|explain|move|node|network|proxy|rollout)\/plan\/|^src\/dns\/(service|clusterset)-records\.ts$/;
+  /^src\/(controllers\/[a-z0-9]+|workload|volume-copy|explain|move|node|network|proxy|rollout)\/plan\/|^src\/dns\/(service|clusterset)-records\.ts$/;
 
 /** What they may import besides their own folder and api/. */
 export const planImports = [
@@ -96,13 +98,13 @@ export const builtInRules: readonly BuiltInRule[] = [
   {
     modules: ['node:child_process', 'node:worker_threads', 'node:cluster'],
     // Who removes what a killed backup was writing is a process of its own.
-    allowed: /^src\/(node|host|cmd|move\/agent)\/|^src\/backup\/unfinished-files\.ts$/,
+    allowed: /^src\/(node|host|cmd|volume-copy\/agent)\/|^src\/backup\/unfinished-files\.ts$/,
   },
   {
     modules: ['node:fs', 'node:fs/promises'],
     // A kubeconfig names files of certificates; the testing library keeps volumes somewhere.
     allowed:
-      /^src\/(storage|node|host|backup|cmd|set-controller|move\/agent)\/|^src\/(client\/kubeconfig|testing)\.ts$/,
+      /^src\/(storage|node|host|backup|cmd|set-controller|volume-copy\/agent)\/|^src\/(client\/kubeconfig|testing)\.ts$/,
   },
   {
     modules: ['node:net', 'node:dgram'],

@@ -10,6 +10,7 @@ const runtimeDependencies = [
   'commander',
   'dns-packet',
   'fast-json-patch',
+  'fzstd',
   're2js',
   'undici',
   'ws',

@@ -42,7 +42,7 @@ const entryPoints = [
   'src/cmd/programs.ts',
   'src/host/run-program.ts',
   'src/index.ts',
-  'src/move/agent/move-agent.ts',
+  'src/volume-copy/agent/move-agent.ts',
   'src/storage/testing/random-writer.ts',
   'src/testing.ts',
   'src/cmd/operator/operator-program.ts',

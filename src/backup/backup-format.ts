@@ -3,6 +3,7 @@
 // backup.
 import { createHash } from 'node:crypto';
 import { OrdinalError } from '../base/errors.ts';
+import type { Compression, DataKind } from '../volume-copy/archive-scripts.ts';
 
 export const SUMS_FILE = 'SHA256SUMS';
 export const INFO_FILE = 'backup.yaml';
@@ -22,11 +23,6 @@ export interface BackupInfo {
   /** `shop/web`; absent: everything. */
   readonly set?: string;
 }
-
-export type Compression = 'zst' | 'gz';
-
-/** The files of a claim, or all bytes of a raw volume. */
-export type DataKind = 'tar' | 'raw';
 
 /** The data of a claim: compressed, in parts. */
 export interface VolumeFiles {

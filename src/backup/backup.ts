@@ -1,6 +1,6 @@
 // Keeps objects as YAML and the data of their claims, while everything runs.
 import type { PersistentVolumeClaim } from '../api/generated/types.ts';
-import { keyOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
+import { keyOf, type KubernetesObject } from '../api/meta/object.ts';
 import { isDivided, type AnySet } from '../api/ordinal/any-set.ts';
 import { isBlock } from '../api/storage/volume-disk.ts';
 import { steadyMs, systemClock } from '../base/clock.ts';
@@ -8,6 +8,7 @@ import { OrdinalError } from '../base/errors.ts';
 import { VERSION } from '../base/version.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
 import type { Environment } from '../client/connection/proxy.ts';
+import { workOf, type Work } from '../volume-copy/work.ts';
 import {
   nextBackupName,
   FORMAT,
@@ -24,7 +25,9 @@ import {
   type BackupInfo,
 } from './backup-format.ts';
 import type { BackupPlace } from './backup-place.ts';
-import { claimGroups } from './claim-groups.ts';
+import { backUpFromSnapshots } from './backup-snapshots.ts';
+import { backUpWithoutSnapshots } from './backup-stopped.ts';
+import { byNamespace } from './claim-users.ts';
 import { fieldOwners } from './field-owners.ts';
 import { groupKindOf, portable } from './kept-objects.ts';
 import { openPlace } from './open-place.ts';
@@ -32,8 +35,6 @@ import { namedObjects } from './operated-objects.ts';
 import type { Earlier, PartWriterOptions } from './part-writer.ts';
 import { readObjects } from './read-objects.ts';
 import { readSetName, setKeyOf, type SetName } from './set-name.ts';
-import type { Work } from './work.ts';
-import { writeVolumes } from './write-volumes.ts';
 
 export interface BackupOptions extends Partial<Work> {
   /** A file, a folder, or `s3://bucket/prefix`. */
@@ -42,6 +43,8 @@ export interface BackupOptions extends Partial<Work> {
   readonly set?: string | undefined;
   /** Of the backups of the same things, so many stay. */
   readonly keep?: number | undefined;
+  /** Stop one member at a time to copy its volumes, instead of taking snapshots. */
+  readonly withoutSnapshots?: boolean | undefined;
   /** As `process.env`: has the address and the credentials of S3. */
   readonly environment?: Environment;
 }
@@ -59,7 +62,7 @@ export interface BackupResult {
 /** Throws OrdinalError, with nothing left behind. */
 export async function backup(cluster: OpenCluster, options: BackupOptions): Promise<BackupResult> {
   const { to: target, set: words, keep, environment = {} } = options;
-  const { signal = new AbortController().signal, warn = () => {} } = options;
+  const work = workOf(options);
   const set = words === undefined ? undefined : await readSetName(words, cluster);
   const { place, backup: named } = await openPlace(target, environment);
   if (named !== undefined) {
@@ -68,7 +71,7 @@ export async function backup(cluster: OpenCluster, options: BackupOptions): Prom
   }
   const objects = await wantedObjects(cluster, set);
   for (const one of objects.filter(isDividedSet)) {
-    warn(`${keyOf(one)} has members in other clusters: their data need a backup made there`);
+    work.warn(`${keyOf(one)} has members in other clusters: their data need a backup made there`);
   }
   const [beganMs, startMs] = [systemClock.now(), steadyMs(systemClock)];
   const created = new Date(beganMs).toISOString();
@@ -81,8 +84,9 @@ export async function backup(cluster: OpenCluster, options: BackupOptions): Prom
   };
   const scope = scopeName(setKey);
   const name = nextBackupName(created, setKey, await place.list());
-  const work = { signal, warn };
-  const written = await writeBackup(place, { cluster, info, objects, name, scope, ...work });
+  const backUpVolumes = options.withoutSnapshots ? backUpWithoutSnapshots : backUpFromSnapshots;
+  const wanted = { cluster, info, objects, name, scope, backUpVolumes };
+  const written = await writeBackup(place, { ...wanted, ...work });
   const seconds = (steadyMs(systemClock) - startMs) / 1000;
   if (keep !== undefined) await removeOld(place, scope, keep);
   return { name, objects: objects.length, ...written, seconds };
@@ -105,11 +109,12 @@ interface Wanted extends Work {
   readonly objects: readonly KubernetesObject[];
   readonly name: string;
   readonly scope: string;
+  readonly backUpVolumes: typeof backUpFromSnapshots;
 }
 
 async function writeBackup(
   place: BackupPlace,
-  { cluster, info, objects, name, scope, ...work }: Wanted,
+  { cluster, info, objects, name, scope, backUpVolumes, ...work }: Wanted,
 ): Promise<PartWriterOptions['written']> {
   const { encodeYaml } = await import('../apiserver/wire/yaml-writer.ts');
   const earlier = await lastBackup(place, scope);
@@ -126,9 +131,9 @@ async function writeBackup(
     const documents = objects.map((object) => encodeYaml(portable(object)));
     await write(OBJECTS_FILE, documents.join('---\n'));
     await write(OWNERS_FILE, JSON.stringify(fieldOwners(objects)));
-    const options = { draft, earlier, sums, written };
+    const output = { draft, earlier, sums, written };
     for (const claims of byNamespace(objects.filter(hasData))) {
-      await writeVolumes(cluster, claimGroups(claims, objects), { ...options, ...work });
+      await backUpVolumes(cluster, { claims, objects, output }, work);
     }
     work.signal.throwIfAborted();
     await draft.finish(Buffer.from(formatSums(sums)));
@@ -145,11 +150,6 @@ const isDividedSet = (object: KubernetesObject) =>
 function hasData(object: KubernetesObject): object is PersistentVolumeClaim {
   if (groupKindOf(object) !== '/PersistentVolumeClaim') return false;
   return (object as PersistentVolumeClaim).status?.phase === 'Bound';
-}
-
-function byNamespace(claims: readonly PersistentVolumeClaim[]): PersistentVolumeClaim[][] {
-  const namespaces = new Set(claims.map(namespaceOf));
-  return [...namespaces].map((one) => claims.filter((claim) => namespaceOf(claim) === one));
 }
 
 async function lastBackup(place: BackupPlace, scope: string): Promise<Earlier | undefined> {

@@ -3,7 +3,7 @@ import type { PersistentVolumeClaim } from '../api/generated/types.ts';
 import { matches, selectorFromObject } from '../api/meta/labels.ts';
 import { controllerOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
 import type { AnySet } from '../api/ordinal/any-set.ts';
-import type { ClaimGroup } from './frozen-claims.ts';
+import type { ClaimGroup } from './snapshots.ts';
 import { isMemberClaim, isSet } from './set-objects.ts';
 
 /** A group for each set with several claims; all others alone. */

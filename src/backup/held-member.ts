@@ -2,15 +2,16 @@
 // object: as long as that has its name, no set of any Kubernetes starts the member again, also when
 // the command that holds it was killed. A member that has no pod, as it rests, gets one that
 // never runs.
-import type { ObjectMeta, Pod } from '../api/generated/types.ts';
+import type { ObjectMeta, Pod, PodSpec } from '../api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../api/meta/object.ts';
 import { ignoring, isAlreadyExists, isConflict, isNotFound } from '../api/meta/status-error.ts';
 import { jobs } from '../api/other-resources.ts';
 import { pods } from '../api/resources.ts';
 import type { Client, ObjectName } from '../client/client.ts';
+import { untilSeen } from '../client/until-seen.ts';
+import { BACKUP_MANAGER, MANAGED_BY } from '../volume-copy/leased-job.ts';
+import { timeoutOf, type Work } from '../volume-copy/work.ts';
 import { isTerminal } from '../workload/plan/pod-state.ts';
-import { BACKUP_MANAGER, MANAGED_BY } from './kept-objects.ts';
-import { untilSeen } from './until-seen.ts';
 
 export const HOLD = 'ordinal.dev/restore';
 /** On the pod: the job that fills its volumes. Another may take over when that is gone. */
@@ -18,14 +19,12 @@ const HELD_BY = 'ordinal.dev/restored-by';
 /** On the pod: its volumes have been touched, and are whole when this backup is in them. */
 const FILLED_FROM = 'ordinal.dev/filled-from';
 
-/** Beyond the time that a pod may take to stop. */
-const STOP_MS_MAX = 300_000;
 const OTHER_MS_MAX = 24 * 3600 * 1000;
 const WRITE_MS_MAX = 60_000;
 
 export interface HeldMember {
   /** Resolves when nothing of the member runs any more. */
-  stop(signal: AbortSignal): Promise<void>;
+  stop(work: Work): Promise<void>;
   /** From now on it stays away unless it is released. */
   fill(from: string): Promise<void>;
   /** It comes back. */
@@ -34,8 +33,15 @@ export interface HeldMember {
   giveUp(): Promise<boolean>;
 }
 
-/** `job` is the name of the one that will fill the volumes. */
-export function heldMember(client: Client, name: ObjectName, job: string): HeldMember {
+export interface Holder {
+  /** The name of the Job that will fill the volumes. */
+  readonly job: string;
+  /** A pod that the namespace admits, for a member that has none. */
+  readonly placeholderSpec: () => Promise<PodSpec | undefined>;
+}
+
+export function heldMember(client: Client, name: ObjectName, holder: Holder): HeldMember {
+  const { job } = holder;
   const api = client.resource(pods);
   const get = async () => await api.get(name).catch(ignoring(isNotFound));
   /** Undefined: another has written meanwhile. */
@@ -55,22 +61,29 @@ export function heldMember(client: Client, name: ObjectName, job: string): HeldM
     await untilSeen(free, { timeoutMs: WRITE_MS_MAX, what: `pod ${name.name} is released` });
   };
   return {
-    async stop(signal) {
+    async stop(work) {
+      const { signal } = work;
       const take = async () => {
         const pod = await get();
-        if (!pod) return await api.create(placeholder(name, job)).catch(ignoring(isAlreadyExists));
+        if (!pod)
+          return await api.create(await placeholder(name, holder)).catch(ignoring(isAlreadyExists));
         if (!(await isFree(client, pod, job))) return undefined;
         const finalizers = [...new Set([...(pod.metadata.finalizers ?? []), HOLD])];
         return await write(pod, { finalizers, annotations: { [HELD_BY]: job } });
       };
       const what = `pod ${name.name} can be stopped`;
-      const pod = await untilSeen(take, { signal, timeoutMs: OTHER_MS_MAX, what });
+      const pod = await untilSeen(take, {
+        signal,
+        timeoutMs: work.timeoutMs ?? OTHER_MS_MAX,
+        what,
+      });
       if (!isTerminating(pod)) await api.delete(name, { preconditions: { uid: uidOf(pod) } });
       const isOut = async () => {
         const seen = await get();
         return seen && uidOf(seen) === uidOf(pod) && hasStopped(seen) ? true : undefined;
       };
-      const timeoutMs = STOP_MS_MAX + (pod.spec?.terminationGracePeriodSeconds ?? 0) * 1000;
+      const graceMs = (pod.spec?.terminationGracePeriodSeconds ?? 0) * 1000;
+      const timeoutMs = work.timeoutMs ?? timeoutOf(work) + graceMs;
       await untilSeen(isOut, { signal, timeoutMs, what: `pod ${nameOf(pod)} has stopped` });
     },
     async fill(from) {
@@ -92,7 +105,8 @@ export function heldMember(client: Client, name: ObjectName, job: string): HeldM
 }
 
 /** No node ever gets it. */
-function placeholder({ namespace, name }: ObjectName, job: string): Pod {
+async function placeholder({ namespace, name }: ObjectName, holder: Holder): Promise<Pod> {
+  const { job } = holder;
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -104,8 +118,9 @@ function placeholder({ namespace, name }: ObjectName, job: string): Pod {
       finalizers: [HOLD],
     },
     spec: {
+      containers: [],
+      ...(await holder.placeholderSpec()),
       schedulingGates: [{ name: HOLD }],
-      containers: [{ name: 'none', image: 'host', command: ['true'] }],
     },
   };
 }

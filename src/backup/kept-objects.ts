@@ -9,6 +9,7 @@ import {
   type KubernetesObject,
 } from '../api/meta/object.ts';
 import { withoutBreakage } from '../api/ordinal/breakage.ts';
+import { BACKUP_MANAGER, MANAGED_BY } from '../volume-copy/leased-job.ts';
 
 /** By group and kind: what controllers, nodes and the machine's disks say of themselves. */
 const NEVER_KEPT = new Set([
@@ -42,9 +43,6 @@ const BUILT_IN_LABELS = [
   'ordinal.dev/link',
   'multicluster.ordinal.dev/imported',
 ];
-export const MANAGED_BY = 'app.kubernetes.io/managed-by';
-/** The label of jobs that read and fill volumes, and how their names begin. */
-export const BACKUP_MANAGER = 'ordinal-backup';
 const SYSTEM_NAMESPACES = /^kube-(system|public|node-lease)$/;
 /** Groups whose controllers make what their objects own. */
 const WORKLOAD_GROUPS = /^(apps|batch|apps\.ordinal\.dev)\/|^v1$/;

@@ -7,7 +7,7 @@ import { OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { KindFinder } from '../client/kind-finder.ts';
 import { groupKindOf } from './kept-objects.ts';
-import { untilSeen } from './until-seen.ts';
+import { untilSeen } from '../client/until-seen.ts';
 
 /** From a definition to its resources. */
 const KIND_MS_MAX = 30_000;

@@ -9,7 +9,7 @@ import {
   type KubernetesObject,
 } from '../api/meta/object.ts';
 import { groupKindOf } from './kept-objects.ts';
-import { withMetadata } from './renamed-objects.ts';
+import { withMetadata, withPodLabels } from './renamed-objects.ts';
 import type { SetName } from './set-name.ts';
 import { isSet, memberClaimParts, setObjects } from './set-objects.ts';
 
@@ -74,13 +74,15 @@ export function renameOperated(
       object !== owner && !isControlledBy(object, owner) && spec.includes(`"${nameOf(object)}"`);
     return isUsers ? nameOf(object) : rename(nameOf(object));
   };
+  const relabel = (labels: Record<string, string>) =>
+    Object.fromEntries(Object.entries(labels).map(([key, value]) => [key, rename(value)]));
   return objects.map((object) => {
     const { labels, ownerReferences } = object.metadata;
-    const values = Object.entries(labels ?? {}).map(([key, value]) => [key, rename(value)]);
     const owners = ownerReferences?.map((one) => ({ ...one, name: rename(one.name) }));
-    return withMetadata(object, {
+    // The operator creates the sets, but their templates decide where the volumes are placed.
+    return withMetadata(isSet(object) ? withPodLabels(object, relabel) : object, {
       name: newName(object),
-      ...(labels && { labels: Object.fromEntries(values) }),
+      ...(labels && { labels: relabel(labels) }),
       ...(owners && { ownerReferences: owners }),
     });
   });

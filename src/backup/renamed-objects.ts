@@ -63,8 +63,7 @@ export function renameSet(
     }
     if (kind === 'policy/PodDisruptionBudget') return withSelectors(renamed, relabel);
     if (!isSet(renamed)) return object;
-    const names = { rename, relabel, claimName };
-    return renamedSet(withSelectors(renamed, relabel) as AnySet, names);
+    return renamedSet(withPodLabels(renamed, relabel), { rename, claimName });
   });
 }
 
@@ -101,6 +100,15 @@ function relabelling(selected: ReadonlySet<string>, rename: (text: string) => st
     );
 }
 
+/** A set whose pods have other labels, also in their affinity and spread constraints. */
+export function withPodLabels(set: AnySet, relabel: Relabel): AnySet {
+  const changed = withSelectors(set, relabel) as AnySet;
+  if (!changed.spec) return changed;
+  const { template } = changed.spec;
+  const metadata = { ...template.metadata, labels: relabel(template.metadata?.labels ?? {}) };
+  return { ...changed, spec: { ...changed.spec, template: { ...template, metadata } } };
+}
+
 /** With the label selectors in it, wherever they are, for the other labels. */
 function withSelectors(object: KubernetesObject, relabel: Relabel): KubernetesObject {
   const change = (value: Json): Json => {
@@ -125,11 +133,10 @@ function withSelectors(object: KubernetesObject, relabel: Relabel): KubernetesOb
 
 interface Names {
   readonly rename: (text: string) => string;
-  readonly relabel: Relabel;
   readonly claimName: (claim: string) => string;
 }
 
-function renamedSet(set: AnySet, { rename, relabel, claimName }: Names): KubernetesObject {
+function renamedSet(set: AnySet, { rename, claimName }: Names): KubernetesObject {
   const { spec } = set;
   if (!spec) return set;
   const { template, serviceName } = spec;
@@ -141,14 +148,13 @@ function renamedSet(set: AnySet, { rename, relabel, claimName }: Names): Kuberne
       persistentVolumeClaim: { ...claim, claimName: claimName(claim.claimName) },
     };
   });
-  const metadata = { ...template.metadata, labels: relabel(template.metadata?.labels ?? {}) };
   const podSpec = { ...template.spec, ...(volumes ? { volumes } : {}) };
   return {
     ...set,
     spec: {
       ...spec,
       ...(serviceName ? { serviceName: rename(serviceName) } : {}),
-      template: { ...template, metadata, spec: podSpec },
+      template: { ...template, spec: podSpec },
     },
   } as KubernetesObject;
 }

@@ -1,72 +1,101 @@
-// `ordinal restore --ordinal`: the data of one member, into the claims that it has, while the
-// others run on. The backup is read to its end before anything is touched.
+// `ordinal restore --ordinal`: writes the data of one member into its existing PVCs while the
+// others keep running. The backup, the helper pod and its image are checked before the member is
+// stopped.
+import type { PersistentVolumeClaim, Pod } from '../api/generated/types.ts';
 import { controllerOf, isTerminating } from '../api/meta/object.ts';
-import { ignoring, isNotFound } from '../api/meta/status-error.ts';
-import { persistentVolumeClaims, pods } from '../api/resources.ts';
+import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
+import { ordinalSets, type AnySet } from '../api/ordinal/any-set.ts';
+import { persistentVolumeClaims, pods, statefulSets } from '../api/resources.ts';
 import { isBlock } from '../api/storage/volume-disk.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
+import { createHelper, mountAll, mountPathOf, planHelper } from '../volume-copy/helper-job.ts';
+import { withHelper, type Helper, type HelperRequest } from '../volume-copy/helper-job.ts';
+import { isForOnePod } from '../volume-copy/plan/helper-pod.ts';
+import { memberOf } from '../volume-copy/plan/member.ts';
+import { checkDeletable, checkTools } from '../volume-copy/volume-archive.ts';
+import { emptyVolume, writeArchive } from '../volume-copy/volume-archive.ts';
+import type { Work } from '../volume-copy/work.ts';
+import { ownerOfArchive } from './archive-owner.ts';
 import type { VolumeFiles } from './backup-format.ts';
+import { mountsOf } from './claim-users.ts';
 import { heldMember, HOLD } from './held-member.ts';
 import type { ReadBackup } from './read-backup.ts';
-import { RESTORED_FROM } from './restore-claim.ts';
+import { RESTORED_FROM } from './restore-claims.ts';
 import type { SetName } from './set-name.ts';
 import { isSet, memberClaimParts } from './set-objects.ts';
-import { unpackScript } from './volume-archive.ts';
-import { createVolumePod, type VolumePod } from './volume-pod.ts';
-import type { Work } from './work.ts';
 
-export interface MemberName extends Work {
+export interface MemberName {
   readonly set: SetName;
   readonly ordinal: number;
 }
 
-/** Resolves with its name when the member may start with its data. */
+/** Resolves with the member's name when it may start with its data. */
 export async function restoreMember(
   cluster: OpenCluster,
   backup: ReadBackup,
-  { set, ordinal, signal, warn }: MemberName,
+  { set, ordinal, ...work }: MemberName & Work,
 ): Promise<string> {
   const { namespace } = set;
   const name = `${set.name}-${ordinal}`;
-  const volumes = volumesOfMember(backup, set, ordinal);
-  await refuseStranger(cluster, { set, name });
-  for (const volume of volumes) await refuseOther(cluster, volume);
+  const { kept, volumes } = volumesOfMember(backup, { set, ordinal });
+  const claims = await Promise.all(volumes.map((volume) => claimToRefill(cluster, volume)));
   for (const volume of volumes) {
-    for await (const _part of backup.data(volume)) signal.throwIfAborted();
+    for await (const _part of backup.data(volume)) work.signal.throwIfAborted();
   }
-  const claims = volumes.map(({ claim }) => claim);
-  const isRaw = (index: number) => volumes[index]?.kind === 'raw';
-  const mounted = { namespace, claims, isRaw, readOnly: false, signal, warn };
-  const pod = await createVolumePod(cluster, mounted);
-  const member = heldMember(cluster.client, { namespace, name }, pod.owner.name);
+  const pod = await podOfMember(cluster, { set, name });
+  const member = memberOf((await liveSet(cluster, set)) ?? kept, ordinal, pod);
+  const fsGroup = member.template.spec?.securityContext?.fsGroup;
+  const request: HelperRequest = {
+    namespace,
+    member,
+    placement: 'beside-member',
+    volumes: mountAll(mountsOf(claims), { readOnly: false }),
+    findUser: () => ownerOfArchive(backup.data(volumes[0]!), { ...volumes[0]!, fsGroup }),
+  };
+  const unmounted = { ...request, volumes: [] };
+  // Such a volume can be mounted only after the member has stopped.
+  const isExclusive = claims.some(isForOnePod);
+  const kinds = volumes.map(({ kind }) => kind);
+  if (isExclusive) {
+    await withHelper(cluster, { request: unmounted, work }, (trial) => checkTools(trial, kinds));
+  }
+  const helper = await createHelper(cluster, request, work);
+  const placeholderSpec = async () => (await planHelper(cluster.client, unmounted, work)).spec;
+  const holder = { job: helper.owner.name, placeholderSpec };
+  const held = heldMember(cluster.client, { namespace, name }, holder);
   try {
-    await member.stop(signal);
-    await pod.started();
-    await member.fill(backup.name);
-    for (const [index, volume] of volumes.entries()) {
-      await refill(cluster, { pod, path: `/volumes/${index}`, volume, backup });
-    }
+    if (isExclusive) await held.stop(work);
+    await helper.start();
+    const mounted = await checkVolumes(helper, volumes);
+    if (!isExclusive) await held.stop(work);
+    await held.fill(backup.name);
+    for (const volume of mounted) await refill(cluster, { helper, volume, backup }, work);
   } catch (error) {
-    await pod.remove();
-    if (!(await member.giveUp())) {
-      const next = 'it starts when the same command has come to its end';
-      warn(`the data of ${name} are not whole; ${next}`);
+    await helper.remove();
+    if (!(await held.giveUp())) {
+      work.warn(`the data of ${name} is incomplete; it stays down until this command succeeds`);
     }
     throw error;
   }
-  await pod.remove();
-  await member.release();
+  await helper.remove();
+  await held.release();
   return name;
 }
 
-/** The set may have become one of the other kind since. */
-function volumesOfMember(
-  { name, objects, volumes }: ReadBackup,
-  set: SetName,
-  ordinal: number,
-): VolumeFiles[] {
-  const isIt = ({ metadata }: (typeof objects)[number]) =>
+async function checkVolumes(helper: Helper, volumes: readonly VolumeFiles[]) {
+  const tools = await checkTools(
+    helper,
+    volumes.map(({ kind }) => kind),
+  );
+  const mounted = volumes.map((volume, index) => ({ ...volume, path: mountPathOf(index), tools }));
+  for (const volume of tools.isRoot ? [] : mounted) await checkDeletable(helper, volume);
+  return mounted;
+}
+
+/** The set may have become one of the other kind since the backup. */
+function volumesOfMember({ name, objects, volumes }: ReadBackup, { set, ordinal }: MemberName) {
+  const isIt = ({ metadata }: AnySet) =>
     metadata.name === set.name && metadata.namespace === set.namespace;
   const kept = objects.filter(isSet).find(isIt);
   const found = volumes.filter(
@@ -75,61 +104,71 @@ function volumesOfMember(
       namespace === set.namespace &&
       memberClaimParts(claim, kept)?.ordinal === `${ordinal}`,
   );
-  if (found.length > 0) return found;
+  if (kept && found.length > 0) return { kept, volumes: found };
   const message = `the backup ${name} has no data of ${set.namespace}/${set.name}-${ordinal}`;
   throw new OrdinalError('ORD_BACKUP_WHAT', message);
 }
 
-/** A member that rests has no pod. */
-async function refuseStranger(
+async function liveSet(
   { client }: OpenCluster,
-  { set, name }: { set: SetName; name: string },
-): Promise<void> {
-  const { namespace } = set;
-  const pod = await client.resource(pods).get({ namespace, name }).catch(ignoring(isNotFound));
-  const owner = pod && controllerOf(pod);
-  const isOurs = pod?.metadata.finalizers?.includes(HOLD);
-  if (!pod || isOurs || owner?.name === set.name) return;
-  const message = `the pod ${name} is not one of ${set.kind} ${set.name}`;
-  throw new OrdinalError('ORD_RESTORE_MEMBER', message, {
-    action: 'delete it or give it another name',
-  });
+  { namespace, name }: SetName,
+): Promise<AnySet | undefined> {
+  const unlessHidden = ignoring((error) => isNotFound(error) || isForbidden(error));
+  return (
+    (await client.resource(ordinalSets).get({ namespace, name }).catch(unlessHidden)) ??
+    (await client.resource(statefulSets).get({ namespace, name }).catch(unlessHidden))
+  );
 }
 
-async function refuseOther(
+/** A member that is offline has no pod. Throws if a pod of its name belongs to something else. */
+async function podOfMember(
+  { client }: OpenCluster,
+  { set, name }: { set: SetName; name: string },
+): Promise<Pod | undefined> {
+  const { namespace } = set;
+  const pod = await client.resource(pods).get({ namespace, name }).catch(ignoring(isNotFound));
+  if (!pod || controllerOf(pod)?.name === set.name) return pod;
+  // The placeholder of an earlier run.
+  if (pod.metadata.finalizers?.includes(HOLD)) return undefined;
+  const message = `the pod ${name} does not belong to ${set.kind} ${set.name}`;
+  throw new OrdinalError('ORD_RESTORE_MEMBER', message, { action: 'delete or rename it' });
+}
+
+async function claimToRefill(
   { client }: OpenCluster,
   { namespace, claim: name, kind }: VolumeFiles,
-): Promise<void> {
+): Promise<PersistentVolumeClaim> {
   const api = client.resource(persistentVolumeClaims);
   const claim = await api.get({ namespace, name }).catch(ignoring(isNotFound));
   if (!claim || isTerminating(claim)) {
-    throw new OrdinalError('ORD_RESTORE_MEMBER', `claim ${namespace}/${name} is gone or goes`, {
-      action: 'let the set start that member: it gets a new one, which can be filled',
-    });
+    const message = `PVC ${namespace}/${name} is missing or being deleted`;
+    const action = 'let the set start that member with a new PVC, then restore it';
+    throw new OrdinalError('ORD_RESTORE_MEMBER', message, { action });
   }
-  if (isBlock(claim) === (kind === 'raw')) return;
-  const message = `claim ${namespace}/${name} has another volumeMode than in the backup`;
+  if (isBlock(claim) === (kind === 'raw')) return claim;
+  const message = `PVC ${namespace}/${name} has another volumeMode than in the backup`;
   throw new OrdinalError('ORD_RESTORE_MEMBER', message);
 }
 
 interface Refill {
-  readonly pod: VolumePod;
-  readonly path: string;
-  readonly volume: VolumeFiles;
+  readonly helper: Helper;
+  readonly volume: Awaited<ReturnType<typeof checkVolumes>>[number];
   readonly backup: ReadBackup;
 }
 
-/** The claim says what is in it, and nothing while that is not whole. */
+/** The PVC names the backup that its data is from, and none while the data is incomplete. */
 async function refill(
   { client }: OpenCluster,
-  { pod, path, volume, backup }: Refill,
+  { helper, volume, backup }: Refill,
+  work: Work,
 ): Promise<void> {
   const name = { namespace: volume.namespace, name: volume.claim };
-  const tell = async (from: string | null) => {
+  const annotate = async (from: string | null) => {
     const body = { metadata: { annotations: { [RESTORED_FROM]: from } } };
     await client.resource(persistentVolumeClaims).patch(name, { type: 'merge', body });
   };
-  await tell(null);
-  await pod.run(unpackScript(path, volume, { replaces: true }), { stdin: backup.data(volume) });
-  await tell(backup.name);
+  await annotate(null);
+  await emptyVolume(helper, volume);
+  await writeArchive(helper, { ...volume, data: backup.data(volume) }, work);
+  await annotate(backup.name);
 }

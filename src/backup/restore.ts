@@ -7,19 +7,20 @@ import { isAlreadyExists, isForbidden, isNotFound } from '../api/meta/status-err
 import { OrdinalError } from '../base/errors.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
 import type { Environment } from '../client/connection/proxy.ts';
+import { workOf, type Work } from '../volume-copy/work.ts';
 import { scopeName, type VolumeFiles } from './backup-format.ts';
+import { byNamespace } from './claim-users.ts';
 import { groupKindOf } from './kept-objects.ts';
 import { objectMaker } from './make-objects.ts';
 import { openPlace } from './open-place.ts';
 import { isRestoredWith, namedObjects, ownerOfSets, renameOperated } from './operated-objects.ts';
 import { readBackup, type ReadBackup } from './read-backup.ts';
 import { inNamespace, renameSet } from './renamed-objects.ts';
-import { RESTORED_FROM, restoreClaim } from './restore-claim.ts';
+import { RESTORED_FROM, restoreClaims } from './restore-claims.ts';
 import { restoreMember } from './restore-member.ts';
 import { restoreSteps } from './restore-order.ts';
 import { readSetName, setKeyOf, type SetName } from './set-name.ts';
 import { isSet } from './set-objects.ts';
-import type { Work } from './work.ts';
 
 export interface RestoreOptions extends Partial<Work> {
   /** Where backups are, for the last one, or one of them. */
@@ -30,6 +31,8 @@ export interface RestoreOptions extends Partial<Work> {
   readonly newNamespace?: string | undefined;
   /** Only the data of this member, in place. */
   readonly ordinal?: number | undefined;
+  /** Fill volumes on any node, for a cluster that cannot meet the members' own constraints. */
+  readonly ignorePlacement?: boolean | undefined;
   /** As `process.env`: has the address and the credentials of S3. */
   readonly environment?: Environment;
 }
@@ -49,6 +52,8 @@ export interface RestoreResult {
 interface Wanted {
   readonly object: KubernetesObject;
   readonly volume: VolumeFiles | undefined;
+  /** False: its operator creates it. */
+  readonly isCreated: boolean;
 }
 
 /** Throws OrdinalError. The same call again goes on where it ended. */
@@ -57,8 +62,8 @@ export async function restore(
   options: RestoreOptions,
 ): Promise<RestoreResult> {
   const { from: source, set: words, environment = {} } = options;
-  const { signal = new AbortController().signal, warn = () => {} } = options;
-  const work = { signal, warn };
+  const work = workOf(options);
+  const { signal } = work;
   const set = words === undefined ? undefined : await readSetName(words, cluster);
   const scope = set && scopeName(setKeyOf(set));
   const { ordinal } = options;
@@ -68,7 +73,8 @@ export async function restore(
     const member = await restoreMember(cluster, backup, { set, ordinal, ...work });
     return { backup: backup.name, member, made: 0, kept: 0 };
   }
-  const wanted = chosen(backup, set, options);
+  const all = chosen(backup, set, options);
+  const wanted = all.filter(({ isCreated }) => isCreated);
   await refuseExisting(cluster, wanted, backup.name);
   const objects = wanted.map(({ object }) => object);
   const { before, claims, after } = restoreSteps(objects);
@@ -76,14 +82,18 @@ export async function restore(
   const maker = objectMaker(cluster.client);
   await makeNamespaces(cluster, objects);
   await maker.make(before);
-  for (const claim of claims) {
-    const volume = wanted.find(({ object }) => object === claim)?.volume;
-    if (!volume) await maker.make([claim]);
-    else {
-      const data = { from: backup.name, volume, archive: backup.data(volume), ...work };
-      const isNew = await restoreClaim(cluster, claim as PersistentVolumeClaim, data);
-      maker.counts[isNew ? 'made' : 'kept']++;
-    }
+  const volumes = new Map(
+    wanted.flatMap(({ object, volume }) =>
+      volume ? [[object as PersistentVolumeClaim, volume]] : [],
+    ),
+  );
+  await maker.make(claims.filter((claim) => !volumes.has(claim as PersistentVolumeClaim)));
+  const ignorePlacement = options.ignorePlacement === true;
+  const common = { objects: all.map(({ object }) => object), backup, volumes, ignorePlacement };
+  for (const own of byNamespace([...volumes.keys()])) {
+    const made = await restoreClaims(cluster, { ...common, claims: own }, work);
+    maker.counts.made += made;
+    maker.counts.kept += own.length - made;
   }
   signal.throwIfAborted();
   await maker.make(after);
@@ -137,9 +147,9 @@ function chosen(
     const [only] = sets;
     if (only) objects = renameSet(objects, { set: only, name: newName });
   }
-  return objects
-    .map((object, index) => ({ object, volume: volumes[index] }))
-    .filter((_, index) => isWanted[index]);
+  return objects.map((object, index) => {
+    return { object, volume: volumes[index], isCreated: isWanted[index] === true };
+  });
 }
 
 function refuseSeveral(found: ReadonlySet<unknown>, option: string, what: string): void {

@@ -5,6 +5,7 @@ import type {
   PodDisruptionBudget,
   RoleBinding,
   Service,
+  ServiceAccount,
 } from '../api/generated/types.ts';
 import { podReferences } from '../api/core/pod/pod-references.ts';
 import { matches, selectorFromMap, selectorFromObject, type Selector } from '../api/meta/labels.ts';
@@ -52,6 +53,11 @@ function belongingTo(set: AnySet, near: readonly KubernetesObject[]) {
   const { secrets, configMaps, claims } = podReferences(pod);
   const account = template?.spec?.serviceAccountName ?? 'default';
   const bindings = near.filter((object) => binds(object, account)) as RoleBinding[];
+  const isAccount = (one: KubernetesObject) =>
+    one.kind === 'ServiceAccount' && nameOf(one) === account;
+  const { imagePullSecrets = [] } = (near.find(isAccount) ?? {}) as Partial<ServiceAccount>;
+  const isPullSecret = (one: KubernetesObject) =>
+    imagePullSecrets.some(({ name }) => name === nameOf(one));
   const isBoundRole = (object: KubernetesObject) =>
     bindings.some(({ roleRef }) => roleRef.kind === 'Role' && roleRef.name === nameOf(object));
   const setSelector = selectorFromObject(set.spec?.selector);
@@ -62,7 +68,7 @@ function belongingTo(set: AnySet, near: readonly KubernetesObject[]) {
   };
   const tests: Readonly<Record<string, (object: KubernetesObject) => boolean>> = {
     '/ConfigMap': (object) => configMaps.has(nameOf(object)),
-    '/Secret': (object) => secrets.has(nameOf(object)),
+    '/Secret': (object) => secrets.has(nameOf(object)) || isPullSecret(object),
     '/PersistentVolumeClaim': (claim) => claims.has(nameOf(claim)) || isMemberClaim(claim, set),
     '/Service': (service) => {
       const { selector } = (service as Service).spec ?? {};

@@ -1,62 +1,83 @@
-// Who takes the snapshots of a claim: the driver of its volume, by a class of that driver. Volumes
-// of ours have default classes; those of other drivers often have none, so theirs are named.
+// Finds the class for the snapshots of a PVC: one of the driver of its volume. Ordinal's own driver
+// has default classes. Third-party drivers often have no default, so their classes are named.
 import type { PersistentVolumeClaim } from '../api/generated/types.ts';
 import { nameOf } from '../api/meta/object.ts';
-import { isForbidden, isNotFound } from '../api/meta/status-error.ts';
+import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
+import { persistentVolumes } from '../api/resources.ts';
 import { volumeGroupSnapshotClasses } from '../api/snapshot/group-snapshot-resources.ts';
 import {
   volumeSnapshotClasses,
   type VolumeSnapshotClass,
 } from '../api/snapshot/snapshot-resources.ts';
-import { LOCAL_PROVISIONER } from '../api/storage/volume-disk.ts';
+import { isOurs, LOCAL_PROVISIONER } from '../api/storage/volume-disk.ts';
 import type { Client } from '../client/client.ts';
 import { STORAGE_PROVISIONER } from '../controllers/persistentvolume/plan/volume-facts.ts';
 import { isDefaultClass } from '../controllers/volumesnapshot/plan/snapshot-facts.ts';
 
-/** Of a snapshot; without a name the default class of the driver is meant. */
+/** Without a name, the default class of the driver is meant. */
 export interface SnapshotClass {
   readonly name?: string;
 }
 
-/** Undefined: there is none. */
 export interface SnapshotClasses {
-  ofClaim(claim: PersistentVolumeClaim): Promise<SnapshotClass | undefined>;
-  /** For all of them at one moment. */
+  /** A string is the reason why the PVC can have no snapshot. */
+  ofClaim(claim: PersistentVolumeClaim): Promise<SnapshotClass | string>;
+  /** For snapshots of all of them at one moment. Undefined: there is no such class. */
   ofGroup(claims: readonly PersistentVolumeClaim[]): Promise<SnapshotClass | undefined>;
 }
 
-/** Who may not read the classes can still use default ones. */
 export function snapshotClasses(client: Client): SnapshotClasses {
   const read = async (kind: typeof volumeSnapshotClasses) => {
     try {
       return (await client.resource(kind).list()).items;
     } catch (error) {
-      if (isForbidden(error) || isNotFound(error)) return undefined;
+      if (isForbidden(error)) return 'forbidden';
+      if (isNotFound(error)) return 'not-served';
       throw error;
     }
   };
-  /** Asked for once, however many claims there are. */
+  /** Read once, however many PVCs there are. */
   let ofVolumes: ReturnType<typeof read> | undefined;
   return {
     async ofClaim(claim) {
-      const driver = driverOf(claim);
+      const driver = driverOf(claim) ?? (await driverOfVolume(client, claim));
       if (driver === LOCAL_PROVISIONER) return {};
       const known = await (ofVolumes ??= read(volumeSnapshotClasses));
-      return known ? chooseClass(driver, known) : {};
+      if (known === 'not-served') return 'the cluster does not serve the VolumeSnapshot API';
+      if (driver === NO_DRIVER) return 'its PersistentVolume has no CSI driver';
+      // A user who may not read classes can still use the default one.
+      if (known === 'forbidden' || driver === undefined) return {};
+      return chooseClass(driver, known) ?? `there is no VolumeSnapshotClass for ${driver}`;
     },
     async ofGroup(claims) {
-      const [driver, ...others] = new Set(claims.map(driverOf));
+      const drivers = claims.map(
+        async (one) => driverOf(one) ?? (await driverOfVolume(client, one)),
+      );
+      const [driver, ...others] = new Set(await Promise.all(drivers));
       if (driver === undefined || others.length > 0) return undefined;
       if (driver === LOCAL_PROVISIONER) return {};
-      return chooseClass(driver, (await read(volumeGroupSnapshotClasses)) ?? []);
+      const known = await read(volumeGroupSnapshotClasses);
+      return typeof known === 'string' ? undefined : chooseClass(driver, known);
     },
   };
 }
 
-export const driverOf = ({ metadata }: PersistentVolumeClaim): string =>
-  metadata.annotations?.[STORAGE_PROVISIONER] ?? LOCAL_PROVISIONER;
+/** Undefined for a PVC whose volume was not provisioned dynamically. */
+export const driverOf = ({ metadata }: PersistentVolumeClaim): string | undefined =>
+  metadata.annotations?.[STORAGE_PROVISIONER];
 
-/** The default class of the driver, else its first one. */
+const NO_DRIVER = '';
+
+/** Undefined if this user may not read the PersistentVolume. */
+async function driverOfVolume(client: Client, { spec }: PersistentVolumeClaim) {
+  const volume = await client
+    .resource(persistentVolumes)
+    .get({ name: spec?.volumeName ?? '' })
+    .catch(ignoring((error) => isForbidden(error) || isNotFound(error)));
+  return volume && (isOurs(volume) ? LOCAL_PROVISIONER : (volume.spec?.csi?.driver ?? NO_DRIVER));
+}
+
+/** The default class of the driver, or else its first one. */
 function chooseClass(
   driver: string,
   classes: readonly VolumeSnapshotClass[],

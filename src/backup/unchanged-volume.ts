@@ -4,10 +4,10 @@
 import type { PersistentVolumeClaim } from '../api/generated/types.ts';
 import { uidOf } from '../api/meta/object.ts';
 import { isBlock, LOCAL_PROVISIONER } from '../api/storage/volume-disk.ts';
+import { outputOf, type Shell } from '../volume-copy/helper-job.ts';
 import { damaged, sha256, stateFile, volumesOf, type VolumeFiles } from './backup-format.ts';
 import type { PartWriterOptions } from './part-writer.ts';
 import { driverOf } from './snapshot-classes.ts';
-import type { VolumePod } from './volume-pod.ts';
 
 /** Some file systems know whole seconds only: a later change might get the same time. */
 const SETTLED_SECONDS = 2;
@@ -21,12 +21,13 @@ find ${path} -xdev -printf '%P\\0%y %i %s %C@ %T@\\0' | sha256sum || :`;
 /** The same text again means the same files. Undefined: that can't be known. */
 export async function stateOf(
   claim: PersistentVolumeClaim,
-  { pod, path }: { pod: VolumePod; path: string },
+  { shell, path, snapshotMs }: { shell: Shell; path: string; snapshotMs: number },
 ): Promise<string | undefined> {
   // Other drivers may copy data whose time of change is still in memory.
   if (isBlock(claim) || driverOf(claim) !== LOCAL_PROVISIONER) return undefined;
-  const sinceSeconds = Math.floor(pod.createdMs / 1000) - SETTLED_SECONDS;
-  const [digest] = /^[0-9a-f]{64}/.exec(await pod.run(stateScript(path, sinceSeconds))) ?? [];
+  const sinceSeconds = Math.floor(snapshotMs / 1000) - SETTLED_SECONDS;
+  const [digest] =
+    /^[0-9a-f]{64}/.exec(await outputOf(shell, stateScript(path, sinceSeconds))) ?? [];
   return digest && `${uidOf(claim)} ${digest}\n`;
 }
 

@@ -1,51 +1,40 @@
-// The data of claims of one namespace, as they are at one moment, into a backup.
+// Writes the volumes that a helper pod has mounted into a backup.
 import type { PersistentVolumeClaim } from '../api/generated/types.ts';
-import { nameOf, namespaceOf } from '../api/meta/object.ts';
-import { isBlock } from '../api/storage/volume-disk.ts';
-import type { OpenCluster } from '../client/open-cluster.ts';
+import { keyOf, nameOf, namespaceOf } from '../api/meta/object.ts';
+import { mountPathOf, type Shell } from '../volume-copy/helper-job.ts';
+import { checkTools, readArchive } from '../volume-copy/volume-archive.ts';
+import type { Work } from '../volume-copy/work.ts';
 import { sha256, stateFile } from './backup-format.ts';
-import { freezeClaims, type ClaimGroup } from './frozen-claims.ts';
+import { dataKindOf } from './claim-users.ts';
 import { partWriter, type PartWriterOptions } from './part-writer.ts';
 import { reuseVolume, stateOf } from './unchanged-volume.ts';
-import { CHOOSE_COMPRESSION, compressionOf, packScript } from './volume-archive.ts';
-import { createVolumePod } from './volume-pod.ts';
-import type { Work } from './work.ts';
+
+export interface MountedClaims {
+  /** In the order of their mounts. */
+  readonly claims: readonly PersistentVolumeClaim[];
+  /** By the cluster's clock, not later than their snapshots. Absent: they are the live volumes. */
+  readonly snapshotMs?: number;
+  readonly output: PartWriterOptions;
+}
 
 export async function writeVolumes(
-  cluster: OpenCluster,
-  groups: readonly ClaimGroup[],
-  { signal, warn, ...options }: PartWriterOptions & Work,
+  shell: Shell,
+  { claims, snapshotMs, output }: MountedClaims,
+  work: Work,
 ): Promise<void> {
-  const claims = groups.flatMap((group) => group.claims);
-  const isRaw = claims.map(isBlock);
-  const namespace = namespaceOf(claims[0] ?? {});
-  const pod = await createVolumePod(cluster, {
-    namespace,
-    claims: (job) => claims.map((_, index) => `${job}-${index}`),
-    isRaw: (index) => isRaw[index] === true,
-    readOnly: true,
-    signal,
-    warn,
-  });
-  try {
-    const copyName = (claim: PersistentVolumeClaim) => pod.claims[claims.indexOf(claim)] ?? '';
-    await freezeClaims(cluster.client, groups, { owner: pod.owner, copyName, signal });
-    await pod.started();
-    const compression = compressionOf(await pod.run(CHOOSE_COMPRESSION));
-    for (const [index, claim] of claims.entries()) {
-      const [volume, path] = [{ namespace, claim: nameOf(claim) }, `/volumes/${index}`];
-      const state = await stateOf(claim, { pod, path });
-      if (state !== undefined) {
-        options.sums.set(stateFile(volume), sha256(state));
-        await options.draft.write(stateFile(volume), Buffer.from(state));
-        if (await reuseVolume(volume, state, options)) continue;
-      }
-      const packing = { kind: isRaw[index] ? 'raw' : 'tar', compression } as const;
-      const writer = partWriter({ ...volume, ...packing }, options);
-      await pod.run(packScript(path, packing), { onStdout: writer.push });
-      await writer.end();
+  const { compression } = await checkTools(shell, claims.map(dataKindOf));
+  for (const [index, claim] of claims.entries()) {
+    const volume = { namespace: namespaceOf(claim), claim: nameOf(claim) };
+    const path = mountPathOf(index);
+    const state = snapshotMs && (await stateOf(claim, { shell, path, snapshotMs }));
+    if (state) {
+      output.sums.set(stateFile(volume), sha256(state));
+      await output.draft.write(stateFile(volume), Buffer.from(state));
+      if (await reuseVolume(volume, state, output)) continue;
     }
-  } finally {
-    await pod.remove();
+    const packing = { kind: dataKindOf(claim), compression } as const;
+    const writer = partWriter({ ...volume, ...packing }, output);
+    await readArchive(shell, { ...packing, path, claim: keyOf(claim), onData: writer.push }, work);
+    await writer.end();
   }
 }

@@ -5,7 +5,10 @@ import { openCluster } from '../host/cluster/open-cluster.ts';
 import { formatBytes } from './text-table.ts';
 import { untilInterrupted, warn } from './until-interrupted.ts';
 
-export interface BackupCommandOptions extends ClusterOptions, Pick<BackupOptions, 'keep'> {}
+export interface BackupCommandOptions
+  extends ClusterOptions, Pick<BackupOptions, 'keep' | 'image' | 'withoutSnapshots'> {
+  readonly timeout?: number;
+}
 
 export async function backupTo(
   to: string,
@@ -13,7 +16,9 @@ export async function backupTo(
   options: BackupCommandOptions,
 ): Promise<void> {
   const work = { signal: untilInterrupted(), warn, environment: process.env };
-  const done = await backup(openCluster(options), { to, set, keep: options.keep, ...work });
+  const { keep, image, withoutSnapshots, timeout: timeoutMs } = options;
+  const wanted = { to, set, keep, image, withoutSnapshots, timeoutMs };
+  const done = await backup(openCluster(options), { ...wanted, ...work });
   const amount = `${formatBytes(done.bytes)} of data (${formatBytes(done.newBytes)} new)`;
   const seconds = done.seconds.toFixed(1);
   process.stdout.write(`${done.name}: ${done.objects} objects and ${amount} in ${seconds} s\n`);

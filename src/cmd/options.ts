@@ -34,6 +34,15 @@ export function durationOption(flag: string, description: string, value: string)
   return option.argParser(duration).default(duration(value), value);
 }
 
+/** For the commands that reach volumes through helper pods. */
+export function addHelperOptions(command: Command): Command {
+  const image = 'image of the helper pods that read and write volumes; it needs GNU tar';
+  const timeout = 'how long to wait for any single step (default: 10m, and 24h for a snapshot)';
+  return command
+    .option('--image <name>', image, nonEmpty)
+    .addOption(new Option('--timeout <duration>', timeout).argParser(duration));
+}
+
 /**
  * Reads a path or another text that can't be empty: an empty path would mean the current folder.
  */

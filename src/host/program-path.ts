@@ -8,7 +8,7 @@ const SOURCES = {
   'inner-server': '../cmd/server/inner-server.ts',
   'host-dialer': 'network/host-dialer.ts',
   'network-process': 'network/network-process.ts',
-  'move-agent': '../move/agent/move-agent.ts',
+  'move-agent': '../volume-copy/agent/move-agent.ts',
   'image-program': 'image/image-program.ts',
 } as const;
 

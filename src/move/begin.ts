@@ -13,16 +13,19 @@ import { readObjects } from '../backup/read-objects.ts';
 import { withoutNodePorts } from '../backup/renamed-objects.ts';
 import { restoreSteps } from '../backup/restore-order.ts';
 import { OrdinalError } from '../base/errors.ts';
+import { copyOrderOf } from './copy-order.ts';
+import type { Hands } from './hands.ts';
 import { emptyTwin } from './plan/new-objects.ts';
 import { obstaclesOf, remarksOn, sharedClaims } from './plan/obstacles.ts';
 import type { Survey, Wishes } from './plan/obstacles.ts';
-import { annotationOf, heldFieldsOf, isOutdated, isStandIn } from './plan/record.ts';
+import { annotationOf, heldFieldsOf, isOutdated, isStandIn, membersOf } from './plan/record.ts';
 import { MOVE, MOVER, STANDS_FOR, type MoveRecord } from './plan/record.ts';
 import { hasShape, patchTo, shapeOf } from './plan/shape.ts';
 import { changeSet, placeOf, readSet, setsAt } from './site.ts';
 import { surveyOf, type Route } from './survey.ts';
 
 export interface Beginning extends Wishes {
+  readonly hands: Hands;
   readonly mover: string;
   readonly warn: (message: string) => void;
 }
@@ -33,11 +36,25 @@ export function refuseObstacles(survey: Survey, wishes: Wishes): void {
   if (obstacle) throw new OrdinalError('ORD_MOVE_REFUSED', obstacle.message, obstacle);
 }
 
+/** Throws with the server's reason if either cluster would refuse a pod of the move. */
+export async function checkAdmission(route: Route, survey: Survey, hands: Hands): Promise<void> {
+  const { source, target } = survey;
+  const record = { own: heldFieldsOf(source.set), shared: sharedClaims(survey) };
+  // The user may have prepared a set with another template there.
+  const isPrepared = target.set && !isOutdated(target.set, source.set);
+  const to = { site: route.to, set: (isPrepared && target.set) || source.set };
+  const from = { ...source, site: route.from };
+  for (const ordinal of membersOf(record)) {
+    await hands.checkAdmission(copyOrderOf({ from, to, record }, ordinal));
+  }
+}
+
 /** False: an old set at the target has to be gone first. */
 export async function begin(route: Route, set: AnySet, options: Beginning): Promise<boolean> {
   const { from, to, name } = route;
   const survey = await surveyOf(route, set);
   refuseObstacles(survey, options);
+  await checkAdmission(route, survey, options.hands);
   const there = survey.target.set;
   if (there && (isTerminating(there) || isOutdated(there, set))) {
     // Much of a StatefulSet can't be changed.

@@ -6,11 +6,12 @@ import { persistentVolumeClaims } from '../api/resources.ts';
 import { portable } from '../backup/kept-objects.ts';
 import { steadyMs, type Clock } from '../base/clock.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
+import { copyOrderOf, type CopyRoute } from './copy-order.ts';
 import type { Copy, Hands } from './hands.ts';
-import { claimFor, placementOf, roomOf } from './plan/new-objects.ts';
-import { claimsOf, type Passage, type Progress, type View } from './plan/next-step.ts';
+import { claimFor, roomOf } from './plan/new-objects.ts';
+import type { Passage, Progress, View } from './plan/next-step.ts';
 import { isCopyOf } from './plan/obstacles.ts';
-import { otherSide, podNameOf, type Side } from './plan/record.ts';
+import { otherSide, type Side } from './plan/record.ts';
 import type { Site } from './site.ts';
 import { classesAt } from './survey.ts';
 
@@ -35,6 +36,7 @@ export interface Pass {
 
 export class Carrier {
   state: Progress['copy'] = 'none';
+  isTriedOut = false;
   /** The side that it reads. */
   from: Side | undefined;
   readonly #options: CarrierOptions;
@@ -51,20 +53,22 @@ export class Carrier {
     const to = otherSide(from);
     this.from = from;
     for (const ordinal of ordinals) {
-      const claims = claimsOf(view, { from, ordinals: [ordinal] });
-      if (claims.length === 0) continue;
-      for (const claim of claims)
+      const order = copyOrderOf(routeOf(sites, view, from), ordinal);
+      if (order.claims.length === 0) continue;
+      for (const claim of order.claims) {
         await this.#provide(claim, { site: sites[to], view, to, ordinal });
-      const { set, pods } = view[from];
-      const node = pods.find((pod) => nameOf(pod) === podNameOf(set, ordinal))?.spec?.nodeName;
-      const copy = await this.#options.hands.open({
-        claims,
-        from: { site: sites[from], placement: placementOf(set, ordinal, node) },
-        to: { site: sites[to], placement: placementOf(view[to].set, ordinal) },
-      });
-      this.#copies.push(copy);
+      }
+      this.#copies.push(await this.#options.hands.open(order));
     }
     this.state = 'open';
+  }
+
+  /** No member is stopped before pods for its copy have been seen to run. */
+  async tryOut(sites: Record<Side, Site>, view: View, { from, ordinals }: Passage): Promise<void> {
+    const orders = ordinals.map((ordinal) => copyOrderOf(routeOf(sites, view, from), ordinal));
+    for (const order of orders)
+      if (order.claims.length > 0) await this.#options.hands.tryOut(order);
+    this.isTriedOut = true;
   }
 
   /** A claim at the other side that may be written over, and has room. */
@@ -126,6 +130,7 @@ export class Carrier {
     this.#closing.push(...this.#copies.map((copy) => copy.close()));
     [this.#copies, this.#earlyMs, this.#lastPasses] = [[], [], 0];
     [this.state, this.from] = ['none', undefined];
+    this.isTriedOut = false;
   }
 
   /** Resolves when all its pods are gone. */
@@ -133,4 +138,14 @@ export class Carrier {
     this.drop();
     await Promise.all(this.#closing);
   }
+}
+
+function routeOf(sites: Record<Side, Site>, view: View, from: Side): CopyRoute {
+  const to = otherSide(from);
+  const { record } = view;
+  return {
+    from: { ...view[from], site: sites[from] },
+    to: { ...view[to], site: sites[to] },
+    record,
+  };
 }

@@ -1,12 +1,16 @@
 // What a move does inside pods: the narrow waist between its decisions and real processes.
-import type { PersistentVolumeClaim, Pod, PodSpec } from '../api/generated/types.ts';
-import type { SetHook } from '../api/ordinal/any-set.ts';
-import type { PassResult } from './agent/frames.ts';
+import type { PersistentVolumeClaim } from '../api/generated/types.ts';
+import type { PassResult } from '../volume-copy/agent/frames.ts';
+import type { Member } from '../volume-copy/plan/member.ts';
+import type { HookRun } from '../workload/run-hook.ts';
 import type { Site } from './site.ts';
 
 export interface CopyEnd {
   readonly site: Site;
-  readonly placement: Partial<PodSpec>;
+  /** As the set on that side has it. */
+  readonly member: Member;
+  /** False for a member that is offline. */
+  readonly isActive: boolean;
 }
 
 /** The volumes of one member. They have the same names at both ends. */
@@ -26,8 +30,12 @@ export interface Copy {
 export interface Hands {
   /** Ends the copies of all earlier commands. False: one may still write. */
   fence(site: Site): Promise<boolean>;
+  /** Asks by dry runs whether both clusters admit the pods. Throws with the server's reason. */
+  checkAdmission(order: CopyOrder): Promise<void>;
+  /** Starts the pods without their volumes, for a copy that can begin only after the stop. */
+  tryOut(order: CopyOrder): Promise<void>;
   /** Nothing is written before the first pass. */
   open(order: CopyOrder): Promise<Copy>;
   /** Throws with what it says if it fails. */
-  runHook(site: Site, pod: Pod, hook: SetHook): Promise<void>;
+  runHook(site: Site, run: HookRun): Promise<void>;
 }

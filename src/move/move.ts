@@ -1,11 +1,12 @@
 // Takes a set to another cluster: looks at both, does the one next step, and looks again. Nothing
 // that counts is kept in this process, so it may be killed at any moment.
+import { humanDuration } from '../api/meta/duration.ts';
 import { nameOf, namespaceOf, uidOf } from '../api/meta/object.ts';
 import { ignoring, isAlreadyExists, isConflict, isNotFound } from '../api/meta/status-error.ts';
 import { StatusError } from '../api/meta/status-error.ts';
 import type { AnySet } from '../api/ordinal/any-set.ts';
 import { podDisruptionBudgets, pods } from '../api/resources.ts';
-import type { Work } from '../backup/work.ts';
+import type { Work } from '../volume-copy/work.ts';
 import { sleep, steadyMs, type Clock } from '../base/clock.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import { begin } from './begin.ts';
@@ -194,7 +195,8 @@ class Mover {
     const view = { home, away, record: { ...record, isAtOnce } };
     const { uid, atMs = 0 } = this.#handedOver ?? {};
     const handedOver = steadyMs(clock) - atMs < HANDED_OVER_MS ? uid : undefined;
-    const progress = { copy: this.carrier.state, handedOver };
+    const { state: copy, isTriedOut } = this.carrier;
+    const progress = { copy, isTriedOut, handedOver };
     const step = nextStep(view, mayMove ? goal : undefined, progress);
     if (step.type === 'rest') return true;
     if (step.type === 'wait') await this.#wait(step.what, { isUrgent: !!record.stopped });
@@ -215,6 +217,7 @@ class Mover {
     }
     if (step.type === 'end') await end(sites, view);
     else if (step.type === 'open-copy' || step.type === 'copy') await this.#copy(sites, view, step);
+    else if (step.type === 'try-out') await carrier.tryOut(sites, view, step.passage);
     else if (step.type === 'shape') {
       const { set } = view[step.side];
       await changeSet(sites[step.side], set, { spec: patchTo(set, step.shape) });
@@ -282,12 +285,15 @@ class Mover {
     }
   }
 
-  async #handOver({ sites }: UnderWay, step: Extract<Step, { type: 'hand-over' }>): Promise<void> {
+  async #handOver(
+    { sites, sets }: UnderWay,
+    step: Extract<Step, { type: 'hand-over' }>,
+  ): Promise<void> {
     const { hands, clock, tell, warn } = this.#options;
     const { side, pod, hook } = step;
     tell({ type: 'hands-over', pods: [nameOf(pod)] });
     try {
-      await hands.runHook(sites[side], pod, hook);
+      await hands.runHook(sites[side], { set: sets[side], pod, hook });
       this.#handedOver = { uid: uidOf(pod), atMs: steadyMs(clock) };
     } catch (error) {
       this.#signal.throwIfAborted();
@@ -305,8 +311,9 @@ class Mover {
     if (waiting.what !== what) [waiting.what, waiting.isTold] = [what, false];
     const waitedMs = nowMs - waiting.sinceMs;
     if (waitedMs > this.#timeoutMs) {
-      const action = 'see ordinal why; the same command goes on, and with --back it turns back';
-      throw new OrdinalError('ORD_TIMEOUT', `waited in vain until ${what}`, { action });
+      const message = `timed out after ${humanDuration(this.#timeoutMs)} waiting until ${what}`;
+      const action = 'see ordinal why; the same command resumes the move, and --back reverses it';
+      throw new OrdinalError('ORD_TIMEOUT', message, { action });
     }
     if (waitedMs >= QUIET_WAIT_MS) {
       if (!waiting.isTold) tell({ type: 'waits', what });

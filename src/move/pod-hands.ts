@@ -1,38 +1,48 @@
-// Copies through the APIs of both clusters: a pod at each end has the volumes mounted and runs our
-// agent, and this process carries what the two say to each other.
+// Copies through the APIs of both clusters: a helper pod at each end has the volumes mounted and
+// runs our agent, and this process carries the messages between the two.
 import { PassThrough } from 'node:stream';
 import { fnv32 } from '../api/meta/fnv.ts';
-import { nameOf, namespaceOf } from '../api/meta/object.ts';
+import { nameOf } from '../api/meta/object.ts';
 import { ignoring, isNotFound } from '../api/meta/status-error.ts';
 import { jobs } from '../api/other-resources.ts';
 import { pods } from '../api/resources.ts';
-import { isBlock } from '../api/storage/volume-disk.ts';
+import { mountsOf } from '../backup/claim-users.ts';
 import type { SetName } from '../backup/set-name.ts';
-import { createVolumePod, type VolumePod } from '../backup/volume-pod.ts';
-import type { Work } from '../backup/work.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
-import { execInPod } from '../client/exec.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
-import { encodeFrame, readFrames, type PassResult } from './agent/frames.ts';
-import type { Copy, CopyEnd, CopyOrder, Hands } from './hands.ts';
-import { isOurs, type Site } from './site.ts';
+import { encodeFrame, readFrames, type PassResult } from '../volume-copy/agent/frames.ts';
+import {
+  createHelper,
+  mountAll,
+  outputOf,
+  planHelper,
+  withHelper,
+} from '../volume-copy/helper-job.ts';
+import type { Helper, HelperRequest } from '../volume-copy/helper-job.ts';
+import { userOf } from '../volume-copy/plan/member.ts';
+import { listOf } from '../volume-copy/plan/tar-messages.ts';
+import { runningUserOf } from '../volume-copy/running-user.ts';
+import { checkTools } from '../volume-copy/volume-archive.ts';
+import type { Work } from '../volume-copy/work.ts';
+import { runHook } from '../workload/run-hook.ts';
+import type { Copy, CopyOrder, Hands } from './hands.ts';
+import type { Site } from './site.ts';
+import { checkTarget } from './target-admission.ts';
 
 export interface PodHandsOptions extends Work {
   readonly clusterOf: (site: Site) => OpenCluster;
   readonly set: SetName;
   /** The text of the bundled agent. */
   readonly agent: Buffer;
-  /** With Node.js and GNU tar. */
-  readonly image: string | undefined;
   /** Told of the compressed bytes that pass. */
   readonly onPassed: (bytes: number) => void;
 }
 
-/** On the pods that copy and their jobs: for which set, and whether they `send` or `receive`. */
+/** On the helper pods and their Jobs: for which set, and whether they `send` or `receive`. */
 const COPIES_FOR = 'ordinal.dev/copies-for';
 const ROLE = 'ordinal.dev/copy-role';
-const DEFAULT_IMAGE = 'node:22-bookworm-slim';
-const HOOK_OUTPUT_CHARS_MAX = 500;
+/** The agent keeps about 4 kB for each file. */
+const MEMORY_LIMIT = '8Gi';
 
 type Role = 'send' | 'receive';
 
@@ -40,6 +50,7 @@ const markOf = ({ kind, name }: SetName) => fnv32(`${kind}/${name}`).toString(16
 
 export function podHands(options: PodHandsOptions): Hands {
   const { clusterOf, set, signal } = options;
+  const requestsOf = helperRequests(options);
   return {
     async fence({ client }) {
       const { namespace } = set;
@@ -54,54 +65,105 @@ export function podHands(options: PodHandsOptions): Hands {
       const labelSelector = `${ours.labelSelector},${ROLE}=receive`;
       return (await client.resource(pods).list({ namespace, labelSelector })).items.length === 0;
     },
-    open: (order) => openCopy(order, options),
-    async runHook(site, pod, { command, container = pod.spec?.containers[0]?.name ?? '' }) {
-      const call = { namespace: namespaceOf(pod), pod: nameOf(pod), container, command, signal };
-      const { exitCode, stdout, stderr } = await execInPod(clusterOf(site).connection, call);
-      const output = Buffer.concat([stdout, stderr])
-        .toString()
-        .trim()
-        .slice(-HOOK_OUTPUT_CHARS_MAX);
-      if (exitCode !== 0) throw new Error(`exit code ${exitCode}: ${output}`);
+    async checkAdmission(order) {
+      const { send, receive } = requestsOf(order);
+      const copies = order.claims.length > 0;
+      if (copies) await planHelper(order.from.site.client, send, options);
+      await checkTarget(
+        order.to,
+        { namespace: set.namespace, helper: copies ? receive : undefined },
+        options,
+      );
     },
+    async tryOut(order) {
+      const { send, receive } = requestsOf(order);
+      for (const [{ site }, mounted] of [
+        [order.from, send],
+        [order.to, receive],
+      ] as const) {
+        const request = { ...mounted, volumes: [] };
+        const check = (helper: Helper) => checkTools(helper, ['agent']);
+        await withHelper(clusterOf(site), { request, work: options }, check);
+      }
+    },
+    open: (order) => openCopy(order, { ...options, requests: requestsOf(order) }),
+    runHook: (site, run) => runHook(clusterOf(site).connection, run, signal),
   };
 }
 
-async function openCopy(order: CopyOrder, options: PodHandsOptions): Promise<Copy> {
+function helperRequests({ clusterOf, set }: PodHandsOptions) {
+  /** By member. One that has been stopped cannot be asked any more. */
+  const users = new Map<string, ReturnType<typeof runningUserOf>>();
+  return ({ claims, from, to }: CopyOrder): Record<Role, HelperRequest> => {
+    const findUser = async () => {
+      const { name, pod } = from.member;
+      if (pod && !users.has(name))
+        users.set(name, runningUserOf(clusterOf(from.site), from.member));
+      return (await users.get(name)) ?? userOf(from.member);
+    };
+    const common = (role: Role) => ({
+      namespace: set.namespace,
+      volumes: mountAll(mountsOf(claims), { readOnly: role === 'send' }),
+      labels: { [COPIES_FOR]: markOf(set), [ROLE]: role },
+      memoryLimit: MEMORY_LIMIT,
+      findUser,
+    });
+    const placement = to.isActive ? 'as-member' : 'near-member';
+    return {
+      send: { ...common('send'), member: from.member, placement: 'beside-member' },
+      receive: { ...common('receive'), member: to.member, placement },
+    };
+  };
+}
+
+async function openCopy(
+  order: CopyOrder,
+  options: PodHandsOptions & { readonly requests: Record<Role, HelperRequest> },
+): Promise<Copy> {
   const closing = new AbortController();
-  const signal = AbortSignal.any([options.signal, closing.signal]);
-  const made: VolumePod[] = [];
+  const work = { ...options, signal: AbortSignal.any([options.signal, closing.signal]) };
+  const made: Helper[] = [];
   const close = async () => {
     closing.abort();
-    await Promise.allSettled(made.map((pod) => pod.remove()));
+    await Promise.allSettled(made.map((helper) => helper.remove()));
   };
-  const start = async (end: CopyEnd, role: Role) => {
-    const pod = await createVolumePod(options.clusterOf(end.site), {
-      namespace: options.set.namespace,
-      claims: order.claims.map(nameOf),
-      isRaw: (index) => isBlock(order.claims[index]!),
-      readOnly: role === 'send',
-      // Nodes of ours have the Node.js that runs them, and need no registry.
-      image: options.image ?? ((await isOurs(end.site)) ? 'host' : DEFAULT_IMAGE),
-      labels: { [COPIES_FOR]: markOf(options.set), [ROLE]: role },
-      spec: { ...end.placement, securityContext: { runAsUser: 0, runAsGroup: 0 } },
-      signal,
-      warn: options.warn,
-    });
-    made.push(pod);
-    await pod.started();
-    return pod;
+  const start = async (site: Site, role: Role) => {
+    const helper = await createHelper(options.clusterOf(site), options.requests[role], work);
+    made.push(helper);
+    await helper.start();
+    await checkTools(helper, ['agent']);
+    return helper;
   };
-  const starts = [start(order.from, 'send'), start(order.to, 'receive')] as const;
+  const starts = [start(order.from.site, 'send'), start(order.to.site, 'receive')] as const;
   try {
     const [sender, receiver] = await Promise.all(starts);
-    return { pass: connect({ sender, receiver }, options), close };
+    const claims = order.claims.map(nameOf);
+    const pass = connect({ sender, receiver, claims }, options);
+    let labelsDropped: Promise<void> | undefined;
+    return {
+      async pass(isLast) {
+        // By the first pass, the helpers of all members that move together have their nodes.
+        await (labelsDropped ??= receiver.dropMemberLabels());
+        const result = await pass(isLast);
+        warnOfOwners(result, claims, options);
+        return result;
+      },
+      close,
+    };
   } catch (error) {
     closing.abort();
     await Promise.allSettled(starts);
     await close();
     throw error;
   }
+}
+
+function warnOfOwners({ unowned = [] }: PassResult, claims: readonly string[], { warn }: Work) {
+  if (unowned.length === 0) return;
+  const files = unowned.map((path) => path.replace(/^\d+/, (index) => claims[Number(index)] ?? ''));
+  warn(
+    `the helper pod may not run as root, so these files now belong to the member's user: ${listOf(files)}`,
+  );
 }
 
 /** The agent comes first on standard input: it is too long for the address of a request. */
@@ -112,13 +174,12 @@ function agentScript(role: Role, agent: Buffer): string {
     'try { at += require("fs").readSync(0, text, at, text.length - at) || process.reallyExit(1); }' +
     'catch (error) { if (error.code !== "EAGAIN") throw error; } }' +
     'new Function("require", "__filename", text.toString())(require, "/agent");';
-  return `command -v node >/dev/null || { echo 'the image has no Node.js: see --image' >&2; exit 127; }
-exec node -e '${load}' ${role} /volumes`;
+  return `exec node -e '${load}' ${role} /volumes`;
 }
 
 /** Starts both agents; returns what makes a pass. */
 function connect(
-  ends: { sender: VolumePod; receiver: VolumePod },
+  ends: { sender: Helper; receiver: Helper; claims: readonly string[] },
   { agent, onPassed }: PodHandsOptions,
 ): Copy['pass'] {
   const [toSender, toReceiver, answers] = [new PassThrough(), new PassThrough(), new PassThrough()];
@@ -128,12 +189,14 @@ function connect(
   };
   toSender.write(agent);
   toReceiver.write(agent);
-  const run = async (pod: VolumePod, role: Role, [stdin, output]: [PassThrough, PassThrough]) => {
-    const why = await pod
-      .run(agentScript(role, agent), { stdin, onStdout: into(output) })
-      .then(() => 'its program has ended', errorMessage);
+  const run = async (helper: Helper, role: Role, [stdin, output]: [PassThrough, PassThrough]) => {
+    const streams = { stdin, onStdout: into(output) };
+    const why = await outputOf(helper, agentScript(role, agent), streams).then(
+      () => 'the copy program exited',
+      errorMessage,
+    );
     const what = role === 'send' ? 'reading' : 'writing';
-    throw new OrdinalError('ORD_VOLUME_DATA', `${what} ${pod.claims.join(', ')} failed: ${why}`);
+    throw new OrdinalError('ORD_VOLUME_DATA', `${what} ${ends.claims.join(', ')} failed: ${why}`);
   };
   const broken = Promise.race([
     run(ends.sender, 'send', [toSender, toReceiver]),

@@ -1,6 +1,8 @@
 // What a move has still to do, without doing any of it.
 import { nameOf } from '../api/meta/object.ts';
-import { refuseObstacles } from './begin.ts';
+import { checkAdmission, refuseObstacles } from './begin.ts';
+import { copyOrderOf } from './copy-order.ts';
+import type { Hands } from './hands.ts';
 import type { ForecastFacts } from './plan/forecast.ts';
 import { remarksOn, sharedClaims, type Wishes } from './plan/obstacles.ts';
 import { heldFieldsOf, membersAt, membersOf, otherSide } from './plan/record.ts';
@@ -15,14 +17,25 @@ export interface Preview extends Pick<ForecastFacts, 'side' | 'record' | 'ordina
 }
 
 /** Undefined: no member has to move. Throws what the move itself would refuse with. */
-export async function preview(journey: Journey, wishes: Wishes): Promise<Preview | undefined> {
+export async function preview(
+  journey: Journey,
+  wishes: Wishes,
+  hands: Hands,
+): Promise<Preview | undefined> {
   const situation = await situationOf(journey);
   if (situation.type === 'under-way') {
     const { sites, sets, record, goal } = situation;
     const from = otherSide(goal);
     const left = membersAt(record, from);
+    const side = await readSide(sites[from], sets[from]);
+    const to = { site: sites[goal], set: sets[goal] };
+    for (const ordinal of left) {
+      await hands.checkAdmission(
+        copyOrderOf({ from: { ...side, site: sites[from] }, to, record }, ordinal),
+      );
+    }
     return {
-      side: await readSide(sites[from], sets[from]),
+      side,
       record: { ...record, isAtOnce: wishes.isAtOnce ?? record.isAtOnce },
       ordinals: goal === 'away' ? left.toReversed() : left,
       objects: [],
@@ -33,6 +46,7 @@ export async function preview(journey: Journey, wishes: Wishes): Promise<Preview
   const { set } = situation;
   const survey = await surveyOf(journey, set);
   refuseObstacles(survey, wishes);
+  await checkAdmission(journey, survey, hands);
   const own = heldFieldsOf(set);
   const record = { own, shared: sharedClaims(survey), isAtOnce: wishes.isAtOnce === true };
   const service = survey.canExport && set.spec?.serviceName;

@@ -73,9 +73,3 @@ export async function readSide(
     nodes: known.filter((node): node is Node => node !== undefined),
   };
 }
-
-/** Is it an `ordinal up`? */
-export async function isOurs({ client }: Site): Promise<boolean> {
-  const version = await client.transport.request({ method: 'GET', path: '/version' });
-  return (version as { gitVersion?: string }).gitVersion?.endsWith('+ordinal') === true;
-}

@@ -12,10 +12,11 @@ import { secrets, storageClasses } from '../api/resources.ts';
 import { readObjects } from '../backup/read-objects.ts';
 import type { SetName } from '../backup/set-name.ts';
 import { isSet, setObjects, variantsOf } from '../backup/set-objects.ts';
+import { isOrdinalCluster } from '../client/is-ordinal-cluster.ts';
 import { listAll } from '../client/list-all.ts';
 import { holdNameOf } from './plan/budgets.ts';
 import type { Survey } from './plan/obstacles.ts';
-import { isHidden, isOurs, placeOf, readSide, setsAt, type Site } from './site.ts';
+import { isHidden, placeOf, readSide, setsAt, type Site } from './site.ts';
 
 interface Autoscaler extends KubernetesObject {
   readonly spec?: { readonly scaleTargetRef?: { readonly kind: string; readonly name: string } };
@@ -95,7 +96,8 @@ export async function surveyOf({ from, to, name }: Route, set: AnySet): Promise<
 
 /** Ours always serve the API, and need a link for it. Who has installed it elsewhere has one. */
 async function areLinked(...sites: readonly [Site, Site]): Promise<boolean> {
-  if (!(await Promise.all(sites.map(isOurs))).includes(true)) return true;
+  if (!(await Promise.all(sites.map(({ client }) => isOrdinalCluster(client)))).includes(true))
+    return true;
   const [here, there] = await Promise.all(
     sites.map(async ({ client }) => {
       const list = await client.resource(secrets).list(LINK_SECRETS).catch(ignoring(isHidden));

@@ -2,7 +2,7 @@
 // and docs/guides/controller.md explains it to administrators.
 import { may, type Right } from '../api/custom/rights.ts';
 import { ordinalSets } from '../api/ordinal/any-set.ts';
-import { newEvents } from '../api/other-resources.ts';
+import { limitRanges, newEvents, resourceQuotas } from '../api/other-resources.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import {
   controllerRevisions,
@@ -11,6 +11,7 @@ import {
   persistentVolumes,
   podDisruptionBudgets,
   pods,
+  serviceAccounts,
   statefulSets,
 } from '../api/resources.ts';
 
@@ -39,6 +40,10 @@ export const PERMISSIONS = {
     may([pods, 'resize'], 'patch'),
     may(podDisruptionBudgets, ...MANAGE),
     may(persistentVolumes, 'get', 'patch'),
+    // To build a helper pod that the namespace admits.
+    may(limitRanges, 'list'),
+    may(resourceQuotas, 'list'),
+    may(serviceAccounts, 'get'),
     may(leases, 'get'),
   ],
 };

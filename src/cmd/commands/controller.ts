@@ -1,6 +1,7 @@
 // `ordinal controller`: its words on the command line. What it does is in ../controller.ts.
 import { Command, Option } from 'commander';
 import { OPERATOR_NAMES } from '../../api/ordinal/operator-names.ts';
+import { DEFAULT_HELPER_IMAGE } from '../../volume-copy/plan/helper-pod.ts';
 import { assertGatesExist } from '../feature-gates.ts';
 import {
   durationOption,
@@ -53,7 +54,7 @@ export function controllerCommand(): Command {
       '--copy-image <image>',
       'with sh, find and cp, for volumes that get another class',
       nonEmpty,
-      'debian:stable-slim',
+      DEFAULT_HELPER_IMAGE,
     )
     .addOption(gatesOption())
     .addOption(versionOption())

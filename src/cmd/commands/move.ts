@@ -19,8 +19,12 @@ export function moveCommand(): Command {
       ),
     )
     .option('--storage-class <name>', 'of the new claims (default: the same name)', nonEmpty)
-    .option('--image <name>', 'of the pods that copy: with Node.js and GNU tar', nonEmpty)
-    .addOption(durationOption('--timeout', 'how long one thing is waited for', '10m'))
+    .option(
+      '--image <name>',
+      'image of the helper pods that copy volumes; it needs Node.js and GNU tar',
+      nonEmpty,
+    )
+    .addOption(durationOption('--timeout', 'how long to wait for any single step', '10m'))
     .action(async (set: string, options: MoveCommandOptions) => {
       const { moveSet } = await import('../move/move.ts');
       await moveSet(set, options);

@@ -9,6 +9,7 @@ import type { KubeconfigConnection } from '../../client/kubeconfig.ts';
 import type { ClusterOptions } from '../../client/open-cluster.ts';
 import { openCluster } from '../../host/cluster/open-cluster.ts';
 import { programPath } from '../../host/program-path.ts';
+import type { Hands } from '../../move/hands.ts';
 import { move } from '../../move/move.ts';
 import { forecastOf } from '../../move/plan/forecast.ts';
 import type { Wishes } from '../../move/plan/obstacles.ts';
@@ -60,26 +61,26 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   const isBack = options.back === true;
   const journey = { from: isBack ? second : first, to: isBack ? first : second, name, isBack };
   const wishes = { isAtOnce: options.oneByOne ? false : options.atOnce, storageClass };
-  if (options.plan) return await printPlan(journey, wishes);
-
   let passed = 0;
+  const onPassed = (bytes: number) => void (passed += bytes);
+  const said = new Set<string>();
+  const warnOnce = (text: string) => said.size < said.add(text).size && warn(text);
+  const work = { signal: untilInterrupted(), warn: warnOnce, image, timeoutMs: options.timeout };
+  const agent = readFileSync(programPath('move-agent'));
+  const clusterOf = (site: Site) => (site === first ? here : there);
+  const hands = podHands({ ...work, clusterOf, set: name, agent, onPassed });
+  if (options.plan) return await printPlan(journey, wishes, hands);
+
   // It also keeps the process alive, which timers of the system clock do not.
   setInterval(() => {
     if (passed >= PROGRESS_BYTES_MIN) print(`  ${formatBytes(passed)} so far, compressed\n`);
   }, PROGRESS_MS);
-  const onPassed = (bytes: number) => void (passed += bytes);
-  const said = new Set<string>();
-  const warnOnce = (text: string) => said.size < said.add(text).size && warn(text);
-  const work = { signal: untilInterrupted(), warn: warnOnce };
-  const agent = readFileSync(programPath('move-agent'));
-  const clusterOf = (site: Site) => (site === first ? here : there);
   const arrival = await move(journey, {
     ...work,
     ...wishes,
-    hands: podHands({ ...work, clusterOf, set: name, agent, image, onPassed }),
+    hands,
     clock: systemClock,
     mover: `${hostname()}-${process.pid}-${nameSuffix(systemRandom)}`,
-    timeoutMs: options.timeout,
     tell(event) {
       passed = 0;
       print(eventText(event));
@@ -89,8 +90,8 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   print(arrivalText(journey, left));
 }
 
-async function printPlan(journey: Journey, wishes: Wishes): Promise<void> {
-  const seen = await preview(journey, wishes);
+async function printPlan(journey: Journey, wishes: Wishes, hands: Hands): Promise<void> {
+  const seen = await preview(journey, wishes, hands);
   if (!seen) return print(`${journey.name.name} is at ${journey.to.name}: nothing to move\n`);
   // Who may not ask nodes gets the sizes of the claims.
   const fills = fillOf(seen.side.claims, await summaries(journey.from.client).catch(() => []));

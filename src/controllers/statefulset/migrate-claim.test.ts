@@ -1,11 +1,13 @@
 // Proofs that no data are lost on the way to another storage class, whatever write fails: on a fake
 // API, with volumes that remember what was written.
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
 import { isTerminating, type KubernetesObject, nameOf, uidOf } from '../../api/meta/object.ts';
 import { persistentVolumeClaims, persistentVolumes, pods } from '../../api/resources.ts';
 import type { TransportRequest } from '../../client/transport.ts';
 import { namespace, type TestController, useController } from './controller-test-kit.ts';
+import { OLD_VOLUME } from './plan/claims.ts';
+import { COPIED, NEXT_OF } from './plan/migration.ts';
 import { DEFAULT_OPTIONS } from './plan/set-builder.ts';
 import { claimTemplate } from './plan/rules-test-kit.ts';
 import { ordinalSetKind } from './set-kind.ts';
@@ -89,8 +91,9 @@ class Cluster {
   async #start(pod: Pod): Promise<void> {
     if (nameOf(pod) !== 'web-0') {
       const [from, to] = ['old', 'new'].map((name) => this.volumeOf(mountOf(pod, name)));
-      if (!from || !to) return;
-      this.contents.set(to, this.contents.get(from) ?? '');
+      const [{ name, image } = { name: '' }] = pod.spec?.containers ?? [];
+      if (!from || image === 'absent' || (name === 'copy' && !to)) return;
+      if (to) this.contents.set(to, this.contents.get(from) ?? '');
       const status = { phase: 'Succeeded' };
       await this.#kit.client.resource(pods).updateStatus({ ...pod, status }, OURS);
       return;
@@ -111,6 +114,10 @@ const isOfEngine = ({ method, path, query, body }: TransportRequest) =>
   !path.endsWith('/status') &&
   query?.['fieldManager'] !== OURS.fieldManager &&
   (body as { gracePeriodSeconds?: number } | undefined)?.gracePeriodSeconds !== 0;
+
+const helperContainer = () =>
+  kit.api.get(pods, { namespace, name: 'data-web-0-next' })?.spec?.containers[0];
+const isCopying = () => helperContainer()?.name === 'copy';
 
 const templateOf = (storageClassName: string) => {
   const { spec, ...claim } = claimTemplate('data');
@@ -187,12 +194,66 @@ it('OS-407: nothing of a copy is left when its member is scaled away meanwhile',
   );
   const names = (resource: typeof persistentVolumeClaims | typeof pods) =>
     kit.api.list<KubernetesObject>(resource, namespace).map(nameOf);
-  for (let turn = 0; turn < 9 && !names(pods).includes('data-web-0-next'); turn++) {
-    await cluster.turn();
-  }
+  for (let turn = 0; turn < 20 && !isCopying(); turn++) await cluster.turn();
   expect(names(persistentVolumeClaims)).toEqual(['data-web-0', 'data-web-0-next']);
   await kit.change(({ spec: now }) => void (now && (now.replicas = 0)));
   for (let turn = 0; turn < 5; turn++) await cluster.turn();
   expect([...names(pods), ...names(persistentVolumeClaims)]).toEqual(['data-web-0']);
   expect(cluster.contents.get(cluster.volumeOf('data-web-0'))).toBe(cluster.written);
+});
+
+it('OS-405: a member stays up while the image is missing, and a corrected image is used', async () => {
+  const cluster = new Cluster(kit);
+  const spec = { replicas: 1, volumeClaimTemplates: templateOf('slow') };
+  await kit.create({ ...spec, volumeMigration: { image: 'absent' } } as object);
+  await cluster.turn();
+  await kit.change(
+    ({ spec: now }) => void (now && (now.volumeClaimTemplates = templateOf('fast'))),
+  );
+  for (let turn = 0; turn < 8; turn++) await cluster.turn();
+  expect(helperContainer()).toMatchObject({ name: 'check', image: 'absent' });
+  expect(cluster.written).toBe('x');
+  expect(kit.pod('web-0').metadata.deletionTimestamp).toBeUndefined();
+
+  await kit.change(({ spec: now }) => void (now && (now.volumeMigration = { image: 'busybox' })));
+  for (let turn = 0; turn < 30 && cluster.written === 'x'; turn++) await cluster.turn();
+  expect(cluster.contents.get(cluster.volumeOf('data-web-0'))).toBe('xx');
+  const claim = kit.api.get(persistentVolumeClaims, { namespace, name: 'data-web-0' });
+  expect(claim?.spec?.storageClassName).toBe('fast');
+});
+
+describe("OS-420: annotations that a tenant writes change nobody else's volume", () => {
+  const victim = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: {
+      name: 'victim',
+      annotations: { 'apps.ordinal.dev/former-reclaim-policy': 'Delete' },
+    },
+    spec: {
+      persistentVolumeReclaimPolicy: 'Retain',
+      claimRef: { namespace: 'other', name: 'data-web-0', uid: 'theirs' },
+    },
+  };
+  const expectUntouched = async (cluster: Cluster) => {
+    const before = await kit.client.resource(persistentVolumes).create(victim, OURS);
+    for (let turn = 0; turn < 6; turn++) await cluster.turn();
+    expect(kit.api.get(persistentVolumes, { name: 'victim' })).toEqual(before);
+  };
+
+  it('through old-volume in a claim template', async () => {
+    const metadata = { name: 'data', annotations: { [OLD_VOLUME]: 'victim Delete' } };
+    const volumeClaimTemplates = templateOf('slow').map((claim) => ({ ...claim, metadata }));
+    await kit.create({ replicas: 1, volumeClaimTemplates });
+    await expectUntouched(new Cluster(kit));
+  });
+
+  it('through a forged copy', async () => {
+    const annotations = { [NEXT_OF]: 'web', [COPIED]: 'victim victim Delete' };
+    const metadata = { namespace, name: 'data-web-0-next', annotations };
+    await kit.client.resource(persistentVolumeClaims).create({ ...claimTemplate('x'), metadata });
+    await kit.create({ replicas: 1, volumeClaimTemplates: templateOf('slow') });
+    await expectUntouched(new Cluster(kit));
+    expect(await kit.eventTexts()).toContainEqual(expect.stringContaining('victim is not bound'));
+  });
 });

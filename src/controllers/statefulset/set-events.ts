@@ -16,6 +16,8 @@ export interface SetEvents {
   budgetFailed(error: unknown): void;
   /** OS-404: done, or what is in the way. */
   migration(claimName: string, error?: unknown): void;
+  /** OS-404: the helper pod was not allowed to run as root. */
+  ownersChanged(claimName: string, files: string): void;
   /** SS-660: only its start is told; the rest is seen by the deletions. */
   recreateStarted(): void;
   /** OS-101, OS-304, OS-305: what the status says of a set that can't go on. */
@@ -67,6 +69,11 @@ export function createSetEvents(recorder: EventRecorder, set: AnySet): SetEvents
       if (error === undefined) record('SuccessfulMigration', `${what} has its new storage class`);
       else record('FailedMigration', `${what} can't change its class: ${errorMessage(error)}`);
     },
+    ownersChanged: (claimName, files) =>
+      record(
+        'OwnersChanged',
+        `PVC ${claimName} was copied without root, so these files now belong to the member's user: ${files}`,
+      ),
     recreateStarted: () => record('RecreateStarted', 'Deleting all pods for Recreate update'),
   };
 }

@@ -186,9 +186,9 @@ function tellOrdinal({ set, pods }: Snapshot, gate: GateName, name: string): Tol
     case 'VolumeMigrates': {
       const copier = { apiVersion: 'v1', kind: 'Pod', metadata: { ...set.metadata, name } };
       return {
-        message: `the pod ${name} copies its data to a volume of another storage class`,
-        opens: 'it ends; what it says:',
-        commands: [kubectl('logs', copier)],
+        message: `the pod ${name} checks its volume and copies it to another storage class`,
+        opens: 'that pod finishes; see its log and the events of the set:',
+        commands: [kubectl('logs', copier), kubectl('describe', set)],
       };
     }
     default:

@@ -42,7 +42,7 @@ export function explainSet(set: AnySet, facts: Facts): Explained & { readonly is
   const snapshot = snapshotOf(set, facts);
   const decided = plan(snapshot);
   const pods = new Map(snapshot.pods.map((pod) => [ordinalOf(pod), pod]));
-  const gates = gatesByOrdinal(snapshot, decided);
+  const gates = gatesByOrdinal(snapshot, decided, facts);
   const creations = creationsOf(snapshot, decided, facts);
   const reports = ordinalsOf(set, pods).map((ordinal): MemberReport => {
     const pod = pods.get(ordinal);
@@ -125,10 +125,10 @@ function explainMember(pod: Pod, snapshot: Snapshot, facts: Facts): Reason[] {
 }
 
 /** What the engine lets pods wait for besides their own state. */
-function gatesByOrdinal(snapshot: Snapshot, { waits }: Plan): Map<number, Reason[]> {
+function gatesByOrdinal(snapshot: Snapshot, { waits }: Plan, facts: Facts): Map<number, Reason[]> {
   const found = new Map<number, Reason[]>();
   for (const wait of waits) {
-    const reason = explainGate(snapshot, wait);
+    const reason = troubleOfHelper(wait, facts) ?? explainGate(snapshot, wait);
     if (!reason) continue;
     const { first, last } = rangeOf(wait);
     for (let ordinal = first; ordinal <= last; ordinal++) {
@@ -139,6 +139,16 @@ function gatesByOrdinal(snapshot: Snapshot, { waits }: Plan): Map<number, Reason
     }
   }
   return found;
+}
+
+/** OS-404: why the helper pod of a migration cannot continue by itself, if that is so. */
+function troubleOfHelper({ gate, waitsFor }: Wait, facts: Facts): Reason | undefined {
+  if (gate !== 'VolumeMigrates') return undefined;
+  const pod = facts.pods.find((one) => podObject(nameOf(one)) === waitsFor.object);
+  const trouble = pod && explainPod(pod, facts).find(({ byItself }) => !byItself);
+  if (!trouble) return undefined;
+  const helper = `the pod ${nameOf(pod)}, which copies its volume to another storage class`;
+  return { ...trouble, message: `it waits for ${helper}: ${trouble.message}` };
 }
 
 function rangeOf({ object, ordinals }: Wait): { first: number; last: number } {

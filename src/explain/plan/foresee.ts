@@ -6,7 +6,7 @@ import { formatTime } from '../../base/time.ts';
 import { REVISION_LABEL } from '../../controllers/statefulset/plan/identity.ts';
 import { HOOK_DONE } from '../../controllers/statefulset/plan/hooks.ts';
 import { membersOf } from '../../controllers/statefulset/plan/member.ts';
-import { nextClaim } from '../../controllers/statefulset/plan/migration.ts';
+import { asChecked, nextClaim, nextName } from '../../controllers/statefulset/plan/migration.ts';
 import { plan } from '../../controllers/statefulset/plan/plan.ts';
 import { isExtra } from '../../controllers/statefulset/plan/surge.ts';
 import type {
@@ -278,10 +278,11 @@ class World {
   }
 
   /** Nobody knows how long it takes to copy the data: no time is counted. */
-  #migrate({ claim, step, copier }: ClaimMigration): boolean {
-    const next = nameOf(copier);
-    if (step === 'reserve') this.#claims.set(next, nextClaim(this.#set, claim));
-    else {
+  #migrate({ claim, step }: ClaimMigration): boolean {
+    const next = nextName(nameOf(claim));
+    if (step === 'reserve' || step === 'check') {
+      this.#claims.set(next, asChecked(nextClaim(this.#set, claim)));
+    } else {
       this.#migratedClaims.add(nameOf(claim));
       this.#claims.set(nameOf(claim), { ...claim, status: { phase: 'Bound' } });
       this.#claims.set(next, undefined);

@@ -7,7 +7,8 @@ import { parseQuantity, quantityToNumber } from '../../api/meta/quantity.ts';
 import { parseTime } from '../../base/time.ts';
 import { parsedSelector } from '../../workload/plan/selector.ts';
 import { roomOf } from './new-objects.ts';
-import { isForOnePod, type SideView } from './next-step.ts';
+import { isForOnePod } from '../../volume-copy/plan/helper-pod.ts';
+import type { SideView } from './next-step.ts';
 import { claimNamesOf, isAtRest, podNameOf, type MoveRecord } from './record.ts';
 
 export interface MemberForecast {

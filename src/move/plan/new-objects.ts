@@ -1,10 +1,9 @@
 // What a move makes at the other side: the set without members, claims, and a budget.
 import type { PersistentVolumeClaim, PodDisruptionBudget } from '../../api/generated/types.ts';
-import type { PodSpec } from '../../api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../api/meta/quantity.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
-import { memberClaims, memberTemplate } from '../../api/ordinal/overrides.ts';
+import { memberClaims } from '../../api/ordinal/overrides.ts';
 import { holdNameOf } from './budgets.ts';
 import { COPY_OF, HELD_FIELDS, heldFieldsOf, podNameOf, STANDS_FOR, standsFor } from './record.ts';
 import { shapeOf } from './shape.ts';
@@ -93,29 +92,4 @@ export function drainHold(set: AnySet): PodDisruptionBudget {
       unhealthyPodEvictionPolicy: 'AlwaysAllow',
     },
   };
-}
-
-/**
- * Where the pod runs that copies for a member. Beside the member, if that has a node: most volumes
- * are on one node at a time. Else where the member could run, as its new volume will stay there.
- */
-export function placementOf(set: AnySet, ordinal: number, node?: string): Partial<PodSpec> {
-  const template = set.spec && memberTemplate(set, ordinal, set.spec.template);
-  const { nodeSelector, affinity, tolerations, imagePullSecrets, hostUsers } = template?.spec ?? {};
-  const { topologySpreadConstraints, priorityClassName } = template?.spec ?? {};
-  const matchFields = [{ key: 'metadata.name', operator: 'In', values: [node] }];
-  const required = { nodeSelectorTerms: [{ matchFields }] };
-  const where = node
-    ? { affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: required } } }
-    : { nodeSelector, affinity, topologySpreadConstraints };
-  // A member stays on a node that is cordoned.
-  const cordoned = node ? [{ key: 'node.kubernetes.io/unschedulable', operator: 'Exists' }] : [];
-  const all = {
-    ...where,
-    tolerations: [...(tolerations ?? []), ...cordoned],
-    imagePullSecrets,
-    priorityClassName,
-    hostUsers,
-  };
-  return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));
 }

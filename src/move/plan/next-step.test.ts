@@ -60,7 +60,9 @@ test('a source that somebody has scaled up again is scaled down, and the stray p
 test('a claim for one pod only is copied after the stop', () => {
   const claims = [claim('data-web-2', { accessModes: ['ReadWriteOncePod'] })];
   expect(stepOf(viewOf(), 'away', 'none').type).toBe('open-copy');
-  expect(stepOf(viewOf({}, { home: { claims } }), 'away', 'none').type).toBe('stop');
+  expect(stepOf(viewOf({}, { home: { claims } }), 'away', 'none').type).toBe('try-out');
+  const triedOut = { copy: 'none', isTriedOut: true } as const;
+  expect(nextStep(viewOf({}, { home: { claims } }), 'away', triedOut).type).toBe('stop');
   expect(stepOf(viewOf({ stopped }, { home: { claims } }), 'away', 'none').type).toBe('open-copy');
 });
 

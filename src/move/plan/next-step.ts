@@ -11,6 +11,7 @@ import { nameOf, uidOf } from '../../api/meta/object.ts';
 import type { AnySet, SetHook } from '../../api/ordinal/any-set.ts';
 import { parseRanges, rangeWith } from '../../api/ordinal/ordinal-ranges.ts';
 import { isTerminating } from '../../workload/plan/pod-state.ts';
+import { isForOnePod } from '../../volume-copy/plan/helper-pod.ts';
 import { parsedSelector } from '../../workload/plan/selector.ts';
 import { budgetsFor, countsFor, holdNameOf, works } from './budgets.ts';
 import { askedOf, claimNamesOf, membersAt, membersOf, otherSide, podNameOf } from './record.ts';
@@ -37,6 +38,8 @@ export interface View extends Readonly<Record<Side, SideView>> {
 export interface Progress {
   /** `open`: both ends run. `close`: the copy is nearly as the volumes. `whole`: it is. */
   readonly copy: 'none' | 'open' | 'close' | 'whole';
+  /** For volumes that cannot be opened before the stop: their helper pods have been seen to run. */
+  readonly isTriedOut?: boolean;
   /** The uid of the pod that has handed over a moment ago. */
   readonly handedOver?: string | undefined;
 }
@@ -53,6 +56,7 @@ export type Step =
   | { type: 'hold-drains'; side: Side }
   | { type: 'tell-joined'; members: string }
   | { type: 'open-copy'; passage: Passage }
+  | { type: 'try-out'; passage: Passage }
   | { type: 'copy'; passage: Passage; isLast: boolean }
   | { type: 'hand-over'; side: Side; pod: Pod; hook: SetHook }
   | { type: 'delete-pod'; side: Side; pod: Pod }
@@ -179,14 +183,11 @@ function untilAvailable(view: View, side: Side): Step | undefined {
 }
 
 /** The claims of members on their way, as far as there are any. */
-export function claimsOf(view: View, { from, ordinals }: Passage): PersistentVolumeClaim[] {
+function claimsOf(view: View, { from, ordinals }: Passage): PersistentVolumeClaim[] {
   const { set, claims } = view[from];
   const names = new Set(ordinals.flatMap((ordinal) => claimNamesOf(set, ordinal, view.record)));
   return claims.filter((claim) => names.has(nameOf(claim)) && claim.status?.phase !== 'Pending');
 }
-
-export const isForOnePod = ({ spec }: PersistentVolumeClaim) =>
-  spec?.accessModes?.includes('ReadWriteOncePod') === true;
 
 /** While the members run. */
 function prepare(view: View, passage: Passage, progress: Progress): Step {
@@ -209,6 +210,7 @@ function prepare(view: View, passage: Passage, progress: Progress): Step {
     if (progress.copy === 'none') return { type: 'open-copy', passage };
     return { type: 'copy', passage, isLast: false };
   }
+  if (claims.some(isForOnePod) && !progress.isTriedOut) return { type: 'try-out', passage };
   if (pod && hook && progress.handedOver !== uidOf(pod)) {
     const isHeir = (ordinal: number) =>
       ordinal !== ordinals[0] && SIDES.some((side) => works(podOf(view[side], ordinal)));

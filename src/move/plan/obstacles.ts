@@ -4,7 +4,8 @@ import { controllerOf, isTerminating, nameOf, uidOf } from '../../api/meta/objec
 import type { KubernetesObject } from '../../api/meta/object.ts';
 import { isDivided, type AnySet } from '../../api/ordinal/any-set.ts';
 import { countsFor } from './budgets.ts';
-import { isForOnePod, type SideView } from './next-step.ts';
+import { isForOnePod } from '../../volume-copy/plan/helper-pod.ts';
+import type { SideView } from './next-step.ts';
 import { annotationOf, askedOf, claimNamesOf, COPY_OF, heldFieldsOf } from './record.ts';
 import { isOutdated, membersOf, podNameOf, STANDS_FOR } from './record.ts';
 

@@ -91,6 +91,8 @@ export class Ledger {
         for (const [copy, to] of this.#copies) if (to === name) this.#copies.delete(copy);
         return true;
       },
+      checkAdmission: pause,
+      tryOut: pause,
       open: async (order) => {
         await pause();
         const copy = this.#copy(order, process);
@@ -98,7 +100,7 @@ export class Ledger {
         await pause();
         return copy;
       },
-      runHook: async (_site, pod, { command }) => {
+      runHook: async (_site, { pod, hook: { command } }) => {
         await this.runHook(pod, command);
         await pause();
       },

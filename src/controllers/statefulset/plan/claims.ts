@@ -101,7 +101,7 @@ export function mountedClaim(pod: Pod, template: string): string | undefined {
   return undefined;
 }
 
-/** On a claim of a new class: the old volume and its policy, until the member works (OS-406). */
+/** On a claim of a new class: the name of the old volume, until the member works (OS-406). */
 export const OLD_VOLUME = 'apps.ordinal.dev/old-volume';
 
 type ClaimShape = Pick<PersistentVolumeClaim, 'spec'>;

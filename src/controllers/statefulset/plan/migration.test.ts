@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { PersistentVolumeClaim } from '../../../api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../api/ordinal/any-set.ts';
 import { OLD_VOLUME } from './claims.ts';
-import { COPIED, NEXT_OF } from './migration.ts';
+import { COPIED, NEXT_OF, UNCHECKED } from './migration.ts';
 import {
   actionsOf,
   claimsIn,
@@ -57,8 +57,9 @@ const planned = (pods: typeof all, claims: readonly PersistentVolumeClaim[], of 
   texts(of, pods, { claim: claimsIn(claims) });
 
 it('OS-404: members whose claims have another class are updated one by one', () => {
-  expect(planned(all, slow)).toEqual(['reserve data-web-2', 'delete web-2 (update)']);
-  expect(planned(all, moved)).toEqual(['reserve data-web-1', 'delete web-1 (update)']);
+  expect(planned(all, slow)).toEqual(['reserve data-web-2']);
+  expect(planned(all, [...slow, next()])).toEqual(['delete web-2 (update)']);
+  expect(planned(all, moved)).toEqual(['reserve data-web-1']);
   const { status } = decide(set, all, { claim: claimsIn(moved) });
   expect(status).toMatchObject({ updatedReplicas: 1 });
   expect(status.conditions).toMatchObject([{ reason: 'Updating' }]);
@@ -100,6 +101,23 @@ it('OS-404: the new volume has room for what the old one has grown to', () => {
   const roomy = next();
   roomy.spec = { ...roomy.spec, resources };
   expect(planned(withoutLast, [...claims, roomy])).toEqual(['copy data-web-2']);
+});
+
+it('OS-405: a member keeps running until a trial of the helper pod has succeeded', () => {
+  const claims = [...slow, next({ [UNCHECKED]: 'true' })];
+  expect(planned(all, claims)).toEqual(['check data-web-2']);
+  expect(waitTexts(decide(set, all, { claim: claimsIn(claims) }))[0]).toContain('VolumeMigrates');
+  expect(planned(withoutLast, claims)).toEqual(['create web-2']);
+});
+
+it("OS-404: the helper pod gets the member's overrides and its other volumes", () => {
+  const template = { spec: { nodeSelector: { zone: 'b' } } };
+  const volumeClaimTemplates = [ofClass('fast', claimTemplate('data')), claimTemplate('wal')];
+  const two = fastSet({ volumeClaimTemplates, overrides: [{ ordinals: [2], template }] } as object);
+  const claim = claimsIn([...slow, bound('wal-web-2'), next()]);
+  const pods = members(two, ['ready', 'ready']);
+  const copy = actionsOf(decide(two, pods, { claim })).find(({ type }) => type === 'migrate-claim');
+  expect(copy).toMatchObject({ migration: { member: { template }, otherClaims: ['wal-web-2'] } });
 });
 
 it('OS-405: a member that is lost before its turn comes back with what it has', () => {

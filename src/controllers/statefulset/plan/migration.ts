@@ -1,20 +1,27 @@
 // Another storage class for claims that have data (OS-404 … OS-407). No claim can change its class.
 // So `data-web-0-next` comes beside `data-web-0`, a pod copies the data while the member is away,
 // and then a new claim of the old name gets the new volume.
-import type { Container, PersistentVolumeClaim, Pod } from '../../../api/generated/types.ts';
+import type { PersistentVolumeClaim } from '../../../api/generated/types.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../api/meta/object.ts';
 import type { AnySet } from '../../../api/ordinal/any-set.ts';
 import { classOf } from '../../../api/storage/match-volume.ts';
+import { DEFAULT_HELPER_IMAGE } from '../../../volume-copy/plan/helper-pod.ts';
+import { memberOf } from '../../../volume-copy/plan/member.ts';
 import { isLess, sizeOf, withRoomOf } from './claim-size.ts';
-import { buildClaims, claimName, needsClass, OLD_VOLUME } from './claims.ts';
-import { parsePodName, setReference } from './identity.ts';
+import { buildClaims, claimName, claimNames, needsClass, OLD_VOLUME } from './claims.ts';
+import { parsePodName, podNameOf, setReference } from './identity.ts';
 import type { Slot } from './member.ts';
 import { placesOf } from './places.ts';
 import type { ClaimMigration, Snapshot, Stage, Task, Wait } from './snapshot.ts';
 import { podObject, targetOf } from './waits.ts';
 
-/** On the new claim, when all data are in it: the volumes and what becomes of the old one. */
+/** On the new claim, when all data is in it: the names of the old volume and the new one. */
 export const COPIED = 'apps.ordinal.dev/copied';
+
+/**
+ * On the new claim, until a trial run has shown that the helper pod can start and read the data.
+ */
+export const UNCHECKED = 'apps.ordinal.dev/unchecked';
 
 /** On the new claim: the set whose member is to get it. Others may have claims of such names. */
 export const NEXT_OF = 'apps.ordinal.dev/next-of';
@@ -22,18 +29,17 @@ export const NEXT_OF = 'apps.ordinal.dev/next-of';
 /** So long until a migration is looked at again: nothing tells of its pod. */
 const LOOK_MS = 1000;
 
-const nextName = (claim: string) => `${claim}-next`;
+/** Of the new claim, and of the helper pod. */
+export const nextName = (claim: string) => `${claim}-next`;
 
 export interface CopiedVolumes {
   readonly from: string;
   readonly to: string;
-  /** What becomes of the old one. */
-  readonly policy: string;
 }
 
 export function copiedVolumes(next: PersistentVolumeClaim): CopiedVolumes | undefined {
-  const [from, to, policy] = next.metadata.annotations?.[COPIED]?.split(' ') ?? [];
-  return from && to && policy ? { from, to, policy } : undefined;
+  const [from, to] = next.metadata.annotations?.[COPIED]?.split(' ') ?? [];
+  return from && to ? { from, to } : undefined;
 }
 
 const isNextOf = (set: AnySet, { metadata }: PersistentVolumeClaim) =>
@@ -45,7 +51,7 @@ export function nextClaim(set: AnySet, wanted: PersistentVolumeClaim): Persisten
   const metadata = {
     namespace: namespaceOf(wanted),
     name: nextName(nameOf(wanted)),
-    annotations: { [NEXT_OF]: nameOf(set) },
+    annotations: { [NEXT_OF]: nameOf(set), [UNCHECKED]: 'true' },
     ownerReferences: [owner],
   };
   return { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec: wanted.spec };
@@ -73,10 +79,18 @@ function stepOf(
     const isOfClass = classOf(next) === wanted.spec?.storageClassName;
     const isWanted = isAsked && isOfClass && !isLess(sizeOf(next), sizeOf(wanted));
     if (!isWanted || isTerminating(next)) return 'abandon';
-    return pod ? undefined : 'copy';
+    return pod || isUnchecked(next) ? undefined : 'copy';
   }
   // Who has run since has written to the old volume.
   return isOn(copied.from, old) && (pod || !isAsked) ? 'abandon' : 'hand-over';
+}
+
+const isUnchecked = ({ metadata }: PersistentVolumeClaim) =>
+  metadata.annotations?.[UNCHECKED] !== undefined;
+
+export function asChecked(next: PersistentVolumeClaim): PersistentVolumeClaim {
+  const { [UNCHECKED]: _unchecked, ...annotations } = next.metadata.annotations ?? {};
+  return { ...next, metadata: { ...next.metadata, annotations } };
 }
 
 /** True while the claim can be had back as it was. */
@@ -101,32 +115,45 @@ export function migrationOf(snapshot: Snapshot, slot: Slot): ClaimMigration | un
   if (!hasBegun) return undefined;
   for (const wanted of roomyClaims(snapshot, ordinal)) {
     const step = stepOf(snapshot, wanted, slot);
-    if (step) return { step, claim: wanted, copier: copierOf(snapshot, wanted) };
+    if (step) return migration(snapshot, ordinal, { step, claim: wanted });
   }
   return undefined;
 }
 
-/** What the missing pod of a member waits for meanwhile. */
-export function migrationWait({ podName }: Slot, { copier }: ClaimMigration): Wait {
-  const waitsFor = targetOf('VolumeMigrates', podObject(nameOf(copier)));
+/** What a member waits for meanwhile. */
+export function migrationWait(podName: string, { claim }: ClaimMigration): Wait {
+  const waitsFor = targetOf('VolumeMigrates', podObject(nextName(nameOf(claim))));
   return { object: podObject(podName), gate: 'VolumeMigrates', waitsFor, sinceMs: undefined };
 }
 
-/** OS-405: the new claims of members that are about to be taken down. */
-export function planReservations(snapshot: Snapshot, updates: readonly Task[]): Task[] {
-  const { set, claim } = snapshot;
-  if (!set.spec?.volumeMigration) return [];
-  return updates.flatMap(({ ordinal }) => {
-    const actions = roomyClaims(snapshot, ordinal)
-      .filter((wanted) => needsClass(set, claim(nameOf(wanted)), wanted))
-      .filter((wanted) => !nextOf(snapshot, nameOf(wanted)))
-      .map((wanted) => ({
-        type: 'migrate-claim' as const,
-        migration: { step: 'reserve' as const, claim: wanted, copier: copierOf(snapshot, wanted) },
-      }));
-    return actions.length > 0 ? [{ ordinal, actions }] : [];
-  });
+export interface Reservations {
+  readonly tasks: Task[];
+  readonly waits: Wait[];
+  /** Those of the updates that need no more preparation. */
+  readonly updates: Task[];
 }
+
+/** OS-405: a member is taken down only when its new claims exist and their helper pod was tried. */
+export function planReservations(snapshot: Snapshot, updates: Task[]): Reservations {
+  const { set, claim } = snapshot;
+  if (!set.spec?.volumeMigration) return { tasks: [], waits: [], updates };
+  const planned: Reservations = { tasks: [], waits: [], updates: [] };
+  for (const update of updates) {
+    const { ordinal } = update;
+    const migrations = roomyClaims(snapshot, ordinal).flatMap((wanted) => {
+      if (!needsClass(set, claim(nameOf(wanted)), wanted)) return [];
+      const next = nextOf(snapshot, nameOf(wanted));
+      if (next && !isUnchecked(next)) return [];
+      return migration(snapshot, ordinal, { step: next ? 'check' : 'reserve', claim: wanted });
+    });
+    if (migrations.length === 0) planned.updates.push(update);
+    else planned.tasks.push({ ordinal, actions: migrations.map(actionOf) });
+    planned.waits.push(...migrations.map((one) => migrationWait(podNameOf(set, ordinal), one)));
+  }
+  return planned;
+}
+
+const actionOf = (one: ClaimMigration) => ({ type: 'migrate-claim' as const, migration: one });
 
 /** OS-407: what a member or a template leaves behind that has gone in the middle of a copy. */
 export function planLeftCopies(snapshot: Snapshot): Stage {
@@ -139,8 +166,8 @@ export function planLeftCopies(snapshot: Snapshot): Stage {
     const copied = copiedVolumes(next);
     const step = copied && !isOn(copied.from, claim(name)) ? 'hand-over' : 'abandon';
     const bare = { ...next, metadata: { namespace: namespaceOf(next), name } };
-    const migration = { step, claim: wanted ?? bare, copier: copierOf(snapshot, bare) } as const;
-    return [{ ordinal, actions: [{ type: 'migrate-claim' as const, migration }] }];
+    const left = migration(snapshot, ordinal, { step, claim: wanted ?? bare });
+    return [{ ordinal, actions: [actionOf(left)] }];
   });
   return { step: 'migration', order: 'serial', tasks };
 }
@@ -152,48 +179,19 @@ export function nextLookMs({ set, nowMs }: Snapshot, stages: readonly Stage[]): 
   return actions.some(({ type }) => type === 'migrate-claim') ? nowMs + LOOK_MS : undefined;
 }
 
-/** What an earlier try has left goes first. `-a` keeps owners, rights, times and links. */
-const COPY = `set -e
-find /new -mindepth 1 -maxdepth 1 ! -name lost+found -exec rm -rf {} +
-cp -a /old/. /new/
-sync`;
-
-/** It runs where members may run, as root: the files keep their owners. */
-function copierOf({ set, options }: Snapshot, wanted: PersistentVolumeClaim): Pod {
-  const name = nextName(nameOf(wanted));
-  const { spec } = set.spec?.template ?? {};
-  const placement = {
-    ...(spec?.nodeSelector ? { nodeSelector: spec.nodeSelector } : {}),
-    ...(spec?.tolerations ? { tolerations: spec.tolerations } : {}),
-    ...(spec?.imagePullSecrets ? { imagePullSecrets: spec.imagePullSecrets } : {}),
-    ...(spec?.priorityClassName ? { priorityClassName: spec.priorityClassName } : {}),
-  };
-  const container: Container = {
-    name: 'copy',
-    image: set.spec?.volumeMigration?.image ?? options.copyImage ?? '',
-    command: ['sh', '-c', COPY],
-    resources: { requests: { cpu: '100m', memory: '64Mi' } },
-    securityContext: { runAsUser: 0, allowPrivilegeEscalation: false },
-    volumeMounts: [
-      { name: 'old', mountPath: '/old', readOnly: true },
-      { name: 'new', mountPath: '/new' },
-    ],
-    terminationMessagePolicy: 'FallbackToLogsOnError',
-  };
-  const volumes = [
-    { name: 'old', persistentVolumeClaim: { claimName: nameOf(wanted) } },
-    { name: 'new', persistentVolumeClaim: { claimName: name } },
-  ];
+function migration(
+  { set, pods, claim, options }: Snapshot,
+  ordinal: number,
+  decided: Pick<ClaimMigration, 'step' | 'claim'>,
+): ClaimMigration {
+  const pod = pods.find((one) => nameOf(one) === podNameOf(set, ordinal));
+  const isThere = (found: PersistentVolumeClaim | undefined) => !!found && !isTerminating(found);
   return {
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { namespace: namespaceOf(set), name },
-    spec: {
-      ...placement,
-      restartPolicy: 'OnFailure',
-      automountServiceAccountToken: false,
-      containers: [container],
-      volumes,
-    },
+    ...decided,
+    member: memberOf(set, ordinal, pod),
+    otherClaims: claimNames(set, ordinal).filter(
+      (name) => name !== nameOf(decided.claim) && isThere(claim(name)),
+    ),
+    image: set.spec?.volumeMigration?.image ?? options.copyImage ?? DEFAULT_HELPER_IMAGE,
   };
 }

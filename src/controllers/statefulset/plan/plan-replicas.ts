@@ -79,7 +79,7 @@ function planSlot(
 
 /** OS-404: a missing member comes back when it is over. */
 function planMigration(slot: Slot, migration: ClaimMigration): SlotDecision {
-  const wait = slot.pod ? undefined : migrationWait(slot, migration);
+  const wait = slot.pod ? undefined : migrationWait(slot.podName, migration);
   return { actions: [{ type: 'migrate-claim', migration }], stop: !slot.pod, wait };
 }
 

@@ -139,9 +139,9 @@ function planSteps(snapshot: Snapshot, layout: Layout): { stages: Stage[]; waits
   }
   const update = planUpdate(snapshot, layout, monotonic);
   const reservations = planReservations(snapshot, update.tasks);
-  stages.push({ step: 'migration', order: 'serial', tasks: reservations });
-  stages.push({ step: 'update', order: 'serial', tasks: update.tasks });
-  waits.push(...update.waits);
+  stages.push({ step: 'migration', order: 'serial', tasks: reservations.tasks });
+  stages.push({ step: 'update', order: 'serial', tasks: reservations.updates });
+  waits.push(...reservations.waits, ...update.waits);
   return { stages, waits };
 }
 

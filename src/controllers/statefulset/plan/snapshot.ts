@@ -7,6 +7,7 @@ import type {
   PodDisruptionBudget,
 } from '../../../api/generated/types.ts';
 import type { AnySet, AnySetStatus, SetHook } from '../../../api/ordinal/any-set.ts';
+import type { Member } from '../../../volume-copy/plan/member.ts';
 import type { GateName } from './gates.ts';
 
 /** Feature gates and version that change decisions. */
@@ -85,11 +86,14 @@ export interface ClaimChanges {
 
 /** A claim on its way to another storage class (plan/migration.ts). */
 export interface ClaimMigration {
-  readonly step: 'reserve' | 'copy' | 'hand-over' | 'finish' | 'abandon';
+  readonly step: 'reserve' | 'check' | 'copy' | 'hand-over' | 'finish' | 'abandon';
   /** As it is to be in the end. */
   readonly claim: PersistentVolumeClaim;
-  /** Copies the data; the new claim has its name meanwhile. */
-  readonly copier: Pod;
+  readonly member: Member;
+  /** The member's other PVCs. The new volume has to be reachable from where they are. */
+  readonly otherClaims: readonly string[];
+  /** Of the helper pod. */
+  readonly image: string;
 }
 
 export interface HookCall {

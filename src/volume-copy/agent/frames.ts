@@ -25,6 +25,8 @@ export interface PassResult {
   readonly sentBytes: number;
   /** Nothing has changed while it was read; only the last pass looks. */
   readonly isQuiet: boolean;
+  /** From a receiver that is not root: the paths whose owner it could not set. */
+  readonly unowned?: readonly string[];
 }
 
 /** Paths begin with the number of their volume, and have a character for each byte. */

@@ -18,12 +18,14 @@ import {
   writeSync,
 } from 'node:fs';
 import { brotliDecompressSync } from 'node:zlib';
+import { systemErrorCode } from '../../base/errors.ts';
 import { BLOCK_BYTES, blockReader, hashOf, isEmpty, newHashKey, openToRead } from './blocks.ts';
 import type { Frame, Message, Send } from './frames.ts';
 import { startUnpacking, withAttributes, type Tar } from './tar.ts';
 import { bytesOf, flush, parentOf, placeOf, scan, unlessGone } from './volumes.ts';
 
 const PAGE_BYTES = 4096;
+const OWNER_WRITES = 0o200;
 
 export async function runReceiver(
   frames: AsyncIterable<Frame>,
@@ -32,8 +34,11 @@ export async function runReceiver(
   await tellWhatIsThere(base, send);
   const receiver = new Receiver(base);
   for await (const frame of frames) {
-    if (frame.message.op === 'end') await send(frame.message);
-    else await receiver.take(frame);
+    if (frame.message.op === 'end') {
+      const unowned = receiver.unowned.splice(0);
+      const { result } = frame.message;
+      await send({ op: 'end', result: unowned.length > 0 ? { ...result, unowned } : result });
+    } else await receiver.take(frame);
   }
 }
 
@@ -61,6 +66,8 @@ async function tellWhatIsThere(base: string, send: Send): Promise<void> {
 }
 
 class Receiver {
+  /** The paths whose owner could not be set. */
+  readonly unowned: string[] = [];
   readonly #base: string;
   /** Files and directories that are not on the disk yet. */
   readonly #dirty = new Set<string>();
@@ -90,7 +97,28 @@ class Receiver {
       };
       flush(this.#base, [...this.#dirty].filter(isFlushable));
       this.#dirty.clear();
-    } else this.#change(message);
+    } else this.#changeWithAccess(message);
+  }
+
+  /**
+   * Unlike root, other users need write permission on their own files. Modes are sent afterwards.
+   */
+  #changeWithAccess(message: Message): void {
+    try {
+      this.#change(message);
+    } catch (error) {
+      if (systemErrorCode(error) !== 'EACCES' || !('path' in message)) throw error;
+      const paths = message.op === 'rename' ? [message.path, message.to] : [message.path];
+      for (const path of paths.map(parentOf)) this.#unlock(path);
+      if (message.op === 'open') this.#unlock(message.path);
+      this.#change(message);
+    }
+  }
+
+  #unlock(path: string): void {
+    const place = placeOf(this.#base, path);
+    const stats = unlessGone(() => lstatSync(place));
+    if (stats && (stats.mode & OWNER_WRITES) === 0) chmodSync(place, stats.mode | OWNER_WRITES);
   }
 
   #touch(path: string): void {
@@ -106,7 +134,7 @@ class Receiver {
     else if (message.op === 'directory') mkdirSync(place, 0o700);
     else if (message.op === 'symlink') symlinkSync(bytesOf(message.to), place);
     else if (message.op === 'link') linkSync(placeOf(this.#base, message.to), place);
-    else if (message.op === 'stat') setStat(place, message);
+    else if (message.op === 'stat') this.#setStat(place, message);
     else if (message.op === 'rename') {
       renameSync(place, placeOf(this.#base, message.to));
       this.#touch(message.to);
@@ -123,6 +151,7 @@ class Receiver {
     const stats = unlessGone(() => lstatSync(place));
     if (!stats) return;
     if (!stats.isDirectory()) return unlinkSync(place);
+    this.#unlock(path);
     for (const name of readdirSync(place, 'latin1')) this.#remove(`${path}/${name}`);
     rmdirSync(place);
   }
@@ -138,14 +167,22 @@ class Receiver {
       }
     }
   }
-}
 
-/** The owner first: a new one takes the bits `s` from the mode. */
-function setStat(place: Buffer, { stat, isSymlink }: Extract<Message, { op: 'stat' }>): void {
-  const { uid, gid } = lstatSync(place);
-  if (uid !== stat.uid || gid !== stat.gid) lchownSync(place, stat.uid, stat.gid);
-  if (!isSymlink) chmodSync(place, stat.mode);
-  // As text it may be before 1970; the half is against being cut off.
-  const seconds = String((stat.mtimeUs + Math.sign(stat.mtimeUs % 1e6) / 2) / 1e6);
-  lutimesSync(place, seconds, seconds);
+  /** The owner comes first, because changing it clears the setuid and setgid bits. */
+  #setStat(place: Buffer, { path, stat, isSymlink }: Extract<Message, { op: 'stat' }>): void {
+    const { uid, gid } = lstatSync(place);
+    const self = process.getuid?.();
+    // The root directory of a volume belongs to root; `fsGroup` makes it writable.
+    if (self !== 0 && uid !== self && !path.includes('/')) return;
+    try {
+      if (uid !== stat.uid || gid !== stat.gid) lchownSync(place, stat.uid, stat.gid);
+    } catch (error) {
+      if (self === 0 || systemErrorCode(error) !== 'EPERM') throw error;
+      this.unowned.push(path);
+    }
+    if (!isSymlink) chmodSync(place, stat.mode);
+    // As text it may be before 1970. The added half microsecond prevents rounding down.
+    const seconds = String((stat.mtimeUs + Math.sign(stat.mtimeUs % 1e6) / 2) / 1e6);
+    lutimesSync(place, seconds, seconds);
+  }
 }

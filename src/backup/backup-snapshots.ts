@@ -1,0 +1,132 @@
+// Backs up the PVCs of one namespace from snapshots, while their pods keep running.
+import type { PersistentVolumeClaim } from '../api/generated/types.ts';
+import { controllerOf, keyOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
+import { persistentVolumeClaims } from '../api/resources.ts';
+import type { OpenCluster } from '../client/open-cluster.ts';
+import { createHelper, mountAll, planHelper, withHelper } from '../volume-copy/helper-job.ts';
+import type { HelperRequest } from '../volume-copy/helper-job.ts';
+import { createLeasedJob, newJobName, type LeasedJob } from '../volume-copy/leased-job.ts';
+import { runningUserOf } from '../volume-copy/running-user.ts';
+import type { Work } from '../volume-copy/work.ts';
+import { claimGroups } from './claim-groups.ts';
+import { claimUsers, mountsOf, type ClaimUser } from './claim-users.ts';
+import { listPods } from './list-pods.ts';
+import type { PartWriterOptions } from './part-writer.ts';
+import { copyOf, planSnapshots, takeSnapshots, type ClaimSnapshot } from './snapshots.ts';
+import { writeVolumes } from './write-volumes.ts';
+
+export interface NamespaceBackup {
+  readonly claims: readonly PersistentVolumeClaim[];
+  /** All objects of the backup. */
+  readonly objects: readonly KubernetesObject[];
+  readonly output: PartWriterOptions;
+}
+
+export async function backUpFromSnapshots(
+  cluster: OpenCluster,
+  { claims, objects, output }: NamespaceBackup,
+  work: Work,
+): Promise<void> {
+  const { client } = cluster;
+  const namespace = namespaceOf(claims[0] ?? {});
+  const users = claimUsers(claims, { objects, pods: await listPods(client, namespace) });
+  const [first] = users.map((user) => readerOf(cluster, user));
+  if (!first) return;
+  const plan = await planSnapshots(client, claimGroups(claims, objects));
+  const template = await planHelper(client, first, work);
+  // This Job has no pod. It owns the snapshots, which outlive the helpers of single members.
+  const request = { namespace, name: newJobName(), template, parallelism: 0 };
+  const job = await createLeasedJob(client, request, work);
+  const abandoned = new AbortController();
+  const untilFailure = { ...work, signal: AbortSignal.any([work.signal, abandoned.signal]) };
+  // Snapshots may take hours. A pod that cannot start is reported meanwhile.
+  const trial =
+    template.spec?.containers[0]?.image === 'host'
+      ? undefined
+      : withHelper(cluster, { request: { ...first, owner: job.owner }, work: untilFailure }, skip);
+  try {
+    const taking = takeSnapshots(client, { plan, owner: job.owner }, untilFailure);
+    const [snapshots] = await Promise.all([taking, trial]);
+    warnOfMoments(users, snapshots, work);
+    for (const [index, user] of users.entries()) {
+      const own = user.claims.flatMap(
+        (claim) => snapshots.find((one) => one.claim === claim) ?? [],
+      );
+      await readSnapshots(cluster, { user, snapshots: own, job, index, output }, work);
+    }
+  } finally {
+    abandoned.abort();
+    await trial?.catch(skip);
+    await job.remove();
+  }
+}
+
+const skip = () => Promise.resolve();
+
+function readerOf(cluster: OpenCluster, { member, claims }: ClaimUser): HelperRequest {
+  return {
+    namespace: namespaceOf(claims[0] ?? {}),
+    member,
+    // The snapshots of node-local drivers can be restored on their own node only.
+    placement: 'near-member',
+    volumes: [],
+    findUser: () => runningUserOf(cluster, member),
+  };
+}
+
+interface MemberSnapshots {
+  readonly user: ClaimUser;
+  readonly snapshots: readonly ClaimSnapshot[];
+  readonly job: LeasedJob;
+  /** Tells the members of one backup apart. */
+  readonly index: number;
+  readonly output: PartWriterOptions;
+}
+
+async function readSnapshots(
+  cluster: OpenCluster,
+  { user, snapshots, job, index, output }: MemberSnapshots,
+  work: Work,
+): Promise<void> {
+  const name = `${job.owner.name}-${index}`;
+  const copyName = (at: number) => `${name}-${at}`;
+  const copies = mountsOf(user.claims).map((mount, at) => ({ ...mount, claim: copyName(at) }));
+  const reader = readerOf(cluster, user);
+  const volumes = mountAll(copies, { readOnly: true });
+  const helper = await createHelper(cluster, { ...reader, name, owner: job.owner, volumes }, work);
+  try {
+    for (const [at, snapshot] of snapshots.entries()) {
+      const metadata = { namespace: reader.namespace, name: copyName(at) };
+      const copy = copyOf(snapshot, { ...metadata, ownerReferences: [helper.owner] });
+      await cluster.client.resource(persistentVolumeClaims).create(copy);
+    }
+    await helper.start();
+    await writeVolumes(helper, { claims: user.claims, snapshotMs: job.createdMs, output }, work);
+  } finally {
+    await helper.remove();
+  }
+}
+
+/** The sets of one operator's object count as one application. */
+function warnOfMoments(
+  users: readonly ClaimUser[],
+  snapshots: readonly ClaimSnapshot[],
+  { warn }: Work,
+): void {
+  const momentOf = new Map(snapshots.map(({ claim, moment }) => [claim, moment]));
+  const moments = new Map<string, Set<string | undefined>>();
+  for (const { set, member, claims } of users) {
+    const owner = set && controllerOf(set);
+    const own = set ? `${set.kind} ${keyOf(set)}` : member.name;
+    const application = owner ? `${owner.kind} ${namespaceOf(set)}/${owner.name}` : own;
+    const seen = moments.get(application) ?? new Set();
+    for (const claim of claims) seen.add(momentOf.get(claim));
+    moments.set(application, seen);
+  }
+  for (const [application, { size }] of moments) {
+    if (size < 2) continue;
+    warn(
+      `the volumes of ${application} are not from one moment: no group snapshot covers them, so each has its own snapshot`,
+    );
+  }
+}

@@ -1,0 +1,212 @@
+// Creates PVCs and fills them. Until its data is complete a PVC belongs to the Job that fills it,
+// and is deleted with that Job if the command is killed.
+import type { PersistentVolumeClaim } from '../api/generated/types.ts';
+import { keyOf, nameOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
+import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
+import { persistentVolumeClaims, storageClasses } from '../api/resources.ts';
+import { OrdinalError } from '../base/errors.ts';
+import type { OpenCluster } from '../client/open-cluster.ts';
+import { untilSeen } from '../client/until-seen.ts';
+import { createHelper, mountAll, mountPathOf, type Helper } from '../volume-copy/helper-job.ts';
+import type { HelperRequest } from '../volume-copy/helper-job.ts';
+import { withoutPlacement } from '../volume-copy/plan/placement.ts';
+import { checkTools, emptyVolume, writeArchive } from '../volume-copy/volume-archive.ts';
+import type { Work } from '../volume-copy/work.ts';
+import { ownerOfArchive } from './archive-owner.ts';
+import type { VolumeFiles } from './backup-format.ts';
+import { claimUsers, dataKindOf, mountsOf, type ClaimUser } from './claim-users.ts';
+import { listPods } from './list-pods.ts';
+import type { ReadBackup } from './read-backup.ts';
+
+/** On PVCs: the name of the backup that their data is from. */
+export const RESTORED_FROM = 'ordinal.dev/restored-from';
+
+/** Another command may be filling a large volume. */
+const FILLING_MS_MAX = 24 * 3600 * 1000;
+
+export interface NamespaceRestore {
+  readonly claims: readonly PersistentVolumeClaim[];
+  /** With their new names, also those that an operator will create. */
+  readonly objects: readonly KubernetesObject[];
+  readonly backup: ReadBackup;
+  readonly volumes: ReadonlyMap<PersistentVolumeClaim, VolumeFiles>;
+  readonly ignorePlacement: boolean;
+}
+
+interface Filling extends ClaimUser {
+  /** Those of its PVCs that do not exist yet. */
+  readonly missing: readonly PersistentVolumeClaim[];
+}
+
+/** Restores the PVCs of one namespace. Returns how many it created; the others were complete. */
+export async function restoreClaims(
+  cluster: OpenCluster,
+  restore: NamespaceRestore,
+  work: Work,
+): Promise<number> {
+  const { claims, objects, ignorePlacement } = restore;
+  const missing = new Set<PersistentVolumeClaim>();
+  for (const claim of claims) if (!(await isComplete(cluster, claim, work))) missing.add(claim);
+  const pods = await listPods(cluster.client, namespaceOf(claims[0] ?? {}));
+  const fillings = claimUsers(claims, { objects, pods }).map((user) => ({
+    ...user,
+    member: ignorePlacement ? withoutPlacement(user.member) : user.member,
+    missing: user.claims.filter((claim) => missing.has(claim)),
+  }));
+  const isMissing = (filling: Filling) => filling.missing.length > 0;
+  // The helpers of all members run at once, so that they repel each other as the members will. A
+  // member that an earlier run has restored gets one too, unless its own pod exists.
+  const active = fillings.filter((one) => one.isActive && (isMissing(one) || !one.member.pod));
+  if (active.some(isMissing)) await fillTogether(cluster, { ...restore, fillings: active }, work);
+  for (const filling of fillings.filter((one) => !one.isActive && isMissing(one))) {
+    await fillTogether(cluster, { ...restore, fillings: [filling] }, work);
+  }
+  return missing.size;
+}
+
+async function fillTogether(
+  cluster: OpenCluster,
+  restore: NamespaceRestore & { readonly fillings: readonly Filling[] },
+  work: Work,
+): Promise<void> {
+  const { fillings, backup } = restore;
+  const helpers = new Map<Filling, Helper>();
+  try {
+    for (const filling of fillings) {
+      const count = fillings.length - helpers.size;
+      const helper = await createHelper(cluster, { ...requestFor(filling, restore), count }, work);
+      helpers.set(filling, helper);
+      for (const claim of filling.missing) await createClaim(cluster, claim, { helper, backup });
+    }
+    await startAll([...helpers].toSorted(([a], [b]) => a.missing.length - b.missing.length));
+    for (const helper of helpers.values()) await helper.dropMemberLabels();
+    for (const [filling, helper] of helpers)
+      await fill(cluster, { ...restore, filling, helper }, work);
+  } catch (error) {
+    throw withAdvice(error);
+  } finally {
+    await Promise.all([...helpers.values()].map((helper) => helper.remove()));
+  }
+}
+
+/** Helpers whose volumes exist have no choice of node, so they go first. */
+async function startAll(helpers: readonly [Filling, Helper][]): Promise<void> {
+  const hasVolume = ([{ missing, claims }]: [Filling, Helper]) => missing.length < claims.length;
+  for (const batch of [helpers.filter(hasVolume), helpers.filter((one) => !hasVolume(one))]) {
+    await Promise.all(batch.map(([, helper]) => helper.start()));
+  }
+}
+
+function requestFor(
+  { member, claims, missing, isActive }: Filling,
+  { backup, volumes }: NamespaceRestore,
+): HelperRequest {
+  const complete = claims.filter((claim) => !missing.includes(claim));
+  const [volume] = claims.flatMap((claim) => volumes.get(claim) ?? []);
+  const fsGroup = member.template.spec?.securityContext?.fsGroup;
+  return {
+    namespace: namespaceOf(claims[0] ?? {}),
+    member,
+    // The pod affinity of a member that will not run may be impossible to satisfy.
+    placement: isActive ? 'as-member' : 'near-member',
+    volumes: [
+      ...mountAll(mountsOf(missing), { readOnly: false }),
+      ...complete.map((claim, index) => ({ name: `complete-${index}`, claim: nameOf(claim) })),
+    ],
+    findUser: async () =>
+      volume && (await ownerOfArchive(backup.data(volume), { ...volume, fsGroup })),
+  };
+}
+
+async function createClaim(
+  cluster: OpenCluster,
+  claim: PersistentVolumeClaim,
+  { helper, backup }: { helper: Helper; backup: ReadBackup },
+): Promise<void> {
+  const { namespace, name, labels, annotations } = claim.metadata;
+  await cluster.client.resource(persistentVolumeClaims).create({
+    ...claim,
+    metadata: {
+      namespace,
+      name,
+      ...(labels ? { labels } : {}),
+      annotations: { ...annotations, [RESTORED_FROM]: backup.name },
+      ownerReferences: [helper.owner],
+    },
+    spec: await withKnownClass(cluster, claim.spec ?? {}),
+  });
+}
+
+async function fill(
+  { client }: OpenCluster,
+  restore: NamespaceRestore & { readonly filling: Filling; readonly helper: Helper },
+  work: Work,
+): Promise<void> {
+  const { filling, helper, backup, volumes } = restore;
+  const tools = await checkTools(helper, filling.missing.map(dataKindOf));
+  for (const [index, claim] of filling.missing.entries()) {
+    const volume = volumes.get(claim)!;
+    const mounted = { ...volume, claim: keyOf(claim), path: mountPathOf(index), tools };
+    if (volume.kind === 'raw') await emptyVolume(helper, mounted);
+    await writeArchive(helper, { ...mounted, data: backup.data(volume) }, work);
+    const { managedFields } = claim.metadata;
+    const metadata = { ownerReferences: null, ...(managedFields ? { managedFields } : {}) };
+    const name = { namespace: namespaceOf(claim), name: nameOf(claim) };
+    const patch = { type: 'merge', body: { metadata } } as const;
+    const kept = await client.resource(persistentVolumeClaims).patch(name, patch);
+    if (kept.metadata.deletionTimestamp === undefined) continue;
+    throw new OrdinalError('ORD_RESTORE', `PVC ${keyOf(claim)} was deleted while it was restored`);
+  }
+}
+
+function withAdvice(error: unknown): unknown {
+  const isOfPlacement =
+    error instanceof OrdinalError &&
+    /cannot be scheduled|(Priority|Runtime)Class/.test(error.message);
+  if (!isOfPlacement) return error;
+  const action =
+    'the member could not run here either; to restore its data anyway, use --ignore-placement';
+  return new OrdinalError(error.code, error.message, { action, cause: error });
+}
+
+/** False if the PVC does not exist. One that another command is filling is waited for. */
+async function isComplete(
+  { client }: OpenCluster,
+  claim: PersistentVolumeClaim,
+  { signal, warn, timeoutMs = FILLING_MS_MAX }: Work,
+): Promise<boolean> {
+  const name = { namespace: namespaceOf(claim), name: nameOf(claim) };
+  let isReported = false;
+  const look = async () => {
+    const found = await client
+      .resource(persistentVolumeClaims)
+      .get(name)
+      .catch(ignoring(isNotFound));
+    if (!found) return false;
+    const { ownerReferences = [], deletionTimestamp } = found.metadata;
+    const isOfJob = ownerReferences.some(({ kind }) => kind === 'Job');
+    if (!isOfJob && deletionTimestamp === undefined) return true;
+    if (!isReported) warn(`waiting for PVC ${keyOf(claim)}, which is being filled or deleted`);
+    isReported = true;
+    return undefined;
+  };
+  const what = `PVC ${keyOf(claim)} is complete or deleted`;
+  return await untilSeen(look, { signal, timeoutMs, what });
+}
+
+/** A class that this cluster does not have is replaced by its default class. */
+async function withKnownClass(
+  { client }: OpenCluster,
+  spec: NonNullable<PersistentVolumeClaim['spec']>,
+): Promise<NonNullable<PersistentVolumeClaim['spec']>> {
+  const { storageClassName, ...rest } = spec;
+  if (!storageClassName) return spec;
+  try {
+    await client.resource(storageClasses).get({ name: storageClassName });
+    return spec;
+  } catch (error) {
+    if (isForbidden(error)) return spec;
+    if (isNotFound(error)) return rest;
+    throw error;
+  }
+}

@@ -1,0 +1,214 @@
+// Takes snapshots of PVCs. All are requested before any is waited for: on a cloud a snapshot is cut
+// at once, but becomes ready only after its upload.
+import type { LabelSelector, ObjectMeta, OwnerReference } from '../api/generated/types.ts';
+import type { PersistentVolumeClaim } from '../api/generated/types.ts';
+import { keyOf, nameOf, namespaceOf, uidOf } from '../api/meta/object.ts';
+import { compareQuantities, parseQuantity } from '../api/meta/quantity.ts';
+import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
+import {
+  GROUP_SNAPSHOT_GROUP,
+  volumeGroupSnapshots,
+  type VolumeGroupSnapshot,
+} from '../api/snapshot/group-snapshot-resources.ts';
+import {
+  SNAPSHOT_GROUP,
+  volumeSnapshots,
+  type VolumeSnapshot,
+} from '../api/snapshot/snapshot-resources.ts';
+import { LOCAL_PROVISIONER } from '../api/storage/volume-disk.ts';
+import { steadyMs, systemClock } from '../base/clock.ts';
+import { errorMessage, OrdinalError } from '../base/errors.ts';
+import type { Client } from '../client/client.ts';
+import { untilSeen } from '../client/until-seen.ts';
+import type { Work } from '../volume-copy/work.ts';
+import { driverOf, snapshotClasses, type SnapshotClass } from './snapshot-classes.ts';
+
+/** Snapshots of large volumes take their time. */
+const SNAPSHOT_MS_MAX = 24 * 3600 * 1000;
+/** Controllers retry, and the controller of another driver may complain first. */
+const ERROR_MS = 5000;
+/** A snapshot controller takes up a new snapshot within seconds. */
+const UNHEARD_MS = 60_000;
+
+const WITHOUT_SNAPSHOTS =
+  'use --without-snapshots, which stops one member at a time to copy its volumes';
+
+/** PVCs of one set, which should be from one moment, or a single PVC. */
+export interface ClaimGroup {
+  /** Selects them; absent for a single PVC. */
+  readonly selector?: LabelSelector;
+  readonly claims: readonly PersistentVolumeClaim[];
+}
+
+export interface ClaimSnapshot {
+  readonly claim: PersistentVolumeClaim;
+  readonly snapshot: VolumeSnapshot;
+  /** The same for snapshots that were taken at one moment. */
+  readonly moment: string;
+}
+
+export interface SnapshotPlan {
+  readonly groups: readonly (ClaimGroup & { readonly groupClass: SnapshotClass | undefined })[];
+  readonly classes: ReadonlyMap<PersistentVolumeClaim, SnapshotClass>;
+}
+
+/** Creates nothing. Throws OrdinalError `ORD_SNAPSHOT` for a PVC that cannot have snapshots. */
+export async function planSnapshots(
+  client: Client,
+  groups: readonly ClaimGroup[],
+): Promise<SnapshotPlan> {
+  const known = snapshotClasses(client);
+  const classes = new Map<PersistentVolumeClaim, SnapshotClass>();
+  for (const claim of groups.flatMap(({ claims }) => claims)) {
+    const found = await known.ofClaim(claim);
+    if (typeof found === 'string') throw failure(`PVC ${keyOf(claim)}`, found);
+    classes.set(claim, found);
+  }
+  const withClass = async (group: ClaimGroup) => ({
+    ...group,
+    groupClass: group.selector && (await known.ofGroup(group.claims)),
+  });
+  return { groups: await Promise.all(groups.map(withClass)), classes };
+}
+
+/** Resolves when all are ready. They belong to `owner`. Throws OrdinalError `ORD_SNAPSHOT`. */
+export async function takeSnapshots(
+  client: Client,
+  { plan, owner }: { readonly plan: SnapshotPlan; readonly owner: OwnerReference },
+  work: Work,
+): Promise<ClaimSnapshot[]> {
+  const namespace = namespaceOf(plan.groups[0]?.claims[0] ?? {});
+  let count = 0;
+  const newMetadata = () => ({
+    namespace,
+    name: `${owner.name}-${count++}`,
+    ownerReferences: [owner],
+  });
+  const takeOne = async (claim: PersistentVolumeClaim): Promise<ClaimSnapshot> => {
+    const wanted = snapshotOf(claim, newMetadata(), plan.classes.get(claim));
+    const snapshot = await client
+      .resource(volumeSnapshots)
+      .create(wanted)
+      .catch((cause: unknown) => {
+        if (!isNotFound(cause) && !isForbidden(cause)) throw cause;
+        throw failure(`PVC ${keyOf(claim)}`, errorMessage(cause));
+      });
+    return { claim, snapshot, moment: uidOf(snapshot) };
+  };
+  const takeGroup = async ({ selector, claims, groupClass }: SnapshotPlan['groups'][number]) => {
+    const wanted = selector && groupClass && groupSnapshotOf(selector, newMetadata(), groupClass);
+    const group = wanted && (await createGroup(client, wanted));
+    const members = group ? await snapshotsOfGroup(client, group, work) : [];
+    return await Promise.all(
+      claims.map(async (claim) => {
+        const isOfClaim = ({ spec }: VolumeSnapshot) =>
+          spec.source.persistentVolumeClaimName === nameOf(claim);
+        const snapshot = members.find(isOfClaim);
+        return group && snapshot ? { claim, snapshot, moment: uidOf(group) } : await takeOne(claim);
+      }),
+    );
+  };
+  const requested = (await Promise.all(plan.groups.map(takeGroup))).flat();
+  const ready: ClaimSnapshot[] = [];
+  for (const taken of requested) {
+    const name = { namespace, name: nameOf(taken.snapshot) };
+    const read = async () => await client.resource(volumeSnapshots).get(name);
+    ready.push({ ...taken, snapshot: await untilReady(read, `PVC ${keyOf(taken.claim)}`, work) });
+  }
+  return ready;
+}
+
+function snapshotOf(
+  claim: PersistentVolumeClaim,
+  metadata: ObjectMeta,
+  { name }: SnapshotClass = {},
+): VolumeSnapshot {
+  const source = { persistentVolumeClaimName: nameOf(claim) };
+  const spec = { source, ...(name && { volumeSnapshotClassName: name }) };
+  return { apiVersion: `${SNAPSHOT_GROUP}/v1`, kind: 'VolumeSnapshot', metadata, spec };
+}
+
+function groupSnapshotOf(
+  selector: LabelSelector,
+  metadata: ObjectMeta,
+  { name }: SnapshotClass,
+): VolumeGroupSnapshot {
+  const spec = { source: { selector }, ...(name && { volumeGroupSnapshotClassName: name }) };
+  return { apiVersion: `${GROUP_SNAPSHOT_GROUP}/v1`, kind: 'VolumeGroupSnapshot', metadata, spec };
+}
+
+/** Undefined if the cluster has no group snapshots, or this user may not create one. */
+async function createGroup(client: Client, group: VolumeGroupSnapshot) {
+  const isUnavailable = (error: unknown) => isNotFound(error) || isForbidden(error);
+  return await client.resource(volumeGroupSnapshots).create(group).catch(ignoring(isUnavailable));
+}
+
+async function snapshotsOfGroup(
+  client: Client,
+  group: VolumeGroupSnapshot,
+  work: Work,
+): Promise<VolumeSnapshot[]> {
+  const namespace = namespaceOf(group);
+  const read = async () =>
+    await client.resource(volumeGroupSnapshots).get({ namespace, name: nameOf(group) });
+  await untilReady(read, `group ${keyOf(group)}`, work);
+  const { items } = await client.resource(volumeSnapshots).list({ namespace });
+  return items.filter(({ metadata: { ownerReferences = [] } }) =>
+    ownerReferences.some(({ uid }) => uid === uidOf(group)),
+  );
+}
+
+async function untilReady<T extends VolumeSnapshot | VolumeGroupSnapshot>(
+  read: () => Promise<T>,
+  source: string,
+  { signal, timeoutMs = SNAPSHOT_MS_MAX }: Work,
+): Promise<T> {
+  const beganMs = steadyMs(systemClock);
+  let failedMs: number | undefined;
+  const look = async () => {
+    const seen = await read();
+    const { status } = seen;
+    if (status?.readyToUse) return seen;
+    const nowMs = steadyMs(systemClock);
+    if (status === undefined && nowMs - beganMs > UNHEARD_MS) {
+      throw failure(source, 'no snapshot controller has handled the request');
+    }
+    const message = status?.error?.message;
+    failedMs = message === undefined ? undefined : (failedMs ?? nowMs);
+    if (failedMs === undefined || nowMs - failedMs < ERROR_MS) return undefined;
+    throw failure(source, message ?? '');
+  };
+  return await untilSeen(look, { signal, timeoutMs, what: `the snapshot of ${source} is ready` });
+}
+
+function failure(source: string, reason: string): OrdinalError {
+  const message = `cannot take a snapshot of ${source}: ${reason}`;
+  return new OrdinalError('ORD_SNAPSHOT', message, { action: WITHOUT_SNAPSHOTS });
+}
+
+/** A temporary PVC with the data of a snapshot. */
+export function copyOf(
+  { claim, snapshot }: ClaimSnapshot,
+  metadata: ObjectMeta,
+): PersistentVolumeClaim {
+  const { storageClassName, resources, volumeMode } = claim.spec ?? {};
+  // Some drivers report a restore size of 0, or only what is in use.
+  const sizes = [snapshot.status?.restoreSize ?? '0', resources?.requests?.['storage'] ?? '0'];
+  const storage = sizes.reduce((left, right) =>
+    compareQuantities(parseQuantity(left), parseQuantity(right)) >= 0 ? left : right,
+  );
+  // Ordinal's own driver mounts a snapshot without copying it. Cloud disks refuse that mode.
+  const accessMode = driverOf(claim) === LOCAL_PROVISIONER ? 'ReadOnlyMany' : 'ReadWriteOnce';
+  return {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata,
+    spec: {
+      accessModes: [accessMode],
+      ...(storageClassName === undefined ? {} : { storageClassName }),
+      ...(volumeMode === undefined ? {} : { volumeMode }),
+      resources: { requests: { storage } },
+      dataSource: { apiGroup: SNAPSHOT_GROUP, kind: 'VolumeSnapshot', name: nameOf(snapshot) },
+    },
+  };
+}

@@ -1,0 +1,99 @@
+// Finds a form of the helper pod that the cluster admits, by server-side dry runs.
+import type { PodTemplateSpec } from '../api/generated/types.ts';
+import type { KubernetesObject } from '../api/meta/object.ts';
+import {
+  ignoring,
+  isAlreadyExists,
+  isForbidden,
+  isNotFound,
+  StatusError,
+} from '../api/meta/status-error.ts';
+import { limitRanges, resourceQuotas } from '../api/other-resources.ts';
+import type { ResourceDefinition } from '../api/resource-definition.ts';
+import { pods, serviceAccounts } from '../api/resources.ts';
+import { OrdinalError } from '../base/errors.ts';
+import type { Client } from '../client/client.ts';
+import { helperPod, type HelperPodRequest, type HelperSettings } from './plan/helper-pod.ts';
+import { userOf, type UserIds } from './plan/member.ts';
+
+export interface Admission extends HelperPodRequest {
+  readonly namespace: string;
+  /** The name of the pod in the dry run. */
+  readonly name: string;
+  /** Called only if root is refused and the API does not show the member's user and group. */
+  readonly findUser?: (() => Promise<UserIds | undefined>) | undefined;
+}
+
+/** A reader that has to guess its user does no harm: it reports the files that it cannot read. */
+const NOBODY = 65_534;
+
+const isHidden = (error: unknown) => isForbidden(error) || isNotFound(error);
+
+/**
+ * Root keeps every owner and reads every file, so it is tried first. Where root is forbidden the
+ * pod runs as the member's user. Throws OrdinalError `ORD_HELPER_POD` with the server's reason.
+ */
+export async function admitHelper(client: Client, request: Admission): Promise<PodTemplateSpec> {
+  const settings = await readSettings(client, request);
+  const asRoot = helperPod(request, { ...settings, user: 'root' });
+  const rootRefusal = await refusalOf(client, asRoot, request);
+  if (!rootRefusal) return asRoot;
+
+  const user = await memberUser(request);
+  const asMember = helperPod(request, { ...settings, user: { ...user, uid: user.uid || NOBODY } });
+  const refusal = await refusalOf(client, asMember, request);
+  if (refusal) throw refused(request, refusal);
+  const writes = request.volumes.some(({ path, readOnly }) => path !== undefined && !readOnly);
+  if (user.uid || !writes) return asMember;
+  const action = `set a non-root securityContext.runAsUser in the pod template of ${request.member.name}, so that the helper pod can write files as that user`;
+  throw refused(request, rootRefusal, action);
+}
+
+async function memberUser({ member, findUser }: Admission): Promise<UserIds> {
+  const known = userOf(member);
+  if (known.uid !== undefined && known.gid !== undefined) return known;
+  const found = await findUser?.();
+  const uid = known.uid ?? found?.uid;
+  return { uid, gid: known.gid ?? (found?.uid === uid ? found?.gid : undefined) };
+}
+
+/** What the caller may not read is left out: the dry run still has the last word. */
+async function readSettings(
+  client: Client,
+  { namespace, member }: Admission,
+): Promise<Omit<HelperSettings, 'user'>> {
+  const list = async <T extends KubernetesObject>(kind: ResourceDefinition<T>) =>
+    (await client.resource(kind).list({ namespace }).catch(ignoring(isHidden)))?.items ?? [];
+  const name = member.template.spec?.serviceAccountName || 'default';
+  const [ranges, quotas, account] = await Promise.all([
+    list(limitRanges),
+    list(resourceQuotas),
+    client.resource(serviceAccounts).get({ namespace, name }).catch(ignoring(isHidden)),
+  ]);
+  const pullSecrets = account?.imagePullSecrets ?? member.pod?.spec?.imagePullSecrets ?? [];
+  return { limitRanges: ranges, quotas, pullSecrets };
+}
+
+/** The server's objection to a pod, or undefined if it has none. */
+export async function refusalOf(
+  client: Client,
+  { metadata, spec }: PodTemplateSpec,
+  { namespace, name }: { namespace: string; name: string },
+): Promise<StatusError | undefined> {
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { ...metadata, namespace, name }, spec };
+  try {
+    await client.resource(pods).create(pod, { dryRun: true });
+    return undefined;
+  } catch (error) {
+    // The name is checked after admission, so the pod itself is acceptable.
+    if (isAlreadyExists(error)) return undefined;
+    if (!(error instanceof StatusError) || ![400, 403, 422].includes(error.code)) throw error;
+    // A user who may create Jobs but not pods learns of a refusal from the events of the Job.
+    return /cannot create resource "pods"/.test(error.message) ? undefined : error;
+  }
+}
+
+function refused({ namespace, member }: Admission, cause: StatusError, action?: string) {
+  const message = `namespace ${namespace} refuses the helper pod for ${member.name}: ${cause.message}`;
+  return new OrdinalError('ORD_HELPER_POD', message, { cause, ...(action && { action }) });
+}

@@ -1,0 +1,153 @@
+// Waits until the container of a helper's Job runs, and reports within seconds why it does not.
+import type { Event, Pod } from '../api/generated/types.ts';
+import { nameOf, uidOf } from '../api/meta/object.ts';
+import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
+import { configMaps, events, nodes, persistentVolumeClaims, pods } from '../api/resources.ts';
+import { steadyMs, systemClock } from '../base/clock.ts';
+import { OrdinalError } from '../base/errors.ts';
+import type { Client } from '../client/client.ts';
+import { untilSeen } from '../client/until-seen.ts';
+import { progressOf } from './plan/pod-progress.ts';
+import { timeoutOf, type Work } from './work.ts';
+
+/** Holds the pod until its PVCs exist: they are created after the Job, which owns them. */
+export const CLAIMS_GATE = 'ordinal.dev/claims';
+
+/** A pod that is terminating may be in the way for a moment. */
+const UNSCHEDULABLE_MS_MAX = 6000;
+const EVENTS_EVERY_MS = 2000;
+
+export interface AwaitedHelper {
+  readonly namespace: string;
+  readonly job: string;
+  readonly container: string;
+  readonly claims: readonly string[];
+  /** For messages. */
+  readonly member: string;
+  /** It can run on one node only, so more nodes would not help. */
+  readonly isPinned: boolean;
+}
+
+/** Throws OrdinalError `ORD_HELPER_POD` or `ORD_TIMEOUT`. */
+export async function awaitHelper(client: Client, helper: AwaitedHelper, work: Work): Promise<Pod> {
+  const watch = new HelperWatch(client, helper, work);
+  return await untilSeen(() => watch.look(), {
+    what: `the helper pod for ${helper.member} is running in namespace ${helper.namespace}`,
+    reason: () => watch.obstacle,
+    timeoutMs: timeoutOf(work),
+    signal: work.signal,
+  });
+}
+
+class HelperWatch {
+  /** The last thing that was seen to be in the way. */
+  obstacle: string | undefined;
+  readonly #client: Client;
+  readonly #helper: AwaitedHelper;
+  readonly #work: Work;
+  readonly #reported = new Set<string>();
+  #eventsReadMs = steadyMs(systemClock);
+  #unschedulableSinceMs: number | undefined;
+  #mayGrow: boolean | undefined;
+
+  constructor(client: Client, helper: AwaitedHelper, work: Work) {
+    this.#client = client;
+    this.#helper = helper;
+    this.#work = work;
+  }
+
+  async look(): Promise<Pod | undefined> {
+    const { namespace, job, container } = this.#helper;
+    const labelSelector = `batch.kubernetes.io/job-name=${job}`;
+    const [pod] = (await this.#client.resource(pods).list({ namespace, labelSelector })).items;
+    if (pod) {
+      await this.#removeGate(pod);
+      const progress = progressOf(pod, container);
+      if (progress.state === 'running') return pod;
+      if (progress.state === 'succeeded') throw this.#failure('exited unexpectedly');
+      if (progress.state === 'failed') throw this.#failure(`failed: ${progress.reason}`);
+      if (progress.state === 'refused') {
+        const action = 'use --image to choose an image that the cluster can pull and run';
+        throw this.#failure(`cannot start: ${progress.reason}`, action);
+      }
+      if (progress.state === 'unschedulable') await this.#onUnschedulable(progress.reason);
+      else this.#unschedulableSinceMs = undefined;
+    }
+    await this.#readEvents(pod);
+    return undefined;
+  }
+
+  async #removeGate(pod: Pod): Promise<void> {
+    const gates = pod.spec?.schedulingGates ?? [];
+    if (!gates.some(({ name }) => name === CLAIMS_GATE)) return;
+    const body = { spec: { schedulingGates: gates.filter(({ name }) => name !== CLAIMS_GATE) } };
+    const name = { namespace: this.#helper.namespace, name: nameOf(pod) };
+    await this.#client.resource(pods).patch(name, { type: 'merge', body });
+  }
+
+  async #onUnschedulable(reason: string): Promise<void> {
+    const nowMs = steadyMs(systemClock);
+    this.obstacle = reason;
+    this.#unschedulableSinceMs ??= nowMs;
+    if (nowMs - this.#unschedulableSinceMs < UNSCHEDULABLE_MS_MAX) return;
+    this.#mayGrow ??= !this.#helper.isPinned && (await mayAddNodes(this.#client));
+    if (!this.#mayGrow) throw this.#failure(`cannot be scheduled: ${reason}`);
+    this.#report(`cannot be scheduled yet, and waits for a new node: ${reason}`);
+  }
+
+  /** Drivers retry what fails, so their warnings are passed on while the wait continues. */
+  async #readEvents(pod: Pod | undefined): Promise<void> {
+    if (steadyMs(systemClock) - this.#eventsReadMs < EVENTS_EVERY_MS) return;
+    this.#eventsReadMs = steadyMs(systemClock);
+    for (const { reason, message = '' } of await this.#warningsOf(pod)) {
+      if (reason === 'FailedCreate' && !pod) throw this.#failure(`was refused: ${message}`);
+      if (reason === 'FailedScheduling' || reason === 'FailedCreate') continue;
+      this.obstacle = `${reason}: ${message}`;
+      this.#report(`is still waiting: ${this.obstacle}`);
+    }
+  }
+
+  async #warningsOf(pod: Pod | undefined): Promise<Event[]> {
+    const { namespace, job, claims } = this.#helper;
+    const selection = { namespace, fieldSelector: 'type=Warning' };
+    const list = await this.#client.resource(events).list(selection).catch(ignoring(isForbidden));
+    const api = this.#client.resource(persistentVolumeClaims);
+    const found = await Promise.all(
+      claims.map((name) => api.get({ namespace, name }).catch(ignoring(isNotFound))),
+    );
+    const unbound = found.filter((claim) => claim?.status?.phase !== 'Bound');
+    const uids = new Set([pod, ...unbound].flatMap((object) => (object ? uidOf(object) : [])));
+    return (list?.items ?? []).filter(
+      ({ involvedObject: { kind, name, uid = '' } }) =>
+        (kind === 'Job' && name === job) || uids.has(uid),
+    );
+  }
+
+  #report(text: string): void {
+    if (this.#reported.has(text)) return;
+    this.#reported.add(text);
+    this.#work.warn(`the helper pod for ${this.#helper.member} ${text}`);
+  }
+
+  #failure(text: string, action?: string): OrdinalError {
+    const { namespace, member } = this.#helper;
+    const message = `the helper pod for ${member} in namespace ${namespace} ${text}`;
+    return new OrdinalError('ORD_HELPER_POD', message, action ? { action } : {});
+  }
+}
+
+/** True if Cluster Autoscaler or Karpenter runs, or if the caller may not find out. */
+async function mayAddNodes(client: Client): Promise<boolean> {
+  try {
+    const status = await client
+      .resource(configMaps)
+      .get({ namespace: 'kube-system', name: 'cluster-autoscaler-status' })
+      .catch(ignoring(isNotFound));
+    if (status) return true;
+    const selection = { labelSelector: 'karpenter.sh/nodepool', limit: 1 };
+    return (await client.resource(nodes).list(selection)).items.length > 0;
+  } catch (error) {
+    if (isForbidden(error)) return true;
+    throw error;
+  }
+}

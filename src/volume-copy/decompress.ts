@@ -1,0 +1,25 @@
+// Decompresses an archive in this process. Node.js 20 has no zstd of its own.
+import { Readable } from 'node:stream';
+import { createGunzip } from 'node:zlib';
+import type { Compression } from './archive-scripts.ts';
+
+/** Four bytes of zstd can stand for 128 KiB of zeros, so small slices bound the memory. */
+const SLICE_BYTES = 2048;
+
+export async function* decompress(
+  data: AsyncIterable<Buffer>,
+  compression: Compression,
+): AsyncGenerator<Buffer> {
+  if (compression === 'gz') return yield* Readable.from(data).compose<Readable>(createGunzip());
+  const { Decompress } = await import('fzstd');
+  const output: Buffer[] = [];
+  const stream = new Decompress((piece) => void output.push(Buffer.from(piece)));
+  for await (const part of data) {
+    for (let at = 0; at < part.length; at += SLICE_BYTES) {
+      stream.push(part.subarray(at, at + SLICE_BYTES));
+      yield* output.splice(0);
+    }
+  }
+  stream.push(new Uint8Array(), true);
+  yield* output;
+}

@@ -1,0 +1,141 @@
+// A helper pod in which a command runs programs: it idles with the volumes mounted, in a leased
+// Job.
+import type { OwnerReference, Pod, PodTemplateSpec } from '../api/generated/types.ts';
+import { nameOf } from '../api/meta/object.ts';
+import { errorMessage, OrdinalError } from '../base/errors.ts';
+import type { Client } from '../client/client.ts';
+import { execInPod, type ExecCommand, type ExecOutcome } from '../client/exec.ts';
+import { isOrdinalCluster } from '../client/is-ordinal-cluster.ts';
+import type { OpenCluster } from '../client/open-cluster.ts';
+import { untilSeen } from '../client/until-seen.ts';
+import { admitHelper, type Admission } from './admission.ts';
+import { awaitHelper, CLAIMS_GATE } from './await-start.ts';
+import { createLeasedJob, newJobName, type LeasedJob } from './leased-job.ts';
+import { dropMemberLabels } from './member-labels.ts';
+import { DEFAULT_HELPER_IMAGE, type HelperVolume } from './plan/helper-pod.ts';
+import type { Work } from './work.ts';
+
+export interface HelperRequest extends Omit<Admission, 'name' | 'container'> {
+  /** Of the Job. Default: a new one. */
+  readonly name?: string;
+  readonly owner?: OwnerReference;
+}
+
+export type Streams = Pick<ExecCommand, 'stdin' | 'onStdout' | 'signal'>;
+
+/** Runs shell scripts where volumes are mounted. */
+export interface Shell {
+  /** Throws OrdinalError `ORD_VOLUME_DATA` if the connection breaks. */
+  exec(script: string, streams?: Streams): Promise<ExecOutcome>;
+}
+
+export interface Helper extends LeasedJob, Shell {
+  /** Call it when the PVCs exist. Resolves when programs can run in the pod. */
+  start(): Promise<void>;
+  /** Call it when all helpers that run together have started. */
+  dropMemberLabels(): Promise<void>;
+}
+
+const CONTAINER = 'volumes';
+/** A shell that waits ends at once on SIGTERM; `sleep` as process 1 would not. */
+const IDLE = ['sh', '-c', 'trap "exit 0" TERM; while :; do sleep 3600 & wait $!; done'];
+/** In a new namespace, the default ServiceAccount and the usage of quotas take a moment. */
+const NOT_READY = /serviceaccount "default" not found|status unknown for quota/;
+const NAMESPACE_READY_MS_MAX = 8000;
+
+export const mountPathOf = (index: number) => `/volumes/${index}`;
+
+/** The PVCs, mounted at `mountPathOf(0)` and so on. */
+export function mountAll(
+  claims: readonly { readonly claim: string; readonly isRaw: boolean }[],
+  { readOnly }: { readonly readOnly: boolean },
+): HelperVolume[] {
+  return claims.map(({ claim, isRaw }, index) => {
+    return { name: `volume-${index}`, claim, isRaw, readOnly, path: mountPathOf(index) };
+  });
+}
+
+/** The pod that the cluster would admit. Creates nothing. Throws OrdinalError `ORD_HELPER_POD`. */
+export async function planHelper(
+  client: Client,
+  request: HelperRequest,
+  work: Work,
+): Promise<PodTemplateSpec> {
+  // Ordinal's nodes have the programs of their machine, and need no registry.
+  const image = work.image ?? ((await isOrdinalCluster(client)) ? 'host' : DEFAULT_HELPER_IMAGE);
+  const container = { name: CONTAINER, image, command: IDLE };
+  const admission = { ...request, name: newJobName(), container };
+  let refusal: string | undefined;
+  const admit = async () =>
+    await admitHelper(client, admission).catch((error: unknown) => {
+      refusal = errorMessage(error);
+      if (!NOT_READY.test(refusal)) throw error;
+      return undefined;
+    });
+  return await untilSeen(admit, {
+    what: `namespace ${request.namespace} accepts pods`,
+    reason: () => refusal,
+    timeoutMs: NAMESPACE_READY_MS_MAX,
+    signal: work.signal,
+  });
+}
+
+/** Creates the Job after a dry run. The caller must `remove()` it. */
+export async function createHelper(
+  { client, connection }: OpenCluster,
+  request: HelperRequest,
+  work: Work,
+): Promise<Helper> {
+  const { namespace, name = newJobName(), member, labels, owner } = request;
+  const { metadata, spec } = await planHelper(client, request, work);
+  const gated = { containers: [], ...spec, schedulingGates: [{ name: CLAIMS_GATE }] };
+  const template = { metadata, spec: gated };
+  const job = await createLeasedJob(client, { namespace, name, template, labels, owner }, work);
+  let pod: Pod | undefined;
+  return {
+    ...job,
+    async start() {
+      const claims = request.volumes.map(({ claim }) => claim);
+      const isPinned = request.placement === 'beside-member' && !!member.pod?.spec?.nodeName;
+      const awaited = { namespace, job: name, container: CONTAINER, member: member.name };
+      pod = await awaitHelper(client, { ...awaited, claims, isPinned }, work);
+    },
+    async dropMemberLabels() {
+      if (pod) await dropMemberLabels(client, pod, request);
+    },
+    async exec(script, streams) {
+      const signal = AbortSignal.any([work.signal, ...(streams?.signal ? [streams.signal] : [])]);
+      const target = { namespace, pod: nameOf(pod ?? {}), container: CONTAINER };
+      const call = { ...streams, ...target, command: ['sh', '-c', script], signal };
+      return await execInPod(connection, call).catch((cause: unknown) => {
+        signal.throwIfAborted();
+        if (cause instanceof OrdinalError) throw cause;
+        const message = `helper pod ${namespace}/${target.pod}: ${errorMessage(cause)}`;
+        throw new OrdinalError('ORD_VOLUME_DATA', message, { cause });
+      });
+    },
+  };
+}
+
+/** Starts a helper, passes it to `use`, and removes it whatever happens. */
+export async function withHelper<T>(
+  cluster: OpenCluster,
+  { request, work }: { readonly request: HelperRequest; readonly work: Work },
+  use: (helper: Helper) => Promise<T>,
+): Promise<T> {
+  const helper = await createHelper(cluster, request, work);
+  try {
+    await helper.start();
+    return await use(helper);
+  } finally {
+    await helper.remove();
+  }
+}
+
+/** The standard output of a script. Throws OrdinalError `ORD_VOLUME_DATA` unless it succeeds. */
+export async function outputOf(shell: Shell, script: string, streams?: Streams): Promise<string> {
+  const { exitCode, stdout, stderr } = await shell.exec(script, streams);
+  if (exitCode === 0) return stdout.toString();
+  const message = stderr.toString().trim().slice(0, 2000) || `exit code ${exitCode}`;
+  throw new OrdinalError('ORD_VOLUME_DATA', message);
+}

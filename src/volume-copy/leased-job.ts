@@ -1,0 +1,113 @@
+// A Job whose deadline this process keeps extending. If the process is killed, the control plane
+// deletes the Job, and with it its pod and every other object that the Job owns.
+import type { Job, OwnerReference, PodTemplateSpec } from '../api/generated/types.ts';
+import { uidOf } from '../api/meta/object.ts';
+import { ignoring, isNotFound } from '../api/meta/status-error.ts';
+import { jobs } from '../api/other-resources.ts';
+import { steadyMs, systemClock } from '../base/clock.ts';
+import { nameSuffix, systemRandom } from '../base/random.ts';
+import type { Client } from '../client/client.ts';
+import { untilSeen } from '../client/until-seen.ts';
+import { timeoutOf, type Work } from './work.ts';
+
+export const MANAGED_BY = 'app.kubernetes.io/managed-by';
+export const BACKUP_MANAGER = 'ordinal-backup';
+
+/** How long a Job outlives a command that was killed. */
+const LEASE_SECONDS = 60;
+const RENEWAL_MS = 15_000;
+const REMOVAL_MS_MAX = 60_000;
+
+export interface LeasedJobRequest {
+  readonly namespace: string;
+  readonly name: string;
+  readonly template: PodTemplateSpec;
+  /** 0 for a Job that only owns other objects. Default: 1. */
+  readonly parallelism?: number;
+  readonly labels?: Readonly<Record<string, string>> | undefined;
+  readonly owner?: OwnerReference | undefined;
+}
+
+export interface LeasedJob {
+  /** Objects with this owner are deleted with the Job. */
+  readonly owner: OwnerReference;
+  /** By the cluster's clock. */
+  readonly createdMs: number;
+  /** Resolves when the Job and all that it owns are gone, or warns after a while. */
+  remove(): Promise<void>;
+}
+
+export const newJobName = () => `${BACKUP_MANAGER}-${nameSuffix(systemRandom)}`;
+
+export async function createLeasedJob(
+  client: Client,
+  request: LeasedJobRequest,
+  work: Work,
+): Promise<LeasedJob> {
+  const { namespace, name } = request;
+  const api = client.resource(jobs);
+  const job = await api.create(jobFor(request));
+  const endLease = keepLease(async (activeDeadlineSeconds) => {
+    const body = { spec: { activeDeadlineSeconds } };
+    await api.patch({ namespace, name }, { type: 'merge', body });
+  });
+  const remove = async () => {
+    await api.delete({ namespace, name }, { propagationPolicy: 'Foreground' });
+    const timeoutMs = Math.min(timeoutOf(work), REMOVAL_MS_MAX);
+    // The wait ends with NotFound.
+    const look = async () => void (await api.get({ namespace, name }));
+    await untilSeen(look, { timeoutMs, what: `Job ${name} is deleted` });
+  };
+  return {
+    owner: { apiVersion: 'batch/v1', kind: 'Job', name, uid: uidOf(job), blockOwnerDeletion: true },
+    createdMs: Date.parse(job.metadata.creationTimestamp ?? ''),
+    async remove() {
+      endLease();
+      // A slow cleanup must not undo work that is complete, or hide the error that ended it.
+      await remove()
+        .catch(ignoring(isNotFound))
+        .catch(() => {
+          const left = `kubectl get job,pod,pvc -n ${namespace}`;
+          work.warn(`Job ${name} has not been deleted yet; see ${left}`);
+        });
+    },
+  };
+}
+
+function keepLease(renew: (seconds: number) => Promise<void>): () => void {
+  const startMs = steadyMs(systemClock);
+  const next = () =>
+    systemClock.schedule(RENEWAL_MS, () => {
+      const seconds = Math.ceil((steadyMs(systemClock) - startMs) / 1000) + LEASE_SECONDS;
+      // The next renewal makes up for one that fails.
+      renew(seconds).catch(() => {});
+      timer = next();
+    });
+  let timer = next();
+  return () => timer.cancel();
+}
+
+function jobFor(request: LeasedJobRequest): Job {
+  const { namespace, name, template, parallelism = 1, labels, owner } = request;
+  return {
+    apiVersion: 'batch/v1',
+    kind: 'Job',
+    metadata: {
+      name,
+      namespace,
+      labels: { ...labels, [MANAGED_BY]: BACKUP_MANAGER },
+      ...(owner && { ownerReferences: [owner] }),
+    },
+    spec: {
+      activeDeadlineSeconds: LEASE_SECONDS,
+      ttlSecondsAfterFinished: 0,
+      backoffLimit: 0,
+      completions: 1,
+      parallelism,
+      template: {
+        ...template,
+        spec: { containers: [], ...template.spec, restartPolicy: 'Never' },
+      },
+    },
+  };
+}

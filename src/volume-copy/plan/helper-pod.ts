@@ -1,0 +1,155 @@
+// The one pod through which backup, restore, move and storage class migration reach volumes.
+import { aggregateResources } from '../../api/core/pod/pod-resources.ts';
+import type {
+  Container,
+  PersistentVolumeClaim,
+  PodSpec,
+  PodTemplateSpec,
+} from '../../api/generated/types.ts';
+import { helperResources, type NamespaceLimits } from './helper-resources.ts';
+import { dataContainerOf, type Member, type UserIds } from './member.ts';
+import { PLACED_AS_MEMBER, placementOf, schedulingLabelsOf } from './placement.ts';
+import { termAgainstSuccessor, type Placement } from './placement.ts';
+
+/** Has GNU tar, gzip, the core utilities and Node.js, for amd64 and arm64. */
+export const DEFAULT_HELPER_IMAGE = 'docker.io/library/node:22-bookworm-slim';
+
+export interface HelperVolume {
+  readonly name: string;
+  readonly claim: string;
+  /** Absent: the volume is not mounted, and only limits where the pod can be scheduled. */
+  readonly path?: string;
+  readonly isRaw?: boolean;
+  readonly readOnly?: boolean;
+}
+
+/** No helper can mount such a volume while its member runs. */
+export const isForOnePod = ({ spec }: PersistentVolumeClaim) =>
+  spec?.accessModes?.includes('ReadWriteOncePod') === true;
+
+export interface HelperPodRequest {
+  readonly member: Member;
+  readonly placement: Placement;
+  readonly volumes: readonly HelperVolume[];
+  readonly container: Required<Pick<Container, 'name' | 'image' | 'command'>>;
+  readonly labels?: Readonly<Record<string, string>> | undefined;
+  /** The member's next pod cannot be scheduled while this helper runs. */
+  readonly blocksMember?: boolean | undefined;
+  readonly memoryLimit?: string | undefined;
+  /** How many helpers run in the namespace at the same time. Default: 1. */
+  readonly count?: number | undefined;
+}
+
+/** What was read from the cluster, and who the pod runs as. */
+export interface HelperSettings extends NamespaceLimits {
+  /** Of the member's ServiceAccount. */
+  readonly pullSecrets: NonNullable<PodSpec['imagePullSecrets']>;
+  readonly user: 'root' | UserIds;
+}
+
+/** The helper uses no network. It also works where a mesh ignores these. */
+const NO_MESH_LABELS = {
+  'sidecar.istio.io/inject': 'false',
+  'kuma.io/sidecar-injection': 'disabled',
+};
+const NO_MESH_ANNOTATIONS = {
+  'linkerd.io/inject': 'disabled',
+  'consul.hashicorp.com/connect-inject': 'false',
+};
+const DO_NOT_EVICT = {
+  'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false',
+  'karpenter.sh/do-not-disrupt': 'true',
+};
+/** Nothing sets this condition: the pod is never ready, so no Service sends it traffic. */
+const NEVER_READY = { conditionType: 'ordinal.dev/never-ready' };
+
+export function helperPod(request: HelperPodRequest, settings: HelperSettings): PodTemplateSpec {
+  const { member, placement, volumes } = request;
+  const own = member.template.spec;
+  const pullSecrets = [...(own?.imagePullSecrets ?? []), ...settings.pullSecrets];
+  const pullSecretNames = new Set(pullSecrets.map(({ name }) => name));
+  return {
+    metadata: {
+      labels: { ...temporaryLabelsOf(request), ...NO_MESH_LABELS, ...request.labels },
+      annotations: { ...NO_MESH_ANNOTATIONS, ...DO_NOT_EVICT },
+    },
+    spec: {
+      ...withBlocking(placementOf(member, placement), request),
+      hostUsers: own?.hostUsers,
+      imagePullSecrets: [...pullSecretNames].map((name) => ({ name })),
+      securityContext: podSecurityOf(request, settings.user),
+      automountServiceAccountToken: false,
+      enableServiceLinks: false,
+      readinessGates: [NEVER_READY],
+      terminationGracePeriodSeconds: 1,
+      containers: [containerOf(request, settings)],
+      volumes: volumes.map(({ name, claim, readOnly = false }) => ({
+        name,
+        persistentVolumeClaim: { claimName: claim, readOnly },
+      })),
+    },
+  };
+}
+
+/** The labels that the pod needs only until it, and its fellow helpers, are scheduled. */
+export function temporaryLabelsOf({
+  member,
+  placement,
+}: Pick<HelperPodRequest, 'member' | 'placement'>): Record<string, string> {
+  if (placement !== 'as-member') return {};
+  return { ...schedulingLabelsOf(member), [PLACED_AS_MEMBER]: 'true' };
+}
+
+function withBlocking(spec: Partial<PodSpec>, request: HelperPodRequest): Partial<PodSpec> {
+  if (!request.blocksMember) return spec;
+  const required = [termAgainstSuccessor(request.member)];
+  const podAntiAffinity = { requiredDuringSchedulingIgnoredDuringExecution: required };
+  return { ...spec, affinity: { ...spec.affinity, podAntiAffinity } };
+}
+
+function containerOf(request: HelperPodRequest, settings: HelperSettings): Container {
+  const { member, placement, volumes, memoryLimit, count = 1 } = request;
+  const { spec } = member.template;
+  const requests =
+    spec && placement === 'as-member'
+      ? { ...aggregateResources(spec, 'requests'), ...spec.resources?.requests }
+      : undefined;
+  const mounted = volumes.flatMap(({ path, ...volume }) => (path ? [{ ...volume, path }] : []));
+  return {
+    ...request.container,
+    resources: helperResources(settings, { requests, memoryLimit, count }),
+    securityContext: {
+      allowPrivilegeEscalation: false,
+      seLinuxOptions: dataContainerOf(member)?.securityContext?.seLinuxOptions,
+      // Root needs the default capabilities to read any file and to set owners.
+      ...(settings.user !== 'root' && { capabilities: { drop: ['ALL'] } }),
+    },
+    volumeMounts: mounted
+      .filter(({ isRaw }) => !isRaw)
+      .map(({ name, path, readOnly = false }) => ({ name, mountPath: path, readOnly })),
+    volumeDevices: mounted
+      .filter(({ isRaw }) => isRaw)
+      .map(({ name, path }) => ({ name, devicePath: path })),
+    terminationMessagePolicy: 'FallbackToLogsOnError',
+  };
+}
+
+function podSecurityOf(
+  { member, volumes }: HelperPodRequest,
+  user: HelperSettings['user'],
+): PodSpec['securityContext'] {
+  const own = (member.pod?.spec ?? member.template.spec)?.securityContext ?? {};
+  const common = { seccompProfile: { type: 'RuntimeDefault' }, seLinuxOptions: own.seLinuxOptions };
+  if (user === 'root') return { ...common, runAsUser: 0, runAsGroup: 0 };
+  const { fsGroup, supplementalGroups = [] } = own;
+  // With fsGroup the kubelet changes owners and modes, which must not happen under a running
+  // member.
+  const writes = volumes.some(({ path, readOnly }) => path !== undefined && !readOnly);
+  const groups =
+    writes && fsGroup !== undefined
+      ? { fsGroup, fsGroupChangePolicy: 'OnRootMismatch', supplementalGroups }
+      : {
+          supplementalGroups: [...supplementalGroups, ...(fsGroup === undefined ? [] : [fsGroup])],
+        };
+  return { ...common, ...groups, runAsNonRoot: true, runAsUser: user.uid, runAsGroup: user.gid };
+}

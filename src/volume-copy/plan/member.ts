@@ -1,0 +1,51 @@
+// The pod whose volumes a helper pod works on. It is usually a member of a set.
+import type { Container, Pod, PodTemplateSpec } from '../../api/generated/types.ts';
+import { nameOf } from '../../api/meta/object.ts';
+import type { AnySet } from '../../api/ordinal/any-set.ts';
+import { memberTemplate } from '../../api/ordinal/overrides.ts';
+
+export const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name';
+const POD_INDEX_LABEL = 'apps.kubernetes.io/pod-index';
+
+export interface Member {
+  /** The name of its pod, or of the object that has its template. */
+  readonly name: string;
+  readonly template: PodTemplateSpec;
+  /** Its pod, if it has one at the moment. */
+  readonly pod?: Pod | undefined;
+}
+
+export interface UserIds {
+  readonly uid?: number | undefined;
+  readonly gid?: number | undefined;
+}
+
+/** The member of an ordinal, with its overrides and identity labels. */
+export function memberOf(set: AnySet, ordinal: number, pod?: Pod): Member {
+  const name = `${nameOf(set)}-${ordinal}`;
+  const { metadata, spec } = memberTemplate(set, ordinal, set.spec?.template ?? {});
+  const labels = { ...metadata?.labels, [POD_NAME_LABEL]: name, [POD_INDEX_LABEL]: `${ordinal}` };
+  return { name, template: { metadata: { ...metadata, labels }, ...(spec && { spec }) }, pod };
+}
+
+/** The first container that mounts a PVC. Injected sidecars are not in the template. */
+export function dataContainerOf({ template: { spec } }: Member): Container | undefined {
+  const others = (spec?.volumes ?? []).filter((volume) => !volume.persistentVolumeClaim);
+  // The volumes of claim templates are not listed in the template.
+  const isClaim = (mount: { name: string }) => !others.some(({ name }) => name === mount.name);
+  const mountsClaim = ({ volumeMounts = [], volumeDevices = [] }: Container) =>
+    [...volumeMounts, ...volumeDevices].some(isClaim);
+  return spec?.containers.find(mountsClaim) ?? spec?.containers[0];
+}
+
+/** Who the member runs as, as far as the API shows it. Otherwise its image decides. */
+export function userOf(member: Member): UserIds {
+  const name = dataContainerOf(member)?.name;
+  const spec = member.pod?.spec ?? member.template.spec;
+  const own = spec?.containers.find((container) => container.name === name)?.securityContext;
+  const status = member.pod?.status?.containerStatuses?.find((one) => one.name === name);
+  return {
+    uid: own?.runAsUser ?? spec?.securityContext?.runAsUser ?? status?.user?.linux?.uid,
+    gid: own?.runAsGroup ?? spec?.securityContext?.runAsGroup ?? status?.user?.linux?.gid,
+  };
+}

@@ -1,0 +1,131 @@
+// Where a helper pod runs. With `WaitForFirstConsumer` the first pod of a volume decides its node
+// or zone, so a helper that fills new volumes must be scheduled exactly as the member will be.
+import type { LabelSelector, PodAffinityTerm, PodSpec } from '../../api/generated/types.ts';
+import { POD_NAME_LABEL, type Member } from './member.ts';
+
+/**
+ * - `as-member`: the member does not run, and the helper takes its place.
+ * - `beside-member`: on the member's node, to which its volumes are attached.
+ * - `near-member`: on any node that the member may use, preferably its own.
+ */
+export type Placement = 'as-member' | 'beside-member' | 'near-member';
+
+type Labels = Readonly<Record<string, string>>;
+
+/** On helpers that take a member's place. */
+export const PLACED_AS_MEMBER = 'ordinal.dev/placed-as-member';
+/** On a member's pod that is about to be stopped. Its successor does not have the label. */
+export const OUTGOING = 'ordinal.dev/outgoing';
+
+const SPREAD_KEYS = ['topology.kubernetes.io/zone', 'kubernetes.io/hostname'];
+
+export function placementOf(member: Member, placement: Placement): Partial<PodSpec> {
+  const spec: Partial<PodSpec> = member.template.spec ?? {};
+  const { tolerations = [], priorityClassName, schedulerName, runtimeClassName } = spec;
+  const node = member.pod?.spec?.nodeName;
+  // A member stays on a node that is cordoned, and so do its volumes.
+  const cordoned = { key: 'node.kubernetes.io/unschedulable', operator: 'Exists' };
+  const common = {
+    priorityClassName,
+    schedulerName,
+    runtimeClassName,
+    tolerations: node && placement !== 'as-member' ? [...tolerations, cordoned] : tolerations,
+  };
+  const pinned = spec.nodeName || (placement === 'beside-member' ? node : undefined);
+  if (pinned) {
+    const required = { nodeSelectorTerms: [onNode(pinned)] };
+    const nodeAffinity = { requiredDuringSchedulingIgnoredDuringExecution: required };
+    return { ...common, affinity: { nodeAffinity } };
+  }
+  const { nodeSelector, affinity, topologySpreadConstraints } = spec;
+  if (placement === 'as-member') {
+    return { ...common, nodeSelector, topologySpreadConstraints, affinity: spreadOut(affinity) };
+  }
+  const preferred = node ? [{ weight: 100, preference: onNode(node) }] : [];
+  const nodeAffinity = {
+    ...affinity?.nodeAffinity,
+    preferredDuringSchedulingIgnoredDuringExecution: preferred,
+  };
+  return { ...common, nodeSelector, affinity: { nodeAffinity } };
+}
+
+const onNode = (name: string) => ({
+  matchFields: [{ key: 'metadata.name', operator: 'In', values: [name] }],
+});
+
+/** The scheduler spreads the members of a set by default, but not the pods of unrelated Jobs. */
+function spreadOut(affinity: PodSpec['affinity']): PodSpec['affinity'] {
+  const labelSelector = { matchLabels: { [PLACED_AS_MEMBER]: 'true' } };
+  const preferred = [
+    ...(affinity?.podAntiAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []),
+    ...SPREAD_KEYS.map((topologyKey) => ({
+      weight: 1,
+      podAffinityTerm: { labelSelector, topologyKey },
+    })),
+  ];
+  const podAntiAffinity = {
+    ...affinity?.podAntiAffinity,
+    preferredDuringSchedulingIgnoredDuringExecution: preferred,
+  };
+  return { ...affinity, podAntiAffinity };
+}
+
+interface Constraint {
+  readonly labelSelector?: LabelSelector | undefined;
+  readonly matchLabelKeys?: readonly string[] | undefined;
+  readonly mismatchLabelKeys?: readonly string[] | undefined;
+}
+
+/**
+ * The member's labels that its own affinity and spread constraints select by. Helpers need them to
+ * repel each other. Services may select them too, so they are removed once all helpers have a node.
+ */
+export function schedulingLabelsOf({ template }: Member): Labels {
+  const { affinity, topologySpreadConstraints = [] } = template.spec ?? {};
+  const terms = [affinity?.podAffinity, affinity?.podAntiAffinity].flatMap((rules) => [
+    ...(rules?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
+    ...(rules?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map(
+      ({ podAffinityTerm }) => podAffinityTerm,
+    ),
+  ]);
+  const keys = new Set([...terms, ...topologySpreadConstraints].flatMap(keysOf));
+  const labels = Object.entries(template.metadata?.labels ?? {});
+  return Object.fromEntries(labels.filter(([key]) => keys.has(key)));
+}
+
+function keysOf({ labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] }: Constraint) {
+  return [
+    ...Object.keys(labelSelector?.matchLabels ?? {}),
+    ...(labelSelector?.matchExpressions ?? []).map(({ key }) => key),
+    ...matchLabelKeys,
+    ...mismatchLabelKeys,
+  ];
+}
+
+/**
+ * While a pod with this anti-affinity term runs, the member's next pod fits on no node. Unlike a
+ * finalizer, that ends by itself when the helper is removed.
+ */
+export function termAgainstSuccessor({ name }: Member): PodAffinityTerm {
+  const labelSelector = {
+    matchLabels: { [POD_NAME_LABEL]: name },
+    matchExpressions: [{ key: OUTGOING, operator: 'DoesNotExist' }],
+  };
+  return { labelSelector, topologyKey: 'kubernetes.io/os' };
+}
+
+/** For a cluster in which the member's own constraints cannot be met. */
+export function withoutPlacement(member: Member): Member {
+  const { containers = [], tolerations, securityContext, volumes } = member.template.spec ?? {};
+  const { imagePullSecrets, serviceAccountName, hostUsers } = member.template.spec ?? {};
+  const spec = {
+    containers: containers.map(({ resources: _resources, ...container }) => container),
+    tolerations,
+    securityContext,
+    volumes,
+    imagePullSecrets,
+    serviceAccountName,
+    hostUsers,
+  };
+  return { ...member, template: { spec } };
+}

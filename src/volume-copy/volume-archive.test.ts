@@ -1,0 +1,182 @@
+// Archives written and read by the scripts of the helper pod, run on this machine.
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { noGnuPrograms, skipWithout } from '../node/runtime/needs-tools.fixture.ts';
+import type { Packing } from './archive-scripts.ts';
+import { CHECK_COPY, COPY_VOLUME } from './copy-scripts.ts';
+import type { Shell } from './helper-job.ts';
+import { checkDeletable, checkTools, emptyVolume, readArchive } from './volume-archive.ts';
+import { writeArchive } from './volume-archive.ts';
+import { workOf } from './work.ts';
+
+let root: string;
+let warnings: string[];
+const at = (path: string) => join(root, path);
+const work = workOf({ warn: (text) => warnings.push(text) });
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), 'ordinal-archive-'));
+  chmodSync(root, 0o755);
+  warnings = [];
+  for (const name of ['from', 'to']) mkdirSync(at(name));
+  writeFileSync(at('from/file'), 'content');
+});
+afterEach(() => rmSync(root, { recursive: true }));
+
+interface ShellOptions {
+  readonly uid?: number;
+  readonly path?: string;
+  /** Changes each piece of the streams on its way. */
+  readonly alter?: (piece: Buffer) => Buffer;
+}
+
+function localShell({ uid, path, alter = (piece) => piece }: ShellOptions = {}): Shell {
+  return {
+    async exec(script, { stdin = Buffer.alloc(0), onStdout } = {}) {
+      const env = { PATH: [path, process.env['PATH']].filter(Boolean).join(':') };
+      const child = spawn('/bin/sh', ['-c', script], { env, cwd: '/', uid, gid: uid });
+      const closed = once(child, 'close');
+      const stderr = child.stderr.toArray();
+      Readable.from(stdin)
+        .map(alter)
+        .pipe(child.stdin.on('error', () => {}));
+      const stdout: Buffer[] = [];
+      for await (const piece of child.stdout) {
+        if (onStdout) await onStdout(alter(piece as Buffer));
+        else stdout.push(piece as Buffer);
+      }
+      const [exitCode] = (await closed) as [number];
+      return { exitCode, stdout: Buffer.concat(stdout), stderr: Buffer.concat(await stderr) };
+    },
+  };
+}
+
+const GZIP = { kind: 'tar', compression: 'gz' } as const;
+
+async function read(shell: Shell, packing: Packing = GZIP, path = 'from'): Promise<Buffer> {
+  const pieces: Buffer[] = [];
+  const onData = async (piece: Buffer) => void pieces.push(piece);
+  await readArchive(shell, { ...packing, path: at(path), claim: 'data', onData }, work);
+  return Buffer.concat(pieces);
+}
+
+async function write(shell: Shell, archive: Buffer, packing: Packing & { tools?: object } = GZIP) {
+  const tools = { ...(await checkTools(shell, ['tar'])), ...packing.tools };
+  const volume = { ...packing, path: at('to'), claim: 'data', tools };
+  await writeArchive(shell, { ...volume, data: Readable.from([archive]) }, work);
+}
+
+describe.skipIf(noGnuPrograms)('archives', () => {
+  const shell = localShell();
+
+  it.for(['zst', 'gz'] as const)(
+    '%s: files survive the round trip',
+    async (compression, context) => {
+      skipWithout(context, compression === 'zst' ? ['zstd'] : []);
+      const packing = { kind: 'tar', compression } as const;
+      const archive = await read(shell, packing);
+      expect(await read(shell, packing)).toEqual(archive);
+      await write(shell, archive, packing);
+      expect(readFileSync(at('to/file'), 'utf8')).toBe('content');
+      await expect(read(shell, packing, 'none')).rejects.toThrow('No such file or directory');
+      const half = archive.subarray(0, archive.length / 2);
+      await expect(write(shell, half, packing)).rejects.toThrow('writing PVC data failed');
+      expect(warnings).toEqual([]);
+    },
+  );
+
+  it('a zstd archive is restored through an image without zstd', async (context) => {
+    skipWithout(context, ['zstd']);
+    const content = Buffer.concat([
+      Buffer.alloc(3 << 20, 'x'),
+      readFileSync(process.execPath).subarray(0, 1 << 20),
+    ]);
+    writeFileSync(at('from/file'), content);
+    const packing = { kind: 'tar', compression: 'zst', tools: { compression: 'gz' } } as const;
+    const archive = await read(shell, packing);
+    await write(shell, archive, packing);
+    expect(readFileSync(at('to/file')).equals(content)).toBe(true);
+  });
+
+  it('a raw volume is all of its bytes', async () => {
+    const archive = await read(shell, { kind: 'raw', compression: 'gz' }, 'from/file');
+    expect(execFileSync('gzip', ['-d'], { input: archive }).toString()).toBe('content');
+  });
+
+  it('a stream that loses its end fails, although every program succeeded', async () => {
+    const lossy = localShell({ alter: (piece) => piece.subarray(0, -1) });
+    await expect(read(lossy)).rejects.toThrow('the stream was cut off');
+    // tar does not miss the padding at the end of an archive.
+    const plain = await read(shell, { kind: 'tar' });
+    await expect(write(lossy, plain, { kind: 'tar' })).rejects.toThrow('the stream was cut off');
+  });
+
+  it('an image without GNU tar is refused', async () => {
+    writeFileSync(at('to/tar'), '#!/bin/sh\necho "tar (busybox) 1.37.0"', { mode: 0o755 });
+    await expect(checkTools(localShell({ path: at('to') }), ['tar'])).rejects.toThrow('no GNU tar');
+  });
+});
+
+describe.skipIf(noGnuPrograms || process.getuid?.() !== 0)("as the member's user", () => {
+  const member = localShell({ uid: 1000 });
+  const prepare = (script: string) => execFileSync('sh', ['-ec', script], { cwd: root });
+  const toVolume = () => ({ ...GZIP, path: at('to'), claim: 'data' });
+  const inVolumes = (script: string) =>
+    member.exec(
+      script
+        .replaceAll('/old', at('from'))
+        .replaceAll('/new', at('to'))
+        .replace('/dev/termination-log', '&1')
+        .replace('cut -c 6-', 'cat'),
+    );
+  // As a kubelet leaves two ext4 volumes after applying fsGroup, or before.
+  beforeEach(() => {
+    prepare(`chown 0:1000 from to; chmod 2775 from to; mkdir -m 700 from/lost+found to/lost+found
+      mkdir from/sealed; echo x >from/sealed/rows; chmod 555 from/sealed
+      chown -R 1000:1000 from/file from/sealed`);
+  });
+
+  it('its own files are read, written and deleted without a warning', async () => {
+    await write(member, await read(member));
+    await checkDeletable(member, toVolume());
+    await emptyVolume(member, toVolume());
+    // An archive that root has written contains lost+found.
+    await write(member, await read(localShell()));
+    expect(readFileSync(at('to/sealed/rows'), 'utf8')).toBe('x\n');
+    expect(statSync(at('to/sealed'))).toMatchObject({ uid: 1000, mode: 0o42555 });
+    expect(warnings).toEqual([]);
+  });
+
+  it('a file that it cannot read is named', async () => {
+    prepare('echo x >from/secret; chmod 600 from/secret');
+    await expect(read(member)).rejects.toThrow('./secret: Cannot open: Permission denied');
+    const { exitCode, stdout } = await inVolumes(CHECK_COPY);
+    expect([exitCode, stdout.toString()]).toEqual([1, 'user 1000 cannot read secret\n']);
+  });
+
+  it('a file whose owner it cannot set is restored and named', async () => {
+    prepare('echo x >from/of-root');
+    await write(member, await read(member));
+    expect(statSync(at('to/of-root')).uid).toBe(1000);
+    expect(warnings).toEqual([expect.stringMatching(/belong to the member's user: \.\/of-root$/)]);
+  });
+
+  it('a directory that it cannot empty is named before anything is deleted', async () => {
+    prepare('mkdir -m 755 to/of-root; echo x >to/of-root/file');
+    await expect(checkDeletable(member, toVolume())).rejects.toThrow('./of-root');
+  });
+
+  it('a migration copies the volume, also at the second attempt', async () => {
+    prepare('echo x >from/of-root');
+    expect(await inVolumes(CHECK_COPY)).toMatchObject({ exitCode: 0 });
+    await inVolumes(COPY_VOLUME);
+    const { exitCode, stdout } = await inVolumes(COPY_VOLUME);
+    expect([exitCode, stdout.toString()]).toEqual([0, `${at('from/of-root')}\n`]);
+    expect(readFileSync(at('to/sealed/rows'), 'utf8')).toBe('x\n');
+  });
+});

@@ -1,0 +1,22 @@
+// What the caller of a backup, a restore or a move controls.
+
+export interface Work {
+  /** Stops the operation and removes its temporary objects. */
+  readonly signal: AbortSignal;
+  /** Receives problems that do not stop the operation. */
+  readonly warn: (message: string) => void;
+  /** The image of the helper pods. Default: `host` on Ordinal, and Node.js on Debian elsewhere. */
+  readonly image?: string | undefined;
+  /** The limit of each single wait. Default: 10 minutes, and a day for snapshots. */
+  readonly timeoutMs?: number | undefined;
+}
+
+const DEFAULT_TIMEOUT_MS = 600_000;
+
+export const timeoutOf = ({ timeoutMs }: Work) => timeoutMs ?? DEFAULT_TIMEOUT_MS;
+
+/** Picks the fields from the options of a call, and fills in the defaults. */
+export function workOf(options: Partial<Work>): Work {
+  const { signal = new AbortController().signal, warn = () => {}, image, timeoutMs } = options;
+  return { signal, warn, image, timeoutMs };
+}
