@@ -1,4 +1,5 @@
 // `ordinal link`: makes, lists and removes links, by the APIs of the two clusters alone.
+import type { LinkScope } from '../api/multicluster/link-scope.ts';
 import type { TunnelAddress } from '../api/multicluster/link-tunnel.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import { terminalLine } from '../base/terminal-text.ts';
@@ -18,6 +19,9 @@ export interface LinkOptions {
   readonly ownAddress?: TunnelAddress;
   readonly server?: string;
   readonly ownServer?: string;
+  readonly namespaces?: readonly string[];
+  readonly allNamespaces?: boolean;
+  readonly servicesOnly?: boolean;
   readonly remove?: boolean;
   readonly output?: 'text' | 'json';
 }
@@ -44,14 +48,29 @@ export async function link(name: string | undefined, options: LinkOptions): Prom
   }
   const { address, server } = options;
   const other = { ...openOther(name, options), name, address, server };
-  await makeLink(own, other);
+  const wanted = options.allNamespaces ? 'all' : options.servicesOnly ? [] : options.namespaces;
+  const scope = await makeLink(own, other, wanted);
   const links = await listLinks(own.client);
   if (output === 'json') return listText(links, output);
-  return madeText(
-    own,
-    other,
-    links.find((one) => one.name === name),
-  );
+  const made = links.find((one) => one.name === name);
+  return `${madeText(own, other, made)}${grantedText(scope)}`;
+}
+
+function grantedText(scope: LinkScope): string {
+  if (scope !== 'all' && scope.length === 0) {
+    return 'Granted: exported Services only. Neither cluster may run pods or read Secrets in the other.\n';
+  }
+  const where =
+    scope === 'all'
+      ? "every namespace except kube-* and the controller's"
+      : `the namespaces ${scope.join(', ')}`;
+  const lines = [
+    `Granted to each cluster, in ${where} of the other:`,
+    '  create, change and delete OrdinalSets, pods and PodDisruptionBudgets, and run commands in pods;',
+    '  read, create and change PVCs, Services, ConfigMaps, Secrets and ServiceAccounts.',
+    ...(scope === 'all' ? ['To grant less, link again with --namespaces or --services-only.'] : []),
+  ];
+  return `${lines.join('\n')}\n`;
 }
 
 function openOther(context: string, { kubeconfig, otherKubeconfig }: LinkOptions) {

@@ -37,7 +37,14 @@ export function createLinks(
     return dial ? { dial } : {};
   };
   const links = followLinks(context.informers, connectByHttp(context, wayTo));
-  if (!tunnels || !settings.controllers.has('serviceimport')) return { links, parts: [links] };
+  const load = async () =>
+    (await import('../controllers/linkaccess/link-access-controller.ts'))
+      .createLinkAccessController;
+  const parts = [
+    links,
+    loadWhenNeeded({ resource: secrets, selection: LINK_SECRETS, load }, context),
+  ];
+  if (!tunnels || !settings.controllers.has('serviceimport')) return { links, parts };
   const clusterSet = madeOnce(async () => {
     const [{ LinkKeeper }, { createServiceImportController }, carrier] = await Promise.all([
       import('../proxy/link/link-keeper.ts'),
@@ -50,5 +57,5 @@ export function createLinks(
   const when = <T extends KubernetesObject>(resource: ResourceDefinition<T>, selection = {}) =>
     loadWhenNeeded({ resource, selection, load: async () => () => clusterSet }, context);
   const needs = [when(secrets, LINK_SECRETS), when(serviceExports), when(serviceImports)];
-  return { links, parts: [links, ...needs] };
+  return { links, parts: [...parts, ...needs] };
 }

@@ -1,6 +1,7 @@
 // `ordinal link` between control planes in memory: accounts only, and with tunnels.
 import { expect, onTestFinished, test } from 'vitest';
 import { findCondition } from '../../src/api/meta/conditions.ts';
+import { isNotFound } from '../../src/api/meta/status-error.ts';
 import { multiClusterDefinitions } from '../../src/api/multicluster/service-definitions.ts';
 import { serviceExports, serviceImports } from '../../src/api/multicluster/service-resources.ts';
 import { customResourceDefinitions } from '../../src/api/other-resources.ts';
@@ -138,4 +139,41 @@ test('a watch through a tunnel ends with it', async () => {
   await expect.poll(() => told).toContain('end');
   await expect(watch()).rejects.toThrow();
   await expect.poll(() => listLinks(a.client)).toMatchObject([{ state: 'down' }]);
+});
+
+async function allowedAt(from: Cluster, to: Cluster, namespaceNames: readonly string[]) {
+  await expect.poll(() => from.links.get(to.name)).toBeDefined();
+  const api = from.links.get(to.name)!.client.resource(secrets);
+  const isAllowed = (namespace: string) =>
+    api.get({ namespace, name: 'none' }).then(() => true, isNotFound);
+  const answers = await Promise.all(namespaceNames.map(isAllowed));
+  return namespaceNames.filter((_, index) => answers[index]);
+}
+
+type Cluster = Awaited<ReturnType<typeof startCluster>>;
+
+test('a link reaches only the namespaces of its scope, and never the Secrets of links', async () => {
+  const [a, b] = await startPair(false);
+  const create = (name: string) =>
+    Promise.all(
+      [a, b].map(({ client }) =>
+        client
+          .resource(namespaces)
+          .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }),
+      ),
+    );
+  const allowed = () => allowedAt(a, b, ['kube-system', 'ordinal-system', 'default', 'shop']);
+  await makeLink(a, b);
+  await Promise.all(['ordinal-system', 'shop'].map(create));
+  await expect.poll(allowed).toEqual(['default', 'shop']);
+
+  await makeLink(a, b, ['shop']);
+  await expect.poll(allowed).toEqual(['shop']);
+  expect(await makeLink(b, a)).toEqual(['shop']);
+  await expect(makeLink(a, b, ['kube-system'])).rejects.toThrow('Secrets of other links');
+  await expect(makeLink(a, b, ['shpo'])).rejects.toThrow('has no namespace shpo');
+  expect(await allowed()).toEqual(['shop']);
+
+  await makeLink(a, b, []);
+  await expect.poll(allowed).toEqual([]);
 });

@@ -24,9 +24,11 @@ export const LINK_LABEL = 'ordinal.dev/link';
 /** Selects the Secrets of all links. */
 export const LINK_SECRETS = { namespace: LINK_NAMESPACE, labelSelector: LINK_LABEL } as const;
 
-/** What a cluster may do in one that it is linked to: all but the first for sets over both. */
-export const LINK_RIGHTS: readonly Right[] = [
-  may(namespaces, 'get'),
+/** What a linked cluster may do cluster-wide. */
+export const LINK_RIGHTS: readonly Right[] = [may(namespaces, 'get')];
+
+/** What it may do in the namespaces of its scope, to run sets that span both clusters. */
+export const LINK_SET_RIGHTS: readonly Right[] = [
   may(ordinalSets, 'get', 'create', 'update', 'delete'),
   may([ordinalSets, 'status'], 'update'),
   may([ordinalSets, 'finalizers'], 'update'),

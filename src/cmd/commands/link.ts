@@ -19,7 +19,17 @@ export function linkCommand(): Command {
     new Option('--server <url>', "not both of ours: where this cluster reaches the other's API"),
     new Option('--own-server <url>', "the same for this cluster's API"),
   ].map((option) => option.argParser(url));
-  for (const option of [...forMaking, ...forOthers]) command.addOption(option.conflicts('remove'));
+  const forScope = [
+    new Option('--namespaces <names>', 'let sets span both clusters only in these namespaces')
+      .argParser(names)
+      .conflicts(['servicesOnly', 'allNamespaces']),
+    new Option('--services-only', 'share exported Services and grant no permissions').conflicts(
+      'allNamespaces',
+    ),
+    new Option('--all-namespaces', 'grant all but the system namespaces (default for a new link)'),
+  ];
+  for (const option of [...forMaking, ...forOthers, ...forScope])
+    command.addOption(option.conflicts('remove'));
   return command
     .option('--remove', 'remove the link from both clusters')
     .addOption(new Option('-o, --output <format>', 'of the list').choices(['text', 'json']))
@@ -40,4 +50,13 @@ function address(text: string): TunnelAddress {
 function url(text: string): string {
   if (text.startsWith('https://') && URL.canParse(text)) return text;
   throw new InvalidArgumentError('must be https://HOST:PORT');
+}
+
+/** Separated by commas; the option may be repeated. */
+function names(text: string, earlier: readonly string[] = []): string[] {
+  const given = text.split(',').map((name) => name.trim());
+  if (given.every((name) => /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(name))) {
+    return [...new Set([...earlier, ...given])];
+  }
+  throw new InvalidArgumentError('must be names of namespaces, separated by commas');
 }

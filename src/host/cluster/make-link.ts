@@ -12,6 +12,7 @@ import {
   readLink,
   type Link,
 } from '../../api/multicluster/link-secret.ts';
+import type { LinkScope } from '../../api/multicluster/link-scope.ts';
 import { STATE_ANNOTATION, tunnelStateOf } from '../../api/multicluster/link-tunnel.ts';
 import type { LinkTunnel, TunnelAddress, TunnelState } from '../../api/multicluster/link-tunnel.ts';
 import { serviceExports } from '../../api/multicluster/service-resources.ts';
@@ -23,7 +24,7 @@ import { systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { isLoopback } from '../../client/connection/loopback.ts';
 import type { OpenCluster } from '../../client/open-cluster.ts';
-import { grantAccount, untilSecret } from './link-account.ts';
+import { checkScope, grantAccount, grantedScope, untilSecret } from './link-account.ts';
 
 export interface LinkEnd extends Pick<OpenCluster, 'client' | 'connection'> {
   readonly name: string;
@@ -46,15 +47,30 @@ interface Half extends Seen {
 const LOOPBACK = { host: '127.0.0.1', port: 0 };
 const UP_MS_MAX = 20_000;
 
-/** Resolves when a tunnel is up. Throws OrdinalError `ORD_LINK`, and what the APIs say. */
-export async function makeLink(ownEnd: LinkEnd, otherEnd: LinkEnd): Promise<void> {
+/**
+ * Resolves with the scope when a tunnel is up. Without `wanted`, an existing link keeps its scope.
+ * Throws OrdinalError `ORD_LINK`, and the errors of the APIs.
+ */
+export async function makeLink(
+  ownEnd: LinkEnd,
+  otherEnd: LinkEnd,
+  wanted?: LinkScope,
+): Promise<LinkScope> {
   const [own, other] = await Promise.all([lookAt(ownEnd), lookAt(otherEnd)]);
   const hasTunnel = own.hasTunnels && other.hasTunnels;
   assertLinkable(own, other, hasTunnel);
-  const [here, there] = await Promise.all([linkOf(own, other), linkOf(other, own)]);
-  if (!hasTunnel) return void (await Promise.all([keep(own, here), keep(other, there)]));
+  for (const end of [own, other]) await checkScope(end, wanted ?? []);
+  const scope =
+    wanted ??
+    (await grantedScope(own.client, other.name)) ??
+    (await grantedScope(other.client, own.name)) ??
+    'all';
+  const [here, there] = await Promise.all([linkOf(own, other, scope), linkOf(other, own, scope)]);
   const place = !own.address && !other.address ? { address: LOOPBACK } : {};
-  await joinByTunnel({ ...own, ...place, link: here }, { ...other, ...place, link: there });
+  if (hasTunnel) {
+    await joinByTunnel({ ...own, ...place, link: here }, { ...other, ...place, link: there });
+  } else await Promise.all([keep(own, here), keep(other, there)]);
+  return scope;
 }
 
 /** Both listen first and say at which ports; then each is told the other's. */
@@ -128,8 +144,8 @@ function assertLinkable(own: Seen, other: Seen, hasTunnel: boolean): void {
 }
 
 /** As `end` keeps it, without a tunnel. */
-async function linkOf(end: Seen, peer: Seen): Promise<Link> {
-  const account = await grantAccount(peer.client, end.name, peer.name);
+async function linkOf(end: Seen, peer: Seen, scope: LinkScope): Promise<Link> {
+  const account = await grantAccount(peer.client, { name: end.name, ownName: peer.name, scope });
   const { connection, server = connection.server } = peer;
   // Where the user checks nothing, or the address is another, the cluster's own authority counts.
   const isOwn = connection.insecureSkipTlsVerify || peer.hasTunnels || peer.server !== undefined;
