@@ -3,6 +3,7 @@
 //   npm run sim -- --seeds N [--from SEED] [--step S] [--jobs J]
 //   npm run sim -- SEED --database                          its one set runs a database
 //   npm run sim -- SEED --move                              a set moves between two clusters
+//   npm run sim -- SEED --clusters                          one set runs in several clusters
 //   npm run sim -- --seconds S [--from SEED] [--jobs J]     from a random seed unless one is given
 import { fork } from 'node:child_process';
 import { randomInt } from 'node:crypto';
@@ -30,6 +31,7 @@ const { values: options, positionals } = parseArgs({
     trace: { type: 'boolean', default: false },
     database: { type: 'boolean', default: false },
     move: { type: 'boolean', default: false },
+    clusters: { type: 'boolean', default: false },
     'no-shrink': { type: 'boolean', default: false },
     worker: { type: 'string' },
   },
@@ -76,7 +78,22 @@ async function runOneMove(simulation, seed) {
   return !violation;
 }
 
+async function runClusters(simulation, seed) {
+  const { violation, trace } = (await simulation.runDivided(seed, options.bug)).world;
+  return { violation, trace, plans: trace.length };
+}
+
+async function runOneOfClusters(simulation, seed) {
+  const { violation, trace } = await runClusters(simulation, seed);
+  if (options.trace) for (const line of trace) say(line);
+  const end = violation ? `FAILED: ${violation.invariant}: ${violation.message}` : 'passed';
+  say(`seed ${seed} ${end}`);
+  if (violation) say(`  replay: npm run sim -- ${seed} --clusters --trace`);
+  return !violation;
+}
+
 async function runOne(simulation, seed) {
+  if (options.clusters) return await runOneOfClusters(simulation, seed);
   if (options.move) return await runOneMove(simulation, seed);
   const scenario = scenarioFor(simulation, seed);
   const bug = options.bug === undefined ? {} : { bug: options.bug };
@@ -104,10 +121,13 @@ async function work(file) {
     process.send({ seed, violation: { invariant: 'noInternalErrors', message: text } });
   });
   const bug = options.bug === undefined ? {} : { bug: options.bug };
+  const simulate = () => {
+    if (options.clusters) return runClusters(simulation, seed);
+    if (options.move) return simulation.runMove(seed, options.bug);
+    return simulation.run(scenarioFor(simulation, seed), bug);
+  };
   const runSeed = async () => {
-    const { violation, plans, blows } = await (options.move
-      ? simulation.runMove(seed, options.bug)
-      : simulation.run(scenarioFor(simulation, seed), bug));
+    const { violation, plans, blows } = await simulate();
     process.send({ seed, violation, plans: plans ?? blows });
   };
   process.on('message', (message) => {
@@ -115,6 +135,11 @@ async function work(file) {
     void runSeed();
   });
   process.on('disconnect', () => process.exit());
+}
+
+function counted() {
+  if (options.clusters) return 'lines traced';
+  return options.move ? 'commands struck' : 'decisions looked at';
 }
 
 /** Runs many seeds, `jobs` at a time; resolves with the failed ones. */
@@ -128,8 +153,7 @@ async function runMany(file, { first, more }) {
       const child = fork(fileURLToPath(import.meta.url), [
         '--worker',
         file,
-        ...(options.database ? ['--database'] : []),
-        ...(options.move ? ['--move'] : []),
+        ...['database', 'move', 'clusters'].flatMap((name) => (options[name] ? [`--${name}`] : [])),
         ...['without', 'only', 'bug'].flatMap((name) =>
           options[name] === undefined ? [] : [`--${name}`, options[name]],
         ),
@@ -169,7 +193,7 @@ async function runMany(file, { first, more }) {
   const seconds = (performance.now() - startMs) / 1000;
   say(
     `${done} seeds from ${first} in ${seconds.toFixed(0)} s: ${failed.length} failed, ` +
-      `${decisions} ${options.move ? 'commands struck' : 'decisions looked at'}`,
+      `${decisions} ${counted()}`,
   );
   return failed;
 }

@@ -8,6 +8,7 @@ import { appsProgram } from './apps/apps-process.ts';
 import { runJobPrograms } from './apps/job-programs.ts';
 import { Staleness } from './apps/staleness.ts';
 import { Database } from './database.ts';
+import { DatabaseUser } from './database-user.ts';
 import { EngineAudit } from './engine-audit.ts';
 import { engineProgram } from './engine-process.ts';
 import { History } from './history.ts';
@@ -33,6 +34,7 @@ export class Cluster {
   readonly reality = new Reality(this.world);
   readonly moods = new PodMoods();
   readonly database: Database | undefined;
+  readonly databaseUser = new DatabaseUser(this.history);
   readonly disk: SimulatedDisk;
   readonly server: SimulatedServer;
   readonly users: Users;

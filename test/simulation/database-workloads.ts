@@ -1,17 +1,25 @@
 // What users, and chance, do to a database: each with its name as a switch.
 import type { Pod } from '../../src/api/generated/types.ts';
 import { findCondition } from '../../src/api/meta/conditions.ts';
-import { isTerminating, nameOf, uidOf } from '../../src/api/meta/object.ts';
+import { controllerOf, isTerminating, nameOf, uidOf } from '../../src/api/meta/object.ts';
 import { ordinalSets } from '../../src/api/ordinal/any-set.ts';
 import { persistentVolumeClaims, pods } from '../../src/api/resources.ts';
 import { seededRandom } from '../../src/base/random.ts';
 import { leads, LEAVING } from '../../src/controllers/statefulset/plan/hooks.ts';
 import { isExtra } from '../../src/controllers/statefulset/plan/surge.ts';
 import type { Cluster } from './cluster.ts';
+import { isPrimary } from './database-user.ts';
 import { ordinalOf } from './plan-rules.ts';
-import { claimTemplates, randomChange, runningOrdinals, SIZES } from './random-database.ts';
-import { NAMESPACE } from './random-set.ts';
+import {
+  claimTemplates,
+  randomChange,
+  runningOrdinals,
+  SIZES,
+  templateOf,
+} from './random-database.ts';
+import { IMAGES, NAMESPACE } from './random-set.ts';
 import type { Step } from './scenario.ts';
+import { FAULTS_END_MS } from './world.ts';
 
 type Workload = (cluster: Cluster, step: Step) => Promise<unknown> | undefined;
 
@@ -28,7 +36,51 @@ export const databaseWorkloads: Readonly<Record<string, Workload>> = {
     patch(cluster, { volumeClaimTemplates: claimTemplates(SIZES[strength % SIZES.length]!) }),
   'fill-volume': async ({ database }, { pick }) => database?.fill(pick),
   'damage-member': async ({ database }, { pick }) => database?.damage(pick),
+  // What the controller knew of the leader is needed only while there is none.
+  'restart-without-leader': async (cluster, { strength }) => {
+    await until(cluster, () => primaryOf(cluster) !== undefined);
+    await until(cluster, () => primaryOf(cluster) === undefined);
+    await cluster.users.pause(strength * 300);
+    if (cluster.world.elapsedMs >= FAULTS_END_MS) return;
+    for (const engine of cluster.engines) if (engine.isRunning) engine.crash();
+  },
+  'scale-during-election': async (cluster, { pick, strength, durationMs }) => {
+    if (pick % 2 === 0) cluster.database?.moveUp();
+    await cluster.users.pause(durationMs);
+    cluster.database?.depose(ELECTION_MS_MAX * ((1 + strength) / 10));
+    await cluster.users.pause(pick % 3000);
+    await patch(cluster, { replicas: 1 + (pick % 3) });
+  },
+  'lose-leader-in-update': async (cluster, { pick, strength }) => {
+    // The extra member is alone with the last writes only when it replaces a single member.
+    if (pick % 2 === 0) {
+      const updateStrategy = { rollingUpdate: { maxSurge: 1, partition: 0 } };
+      await patch(cluster, { replicas: 1, ordinals: NO_HOLES, updateStrategy });
+      await until(cluster, () => membersOf(cluster).length === 1);
+    }
+    const before = primaryOf(cluster);
+    await patch(cluster, { template: templateOf(IMAGES[pick % IMAGES.length]!) });
+    await until(cluster, () => ![undefined, before].includes(primaryOf(cluster)));
+    await cluster.users.pause(strength * 1000);
+    const name = primaryOf(cluster);
+    // As when its node evicts it: no budget and no hook is asked.
+    if (name !== undefined && cluster.world.elapsedMs < FAULTS_END_MS) {
+      await cluster.users.client.resource(pods).delete({ namespace: NAMESPACE, name });
+    }
+  },
 };
+
+/** Well within the 30 s that OS-321 allows for an election. */
+const ELECTION_MS_MAX = 20_000;
+
+const membersOf = ({ history }: Cluster) =>
+  [...history.objects(pods).values()].filter((pod) => controllerOf(pod)?.kind === ordinalSets.kind);
+
+const primaryOf = (cluster: Cluster) => membersOf(cluster).find(isPrimary)?.metadata.name;
+
+async function until({ users, world }: Cluster, holds: () => boolean): Promise<void> {
+  while (!holds() && world.elapsedMs < FAULTS_END_MS) await users.pause(500);
+}
 
 /** These go wrong under a database, beside what happens to it. */
 export const DATABASE_FAULTS = [
@@ -66,18 +118,15 @@ export async function tidyUp(cluster: Cluster): Promise<void> {
     await patch(cluster, { replicas: 1 + ordinalOf(nameOf(needed)), ordinals: NO_HOLES });
     return;
   }
-  // Who has scaled away the only one with all data, while it was down, brings it back.
-  const { abandoned } = database ?? {};
-  if (
-    abandoned !== undefined &&
-    !database?.hasLeader &&
-    !runningOrdinals(set).includes(abandoned)
-  ) {
-    await patch(cluster, { replicas: 1 + abandoned, ordinals: NO_HOLES });
+  // A database that accepts no writes gets back the last primary, if the user has scaled it away.
+  const { lastPrimary, hasStoppedAll } = cluster.databaseUser;
+  const acceptsWrites = database?.hasLeader === true;
+  if (!acceptsWrites && lastPrimary !== undefined && !runningOrdinals(set).includes(lastPrimary)) {
+    await patch(cluster, { replicas: 1 + lastPrimary, ordinals: NO_HOLES });
     return;
   }
   // Who has stopped all members starts them again before others.
-  if (database?.wasStopped && !database.hasLeader && set.spec?.ordinals?.offline?.length) {
+  if (hasStoppedAll && !acceptsWrites && set.spec?.ordinals?.offline?.length) {
     await patch(cluster, { ordinals: { offline: [] } });
     return;
   }

@@ -10,14 +10,12 @@ import {
   namespaceOf,
   uidOf,
 } from '../../src/api/meta/object.ts';
-import { type AnySet, ordinalSets, type SetHook } from '../../src/api/ordinal/any-set.ts';
+import { ordinalSets, type SetHook } from '../../src/api/ordinal/any-set.ts';
 import { persistentVolumeClaims, persistentVolumes, pods } from '../../src/api/resources.ts';
-import { viewOf } from '../../src/apiserver/registry/stored-view.ts';
 import type { HookOutcome } from '../../src/controllers/statefulset/hook-runner.ts';
 import type { FillLevel } from '../../src/controllers/statefulset/plan/fill-level.ts';
 import type { Cluster } from './cluster.ts';
-import { isReady, ordinalOf } from './plan-rules.ts';
-import { memberOrdinals, runningOrdinals } from './random-database.ts';
+import { isReady } from './plan-rules.ts';
 
 const TICK_MS = 1_000;
 /** A command in a pod takes so long. */
@@ -38,14 +36,8 @@ export class Database {
   /** Volumes whose members never work again. */
   readonly damaged = new Set<string>();
   #acknowledged = 0;
-  /** Users have put all members to rest at some time: the last of them may have the last writes. */
-  wasStopped = false;
-  /** Users have scaled it away while its pod was gone or going, and it alone had all writes. */
-  abandoned: number | undefined;
-  /** Ordinals that the set asks for. */
-  #wanted: readonly number[] = [];
-  /** The same with those at rest. */
-  #ordinals: readonly number[] = [];
+  /** Until then the members have not agreed on a new leader. */
+  #electionEndMs = 0;
   /** Uids of pods. */
   #leader: string | undefined;
   #standby: string | undefined;
@@ -58,10 +50,6 @@ export class Database {
     const { history, world } = this.#cluster;
     history.onEvent(({ type, entry }, resource) => {
       if (resource === persistentVolumes && type === 'delete') this.#lose(entry.key);
-      if (resource !== ordinalSets || type === 'delete') return;
-      const set = viewOf<AnySet>(entry).object;
-      this.wasStopped ||= runningOrdinals(set).length === 0;
-      this.#noteAbandoned(set);
     });
     const tick = () => {
       this.#tick();
@@ -72,27 +60,6 @@ export class Database {
 
   get hasLeader(): boolean {
     return this.#members().some(({ pod }) => uidOf(pod) === this.#leader);
-  }
-
-  #noteAbandoned(set: AnySet): void {
-    const before = this.#ordinals;
-    this.#ordinals = memberOrdinals(set);
-    this.#wanted = runningOrdinals(set);
-    if (this.hasLeader) return;
-    const whole = [...this.#data.keys()].filter(
-      (one) => this.#isWhole(one) && !this.damaged.has(one),
-    );
-    const ordinals = whole
-      .flatMap((volume) => this.#claimOf(volume) ?? [])
-      .map((claim) => ordinalOf(nameOf(claim)));
-    const there = [...this.#cluster.history.objects(pods).values()]
-      .filter((pod) => !isTerminating(pod))
-      .map(nameOf);
-    const isAway = (ordinal: number) =>
-      !this.#wanted.includes(ordinal) && !there.includes(`${nameOf(set)}-${ordinal}`);
-    if (before.some((one) => ordinals.includes(one)) && ordinals.every(isAway)) {
-      this.abandoned = Math.min(...ordinals);
-    }
   }
 
   /** No acknowledged write without a copy. */
@@ -128,7 +95,7 @@ export class Database {
     const works = members.filter(({ volume }) => !this.#isDown(volume));
     const find = (uid: string | undefined) => works.find(({ pod }) => uidOf(pod) === uid);
     let leader = find(this.#leader);
-    if (!leader) {
+    if (!leader && this.#cluster.world.elapsedMs >= this.#electionEndMs) {
       leader = works.find(({ volume, pod }) => !isTerminating(pod) && this.#isWhole(volume));
       this.#lead(leader);
     }
@@ -204,6 +171,17 @@ export class Database {
     for (const { volume } of [leader, standby]) this.#data.set(volume, this.#acknowledged);
     this.#lead(leader);
     this.#standby = uidOf(standby.pod);
+  }
+
+  /** The leader loses its lock and its label, and the election takes so long. */
+  depose(electionMs: number): void {
+    const { users, world } = this.#cluster;
+    const leader = this.#members().find(({ pod }) => uidOf(pod) === this.#leader);
+    if (!leader) return;
+    world.log('database', `${nameOf(leader.pod)} is deposed`);
+    this.#leader = undefined;
+    this.#electionEndMs = world.elapsedMs + electionMs;
+    users.patch(pods, leader.pod, { metadata: { labels: { role: null } } }).catch(() => {});
   }
 
   /** A member that is not the last with its data is broken for good. */

@@ -6,3 +6,4 @@ export { only, without } from './schedule-filter.ts';
 export { faults } from './faults.ts';
 export { workloads } from './workloads.ts';
 export { runMove } from './move/run-move.ts';
+export { runDivided } from './divided/random-run.ts';

@@ -44,7 +44,7 @@ const FIELDS: Readonly<Record<string, Draw>> = {
   template: (random) => ({ template: templateOf(IMAGES[random.integer(IMAGES.length)]!) }),
 };
 
-const templateOf = (image: string) => ({
+export const templateOf = (image: string) => ({
   metadata: { labels: { app: NAME } },
   spec: {
     terminationGracePeriodSeconds: 10,

@@ -9,10 +9,10 @@ import { faults } from './faults.ts';
 import { unfinished } from './liveness.ts';
 import { Operator } from './operator.ts';
 import type { PlantedBug } from './planted-bugs.ts';
-import { FAULTS_END_MS, type Scenario } from './scenario.ts';
+import type { Scenario } from './scenario.ts';
 import { WatchObserver } from './watch-observer.ts';
 import { workloads } from './workloads.ts';
-import type { Violation } from './world.ts';
+import { FAULTS_END_MS, type Violation } from './world.ts';
 
 export interface RunOptions {
   readonly bug?: PlantedBug;

@@ -12,6 +12,7 @@ import { faults } from './faults.ts';
 import { randomDatabase } from './random-database.ts';
 import { randomSet, SET_NAMES } from './random-set.ts';
 import { workloads } from './workloads.ts';
+import { FAULTS_END_MS } from './world.ts';
 
 /** One thing that happens. What it applies to is picked from what is there at that time. */
 export interface Step {
@@ -48,13 +49,11 @@ export interface Scenario {
   readonly steps: readonly Step[];
 }
 
-/** When the last fault ends and everything must come right by itself. */
-export const FAULTS_END_MS = 150_000;
-
 /** Kinds of faults in one seed: few at a time find more than all at once. */
 const FAULT_KINDS_MAX = 7;
 const FAULTS_MAX = 14;
 const WORKLOADS_MAX = 12;
+const RESTARTS_MAX = 12;
 
 /** Where the sets of a scenario are. */
 export function setResource({ kind }: Pick<Scenario, 'kind'>): ResourceDefinition<StatefulSet> {
@@ -76,6 +75,7 @@ export function databaseScenario(seed: number): Scenario {
     steps: numbered([
       ...drawSteps(random, { faults: DATABASE_FAULTS, workloads: databaseWorkloads }),
       ...drawSteps(random, { faults: [], workloads: appsWorkloads }),
+      ...drawRestarts(random),
     ]),
   };
 }
@@ -155,6 +155,17 @@ function drawSteps(
     pick: random.integer(2 ** 31),
     strength: random.integer(10),
     durationMs: 500 + random.integer(oneOf([2_000, 30_000], random)),
+  }));
+}
+
+/** Every database has its controller restarted with empty memory, again and again. */
+function drawRestarts(random: Random): Omit<Step, 'index'>[] {
+  return Array.from({ length: 1 + random.integer(RESTARTS_MAX) }, () => ({
+    name: oneOf(['engine-crash', 'engine-crash-after-effect', 'restart-without-leader'], random),
+    atMs: random.integer(FAULTS_END_MS),
+    pick: random.integer(2 ** 31),
+    strength: random.integer(10),
+    durationMs: random.integer(2_000),
   }));
 }
 

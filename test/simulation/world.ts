@@ -12,6 +12,9 @@ const START_MS = Date.UTC(2026, 0, 1);
 /** Far more than any run needs that comes right. */
 const EVENTS_MAX = 80_000;
 
+/** When the last fault ends and everything must come right by itself. */
+export const FAULTS_END_MS = 150_000;
+
 /** What the run broke. */
 export interface Violation {
   readonly invariant: string;

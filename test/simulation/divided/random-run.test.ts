@@ -1,11 +1,8 @@
 import { expect, test } from 'vitest';
 import { runDivided } from './random-run.ts';
 
-/** `DIVIDED_SEEDS=1-500` for others. */
-const [first = 1, last = first] = (process.env['DIVIDED_SEEDS'] ?? '13').split('-').map(Number);
-const seeds = Array.from({ length: last - first + 1 }, (_, at) => first + at);
-
-test.each(seeds)(
+// `npm run sim -- --clusters --seeds 100` runs more.
+test.each([13])(
   'OS-701, OS-709: seed %i keeps all rules, and comes right',
   async (seed) => {
     const { world } = await runDivided(seed);
