@@ -2,6 +2,7 @@
 //   src/api/generated/types.ts         TypeScript interfaces for the rooms and for users
 //   src/api/generated/type-model.json  the same at run time: field names, types, required-ness
 //   src/api/generated/type-docs.json   texts about types and fields, for tables and OpenAPI
+//   src/api/generated/template-docs.json  short ones for the CRD of OrdinalSets
 // The output is git-ignored. What the package does not say is in the facts of each group
 // (src/api/group-facts.ts); generate-fact-tables.mjs makes tables of it.
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
@@ -178,3 +179,16 @@ const namedDocs = Object.keys(docs)
 const further = Object.entries(furtherDocs).toSorted(([a], [b]) => (a < b ? -1 : 1));
 const allDocs = Object.fromEntries([...namedDocs, ...further]);
 writeIfChanged(join(out, 'type-docs.json'), JSON.stringify(allDocs));
+
+// The first sentence about the most used fields of templates, for the CRD of OrdinalSets. The whole
+// texts would not fit into the 256 KiB annotation that `kubectl apply` writes.
+const summarized = ['PodSpec', 'Container', 'VolumeMount', 'PersistentVolumeClaimSpec'];
+const summaries = summarized.flatMap((type) =>
+  Object.entries(allDocs[type])
+    .filter(([field]) => field !== '')
+    .map(([field, text]) => [
+      `${type}.${field}`,
+      text.split(/(?<=[a-z)]{2}\.)\s|\n| More info/)[0],
+    ]),
+);
+writeIfChanged(join(out, 'template-docs.json'), JSON.stringify(Object.fromEntries(summaries)));

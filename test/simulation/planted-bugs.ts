@@ -1,16 +1,18 @@
 // Safeties that a test can switch off, to see that the simulation notices.
 import type { KubernetesObject } from '../../src/api/meta/object.ts';
+import type { AnySet } from '../../src/api/ordinal/any-set.ts';
 import type { Informer, InformerFactory } from '../../src/client/informer.ts';
 import type { TransportRequest } from '../../src/client/transport.ts';
 
 /**
  * `ignores-freshness`: the engine takes every cache for new enough (SS-801).
  * `deletes-without-uid`: the engine deletes whatever pod has the name (SS-807).
+ * `forgets-leader`: the engine remembers the last leader only in memory (OS-326).
  * `forgets-syncs`: the disk acknowledges what it has not kept.
  * `loses-events`: now and then a watch leaves out an event and goes on.
  */
 export type PlantedBug =
-  'ignores-freshness' | 'deletes-without-uid' | 'forgets-syncs' | 'loses-events';
+  'ignores-freshness' | 'deletes-without-uid' | 'forgets-leader' | 'forgets-syncs' | 'loses-events';
 
 /** The informers as an engine with the bug sees them. */
 export function factoryOf(factory: InformerFactory, bug: PlantedBug | undefined): InformerFactory {
@@ -37,6 +39,10 @@ export function requestOf(
   request: TransportRequest,
   bug: PlantedBug | undefined,
 ): TransportRequest {
+  if (bug === 'forgets-leader' && request.path.endsWith('/status')) {
+    const { status, ...set } = request.body as AnySet;
+    return { ...request, body: { ...set, status: { ...status, leader: undefined } } };
+  }
   if (bug !== 'deletes-without-uid' || request.method !== 'DELETE') return request;
   const { body: _, ...rest } = request;
   return rest;

@@ -7,6 +7,7 @@ import { decodeObject } from '../meta/decode.ts';
 import { deepFreeze, type Json } from '../meta/object.ts';
 import { DecodeError } from '../meta/decode-context.ts';
 import type { AnySet } from './any-set.ts';
+import { ownOrdinals, ownRollingUpdate, ownSpec, valuesOf } from './ordinalset-fields.ts';
 
 const unreadable = new WeakMap<AnySet, string>();
 
@@ -49,31 +50,15 @@ function fill(set: AnySet, gates: Gates): AnySet {
   // Without the block a StatefulSet may give a new pod the old revision, which would be replaced.
   const rollingUpdate =
     updateStrategy.type === 'RollingUpdate' || updateStrategy.rollingUpdate
-      ? {
-          partition: 0,
-          ...updateStrategy.rollingUpdate,
-          onFailure: ours?.onFailure,
-          podUpdatePolicy: ours?.podUpdatePolicy,
-          maxSurge: ours?.maxSurge,
-          group: ours?.group,
-        }
+      ? { partition: 0, ...updateStrategy.rollingUpdate, ...valuesOf(ownRollingUpdate, ours) }
       : undefined;
   return {
     ...common,
     spec: {
       ...rest,
       updateStrategy: { ...updateStrategy, rollingUpdate },
-      ordinals: { ...ordinals, removed: spec?.ordinals?.removed, offline: spec?.ordinals?.offline },
-      overrides: spec?.overrides,
-      clusters: spec?.clusters,
-      fencing: spec?.fencing,
-      volumeMigration: spec?.volumeMigration,
-      volumeGrowth: spec?.volumeGrowth,
-      minAvailable: spec?.minAvailable,
-      leader: spec?.leader,
-      hooks: spec?.hooks,
-      paused: spec?.paused,
-      progressDeadlineSeconds: spec?.progressDeadlineSeconds,
+      ordinals: { ...ordinals, ...valuesOf(ownOrdinals, spec?.ordinals) },
+      ...valuesOf(ownSpec, spec),
     },
     status,
   };

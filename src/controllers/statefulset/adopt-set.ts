@@ -3,7 +3,8 @@
 import type { DeleteOptions } from '../../api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import { ignoring, isAlreadyExists, isForbidden, isNotFound } from '../../api/meta/status-error.ts';
-import { type AnySet, type AnySetSpec, isDivided, ordinalSets } from '../../api/ordinal/any-set.ts';
+import { type AnySet, isDivided, ordinalSets } from '../../api/ordinal/any-set.ts';
+import { ownFieldsInUse } from '../../api/ordinal/ordinalset-fields.ts';
 import { groupVersion, type ResourceDefinition } from '../../api/resource-definition.ts';
 import { statefulSets } from '../../api/resources.ts';
 import { sleep, steadyMs, type Clock } from '../../base/clock.ts';
@@ -110,30 +111,9 @@ function appliedAs(type: object, applied = ''): Record<string, string> {
 
 /** OS-503: a StatefulSet could not keep what this one uses. */
 function refuseWhatIsLost(set: AnySet): void {
-  const spec = set.spec ?? ({} as AnySetSpec);
-  const { fencing, ordinals, overrides, minAvailable, leader, hooks, paused, updateStrategy } =
-    spec;
-  const lost = {
-    'ordinals.removed': ordinals?.removed?.length,
-    'ordinals.offline': ordinals?.offline?.length,
-    overrides: overrides?.length,
-    clusters: isDivided(set),
-    fencing,
-    minAvailable,
-    leader,
-    hooks,
-    volumeMigration: spec.volumeMigration,
-    volumeGrowth: spec.volumeGrowth,
-    paused,
-    progressDeadlineSeconds: spec.progressDeadlineSeconds,
-    'updateStrategy.rollingUpdate.onFailure':
-      updateStrategy?.rollingUpdate?.onFailure === 'Undo' || undefined,
-    'updateStrategy.rollingUpdate.podUpdatePolicy':
-      updateStrategy?.rollingUpdate?.podUpdatePolicy === 'InPlaceIfPossible' || undefined,
-    'updateStrategy.rollingUpdate.maxSurge': updateStrategy?.rollingUpdate?.maxSurge,
-    'updateStrategy.rollingUpdate.group': updateStrategy?.rollingUpdate?.group,
-  };
-  const fields = Object.entries(lost).flatMap(([field, value]) => (value ? [`spec.${field}`] : []));
+  // The members of a set that has just lost `clusters` may still run elsewhere.
+  const divided = isDivided(set) ? ['spec.clusters'] : [];
+  const fields = [...new Set([...ownFieldsInUse(set.spec), ...divided])];
   if (fields.length === 0) return;
   throw new OrdinalError('ORD_ADOPT', `a StatefulSet can't do what ${nameOf(set)} asks for`, {
     action: `take out ${fields.join(', ')} first`,

@@ -1,27 +1,37 @@
-// Who has led a set last, and for how long nobody does: a pod that is gone tells nothing of that.
+// Which member of a set led last, and for how long nobody has: a pod that is gone does not tell.
+// The status keeps it across restarts (OS-326). Only the time is measured anew, by our own clock.
 import type { Pod } from '../../api/generated/types.ts';
-import { keyOf, nameOf } from '../../api/meta/object.ts';
+import { keyOf, uidOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
-import { leads } from './plan/hooks.ts';
+import { type Clock, steadyMs } from '../../base/clock.ts';
+import { type LeaderRecord, leaderRecord } from './plan/leader-record.ts';
 import type { Snapshot } from './plan/snapshot.ts';
-import { isExtra } from './plan/surge.ts';
+
+interface Known {
+  readonly uid: string;
+  readonly record: LeaderRecord;
+  /** When this process first saw that nobody leads. */
+  readonly lostMs: number | undefined;
+}
 
 export class LastLeaders {
-  /** By key of a set; `goneMs` is when nobody was first seen to lead. */
-  readonly #known = new Map<string, { name: string; wasExtra: boolean; goneMs?: number }>();
+  /** By key of a set. Newer than the status while a write of that fails. */
+  readonly #known = new Map<string, Known>();
 
-  /** As of `nowMs` of the steady clock. Undefined while one leads, or none ever did. */
-  look(set: AnySet, pods: readonly Pod[], nowMs: number): Snapshot['lostLeader'] {
-    if (!set.spec?.leader) return undefined;
-    const leader = pods.find((pod) => leads(set, pod));
-    if (leader) {
-      this.#known.set(keyOf(set), { name: nameOf(leader), wasExtra: isExtra(leader) });
-      return undefined;
+  look(set: AnySet, pods: readonly Pod[], clock: Clock): Pick<Snapshot, 'leader' | 'lostLeader'> {
+    const [key, uid, nowMs] = [keyOf(set), uidOf(set), steadyMs(clock)];
+    const found = this.#known.get(key);
+    const known = found?.uid === uid ? found : undefined;
+    const before = known?.record ?? set.status?.leader;
+    const record = leaderRecord(set, pods, { before, nowMs: clock.now() });
+    if (!record) {
+      this.#known.delete(key);
+      return {};
     }
-    const last = this.#known.get(keyOf(set));
-    return (
-      last && { name: last.name, wasExtra: last.wasExtra, forMs: nowMs - (last.goneMs ??= nowMs) }
-    );
+    const lostMs = record.lostTime === undefined ? undefined : (known?.lostMs ?? nowMs);
+    this.#known.set(key, { uid, record, lostMs });
+    if (lostMs === undefined) return { leader: record };
+    return { leader: record, lostLeader: { ...record, forMs: nowMs - lostMs } };
   }
 
   forget(key: string): void {

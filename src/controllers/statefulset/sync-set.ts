@@ -1,6 +1,6 @@
 // One sync of one set, in the order of SS-301.
 import type { ControllerRevision, Pod } from '../../api/generated/types.ts';
-import { type AnySet, isDivided } from '../../api/ordinal/any-set.ts';
+import { type AnySet, type AnySetStatus, isDivided } from '../../api/ordinal/any-set.ts';
 import type { Selector } from '../../api/meta/labels.ts';
 import { keyOf, nameOf, namespaceOf, splitKey, uidOf } from '../../api/meta/object.ts';
 import { isConflict, isNamespaceTerminating, isNotFound } from '../../api/meta/status-error.ts';
@@ -33,7 +33,12 @@ import {
   revisionsToTruncate,
 } from './plan/revisions.ts';
 import type { EngineOptions, Plan, Snapshot } from './plan/snapshot.ts';
-import { finishStatus, nextAvailabilityCheckMs, onlyCountsDiffer } from './plan/status.ts';
+import {
+  finishStatus,
+  nextAvailabilityCheckMs,
+  onlyCountsDiffer,
+  recordAhead,
+} from './plan/status.ts';
 import { failedRevision, newFailure } from './plan/update-progress.ts';
 import { createSetEvents } from './set-events.ts';
 import type { EndingPods } from './ending-pods.ts';
@@ -139,7 +144,11 @@ async function syncSelected(
     events: createSetEvents(context.recorder, set),
     onWritten: (written) => writes.record({ key: keyOf(set), uid: uidOf(set) }, 'budgets', written),
   });
-  const { status, error, statusDueMs } = await carryOut(set, { decided, budgetError }, context);
+  const { status, error, statusDueMs } = await carryOut(
+    await withRecord(set, decided, context),
+    { decided, budgetError },
+    context,
+  );
   await truncate(set, { ...history, pods }, context);
   if (error !== undefined) throw namespaceIsGoing(error) ? transient(error) : error;
   const checkMs = nextAvailabilityCheckMs(set, { status, pods, nowMs: clock.now() });
@@ -180,7 +189,7 @@ async function observe(set: AnySet, selector: Selector, context: SyncContext) {
     heldGrowth: caches.heldGrowth(set),
     group: caches.group(set),
     endingForMs: context.endingPods.look(keyOf(set), pods, steadyMs(clock)),
-    lostLeader: context.lastLeaders.look(set, pods, steadyMs(clock)),
+    ...context.lastLeaders.look(set, pods, clock),
     nowMs,
     options,
     ...(budget ? { budget } : {}),
@@ -217,6 +226,32 @@ function namespaceIsGoing(error: unknown): boolean {
 
 const transient = (cause: unknown) => new TransientError(errorMessage(cause), { cause });
 
+/** OS-326: the set as it is stored after that write. Nothing is carried out if it fails. */
+async function withRecord(set: AnySet, decided: Plan, context: SyncContext): Promise<AnySet> {
+  const status = recordAhead(set, decided);
+  const written = status && (await saveStatus(set, status, context));
+  if (!written) return set;
+  const { resourceVersion } = written.metadata;
+  return { ...set, metadata: { ...set.metadata, resourceVersion }, status };
+}
+
+async function saveStatus(set: AnySet, status: AnySetStatus, context: SyncContext) {
+  const { client, clock, caches, writes, statusPace } = context;
+  const key = keyOf(set);
+  const { resource } = caches.informers.sets;
+  const cached = () => caches.sets.get(splitKey(key));
+  try {
+    const written = await writeStatus(set, status, { resource, client, clock, cached });
+    if (!written) return undefined;
+    writes.record({ key, uid: uidOf(set) }, 'sets', written);
+    statusPace.written(key, steadyMs(clock));
+    return written;
+  } catch (error) {
+    if (isConflict(error) || isNotFound(error)) await noteIfGone(set, context);
+    throw error;
+  }
+}
+
 /**
  * Applies the plan and writes the status, also after an error (SS-302, SS-553); or says when it is
  * due, if pods still come and go.
@@ -249,17 +284,10 @@ async function carryOut(
     const statusDueMs = statusPace.waitMs(key, steadyMs(clock));
     if (statusDueMs > 0) return { status, error, statusDueMs };
   }
-  const { resource } = caches.informers.sets;
-  const cached = () => caches.sets.get({ namespace, name: nameOf(set) });
   try {
-    const written = await writeStatus(set, status, { resource, client, clock, cached });
-    if (written) {
-      writes.record({ key, uid: uidOf(set) }, 'sets', written);
-      statusPace.written(key, steadyMs(clock));
-    }
+    await saveStatus(set, status, context);
     return { status, error };
   } catch (statusError) {
-    if (isConflict(statusError) || isNotFound(statusError)) await noteIfGone(set, context);
     return { status, error: error ?? statusError };
   }
 }

@@ -7,6 +7,7 @@ import { controllerOf, nameOf, uidOf } from '../../api/meta/object.ts';
 import { parseTime } from '../../base/time.ts';
 import { isGrowthHeld } from '../../controllers/statefulset/plan/held-growth.ts';
 import { isMemberOf } from '../../controllers/statefulset/plan/identity.ts';
+import { leaderRecord } from '../../controllers/statefulset/plan/leader-record.ts';
 import {
   belongsTo,
   currentRevisionOf,
@@ -25,10 +26,12 @@ import type { Facts } from './facts.ts';
 export function snapshotOf(set: AnySet, facts: Facts): Snapshot {
   const { nowMs, options, claims = [] } = facts;
   const byName = new Map(claims.map((claim) => [nameOf(claim), claim]));
+  const pods = membersOf(set, facts.pods);
   return {
     set,
     revisions: revisionsOf(set, facts),
-    pods: membersOf(set, facts.pods),
+    pods,
+    lostLeader: lostLeaderOf(set, pods, nowMs),
     claim: (name) => byName.get(name),
     group: groupOf(set, facts),
     heldGrowth: claims.filter(isGrowthHeld),
@@ -36,6 +39,12 @@ export function snapshotOf(set: AnySet, facts: Facts): Snapshot {
     nowMs,
     options,
   };
+}
+
+function lostLeaderOf(set: AnySet, pods: readonly Pod[], nowMs: number): Snapshot['lostLeader'] {
+  const record = leaderRecord(set, pods, { before: set.status?.leader, nowMs });
+  const lostMs = parseTime(record?.lostTime);
+  return record && lostMs !== undefined ? { ...record, forMs: nowMs - lostMs } : undefined;
 }
 
 /** As far as the API tells: the controller measures it by its own clock. */

@@ -5,6 +5,7 @@ import { formatTime } from '../../base/time.ts';
 import { findCondition } from '../../api/meta/conditions.ts';
 import { nameOf } from '../../api/meta/object.ts';
 import { GATES, type GateName } from '../../controllers/statefulset/plan/gates.ts';
+import { leads } from '../../controllers/statefulset/plan/hooks.ts';
 import { parsePodName, podNameOf } from '../../controllers/statefulset/plan/identity.ts';
 import { neededByAll } from '../../controllers/statefulset/plan/quorum.ts';
 import type { Snapshot, Wait } from '../../controllers/statefulset/plan/snapshot.ts';
@@ -152,6 +153,12 @@ function tellOrdinal({ set, pods }: Snapshot, gate: GateName, name: string): Tol
     case 'HeirMissing':
       return { message: `it leads, and goes when ${name} is ready to take over`, opens: name };
     case 'LeaderBroken':
+      if (!pods.some((pod) => leads(set, pod))) {
+        return {
+          message: `no member has led since ${name}, and this one may be needed for the election`,
+          opens: 'another member leads, or 30 s pass',
+        };
+      }
       return {
         message: `the leader ${name} does not work, and may be the only one with all data`,
         opens: `another member leads, or ${name} works again`,

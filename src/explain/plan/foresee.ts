@@ -139,6 +139,8 @@ class World {
       claim: (name) => (this.#claims.has(name) ? this.#claims.get(name) : claim(name)),
       nowMs: this.#nowMs,
       budget: this.#budget(),
+      // An election ends by itself.
+      lostLeader: undefined,
     };
   }
 

@@ -40,7 +40,7 @@ export async function runMembers(turn: Turn, division: Division, troubles: Map<s
     heldGrowth: memory.claims.filter(isGrowthHeld),
     group: caches.group(set),
     endingForMs: memory.endingPods.look(keyOf(set), members, steadyMs(clock)),
-    lostLeader: memory.lastLeaders.look(set, members, steadyMs(clock)),
+    ...memory.lastLeaders.look(set, members, clock),
     nowMs,
     options,
   });

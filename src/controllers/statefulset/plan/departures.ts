@@ -91,11 +91,11 @@ export function heirWait(snapshot: Snapshot, slots: readonly Slot[], pod: Pod): 
   };
   const isLeader = leads(set, pod);
   if (isLeader && !hasHeir(snapshot, slots, pod)) return wait('HeirMissing', heir);
-  // Nobody counts on another one that does not work.
-  if (isLeader === isRunningReady(pod)) return undefined;
+  const lost = electionLeftMs(snapshot) > 0 ? snapshot.lostLeader?.name : undefined;
+  // Nobody counts on another one that does not work, unless it led a moment ago.
+  if (isLeader === isRunningReady(pod) && lost !== nameOf(pod)) return undefined;
   const leaders = pods.filter((one) => leads(set, one));
   if (leaders.some(works)) return undefined;
-  const lost = electionLeftMs(snapshot) > 0 ? snapshot.lostLeader?.name : undefined;
   const broken = leaders[0] ? nameOf(leaders[0]) : lost;
   return broken === undefined ? undefined : wait('LeaderBroken', broken);
 }

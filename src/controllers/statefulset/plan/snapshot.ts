@@ -63,9 +63,11 @@ export interface Snapshot {
   readonly claimsVersion?: string;
   /** For how long pods have been seen to end, by uid; one that is not there has just begun. */
   readonly endingForMs?: ReadonlyMap<string, number>;
-  /** Who has led last, whether it had come for an update, and for how long nobody leads. */
+  /** What the status is to say of the leader (OS-326). */
+  readonly leader?: AnySetStatus['leader'];
+  /** The same while nobody leads, with the time since then. */
   readonly lostLeader?:
-    { readonly name: string; readonly wasExtra?: boolean; readonly forMs: number } | undefined;
+    (NonNullable<AnySetStatus['leader']> & { readonly forMs: number }) | undefined;
   /** The one instant of this sync (SS-305). */
   readonly nowMs: number;
   readonly options: EngineOptions;

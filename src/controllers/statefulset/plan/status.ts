@@ -3,6 +3,7 @@ import type { Pod } from '../../../api/generated/types.ts';
 import type { AnySet, AnySetStatus } from '../../../api/ordinal/any-set.ts';
 import { jsonEqual } from '../../../api/meta/json-equal.ts';
 import { nameOf } from '../../../api/meta/object.ts';
+import { ownStatus } from '../../../api/ordinal/ordinalset-fields.ts';
 import { availableInMs, isRunningReady } from '../../../workload/plan/pod-state.ts';
 import { rosterOf } from './roster.ts';
 import type { EngineOptions, Plan, Snapshot } from './snapshot.ts';
@@ -24,6 +25,7 @@ export function countStatus(snapshot: Snapshot): AnySetStatus {
     currentRevision,
     updateRevision,
     collisionCount: revisions.collisionCount,
+    ...(snapshot.leader && { leader: snapshot.leader }),
   };
 }
 
@@ -68,12 +70,9 @@ const COUNTS = [
 ] as const;
 const WRITTEN_FIELDS = [
   ...COUNTS,
-  'updatedAvailableReplicas',
   'currentRevision',
   'updateRevision',
-  'failedRevision',
-  'members',
-  'selector',
+  ...(Object.keys(ownStatus) as (keyof typeof ownStatus)[]),
 ] as const;
 
 /** SS-549; conditions of our own (SS-499, SS-500) are written too, those of others never read. */
@@ -84,8 +83,21 @@ export function statusDiffers(set: AnySet, status: AnySetStatus): boolean {
   if (conditions && !jsonEqual(conditions, stored?.conditions ?? [])) return true;
   return WRITTEN_FIELDS.some((field) => {
     const absent = field.endsWith('Replicas') || field === 'replicas' ? 0 : '';
-    return (status[field] ?? absent) !== (stored?.[field] ?? absent);
+    const [next, last] = [status[field] ?? absent, stored?.[field] ?? absent];
+    return next !== last && !jsonEqual(next, last);
   });
+}
+
+/**
+ * The stored status with what must be recorded before the plan is carried out, because a controller
+ * that starts afterwards could not find it out. Undefined: it is recorded already.
+ */
+export function recordAhead({ status: stored }: AnySet, plan: Plan): AnySetStatus | undefined {
+  const { leader, unverifiedMembers } = plan.status;
+  const isSame =
+    jsonEqual(leader, stored?.leader) && unverifiedMembers === stored?.unverifiedMembers;
+  if (isSame || plan.stages.length === 0) return undefined;
+  return { replicas: 0, ...stored, leader, unverifiedMembers };
 }
 
 /** In an update without a partition the counts say which revision a new pod has (SS-422). */

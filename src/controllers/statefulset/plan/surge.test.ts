@@ -59,7 +59,7 @@ describe('OS-320: a member more while others are updated', () => {
     const set = buildOrdinalSet({}, { leader: { selector: { matchLabels: { role: 'primary' } } } });
     const pods = build(set, '+ready', '+ready', '+ready', '+pending');
     const lost = (forMs: number, wasExtra = true) => ({
-      lostLeader: { name: 'web-3', wasExtra, forMs },
+      lostLeader: { name: 'web-3', lastExtra: wasExtra ? 'web-3' : undefined, forMs },
     });
     expect(texts(set, pods.slice(0, 3), lost(29_000))).toEqual([]);
     expect(texts(set, pods.slice(0, 3), lost(30_000))).toEqual(['create web-3']);

@@ -112,9 +112,10 @@ function extraMembers(snapshot: Snapshot, most: number): number {
  */
 function upToLostLeader(snapshot: Snapshot, most: number): number {
   const { set, pods, lostLeader } = snapshot;
-  if (!lostLeader?.wasExtra) return 0;
-  const isBack = pods.some((pod) => nameOf(pod) === lostLeader.name && !isTerminating(pod));
+  const name = lostLeader?.lastExtra;
+  if (name === undefined) return 0;
+  const isBack = pods.some((pod) => nameOf(pod) === name && !isTerminating(pod));
   if (!isBack && electionLeftMs(snapshot) > 0) return 0;
-  const index = placesOf(withExtra(set, most)).indexOf(parsePodName(lostLeader.name).ordinal);
+  const index = placesOf(withExtra(set, most)).indexOf(parsePodName(name).ordinal);
   return Math.max(index + 1 - placesOf(set).count, 0);
 }

@@ -1,0 +1,283 @@
+// The fields that an OrdinalSet has beyond those of a StatefulSet, each declared once. From here
+// follow its schema, its type, what the controller reads and what `ordinal adopt` refuses to drop.
+import { field, type Field, type WrittenOf } from '../custom/field.ts';
+import type {
+  Embedded,
+  JSONSchemaProps,
+  LabelSelector,
+  PersistentVolumeClaim,
+} from '../generated/types.ts';
+
+const { array, object } = field;
+
+/** An optional field with a schema that `field` has no word for. */
+const optional =
+  <T>(schema: JSONSchemaProps) =>
+  (description?: string): Field<T, T, 'optional'> => ({
+    schema: { ...(description !== undefined && { description }), ...schema },
+    presence: 'optional',
+  });
+
+const required = <T>({ schema }: Field<T, T>): Field<T, T, 'required'> => ({
+  schema,
+  presence: 'required',
+});
+
+const about = (description: string) => ({ description, optional: true }) as const;
+
+export const text = optional<string>({ type: 'string' });
+const flag = optional<boolean>({ type: 'boolean' });
+export const int32 = optional<number>({ type: 'integer', format: 'int32' });
+const atLeast = (minimum: number) => optional<number>({ ...int32().schema, minimum });
+export const count = atLeast(0);
+/** The first word is what a StatefulSet does. */
+export const oneOf = (...words: string[]) => optional<string>({ type: 'string', enum: words });
+const numberOr = (pattern: string) =>
+  optional<number | string>({ 'x-kubernetes-int-or-string': true, pattern });
+export const numberOrPercent = numberOr('^[0-9]+%$');
+/** A strategic merge patch has directives and nulls, which no schema can describe. */
+const PATCH = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
+
+const SIZE = String.raw`[0-9]+(\.[0-9]+)?([KMGTPE]i|[kMGTPE])?`;
+const RANGE = String.raw`\s*\d{1,9}(\s*-\s*\d{1,9})?\s*`;
+const ordinalRange = numberOr(`^${RANGE}$`)();
+/** Each is asked in every sync of the set. */
+const CLUSTERS_MAX = 16;
+
+export const labelSelector = optional<LabelSelector>(
+  object({
+    matchLabels: field.map(text(), { optional: true }),
+    matchExpressions: array(
+      object({
+        key: field.string(),
+        operator: field.string(),
+        values: array(text(), { optional: true }),
+      }),
+      { optional: true },
+    ),
+  }).schema,
+);
+
+const call = {
+  command: array(text(), { minItems: 1 }),
+  container: text('The first container of the template if absent.'),
+};
+const hook = (description: string) => object(call, about(description));
+
+const hooks = {
+  join: hook(
+    'Runs in a new member when its containers run, before the next member is created. It is ' +
+      'repeated until it succeeds.',
+  ),
+  leave: hook(
+    'Runs in a member that is removed for good, before its pod is deleted. It is repeated until ' +
+      'it succeeds.',
+  ),
+  handOver: hook(
+    'Runs in the leader before it is updated or removed and when its node is cordoned, so that ' +
+      'another member takes over.',
+  ),
+  verify: hook(
+    'Runs in each updated member once it is ready. A failure stops the rollout, or undoes it ' +
+      'with onFailure: Undo.',
+  ),
+  fence: object(
+    { ...call, afterSeconds: atLeast(1)('60 if absent.') },
+    about(
+      'Runs in a ready member when a cluster has not answered for afterSeconds, with its name as ' +
+        'the last argument. It must succeed only when no member runs there any more.',
+    ),
+  ),
+};
+
+const cluster = object({
+  context: field.string({ minLength: 1, description: 'Its name in ordinal link.' }),
+  ordinals: numberOr(`^${RANGE}(,${RANGE})*$`)('Such as 3, "3-5" or "0-2,6"; none if absent.'),
+  fenced: flag(
+    'True confirms that no member runs there, so that other clusters take its members over. ' +
+      'False lifts the fence of a hook when the cluster answers.',
+  ),
+});
+
+const override = object({
+  ordinals: array(ordinalRange, { description: 'Such as 1 or "3-5".' }),
+  template: optional<object>(PATCH)('A strategic merge patch of the pod template.'),
+  volumeClaimTemplates: array(
+    optional<Embedded<PersistentVolumeClaim>>(PATCH)(),
+    about('Patches of the claim templates of these names.'),
+  ),
+});
+
+export const ownOrdinals = {
+  removed: array(
+    ordinalRange,
+    about(
+      'Ordinals without a member, such as 1 or "3-5". The set uses higher ordinals instead, so ' +
+        'that it has as many members as replicas specifies.',
+    ),
+  ),
+  offline: array(
+    ordinalRange,
+    about('Members that have no pod and keep their PVCs, such as 1 or "3-5".'),
+  ),
+};
+
+export const ownRollingUpdate = {
+  onFailure: oneOf(
+    'Wait',
+    'Undo',
+  )(
+    'What happens when an update exceeds progressDeadlineSeconds or hooks.verify fails: Wait for ' +
+      'the next change (the default), or Undo the update.',
+  ),
+  podUpdatePolicy: oneOf(
+    'Recreate',
+    'InPlaceIfPossible',
+  )(
+    'With InPlaceIfPossible a member that only needs other CPU and memory is resized while it ' +
+      'runs. With Recreate (the default) it is replaced.',
+  ),
+  maxSurge: numberOrPercent('Extra members during an update, as a number or a percentage.'),
+  group: object(
+    { name: field.string({ minLength: 1 }), order: int32() },
+    about(
+      'OrdinalSets of a namespace with the same group are updated one after the other, the ' +
+        'lowest order first, then by name.',
+    ),
+  ),
+};
+
+export const ownSpec = {
+  overrides: array(override, about('Patches of the templates for some of the members.')),
+  clusters: array(cluster, {
+    ...about('Which ordinals run in which linked cluster; all run in this one if absent.'),
+    minItems: 1,
+    maxItems: CLUSTERS_MAX,
+  }),
+  fencing: object(
+    { leaseDurationSeconds: atLeast(10)('30 if absent.') },
+    about('A member stops when it cannot renew its Lease, and is replaced if its node is lost.'),
+  ),
+  volumeMigration: object(
+    { image: text('The image of the pod that copies the data.') },
+    about(
+      'When a claim template names another storage class, members get volumes of that class one ' +
+        'by one, and their data is copied.',
+    ),
+  ),
+  volumeGrowth: object(
+    {
+      threshold: field.string({
+        ...about('How full a volume is when it grows; 80% if absent.'),
+        pattern: '^[1-9][0-9]?%$',
+      }),
+      increase: numberOr(`^([1-9][0-9]{0,2}%|${SIZE})$`)(
+        'A percentage or an amount such as 10Gi; 25% if absent.',
+      ),
+      limit: required(numberOr(`^${SIZE}$`)('The largest size of a PVC.')),
+    },
+    about('Volumes that are nearly full are expanded automatically.'),
+  ),
+  minAvailable: numberOr('^(Majority|[0-9]+%)$')(
+    'How many members stay ready while others are updated, evicted or scaled down: Majority, a ' +
+      'number or a percentage.',
+  ),
+  leader: object(
+    {
+      selector: labelSelector('Labels that the leader gives its pod, such as role: primary.'),
+      evictionPolicy: oneOf(
+        'AfterHandOver',
+        'Allow',
+      )(
+        'With AfterHandOver (the default) and hooks.handOver, a PodDisruptionBudget refuses the ' +
+          'eviction of the leader until its node is cordoned and it has handed over.',
+      ),
+    },
+    about('The leader is updated or removed last.'),
+  ),
+  hooks: object(hooks, about('Commands that the controller runs in members.')),
+  paused: flag('Nothing is updated; a pod that is lost is recreated as it was.'),
+  progressDeadlineSeconds: atLeast(1)(
+    'An update that has made no progress for this long has failed; 600 if absent.',
+  ),
+};
+
+const division = object(
+  {
+    home: required(text('The cluster that decides.')),
+    epoch: required(count('Rises with each new home.')),
+    since: required(text('When the epoch began.')),
+    serial: required(count('Rises with each change.')),
+    clusters: array(
+      object({
+        context: field.string(),
+        ordinals: required(text('Those that run there, or nowhere: 0-2,4.')),
+        fencedBy: optional<'Spec' | 'Hook'>({ type: 'string' })(),
+      }),
+    ),
+  },
+  about('Which cluster decides, and where each member may run.'),
+);
+
+const clusterReport = object({
+  context: field.string(),
+  state: required(optional<'Answers' | 'Lost' | 'Refuses' | 'Fenced'>({ type: 'string' })()),
+  ready: text('The members that are ready there: 0-2,4.'),
+  updated: text('Those that are ready and up to date.'),
+  message: text('Why the cluster does not answer, or what holds up a member there.'),
+});
+
+export const ownStatus = {
+  updatedAvailableReplicas: count('Members that are updated and available.'),
+  members: text('The members that have joined by hooks.join, such as 0-2,4.'),
+  unverifiedMembers: text('The updated members in which hooks.verify has yet to succeed.'),
+  failedRevision: text('The revision of an update that was undone.'),
+  selector: text('The selector of the pods as text, for autoscalers.'),
+  leader: object(
+    {
+      name: required(text('The pod that leads, or led last.')),
+      lostTime: text('Since when no pod has the labels of the leader; absent while one has.'),
+      lastExtra: text('The highest extra member of an update (maxSurge) that may have led.'),
+    },
+    about('What the controller has seen of spec.leader.'),
+  ),
+  cluster: text('In a set over several clusters, the name of this one.'),
+  division,
+  clusters: array(clusterReport, about('The state of each cluster, as this one sees it.')),
+};
+
+/** The values of a group of fields. */
+export type ValuesOf<F extends Readonly<Record<string, Field>>> = {
+  -readonly [K in keyof F]?: WrittenOf<F[K]> | undefined;
+};
+
+/** The values that `from` has for a group of fields. */
+export function valuesOf<F extends Readonly<Record<string, Field>>>(
+  fields: F,
+  from: ValuesOf<F> | undefined,
+): ValuesOf<F> {
+  const entries = Object.keys(fields).map((name) => [name, from?.[name]]);
+  return Object.fromEntries(entries) as ValuesOf<F>;
+}
+
+type OwnSpec = ValuesOf<typeof ownSpec> & {
+  readonly ordinals?: ValuesOf<typeof ownOrdinals> | undefined;
+  readonly updateStrategy?:
+    { readonly rollingUpdate?: ValuesOf<typeof ownRollingUpdate> | undefined } | undefined;
+};
+
+/** The paths of the fields by which a spec asks for something that a StatefulSet cannot do. */
+export function ownFieldsInUse(spec: OwnSpec | undefined): string[] {
+  const inUse = (path: string, fields: Readonly<Record<string, Field>>, values: object = {}) =>
+    Object.entries(fields).flatMap(([name, { schema }]) => {
+      const value: unknown = Reflect.get(values, name);
+      const isSet = Array.isArray(value) ? value.length > 0 : Boolean(value);
+      return isSet && value !== schema.enum?.[0] ? [`${path}.${name}`] : [];
+    });
+  const rollingUpdate = spec?.updateStrategy?.rollingUpdate;
+  return [
+    ...inUse('spec.ordinals', ownOrdinals, spec?.ordinals),
+    ...inUse('spec', ownSpec, spec),
+    ...inUse('spec.updateStrategy.rollingUpdate', ownRollingUpdate, rollingUpdate),
+  ];
+}

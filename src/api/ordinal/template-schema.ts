@@ -1,0 +1,52 @@
+// The schemas of pod and claim templates (OS-106). They name every field, so that the API server
+// reports unknown ones and `kubectl explain` finds them. They check nothing but types and add no
+// defaults: the controller does both as for a StatefulSet, and stored sets keep their revisions.
+import summaries from '../generated/template-docs.json' with { type: 'json' };
+import type { JSONSchemaProps } from '../generated/types.ts';
+import { holdsQuantity } from '../meta/go-shape.ts';
+import { builtinTypes, type Scalar, type TypeRef } from '../meta/type-model.ts';
+
+const ANY = { 'x-kubernetes-preserve-unknown-fields': true };
+
+const SCALARS: Partial<Record<Scalar, JSONSchemaProps>> = {
+  string: { type: 'string' },
+  bytes: { type: 'string' },
+  time: { type: 'string' },
+  microtime: { type: 'string' },
+  boolean: { type: 'boolean' },
+  int32: { type: 'integer' },
+  int64: { type: 'integer' },
+  'int-or-string': { 'x-kubernetes-int-or-string': true },
+};
+
+/** Large, and of no use in a template. Every start of the embedded cluster reads the schema. */
+const NOT_SPELLED_OUT = new Set([
+  'PodSpec.ephemeralContainers',
+  'PersistentVolumeClaim.status',
+  'ObjectMeta.managedFields',
+  'ObjectMeta.ownerReferences',
+]);
+
+const DESCRIPTIONS: Readonly<Record<string, string | undefined>> = summaries;
+
+/** The schema of a built-in type. */
+export function templateSchema(typeName: string): JSONSchemaProps {
+  const fields = [...(builtinTypes.type(typeName)?.fields.values() ?? [])];
+  const properties = fields.map(({ name, type }) => {
+    const place = `${typeName}.${name}`;
+    const schema = NOT_SPELLED_OUT.has(place) ? ANY : schemaOf(type, holdsQuantity(typeName, name));
+    const description = DESCRIPTIONS[place];
+    return [name, description === undefined ? schema : { description, ...schema }];
+  });
+  return { type: 'object', properties: Object.fromEntries(properties) };
+}
+
+function schemaOf(type: TypeRef, isQuantity: boolean): JSONSchemaProps {
+  // A null in a list or a map stands for the empty value; without `nullable` it would be dropped.
+  const element = (of: TypeRef) => ({ ...schemaOf(of, isQuantity), nullable: true });
+  if (type.form === 'list') return { type: 'array', items: element(type.item) };
+  if (type.form === 'map') return { type: 'object', additionalProperties: element(type.value) };
+  // Int-or-string would refuse `cpu: 0.5`.
+  if (isQuantity) return ANY;
+  return type.form === 'object' ? templateSchema(type.name) : (SCALARS[type.scalar] ?? ANY);
+}
