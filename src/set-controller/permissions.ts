@@ -7,6 +7,7 @@ import type { ResourceDefinition } from '../api/resource-definition.ts';
 import {
   controllerRevisions,
   leases,
+  nodes,
   persistentVolumeClaims,
   persistentVolumes,
   podDisruptionBudgets,
@@ -45,6 +46,8 @@ export const PERMISSIONS = {
     may(resourceQuotas, 'list'),
     may(serviceAccounts, 'get'),
     may(leases, 'get'),
+    // To see that the node of a leader is cordoned. Without it a drain does not wait for handOver.
+    may(nodes, 'list', 'watch'),
   ],
 };
 

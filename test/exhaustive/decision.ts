@@ -178,6 +178,7 @@ function effectsOf(action: Action, ordinal: number, revisionNames: readonly stri
     case 'release-pod':
     case 'run-hook':
     case 'migrate-claim':
+    case 'delete-claim':
       return [];
     case 'repair-claims':
     case 'update-claims':

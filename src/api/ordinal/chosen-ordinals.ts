@@ -1,6 +1,6 @@
 // Sets whose members are chosen one by one, as operators have them.
 import type { AnySet, AnySetSpec } from './any-set.ts';
-import { parseRanges, rangeWith } from './ordinal-ranges.ts';
+import { parseRanges, rangeWith, refuseTooMany } from './ordinal-ranges.ts';
 
 /** The fields of a spec for exactly these members. */
 export function withOrdinals(chosen: Iterable<number>): Pick<AnySetSpec, 'replicas' | 'ordinals'> {
@@ -12,8 +12,9 @@ export function withOrdinals(chosen: Iterable<number>): Pick<AnySetSpec, 'replic
   return { replicas: ordinals.length, ordinals: { removed } };
 }
 
-/** Those that the spec of a set asks for, rising. */
+/** Those that the spec of a set asks for, rising. Throws RangeError for too many (OS-107). */
 export function ordinalsOf({ spec }: AnySet): number[] {
+  refuseTooMany(spec?.replicas ?? 1);
   const { start = 0, removed = [] } = spec?.ordinals ?? {};
   const gaps = parseRanges(removed);
   const ordinals: number[] = [];

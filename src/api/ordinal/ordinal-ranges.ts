@@ -1,6 +1,9 @@
 // Lists of ordinals as users write them: `[1, "3-5"]`.
 import type { OrdinalRange } from './any-set.ts';
 
+/** Of a set, and of a range. Kubernetes itself supports 150,000 pods in a cluster. */
+export const MEMBERS_MAX = 100_000;
+
 export interface Range {
   readonly first: number;
   readonly last: number;
@@ -22,10 +25,21 @@ export function parseOrdinals(text: OrdinalRange = ''): readonly Range[] {
   return parseRanges(String(text).split(','));
 }
 
+/** Throws RangeError for more ordinals than a set may have (OS-107). */
 export function ordinalsIn(ranges: readonly Range[]): number[] {
+  // Those of an update with maxSurge included.
+  refuseTooMany(
+    ranges.reduce((sum, { first, last }) => sum + last - first + 1, 0),
+    2 * MEMBERS_MAX,
+  );
   return ranges.flatMap(({ first, last }) =>
     Array.from({ length: last - first + 1 }, (_, index) => first + index),
   );
+}
+
+export function refuseTooMany(members: number, most = MEMBERS_MAX): void {
+  if (members <= most) return;
+  throw new RangeError(`the set has ${members} members, and at most ${MEMBERS_MAX} are supported`);
 }
 
 export function rangeWith(ranges: readonly Range[], ordinal: number): Range | undefined {

@@ -8,10 +8,16 @@ import { clusterFaults } from './cluster-validation.ts';
 import { faultOfForm } from './ordinalset-defaults.ts';
 import { mergeTemplate } from './overrides.ts';
 import { parseRange } from './ordinal-ranges.ts';
+import { limitFaults } from './set-limits.ts';
 
-/** A sentence for each fault of a set that has its defaults; none for a valid one. */
+/**
+ * A sentence for each fault of a set that has its defaults; none for a valid one. The API server
+ * has checked a StatefulSet, except for our limits.
+ */
 export function faultsOf(set: AnySet): string[] {
   const { spec } = set;
+  const exceeded = limitFaults(set);
+  if (exceeded.length > 0 || set.kind === 'StatefulSet') return exceeded;
   const fault = faultOfForm(set);
   if (fault !== undefined) return [fault];
   if (!spec) return ['spec: Required value'];

@@ -1,16 +1,22 @@
 // Members of an OrdinalSet that differ from the others (OS-204): patches over the templates.
 import type { Embedded, PersistentVolumeClaim, PodTemplateSpec } from '../generated/types.ts';
+import { compareBytewise } from '../meta/canonical-json.ts';
 import { fnv32 } from '../meta/fnv.ts';
 import { nameOf, type Json, type JsonObject } from '../meta/object.ts';
 import { applyStrategicMerge } from '../meta/patch/strategic-merge.ts';
-import { builtinTypes } from '../meta/type-model.ts';
+import { builtinTypes, type TypeRef } from '../meta/type-model.ts';
 import type { AnySet, AnySetOverride } from './any-set.ts';
-import { parseRanges, rangeWith } from './ordinal-ranges.ts';
+import { parseRanges, type Range, rangeWith } from './ordinal-ranges.ts';
+
+/** Every member of every plan asks for them. */
+const parsed = new WeakMap<AnySetOverride['ordinals'], readonly Range[]>();
 
 function overridesOf({ spec }: AnySet, ordinal: number): readonly AnySetOverride[] {
-  return (spec?.overrides ?? []).filter(
-    ({ ordinals }) => rangeWith(parseRanges(ordinals), ordinal) !== undefined,
-  );
+  return (spec?.overrides ?? []).filter(({ ordinals }) => {
+    const ranges = parsed.get(ordinals) ?? parseRanges(ordinals);
+    parsed.set(ordinals, ranges);
+    return rangeWith(ranges, ordinal) !== undefined;
+  });
 }
 
 function merged<T>(original: T, patch: object, type: string): T {
@@ -49,10 +55,60 @@ export function memberClaims(
   );
 }
 
-/** Tells pods of one override, or fencing, from those of another; the empty string: of none. */
+/**
+ * Tells pods of one override, or fencing, from those of another; the empty string: of none. The
+ * order of keys does not count (OS-205).
+ */
 export function overrideMark(set: AnySet, ordinal: number): string {
+  return markOf(markedParts(set, ordinal).map(withSortedKeys));
+}
+
+/** What earlier versions wrote: the same, unless the server keeps keys in a client's order. */
+export function earlierOverrideMark(set: AnySet, ordinal: number): string {
+  return markOf(markedParts(set, ordinal));
+}
+
+function markedParts(set: AnySet, ordinal: number): unknown[] {
   const patches = overridesOf(set, ordinal).flatMap(({ template }) => template ?? []);
   const { fencing } = set.spec ?? {};
-  const parts = fencing ? [...patches, { fencing }] : patches;
-  return parts.length === 0 ? '' : fnv32(JSON.stringify(parts)).toString(16);
+  return fencing ? [...patches, { fencing }] : patches;
+}
+
+const markOf = (parts: readonly unknown[]) =>
+  parts.length === 0 ? '' : fnv32(JSON.stringify(parts)).toString(16);
+
+function withSortedKeys(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withSortedKeys);
+  if (typeof value !== 'object' || value === null) return value;
+  const entries = Object.entries(value).toSorted(([a], [b]) => compareBytewise(a, b));
+  return Object.fromEntries(entries.map(([key, member]) => [key, withSortedKeys(member)]));
+}
+
+/**
+ * OS-206: a sentence for each field of an override that no template has. The API server cannot
+ * report them, because a patch has no schema.
+ */
+export function unknownOverrideFields({ spec }: AnySet): string[] {
+  return (spec?.overrides ?? []).flatMap(({ template, volumeClaimTemplates = [] }, at) => [
+    ...unknownIn(template, { form: 'object', name: 'PodTemplateSpec' }, `[${at}].template`),
+    ...volumeClaimTemplates.flatMap((claim, index) =>
+      unknownIn(
+        claim,
+        { form: 'object', name: 'PersistentVolumeClaim' },
+        `[${at}].volumeClaimTemplates[${index}]`,
+      ),
+    ),
+  ]);
+}
+
+function unknownIn(value: unknown, type: TypeRef, path: string): string[] {
+  if (typeof value !== 'object' || value === null || type.form === 'scalar') return [];
+  return Object.entries(value).flatMap(([key, member]) => {
+    if (key.startsWith('$')) return []; // a directive of the patch
+    if (type.form === 'list') return unknownIn(member, type.item, `${path}[${key}]`);
+    const known =
+      type.form === 'map' ? type.value : builtinTypes.type(type.name)?.fields.get(key)?.type;
+    const place = `${path}.${key}`;
+    return known ? unknownIn(member, known, place) : [`unknown field "spec.overrides${place}"`];
+  });
 }

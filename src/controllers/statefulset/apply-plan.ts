@@ -4,6 +4,7 @@ import type { PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { keyOf, nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import {
+  ignoring,
   isAlreadyExists,
   isConflict,
   isNotFound,
@@ -51,6 +52,9 @@ export interface ApplyResult {
   readonly error: unknown;
 }
 
+/** OS-207: scaling down may free the quota for a pod that was refused. */
+const AFTER_REFUSED_PODS: readonly Stage['step'][] = ['condemned-claims', 'condemned'];
+
 /** Runs the stages in order up to the first one with an error (SS-302). Never throws. */
 export async function applyPlan(plan: Plan, context: ApplyContext): Promise<ApplyResult> {
   let updateDeletions = 0;
@@ -60,15 +64,19 @@ export async function applyPlan(plan: Plan, context: ApplyContext): Promise<Appl
       updateDeletions += task.actions.filter(({ type }) => type === 'delete-pod').length;
     }
   };
-  try {
-    for (const stage of plan.stages) {
+  let error: unknown;
+  for (const stage of plan.stages) {
+    if (error !== undefined && !AFTER_REFUSED_PODS.includes(stage.step)) continue;
+    try {
       if (stage.order === 'slow-start') await slowStart(stage.tasks, (task) => run(stage, task));
       else for (const task of stage.tasks) await run(stage, task);
+    } catch (thrown) {
+      error ??= thrown;
+      const isParallel = context.set.kind === 'OrdinalSet' && stage.order === 'slow-start';
+      if (!isParallel || stage.step !== 'replicas') break;
     }
-    return { updateDeletions, error: undefined };
-  } catch (error) {
-    return { updateDeletions, error };
   }
+  return { updateDeletions, error };
 }
 
 function applyAction(action: Action, context: ApplyContext): Promise<void> {
@@ -87,6 +95,8 @@ function applyAction(action: Action, context: ApplyContext): Promise<void> {
       return updateClaims(action.claims, context);
     case 'grow-claims':
       return growClaims(action.claims, context);
+    case 'delete-claim':
+      return deleteUnbound(action.claim, context);
     case 'migrate-claim':
       return migrateClaim(action.migration, context);
     case 'release-pod':
@@ -206,6 +216,17 @@ async function growClaims({ update }: ClaimChanges, context: ApplyContext): Prom
       throw error;
     }
   }
+}
+
+/** OS-412: refused if the PVC has changed, so one that was bound meanwhile stays. */
+async function deleteUnbound(claim: PersistentVolumeClaim, context: ApplyContext): Promise<void> {
+  const name = { namespace: namespaceOf(claim), name: nameOf(claim) };
+  const preconditions = { uid: uidOf(claim), resourceVersion: claim.metadata.resourceVersion };
+  const api = context.client.resource(persistentVolumeClaims);
+  const deleted = await api.delete(name, { preconditions }).catch(ignoring(isNotFound));
+  if (!deleted) return;
+  if ('spec' in deleted) record(context, 'claims', deleted);
+  context.events.claimReplaced(nameOf(claim));
 }
 
 async function updateClaim(claim: PersistentVolumeClaim, context: ApplyContext): Promise<void> {

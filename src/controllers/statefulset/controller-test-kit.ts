@@ -53,6 +53,15 @@ export class TestController {
     this.#parts = await startParts(this.#options, this.#kind);
   }
 
+  /** Replaces the controller by one with empty memory. `meanwhile` runs while there is none. */
+  async restart(meanwhile?: () => Promise<unknown>): Promise<void> {
+    const { clock, api } = this.#running;
+    await this.stop();
+    await meanwhile?.();
+    this.#parts = await startParts(this.#options, this.#kind, { clock, api });
+    await this.converge();
+  }
+
   async stop(): Promise<void> {
     await this.#parts?.stop();
   }
@@ -145,6 +154,12 @@ export class TestController {
     await this.converge();
   }
 
+  /** Applies a merge patch to a pod, as its program or the scheduler would, and converges. */
+  async patchPod(name: string, body: object): Promise<void> {
+    await this.client.resource(pods).patch({ namespace, name }, { type: 'merge', body });
+    await this.converge();
+  }
+
   /** Creates a pod of the template's labels that nobody controls. */
   async createOrphan(name: string, metadata: Partial<Pod['metadata']> = {}): Promise<void> {
     const labels = { app: 'web' };
@@ -210,10 +225,15 @@ const typeOf = ({ resource }: SetKind) => ({
   kind: resource.kind,
 });
 
-async function startParts(options: EngineOptions, kind: SetKind): Promise<Parts> {
-  const clock = new ManualClock();
-  const random = seededRandom(1);
-  const api = createFakeApi({ clock, random, resources: [...builtinResources, kind.resource] });
+async function startParts(
+  options: EngineOptions,
+  kind: SetKind,
+  before?: Pick<Parts, 'clock' | 'api'>,
+): Promise<Parts> {
+  const clock = before?.clock ?? new ManualClock();
+  const random = seededRandom(before ? clock.now() : 1);
+  const resources = [...builtinResources, kind.resource];
+  const api = before?.api ?? createFakeApi({ clock, random, resources });
   const client = createClient(api.transport);
   const logger = silentLogger;
   const informers = createInformerFactory({ client, clock, random, logger });

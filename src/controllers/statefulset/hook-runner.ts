@@ -48,11 +48,12 @@ export class HookRunner {
 
   /** Returns at once; a hook that runs already goes on. */
   run(set: AnySet, pod: Pod, call: HookCall): void {
-    const uid = uidOf(pod);
-    if (this.#running.has(uid) || this.#abort.signal.aborted) return;
-    this.#running.add(uid);
+    // A check that hangs must not hold up the hooks before the pod is replaced.
+    const key = call.mark === 'verify' ? `${uidOf(pod)} verify` : uidOf(pod);
+    if (this.#running.has(key) || this.#abort.signal.aborted) return;
+    this.#running.add(key);
     void this.#carryOut(set, pod, call).then((isDone) => {
-      this.#running.delete(uid);
+      this.#running.delete(key);
       // Also when it is done: the sync that its mark woke may have come before this.
       this.#options.enqueueAfter(keyOf(set), isDone ? 0 : RETRY_MS);
     });
@@ -63,18 +64,30 @@ export class HookRunner {
     this.#abort.abort();
   }
 
-  async #carryOut(set: AnySet, pod: Pod, { hook, mark }: HookCall): Promise<boolean> {
+  async #carryOut(set: AnySet, pod: Pod, call: HookCall): Promise<boolean> {
+    const { hook, mark, done, failure, refusal } = call;
     const { recorder, runInPod } = this.#options;
     const say = (type: 'Normal' | 'Warning', reason: string, message: string) =>
       recorder.event(set, type, { reason, message: `${mark} in Pod ${nameOf(pod)}: ${message}` });
+    if (refusal !== undefined) {
+      say('Warning', 'HookRefused', refusal);
+      return false;
+    }
     try {
       if (!runInPod) throw new Error('there is no way to run commands in pods');
       if (mark === 'leave') await this.#mark(set, pod, { [LEAVING]: 'true' });
       say('Normal', 'HookStarted', hook.command.join(' '));
       const { exitCode, output } = await runInPod(pod, hook, this.#abort.signal);
-      if (exitCode !== 0) throw new Error(`exit code ${exitCode}: ${output.trim()}`);
+      if (exitCode !== 0) {
+        const message = `exit code ${exitCode}: ${output.trim()}`;
+        // Only once: each write queues the set, which would call the hook again without a pause.
+        if (failure && !pod.metadata.annotations?.[failure.key]?.startsWith(failure.prefix)) {
+          await this.#mark(set, pod, { [failure.key]: `${failure.prefix}${message}` });
+        }
+        throw new Error(message);
+      }
       const doneAt = formatTime(this.#options.clock.now());
-      await this.#mark(set, pod, { [HOOK_DONE]: mark, [HOOK_DONE_AT]: doneAt });
+      await this.#mark(set, pod, done ?? { [HOOK_DONE]: mark, [HOOK_DONE_AT]: doneAt });
       say('Normal', 'HookSucceeded', 'done');
       return true;
     } catch (error) {

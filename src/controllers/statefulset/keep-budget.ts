@@ -1,7 +1,8 @@
 // The disruption budget that a set with minAvailable has made for itself, so that drains and
-// evictions know of its quorum too (OS-310).
+// evictions know of its quorum too (OS-310), and the one that protects its leader (OS-329).
 import type { LabelSelector, Pod, PodDisruptionBudget } from '../../api/generated/types.ts';
 import { semanticEqual } from '../../api/meta/json-equal.ts';
+import { matches } from '../../api/meta/labels.ts';
 import {
   controllerOf,
   controllerReference,
@@ -9,15 +10,17 @@ import {
   namespaceOf,
   uidOf,
 } from '../../api/meta/object.ts';
-import { isConflict } from '../../api/meta/status-error.ts';
+import { isAlreadyExists, isConflict, isNotFound } from '../../api/meta/status-error.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { podDisruptionBudgets } from '../../api/resources.ts';
 import { errorMessage } from '../../base/errors.ts';
 import type { Client } from '../../client/client.ts';
 import { TransientError } from '../../client/controller-context.ts';
+import { parsedSelector } from '../../workload/plan/selector.ts';
 import { POD_NAME_LABEL, podNameOf } from './plan/identity.ts';
 import { choosesAll } from './plan/member.ts';
 import { placesOf } from './plan/places.ts';
+import type { Plan } from './plan/snapshot.ts';
 import type { SetEvents } from './set-events.ts';
 
 export interface BudgetContext {
@@ -31,20 +34,84 @@ export interface BudgetContext {
 }
 
 /** Writes what differs; `minAvailable` undefined: the set has no budget. Returns what failed. */
-export async function keepBudget(
+export function keepBudget(
   set: AnySet,
   minAvailable: number | undefined,
   context: BudgetContext,
 ): Promise<unknown> {
+  const spec =
+    minAvailable === undefined
+      ? undefined
+      : { minAvailable, selector: membersOf(set, context.pods) };
+  return keep(set, { name: nameOf(set), spec }, context);
+}
+
+export const leaderBudgetName = (set: AnySet) => `${nameOf(set)}-ordinal-leader`;
+
+/**
+ * The same, with a budget of its own for a leader that is protected (OS-329). The set's budget then
+ * counts the others. The order of the writes leaves no member without a budget at any moment.
+ */
+export async function keepBudgets(
+  set: AnySet,
+  { minAvailable, protectedLeader }: Pick<Plan, 'minAvailable' | 'protectedLeader'>,
+  context: BudgetContext & { readonly cachedOfLeader: PodDisruptionBudget | undefined },
+): Promise<unknown> {
+  const { cachedOfLeader: cached } = context;
+  const ofLeader = (spec?: Wanted['spec']) =>
+    keep(set, { name: leaderBudgetName(set), spec }, { ...context, cached });
+  // A protection passes from one member to another by way of the budget over all of them.
+  const held = cached?.spec?.selector?.matchLabels?.[POD_NAME_LABEL];
+  if (protectedLeader === undefined || (held !== undefined && held !== protectedLeader)) {
+    return (await keepBudget(set, minAvailable, context)) ?? (await ofLeader());
+  }
+  const selector = { matchLabels: { [POD_NAME_LABEL]: protectedLeader } };
+  const refused = await ofLeader({ minAvailable: 1, selector });
+  if (refused instanceof TransientError) return refused;
+  // A quota may refuse one more budget. The quorum is kept without it, and an event says so.
+  if (refused !== undefined || minAvailable === undefined) {
+    return await keepBudget(set, minAvailable, context);
+  }
+  const all = membersOf(set, context.pods);
+  const others = { key: POD_NAME_LABEL, operator: 'NotIn', values: [protectedLeader] };
+  const spec = {
+    minAvailable: Math.max(minAvailable - 1, 0),
+    selector: { ...all, matchExpressions: [...(all?.matchExpressions ?? []), others] },
+  };
+  return await keep(set, { name: nameOf(set), spec }, context);
+}
+
+/** True when one of the budgets selects the pod, and is not the set's own. */
+export function hasOtherBudget(
+  set: AnySet,
+  pod: Pod,
+  all: readonly PodDisruptionBudget[],
+): boolean {
+  return all.some((budget) => {
+    const selector = budget.spec?.selector && parsedSelector(budget.spec.selector);
+    const isOther = !isOwn(set, budget) && !isLeft(set, budget);
+    return isOther && selector !== undefined && matches(selector, pod.metadata.labels);
+  });
+}
+
+interface Wanted {
+  readonly name: string;
+  /** Undefined: there is to be no such budget. */
+  readonly spec: { minAvailable: number; selector: LabelSelector | undefined } | undefined;
+}
+
+async function keep(set: AnySet, wanted: Wanted, context: BudgetContext): Promise<unknown> {
+  const { cached } = context;
   try {
-    if (minAvailable !== undefined) await writeBudget(set, minAvailable, context);
-    else if (context.cached && (isOwn(set, context.cached) || isLeft(set, context.cached)))
-      await dropBudget(context.cached, context);
+    if (wanted.spec) await writeBudget(set, wanted, context);
+    else if (cached && (isOwn(set, cached) || isLeft(set, cached)))
+      await dropBudget(cached, context);
     return undefined;
   } catch (error) {
-    // Its status is written by another controller at any time.
-    if (isConflict(error)) return new TransientError(errorMessage(error), { cause: error });
-    context.events.budgetFailed(error);
+    // Its status is written by another controller at any time, and the cache may be behind.
+    const isRace = isConflict(error) || isNotFound(error) || isAlreadyExists(error);
+    if (isRace) return new TransientError(errorMessage(error), { cause: error });
+    context.events.budgetFailed(wanted.name, error);
     return error;
   }
 }
@@ -69,25 +136,25 @@ async function dropBudget(budget: PodDisruptionBudget, { client }: BudgetContext
 
 async function writeBudget(
   set: AnySet,
-  minAvailable: number,
-  { client, pods, cached, onWritten }: BudgetContext,
+  { name, spec: wanted }: Wanted,
+  { client, cached, onWritten }: BudgetContext,
 ): Promise<void> {
   const api = client.resource(podDisruptionBudgets);
   // Who is not ready counts for nothing, and must not hold up a drain.
   const policy = { unhealthyPodEvictionPolicy: 'AlwaysAllow' };
-  const spec = { minAvailable, selector: membersOf(set, pods), ...policy };
+  const spec = { ...wanted, ...policy };
   const marks = {
     annotations: { ...cached?.metadata.annotations, [MADE_FOR]: nameOf(set) },
     ownerReferences: [controllerReference(set)],
   };
   if (!cached) {
-    const metadata = { namespace: namespaceOf(set), name: nameOf(set), ...marks };
+    const metadata = { namespace: namespaceOf(set), name, ...marks };
     const type = { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget' };
     onWritten(await api.create({ ...type, metadata, spec }));
     return;
   }
   if (!isOwn(set, cached) && !isLeft(set, cached)) {
-    throw new Error(`delete the one called ${nameOf(set)} first, which is not of the set`);
+    throw new Error(`delete the one called ${name} first, which is not of the set`);
   }
   const isReady = isOwn(set, cached) && isMarked(set, cached);
   if (isReady && semanticEqual(cached.spec, spec)) return;

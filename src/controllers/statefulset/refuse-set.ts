@@ -8,7 +8,7 @@ import { formatTime } from '../../base/time.ts';
 import type { Client } from '../../client/client.ts';
 import type { EventRecorder } from '../../client/controller-context.ts';
 import { SYNC_FAILED, withReadiness } from './plan/readiness.ts';
-import { newFailure } from './plan/update-progress.ts';
+import { newFailures } from './plan/update-progress.ts';
 import { createSetEvents } from './set-events.ts';
 import type { SetCaches } from './set-caches.ts';
 import { writeStatus } from './write-status.ts';
@@ -61,8 +61,7 @@ async function report(
   status: AnySetStatus,
   { client, clock, caches, recorder }: RefusalContext,
 ): Promise<void> {
-  const failure = newFailure(set, status);
-  if (failure) createSetEvents(recorder, set).failed(failure);
+  for (const failure of newFailures(set, status)) createSetEvents(recorder, set).failed(failure);
   const { resource } = caches.informers.sets;
   const cached = () => caches.sets.get(splitKey(keyOf(set)));
   await writeStatus(set, status, { resource, client, clock, cached });

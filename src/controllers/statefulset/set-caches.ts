@@ -15,7 +15,9 @@ import {
 } from '../../api/resources.ts';
 import type { Informer, InformerFactory, Lister } from '../../client/informer.ts';
 import { findDependents } from '../../workload/dependents.ts';
+import { isProtectedFromPruning } from './plan/claim-marks.ts';
 import { isGrowthHeld } from './plan/held-growth.ts';
+import { parsePodName } from './plan/identity.ts';
 import { NEXT_OF } from './plan/migration.ts';
 import { groupKeyOf } from './plan/rollout-group.ts';
 import type { SetKind } from './set-kind.ts';
@@ -43,6 +45,8 @@ export interface SetCaches {
   copies(set: AnySet): PersistentVolumeClaim[];
   /** Claims of its namespace whose file systems grow when their pods start anew. */
   heldGrowth(set: AnySet): PersistentVolumeClaim[];
+  /** PVCs with the names that its templates give, of any ordinal, that Argo CD might prune. */
+  unmarkedClaims(set: AnySet): PersistentVolumeClaim[];
   /** Pods controlled by the set's uid, and pods of its namespace that nobody controls (SS-561). */
   candidatePods(set: AnySet): Pod[];
   /** Newest resourceVersion that each cache includes. */
@@ -50,6 +54,7 @@ export interface SetCaches {
 }
 
 const GROUP = 'rollout-group';
+const UNMARKED = 'unmarked';
 const HELD_GROWTH = 'held-growth';
 
 export function createSetCaches(factory: InformerFactory, kind: SetKind): SetCaches {
@@ -68,6 +73,8 @@ export function createSetCaches(factory: InformerFactory, kind: SetKind): SetCac
   informers.claims.addIndex(HELD_GROWTH, (claim) =>
     isGrowthHeld(claim) ? [namespaceOf(claim)] : [],
   );
+  const marksClaims = resource.kind === 'OrdinalSet';
+  if (marksClaims) informers.claims.addIndex(UNMARKED, unmarkedKeys);
   informers.sets.addIndex(GROUP, (set) => {
     const key = groupKeyOf(set);
     return key === undefined ? [] : [key];
@@ -88,6 +95,13 @@ export function createSetCaches(factory: InformerFactory, kind: SetKind): SetCac
     },
     copies: (set) => informers.claims.lister.byIndex(NEXT_OF, keyOf(set)),
     heldGrowth: (set) => informers.claims.lister.byIndex(HELD_GROWTH, namespaceOf(set)),
+    unmarkedClaims: (set) =>
+      (marksClaims ? (set.spec?.volumeClaimTemplates ?? []) : []).flatMap((template) =>
+        informers.claims.lister.byIndex(
+          UNMARKED,
+          `${namespaceOf(set)}/${nameOf(template)}-${nameOf(set)}`,
+        ),
+      ),
     candidatePods: (set) => setPods.candidates(set),
     versions: () => ({
       pods: informers.pods.resourceVersion,
@@ -96,6 +110,12 @@ export function createSetCaches(factory: InformerFactory, kind: SetKind): SetCac
       budgets: informers.budgets?.resourceVersion ?? '',
     }),
   };
+}
+
+/** `shop/data-web` for the claim `data-web-2`. */
+function unmarkedKeys(claim: PersistentVolumeClaim): string[] {
+  if (isProtectedFromPruning(claim)) return [];
+  return [`${namespaceOf(claim)}/${parsePodName(nameOf(claim)).parent}`];
 }
 
 function readThrough(lister: Lister<AnySet>, read: SetKind['read']): Lister<AnySet> {

@@ -11,9 +11,11 @@ export interface SetEvents {
   claim(podName: string, claim: PersistentVolumeClaim, error?: unknown): void;
   conflictingController(claimName: string): void;
   growthFailed(claimName: string, error: unknown): void;
+  /** OS-412. */
+  claimReplaced(claimName: string): void;
   /** OS-317: then it is replaced as in any update. */
   resizeRefused(podName: string, error: unknown): void;
-  budgetFailed(error: unknown): void;
+  budgetFailed(name: string, error: unknown): void;
   /** OS-404: done, or what is in the way. */
   migration(claimName: string, error?: unknown): void;
   /** OS-404: the helper pod was not allowed to run as root. */
@@ -57,13 +59,18 @@ export function createSetEvents(recorder: EventRecorder, set: AnySet): SetEvents
     failed: ({ reason = '', message = '' }) => record(reason, message),
     growthFailed: (claimName, error) =>
       record('FailedResize', `Claim ${claimName} can't grow: ${errorMessage(error)}`),
+    claimReplaced: (claimName) =>
+      record(
+        'SuccessfulDelete',
+        `PVC ${claimName} was never bound and is created again from the changed template`,
+      ),
     resizeRefused: (podName, error) =>
       record(
         'FailedResize',
         `Pod ${podName} is replaced, as it can't get its resources: ${errorMessage(error)}`,
       ),
-    budgetFailed: (error) =>
-      record('FailedBudget', `The set has no PodDisruptionBudget: ${errorMessage(error)}`),
+    budgetFailed: (name, error) =>
+      record('FailedBudget', `The set has no PodDisruptionBudget ${name}: ${errorMessage(error)}`),
     migration(claimName, error) {
       const what = `Claim ${claimName}`;
       if (error === undefined) record('SuccessfulMigration', `${what} has its new storage class`);

@@ -22,11 +22,10 @@ export interface SetKind {
   readonly measureVolumes?: MeasureVolumes;
 }
 
-/** The API server stores only valid ones. */
 export const STATEFUL_SETS: SetKind = {
   resource: statefulSets,
   read: (stored) => stored,
-  faultsOf: () => [],
+  faultsOf,
 };
 
 export function ordinalSetKind(

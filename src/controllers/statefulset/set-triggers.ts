@@ -14,6 +14,8 @@ import {
   uidOf,
 } from '../../api/meta/object.ts';
 import type { Controller } from '../../client/controller-context.ts';
+import { handsOver } from './cordoned-nodes.ts';
+import { isProtectedFromPruning } from './plan/claim-marks.ts';
 import { isGrowthHeld } from './plan/held-growth.ts';
 import { parsePodName } from './plan/identity.ts';
 import { groupKeyOf } from './plan/rollout-group.ts';
@@ -91,11 +93,16 @@ const decidesNothing = (pod: Pod) =>
   isTerminating(pod) || (!isRunningReady(pod) && !isTerminal(pod));
 
 /** A set that waits for its quorum goes on when its budget says so (OS-311). */
-function budgetEvents(controller: Controller, { informers }: SetCaches) {
+function budgetEvents(controller: Controller, { informers, sets }: SetCaches) {
   const wake = (budget: PodDisruptionBudget) => {
     const owner = controllerOf(budget);
-    if (owner?.kind !== informers.sets.resource.kind) return;
-    controller.enqueue(`${namespaceOf(budget)}/${owner.name}`);
+    if (owner?.kind === informers.sets.resource.kind) {
+      controller.enqueue(`${namespaceOf(budget)}/${owner.name}`);
+      return;
+    }
+    // A leader has no budget of its own while another one selects it (OS-329).
+    for (const set of sets.list(namespaceOf(budget)))
+      if (handsOver(set)) controller.enqueue(keyOf(set));
   };
   return {
     add: wake,
@@ -169,6 +176,10 @@ function claimEvents(
     }
   };
   return {
+    add(claim: PersistentVolumeClaim) {
+      const marksClaims = caches.informers.sets.resource.kind === 'OrdinalSet';
+      if (marksClaims && !isProtectedFromPruning(claim)) wakeUsers(claim);
+    },
     update(previous: PersistentVolumeClaim, claim: PersistentVolumeClaim) {
       wake(claim);
       // OS-410, also when somebody has changed the claim itself.

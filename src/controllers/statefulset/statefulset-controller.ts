@@ -11,6 +11,7 @@ import { WriteLog } from '../../workload/write-log.ts';
 import { rebuildsTheSame, revisionDecider } from './plan/revisions.ts';
 import type { EngineOptions, Plan, Snapshot, Wait } from './plan/snapshot.ts';
 import { ClaimNames } from './claim-names.ts';
+import { CordonedNodes } from './cordoned-nodes.ts';
 import { dividedWhenNeeded, type LoadDivided } from './divided/when-needed.ts';
 import { EndingPods } from './ending-pods.ts';
 import { LastLeaders } from './last-leaders.ts';
@@ -82,14 +83,14 @@ export function createStatefulSetController(
     claimNames.forget(key);
   };
   const effects = { client, clock, logger, recorder };
-  const memory = { caches, ...remembered };
   const enqueueAfter = (key: string, delayMs: number) => controller.enqueueAfter(key, delayMs);
   const beside = workBeside(kind, { ...effects, writes, claims: caches.claims, enqueueAfter });
+  const nodes = new CordonedNodes(context, { sets: caches.sets, enqueueAfter });
   const claimNames = new ClaimNames({ client, sets: caches.sets });
   const engine = { ...context, ...effects, kind, options, decide, caches, claimNames, onPlan };
   const divided = dividedWhenNeeded(engine, options.loadDivided);
-  const told = { onPlan, onStale, onGone, onDivided: divided.take };
-  const sync = { kind, ...beside, claimNames, ...effects, ...memory, options, decide, ...told };
+  const told = { onStale, onGone, onDivided: divided.take };
+  const sync = { ...engine, ...beside, ...remembered, ...told, nodes };
   const controller = createController({
     name,
     reconcile: (key) => syncSet(key, sync),
@@ -111,6 +112,7 @@ export function createStatefulSetController(
       beside.hooks.stop();
       beside.volumes.stop();
       await controller.stop();
+      await nodes.stop();
       await divided.stop();
       await recorder.stop();
     },

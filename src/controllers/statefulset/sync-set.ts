@@ -16,7 +16,8 @@ import {
 } from '../../client/controller-context.ts';
 import { applyPlan } from './apply-plan.ts';
 import type { ClaimNames } from './claim-names.ts';
-import { keepBudget } from './keep-budget.ts';
+import { type CordonedNodes, handsOver } from './cordoned-nodes.ts';
+import { hasOtherBudget, keepBudgets, leaderBudgetName } from './keep-budget.ts';
 import { parsedSelector } from '../../workload/plan/selector.ts';
 import type { WriteLog } from '../../workload/write-log.ts';
 import { adoptOrphans, claimDependents } from '../../workload/ownership.ts';
@@ -39,7 +40,7 @@ import {
   onlyCountsDiffer,
   recordAhead,
 } from './plan/status.ts';
-import { failedRevision, newFailure } from './plan/update-progress.ts';
+import { failedRevision, newFailures } from './plan/update-progress.ts';
 import { createSetEvents } from './set-events.ts';
 import type { EndingPods } from './ending-pods.ts';
 import type { LastLeaders } from './last-leaders.ts';
@@ -64,6 +65,7 @@ export interface SyncContext {
   readonly hooks: Pick<HookRunner, 'run'>;
   readonly lostPods: Pick<LostPods, 'release'>;
   readonly volumes: Pick<VolumeWatcher, 'look'>;
+  readonly nodes: Pick<CordonedNodes, 'look'>;
   readonly claimNames: Pick<ClaimNames, 'fault'>;
   readonly caches: SetCaches;
   readonly writes: WriteLog<TrackedCache>;
@@ -123,7 +125,7 @@ async function syncSelected(
   selector: Selector,
   context: SyncContext,
 ): Promise<ReconcileResult | void> {
-  const { client, writes, clock } = context;
+  const { client, caches, writes, clock } = context;
   let observed: Awaited<ReturnType<typeof observe>>;
   try {
     observed = await observe(set, selector, context);
@@ -137,10 +139,14 @@ async function syncSelected(
   const { pods, budget } = snapshot;
   const decided = plan(snapshot);
   context.onPlan(snapshot, decided);
-  const budgetError = await keepBudget(set, decided.minAvailable, {
+  const budgetError = await keepBudgets(set, decided, {
     client,
     pods,
     cached: budget,
+    cachedOfLeader: caches.informers.budgets?.lister.get({
+      namespace: namespaceOf(set),
+      name: leaderBudgetName(set),
+    }),
     events: createSetEvents(context.recorder, set),
     onWritten: (written) => writes.record({ key: keyOf(set), uid: uidOf(set) }, 'budgets', written),
   });
@@ -160,6 +166,7 @@ async function syncSelected(
 /** Claims the set's pods and revisions, and reads all else that a plan needs. */
 async function observe(set: AnySet, selector: Selector, context: SyncContext) {
   const { client, caches, writes, clock, options, decide } = context;
+  const isCordoned = handsOver(set) ? await context.nodes.look() : undefined;
   const nowMs = clock.now();
   const ownership = { client, owner: set, ownerResource: caches.informers.sets.resource };
 
@@ -178,7 +185,8 @@ async function observe(set: AnySet, selector: Selector, context: SyncContext) {
   const { revisions, ...history } = await settleRevisions(set, adopted, { client, decide });
   const claim = (name: string) => caches.claims.get({ namespace: namespaceOf(set), name });
   const claimsVersion = caches.versions().claims;
-  const budget = caches.informers.budgets?.lister.get(splitKey(keyOf(set)));
+  const budgets = caches.informers.budgets?.lister;
+  const budget = budgets?.get(splitKey(keyOf(set)));
   const snapshot: Snapshot = {
     set,
     revisions,
@@ -187,6 +195,9 @@ async function observe(set: AnySet, selector: Selector, context: SyncContext) {
     claimsVersion,
     copies: caches.copies(set),
     heldGrowth: caches.heldGrowth(set),
+    unmarkedClaims: caches.unmarkedClaims(set),
+    isCordoned,
+    hasOtherBudget: (pod) => hasOtherBudget(set, pod, budgets?.list(namespaceOf(set)) ?? []),
     group: caches.group(set),
     endingForMs: context.endingPods.look(keyOf(set), pods, steadyMs(clock)),
     ...context.lastLeaders.look(set, pods, clock),
@@ -276,8 +287,7 @@ async function carryOut(
   const lasting = context.failures.note(set, set.kind === 'OrdinalSet' ? ofActions : undefined);
   const finished = finishStatus(set, decided.status, { ...decided, updateDeletions, options });
   const status = withReadiness(set, finished, { nowMs: clock.now(), failure: lasting });
-  const failure = newFailure(set, status);
-  if (failure) events.failed(failure);
+  for (const failure of newFailures(set, status)) events.failed(failure);
   const key = keyOf(set);
   const isSettled = decided.stages.length === 0 && decided.waits.length === 0;
   if (!isSettled && onlyCountsDiffer(set, status)) {

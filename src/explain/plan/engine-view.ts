@@ -5,6 +5,7 @@ import { secondsToMs } from '../../api/meta/duration.ts';
 import { matches } from '../../api/meta/labels.ts';
 import { controllerOf, nameOf, uidOf } from '../../api/meta/object.ts';
 import { parseTime } from '../../base/time.ts';
+import { isCordoned } from '../../controllers/statefulset/plan/drain.ts';
 import { isGrowthHeld } from '../../controllers/statefulset/plan/held-growth.ts';
 import { isMemberOf } from '../../controllers/statefulset/plan/identity.ts';
 import { leaderRecord } from '../../controllers/statefulset/plan/leader-record.ts';
@@ -24,7 +25,7 @@ import type { Facts } from './facts.ts';
 
 /** The snapshot of the controller's next sync. */
 export function snapshotOf(set: AnySet, facts: Facts): Snapshot {
-  const { nowMs, options, claims = [] } = facts;
+  const { nowMs, options, claims = [], nodes } = facts;
   const byName = new Map(claims.map((claim) => [nameOf(claim), claim]));
   const pods = membersOf(set, facts.pods);
   return {
@@ -33,6 +34,8 @@ export function snapshotOf(set: AnySet, facts: Facts): Snapshot {
     pods,
     lostLeader: lostLeaderOf(set, pods, nowMs),
     claim: (name) => byName.get(name),
+    isCordoned: nodes && ((name) => isCordoned(nodes.find((node) => nameOf(node) === name))),
+    budget: facts.budgets?.find((budget) => nameOf(budget) === nameOf(set)),
     group: groupOf(set, facts),
     heldGrowth: claims.filter(isGrowthHeld),
     endingForMs: endingForMs(facts),

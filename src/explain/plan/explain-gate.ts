@@ -9,6 +9,7 @@ import { leads } from '../../controllers/statefulset/plan/hooks.ts';
 import { parsePodName, podNameOf } from '../../controllers/statefulset/plan/identity.ts';
 import { neededByAll } from '../../controllers/statefulset/plan/quorum.ts';
 import type { Snapshot, Wait } from '../../controllers/statefulset/plan/snapshot.ts';
+import { failureIn } from '../../controllers/statefulset/plan/verify.ts';
 import { type Command, kubectl, patchCommand } from './command.ts';
 import { makeReason, type Reason } from './reason.ts';
 import { placesOf } from '../../controllers/statefulset/plan/places.ts';
@@ -32,7 +33,10 @@ const OF_ONE: ReadonlySet<GateName> = new Set([
   'MemberJoins',
   'MemberLeaves',
   'MemberResizes',
+  'MemberVerifies',
   'LeaderHandsOver',
+  'LeaderCordoned',
+  'HookRefused',
   'QuorumOfAll',
 ]);
 
@@ -122,17 +126,22 @@ function tell(snapshot: Snapshot, wait: Wait, name: string): Told {
     case 'RecreateOldPods':
       return { message: `it is made when the old pods are gone, such as ${name}`, opens: name };
     default:
-      return tellOrdinal(snapshot, gate, name) ?? { message: GATES[gate].why, opens: object };
+      return (
+        tellHook(snapshot, gate, name) ??
+        tellOrdinal(snapshot, gate, name) ?? { message: GATES[gate].why, opens: object }
+      );
   }
 }
 
-const turnOf = ({ waitsFor }: Wait) =>
-  waitsFor.field === GATES.MemberResizes.field
-    ? 'which gets other CPU and memory'
-    : 'which must be ready';
+function turnOf({ waitsFor: { field } }: Wait): string {
+  if (field === GATES.MemberVerifies.field) return 'in which hooks.verify must succeed';
+  if (field === GATES.MemberResizes.field) return 'which gets other CPU and memory';
+  return 'which must be ready';
+}
 
-/** What only members of an OrdinalSet wait for. */
-function tellOrdinal({ set, pods }: Snapshot, gate: GateName, name: string): Told | undefined {
+/** Members of an OrdinalSet that wait for a hook. */
+function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Told | undefined {
+  const pod = pods.find((one) => nameOf(one) === name);
   const hookEvents = {
     opens: 'its command succeeds; how it goes is in the events:',
     commands: [kubectl('describe', set)],
@@ -150,6 +159,33 @@ function tellOrdinal({ set, pods }: Snapshot, gate: GateName, name: string): Tol
     }
     case 'LeaderHandsOver':
       return { message: 'it hands over by the hook of the set, then its pod goes', ...hookEvents };
+    case 'LeaderCordoned':
+      return {
+        message: 'its node is cordoned: it hands over before it may be evicted',
+        ...hookEvents,
+      };
+    case 'MemberVerifies': {
+      const failure = pod && failureIn(pod);
+      if (!failure)
+        return { message: 'hooks.verify checks it before the update continues', ...hookEvents };
+      const opens = 'a template that passes; the hook is also repeated every 10 s:';
+      return { message: failure, opens, byItself: false, commands: [kubectl('edit', set)] };
+    }
+    case 'HookRefused':
+      return {
+        message: 'a hook is due in it, but it was not built from a revision of the set',
+        opens: 'do by hand what the hook would do, then delete it:',
+        byItself: false,
+        commands: pod ? [kubectl('delete', pod)] : [],
+      };
+    default:
+      return undefined;
+  }
+}
+
+/** What else only members of an OrdinalSet wait for. */
+function tellOrdinal({ set, pods }: Snapshot, gate: GateName, name: string): Told | undefined {
+  switch (gate) {
     case 'HeirMissing':
       return { message: `it leads, and goes when ${name} is ready to take over`, opens: name };
     case 'LeaderBroken':

@@ -3,6 +3,7 @@ import type { Node, Pod } from '../../api/generated/types.ts';
 import { findCondition } from '../../api/meta/conditions.ts';
 import { matches, selectorFromObject } from '../../api/meta/labels.ts';
 import { controllerOf, nameOf } from '../../api/meta/object.ts';
+import { POD_NAME_LABEL } from '../../controllers/statefulset/plan/identity.ts';
 import type { Facts } from './facts.ts';
 import { kubectl, kubectlWords } from './command.ts';
 import { counted, makeReason, type Reason } from './reason.ts';
@@ -68,12 +69,22 @@ export function explainEviction(pod: Pod, facts: Facts): Reason | undefined {
       matches(selectorFromObject(spec?.selector), pod.metadata.labels),
   );
   if (!budget) return undefined;
+  const isOfSet = controllerOf(budget)?.kind === 'OrdinalSet';
+  // The hand-over that it waits for is explained with the set.
+  if (isOfSet && budget.spec?.selector?.matchLabels?.[POD_NAME_LABEL] !== undefined)
+    return undefined;
   const { currentHealthy = 0, desiredHealthy = 0 } = budget.status ?? {};
+  const counts = `${counted(currentHealthy, 'pod')} healthy, ${desiredHealthy} needed`;
   return makeReason('BudgetSpent', {
     message:
       `its node ${pod.spec?.nodeName} is cordoned, but the disruption budget ${nameOf(budget)} ` +
-      `lets nobody evict the pod: ${counted(currentHealthy, 'pod')} healthy, ${desiredHealthy} needed`,
-    opens: 'more healthy pods, or a smaller budget. Deleting asks no budget:',
-    commands: [kubectl('delete', pod)],
+      `lets nobody evict the pod: ${counts}`,
+    // Deleting a member of such a set would take its quorum.
+    ...(isOfSet
+      ? { opens: 'another member becomes ready' }
+      : {
+          opens: 'more healthy pods, or a smaller budget. Deleting asks no budget:',
+          commands: [kubectl('delete', pod)],
+        }),
   });
 }

@@ -36,7 +36,7 @@ import { placesOf } from '../../controllers/statefulset/plan/places.ts';
 
 /** All members with what they wait for; pure. */
 export function explainSet(set: AnySet, facts: Facts): Explained & { readonly isSettled: boolean } {
-  const faults = set.kind === 'OrdinalSet' ? [...faultsOf(set), ...claimFaults(set, facts)] : [];
+  const faults = [...faultsOf(set), ...(set.kind === 'OrdinalSet' ? claimFaults(set, facts) : [])];
   if (faults.length > 0) return explainInvalid(set, faults, facts);
   if (isDivided(set)) return explainDivided(set, facts);
   const snapshot = snapshotOf(set, facts);

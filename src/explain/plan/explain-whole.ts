@@ -1,11 +1,12 @@
 // What a set as a whole waits for.
 import { findCondition } from '../../api/meta/conditions.ts';
 import type { AnySet, AnySetCondition } from '../../api/ordinal/any-set.ts';
-import { SYNC_FAILED } from '../../controllers/statefulset/plan/readiness.ts';
+import { unknownOverrideFields } from '../../api/ordinal/overrides.ts';
+import { SYNC_FAILED, UNKNOWN_FIELDS } from '../../controllers/statefulset/plan/readiness.ts';
 import type { Plan, Snapshot } from '../../controllers/statefulset/plan/snapshot.ts';
 import { explainSilence, isObserved } from './controller-silence.ts';
 import { kubectl, unfinalizeCommand } from './command.ts';
-import { makeReason, type Reason } from './reason.ts';
+import { listed, makeReason, type Reason } from './reason.ts';
 
 export function explainWhole(snapshot: Snapshot, { refusal, stages }: Plan): Reason[] {
   const { set } = snapshot;
@@ -41,7 +42,21 @@ export function explainWhole(snapshot: Snapshot, { refusal, stages }: Plan): Rea
   const silence = isObserved(set) ? undefined : explainSilence(snapshot);
   if (silence) return [silence];
   const progress = findCondition(set.status?.conditions, 'Progressing');
-  return progress?.reason === 'UpdateUndone' ? [explainUndone(set, progress)] : [];
+  const undone = progress?.reason === 'UpdateUndone' ? [explainUndone(set, progress)] : [];
+  return [...undone, ...explainUnknownFields(set)];
+}
+
+/** OS-206. */
+function explainUnknownFields(set: AnySet): Reason[] {
+  const unknown = unknownOverrideFields(set);
+  if (unknown.length === 0) return [];
+  return [
+    makeReason(UNKNOWN_FIELDS, {
+      message: `an override may have no effect: ${listed(unknown)}`,
+      opens: 'correct it, unless your version of Kubernetes has that field:',
+      commands: [kubectl('edit', set)],
+    }),
+  ];
 }
 
 /** OS-105. */
@@ -55,9 +70,11 @@ function explainFailedSync(set: AnySet, { message, lastTransitionTime }: AnySetC
 }
 
 /** OS-305: nothing more happens, though the members have another template than the spec. */
-function explainUndone(set: AnySet, { lastTransitionTime }: AnySetCondition): Reason {
+function explainUndone(set: AnySet, { lastTransitionTime, message = '' }: AnySetCondition): Reason {
+  const cause = /hooks\.verify.*/s.exec(message)?.[0];
+  const what = cause ? `was undone (${cause})` : 'made no progress and was undone';
   return makeReason('UpdateUndone', {
-    message: 'its last update made no progress and was undone; that template is not tried again',
+    message: `its last update ${what}; that template is not tried again`,
     since: lastTransitionTime,
     opens: 'a template that works:',
     commands: [kubectl('edit', set)],

@@ -2,6 +2,8 @@
 import type { Pod } from '../../api/generated/types.ts';
 import { nameOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
+import { unknownOverrideFields } from '../../api/ordinal/overrides.ts';
+import { limitFaults } from '../../api/ordinal/set-limits.ts';
 import { mountedClaim } from '../../controllers/statefulset/plan/claims.ts';
 import {
   parsePodName,
@@ -68,13 +70,42 @@ export function forecastSet(
   const known = isAnew ? withOrphans(live, facts, losesPods(immutable)) : facts;
   const steps = live && immutable.length > 0 ? wayAround(live, { changes: immutable, facts }) : [];
   // Pods that go with their set have shown how long they take, too.
-  const rollout = rolloutOf(snapshotOf(next, known), membersOf(live ?? next, facts.pods), known);
+  const rollout =
+    unforeseen(next) ??
+    rolloutOf(snapshotOf(next, known), membersOf(live ?? next, facts.pods), known);
   return {
     fields,
     immutable: immutable.map(({ field }) => field),
     wayAround: steps,
     rollout,
     notes: notesOn({ live, wanted, fields, facts }),
+  };
+}
+
+/** The forecast plans once for every change of every pod, which takes minutes beyond this. */
+const FORESEEN_MEMBERS_MAX = 5000;
+
+/** The rollout of a set that is refused for its size (OS-107), or too large for a forecast. */
+function unforeseen(set: AnySet): Rollout | undefined {
+  const faults = limitFaults(set);
+  const replicas = placesOf(set).count;
+  if (faults.length === 0 && replicas <= FORESEEN_MEMBERS_MAX) return undefined;
+  const how =
+    faults.length > 0
+      ? `Ordinal's controller does nothing for this set: ${faults.join('; ')}`
+      : `there is no forecast for a set of more than ${FORESEEN_MEMBERS_MAX} members`;
+  return {
+    steps: [],
+    leastAvailable: 0,
+    replicas,
+    takesMs: 0,
+    isMeasured: { start: false, stop: false },
+    newClaims: [],
+    grownClaims: [],
+    migratedClaims: [],
+    runsHooks: false,
+    reachesEnd: false,
+    stuck: [{ how, commands: [] }],
   };
 }
 
@@ -156,7 +187,7 @@ function homeless([podName, { message, opens }]: [string, Reason]): Step {
   return { how: `${podName} finds no room, ${message}. What helps: ${remedies}`, commands };
 }
 
-const HOLDS: readonly Wait['gate'][] = ['OnDelete', 'Partition', 'QuorumOfAll'];
+const HOLDS: readonly Wait['gate'][] = ['OnDelete', 'Partition', 'QuorumOfAll', 'HookRefused'];
 
 /** Members that the set's own fields keep at the old template. */
 function heldBack(snapshot: Snapshot, wait: Wait): Step[] {
@@ -187,6 +218,12 @@ function notesOn({ live, wanted, fields, facts }: Change): string[] {
   if (ofTemplate.length > 0 && ofTemplate.every(isMetadata) && !losesPods(fields)) {
     notes.push('The pods restart for labels or annotations only: their containers stay the same.');
   }
+  if (live && wanted.spec?.hooks?.verify && ofTemplate.length > 0) {
+    notes.push(
+      'The update continues only after hooks.verify has succeeded in each updated member.',
+    );
+  }
+  notes.push(...unknownOverrideFields(wanted));
   const group = wanted.spec?.updateStrategy?.rollingUpdate?.group?.name;
   if (live && group !== undefined && ofTemplate.length > 0) {
     notes.push(`The update waits for its turn in the rollout group ${group}.`);

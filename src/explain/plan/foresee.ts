@@ -246,6 +246,9 @@ class World {
         return this.#keep(action.claims);
       case 'grow-claims':
         return this.#grow(action.claims);
+      case 'delete-claim':
+        this.#claims.set(nameOf(action.claim), undefined);
+        return true;
       case 'migrate-claim':
         return this.#migrate(action.migration);
     }
@@ -292,8 +295,9 @@ class World {
     return true;
   }
 
-  #succeed(pod: Pod, { mark }: HookCall): boolean {
-    const annotations = { ...pod.metadata.annotations, [HOOK_DONE]: mark };
+  #succeed(pod: Pod, { mark, done = { [HOOK_DONE]: mark }, refusal }: HookCall): boolean {
+    if (refusal !== undefined) return false;
+    const annotations = { ...pod.metadata.annotations, ...done };
     this.#put(nameOf(pod), { ...pod, metadata: { ...pod.metadata, annotations } });
     this.#runsHooks = true;
     return true;

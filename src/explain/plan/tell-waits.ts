@@ -25,7 +25,7 @@ const TURNS: Partial<Record<GateName, { next: 'first' | 'last'; what: string; un
 /** Who is next in a set, and for whom it waits. It needs only the set's pods and revisions. */
 export function tellTurns(set: AnySet, facts: Facts): Map<string, Happening> {
   const told = new Map<string, Happening>();
-  const isInvalid = set.kind === 'OrdinalSet' && faultsOf(set).length > 0;
+  const isInvalid = faultsOf(set).length > 0;
   // The pods of other clusters would look as if they were missing.
   if (isInvalid || isDivided(set) || set.metadata.deletionTimestamp !== undefined) return told;
   const snapshot = snapshotOf(set, facts);

@@ -11,6 +11,7 @@ import type { Facts } from './facts.ts';
 import { kubectl, kubectlWords } from './command.ts';
 import type { Step } from './reason.ts';
 import { ordinalStart, placesOf } from '../../controllers/statefulset/plan/places.ts';
+import { parsePodName } from '../../controllers/statefulset/plan/identity.ts';
 
 /** The changes that need the set to be made anew. */
 export function immutableChanges(changes: readonly FieldChange[]): FieldChange[] {
@@ -82,11 +83,11 @@ export function growthObstacle(
   if (compareQuantities(parseQuantity(to), parseQuantity(from)) <= 0) {
     return `volumes never shrink: ${template} stays ${from} where it is there`;
   }
-  const { count, ordinalAt } = placesOf(live);
-  const names = Array.from({ length: count }, (_, index) =>
-    claimName(template, live, ordinalAt(index)),
-  );
-  const claim = facts.claims?.find((candidate) => names.includes(nameOf(candidate)));
+  const { indexOf } = placesOf(live);
+  const claim = facts.claims?.find((candidate) => {
+    const { ordinal } = parsePodName(nameOf(candidate));
+    return indexOf(ordinal) >= 0 && claimName(template, live, ordinal) === nameOf(candidate);
+  });
   if (!claim || canGrow(claim, facts)) return undefined;
   return `the storage class ${classOf(claim)} can't let volumes grow: ${template} stays ${from}`;
 }

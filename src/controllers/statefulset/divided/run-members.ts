@@ -12,6 +12,7 @@ import { parsedSelector } from '../../../workload/plan/selector.ts';
 import { WriteLog } from '../../../workload/write-log.ts';
 import { applyPlan } from '../apply-plan.ts';
 import { keepBudget } from '../keep-budget.ts';
+import { isProtectedFromPruning } from '../plan/claim-marks.ts';
 import { isFenced } from '../plan/divided/division.ts';
 import { heldClaims, type MembersPlan, planMembers } from '../plan/divided/plan-members.ts';
 import { membersIn, PLACED_GATE, shareOf } from '../plan/divided/sight.ts';
@@ -38,6 +39,7 @@ export async function runMembers(turn: Turn, division: Division, troubles: Map<s
     set,
     revisions,
     heldGrowth: memory.claims.filter(isGrowthHeld),
+    unmarkedClaims: memory.claims.filter((claim) => !isProtectedFromPruning(claim)),
     group: caches.group(set),
     endingForMs: memory.endingPods.look(keyOf(set), members, steadyMs(clock)),
     ...memory.lastLeaders.look(set, members, clock),

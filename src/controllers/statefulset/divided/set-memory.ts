@@ -14,7 +14,7 @@ import { LastLeaders } from '../last-leaders.ts';
 import { holdersOf } from '../plan/divided/division.ts';
 import { dueFences } from '../plan/divided/role.ts';
 import { membersIn, type Sight } from '../plan/divided/sight.ts';
-import { withContainer } from '../plan/hook-target.ts';
+import { isBuiltBySet, withContainer } from '../plan/hook-target.ts';
 import { ordinalOf } from '../plan/identity.ts';
 import { SyncFailures } from '../sync-failures.ts';
 import { VolumeWatcher } from '../volume-watcher.ts';
@@ -114,7 +114,8 @@ export class SetMemory {
     const { recorder, clock, enqueueAfter } = this.#engine;
     const say = (type: 'Normal' | 'Warning', reason: string, message: string) =>
       recorder.event(sight.set, type, { reason, message: `fence of ${lost}: ${message}` });
-    const works = (pod: Pod) => isRunningReady(pod) && !isTerminating(pod);
+    const works = (pod: Pod) =>
+      isRunningReady(pod) && !isTerminating(pod) && isBuiltBySet(sight, pod);
     const [runner] = [...sight.seen.keys()].flatMap((context) =>
       membersIn(sight, context).flatMap((pod) => (works(pod) ? [{ context, pod }] : [])),
     );

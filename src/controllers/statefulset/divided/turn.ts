@@ -5,7 +5,7 @@ import { type AnySet, type AnySetStatus, ordinalSets } from '../../../api/ordina
 import { CLUSTERS_READY, withReport } from '../plan/divided/report.ts';
 import type { Sight } from '../plan/divided/sight.ts';
 import { withReadiness } from '../plan/readiness.ts';
-import { newFailure } from '../plan/update-progress.ts';
+import { newFailures } from '../plan/update-progress.ts';
 import { createSetEvents } from '../set-events.ts';
 import type { DividedEngine, SetMemory } from './set-memory.ts';
 
@@ -32,9 +32,9 @@ export async function tellStatus(
   const status = withReadiness(set, reported, { nowMs: sight.nowMs, failure: memory.failure });
   if (jsonEqual(status, set.status)) return;
   await engine.client.resource(ordinalSets).updateStatus({ ...storedSet(sight), status });
-  const failure = newFailure(set, status);
   const decides = (status.division?.home ?? self) === self;
-  if (failure && decides) createSetEvents(engine.recorder, set).failed(failure);
+  const events = createSetEvents(engine.recorder, set);
+  if (decides) for (const failure of newFailures(set, status)) events.failed(failure);
   const [before, now] = [set.status, status].map((one) =>
     findCondition(one?.conditions, CLUSTERS_READY),
   );

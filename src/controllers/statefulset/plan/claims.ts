@@ -4,6 +4,7 @@ import type { AnySet } from '../../../api/ordinal/any-set.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../api/meta/object.ts';
 import { memberClaims } from '../../../api/ordinal/overrides.ts';
 import { classOf } from '../../../api/storage/match-volume.ts';
+import { BUILT_FROM, pruningProtection, templateMark } from './claim-marks.ts';
 import type { Snapshot } from './snapshot.ts';
 import { isNamed, podNameOf } from './identity.ts';
 
@@ -41,6 +42,9 @@ function buildClaim(
   metadata.name = claimName(nameOf(template), set, ordinal);
   metadata.namespace = namespaceOf(set);
   if (matchLabels) metadata.labels = { ...metadata.labels, ...matchLabels };
+  if (set.kind === 'OrdinalSet') {
+    metadata.annotations = { ...pruningProtection(template), [BUILT_FROM]: templateMark(template) };
+  }
   return { ...template, apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata };
 }
 

@@ -8,7 +8,7 @@ import { nameOf, uidOf } from '../../../api/meta/object.ts';
 import { parseRanges } from '../../../api/ordinal/ordinal-ranges.ts';
 import { isRunningReady, isTerminating } from '../../../workload/plan/pod-state.ts';
 import { GATES } from './gates.ts';
-import { isLeaving, leads } from './hooks.ts';
+import { awaitsHandOver, isLeaving, leads } from './hooks.ts';
 import { ordinalOf, podNameOf } from './identity.ts';
 import type { Slot } from './member.ts';
 import { placesOf } from './places.ts';
@@ -98,6 +98,11 @@ export function heirWait(snapshot: Snapshot, slots: readonly Slot[], pod: Pod): 
   if (leaders.some(works)) return undefined;
   const broken = leaders[0] ? nameOf(leaders[0]) : lost;
   return broken === undefined ? undefined : wait('LeaderBroken', broken);
+}
+
+/** True while the PVCs of a member that is removed may have the only copy of some writes. */
+export function needsItsClaims(snapshot: Snapshot, slots: readonly Slot[], pod: Pod): boolean {
+  return heirWait(snapshot, slots, pod) !== undefined || awaitsHandOver(snapshot, pod);
 }
 
 const works = (pod: Pod) => isRunningReady(pod) && !isTerminating(pod);

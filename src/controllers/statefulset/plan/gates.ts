@@ -54,6 +54,23 @@ export const GATES = {
     wanted: 'hand-over',
     why: 'Another member takes over by the hook of the set; then the pod of the leader goes.',
   },
+  LeaderCordoned: {
+    rule: 'OS-329',
+    field: 'metadata.annotations[apps.ordinal.dev/handed-over-for-drain]',
+    wanted: 'a recent time',
+    why: 'The node of the leader is cordoned: another member takes over before it may be evicted.',
+  },
+  HookRefused: {
+    rule: 'OS-327',
+    ...GONE,
+    why: 'The pod was not built from a revision of the set, so the hook that is due cannot run.',
+  },
+  MemberVerifies: {
+    rule: 'OS-328',
+    field: 'metadata.annotations[apps.ordinal.dev/verified]',
+    wanted: 'its revision',
+    why: 'The update continues when hooks.verify has succeeded in the updated member.',
+  },
   HeirMissing: {
     rule: 'OS-321',
     ...READY,

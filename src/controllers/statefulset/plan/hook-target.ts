@@ -1,13 +1,25 @@
-// Where a hook runs: in which container of a member (OS-325).
+// Where a hook may run: in which pods (OS-327), and in which of their containers (OS-325).
 import type { Pod, PodTemplateSpec } from '../../../api/generated/types.ts';
 import { nameOf } from '../../../api/meta/object.ts';
 import type { SetHook } from '../../../api/ordinal/any-set.ts';
 import { memberTemplate } from '../../../api/ordinal/overrides.ts';
+import { podNamePrefix } from '../../../workload/plan/pod-template.ts';
 import { ordinalOf, revisionOf } from './identity.ts';
 import { templateAtRevision } from './revisions.ts';
 import type { Snapshot } from './snapshot.ts';
 
 type Source = Pick<Snapshot, 'set'> & Partial<Pick<Snapshot, 'revisions'>>;
+
+/**
+ * False for a pod that the set has only adopted. Whoever may write a set chooses its name, selector
+ * and revisions, but can change neither the `generateName` nor the revision label of another pod.
+ */
+export function isBuiltBySet({ set, revisions }: Source, pod: Pod): boolean {
+  const revision = revisionOf(pod);
+  const isKnown = revisions?.known?.some((one) => nameOf(one) === revision);
+  const isNamed = pod.metadata.generateName === podNamePrefix(nameOf(set));
+  return isNamed && (isKnown ?? revision !== '');
+}
 
 /**
  * The hook with its container named. The pod's own order does not count, because admission may have

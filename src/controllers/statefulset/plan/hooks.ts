@@ -7,7 +7,7 @@ import type { AnySet } from '../../../api/ordinal/any-set.ts';
 import { liesAhead, parseTime } from '../../../base/time.ts';
 import { isRunningReady, isTerminating } from '../../../workload/plan/pod-state.ts';
 import { parsedSelector } from '../../../workload/plan/selector.ts';
-import { withContainer } from './hook-target.ts';
+import { isBuiltBySet, withContainer } from './hook-target.ts';
 import { ordinalOf } from './identity.ts';
 import { placesOf } from './places.ts';
 import type { Action, HookCall, Snapshot, Stage } from './snapshot.ts';
@@ -48,8 +48,21 @@ export function endPod(snapshot: Snapshot, pod: Pod, why: Why): Action {
     : { type: 'delete-pod', name: nameOf(pod), uid: uidOf(pod), why };
 }
 
-export function runHook(snapshot: Snapshot, pod: Pod, { hook, mark }: HookCall): Action {
-  return { type: 'run-hook', pod, call: { hook: withContainer(snapshot, pod, hook), mark } };
+export function runHook(snapshot: Snapshot, pod: Pod, call: HookCall): Action {
+  const hook = withContainer(snapshot, pod, call.hook);
+  const refusal = 'hooks run only in pods that were built from a revision of the set';
+  return {
+    type: 'run-hook',
+    pod,
+    call: { ...call, hook, ...(!isBuiltBySet(snapshot, pod) && { refusal }) },
+  };
+}
+
+/** True for a leader that is not deleted before its hook `handOver` has succeeded. */
+export function awaitsHandOver(snapshot: Snapshot, pod: Pod): boolean {
+  if (!leads(snapshot.set, pod)) return false;
+  const next = endPod(snapshot, pod, 'condemned');
+  return next.type === 'run-hook' && next.call.mark.startsWith(HAND_OVER);
 }
 
 /** All that has to succeed before it, in this order. */

@@ -4,15 +4,17 @@ import type { Pod } from '../../../api/generated/types.ts';
 import type { AnySet } from '../../../api/ordinal/any-set.ts';
 import {
   formatOrdinals,
+  ordinalsIn,
   parseRanges,
   type Range,
   rangeWith,
 } from '../../../api/ordinal/ordinal-ranges.ts';
 import { isTerminating } from '../../../workload/plan/pod-state.ts';
+import { isBuiltBySet } from './hook-target.ts';
 import { HOOK_DONE, isLeaving } from './hooks.ts';
 import { ordinalOf } from './identity.ts';
 import { placesOf } from './places.ts';
-import type { HookCall } from './snapshot.ts';
+import type { HookCall, Snapshot } from './snapshot.ts';
 
 const known = new WeakMap<AnySet, readonly Range[]>();
 
@@ -31,21 +33,21 @@ function hasJoined(set: AnySet, pod: Pod): boolean {
 }
 
 /** The call that makes a member of the pod; it need not be ready for it. */
-export function joinCall(set: AnySet, pod: Pod): HookCall | undefined {
+export function joinCall(snapshot: Snapshot, pod: Pod): HookCall | undefined {
+  const { set } = snapshot;
   const join = set.kind === 'OrdinalSet' ? set.spec?.hooks?.join : undefined;
   if (!join || pod.status?.phase !== 'Running' || isTerminating(pod)) return undefined;
-  return hasJoined(set, pod) ? undefined : { hook: join, mark: 'join' };
+  // The update replaces a pod that the set has only adopted, and its successor joins.
+  return hasJoined(set, pod) || !isBuiltBySet(snapshot, pod)
+    ? undefined
+    : { hook: join, mark: 'join' };
 }
 
 /** What status.members is to say; undefined: nobody joins. */
 export function joinedMembers(set: AnySet, pods: readonly Pod[]): string | undefined {
   if (!set.spec?.hooks?.join) return undefined;
   const { isMember } = placesOf(set);
-  const joined = new Set<number>();
-  for (const { first, last } of knownMembers(set)) {
-    for (let ordinal = first; ordinal <= last; ordinal++)
-      if (isMember(ordinal)) joined.add(ordinal);
-  }
+  const joined = new Set(ordinalsIn(knownMembers(set)).filter(isMember));
   for (const pod of pods) {
     if (isLeaving(set, pod)) joined.delete(ordinalOf(pod));
     else if (hasJoined(set, pod)) joined.add(ordinalOf(pod));

@@ -15,7 +15,7 @@ import {
 } from '../../../workload/plan/pod-state.ts';
 import { parsedSelector } from '../../../workload/plan/selector.ts';
 import { hasItsVolumes, isToMigrate, storageMatches } from './claims.ts';
-import { overrideMark } from '../../../api/ordinal/overrides.ts';
+import { earlierOverrideMark, overrideMark } from '../../../api/ordinal/overrides.ts';
 import { awaitsRestart } from './held-growth.ts';
 import type { Snapshot } from './snapshot.ts';
 import { identityMatches, ordinalOf, OVERRIDE, RESIZING, revisionOf } from './identity.ts';
@@ -76,7 +76,8 @@ export function memberOf(pod: Pod): Member {
 /** False when a pod of an OrdinalSet is to be replaced, though its template is the same. */
 export function isBuiltAsAsked(set: AnySet, pod: Pod, ordinal: number): boolean {
   const mark = pod.metadata.annotations?.[OVERRIDE] ?? '';
-  return mark === overrideMark(set, ordinal) && hasItsVolumes(set, pod, ordinal);
+  const fits = mark === overrideMark(set, ordinal) || mark === earlierOverrideMark(set, ordinal);
+  return fits && hasItsVolumes(set, pod, ordinal);
 }
 
 /** False also while it gets other resources. */

@@ -1,7 +1,8 @@
 // Which ordinals a set has pods for. Those of a StatefulSet follow each other; an OrdinalSet may
 // have holes (OS-201) and members at rest (OS-202).
 import type { AnySet } from '../../../api/ordinal/any-set.ts';
-import { parseRanges, rangeWith } from '../../../api/ordinal/ordinal-ranges.ts';
+import { MEMBERS_MAX, parseRanges, rangeWith } from '../../../api/ordinal/ordinal-ranges.ts';
+import { RANGES_MAX } from '../../../api/ordinal/set-limits.ts';
 
 const ORDINAL_MAX = 2 ** 31 - 1;
 
@@ -30,13 +31,20 @@ export function placesOf(set: AnySet): Places {
   if (removed.length === 0 && offline.length === 0) return range(set);
   let places = withHoles.get(set);
   if (!places) {
-    places = someOf(set);
+    // Such a set is refused (OS-107). Others still ask how large it is.
+    places = isOversized(set) ? range(set) : someOf(set);
     withHoles.set(set, places);
   }
   return places;
 }
 
-/** SS-761: 0 unless it says otherwise. */
+/** The extra members of an update (OS-320) may double a set of the largest size. */
+function isOversized({ spec }: AnySet): boolean {
+  const { removed = [], offline = [] } = spec?.ordinals ?? {};
+  const ranges = Math.max(removed.length, offline.length);
+  return (spec?.replicas ?? 1) > 2 * MEMBERS_MAX || ranges > RANGES_MAX;
+}
+
 function range(set: AnySet): Places {
   const [start, count] = [ordinalStart(set), set.spec?.replicas ?? 1];
   const isMember = (ordinal: number) => ordinal >= start && ordinal < start + count;

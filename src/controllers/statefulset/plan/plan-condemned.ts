@@ -1,7 +1,7 @@
 // Step 2: pods outside the range go, highest ordinal first (SS-328 … SS-339).
 import type { PersistentVolumeClaim, Pod } from '../../../api/generated/types.ts';
 import { nameOf, uidOf } from '../../../api/meta/object.ts';
-import { departures, heirWait } from './departures.ts';
+import { departures, heirWait, needsItsClaims } from './departures.ts';
 import type { GateName } from './gates.ts';
 import { endPod } from './hooks.ts';
 import { ordinalOf } from './identity.ts';
@@ -18,7 +18,7 @@ import { hookWaits, podObject, podWait, targetOf, type Blocker } from './waits.t
 export function planCondemnedClaims(snapshot: Snapshot, { condemned, slots }: Layout): Task[] {
   return condemned.flatMap((pod) => {
     const ordinal = ordinalOf(pod);
-    const isNeeded = heirWait(snapshot, slots, pod) !== undefined;
+    const isNeeded = needsItsClaims(snapshot, slots, pod);
     const changes = claimChanges(snapshot, ordinal, pod, { isNeeded });
     const claims = { ...changes, create: [], terminating: [] };
     if (claims.update.length === 0) return [];
@@ -38,7 +38,7 @@ export function planKeptClaims(snapshot: Snapshot, { slots }: Layout): Task[] {
     const isOwned = ({ metadata }: PersistentVolumeClaim) =>
       metadata.ownerReferences?.some(({ uid }) => uid === uidOf(pod)) === true;
     if (!claimsOf(snapshot, ordinal).some(isOwned)) return [];
-    const isNeeded = heirWait(snapshot, slots, pod) !== undefined;
+    const isNeeded = needsItsClaims(snapshot, slots, pod);
     const changes = claimChanges(snapshot, ordinal, pod, { isNeeded });
     const update = changes.update.filter((claim) => !isOwned(claim));
     const claims = { ...changes, update, create: [], terminating: [] };

@@ -68,7 +68,7 @@ export function recreateProgress(snapshot: Snapshot, status: AnySetStatus): AnyS
   const { set } = snapshot;
   const stored = set.status?.conditions?.find(({ type }) => type === PROGRESSING);
   if (set.spec?.updateStrategy?.type !== 'Recreate' || !stored) return status;
-  if ([PENDING, SYNC_FAILED].includes(stored.reason ?? '')) return status;
+  if ([PENDING, SYNC_FAILED, 'InvalidSpec'].includes(stored.reason ?? '')) return status;
   const replicas = placesOf(set).count;
   const { updatedReplicas, readyReplicas, replicas: created } = status;
   const done = [updatedReplicas, readyReplicas, created].every((count) => count === replicas);

@@ -5,7 +5,7 @@ import { nameOf, uidOf } from '../../../api/meta/object.ts';
 import { sharedText } from '../../../base/shared-text.ts';
 import { storageMatches, volumesWithClaims } from './claims.ts';
 import { withGuard } from './fence.ts';
-import { heirWait } from './departures.ts';
+import { heirWait, needsItsClaims } from './departures.ts';
 import { endPod, isLeaving, runHook } from './hooks.ts';
 import { identityMatches, ordinalOf, setIdentity } from './identity.ts';
 import { joinCall } from './joined.ts';
@@ -24,6 +24,7 @@ import {
   staleClaim,
 } from './slots.ts';
 import type { Action, ClaimMigration, HookCall, Snapshot, Task, Wait } from './snapshot.ts';
+import { replaceUnbound } from './unbound-claims.ts';
 import {
   claimObject,
   isOfHealth,
@@ -57,8 +58,11 @@ function planSlot(
   if (pod && isLeaving(snapshot.set, pod)) return planLeaving(snapshot, pod, slots);
   const migration = pod && slot.unavailable ? undefined : migrationOf(snapshot, slot);
   if (migration) return planMigration(slot, migration);
+  const replaced = replaceUnbound(snapshot, slot);
+  if (replaced.length > 0)
+    return { actions: replaced, stop: true, wait: pod && podWait(snapshot, pod) };
   if (!pod) return planMissing(snapshot, slot, monotonic);
-  const join = joinCall(snapshot.set, pod);
+  const join = joinCall(snapshot, pod);
   const isDone = slot.isSettled && claimsMatchPolicy(snapshot, slot.ordinal, pod);
   if (isDone && !join) return NOTHING;
   const wait = podWait(snapshot, pod);
@@ -96,7 +100,8 @@ function planJoining(snapshot: Snapshot, pod: Pod, call: HookCall): SlotDecision
 function planLeaving(snapshot: Snapshot, pod: Pod, slots: readonly Slot[]): SlotDecision {
   const heir = heirWait(snapshot, slots, pod);
   const wait = heir ?? ownWait('MemberLeaves', podObject(nameOf(pod)));
-  const changes = claimChanges(snapshot, ordinalOf(pod), pod, { isNeeded: heir !== undefined });
+  const isNeeded = needsItsClaims(snapshot, slots, pod);
+  const changes = claimChanges(snapshot, ordinalOf(pod), pod, { isNeeded });
   const claims = { ...changes, create: [], terminating: [] };
   const actions: Action[] = claims.update.length > 0 ? [{ type: 'update-claims', claims }] : [];
   if (!heir && !isTerminating(pod)) actions.push(endPod(snapshot, pod, 'condemned'));
@@ -179,17 +184,23 @@ interface ReplicasStep {
   readonly unhealthy?: Slot | undefined;
 }
 
+/** Each pod that a plan creates is built in memory. The next sync plans the rest (OS-107). */
+const CREATIONS_MAX = 5000;
+
 /** The stage of step 1. */
 export function planReplicas(snapshot: Snapshot, layout: Layout, monotonic: boolean): ReplicasStep {
   const { slots, doneWith } = layout;
   const tasks: Task[] = [];
   const waits: Wait[] = [];
   const state = claimsState(snapshot);
+  let creations = 0;
   for (let index = 0; index < slots.length; index++) {
     // Of a large set nearly all slots are done.
     if (state !== undefined && doneWith[index] === state) continue;
     const slot = slots[index] as Slot;
+    if (!slot.pod && creations >= CREATIONS_MAX) continue;
     const { actions, stop, wait } = planSlot(snapshot, slot, { monotonic, slots });
+    if (actions[0]?.type === 'create-pod') creations++;
     if (slot.isSettled && actions.length === 0 && !wait) doneWith[index] = state ?? UNKNOWN;
     if (actions.length > 0) tasks.push({ ordinal: slot.ordinal, actions });
     if (wait) waits.push(wait, ...claimWaits(snapshot, slot));

@@ -32,11 +32,11 @@ interface UpdateDecision {
   readonly gate: GateName;
 }
 
-/** The stage of step 3. */
+/** The stage of step 3. `unverified`: an updated member in which hooks.verify is running. */
 export function planUpdate(
   snapshot: Snapshot,
   layout: Layout,
-  monotonic: boolean,
+  { monotonic, unverified }: { monotonic: boolean; unverified?: Slot | undefined },
 ): { tasks: Task[]; waits: readonly Wait[] } {
   const { set, options } = snapshot;
   if (set.spec?.updateStrategy?.type === 'OnDelete') {
@@ -48,8 +48,8 @@ export function planUpdate(
       ? twoPhases
       : withinBudget;
   const decided = leaderAlone(snapshot, layout, decide(snapshot, layout));
-  const ahead = setAhead(snapshot);
-  const deletions = ahead
+  const pause = pauseOf(snapshot, unverified);
+  const deletions = pause
     ? decided.deletions.filter((slot) => isBeingResized(snapshot, slot))
     : decided.deletions;
   // Missing pods are made first, at the old revision, but for those that a stale claim holds up:
@@ -64,9 +64,7 @@ export function planUpdate(
   const without = new Set(deletions.map(({ ordinal }) => indexFrom(layout.slots, ordinal)));
   const { hold, gate } = decided;
   const blocker = hold && (resizing.get(hold) ?? holdBlocker(snapshot, hold));
-  const held = ahead
-    ? { gate: 'GroupTurn' as const, blocker: { waitsFor: ahead, sinceMs: undefined } }
-    : blocker && { gate, blocker };
+  const held = pause ?? (blocker && { gate, blocker });
   return {
     tasks: tasks.filter(({ actions }) => actions.length > 0),
     waits: [
@@ -75,6 +73,17 @@ export function planUpdate(
       ...heldUpdates(snapshot, { ...layout, without }, held),
     ],
   };
+}
+
+/** What keeps the update from taking down any member for now. */
+function pauseOf(
+  snapshot: Snapshot,
+  unverified: Slot | undefined,
+): { gate: GateName; blocker: Blocker } | undefined {
+  const ahead = setAhead(snapshot);
+  if (ahead) return { gate: 'GroupTurn', blocker: { waitsFor: ahead, sinceMs: undefined } };
+  const blocker = unverified && ownWait('MemberVerifies', podObject(unverified.podName));
+  return blocker && { gate: 'UpdateOrder', blocker };
 }
 
 /** No action: the member is getting other resources. */
@@ -275,7 +284,8 @@ export function completionWait(snapshot: Snapshot, status: AnySetStatus): Wait |
   if (set.spec?.paused === true) return wait('Paused');
   const partition = set.spec?.updateStrategy?.rollingUpdate?.partition ?? 0;
   if (partition > 0 && replicas > 0) return wait('Partition', { wanted: '0' });
-  const counts = ['updatedReplicas', 'readyReplicas', 'replicas'] as const;
+  const working = set.kind === 'OrdinalSet' ? 'availableReplicas' : 'readyReplicas';
+  const counts = ['updatedReplicas', working, 'replicas'] as const;
   const missing = counts.find((field) => status[field] !== replicas);
   if (!missing) return undefined;
   return wait('RolloutIncomplete', { field: `status.${missing}`, wanted: String(replicas) });

@@ -3,6 +3,7 @@
 import type { Pod } from '../../../api/generated/types.ts';
 import type { AnySet, AnySetStatus } from '../../../api/ordinal/any-set.ts';
 import { departureDueMs, heldLeader } from './departures.ts';
+import { planDrain } from './drain.ts';
 import { releaseOverdue } from './fence.ts';
 import { forgetHandOvers } from './hooks.ts';
 import { ordinalOf } from './identity.ts';
@@ -16,6 +17,7 @@ import {
 import { nextLookMs, planLeftCopies, planReservations } from './migration.ts';
 import { planRecreate, recreateProgress } from './plan-recreate.ts';
 import { type Growth, planGrowth } from './plan-growth.ts';
+import { planMarks } from './plan-marks.ts';
 import { keepQuorum } from './quorum.ts';
 import { placesOf } from './places.ts';
 import { planReplicas } from './plan-replicas.ts';
@@ -25,7 +27,8 @@ import type { Plan, Snapshot, Stage, Wait } from './snapshot.ts';
 import { countStatus } from './status.ts';
 import { markExtra, withSurge } from './surge.ts';
 import { tellProgress, type UpdateProgress } from './update-progress.ts';
-import { ownWait, setObject, type Blocker } from './waits.ts';
+import { planVerify, type Verification, verificationOf, withUnverified } from './verify.ts';
+import { hookWaits, ownWait, setObject, type Blocker } from './waits.ts';
 
 /** The plan of one sync. Same snapshot, same plan. */
 export function plan(snapshot: Snapshot): Plan {
@@ -57,26 +60,39 @@ function planSet(snapshot: Snapshot): Plan {
     const recreation = planRecreate(snapshot, layout, counted);
     if (recreation) return recreation;
   }
+  return planMembers(snapshot, layout, counted);
+}
+
+function planMembers(snapshot: Snapshot, layout: Layout, counted: AnySetStatus): Plan {
+  const { set } = snapshot;
   const growth = planGrowth(snapshot, layout.slots, isMonotonic(set));
-  const { status, dueAtMs: deadlineMs } = progressOf(snapshot, layout, { counted, growth });
-  const kept = keepQuorum(snapshot, layout, planSteps(snapshot, layout));
+  const verification = verificationOf(snapshot, layout.slots);
+  const progress = progressOf(snapshot, layout, { counted, growth, verification });
+  const kept = keepQuorum(snapshot, layout, planSteps(snapshot, layout, verification));
   const { stages: steps, waits, dueAtMs: brokenMs, ...budget } = kept;
   const grow: Stage = { step: 'growth', order: 'serial', tasks: growth.tasks };
   const work = [...steps, planLeftCopies(snapshot), grow];
-  const stages = [...work, forgetHandOvers(snapshot, work)];
-  const lookMs = nextLookMs(snapshot, stages) ?? deadlineMs;
+  const { stage: handOver, dueAtMs: drainMs, ...protection } = planDrain(snapshot, layout, steps);
+  const hooks = [planVerify(snapshot, verification), handOver];
+  const written = [...work, forgetHandOvers(snapshot, work)];
+  // Hooks only start here, and must not wait for a pod that cannot be created.
+  const stages = [...hooks, ...written, planMarks(snapshot, written)];
+  const status = withUnverified(progress.status, snapshot, { ...verification, stages: steps });
   const dueAtMs = earliest(
-    lookMs,
+    nextLookMs(snapshot, stages) ?? progress.dueAtMs,
     brokenMs,
+    drainMs,
     growth.dueAtMs,
     departureDueMs(snapshot, layout.condemned),
   );
   const completion = completionWait(snapshot, status);
+  const ofHooks = hookWaits(hooks.flatMap(({ tasks }) => tasks));
   return {
     stages: stages.filter((stage) => stage.tasks.length > 0),
     status,
-    waits: [...waits, ...growth.waits, ...(completion ? [completion] : [])],
+    waits: [...waits, ...ofHooks, ...growth.waits, ...(completion ? [completion] : [])],
     ...budget,
+    ...protection,
     ...(dueAtMs === undefined ? {} : { dueAtMs }),
     ...(snapshot.options.maxUnavailable ? { budget: budgetOf(set, layout) } : {}),
   };
@@ -92,12 +108,17 @@ const isMonotonic = ({ spec }: AnySet) => spec?.podManagementPolicy !== 'Paralle
 function progressOf(
   snapshot: Snapshot,
   layout: Layout,
-  { counted, growth }: { counted: AnySetStatus; growth: Growth },
+  {
+    counted,
+    growth,
+    verification,
+  }: { counted: AnySetStatus; growth: Growth; verification: Verification },
 ): UpdateProgress {
   const { kind, spec } = snapshot.set;
   return kind === 'OrdinalSet' && spec?.updateStrategy?.type !== 'Recreate'
     ? tellProgress(snapshot, layout.slots, {
         counted,
+        verification,
         isGrowing: growth.isUnderWay,
         held: heldLeader(snapshot, layout),
       })
@@ -109,7 +130,11 @@ function budgetOf(set: AnySet, { unavailable }: Layout): NonNullable<Plan['budge
 }
 
 /** Slots, then condemned pods, then the update; in monotonic mode each step must be done first. */
-function planSteps(snapshot: Snapshot, layout: Layout): { stages: Stage[]; waits: Wait[] } {
+function planSteps(
+  snapshot: Snapshot,
+  layout: Layout,
+  { due }: Verification,
+): { stages: Stage[]; waits: Wait[] } {
   const monotonic = isMonotonic(snapshot.set);
   const order = monotonic ? 'serial' : 'slow-start';
   const { condemned } = layout;
@@ -137,7 +162,7 @@ function planSteps(snapshot: Snapshot, layout: Layout): { stages: Stage[]; waits
     waits.push(...updatesAfter(snapshot, layout, blocker));
     return { stages, waits };
   }
-  const update = planUpdate(snapshot, layout, monotonic);
+  const update = planUpdate(snapshot, layout, { monotonic, unverified: due[0] });
   const reservations = planReservations(snapshot, update.tasks);
   stages.push({ step: 'migration', order: 'serial', tasks: reservations.tasks });
   stages.push({ step: 'update', order: 'serial', tasks: reservations.updates });

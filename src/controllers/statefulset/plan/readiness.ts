@@ -1,18 +1,29 @@
 // The conditions that summarize a set for other tools: `Ready`, `Reconciling` and `Stalled` of an
-// OrdinalSet (OS-104), and `SyncFailed` of a set whose sync keeps failing (OS-105).
-import { findCondition, setCondition } from '../../../api/meta/conditions.ts';
+// OrdinalSet (OS-104), `SyncFailed` (OS-105) and `UnknownFields` (OS-206).
+import { findCondition, removeCondition, setCondition } from '../../../api/meta/conditions.ts';
 import { withKstatus } from '../../../api/meta/kstatus.ts';
 import { isTerminating } from '../../../api/meta/object.ts';
 import type { AnySet, AnySetCondition, AnySetStatus } from '../../../api/ordinal/any-set.ts';
+import { unknownOverrideFields } from '../../../api/ordinal/overrides.ts';
 import { formatTime } from '../../../base/time.ts';
 import { placesOf } from './places.ts';
 
 export const SYNC_FAILED = 'SyncFailed';
 
-const SUMMARY = ['Ready', 'Reconciling', 'Stalled', SYNC_FAILED];
+export const UNKNOWN_FIELDS = 'UnknownFields';
+
+const SUMMARY = ['Ready', 'Reconciling', 'Stalled', SYNC_FAILED, UNKNOWN_FIELDS];
 
 /** Reasons of `Progressing` that waiting does not end. */
-const STALLED = ['InvalidSpec', 'ProgressDeadlineExceeded', 'UpdateUndone', 'FeatureGateDisabled'];
+const STALLED = [
+  'InvalidSpec',
+  'ProgressDeadlineExceeded',
+  'UpdateUndone',
+  'VerifyFailed',
+  'FeatureGateDisabled',
+];
+
+const NAMED_FIELDS_MAX = 10;
 
 interface Circumstances {
   readonly nowMs: number;
@@ -30,9 +41,7 @@ export function withReadiness(
   const stored = set.status?.conditions ?? [];
   if (!isOurs && failure === undefined && !findCondition(stored, SYNC_FAILED)) return status;
   const now = formatTime(nowMs);
-  const isKept = ({ type }: AnySetCondition) =>
-    SUMMARY.includes(type) && (type !== SYNC_FAILED || failure !== undefined);
-  let summary: readonly AnySetCondition[] = stored.filter(isKept);
+  let summary: readonly AnySetCondition[] = stored.filter(({ type }) => SUMMARY.includes(type));
   if (isOurs) {
     const obstacle = obstacleOf(set, status, failure);
     const ready = obstacle ? { status: 'False', ...obstacle } : READY;
@@ -42,9 +51,15 @@ export function withReadiness(
       now,
     });
   }
-  if (failure !== undefined) {
-    const failed = { type: SYNC_FAILED, status: 'True', reason: SYNC_FAILED, message: failure };
-    summary = setCondition(summary, failed, now);
+  const unknown = unknownOverrideFields(set).slice(0, NAMED_FIELDS_MAX).join(', ');
+  for (const [type, message] of [
+    [SYNC_FAILED, failure],
+    [UNKNOWN_FIELDS, unknown || undefined],
+  ] as const) {
+    summary =
+      message === undefined
+        ? removeCondition(summary, type)
+        : setCondition(summary, { type, status: 'True', reason: type, message }, now);
   }
   const others = (status.conditions ?? []).filter(({ type }) => !SUMMARY.includes(type));
   return { ...status, conditions: [...others, ...summary] };
@@ -64,6 +79,9 @@ function obstacleOf(set: AnySet, status: AnySetStatus, failure: string | undefin
   const { count } = placesOf(set);
   if ((status.availableReplicas ?? 0) < count) {
     return { reason: 'MembersUnavailable', message: 'some members are not available' };
+  }
+  if (status.unverifiedMembers !== undefined) {
+    return { reason: 'Verifying', message: 'hooks.verify has yet to succeed in some members' };
   }
   if (status.replicas > count) {
     return { reason: 'ScalingDown', message: 'some members are still to be removed' };

@@ -165,3 +165,22 @@ describe('OS-317: it is replaced', () => {
     expect(textsOn(setWith(LARGE), SMALL, silent)).toEqual(REPLACED);
   });
 });
+
+it('OS-317: a member is replaced when the kubelet cannot apply its new resources', () => {
+  const inProgress =
+    (reason?: string) =>
+    (pod: Pod): Pod => {
+      const conditions = [
+        ...(pod.status?.conditions ?? []),
+        { type: 'PodResizeInProgress', status: 'True', reason },
+      ];
+      return {
+        ...pod,
+        metadata: { ...pod.metadata, annotations: { [RESIZING]: 'web-new' } },
+        spec: { containers: [{ name: 'c', image: 'app', resources: GIVEN }] },
+        status: { ...pod.status, conditions },
+      };
+    };
+  expect(textsOn(setWith(LARGE), SMALL, inProgress())).toEqual([]);
+  expect(textsOn(setWith(LARGE), SMALL, inProgress('Error'))).toEqual(['delete web-2 (update)']);
+});

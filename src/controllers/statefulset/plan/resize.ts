@@ -29,7 +29,10 @@ export function resizeMember(
   // It is larger than the node.
   if (pending?.reason === 'Infeasible') return undefined;
   const isSeen = pod.status?.observedGeneration === pod.metadata.generation;
-  const isDone = isSeen && !pending && !findCondition(conditions, 'PodResizeInProgress');
+  const inProgress = findCondition(conditions, 'PodResizeInProgress');
+  // The kubelet has accepted it and cannot apply it, such as a limit below the memory in use.
+  if (isSeen && inProgress?.reason === 'Error') return undefined;
+  const isDone = isSeen && !pending && !inProgress;
   return isDone ? [{ type: 'finish-resize', pod, revision }] : [];
 }
 

@@ -31,7 +31,7 @@ function comesBefore(other: AnySet, set: AnySet): boolean {
 }
 
 const PROGRESS = 'status.conditions[Progressing].reason';
-const BUSY = ['Updating', 'ProgressDeadlineExceeded'];
+const BUSY = ['Updating', 'ProgressDeadlineExceeded', 'VerifyFailed'];
 
 function whatIsMissing(other: AnySet, isEarlier: boolean): Omit<Wait['waitsFor'], 'object'> | void {
   const { metadata, status } = other;
@@ -50,6 +50,8 @@ function whatIsMissing(other: AnySet, isEarlier: boolean): Omit<Wait['waitsFor']
     return isBusy ? { field: PROGRESS, wanted: 'Waiting' } : undefined;
   }
   const isSame = status?.currentRevision === status?.updateRevision;
-  const isDone = reason === 'Held' || (isSame && status?.failedRevision === undefined);
+  const isDone =
+    reason === 'Held' ||
+    (isSame && (status?.failedRevision ?? status?.unverifiedMembers) === undefined);
   return isDone ? undefined : { field: PROGRESS, wanted: 'Complete' };
 }

@@ -242,7 +242,7 @@ describe('maxUnavailable', () => {
       return buildMember(set, ordinal, { state: condition, revision: 'web-old' });
     });
     const snapshot = buildSnapshot(set, pods, { options: OPTIONS_137 });
-    const { tasks } = planUpdate(snapshot, layOut(snapshot), true);
+    const { tasks } = planUpdate(snapshot, layOut(snapshot), { monotonic: true });
     const deleted = tasks.map(({ ordinal }) => ordinal);
     expect(ordinals.filter((ordinal) => !deleted.includes(ordinal))).toEqual(left);
   });

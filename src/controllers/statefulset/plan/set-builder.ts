@@ -70,6 +70,7 @@ export function buildMember(
     kind: 'Pod',
     metadata: {
       uid: `uid-${ordinal}`,
+      generateName: `${set.metadata.name}-`,
       labels: { app: 'web', [REVISION_LABEL]: revision },
       ...(state === 'terminating' ? { deletionTimestamp: iso(NOW_MS) } : {}),
     },
@@ -125,6 +126,8 @@ function actionText(action: Action): string {
       return `release ${action.pod.metadata.name}`;
     case 'run-hook':
       return `hook ${action.call.mark} in ${action.pod.metadata.name}`;
+    case 'delete-claim':
+      return `delete ${action.claim.metadata.name}`;
     case 'migrate-claim':
       return `${action.migration.step} ${action.migration.claim.metadata.name}`;
     case 'repair-claims':

@@ -55,6 +55,12 @@ export interface Snapshot {
   readonly copies?: readonly PersistentVolumeClaim[];
   /** Claims of the namespace whose file systems grow when their pods start anew (OS-410). */
   readonly heldGrowth?: readonly PersistentVolumeClaim[];
+  /** PVCs of its templates, of any ordinal, that Argo CD might prune (OS-411). */
+  readonly unmarkedClaims?: readonly PersistentVolumeClaim[];
+  /** Absent: nodes cannot be read, or the set has no use for them (OS-329). */
+  readonly isCordoned?: ((nodeName: string) => boolean) | undefined;
+  /** Whether a PodDisruptionBudget of somebody else selects the pod. */
+  readonly hasOtherBudget?: (pod: Pod) => boolean;
   /** The other sets of its rollout group (OS-319). */
   readonly group?: readonly AnySet[];
   /** The one that the set has made for itself (OS-310). */
@@ -102,6 +108,12 @@ export interface HookCall {
   readonly hook: SetHook;
   /** Tells this call from others, on the pod. */
   readonly mark: string;
+  /** The annotations that record its success, if the mark does not. */
+  readonly done?: Readonly<Record<string, string>>;
+  /** The annotation that records its first failure. */
+  readonly failure?: { readonly key: string; readonly prefix: string };
+  /** Why it must not run in this pod (OS-327). */
+  readonly refusal?: string;
 }
 
 export type Action =
@@ -123,6 +135,8 @@ export type Action =
   | { readonly type: 'update-claims'; readonly claims: ClaimChanges }
   /** Claims that ask for more than before (OS-401). */
   | { readonly type: 'grow-claims'; readonly claims: ClaimChanges }
+  /** A PVC that was never bound and has an outdated spec (OS-412). */
+  | { readonly type: 'delete-claim'; readonly claim: PersistentVolumeClaim }
   /** One step to another storage class (OS-404). */
   | { readonly type: 'migrate-claim'; readonly migration: ClaimMigration }
   | {
@@ -155,7 +169,9 @@ export interface Stage {
     | 'migration'
     | 'update'
     | 'growth'
-    | 'hand-over';
+    | 'hand-over'
+    | 'verify'
+    | 'marks';
   readonly order: 'serial' | 'slow-start';
   readonly tasks: readonly Task[];
 }
@@ -199,6 +215,8 @@ export interface Plan {
   readonly extra?: number;
   /** What the set's own disruption budget is to ask for; absent: it has none (OS-310). */
   readonly minAvailable?: number;
+  /** The leader, while its eviction is to be refused (OS-329). */
+  readonly protectedLeader?: string;
   /** Why this set cannot be handled at all: the sync's error, after the status (SS-500). */
   readonly refusal?: string;
   /** When the set must be looked at again though nothing changes. */

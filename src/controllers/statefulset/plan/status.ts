@@ -52,13 +52,19 @@ export function finishStatus(
     extra === 0 &&
     counted.updatedReplicas === replicas &&
     counted.readyReplicas === replicas &&
-    counted.replicas === replicas;
+    counted.replicas === replicas &&
+    (set.kind !== 'OrdinalSet' || isProven(counted, replicas));
   if (!complete) return counted;
   return {
     ...counted,
     currentReplicas: replicas,
     currentRevision: counted.updateRevision,
   };
+}
+
+/** OS-305: the current revision is what Undo goes back to, so it must have been seen to work. */
+function isProven({ availableReplicas, unverifiedMembers }: AnySetStatus, replicas: number) {
+  return availableReplicas === replicas && unverifiedMembers === undefined;
 }
 
 const COUNTS = [

@@ -7,11 +7,13 @@ import { parsedSelector } from '../../../workload/plan/selector.ts';
 import { joinedMembers } from './joined.ts';
 import { sharedNameOf, type Slot } from './member.ts';
 import { neededByAll } from './quorum.ts';
-import { SYNC_FAILED } from './readiness.ts';
+import { SYNC_FAILED, UNKNOWN_FIELDS } from './readiness.ts';
 import { isResizable } from './resize.ts';
 import { setAhead } from './rollout-group.ts';
 import { isReached } from './rollout-reach.ts';
 import type { Snapshot } from './snapshot.ts';
+import type { Verification } from './verify.ts';
+import { podWait } from './waits.ts';
 
 /** As that of a Deployment. */
 const DEADLINE_SECONDS = 600;
@@ -24,20 +26,25 @@ export interface UpdateProgress {
 
 type Told = Pick<AnySetCondition, 'status' | 'reason' | 'message' | 'lastUpdateTime'>;
 
+interface Circumstances {
+  readonly counted: AnySetStatus;
+  readonly verification: Verification;
+  readonly isGrowing: boolean;
+  /** Why a leader that is to be removed stays. */
+  readonly held: string | undefined;
+}
+
 /** The status with what only an OrdinalSet tells. */
 export function tellProgress(
   snapshot: Snapshot,
   slots: readonly Slot[],
-  {
-    counted,
-    isGrowing,
-    held,
-  }: { counted: AnySetStatus; isGrowing: boolean; held: string | undefined },
+  { counted, verification, isGrowing, held }: Circumstances,
 ): UpdateProgress {
   const { set, revisions, nowMs } = snapshot;
   const selector = parsedSelector(set.spec?.selector);
   const update = sharedNameOf(revisions.update);
-  const isDone = (slot: Slot) => slot.revisionName === update && !slot.unavailable;
+  const isDone = (slot: Slot) =>
+    slot.revisionName === update && !slot.unavailable && !verification.pending.has(slot);
   const members = joinedMembers(set, snapshot.pods);
   const told: AnySetStatus = {
     ...counted,
@@ -57,8 +64,11 @@ export function tellProgress(
     ],
   });
   if (revisions.failed !== undefined) {
-    const message = `the update to ${revisions.failed} made no progress and was undone`;
-    return { status: withCondition({ status: 'False', reason: 'UpdateUndone', message }) };
+    return { status: withCondition(undone(set, revisions.failed)) };
+  }
+  if (verification.failure !== undefined) {
+    const failed = { status: 'False', reason: 'VerifyFailed', message: verification.failure };
+    return { status: withUndo(set, withCondition(failed)) };
   }
   if (held !== undefined) {
     return { status: withCondition({ status: 'True', reason: 'Held', message: held }) };
@@ -85,7 +95,27 @@ export function tellProgress(
     const message = `${ahead.object} of the rollout group comes first`;
     return { status: withCondition({ status: 'True', reason: 'Waiting', message }) };
   }
-  return followDeadline(snapshot, told, withCondition);
+  return followDeadline(snapshot, { told, slots }, withCondition);
+}
+
+function undone({ status }: AnySet, revision: string): Told {
+  const { reason, message: before } = findCondition(status?.conditions, 'Progressing') ?? {};
+  const message =
+    reason === 'VerifyFailed'
+      ? `the update to ${revision} was undone: ${before}`
+      : `the update to ${revision} made no progress and was undone`;
+  return {
+    status: 'False',
+    reason: 'UpdateUndone',
+    message: reason === 'UpdateUndone' ? before : message,
+  };
+}
+
+/** The status of a failed update, which names its revision if the set is to go back (OS-305). */
+function withUndo({ spec }: AnySet, status: AnySetStatus): AnySetStatus {
+  const hasEarlier = status.currentRevision !== status.updateRevision;
+  const isUndone = hasEarlier && spec?.updateStrategy?.rollingUpdate?.onFailure === 'Undo';
+  return isUndone ? { ...status, failedRevision: status.updateRevision } : status;
 }
 
 /** It works, and an update would have to take it down. */
@@ -100,14 +130,16 @@ function wasComplete({ metadata, status }: AnySet): boolean {
 }
 
 function followDeadline(
-  { set, nowMs }: Snapshot,
-  told: AnySetStatus,
+  snapshot: Snapshot,
+  { told, slots }: { told: AnySetStatus; slots: readonly Slot[] },
   withCondition: (progress: Told) => AnySetStatus,
 ): UpdateProgress {
+  const { set, nowMs } = snapshot;
   const seconds = set.spec?.progressDeadlineSeconds ?? DEADLINE_SECONDS;
   const before = findCondition(set.status?.conditions, 'Progressing');
   const sinceMs = hasAdvanced(set.status, told) ? nowMs : parseTime(before?.lastUpdateTime);
-  const dueAtMs = (sinceMs ?? nowMs) + seconds * 1000;
+  const endMs = (sinceMs ?? nowMs) + seconds * 1000;
+  const dueAtMs = nowMs < endMs ? endMs : lastChanceMs(snapshot, slots, endMs);
   const lastUpdateTime = formatTime(sinceMs ?? nowMs);
   if (nowMs < dueAtMs) {
     return {
@@ -117,10 +149,17 @@ function followDeadline(
   }
   const message = `the update to ${told.updateRevision} has come no further for ${seconds} s`;
   const failed = { status: 'False', reason: 'ProgressDeadlineExceeded', message, lastUpdateTime };
-  const status = withCondition(failed);
-  const hasEarlier = told.currentRevision !== told.updateRevision;
-  const isUndone = hasEarlier && set.spec?.updateStrategy?.rollingUpdate?.onFailure === 'Undo';
-  return { status: isUndone ? { ...status, failedRevision: told.updateRevision } : status };
+  return { status: withUndo(set, withCondition(failed)) };
+}
+
+/** An updated member that was ready by the deadline gets its minReadySeconds. */
+function lastChanceMs(snapshot: Snapshot, slots: readonly Slot[], endMs: number): number {
+  const update = sharedNameOf(snapshot.revisions.update);
+  return slots.reduce((latestMs, { pod, revisionName, unavailable }) => {
+    const wait = pod && unavailable && revisionName === update ? podWait(snapshot, pod) : undefined;
+    const wasReady = wait?.sinceMs !== undefined && wait.sinceMs <= endMs;
+    return Math.max(latestMs, (wasReady ? wait.opensAtMs : undefined) ?? endMs);
+  }, endMs);
 }
 
 /** True when more members are updated than before, or an update has just begun. */
@@ -142,12 +181,14 @@ export function failedRevision(
   return isUndone && status?.failedRevision === updateRevision ? updateRevision : undefined;
 }
 
-/** The condition that is the first to say why the set can't go on. */
-export function newFailure(set: AnySet, status: AnySetStatus): AnySetCondition | undefined {
-  const failedSync = findCondition(status.conditions, SYNC_FAILED);
-  if (failedSync && !findCondition(set.status?.conditions, SYNC_FAILED)) return failedSync;
-  if (set.kind !== 'OrdinalSet') return undefined;
-  const now = findCondition(status.conditions, 'Progressing');
-  const before = findCondition(set.status?.conditions, 'Progressing');
-  return now?.status === 'False' && now.reason !== before?.reason ? now : undefined;
+/** The conditions that are the first to report a problem: each gets an event. */
+export function newFailures(set: AnySet, status: AnySetStatus): AnySetCondition[] {
+  const before = (type: string) => findCondition(set.status?.conditions, type);
+  return (status.conditions ?? []).filter(({ type, status: state, reason, message }) => {
+    if (type === SYNC_FAILED) return !before(type);
+    if (type === UNKNOWN_FIELDS) return message !== before(type)?.message;
+    if (type !== 'Progressing' || state !== 'False' || reason === SYNC_FAILED) return false;
+    const isOurs = set.kind === 'OrdinalSet' || reason === 'InvalidSpec';
+    return isOurs && reason !== before(type)?.reason;
+  });
 }

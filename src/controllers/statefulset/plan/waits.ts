@@ -11,6 +11,7 @@ import {
   isTerminal,
   isTerminating,
 } from '../../../workload/plan/pod-state.ts';
+import { ordinalOf } from './identity.ts';
 import type { Slot } from './member.ts';
 import type { Snapshot, Task, Wait, WaitTarget } from './snapshot.ts';
 
@@ -61,14 +62,25 @@ const HEALTH: ReadonlySet<GateName> = new Set([
 /** True for a pod that only has to work. */
 export const isOfHealth = ({ gate }: Wait) => HEALTH.has(gate);
 
-/** Members whose hook has to succeed before their pods go. */
+/** By the mark of a call. */
+const HOOK_GATES: Readonly<Record<string, GateName>> = {
+  leave: 'MemberLeaves',
+  verify: 'MemberVerifies',
+  'hand-over for a drain': 'LeaderCordoned',
+};
+
+/** Members whose hook has to succeed. */
 export function hookWaits(tasks: readonly Task[]): Wait[] {
   return tasks
     .flatMap(({ actions }) => actions)
     .flatMap((action) => {
       if (action.type !== 'run-hook') return [];
-      const gate = action.call.mark === 'leave' ? 'MemberLeaves' : 'LeaderHandsOver';
-      return [ownWait(gate, podObject(nameOf(action.pod)))];
+      const { pod, call } = action;
+      const object = podObject(nameOf(pod));
+      if (call.refusal === undefined)
+        return [ownWait(HOOK_GATES[call.mark] ?? 'LeaderHandsOver', object)];
+      const ordinals = { first: ordinalOf(pod), last: ordinalOf(pod) };
+      return [{ ...ownWait('HookRefused', object), ordinals }];
     });
 }
 

@@ -168,7 +168,7 @@ function planWithQuorum(snapshot: Snapshot): Plan {
 
 const evicts = (action: Action) => action.type === 'delete-pod' && action.evicts === true;
 const takesDown = (action: Action) =>
-  evicts(action) || (action.type === 'run-hook' && action.call.mark !== 'join');
+  evicts(action) || (action.type === 'run-hook' && !['join', 'verify'].includes(action.call.mark));
 
 /** A budget is lowered, and a member taken down, only when all others ask for enough. */
 function budgetsOf(placement: Placement, snapshot: Snapshot, { minAvailable, stages }: Plan) {

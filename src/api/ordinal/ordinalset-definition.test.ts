@@ -1,0 +1,73 @@
+import { expect, it } from 'vitest';
+import { prune } from '../apiextensions/prune.ts';
+import { withDefaults as withSchemaDefaults } from '../apiextensions/schema-defaults.ts';
+import type { Json } from '../meta/object.ts';
+import type { AnySet } from './any-set.ts';
+import { withDefaults } from './ordinalset-defaults.ts';
+import { ordinalSetDefinition } from './ordinalset-definition.ts';
+import { ownFieldsInUse, ownSpec } from './ordinalset-fields.ts';
+
+const definition = ordinalSetDefinition();
+const schema = definition.spec.versions[0]?.schema?.openAPIV3Schema ?? {};
+const read = withDefaults({ featureGates: new Map(), emulatedVersion: '1.36' });
+const setOf = (spec: object) =>
+  ({ apiVersion: 'apps.ordinal.dev/v1alpha1', kind: 'OrdinalSet', metadata: {}, spec }) as AnySet;
+
+it('OS-106: unknown fields of the templates are named', () => {
+  const set = setOf({
+    template: { spec: { containers: [{ name: 'c', volumeMount: [] }] } },
+    volumeClaimTemplates: [{ spec: { storageClass: 'fast' } }],
+  });
+  expect(prune(set as unknown as Json, schema, true).unknown).toEqual([
+    'spec.template.spec.containers[0].volumeMount',
+    'spec.volumeClaimTemplates[0].spec.storageClass',
+  ]);
+});
+
+it('OS-106: a set that was stored without that schema has the same templates with it', () => {
+  const resources = { limits: { cpu: 0.5, memory: '1Gi' } };
+  const container = {
+    name: 'c',
+    resources,
+    env: null,
+    args: [null],
+    typo: 1,
+    ports: [{ containerPort: 1 }],
+  };
+  const stored = setOf({
+    template: {
+      metadata: { creationTimestamp: null, annotations: { empty: null } },
+      spec: { containers: [container] },
+    },
+    volumeClaimTemplates: [
+      { kind: 'PersistentVolumeClaim', metadata: { name: 'data' }, status: { phase: 'Pending' } },
+    ],
+    overrides: [
+      {
+        ordinals: [0],
+        template: { spec: { newer: 1, containers: [{ $patch: 'replace' }], affinity: null } },
+      },
+    ],
+  });
+  const served = withSchemaDefaults(prune(stored as unknown as Json, schema, true).value, schema);
+  const templatesOf = (set: unknown) => {
+    const { template, volumeClaimTemplates, overrides } = read(set as AnySet).spec ?? {};
+    return { template, volumeClaimTemplates, overrides };
+  };
+  expect(templatesOf(served)).toEqual(templatesOf(stored));
+});
+
+it('OS-106: the CRD fits twice into the annotation that kubectl apply writes', () => {
+  expect(JSON.stringify(definition).length).toBeLessThan(128 * 1024);
+});
+
+it('OS-503: every field of our own reaches the controller, and is known to adopt', () => {
+  const spec = Object.fromEntries(Object.keys(ownSpec).map((name) => [name, name]));
+  const set = read(setOf({ ...spec, template: {} }));
+  expect(set.spec).toMatchObject(spec);
+  expect(ownFieldsInUse(set.spec)).toEqual(Object.keys(spec).map((name) => `spec.${name}`));
+  const rollingUpdate = { onFailure: 'Wait', podUpdatePolicy: 'InPlaceIfPossible', maxSurge: 0 };
+  expect(ownFieldsInUse({ ordinals: { removed: [] }, updateStrategy: { rollingUpdate } })).toEqual([
+    'spec.updateStrategy.rollingUpdate.podUpdatePolicy',
+  ]);
+});
