@@ -137,6 +137,26 @@ describe('a database', () => {
     expect(violation?.message).toBeUndefined();
   });
 
+  const restart = { name: 'restart-without-leader', atMs: 20_000, strength: 0 };
+  const election = { name: 'scale-during-election', atMs: 30_000, pick: 1002, strength: 9 };
+  const loss = { name: 'lose-leader-in-update', atMs: 30_000, pick: 2, strength: 2 };
+
+  test.each<[string, Scenario, string]>([
+    [
+      'a scale-down during an election',
+      database(5, { hooks: handOver, persistentVolumeClaimRetentionPolicy: whenScaled, replicas: 4 }, restart, election),
+      'keepsAcknowledgedWrites',
+    ],
+    [
+      'the loss of an extra member that leads',
+      { ...database(5, { hooks: handOver, replicas: 1, persistentVolumeClaimRetentionPolicy: {} }, restart, loss), paceMs: 3000 },
+      'comesRight',
+    ],
+  ])('OS-326: %s is safe across a restart only with the leader in the status', async (_name, scenario, invariant) => {
+    expect((await run(scenario, { bug: 'forgets-leader' })).violation?.invariant).toBe(invariant);
+    expect((await run(scenario)).violation).toBeUndefined();
+  });
+
   test.each([13, 145, 477, 581, 1245])('seed %i, with any combination of fields', async (seed) => {
     const { violation } = await run(databaseScenario(seed));
     expect(violation, `npm run sim -- ${seed} --database`).toBeUndefined();

@@ -68,7 +68,8 @@ function planMembers(snapshot: Snapshot, layout: Layout, counted: AnySetStatus):
   const growth = planGrowth(snapshot, layout.slots, isMonotonic(set));
   const verification = verificationOf(snapshot, layout.slots);
   const progress = progressOf(snapshot, layout, { counted, growth, verification });
-  const kept = keepQuorum(snapshot, layout, planSteps(snapshot, layout, verification));
+  const { dueAtMs: restMs, ...planned } = planSteps(snapshot, layout, verification);
+  const kept = keepQuorum(snapshot, layout, planned);
   const { stages: steps, waits, dueAtMs: brokenMs, ...budget } = kept;
   const grow: Stage = { step: 'growth', order: 'serial', tasks: growth.tasks };
   const work = [...steps, planLeftCopies(snapshot), grow];
@@ -80,6 +81,7 @@ function planMembers(snapshot: Snapshot, layout: Layout, counted: AnySetStatus):
   const status = withUnverified(progress.status, snapshot, { ...verification, stages: steps });
   const dueAtMs = earliest(
     nextLookMs(snapshot, stages) ?? progress.dueAtMs,
+    restMs,
     brokenMs,
     drainMs,
     growth.dueAtMs,
@@ -134,7 +136,7 @@ function planSteps(
   snapshot: Snapshot,
   layout: Layout,
   { due }: Verification,
-): { stages: Stage[]; waits: Wait[] } {
+): { stages: Stage[]; waits: Wait[]; dueAtMs?: number } {
   const monotonic = isMonotonic(snapshot.set);
   const order = monotonic ? 'serial' : 'slow-start';
   const { condemned } = layout;
@@ -142,7 +144,9 @@ function planSteps(
   const replicas = planReplicas(snapshot, layout, monotonic);
   const kept = planKeptClaims(snapshot, layout);
   if (kept.length > 0) {
-    return { stages: [{ step: 'condemned-claims', order, tasks: kept }], waits: replicas.waits };
+    // The other steps need another sync, and a write to a claim queues none.
+    const stage: Stage = { step: 'condemned-claims', order, tasks: kept };
+    return { stages: [stage], waits: replicas.waits, dueAtMs: snapshot.nowMs };
   }
   const stages: Stage[] = [{ step: 'replicas', order, tasks: replicas.tasks }];
   const waits: Wait[] = replicas.waits;
