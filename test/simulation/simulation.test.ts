@@ -144,18 +144,34 @@ describe('a database', () => {
   test.each<[string, Scenario, string]>([
     [
       'a scale-down during an election',
-      database(5, { hooks: handOver, persistentVolumeClaimRetentionPolicy: whenScaled, replicas: 4 }, restart, election),
+      database(
+        5,
+        { hooks: handOver, persistentVolumeClaimRetentionPolicy: whenScaled, replicas: 4 },
+        restart,
+        election,
+      ),
       'keepsAcknowledgedWrites',
     ],
     [
       'the loss of an extra member that leads',
-      { ...database(5, { hooks: handOver, replicas: 1, persistentVolumeClaimRetentionPolicy: {} }, restart, loss), paceMs: 3000 },
+      {
+        ...database(
+          5,
+          { hooks: handOver, replicas: 1, persistentVolumeClaimRetentionPolicy: {} },
+          restart,
+          loss,
+        ),
+        paceMs: 3000,
+      },
       'comesRight',
     ],
-  ])('OS-326: %s is safe across a restart only with the leader in the status', async (_name, scenario, invariant) => {
-    expect((await run(scenario, { bug: 'forgets-leader' })).violation?.invariant).toBe(invariant);
-    expect((await run(scenario)).violation).toBeUndefined();
-  });
+  ])(
+    'OS-326: %s is safe across a restart only with the leader in the status',
+    async (_name, scenario, invariant) => {
+      expect((await run(scenario, { bug: 'forgets-leader' })).violation?.invariant).toBe(invariant);
+      expect((await run(scenario)).violation).toBeUndefined();
+    },
+  );
 
   test.each([13, 145, 477, 581, 1245])('seed %i, with any combination of fields', async (seed) => {
     const { violation } = await run(databaseScenario(seed));
