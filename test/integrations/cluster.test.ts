@@ -102,6 +102,15 @@ describeWithPods('the usual tools', () => {
     expect(await podsOf('broken', '.metadata.uid')).toBe(before);
   });
 
+  test('the role view includes our kinds, also in a data directory that lacked that', async () => {
+    await server.kubectl('create', 'rolebinding', 'view', '--clusterrole=view', '--user=viewer');
+    await server.kubectl('delete', 'clusterrole', 'ordinal:ordinalsets:view');
+    await server.kill();
+    await server.start();
+    const list = () => server.run(['get', 'all,mongodbs,cassandras', '--as=viewer']);
+    await expect.poll(list).toMatchObject({ code: 0 });
+  });
+
   test('a set has the metrics that the alerts use, until it is deleted', async () => {
     const metrics = () => server.kubectl('get', '--raw', '/metrics');
     await server.apply(setOf('OrdinalSet', 'counted', { ordinals: { offline: [1] } }));

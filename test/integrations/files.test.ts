@@ -28,10 +28,11 @@ const integration = (...args: string[]) => run([...ordinalWords, 'integration', 
 const asOrdinalSet = (text: string) =>
   text.replaceAll(/apps\/v1(\n\s*kind:) StatefulSet/g, 'apps.ordinal.dev/v1alpha1$1 OrdinalSet');
 
-for (const build of [
-  ['kustomize', 'build'],
-  ['kubectl', 'kustomize'],
-] as const) {
+/** kubectl has kustomize built in. A newer, separate one is tested too where it is installed. */
+const BUILDS: [string, string][] = [['kubectl', 'kustomize']];
+if (!lacking('kustomize')) BUILDS.push(['kustomize', 'build']);
+
+for (const build of BUILDS) {
   describeUnless(lacking(build[0]), build.join(' '), () => {
     const original = at('test/integrations/kustomize');
     const copy = join(folder, build[0]);

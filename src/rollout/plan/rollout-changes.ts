@@ -69,7 +69,7 @@ export function isPaused({ kind, metadata, spec }: AnySet): boolean {
   if (kind === 'OrdinalSet') return spec?.paused === true;
   // Applying a manifest may have reset the partition since.
   const before = metadata.annotations?.[PAUSED_PARTITION];
-  return before !== undefined && (partitionOf(spec) > 0 || spec?.replicas === 0);
+  return before !== undefined && partitionOf(spec) > 0;
 }
 
 export function partitionOf(spec: AnySet['spec']): number {
@@ -88,7 +88,7 @@ export function pausePatch({ kind, metadata, spec, status }: AnySet): SetPatch {
   const replicas = spec?.replicas ?? 1;
   const outdated = replicas - (isRolling ? (status?.updatedReplicas ?? 0) : 0);
   const before = partitionOf(spec);
-  return partitionPatch(Math.max(before, outdated), String(before));
+  return partitionPatch(Math.max(before, outdated, 1), String(before));
 }
 
 export function resumePatch({ kind, metadata }: AnySet): SetPatch {
