@@ -45,6 +45,8 @@ export interface LeaderElectionOptions {
   onStoppedLeading?(why: LeadershipEnd): void | Promise<void>;
   /** The lease goes with this object once it is released, unless another takes it before. */
   readonly leaveTo?: OwnerReference;
+  /** True for a holder from whom the lease may be taken without waiting. */
+  readonly isGone?: (holder: string) => boolean;
   /** Default 15 s: a lease that was not renewed for so long may be taken. */
   readonly leaseDurationMs?: number;
   /** Default 10 s: the leader resigns when it could not renew for so long. */
@@ -250,7 +252,7 @@ class LeaseElector implements LeaderElector {
     this.#observe(lease);
     const { holderIdentity = '', leaseDurationSeconds } = lease.spec ?? {};
     const durationMs = (leaseDurationSeconds ?? this.#leaseDurationMs / 1000) * 1000;
-    const free = holderIdentity === '' || holderIdentity === identity;
+    const free = ['', identity].includes(holderIdentity) || this.#options.isGone?.(holderIdentity);
     if (!free && (this.#isLeader || this.#unchangedMs < durationMs)) return 'theirs';
     return this.#write(lease, signal);
   }

@@ -22,6 +22,8 @@ import type { Logger } from '../base/logger.ts';
 import { systemRandom } from '../base/random.ts';
 import { createForwarder, type Forwarder } from '../dns/forwarder.ts';
 import { selectControllers } from '../embedded/controllers.ts';
+import { HOST_IMAGE } from '../node/plan/choose-root.ts';
+import { ownCommand } from '../node/runtime/own-program.ts';
 import type { EmbeddedNode, PodCable } from '../embedded/machines.ts';
 import { startEmbedded, type Embedded } from '../embedded/embedded.ts';
 import type { ImageService } from '../node/image/image-service.ts';
@@ -49,7 +51,6 @@ import { endAbsentNodes } from './absent-nodes.ts';
 import { createAuditFile, type AuditFile } from './audit-file.ts';
 import { operatorsAmong } from './bundled-operators.ts';
 import { dataDirectory, type DataDirectory } from './directory/data-directory.ts';
-import { guardProgram } from './guard-program.ts';
 import { hostResolvers } from './network/host-resolvers.ts';
 import { keepDirectory, type DirectoryKeeper } from './directory/keep-directory.ts';
 import { leaveDirectory } from './directory/leave-directory.ts';
@@ -140,7 +141,7 @@ export async function serve(
     operators: operatorsAmong(controllers),
     layout: options.layout,
     nodeMonitor: options.nodeMonitor,
-    guard: inNamespace ? guardProgram() : undefined,
+    guard: inNamespace ? { image: HOST_IMAGE, command: ownCommand() } : undefined,
     featureGates: new Map(Object.entries(options.featureGates)),
     emulatedVersion: options.emulatedVersion,
     auditLog: auditLog && { policy, write: (event) => auditLog.write(event) },

@@ -10,6 +10,7 @@ import { ContainerStartError } from './container-error.ts';
 import type { NodeImage } from './image/image-service.ts';
 import type { ContainerUser } from './plan/container-user.ts';
 import { expandVariables } from './plan/expand-variables.ts';
+import { ownProgramMounts } from './runtime/own-program.ts';
 import { mergedPaths } from './runtime/root-view.ts';
 import type {
   ContainerConfig,
@@ -210,6 +211,7 @@ export async function containerConfig(input: ContainerConfigInput): Promise<Cont
     workingDir: container.workingDir ?? (image?.config.workingDir || undefined),
     env: variables(input),
     mounts: [
+      ...(image === undefined ? ownProgramMounts(container) : []),
       ...(await volumeMounts(input)),
       ...volumeDevices(input),
       ...(inHostDevices ? [] : [message]),

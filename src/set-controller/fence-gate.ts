@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { OrdinalError } from '../base/errors.ts';
 import type { Clock, Timer } from '../base/clock.ts';
-import { GATE } from '../controllers/statefulset/plan/fence.ts';
+import { GATE } from '../controllers/statefulset/plan/guard-container.ts';
 
 /** A container that was about to start when the gate was shut lives for so long at most. */
 const KILL_PERIOD_MS = 100;
@@ -74,10 +74,13 @@ const PAUSE = /^(\S*\/)?(pause|catatonit)\b|^sh -c cd \/; while :; do sleep/;
  * Ends all other processes of the pod. Throws OrdinalError `ORD_GUARD` where the processes that can
  * be seen are not those of a pod: it must never end anything else.
  */
-export function podKiller(folder: string): () => void {
+export function podKiller(folder: string, podUid: string): () => void {
   const first = readFileSync('/proc/1/cmdline', 'utf8').replaceAll('\0', ' ');
-  const isMounted = readFileSync('/proc/self/mountinfo', 'utf8').includes(` ${folder} `);
-  if (!PAUSE.test(first) || !isMounted) {
+  const mounts = readFileSync('/proc/self/mountinfo', 'utf8').split('\n');
+  const mount = mounts.find((line) => line.includes(` ${folder} `));
+  // A kubelet honours shareProcessNamespace, whatever program its sandbox image runs.
+  const isOfKubelet = mount?.includes(`/${podUid}/volumes/kubernetes.io~empty-dir/`) === true;
+  if (mount === undefined || !(PAUSE.test(first) || (isOfKubelet && process.pid !== 1))) {
     throw new OrdinalError('ORD_GUARD', 'this is not a pod that shares its processes', {
       action: 'fencing needs pods with namespaces of their own: see ordinal doctor',
     });

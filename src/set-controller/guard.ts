@@ -9,7 +9,7 @@ import { createClient } from '../client/create-client.ts';
 import { createHttpTransport } from '../client/connection/http-transport.ts';
 import { loadInClusterConfig } from '../client/kubeconfig.ts';
 import { createLeaderElector } from '../client/leader-election.ts';
-import { FENCE_FOLDER } from '../controllers/statefulset/plan/fence.ts';
+import { FENCE_FOLDER, isFreeFor } from '../controllers/statefulset/plan/guard-container.ts';
 import { loggerAt } from '../cmd/options.ts';
 import { FenceGate, podKiller } from './fence-gate.ts';
 
@@ -41,7 +41,7 @@ export async function guard({ leaseDuration, port }: GuardOptions): Promise<numb
   const gate = new FenceGate({
     folder: FENCE_FOLDER,
     clock,
-    killOthers: podKiller(FENCE_FOLDER),
+    killOthers: podKiller(FENCE_FOLDER, identity),
   });
   const stopping = new AbortController();
   process.once('SIGTERM', () => stopping.abort());
@@ -60,6 +60,7 @@ export async function guard({ leaseDuration, port }: GuardOptions): Promise<numb
       renewDeadlineMs,
       lock: { namespace, name },
       leaveTo: { apiVersion: 'v1', kind: 'Pod', name, uid: identity },
+      isGone: (holder) => isFreeFor(identity, holder),
       leaseDurationMs: leaseDuration,
       retryPeriodMs: leaseDuration * RETRY_SHARE,
       async onStartedLeading(signal) {

@@ -14,6 +14,7 @@ import {
   pods,
   serviceAccounts,
   statefulSets,
+  subjectAccessReviews,
 } from '../api/resources.ts';
 
 const READ = ['get', 'list', 'watch'] as const;
@@ -45,9 +46,11 @@ export const PERMISSIONS = {
     may(limitRanges, 'list'),
     may(resourceQuotas, 'list'),
     may(serviceAccounts, 'get'),
-    may(leases, 'get'),
     // To see that the node of a leader is cordoned. Without it a drain does not wait for handOver.
     may(nodes, 'list', 'watch'),
+    // For fencing: to revoke the lease of a lost member, and to check that a guard can hold one.
+    may(leases, 'get', 'update'),
+    may(subjectAccessReviews, 'create'),
   ],
 };
 

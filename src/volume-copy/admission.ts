@@ -14,6 +14,7 @@ import { pods, serviceAccounts } from '../api/resources.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { helperPod, type HelperPodRequest, type HelperSettings } from './plan/helper-pod.ts';
+import type { NamespaceLimits } from './plan/helper-resources.ts';
 import { userOf, type UserIds } from './plan/member.ts';
 
 export interface Admission extends HelperPodRequest {
@@ -58,20 +59,24 @@ async function memberUser({ member, findUser }: Admission): Promise<UserIds> {
 }
 
 /** What the caller may not read is left out: the dry run still has the last word. */
+export async function readLimits(client: Client, namespace: string): Promise<NamespaceLimits> {
+  const list = async <T extends KubernetesObject>(kind: ResourceDefinition<T>) =>
+    (await client.resource(kind).list({ namespace }).catch(ignoring(isHidden)))?.items ?? [];
+  const [ranges, quotas] = await Promise.all([list(limitRanges), list(resourceQuotas)]);
+  return { limitRanges: ranges, quotas };
+}
+
 async function readSettings(
   client: Client,
   { namespace, member }: Admission,
 ): Promise<Omit<HelperSettings, 'user'>> {
-  const list = async <T extends KubernetesObject>(kind: ResourceDefinition<T>) =>
-    (await client.resource(kind).list({ namespace }).catch(ignoring(isHidden)))?.items ?? [];
   const name = member.template.spec?.serviceAccountName || 'default';
-  const [ranges, quotas, account] = await Promise.all([
-    list(limitRanges),
-    list(resourceQuotas),
+  const [limits, account] = await Promise.all([
+    readLimits(client, namespace),
     client.resource(serviceAccounts).get({ namespace, name }).catch(ignoring(isHidden)),
   ]);
   const pullSecrets = account?.imagePullSecrets ?? member.pod?.spec?.imagePullSecrets ?? [];
-  return { limitRanges: ranges, quotas, pullSecrets };
+  return { ...limits, pullSecrets };
 }
 
 /** The server's objection to a pod, or undefined if it has none. */

@@ -1,10 +1,14 @@
 // OrdinalSets on a real server: the definition is there at once, and sets change their kind.
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { ordinalSets } from '../../src/api/ordinal/any-set.ts';
 import { isNotFound } from '../../src/api/meta/status-error.ts';
-import { controllerRevisions, pods, statefulSets } from '../../src/api/resources.ts';
+import { controllerRevisions, namespaces, pods, statefulSets } from '../../src/api/resources.ts';
 import { groupVersion } from '../../src/api/resource-definition.ts';
 import { systemClock as clock } from '../../src/base/clock.ts';
+import { controllerReference } from '../../src/api/meta/object.ts';
+import { ordinalSetDefinition } from '../../src/api/ordinal/ordinalset-definition.ts';
+import { customResourceDefinitions } from '../../src/api/other-resources.ts';
+import { startControlPlane } from '../../src/testing.ts';
 import { adoptSet } from '../../src/controllers/statefulset/adopt-set.ts';
 import { useCluster } from './control-plane.ts';
 import { createRunningSet } from './running-set.ts';
@@ -114,4 +118,36 @@ test('OS-503: what a StatefulSet can not do is not lost silently', async () => {
   });
   const absent = { ...back, name: 'none' };
   await expect(adoptSet(absent)).rejects.toSatisfy(isNotFound);
+});
+
+test('OS-505: a set stays as it is if an operator owns it, or no controller takes over', async () => {
+  const plane = await startControlPlane({ controllers: '*,-ordinalset' });
+  onTestFinished(() => plane.stop());
+  const { client } = plane;
+  await client.resource(customResourceDefinitions).create(ordinalSetDefinition());
+  await expect.poll(() => client.resource(ordinalSets).list()).toMatchObject({ items: [] });
+  const name = { namespace: 'default', name: 'web' };
+  const labels = { app: 'web' };
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'app:1' }] } };
+  const spec = { selector: { matchLabels: labels }, template };
+  const api = client.resource(statefulSets);
+  const set = await api.create({
+    apiVersion: 'apps/v1',
+    kind: 'StatefulSet',
+    metadata: name,
+    spec,
+  });
+
+  const hurried = { ...clock, steadyNow: () => performance.now() * 100 };
+  const adopt = () => adoptSet({ client, clock: hurried, ...name, from: 'StatefulSet' });
+  await expect(adopt()).rejects.toThrow('no controller for OrdinalSets is running');
+  expect((await api.get(name)).metadata).not.toHaveProperty('deletionTimestamp');
+  await expect.poll(() => client.resource(ordinalSets).list()).toMatchObject({ items: [] });
+
+  const owner = await client.resource(namespaces).get({ name: 'default' });
+  const body = {
+    metadata: { uid: set.metadata.uid, ownerReferences: [controllerReference(owner)] },
+  };
+  await api.patch(name, { type: 'merge', body });
+  await expect(adopt()).rejects.toThrow('is controlled by Namespace default');
 });

@@ -1,7 +1,8 @@
 // Turns a StatefulSet into an OrdinalSet, or back, while its pods go on (OS-501 … OS-503). At any
 // moment there is a set for them: the new one is there before the old one goes.
 import type { DeleteOptions } from '../../api/generated/types.ts';
-import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
+import { findCondition } from '../../api/meta/conditions.ts';
+import { controllerOf, nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import { ignoring, isAlreadyExists, isForbidden, isNotFound } from '../../api/meta/status-error.ts';
 import { type AnySet, isDivided, ordinalSets } from '../../api/ordinal/any-set.ts';
 import { ownFieldsInUse } from '../../api/ordinal/ordinalset-fields.ts';
@@ -17,6 +18,8 @@ const ADOPTS = 'apps.ordinal.dev/adopts';
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const POLL_MS = 200;
 const GONE_MS_MAX = 60_000;
+/** Longer than the election of another controller replica takes. */
+const CONTROLLER_MS_MAX = 20_000;
 
 export interface AdoptOptions {
   readonly client: Client;
@@ -33,6 +36,7 @@ export async function adoptSet(options: AdoptOptions): Promise<AnySet> {
     from === 'StatefulSet' ? [statefulSets, ordinalSets] : [ordinalSets, statefulSets];
   if (!old || !wanted) throw new TypeError('there are two kinds');
   const set = await client.resource(old).get({ namespace, name });
+  refuseOwned(set);
   if (wanted === statefulSets) refuseWhatIsLost(set);
   // The garbage collector patches the revisions. Without the permission the controller does this.
   await rewriteRevisions(set, client).catch(ignoring(isForbidden));
@@ -40,6 +44,7 @@ export async function adoptSet(options: AdoptOptions): Promise<AnySet> {
     resource: wanted,
     client,
   });
+  await requireController(adopter, wanted, options);
   const deletion: Partial<DeleteOptions> = {
     propagationPolicy: 'Orphan',
     preconditions: { uid: uidOf(set) },
@@ -49,12 +54,49 @@ export async function adoptSet(options: AdoptOptions): Promise<AnySet> {
   return adopter;
 }
 
+/** OS-505: its operator would create the old set again. */
+function refuseOwned(set: AnySet): void {
+  const owner = controllerOf(set);
+  if (!owner) return;
+  const message = `${set.kind} ${nameOf(set)} is controlled by ${owner.kind} ${owner.name}`;
+  throw new OrdinalError('ORD_ADOPT', message, {
+    action: 'only its operator can change its kind; nothing was changed',
+  });
+}
+
+/** OS-505: the old set stays in charge unless a controller has accepted the new one. */
+async function requireController(
+  adopter: AnySet,
+  resource: ResourceDefinition<AnySet>,
+  { client, clock, namespace, name, from }: AdoptOptions,
+): Promise<void> {
+  const api = client.resource(resource);
+  const deadlineMs = steadyMs(clock) + CONTROLLER_MS_MAX;
+  const isObserved = ({ status }: AnySet) => (status?.observedGeneration ?? 0) > 0;
+  let seen = await api.get({ namespace, name });
+  while (!isObserved(seen) && steadyMs(clock) < deadlineMs) {
+    await sleep(clock, POLL_MS);
+    seen = await api.get({ namespace, name });
+  }
+  const progressing = findCondition(seen.status?.conditions, 'Progressing');
+  if (isObserved(seen) && progressing?.reason !== 'InvalidSpec') return;
+  const preconditions = { uid: uidOf(adopter) };
+  await api.delete({ namespace, name }, { propagationPolicy: 'Orphan', preconditions });
+  const reason = isObserved(seen)
+    ? `it would not be a valid ${resource.kind}: ${progressing?.message}`
+    : `no controller for ${resource.kind}s is running`;
+  const action = isObserved(seen) ? 'correct the set' : 'see `ordinal install --help`';
+  throw new OrdinalError('ORD_ADOPT', `${from} ${name} was not changed, because ${reason}`, {
+    action,
+  });
+}
+
 async function createAdopter(
   { metadata, spec }: AnySet,
   resource: ResourceDefinition<AnySet>,
   client: Client,
 ): Promise<AnySet> {
-  const { namespace = '', name = '', uid = '', labels } = metadata;
+  const { namespace = '', name = '', uid = '', labels, ownerReferences } = metadata;
   const { [LAST_APPLIED]: applied, ...annotations } = metadata.annotations ?? {};
   const type = { apiVersion: groupVersion(resource), kind: resource.kind };
   const adopter: AnySet = {
@@ -63,6 +105,7 @@ async function createAdopter(
       namespace,
       name,
       ...(labels ? { labels } : {}),
+      ...(ownerReferences ? { ownerReferences } : {}),
       annotations: { ...annotations, ...appliedAs(type, applied), [ADOPTS]: uid },
     },
     spec,

@@ -17,6 +17,7 @@ import type { Client, ResourceClient } from '../../client/client.ts';
 import { TransientError } from '../../client/controller-context.ts';
 import type { WriteLog } from '../../workload/write-log.ts';
 import type { TrackedCache } from './set-caches.ts';
+import { checkSuccessor, withFittingGuard } from './admit-guard.ts';
 import { migrateClaim } from './migrate-claim.ts';
 import { finishResize, resizePod } from './resize-pod.ts';
 import { repairPod } from './plan/plan-replicas.ts';
@@ -120,7 +121,8 @@ async function createPod(pod: Pod, claims: ClaimChanges, context: ApplyContext):
   }
   let failure: unknown;
   try {
-    record(context, 'pods', await client.resource(pods).create(pod));
+    const fitting = context.set.spec?.fencing ? await withFittingGuard(client, pod) : pod;
+    record(context, 'pods', await client.resource(pods).create(fitting));
   } catch (error) {
     if (isAlreadyExists(error)) throw error;
     failure = error;
@@ -245,12 +247,14 @@ async function updateClaim(claim: PersistentVolumeClaim, context: ApplyContext):
  * Unlike upstream, the next sync waits until the cache knows of the deletion: a rollout that is
  * turned round in between would take one pod more than it may (test/exhaustive).
  */
-async function deletePod({ name, uid, evicts }: DeletePod, context: ApplyContext): Promise<void> {
+async function deletePod(action: DeletePod, context: ApplyContext): Promise<void> {
+  const { name, uid, evicts, successor } = action;
   const { client, set, events } = context;
   const options = uid === undefined || uid === '' ? {} : { preconditions: { uid } };
   const pod = { namespace: namespaceOf(set), name };
   const api = client.resource(pods);
   try {
+    if (successor) await checkSuccessor(client, successor, context.cachedPod(name) ?? successor);
     const deleted = evicts ? await evict(api, pod, options) : await api.delete(pod, options);
     if ('spec' in deleted) record(context, 'pods', deleted);
   } catch (error) {

@@ -19,7 +19,7 @@ export function explainSilence(snapshot: Snapshot): Reason | undefined {
       : `no ${controller} has seen the newest spec`,
     since: formatTime(changedMs),
     opens: 'a controller that runs; the last sign of life of each:',
-    commands: [kubectlWords('get', 'leases', '-n', 'kube-system')],
+    commands: [kubectlWords('get', 'leases', '--all-namespaces')],
   });
 }
 

@@ -15,6 +15,7 @@ type Amounts = Readonly<Record<string, string | number>> | undefined;
 export interface ResourceWishes {
   /** The member's requests, if the helper has to find a node on which the member fits. */
   readonly requests?: Amounts;
+  readonly cpuLimit?: string | undefined;
   readonly memoryLimit?: string | undefined;
   /** How many helpers share the quota. */
   readonly count: number;
@@ -57,7 +58,7 @@ function fit(resource: Resource, limits: NamespaceLimits, wishes: ResourceWishes
   const request = Math.max(Math.min(wantedRequest, freeRequests / wishes.count), min, 1);
   // Half of the free quota is left to injected sidecars and to the application.
   const share = Math.max(freeLimits / wishes.count / 2, defaults.usableLimit);
-  const ownLimit = resource === 'memory' ? amount(wishes.memoryLimit, resource) : undefined;
+  const ownLimit = amount(wishes[`${resource}Limit`], resource);
   const byRatio = Math.max(request * ratio, defaults.usableLimit);
   const wantedLimit = Math.max(Math.min(ownLimit ?? defaults.limit, share, byRatio), request);
   const affordable = Math.max(freeLimits / wishes.count, defaults.usableLimit);

@@ -4,7 +4,7 @@ import type { Pod } from '../../../api/generated/types.ts';
 import type { AnySet, AnySetStatus } from '../../../api/ordinal/any-set.ts';
 import { departureDueMs, heldLeader } from './departures.ts';
 import { planDrain } from './drain.ts';
-import { releaseOverdue } from './fence.ts';
+import { releaseOverdue, withSuccessors } from './fence.ts';
 import { forgetHandOvers } from './hooks.ts';
 import { ordinalOf } from './identity.ts';
 import type { Slot } from './member.ts';
@@ -32,7 +32,7 @@ import { hookWaits, ownWait, setObject, type Blocker } from './waits.ts';
 
 /** The plan of one sync. Same snapshot, same plan. */
 export function plan(snapshot: Snapshot): Plan {
-  return releaseOverdue(snapshot, planSurged(snapshot));
+  return releaseOverdue(snapshot, withSuccessors(snapshot, planSurged(snapshot)));
 }
 
 /** OS-320: more members while it is updated, which go when the others are available. */

@@ -32,8 +32,6 @@ export interface GuardProgram {
   readonly image: string;
   /** Absent: the entry point of the image. */
   readonly command?: readonly string[];
-  /** Of the node, mounted where they are there. */
-  readonly folders?: readonly string[];
 }
 
 export interface Snapshot {
@@ -147,6 +145,8 @@ export type Action =
       readonly why: 'terminal' | 'condemned' | 'update';
       /** The server is asked whether the disruption budgets allow it (OS-311). */
       readonly evicts?: boolean;
+      /** The pod stays unless its fenced successor would be admitted (OS-607). */
+      readonly successor?: Pod;
     };
 
 /** Actions on one slot, in order; the first error ends them. */
