@@ -43,6 +43,13 @@ export function stoppableMember(
     const message = `${member.name} started again while its volumes were being copied`;
     throw new OrdinalError('ORD_BACKUP_STOP', message, { action: 'run the backup again' });
   };
+  // When the helper is gone, kube-scheduler takes up to five minutes to try the pending pod again.
+  // A new pod is scheduled at once.
+  const wakeSuccessor = async () => {
+    const pod = await read();
+    if (!pod || pod.spec?.nodeName || isOutgoing(pod)) return;
+    await requestEviction(cluster, pod, { resourceVersion: pod.metadata.resourceVersion });
+  };
   return {
     /** The mark exempts the present pod from the helper's anti-affinity. */
     async whileMarked(action: () => Promise<void>) {
@@ -51,6 +58,7 @@ export function stoppableMember(
         await action();
       } finally {
         await mark(null).catch(() => {});
+        await wakeSuccessor().catch(() => {});
       }
     },
     async stop() {
@@ -133,13 +141,17 @@ async function handOver(
 }
 
 /** Returns the reason if a PodDisruptionBudget forbids it. */
-async function requestEviction({ client }: OpenCluster, pod: Pod): Promise<string | undefined> {
+async function requestEviction(
+  { client }: OpenCluster,
+  pod: Pod,
+  preconditions = {},
+): Promise<string | undefined> {
   const { namespace = '', name = '', uid } = pod.metadata;
   const eviction = {
     apiVersion: 'policy/v1',
     kind: 'Eviction',
     metadata: { namespace, name },
-    deleteOptions: { preconditions: { uid } },
+    deleteOptions: { preconditions: { uid, ...preconditions } },
   };
   try {
     await client

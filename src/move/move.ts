@@ -7,6 +7,7 @@ import { StatusError } from '../api/meta/status-error.ts';
 import type { AnySet } from '../api/ordinal/any-set.ts';
 import { podDisruptionBudgets, pods } from '../api/resources.ts';
 import type { Work } from '../volume-copy/work.ts';
+import { variantsOf } from '../backup/set-objects.ts';
 import { sleep, steadyMs, type Clock } from '../base/clock.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import { begin } from './begin.ts';
@@ -213,7 +214,11 @@ class Mover {
     const { name } = this.#journey;
     // A pod at the end that is written to may have changed what the copy believes to be there.
     if (step.type === 'shape' || step.type === 'delete-pod') {
-      if (step.side !== carrier.from) carrier.drop();
+      if (step.side !== carrier.from) {
+        carrier.drop();
+        // kube-scheduler takes five minutes to retry a member that its helper pod has repelled.
+        if (hasRequiredAntiAffinity(view[step.side].set)) await carrier.close();
+      }
     }
     if (step.type === 'end') await end(sites, view);
     else if (step.type === 'open-copy' || step.type === 'copy') await this.#copy(sites, view, step);
@@ -324,6 +329,12 @@ class Mover {
     await sleep(clock, how.pauseMs ?? Math.min(LOOK_MS + waitedMs / 10, mostMs), this.#signal);
   }
 }
+
+const hasRequiredAntiAffinity = (set: AnySet) =>
+  variantsOf(set).some(({ spec }) => {
+    const { podAntiAffinity } = spec?.template.spec?.affinity ?? {};
+    return podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.length;
+  });
 
 const podNames = ({ home }: View, { ordinals }: Pick<Passage, 'ordinals'>) =>
   ordinals.map((ordinal) => podNameOf(home.set, ordinal));
