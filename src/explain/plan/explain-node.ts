@@ -4,6 +4,7 @@ import { findCondition } from '../../api/meta/conditions.ts';
 import { matches, selectorFromObject } from '../../api/meta/labels.ts';
 import { controllerOf, nameOf } from '../../api/meta/object.ts';
 import { POD_NAME_LABEL } from '../../controllers/statefulset/plan/identity.ts';
+import { fencedSecondsOf } from '../../controllers/statefulset/plan/guard-container.ts';
 import type { Facts } from './facts.ts';
 import { kubectl, kubectlWords } from './command.ts';
 import { counted, makeReason, type Reason } from './reason.ts';
@@ -28,6 +29,15 @@ export function explainLostNode(pod: Pod, facts: Facts): Reason | undefined {
   const ready = findCondition(node.status?.conditions, 'Ready');
   if (ready?.status === 'True') return undefined;
   const isSilent = ready?.status === 'Unknown';
+  const leaseSeconds = isSilent ? fencedSecondsOf(pod) : undefined;
+  if (leaseSeconds !== undefined) {
+    return makeReason('NodeLost', {
+      message: `its node ${name} does not answer; the member is fenced, so the set replaces it`,
+      since: ready?.lastTransitionTime,
+      opens: `its pod is evicted, and its lease of ${leaseSeconds} s runs out`,
+      byItself: true,
+    });
+  }
   return makeReason('NodeLost', {
     message: isSilent
       ? `its node ${name} does not answer; ${noSecond(pod)}`
