@@ -84,7 +84,7 @@ describeWithPods('ordinal install', () => {
     const shop = { apiVersion: 'databases.ordinal.dev/v1alpha1', metadata: { name: 'shop' } };
     const spec = { version: '5.0.9', storage: '1Gi', repairSchedule: 'weekly' };
     await server.apply({ ...shop, kind: 'Cassandra', spec });
-    await server.untilField('cassandra shop', '{..reason}', { is: 'InvalidSpec', seconds: 90 });
+    await server.untilField('cassandra shop', '{..conditions[?(@.type=="Ready")].reason}', { is: 'InvalidSpec', seconds: 90 });
     await server.apply({ ...shop, kind: 'MongoDB', spec: { members: 1, storage: '1Gi' } });
     await server.untilField('ordinalset shop', '{.spec.replicas}', { is: '1', seconds: 90 });
   });
