@@ -6,14 +6,7 @@ export function roomOf(path: string): string {
 }
 
 /** Files of src/ that join the rooms; no room may import them. */
-export const compositionRoot = [
-  'index',
-  'integrations',
-  'operator',
-  'set-controller',
-  'testing',
-  'cmd',
-];
+export const compositionRoot = ['index', 'integrations', 'set-controller', 'testing', 'cmd'];
 
 /** Room → rooms it may import besides itself. The composition root may import all. */
 export const mayImport: Readonly<Record<string, readonly string[]>> = {
@@ -27,6 +20,19 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   controllers: ['base', 'api', 'client', 'workload', 'volume-copy'],
   explain: ['base', 'api', 'client', 'workload', 'controllers', 'proxy/plan/policy-meaning'],
   ui: ['base', 'api', 'client', 'workload', 'controllers', 'explain', 'lesson', 'rollout'],
+  operator: [
+    'base',
+    'api',
+    'client',
+    'workload',
+    'apiserver/custom-resources/load-engines',
+    'apiserver/identity/certificate-authority',
+    'apiserver/identity/certificate-builder',
+    'apiserver/request-info',
+    'host/cluster/apply-manifests',
+    'host/console-logger',
+    'host/until-stopped',
+  ],
   rollout: ['base', 'api', 'client', 'workload', 'controllers'],
   lesson: ['base', 'api', 'client', 'workload', 'explain'],
   node: ['base', 'api', 'client'],

@@ -84,7 +84,10 @@ describeWithPods('ordinal install', () => {
     const shop = { apiVersion: 'databases.ordinal.dev/v1alpha1', metadata: { name: 'shop' } };
     const spec = { version: '5.0.9', storage: '1Gi', repairSchedule: 'weekly' };
     await server.apply({ ...shop, kind: 'Cassandra', spec });
-    await server.untilField('cassandra shop', '{..conditions[?(@.type=="Ready")].reason}', { is: 'InvalidSpec', seconds: 90 });
+    await server.untilField('cassandra shop', '{..conditions[?(@.type=="Ready")].reason}', {
+      is: 'InvalidSpec',
+      seconds: 90,
+    });
     await server.apply({ ...shop, kind: 'MongoDB', spec: { members: 1, storage: '1Gi' } });
     await server.untilField('ordinalset shop', '{.spec.replicas}', { is: '1', seconds: 90 });
   });
@@ -132,7 +135,7 @@ describeWithPods('ordinal install', () => {
     expect(await installed()).not.toContain('deployment.apps/ordinal-controller');
     expect(await server.field('mongodb shop', '{.metadata.deletionTimestamp}')).toBe('');
 
-    await server.apply(manifests);
+    await server.apply(all);
     await server.kubectl('rollout', 'status', ...engine, '--timeout=60s');
     await createSet('later');
     await server.untilField('ordinalset later', '{.status.readyReplicas}', { is: '2' });

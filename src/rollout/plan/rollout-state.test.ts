@@ -44,6 +44,17 @@ test.each([
   ['has reached its partition', partition(2), { ...HALF, ...progress('Held') }, 'Complete'],
   ['is paused', { paused: true }, { ...HALF, ...progress('Held') }, 'Running'],
   ['is held by its quorum', {}, { ...HALF, ...progress('Held', { message: 'x' }) }, 'Running'],
+  [
+    'has a sync that fails, and is retried',
+    {},
+    {
+      conditions: [
+        { type: 'Progressing', status: 'False', reason: 'SyncFailed' },
+        { type: 'Stalled', status: 'False' },
+      ],
+    },
+    'Running',
+  ],
   ['was rolled back', {}, progress('UpdateUndone', { status: 'False' }), 'Failed'],
   [
     'has a member offline',

@@ -18,10 +18,7 @@ export function rolloutState(set: AnySet): RolloutState {
   if (!status || Number(status.observedGeneration ?? 0) < Number(metadata.generation)) {
     return running('waiting for the controller to observe the newest spec');
   }
-  const progress = findCondition(status.conditions, 'Progressing');
-  const stalled = findCondition(status.conditions, 'Stalled');
-  const failure =
-    stalled?.status === 'True' ? stalled : progress?.status === 'False' ? progress : undefined;
+  const failure = failureOf(status);
   if (failure) return failed(`${failure.reason}: ${failure.message}`);
 
   const { count } = placesOf(set);
@@ -31,6 +28,14 @@ export function rolloutState(set: AnySet): RolloutState {
   if (awaited !== undefined) return running(`${counts}: ${awaited}`);
   const partition = updated < count ? ` up to partition ${partitionOf(spec)}` : '';
   return { phase: 'Complete', message: `rollout complete${partition}: ${counts}` };
+}
+
+function failureOf({ conditions }: AnySetStatus) {
+  const stalled = findCondition(conditions, 'Stalled');
+  if (stalled) return stalled.status === 'True' ? stalled : undefined;
+  // Earlier versions of the controller write only this condition.
+  const progress = findCondition(conditions, 'Progressing');
+  return progress?.status === 'False' ? progress : undefined;
 }
 
 /** Undefined when nothing is left to wait for. */

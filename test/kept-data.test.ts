@@ -1,8 +1,8 @@
 import { afterAll, expect, test } from 'vitest';
-import { isConflict } from '../api/meta/status-error.ts';
-import { secrets } from '../api/resources.ts';
-import { startControlPlane } from '../testing.ts';
-import { keptData } from './kept-data.ts';
+import { isConflict } from '../src/api/meta/status-error.ts';
+import { secrets } from '../src/api/resources.ts';
+import { startControlPlane } from '../src/testing.ts';
+import { keptData } from '../src/operator/kept-data.ts';
 
 const plane = await startControlPlane({ controllers: '' });
 afterAll(() => plane.stop());
