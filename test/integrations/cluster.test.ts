@@ -138,7 +138,12 @@ describeWithPods('the usual tools', () => {
         ...(isHelm3 ? ['--post-renderer-args=post-render'] : []),
       ];
       const helm = (...args: string[]) => {
-        const env = { ...server.environment, HOME: home, PATH: `${home}:${process.env['PATH']}` };
+        const env = {
+          ...server.environment,
+          HOME: home,
+          XDG_DATA_HOME: home,
+          PATH: `${home}:${process.env['PATH']}`,
+        };
         return runCommand([HELM, ...args], { env });
       };
       beforeAll(async () => {
