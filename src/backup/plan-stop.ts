@@ -1,7 +1,7 @@
 // Decides whether a member may be stopped for a backup without snapshots. Pure.
 import type { Pod, PodDisruptionBudget } from '../api/generated/types.ts';
 import { matches } from '../api/meta/labels.ts';
-import { keyOf, nameOf } from '../api/meta/object.ts';
+import { isControlledBy, keyOf, nameOf } from '../api/meta/object.ts';
 import type { AnySet } from '../api/ordinal/any-set.ts';
 import { ordinalsOf } from '../api/ordinal/chosen-ordinals.ts';
 import { OrdinalError } from '../base/errors.ts';
@@ -74,9 +74,13 @@ export function stopVerdict({ set, pod, pods, budgets }: StopView): StopVerdict 
     const obstacle = `minAvailable needs ${needed} other ready members, and there are ${readyCount}`;
     return { ...verdict, obstacle };
   }
-  const hasBudget = budgets.some(({ spec }) => {
-    const selector = parsedSelector(spec?.selector);
-    return selector !== undefined && matches(selector, pod.metadata.labels);
+  const hasBudget = budgets.some((budget) => {
+    const selector = parsedSelector(budget.spec?.selector);
+    return (
+      !isControlledBy(budget, set) &&
+      selector !== undefined &&
+      matches(selector, pod.metadata.labels)
+    );
   });
   // Without any rule of its own, a set loses one member at a time, as in a rolling update.
   const hasRule = minAvailable !== undefined || hasBudget;

@@ -4,10 +4,11 @@ import type { Pod } from '../api/generated/types.ts';
 import { namespaceOf, uidOf } from '../api/meta/object.ts';
 import { ignoring, isConflict, isNotFound, isTooManyRequests } from '../api/meta/status-error.ts';
 import type { StatusError } from '../api/meta/status-error.ts';
-import type { AnySet } from '../api/ordinal/any-set.ts';
+import { type AnySet, HANDED_OVER } from '../api/ordinal/any-set.ts';
 import { podDisruptionBudgets, pods } from '../api/resources.ts';
 import { sleep, steadyMs, systemClock } from '../base/clock.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
+import { formatTime } from '../base/time.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
 import { untilSeen } from '../client/until-seen.ts';
 import type { Member } from '../volume-copy/plan/member.ts';
@@ -124,7 +125,7 @@ async function evict(
 
 /** Returns the reason if the hook failed. */
 async function handOver(
-  { connection }: OpenCluster,
+  { client, connection }: OpenCluster,
   { set, pod }: { readonly set: AnySet; readonly pod: Pod },
   work: Work,
 ): Promise<string | undefined> {
@@ -133,6 +134,12 @@ async function handOver(
   const signal = AbortSignal.any([work.signal, AbortSignal.timeout(timeoutOf(work))]);
   try {
     await runHook(connection, { set, pod, hook }, signal);
+    // The controller protects a leader from evictions until it has this mark.
+    const { namespace = '', name = '', uid } = pod.metadata;
+    const body = {
+      metadata: { uid, annotations: { [HANDED_OVER]: formatTime(systemClock.now()) } },
+    };
+    await client.resource(pods).patch({ namespace, name }, { type: 'merge', body });
     return undefined;
   } catch (error) {
     await sleep(systemClock, HOOK_RETRY_MS, work.signal);

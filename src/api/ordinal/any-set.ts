@@ -66,6 +66,9 @@ export const isDivided = ({ spec, status }: AnySet): boolean =>
 
 export const ORDINAL_GROUP = 'apps.ordinal.dev';
 
+/** On a leader's pod: when it handed over so that it may be evicted (OS-329). */
+export const HANDED_OVER = `${ORDINAL_GROUP}/handed-over`;
+
 export const ordinalSets = define<AnySet>(
   `${ORDINAL_GROUP}/v1alpha1`,
   ['ordinalsets', 'OrdinalSet'],

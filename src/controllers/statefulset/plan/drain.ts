@@ -2,6 +2,7 @@
 // has cordoned the node, so the leader is protected beforehand, and released after the hand-over.
 import type { Node, Pod } from '../../../api/generated/types.ts';
 import { nameOf } from '../../../api/meta/object.ts';
+import { HANDED_OVER } from '../../../api/ordinal/any-set.ts';
 import { formatTime, liesAhead, parseTime } from '../../../base/time.ts';
 import { isRunningReady } from '../../../workload/plan/pod-state.ts';
 import { isBuiltBySet } from './hook-target.ts';
@@ -10,9 +11,6 @@ import { sharedNameOf, type Slot } from './member.ts';
 import { isReached } from './rollout-reach.ts';
 import type { Layout } from './slots.ts';
 import type { Snapshot, Stage } from './snapshot.ts';
-
-/** On a pod: when the hook was called that has succeeded for its cordoned node. */
-const HANDED_OVER = 'apps.ordinal.dev/handed-over-for-drain';
 
 /** The hook chooses who takes over. Two members on cordoned nodes must not take turns forever. */
 const ONCE_IN_MS = 300_000;
@@ -52,14 +50,12 @@ export function planDrain(snapshot: Snapshot, layout: Layout, stages: readonly S
   const canTakeOver = (other: Pod) => nodeOf(other) !== nodeOf(pod) && !isCordoned(nodeOf(other));
   if (!working.some((other) => canTakeOver(other.pod))) return NOTHING;
   const protection = mayProtect(snapshot, layout, pod) && { protectedLeader: nameOf(pod) };
-  if (!isCordoned(nodeOf(pod))) return { ...NOTHING, ...protection };
   const doneMs = parseTime(pod.metadata.annotations?.[HANDED_OVER]);
   if (doneMs !== undefined && nowMs - doneMs < ONCE_IN_MS && !liesAhead(doneMs, nowMs)) {
     return { ...NOTHING, dueAtMs: doneMs + ONCE_IN_MS };
   }
-  if (stages.some(({ tasks }) => tasks.some((task) => task.ordinal === ordinal))) {
-    return { ...NOTHING, ...protection };
-  }
+  const isBusy = stages.some(({ tasks }) => tasks.some((task) => task.ordinal === ordinal));
+  if (isBusy || !isCordoned(nodeOf(pod))) return { ...NOTHING, ...protection };
   const call = { hook, mark: 'hand-over for a drain', done: { [HANDED_OVER]: formatTime(nowMs) } };
   const tasks = [{ ordinal, actions: [runHook(snapshot, pod, call)] }];
   return { stage: { ...NOTHING.stage, tasks }, ...protection };

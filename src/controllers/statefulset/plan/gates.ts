@@ -56,7 +56,7 @@ export const GATES = {
   },
   LeaderCordoned: {
     rule: 'OS-329',
-    field: 'metadata.annotations[apps.ordinal.dev/handed-over-for-drain]',
+    field: 'metadata.annotations[apps.ordinal.dev/handed-over]',
     wanted: 'a recent time',
     why: 'The node of the leader is cordoned: another member takes over before it may be evicted.',
   },
