@@ -10,6 +10,8 @@ export function applyMergePatch(target: Json | undefined, patch: Json): Json {
   if (!isJsonObject(patch)) return patch;
   const result: JsonObject = isJsonObject(target) ? { ...target } : {};
   for (const [key, value] of Object.entries(patch)) {
+    // A patch from within the process may have members that JSON would have left out.
+    if (value === undefined) continue;
     if (value === null) delete result[key];
     else setMember(result, key, applyMergePatch(memberOf(result, key), value));
   }

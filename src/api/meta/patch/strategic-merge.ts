@@ -233,7 +233,7 @@ function mergeMap(original: JsonObject, patch: JsonObject, schema: Schema): Json
     done.add(key).add(applyElementOrder(target, patch, { key, schema }));
   }
   for (const [key, value] of Object.entries(patch)) {
-    if (done.has(key)) continue;
+    if (done.has(key) || value === undefined) continue;
     if (key.startsWith(DELETE_FROM_LIST)) deleteFromList(target, key, value);
     else mergeMember(target, key, { value, schema });
   }
