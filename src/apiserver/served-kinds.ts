@@ -83,6 +83,7 @@ import {
   refuseSystemPriority,
   type KindBehaviour,
 } from './handlers/kind-behaviour.ts';
+import { checkRevisionBytes } from './handlers/revision-bytes.ts';
 import { followService } from './registry/service-addresses.ts';
 import * as admission from './table/admission-tables.ts';
 import * as batch from './table/batch-tables.ts';
@@ -154,6 +155,7 @@ export const servedKinds: readonly ServedKind[] = [
   kind(known.replicaSets, replicaSetRules, { table: workload.replicaSetTable }),
   kind(known.controllerRevisions, controllerRevisionRules, {
     table: workload.controllerRevisionTable,
+    checkEncoding: checkRevisionBytes,
   }),
   kind(known.storageClasses, storageClassRules, {
     table: storage.storageClassTable,

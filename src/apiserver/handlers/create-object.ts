@@ -70,6 +70,7 @@ export async function createDecoded(
   object.metadata.creationTimestamp = ruleContext.now;
   generateName(context, target, object);
   rules.prepareForCreate(object, ruleContext);
+  behaviourOf(resource).checkEncoding?.(object, undefined, target.request);
   // Addresses that cannot be had are said before all else, as upstream does.
   const allocation = context.serviceAllocator.allocate(target, object, undefined);
   try {

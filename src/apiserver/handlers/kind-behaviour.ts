@@ -1,11 +1,16 @@
 // What single kinds do beyond what all kinds do when they are written and deleted. Which kind does
 // what: served-kinds.ts, where the handlers ask, who know no kind by its name.
 import { beginEnd } from '../../api/apiextensions/definition-status.ts';
-import type { CustomResourceDefinition, Namespace } from '../../api/generated/types.ts';
+import type {
+  CustomResourceDefinition,
+  Namespace,
+  StatusCause,
+} from '../../api/generated/types.ts';
 import type { KubernetesObject } from '../../api/meta/object.ts';
 import { systemPriorityClasses } from '../../api/scheduling/priority-class-rules.ts';
 import type { Clock } from '../../base/clock.ts';
 import { formatTime } from '../../base/time.ts';
+import type { ApiRequest } from '../api-request.ts';
 import type { EnsureOptions } from '../registry/ensure-stored.ts';
 import type { Change } from '../registry/object-store.ts';
 import type { DeleteOptions } from './delete-options.ts';
@@ -23,6 +28,12 @@ export interface KindBehaviour {
       readonly after?: KubernetesObject | undefined;
     },
   ) => Promise<void>;
+  /** For rules that depend on how a request was encoded. It may change the object. */
+  readonly checkEncoding?: (
+    object: KubernetesObject,
+    old: KubernetesObject | undefined,
+    request: ApiRequest,
+  ) => StatusCause[];
   /** What a deletion does to the object as it is; undefined: what it does to all others. */
   readonly beginEnd?: (
     object: KubernetesObject,

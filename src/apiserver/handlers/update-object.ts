@@ -155,6 +155,8 @@ function checkMutated(
   // What clients may not set is as it was only now: programs in Go send `creationTimestamp: null`.
   keepOwnerTimes(object, current);
   throwCauses(target, object, strategy.validate(object, current, ruleContext));
+  const { checkEncoding } = behaviourOf(target.resource);
+  if (checkEncoding) throwCauses(target, object, checkEncoding(object, current, target.request));
   const allocation = context.serviceAllocator.allocate(target, object, current);
   const refused = (error: unknown): never => {
     allocation.settle();
