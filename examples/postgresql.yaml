@@ -91,8 +91,13 @@ spec:
       serviceAccountName: postgresql
       # As process 1 Patroni 3.0 logs from a signal handler, and now and then hangs there for good.
       shareProcessNamespace: true
-      securityContext: # not root; fsGroupChangePolicy leaves the data to their owner alone
-        { runAsUser: 65534, runAsGroup: 65534, fsGroup: 65534, fsGroupChangePolicy: OnRootMismatch }
+      securityContext: # with that of the container, it passes Pod Security `restricted`
+        runAsNonRoot: true
+        runAsUser: 65534
+        runAsGroup: 65534
+        fsGroup: 65534
+        fsGroupChangePolicy: OnRootMismatch # PostgreSQL refuses data that its group may write
+        seccompProfile: { type: RuntimeDefault }
       containers:
         - name: postgresql
           image: ghcr.io/zalando/spilo-17:4.0-p3 # or another with Patroni and PostgreSQL
@@ -124,6 +129,10 @@ spec:
           ports:
             - { name: postgresql, containerPort: 5432 }
             - { name: patroni, containerPort: 8008 }
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+          resources: # a ResourceQuota requires these; size them for your load
+            requests: { cpu: 100m, memory: 256Mi }
+            limits: { cpu: 2, memory: 1Gi }
           readinessProbe:
             httpGet: { path: /readiness, port: patroni }
           volumeMounts:
