@@ -34,12 +34,13 @@ export default defineConfig({
         test: {
           name: 'all',
           include: ['src/**/*.test.ts', 'test/**/*.test.ts', 'operators/**/*.test.ts'],
-          // Those need a JDK or a database, and have commands of their own.
+          // Those need a JDK, a database or a real cluster, and have commands of their own.
           exclude: [
             ...OWN_PROCESS,
             'test/cassandra/real.test.ts',
             'test/mongodb/real.test.ts',
             'test/move/real.test.ts',
+            'test/real/suite.test.ts',
           ],
           // Files share what their worker has loaded: loading took longer than most tests do.
           isolate: false,

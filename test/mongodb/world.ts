@@ -17,6 +17,9 @@ export interface World {
   freeze(namespace: string, pod: string, isFrozen: boolean): Promise<void>;
 }
 
+/** The part of a world that a Database uses; any cluster has it. */
+type Access = Pick<World, 'spec' | 'connect'> & { readonly plane: Pick<ControlPlane, 'client'> };
+
 const WAIT_MS = 100_000;
 let count = 0;
 
@@ -28,7 +31,7 @@ export async function newNamespace({ plane }: World): Promise<string> {
 
 /** With a connection of its own, as the members' user unless `login` names another. */
 export async function atMember<T>(
-  world: World,
+  world: Access,
   { namespace, pod, login }: { namespace: string; pod: string; login: [string, string?, string?] },
   act: (run: Run) => Promise<T>,
 ): Promise<T> {
@@ -43,11 +46,11 @@ export async function atMember<T>(
 }
 
 export class Database {
-  readonly #world: World;
+  readonly #world: Access;
   readonly namespace: string;
   readonly name: string;
 
-  constructor(world: World, namespace: string, name = 'shop') {
+  constructor(world: Access, namespace: string, name = 'shop') {
     [this.#world, this.namespace, this.name] = [world, namespace, name];
   }
 

@@ -11,6 +11,7 @@
 #   cluster.sh stop-kubelet DIR NODE      stop a node's kubelet; its containers keep running
 #   cluster.sh start-kubelet DIR NODE     start the kubelet again
 #   cluster.sh run DIR NODE COMMAND...    run a command on a node, or on `control`
+#   cluster.sh forward DIR PORT           let pods reach an API server on this machine's 127.0.0.1:PORT; prints its URL
 #
 # DIR must not exist yet and must not be below /run or /var. The logs are in DIR/log.
 #
@@ -157,11 +158,23 @@ image() {
   done
 }
 
+# The certificate of an API server has the address of the Service `kubernetes`, so the control plane answers there.
+forward() { # PORT
+  local socket=$dir/forward-$1.sock
+  if [ ! -e "$socket" ]; then
+    daemon "forwarder-$1" socat "UNIX-LISTEN:$socket,fork,backlog=128" "TCP:127.0.0.1:$1,nodelay"
+    run control ip addr replace 10.96.0.1/32 dev lan
+    run control setsid --fork socat "TCP-LISTEN:$1,bind=10.96.0.1,fork,backlog=128,nodelay" "UNIX-CONNECT:$socket" \
+      >>"$dir/log/forwarder-$1.log" 2>&1 </dev/null
+  fi
+  echo "https://10.96.0.1:$1"
+}
+
 down() {
-  local name pid group
-  for name in forwarder control; do
+  local file pid group
+  for file in "$dir"/pid/{forwarder*,control}; do
     # The PID may belong to another program by now.
-    pid=$(cat "$dir/pid/$name" 2>/dev/null) && grep -qaF "$dir" "/proc/$pid/cmdline" 2>/dev/null && kill -KILL -- "-$pid" || true
+    pid=$(cat "$file" 2>/dev/null) && grep -qaF "$dir" "/proc/$pid/cmdline" 2>/dev/null && kill -KILL -- "-$pid" || true
   done
   while read -r group; do [ ! -d "$group" ] || retry find "$group" -depth -type d -delete; done <"$dir/cgroups"
   rm -rf --one-file-system "$dir"
@@ -172,7 +185,7 @@ case $verb in
   cut | heal | stop-kubelet | start-kubelet) [ -n "${1:-}" ] && [ -d "$dir/nodes/$1" ] || fail "$verb needs one of: $(nodes | xargs)" ;;
 esac
 case $verb in
-  up | down | load | image | run) "$verb" "$@" ;;
+  up | down | load | image | run | forward) "$verb" "$@" ;;
   cut) run control ip link set "$1" nomaster ;;
   heal) run control ip link set "$1" master lan ;;
   stop-kubelet) run "$1" "$here/node.sh" stop-kubelet "$dir" "$1" ;;

@@ -134,7 +134,7 @@ fi
 work=$(mktemp -d "$cache/images/build-XXXXXX")
 trap 'rm -rf "$work"' EXIT
 if [ "$name" = controller ]; then
-  node "$project/scripts/image.mjs" --output "$work/image.tar" --tag "$tag" >&2
+  node "$project/bin/ordinal.js" image controller --output "$work/image.tar" --tag "$tag" >&2
 else
   root=$work/root config='{ "Cmd": ["sh"] }'
   mkdir -m 755 "$root"

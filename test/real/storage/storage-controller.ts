@@ -72,14 +72,12 @@ async function installSnapshotApi(): Promise<void> {
 }
 
 async function installStorageClasses(): Promise<void> {
-  await client
-    .resource(csiDrivers)
-    .create({
-      apiVersion: 'storage.k8s.io/v1',
-      kind: 'CSIDriver',
-      metadata: { name: CLOUD_DRIVER },
-      spec: { attachRequired: true },
-    });
+  await client.resource(csiDrivers).create({
+    apiVersion: 'storage.k8s.io/v1',
+    kind: 'CSIDriver',
+    metadata: { name: CLOUD_DRIVER },
+    spec: { attachRequired: true },
+  });
   // `cloud` comes last, because cluster.sh waits for it.
   const classes = { local: LOCAL_PROVISIONER, shared: SHARED_PROVISIONER, cloud: CLOUD_DRIVER };
   for (const [name, provisioner] of Object.entries(classes)) {

@@ -1,0 +1,72 @@
+// The real cluster for the scenarios: cluster.sh, with the controller of `ordinal install`.
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { ignoring, isNotFound, leases, pods } from 'ordinalset';
+import { runCommand } from '../e2e/kubectl.ts';
+import { until } from '../e2e/until.ts';
+import { Api, NODE_COUNT, oncePerKey, outputOf, type Cluster } from '../scenarios/cluster.ts';
+import { prepareCluster } from '../scenarios/profiles.ts';
+
+const SCRIPT = fileURLToPath(new URL('cluster.sh', import.meta.url));
+const SYSTEM = 'ordinal-system';
+
+/** Installs the controller in the running cluster of a directory. run.mjs starts and stops that. */
+export async function openRealCluster(directory: string): Promise<Cluster> {
+  const script = async (verb: string, ...args: readonly string[]) => {
+    const argv = [SCRIPT, verb, directory, ...args];
+    return outputOf(argv, await runCommand(argv, { timeoutMs: 900_000 })).trim();
+  };
+  const api = new Api(join(directory, 'kubeconfig'));
+  const loadImage = oncePerKey((name) => script('image', name));
+  let restarting: Promise<void> | undefined;
+  const cluster: Cluster = {
+    kind: 'real',
+    api,
+    context: 'real',
+    nodes: Array.from({ length: NODE_COUNT }, (_, index) => `node-${index + 1}`),
+    shellImage: 'localhost/busybox:1',
+    localClass: 'local',
+    loadImages: async (names) => void (await Promise.all(names.map(loadImage))),
+    offerSharedVolume: () => Promise.resolve('shared'),
+    reach: (server) => script('forward', new URL(server).port),
+    cut: async (node) => void (await script('cut', node)),
+    heal: async (node) => void (await script('heal', node)),
+    // Scenarios that ask at the same time share one restart.
+    restartController: () =>
+      (restarting ??= restartController(api).finally(() => (restarting = undefined))),
+    async restartKubelet(node) {
+      await script('stop-kubelet', node);
+      await script('start-kubelet', node);
+      const probe = () => api.kubectl(['get', '--raw', `/api/v1/nodes/${node}/proxy/healthz`]);
+      await until('the kubelet is back', () => probe().catch(() => false), SLOWLY);
+    },
+    controllerLog: () =>
+      api.kubectl(['logs', '-n', SYSTEM, '-l', 'app.kubernetes.io/name', '--tail=300']),
+    stop: () => Promise.resolve(),
+  };
+  // The taints come first, so that the controller stays off the nodes that scenarios disturb.
+  await prepareCluster(cluster);
+  await loadImage('controller');
+  const install = ['install', '--image', 'localhost/ordinal:test', '--with', 'mongodb'];
+  await api.apply(await api.ordinal(install));
+  await api.kubectl(['rollout', 'status', 'deployment', '-n', SYSTEM, '--timeout=180s']);
+  // A cluster that was used before still runs the controller of an earlier build.
+  await restartController(api);
+  return cluster;
+}
+
+const SLOWLY = { seconds: 180, everyMs: 1000 };
+
+/** Replaces the pods of the controller and the operator, and waits until a new one leads. */
+async function restartController({ client }: Api): Promise<void> {
+  const { items } = await client.resource(pods).list({ namespace: SYSTEM });
+  await client.resource(pods).deleteCollection({ namespace: SYSTEM });
+  const hasNewLeader = async () => {
+    const lease = client.resource(leases).get({ namespace: SYSTEM, name: 'ordinal-controller' });
+    const holder = (await lease.catch(ignoring(isNotFound)))?.spec?.holderIdentity;
+    return (
+      Boolean(holder) && !items.some(({ metadata }) => holder?.startsWith(metadata.name ?? ''))
+    );
+  };
+  await until('a new controller leads', hasNewLeader, SLOWLY);
+}

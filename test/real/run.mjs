@@ -1,0 +1,58 @@
+// `npm run test:real`: runs the scenarios of test/scenarios. It fails if the cluster cannot start.
+import { spawnSync } from 'node:child_process';
+import { resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+
+const USAGE = `Usage: npm run test:real -- [options]
+  --cluster real|embedded   where the scenarios run (default: real)
+  --scenario NAME,...       run only these scenarios
+  --profile NAME,...        run only in these profiles: plain, hardened, placed, meshed, production
+  --slice NUMBER            run each scenario in one profile, and one of those that run alone
+  --use DIR                 use the cluster of \`cluster.sh up DIR --nodes 4\`, and leave it running`;
+
+const text = { type: 'string' };
+const { values } = parseArgs({
+  options: {
+    cluster: { ...text, default: 'real' },
+    scenario: text,
+    profile: text,
+    slice: text,
+    use: text,
+    help: { type: 'boolean' },
+  },
+});
+const isValid = /^(real|embedded)$/.test(values.cluster) && /^\d+$/.test(values.slice ?? '0');
+if (values.help || !isValid) {
+  console.log(USAGE);
+  process.exit(isValid ? 0 : 2);
+}
+
+/** Returns the exit code. */
+function run(command, args, env = {}) {
+  const cwd = fileURLToPath(new URL('../..', import.meta.url));
+  return (
+    spawnSync(command, args, { cwd, env: { ...process.env, ...env }, stdio: 'inherit' }).status ?? 1
+  );
+}
+
+const directory = resolve(values.use ?? `/tmp/ordinal-real-${process.pid}`);
+const options = {
+  cluster: values.cluster,
+  scenarios: values.scenario?.split(','),
+  profiles: values.profile?.split(','),
+  slice: values.slice && Number(values.slice),
+  directory,
+};
+const ownsCluster = values.cluster === 'real' && !values.use;
+
+// An interruption ends the child process. This one stays, to stop the cluster.
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => {});
+if (ownsCluster && run('test/real/cluster.sh', ['up', directory, '--nodes', '4']) !== 0) {
+  console.error('The real cluster could not be started.');
+  process.exit(1);
+}
+const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/real/vitest.config.ts'];
+const tested = run(process.execPath, vitest, { SCENARIO_OPTIONS: JSON.stringify(options) });
+const stopped = ownsCluster ? run('test/real/cluster.sh', ['down', directory]) : 0;
+process.exit(tested || stopped);

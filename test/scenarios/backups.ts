@@ -1,0 +1,98 @@
+// Scenarios of `ordinal backup` and `ordinal restore`.
+import { volumeSnapshots } from 'ordinalset';
+import { expect } from 'vitest';
+import type { Scenario } from './scenario.ts';
+import type { TestNamespace } from './test-namespace.ts';
+import type { TestSet } from './test-set.ts';
+
+export const TIMEOUT = ['--timeout', '3m'];
+
+export async function deleteWithClaims(namespace: TestNamespace, set: string): Promise<void> {
+  await namespace.kubectl('delete', 'oset', set, '--timeout=120s');
+  await namespace.kubectl('delete', 'pvc', '--all', '--timeout=120s');
+  await namespace.until('no PVC is left', () => namespace.claimNames().length === 0);
+}
+
+/** Waits until a command has removed its helper pods, copies and snapshots. */
+async function cleanedUp({ namespace }: TestSet, claims: readonly string[]): Promise<void> {
+  await namespace.until('only the members and their PVCs are left', async () => {
+    const snapshots = namespace.client.resource(volumeSnapshots);
+    return (
+      namespace.podNames().join() === 'db-0,db-1' &&
+      namespace.claimNames().join() === claims.join() &&
+      (await snapshots.list({ namespace: namespace.name })).items.length === 0
+    );
+  });
+}
+
+export const backupScenarios: readonly Scenario[] = [
+  {
+    name: 'backup-restore',
+    images: ['node'],
+    async run({ db, namespace, directory }) {
+      await db.start(2, { claims: { data: {}, logs: {} } });
+      await db.shell(1, 'echo second volume >/logs/one; sync /logs/one');
+      const [before, claims] = [db.identities([0, 1]), namespace.claimNames()];
+      await namespace.ordinal('backup', directory, 'oset/db', ...TIMEOUT);
+      expect(db.identities([0, 1])).toEqual(before);
+      await cleanedUp(db, claims);
+
+      await deleteWithClaims(namespace, 'db');
+      await namespace.ordinal('restore', directory, 'oset/db', ...TIMEOUT);
+      await db.running([0, 1]);
+      await db.expectData([0, 1]);
+      expect(await db.shell(1, 'cat /logs/one')).toBe('second volume');
+      await cleanedUp(db, claims);
+    },
+  },
+  {
+    name: 'restore-in-part',
+    images: ['node'],
+    async run({ db, namespace, directory, otherNamespace }) {
+      await db.start(2);
+      await namespace.ordinal('backup', directory, 'oset/db', ...TIMEOUT);
+      const [saved, copy] = [db.copyIn(namespace), db.copyIn(await otherNamespace())];
+      await db.writeData([0, 1]);
+      await db.shell(1, 'touch /data/later');
+      const other = db.identities([0]);
+
+      const restore = ['restore', directory, 'oset/db', ...TIMEOUT];
+      await namespace.ordinal(...restore, '--new-namespace', copy.namespace.name);
+      await copy.running([0, 1]);
+      await copy.expectData([0, 1]);
+      await db.expectData([0, 1]);
+
+      await namespace.ordinal(...restore, '--ordinal', '1');
+      await db.running([0, 1]);
+      await saved.expectData([1]);
+      await db.shell(1, 'test ! -e /data/later');
+      await db.expectData([0]);
+      expect(db.identities([0])).toEqual(other);
+    },
+  },
+  {
+    name: 'without-snapshots',
+    images: ['node'],
+    async run({ cluster, db, namespace, directory }) {
+      const claims = { data: { storageClassName: cluster.localClass } };
+      await db.start(2, { claims, spec: { minAvailable: 1 } });
+      const backup = ['backup', directory, 'oset/db', ...TIMEOUT];
+      if (cluster.kind === 'real') {
+        await expect(namespace.ordinal(...backup)).rejects.toThrow('--without-snapshots');
+        expect(db.stops).toEqual([]);
+      }
+      await namespace.ordinal(...backup, '--without-snapshots');
+      await db.running([0, 1]);
+      await db.expectData([0, 1]);
+      const stops = namespace.stops.filter(({ pod }) => db.stops.includes(pod));
+      expect(stops.map(({ ready }) => ready.filter((pod) => /^db-\d$/.test(pod)).length)).toEqual([
+        1, 1,
+      ]);
+
+      await deleteWithClaims(namespace, 'db');
+      await namespace.ordinal('restore', directory, 'oset/db', ...TIMEOUT);
+      await db.running([0, 1]);
+      await db.expectData([0, 1]);
+    },
+  },
+];

@@ -1,0 +1,64 @@
+// All scenarios, and the ways to choose among them.
+import { backupScenarios } from './backups.ts';
+import type { Cluster } from './cluster.ts';
+import { fencingScenario } from './fencing.ts';
+import { hookScenarios } from './hooks.ts';
+import { memberScenarios } from './members.ts';
+import { mongodbScenario } from './mongodb.ts';
+import { postgresqlScenario } from './postgresql.ts';
+import { PROFILES } from './profiles.ts';
+import type { Scenario } from './scenario.ts';
+import type { Run } from './suite.ts';
+import { twoClusterScenarios } from './two-clusters.ts';
+import { updateScenarios } from './updates.ts';
+import { volumeScenarios } from './volumes.ts';
+
+/** Long ones come first, so that the short ones fill the gaps. */
+export const scenarios: readonly Scenario[] = [
+  ...backupScenarios,
+  ...twoClusterScenarios,
+  ...volumeScenarios,
+  ...hookScenarios,
+  ...memberScenarios,
+  ...updateScenarios,
+  postgresqlScenario,
+  mongodbScenario,
+  fencingScenario,
+];
+
+export interface Selection {
+  readonly cluster: Cluster['kind'];
+  /** Default: all. */
+  readonly scenarios?: readonly string[];
+  readonly profiles?: readonly string[];
+  /**
+   * Chooses one profile for each scenario, and one of the scenarios that run alone. Consecutive
+   * numbers take turns, so that they cover the whole suite together.
+   */
+  readonly slice?: number;
+}
+
+/** Throws if a name is unknown or nothing is left to run. */
+export function selectRuns(selection: Selection): Run[] {
+  const known = [...scenarios.map(({ name }) => name), ...PROFILES, 'production'];
+  const names = [...(selection.scenarios ?? []), ...(selection.profiles ?? [])];
+  const unknown = names.find((name) => !known.includes(name));
+  if (unknown) throw new Error(`${unknown} is none of: ${known.join(', ')}`);
+
+  const chosen = scenarios
+    .filter(({ needsRealCluster }) => selection.cluster === 'real' || !needsRealCluster)
+    .filter(({ name }) => selection.scenarios?.includes(name) ?? true);
+  const alone = chosen.filter(({ runsAlone }) => runsAlone);
+  const runs = chosen.flatMap((scenario, index) => {
+    const all = (scenario.profiles ?? PROFILES)
+      .filter((profile) => selection.profiles?.includes(profile) ?? true)
+      .map((profile) => ({ scenario, profile }));
+    const { slice } = selection;
+    if (slice === undefined) return all;
+    if (scenario.runsAlone && scenario !== alone[slice % alone.length]) return [];
+    const turn = scenario.runsAlone ? Math.floor(slice / alone.length) : slice + index;
+    return all.filter((_, position) => position === turn % all.length);
+  });
+  if (runs.length === 0) throw new Error('no scenario matches the selection');
+  return runs;
+}

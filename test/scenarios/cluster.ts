@@ -1,0 +1,83 @@
+// What the scenarios need from a cluster, whether it is embedded or real.
+import { openCluster, type OpenCluster } from 'ordinalset';
+import { runCommand, type CommandResult } from '../e2e/kubectl.ts';
+import { ordinal } from '../e2e/server.ts';
+
+/** Longer than the `--timeout` that scenarios pass to a command. */
+const COMMAND_TIMEOUT_MS = 420_000;
+
+/** The first node has no taint. The others are the pool of the `placed` profile. */
+export const NODE_COUNT = 4;
+
+/** The API of a cluster, and the commands that a user runs against it. */
+export class Api {
+  readonly kubeconfig: string;
+  readonly client: OpenCluster['client'];
+  readonly connection: OpenCluster['connection'];
+
+  constructor(kubeconfig: string) {
+    this.kubeconfig = kubeconfig;
+    ({ client: this.client, connection: this.connection } = openCluster({ kubeconfig }));
+  }
+
+  /** Throws unless kubectl succeeds, and returns its output. */
+  async kubectl(args: readonly string[], stdin = ''): Promise<string> {
+    const argv = ['kubectl', '--kubeconfig', this.kubeconfig, ...args];
+    return outputOf(argv, await runCommand(argv, { stdin, timeoutMs: COMMAND_TIMEOUT_MS }));
+  }
+
+  async apply(manifests: string | readonly object[], ...args: readonly string[]): Promise<void> {
+    const list = { apiVersion: 'v1', kind: 'List', items: manifests };
+    const text = typeof manifests === 'string' ? manifests : JSON.stringify(list);
+    await this.kubectl(['apply', '-f', '-', ...args], text);
+  }
+
+  tryOrdinal(args: readonly string[]): Promise<CommandResult> {
+    return ordinal(args, { env: { KUBECONFIG: this.kubeconfig }, timeoutMs: COMMAND_TIMEOUT_MS });
+  }
+
+  /** Throws unless `ordinal` succeeds, and returns its output. */
+  async ordinal(args: readonly string[]): Promise<string> {
+    return outputOf(['ordinal', ...args], await this.tryOrdinal(args));
+  }
+}
+
+export function outputOf(argv: readonly string[], { code, stdout, stderr }: CommandResult): string {
+  if (code !== 0) throw new Error(`${argv.join(' ')} exited with ${code}\n${stdout}${stderr}`);
+  return stdout;
+}
+
+export interface Cluster {
+  readonly kind: 'embedded' | 'real';
+  readonly api: Api;
+  /** The name of its context in the kubeconfig. */
+  readonly context: string;
+  readonly nodes: readonly string[];
+  /** An image with a shell. */
+  readonly shellImage: string;
+  /** A storage class other than the default one. On the real cluster it has no snapshots. */
+  readonly localClass: string;
+  /** Loads images of test/real/images.sh, unless they are loaded already. */
+  loadImages(names: readonly string[]): Promise<void>;
+  /** Returns a storage class from which the namespace can get one volume that all nodes share. */
+  offerSharedVolume(namespace: string): Promise<string>;
+  /** Returns the URL at which this cluster's controller reaches an API on the loopback address. */
+  reach(server: string): Promise<string>;
+  cut(node: string): Promise<void>;
+  heal(node: string): Promise<void>;
+  /** Absent where the controller or the kubelet is not a process of its own. */
+  restartController?(): Promise<void>;
+  restartKubelet?(node: string): Promise<void>;
+  controllerLog(): Promise<string>;
+  stop(): Promise<void>;
+}
+
+/** Runs `action` once for each key, and gives later callers the same result. */
+export function oncePerKey<T>(action: (key: string) => Promise<T>): (key: string) => Promise<T> {
+  const results = new Map<string, Promise<T>>();
+  return (key) => {
+    const result = results.get(key) ?? action(key);
+    results.set(key, result);
+    return result;
+  };
+}

@@ -1,0 +1,72 @@
+// The embedded cluster for the scenarios: `ordinal up` with several nodes.
+import { chmodSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { runCommand } from '../e2e/kubectl.ts';
+import { ordinal, TestServer } from '../e2e/server.ts';
+import { Api, NODE_COUNT, oncePerKey, outputOf, type Cluster } from './cluster.ts';
+import { prepareCluster } from './profiles.ts';
+
+const IMAGES_SCRIPT = fileURLToPath(new URL('../real/images.sh', import.meta.url));
+
+export interface EmbeddedOptions {
+  /** Uses the programs of this machine (`image: host`), so that no image has to be built. */
+  readonly withoutImages?: boolean;
+  /** Linked clusters need different names and pod networks. */
+  readonly isPeer?: boolean;
+}
+
+export async function startEmbeddedCluster(options: EmbeddedOptions = {}): Promise<Cluster> {
+  const context = options.isPeer ? 'peer' : 'ordinal';
+  const server = await new TestServer().start(
+    ...['--name', context, '--nodes', `${NODE_COUNT}`, '--node-monitor-grace-period', '25s'],
+    ...['--pod-network', options.isPeer ? '10.245.0.0/16' : '10.244.0.0/16'],
+    ...['--http-port', '0', '--https-port', '0', '--registry-port', 'none'],
+  );
+  const api = new Api(server.ready.kubeconfig);
+  const home = server.environment['HOME'] ?? '';
+  const loadImage = oncePerKey(async (name) => {
+    if (options.withoutImages) return;
+    const built = await runCommand([IMAGES_SCRIPT, name], { timeoutMs: 300_000 });
+    const load = ['image', 'load', outputOf([IMAGES_SCRIPT, name], built).trim()];
+    const env = { XDG_DATA_HOME: join(home, 'data'), ORDINAL_DATA_DIR: server.dataDir };
+    outputOf(load, await ordinal(load, { env, timeoutMs: 300_000 }));
+  });
+  const cluster: Cluster = {
+    kind: 'embedded',
+    api,
+    context,
+    nodes: Array.from({ length: NODE_COUNT }, (_, index) => `ordinal-${index}`),
+    shellImage: options.withoutImages ? 'host' : 'localhost/busybox:1',
+    localClass: 'standard',
+    loadImages: async (names) => void (await Promise.all(names.map(loadImage))),
+    offerSharedVolume: (namespace) => offerHostPath(api, namespace, join(home, namespace)),
+    reach: (url) => Promise.resolve(url),
+    cut: async (node) => void (await api.ordinal(['break', `node/${node}`, '--cut'])),
+    heal: async (node) => void (await api.ordinal(['mend', `node/${node}`])),
+    controllerLog: () => Promise.resolve(server.log),
+    stop: () => server.dispose(),
+  };
+  try {
+    await loadImage('busybox');
+    await prepareCluster(cluster);
+  } catch (error) {
+    await cluster.stop();
+    throw error;
+  }
+  return cluster;
+}
+
+/** All nodes are on one machine, so a hostPath volume is shared by them. */
+async function offerHostPath(api: Api, name: string, path: string): Promise<string> {
+  mkdirSync(path);
+  chmodSync(path, 0o777);
+  const spec = {
+    storageClassName: name,
+    accessModes: ['ReadWriteOnce'],
+    capacity: { storage: '1Gi' },
+    hostPath: { path },
+  };
+  await api.apply([{ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name }, spec }]);
+  return name;
+}

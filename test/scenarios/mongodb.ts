@@ -1,0 +1,56 @@
+// The scenario of the MongoDB operator, with real members.
+import { connectToPod } from 'ordinalset';
+import { expect } from 'vitest';
+import { PORT } from '../../operators/mongodb/objects.ts';
+import { Database } from '../mongodb/world.ts';
+import { placement } from './profiles.ts';
+import type { Scenario } from './scenario.ts';
+
+const ARGS = [
+  '--wiredTigerCacheSizeGB=0.25',
+  '--setParameter=shutdownTimeoutMillisForSignaledShutdown=500',
+];
+
+export const mongodbScenario: Scenario = {
+  name: 'mongodb',
+  runsAlone: true,
+  images: ['mongodb'],
+  async run({ cluster, namespace, together }) {
+    const resources = { requests: { cpu: '20m' }, limits: { cpu: '1', memory: '1Gi' } };
+    const labels = { 'databases.ordinal.dev/mongodb': 'shop' };
+    const containers = [{ name: 'mongod', resources }];
+    const template = { spec: { ...placement(namespace.profile, labels), containers } };
+    const shop = new Database(
+      {
+        plane: cluster.api,
+        spec: { storage: '2Gi', args: ARGS, template },
+        connect: (name, pod, signal) =>
+          connectToPod(cluster.api.connection, { namespace: name, pod, port: PORT, signal }),
+      },
+      namespace.name,
+    );
+    await shop.create({ members: 3 });
+    await namespace.until('three members are ready', () => {
+      return namespace.set('shop')?.status?.readyReplicas === 3;
+    });
+    const { primary } = await shop.ready();
+    await shop.at(primary, (run) => shop.insert(run, -1));
+
+    const stopWriting = await shop.write();
+    let acknowledged: number[];
+    try {
+      await shop.change({ args: [...ARGS, '--slowms=200'] });
+      await namespace.until('the update has begun', () => namespace.stops.length > 0);
+      await together('restart', async () => await cluster.restartController?.());
+      await namespace.until('the last member is replaced', () => namespace.stops.length === 3);
+      await shop.ready();
+    } finally {
+      acknowledged = await stopWriting();
+    }
+    expect(namespace.stops.at(-1)?.pod).toBe(primary);
+    expect(namespace.stops.map(({ ready }) => ready.length)).toEqual([2, 2, 2]);
+    expect(acknowledged.length).toBeGreaterThan(0);
+    const rows = new Set(await shop.rows());
+    expect([-1, ...acknowledged].filter((id) => !rows.has(id))).toEqual([]);
+  },
+};

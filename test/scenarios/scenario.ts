@@ -1,0 +1,40 @@
+// A scenario is something that a user does with Ordinal, and what must be true afterwards.
+import type { Cluster } from './cluster.ts';
+import type { Profile } from './profiles.ts';
+import type { TestNamespace } from './test-namespace.ts';
+import type { TestSet } from './test-set.ts';
+
+export interface Scenario {
+  readonly name: string;
+  /** The rows that it proves of the table in docs/guides/ordinalset.md, by their first cell. */
+  readonly rows?: readonly string[];
+  /** Default: the four basic profiles. */
+  readonly profiles?: readonly Profile[];
+  /** It disturbs nodes or needs much CPU, so no other scenario runs at the same time. */
+  readonly runsAlone?: boolean;
+  readonly needsRealCluster?: boolean;
+  readonly needsPeer?: boolean;
+  /** Images of test/real/images.sh, besides busybox. */
+  readonly images?: readonly string[];
+  run(stage: Stage): Promise<void>;
+}
+
+export interface Stage {
+  readonly cluster: Cluster;
+  readonly namespace: TestNamespace;
+  /** The set `db` in the namespace. It does not exist yet. */
+  readonly db: TestSet;
+  /** An empty directory on this machine. */
+  readonly directory: string;
+  /** Creates another namespace with the same profile. */
+  readonly otherNamespace: () => Promise<TestNamespace>;
+  /** Creates the same namespace in a second cluster, which is always an embedded one. */
+  readonly peerNamespace: () => Promise<TestNamespace>;
+  /**
+   * Waits until the scenario has reached this step in all profiles, and then runs `action` once.
+   * It is only for scenarios that run alone.
+   */
+  readonly together: (step: string, action: () => Promise<unknown>) => Promise<void>;
+  /** Undoes such an action when the scenario has ended in all profiles, however it ended. */
+  readonly afterwards: (cleanUp: () => Promise<unknown>) => void;
+}

@@ -1,0 +1,89 @@
+// Turns scenarios into vitest tests that run concurrently on one cluster.
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, test } from 'vitest';
+import type { Cluster } from './cluster.ts';
+import { startEmbeddedCluster } from './embedded-cluster.ts';
+import type { Profile } from './profiles.ts';
+import { Rendezvous } from './rendezvous.ts';
+import type { Scenario } from './scenario.ts';
+import { TestNamespace } from './test-namespace.ts';
+import { TestSet } from './test-set.ts';
+
+const SETUP_MS = 900_000;
+const SCENARIO_MS = 900_000;
+
+export interface Run {
+  readonly scenario: Scenario;
+  readonly profile: Profile;
+}
+
+interface Clusters {
+  main?: Cluster;
+  peer?: Cluster;
+}
+
+export function defineSuite(startCluster: () => Promise<Cluster>, runs: readonly Run[]): void {
+  const clusters: Clusters = {};
+  const load = async (some: readonly Run[]) =>
+    await clusters.main?.loadImages(some.flatMap(({ scenario }) => scenario.images ?? []));
+
+  beforeAll(async () => {
+    clusters.main = await startCluster();
+    if (!runs.some(({ scenario }) => scenario.needsPeer)) return;
+    clusters.peer = await startEmbeddedCluster({ isPeer: true });
+  }, SETUP_MS);
+  afterAll(() => Promise.all([clusters.main?.stop(), clusters.peer?.stop()]), SETUP_MS);
+
+  const groups = new Map<string, Run[]>();
+  for (const run of runs) {
+    const title = run.scenario.runsAlone ? 'alone' : 'side by side';
+    const key = run.scenario.runsAlone ? `${title}:${run.scenario.name}` : title;
+    groups.set(key, [...(groups.get(key) ?? []), run]);
+  }
+  for (const [key, group] of groups) {
+    describe(key.replace(/:.*/, ''), () => {
+      const rendezvous = new Rendezvous(group.length);
+      beforeAll(() => load(group), SETUP_MS);
+      for (const run of group) {
+        const body = () => perform(run, clusters, rendezvous).finally(() => rendezvous.leave());
+        test.concurrent(`${run.scenario.name} (${run.profile})`, body, SCENARIO_MS);
+      }
+    });
+  }
+}
+
+async function perform({ scenario, profile }: Run, clusters: Clusters, rendezvous: Rendezvous) {
+  const name = `${scenario.name}-${profile}-${randomBytes(2).toString('hex')}`;
+  const directory = mkdtempSync(join(tmpdir(), 'ordinal-scenario-'));
+  const created: TestNamespace[] = [];
+  const create = async (cluster: Cluster | undefined, namespaceName: string) => {
+    if (!cluster) throw new Error('the scenario must declare needsPeer');
+    const namespace = new TestNamespace(cluster, namespaceName, profile);
+    created.push(namespace);
+    await namespace.create();
+    return namespace;
+  };
+  try {
+    const namespace = await create(clusters.main, name);
+    await scenario.run({
+      cluster: namespace.cluster,
+      namespace,
+      db: new TestSet(namespace),
+      directory,
+      otherNamespace: () => create(clusters.main, `${name}-other`),
+      peerNamespace: () => create(clusters.peer, name),
+      together: (step, action) => rendezvous.meet(step, action),
+      afterwards: (cleanUp) => rendezvous.afterAllRuns(cleanUp),
+    });
+  } catch (error) {
+    const descriptions = await Promise.all(created.map((namespace) => namespace.describe()));
+    process.stderr.write(`${name} failed: ${String(error)}\n${descriptions.join('\n')}\n`);
+    throw error;
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+    await Promise.all(created.map((namespace) => namespace.delete()));
+  }
+}

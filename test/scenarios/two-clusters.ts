@@ -1,0 +1,73 @@
+// Scenarios with a second cluster, which is an embedded one.
+import { expect } from 'vitest';
+import { TIMEOUT } from './backups.ts';
+import type { Scenario } from './scenario.ts';
+import { headlessService } from './test-set.ts';
+
+export const twoClusterScenarios: readonly Scenario[] = [
+  {
+    name: 'move',
+    needsPeer: true,
+    images: ['node'],
+    async run({ db, namespace, peerNamespace }) {
+      const peer = await peerNamespace();
+      await namespace.apply([headlessService('db')]);
+      await db.start(2);
+      const { context, api } = peer.cluster;
+      const move = ['move', 'oset/db', '--to', context, '--other-kubeconfig', api.kubeconfig];
+
+      const moved = db.copyIn(peer);
+      await namespace.ordinal(...move, ...TIMEOUT);
+      await moved.running([0, 1]);
+      await moved.expectData([0, 1]);
+      await db.running([]);
+      expect(db.stops).toEqual(['db-1', 'db-0']);
+
+      await moved.writeData([0, 1]);
+      const returned = moved.copyIn(namespace);
+      await namespace.ordinal(...move, ...TIMEOUT, '--back');
+      await returned.running([0, 1]);
+      await returned.expectData([0, 1]);
+      await moved.running([]);
+    },
+  },
+  {
+    name: 'several-clusters',
+    rows: ['members in several clusters, as one set'],
+    needsPeer: true,
+    // A link changes both clusters, and `move` behaves differently between linked ones.
+    runsAlone: true,
+    async run({ cluster, db, namespace, peerNamespace, together, afterwards }) {
+      const peer = await peerNamespace();
+      const { context, api } = peer.cluster;
+      const link = ['link', context, '--other-kubeconfig', api.kubeconfig];
+      await together('link', async () => {
+        const server = ['--server', await cluster.reach(api.connection.server)];
+        await cluster.api.ordinal([...link, ...(cluster.kind === 'real' ? server : [])]);
+      });
+      afterwards(() => cluster.api.ordinal([...link, '--remove']));
+
+      const there = db.copyIn(peer);
+      const clusters = [
+        { context: cluster.context, ordinals: '0' },
+        { context, ordinals: '1' },
+      ];
+      await namespace.apply([headlessService('db')]);
+      await db.apply({ spec: { replicas: 2, clusters } });
+      await Promise.all([db.running([0]), there.running([1])]);
+      await Promise.all([db.writeData([0]), there.writeData([1])]);
+
+      await db.apply({ version: '2' });
+      await peer.until('the update has begun with db-1', () => there.stops.length > 0);
+      expect(db.stops).toEqual([]);
+      await together('restart', async () => await cluster.restartController?.());
+      await db.settled([0]);
+      await there.running([1]);
+      await there.expectData([1]);
+      expect([await db.versions([0]), await there.versions([1])]).toEqual([['2'], ['2']]);
+
+      await namespace.kubectl('delete', 'oset', 'db', '--timeout=120s');
+      await there.running([]);
+    },
+  },
+];
