@@ -39,7 +39,7 @@ async function lostMember(holder?: string) {
     ask: () => released(lostPods, later),
     restart: () => void (lostPods = newController()),
     holder: async () => (await api.get(name)).spec?.holderIdentity ?? '',
-    async renew() {
+    renew: async () => {
       const lease = await api.get(name);
       await api.update({ ...lease, spec: { ...lease.spec, leaseTransitions: 1 } });
     },

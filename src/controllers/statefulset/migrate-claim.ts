@@ -77,6 +77,9 @@ async function copy(migration: ClaimMigration, context: MigrationContext): Promi
   const { claim } = migration;
   const claims = context.client.resource(persistentVolumeClaims);
   const next = await claims.get(nextPlaceOf(claim));
+  // The plan may be older than the end of the copy, and a second copier would erase the first's
+  // work.
+  if (copiedVolumes(next)) return;
   const unowned = await outputOf(copierOf(migration, next), { migration, next }, context);
   if (unowned === undefined) return;
   if (unowned !== '') context.events.ownersChanged(nameOf(claim), unowned);

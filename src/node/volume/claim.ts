@@ -4,11 +4,13 @@ import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/gen
 import { matchesNodeSelector } from '../../api/core/node/node-affinity.ts';
 import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import { hasOwnDisk, isBlock, isOurs } from '../../api/storage/volume-disk.ts';
+import { LOCAL_PROVISIONER, PROVISIONED_BY } from '../../api/storage/volume-disk.ts';
 import type { CsiVolumes } from '../csi/csi-volumes.ts';
 import { persistentVolume } from '../plan/csi-volume.ts';
+import { exists } from './atomic-writer.ts';
 import { prepareHostPath } from './host-path.ts';
 import type { ObjectReader } from './object-reader.ts';
-import type { VolumeDisks } from './volume-disks.ts';
+import { diskFile, type VolumeDisks } from './volume-disks.ts';
 import { mountedPath, type NodeMount } from './node-mounts.ts';
 import { provideDirectory } from './volume-directory.ts';
 import { VolumeError } from './volume-error.ts';
@@ -114,6 +116,7 @@ export async function claimedDirectory(
     return { path: mounted.hostPath, ownable: false, isReadOnly: mounted.readOnly };
   }
   if (local !== undefined) {
+    if (local.fsType !== undefined && (await exists(diskFile(local.path)))) throw notMarked(volume);
     await provideDirectory(local.path);
     return { path: local.path, ownable: true };
   }
@@ -144,6 +147,14 @@ async function localDevice(
   }
   if (disks === undefined) throw noDisks(volume);
   return await disks.attachRaw(path, user);
+}
+
+/** The pod would otherwise start with an empty directory in place of its data. */
+function notMarked(volume: PersistentVolume): VolumeError {
+  const annotation = `${PROVISIONED_BY}=${LOCAL_PROVISIONER}`;
+  return new VolumeError(
+    `volume ${nameOf(volume)} has a disk, but lacks the annotation ${annotation}`,
+  );
 }
 
 function noDisks(volume: PersistentVolume): VolumeError {

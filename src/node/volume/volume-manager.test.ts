@@ -310,6 +310,14 @@ describe('claims', () => {
     expect(diskCalls).toEqual([`recall ${path} u`, 'release u']);
   });
 
+  test('a volume with a disk is refused when its annotation was removed', async () => {
+    const path = join(directory, 'volume');
+    objects.claim = bound;
+    objects.volume = { metadata: { name: 'x' }, spec: { local: { path, fsType: 'ext4' } } };
+    writeFileSync(`${path}.disk`, '');
+    await expect(mount(pod())).rejects.toThrow(`lacks the annotation ${PROVISIONED_BY}`);
+  });
+
   test('a volume of another node is refused, though the pod says that it runs here', async () => {
     const on = (...values: string[]) => {
       const expression = { key: 'kubernetes.io/hostname', operator: 'In', values };
