@@ -1,5 +1,6 @@
 // Looks over the shoulder of one engine process: every decision, every write, every answer.
 import type { StatefulSet } from '../../src/api/generated/types.ts';
+import { findCondition } from '../../src/api/meta/conditions.ts';
 import type { Json, KubernetesObject } from '../../src/api/meta/object.ts';
 import { controllerOf, keyOf, nameOf, uidOf } from '../../src/api/meta/object.ts';
 import type { TransportRequest } from '../../src/client/transport.ts';
@@ -139,6 +140,8 @@ export class EngineAudit {
 
   /** SS-541 … SS-548: the counts are those of the pods that the decision saw. */
   #checkStatus(body: StatefulSet): void {
+    // OS-105: a sync that failed before its decision keeps the old counts, and says so.
+    if (hasNoDecision(body)) return;
     const decision = this.#decisions.get(keyOf(body));
     if (!decision) return this.#fail('statusIsHonest', `${keyOf(body)}: out of nowhere`);
     if (uidOf(decision.snapshot.set) !== uidOf(body)) {
@@ -151,6 +154,11 @@ export class EngineAudit {
   #fail(invariant: string, message: string): void {
     this.#world.fail(invariant, `${this.#name}: ${message}`);
   }
+}
+
+function hasNoDecision({ kind, status }: StatefulSet): boolean {
+  const type = kind === 'OrdinalSet' ? 'Progressing' : 'SyncFailed';
+  return findCondition(status?.conditions, type)?.reason === 'SyncFailed';
 }
 
 function writes(plan: Plan, claim: KubernetesObject): boolean {
