@@ -8,6 +8,7 @@ import type { AnySet, AnySetSpec } from '../../api/ordinal/any-set.ts';
 import { earlierOverrideMark } from '../../api/ordinal/overrides.ts';
 import { persistentVolumeClaims, pods } from '../../api/resources.ts';
 import { namespace, useController } from './controller-test-kit.ts';
+import { BUILT_FROM, templateMark } from './plan/claim-marks.ts';
 import { OVERRIDE } from './plan/identity.ts';
 import { claimTemplate } from './plan/rules-test-kit.ts';
 import { DEFAULT_OPTIONS } from './plan/set-builder.ts';
@@ -125,6 +126,11 @@ describe('an OrdinalSet', () => {
     it('keeps one that is bound', async () => {
       const slow = { storageClassName: 'slow' };
       expect(await correct(slow, { storageClassName: 'fast' }, 'Bound')).toMatchObject(slow);
+    });
+
+    it('keeps one that was restored from a snapshot with the marks of an earlier template', async () => {
+      await stored('data-web-0', source('backup'), { [BUILT_FROM]: templateMark(data()) });
+      expect(await correct({}, { storageClassName: 'fast' })).toMatchObject(source('backup'));
     });
 
     it('keeps one that somebody created with other data', async () => {

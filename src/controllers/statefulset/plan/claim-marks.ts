@@ -33,7 +33,23 @@ export function pruningProtection(claim: Claim): Record<string, string> {
   };
 }
 
-/** Of what cannot be changed in a PVC that is not bound. */
-export function templateMark({ spec }: Claim): string {
-  return fnv32(canonicalJson(spec ?? {})).toString(16);
+const hashOf = (value: unknown) => fnv32(canonicalJson(value)).toString(16);
+
+/** Where the first data of a PVC comes from. The API server fills one field from the other. */
+export function sourcesOf({ spec }: Claim) {
+  const { kind, name } = spec?.dataSourceRef ?? spec?.dataSource ?? {};
+  return { kind, name, selector: spec?.selector };
+}
+
+export function templateMark(template: Claim): string {
+  return `${hashOf(template.spec ?? {})}-${hashOf(sourcesOf(template))}`;
+}
+
+/**
+ * The mark of a PVC, unless it came with a copy of the manifest: a restore keeps the annotations,
+ * and gives the PVC a snapshot as its source.
+ */
+export function ownTemplateMark(claim: Claim): string | undefined {
+  const mark = claim.metadata.annotations?.[BUILT_FROM];
+  return mark?.endsWith(`-${hashOf(sourcesOf(claim))}`) ? mark : undefined;
 }

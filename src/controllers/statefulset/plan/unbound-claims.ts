@@ -5,18 +5,13 @@ import { semanticEqual } from '../../../api/meta/json-equal.ts';
 import { isTerminating, nameOf, uidOf } from '../../../api/meta/object.ts';
 import { classOf } from '../../../api/storage/match-volume.ts';
 import { isPending } from '../../../workload/plan/pod-state.ts';
-import { BUILT_FROM } from './claim-marks.ts';
+import { BUILT_FROM, ownTemplateMark, sourcesOf } from './claim-marks.ts';
 import { buildClaims } from './claims.ts';
 import type { Slot } from './member.ts';
 import type { Action, Snapshot } from './snapshot.ts';
 
 const wasNeverBound = (claim: PersistentVolumeClaim) =>
   claim.status?.phase === 'Pending' && !claim.spec?.volumeName && !isTerminating(claim);
-
-const sourcesOf = ({ spec }: PersistentVolumeClaim) => {
-  const { kind, name } = spec?.dataSourceRef ?? spec?.dataSource ?? {};
-  return { kind, name, selector: spec?.selector };
-};
 
 /** True for an unbound PVC without our mark that the template could have produced. */
 export function looksBuiltFrom(found: PersistentVolumeClaim, wanted: PersistentVolumeClaim) {
@@ -27,7 +22,7 @@ export function looksBuiltFrom(found: PersistentVolumeClaim, wanted: PersistentV
 
 function isOutdated(found: PersistentVolumeClaim, wanted: PersistentVolumeClaim): boolean {
   if (!wasNeverBound(found)) return false;
-  const mark = found.metadata.annotations?.[BUILT_FROM];
+  const mark = ownTemplateMark(found);
   if (mark !== undefined) return mark !== wanted.metadata.annotations?.[BUILT_FROM];
   // Somebody may have created it to give one member another class or other data.
   const { name: source } = sourcesOf(found);
