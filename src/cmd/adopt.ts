@@ -35,7 +35,10 @@ export function helmWarning(
   const whose = release === undefined ? 'helm manages it' : `it is of the helm release ${release}`;
   const wanted = `apiVersion: ${apiVersion} and kind: ${kind}`;
   const another = from === 'OrdinalSet' ? 'an OrdinalSet' : 'a StatefulSet';
-  return `${whose}, whose next upgrade makes ${another} beside it unless the chart has ${wanted}`;
+  const upgrade = `whose next upgrade makes ${another} beside it unless the chart has ${wanted}`;
+  const warning = `${whose}, ${upgrade}`;
+  if (from === 'OrdinalSet') return warning;
+  return `${warning}; for a chart that you cannot change, see \`ordinal post-render --help\``;
 }
 
 function kindOf(type: string): AdoptOptions['from'] | undefined {

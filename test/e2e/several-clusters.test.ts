@@ -117,7 +117,7 @@ describeWithKubectl('a set over two clusters with `ordinal controller`', () => {
     await Promise.all([one, two].map(startController));
     await one.apply(listOf(NAMESPACE, SERVICE, dividedSet()));
     const said = '{.status.conditions[*].message}';
-    await one.untilField(SET, said, { is: /two: namespaces "shop" not found/, seconds: 90 });
+    await one.untilField(SET, said, { is: /two: the namespace does not exist there/, seconds: 90 });
     expect(await podsIn(one)).toBe('');
     await two.apply(NAMESPACE);
     await two.untilField(SET, '{.status.replicas}', { is: '3', seconds: 90 });

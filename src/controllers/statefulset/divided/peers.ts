@@ -1,6 +1,6 @@
 // The other clusters, as all sets of an engine reach them. No request waits for long, and none at
 // all for a cluster that is lost: that is asked beside the syncs until it answers.
-import { StatusError } from '../../../api/meta/status-error.ts';
+import { isForbidden, StatusError } from '../../../api/meta/status-error.ts';
 import { type Clock, steadyMs } from '../../../base/clock.ts';
 import { errorMessage } from '../../../base/errors.ts';
 import type { Client } from '../../../client/client.ts';
@@ -12,6 +12,8 @@ import type { Silence } from '../plan/divided/sight.ts';
 const ANSWER_MS = 10_000;
 /** A link is not known at once, and its absence is not told. */
 const LINK_MS = 2000;
+/** A link's permissions are RoleBindings, so a missing namespace is also reported as forbidden. */
+const NO_ACCESS = 'the namespace does not exist there, or `ordinal link` has not included it';
 
 interface Loss {
   readonly sinceMs: number;
@@ -84,6 +86,8 @@ export class Peers {
       return await read(this.client(context));
     } catch (error) {
       const message = errorMessage(error);
+      if (isForbidden(error))
+        return { cause: 'Refuses', message: `${NO_ACCESS}: ${message}`, forMs: 0 };
       if (isRefusal(error)) return { cause: 'Refuses', message, forMs: 0 };
       this.#lost.set(context, { sinceMs: steadyMs(clock), message, isAsked: false });
       return { cause: 'Lost', message, forMs: 0 };
