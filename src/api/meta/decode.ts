@@ -63,7 +63,8 @@ function mapDecoder(member: Decoder, empty: Decoder): Decoder {
     const result: JsonObject = {};
     const { path } = context;
     for (const key of Object.keys(value)) {
-      const element = value[key] ?? null;
+      const element = value[key];
+      if (element === undefined) continue;
       path.push(key);
       setMember(result, key, element === null ? empty(null, context) : member(element, context));
       path.pop();

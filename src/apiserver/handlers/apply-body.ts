@@ -1,5 +1,6 @@
 // The body of an apply: YAML, of which JSON is a part (API-601, API-606).
 import { isUtf8 } from 'node:buffer';
+import { jsonText, parseExact } from '../../api/meta/exact-json.ts';
 import { isJsonObject } from '../../api/meta/object.ts';
 import type { Json, JsonObject } from '../../api/meta/object.ts';
 import { membersIfDuplicate, parseJson, JsonSyntaxError } from '../../api/meta/parse-json.ts';
@@ -26,7 +27,8 @@ export async function readConfiguration(
 ): Promise<Configuration> {
   const { value, duplicates } = Buffer.isBuffer(body)
     ? await parseBytes(body)
-    : { value: (body ?? null) as Json, duplicates: [] };
+    : // As over the network, members that are undefined are left out.
+      { value: parseExact(jsonText(body ?? null)) as Json, duplicates: [] };
   if (value !== null && !isJsonObject(value)) {
     const target = 'Go value of type map[string]interface {}';
     const why = `json: cannot unmarshal ${jsonKind(value)} into ${target}`;

@@ -1,24 +1,36 @@
+// A body from within the process can have undefined members, which JSON would have left out.
 import { expect, test } from 'vitest';
+import { MASTERS_GROUP } from '../api-request.ts';
 import { createTestApi } from '../testing/test-api.ts';
 
 const MAPS = '/api/v1/namespaces/default/configmaps';
+const TYPE = { apiVersion: 'v1', kind: 'ConfigMap' };
 
-test.each(['merge', 'strategic-merge'])(
-  'API-603: an undefined member of a %s patch changes nothing, as over the network',
-  async (type) => {
+test.each([
+  ['PATCH', 'merge-patch+json'],
+  ['PATCH', 'strategic-merge-patch+json'],
+  ['PATCH', 'apply-patch+yaml'],
+  ['PUT', 'json'],
+  ['POST', 'json'],
+])('API-603: %s with %s treats undefined as over the network', async (method, type) => {
+  const name = method === 'POST' ? 'new' : 'old';
+  const metadata = { name, annotations: undefined, labels: { added: 'yes' } };
+  const body = { ...TYPE, metadata, data: { a: undefined, b: '2' } };
+  const resultOf = async (sent: object) => {
     const api = await createTestApi();
-    await api.ok(`POST ${MAPS}`, { metadata: { name: 'm', annotations: { kept: 'yes' } } });
+    const old = { metadata: { name: 'old', annotations: { kept: 'yes' } }, data: { a: '1' } };
+    await api.ok(`POST ${MAPS}`, old);
     await api.handler({
-      method: 'PATCH',
-      path: `${MAPS}/m`,
-      query: new URLSearchParams(),
-      user: { name: 'admin', uid: '', groups: ['system:masters'] },
-      body: { metadata: { annotations: undefined, labels: { added: 'yes' } } },
-      contentType: `application/${type}-patch+json`,
+      method,
+      path: method === 'POST' ? MAPS : `${MAPS}/old`,
+      query: new URLSearchParams({ fieldManager: 'test' }),
+      user: { name: 'admin', uid: '', groups: [MASTERS_GROUP] },
+      body: sent,
+      contentType: `application/${type}`,
       userAgent: 'test',
       signal: () => new AbortController().signal,
     });
-    const { body } = await api.call(`GET ${MAPS}/m`);
-    expect(body.metadata).toMatchObject({ annotations: { kept: 'yes' }, labels: { added: 'yes' } });
-  },
-);
+    return await api.ok(`GET ${MAPS}/${name}`);
+  };
+  expect(await resultOf(body)).toEqual(await resultOf(Buffer.from(JSON.stringify(body))));
+});
