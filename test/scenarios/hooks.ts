@@ -15,7 +15,8 @@ const waitingHook = (name: string) => ({
 
 async function called(db: TestSet, ordinal: number, hook: string, times = 1): Promise<void> {
   await db.namespace.until(`${hook} is called in ${db.podName(ordinal)} (${times})`, async () => {
-    const calls = await db.shell(ordinal, `cat /data/${hook}-calls 2>/dev/null | wc -l`);
+    // The file is missing before the first call, and a kubelet that has just started refuses exec.
+    const calls = await db.shell(ordinal, `wc -l </data/${hook}-calls`).catch(() => 0);
     return Number(calls) >= times;
   });
 }

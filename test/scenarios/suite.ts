@@ -48,7 +48,13 @@ export function defineSuite(startCluster: () => Promise<Cluster>, runs: readonly
       const rendezvous = new Rendezvous(group.length);
       beforeAll(() => load(group), SETUP_MS);
       for (const run of group) {
-        const body = () => perform(run, clusters, rendezvous).finally(() => rendezvous.leave());
+        const body = async () => {
+          try {
+            await perform(run, clusters, rendezvous);
+          } finally {
+            await rendezvous.leave();
+          }
+        };
         test.concurrent(`${run.scenario.name} (${run.profile})`, body, SCENARIO_MS);
       }
     });

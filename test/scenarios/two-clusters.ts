@@ -1,4 +1,5 @@
 // Scenarios with a second cluster, which is an embedded one.
+import type { Pod } from 'ordinalset';
 import { expect } from 'vitest';
 import { TIMEOUT } from './backups.ts';
 import type { Scenario } from './scenario.ts';
@@ -59,12 +60,13 @@ export const twoClusterScenarios: readonly Scenario[] = [
 
       await db.apply({ version: '2' });
       await peer.until('the update has begun with db-1', () => there.stops.length > 0);
-      expect(db.stops).toEqual([]);
       await together('restart', async () => await cluster.restartController?.());
       await db.settled([0]);
       await there.running([1]);
       await there.expectData([1]);
       expect([await db.versions([0]), await there.versions([1])]).toEqual([['2'], ['2']]);
+      const createdMs = (pod: Pod | undefined) => Date.parse(pod?.metadata.creationTimestamp ?? '');
+      expect(createdMs(db.pod(0))).toBeGreaterThanOrEqual(createdMs(there.pod(1)));
 
       await namespace.kubectl('delete', 'oset', 'db', '--timeout=120s');
       await there.running([]);

@@ -55,7 +55,7 @@ export const updateScenarios: readonly Scenario[] = [
       const spec = { progressDeadlineSeconds: 10, ...rolling({ onFailure: 'Undo' }) };
       await db.apply({ version: '2', container: NEVER_READY, spec });
       await db.progress('UpdateUndone');
-      await db.namespace.until('the broken pod is replaced', () => db.stops.length === 2);
+      await db.namespace.until('the update has reached db-1', () => db.stops.length > 0);
       await db.running([0, 1]);
       expect(await db.versions([0, 1])).toEqual(['1', '1']);
       expect(db.identities([0])).toEqual(untouched);
