@@ -18,11 +18,17 @@ export interface EmbeddedOptions {
 
 export async function startEmbeddedCluster(options: EmbeddedOptions = {}): Promise<Cluster> {
   const context = options.isPeer ? 'peer' : 'ordinal';
-  const server = await new TestServer().start(
-    ...['--name', context, '--nodes', `${NODE_COUNT}`, '--node-monitor-grace-period', '25s'],
-    ...['--pod-network', options.isPeer ? '10.245.0.0/16' : '10.244.0.0/16'],
-    ...['--http-port', '0', '--https-port', '0', '--registry-port', 'none'],
-  );
+  const flags = {
+    name: context,
+    nodes: NODE_COUNT,
+    'node-monitor-grace-period': '25s',
+    'pod-network': options.isPeer ? '10.245.0.0/16' : '10.244.0.0/16',
+    'http-port': 0,
+    'https-port': 0,
+    'registry-port': 'none',
+  };
+  const args = Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, `${value}`]);
+  const server = await new TestServer().start(...args);
   const api = new Api(server.ready.kubeconfig);
   const home = server.environment['HOME'] ?? '';
   const loadImage = oncePerKey(async (name) => {
