@@ -1,6 +1,6 @@
 #!/bin/bash
 # Runs real Kubernetes on this machine: etcd, the API server, the controller manager, the scheduler, CoreDNS, and
-# nodes with a kubelet, containerd and kube-proxy. It needs root, and works with cgroup v1 and v2.
+# nodes with a kubelet, containerd and kube-proxy. It needs root. Its support for cgroup v2 is not tested.
 #
 #   cluster.sh up DIR [--nodes N] [--without-snapshots]   start a cluster (2 nodes) and print its KUBECONFIG
 #   cluster.sh down DIR                   stop the cluster and remove DIR
