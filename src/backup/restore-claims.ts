@@ -24,6 +24,11 @@ export const RESTORED_FROM = 'ordinal.dev/restored-from';
 /** Another command may be filling a large volume. */
 const FILLING_MS_MAX = 24 * 3600 * 1000;
 
+const NOT_WRITTEN_AGAIN =
+  'no data was written to these PVCs, which were restored from this backup before and may have ' +
+  'changed since';
+const TO_REPLACE = 'To replace their data, use --ordinal, or delete the set and its PVCs first.';
+
 export interface NamespaceRestore {
   readonly claims: readonly PersistentVolumeClaim[];
   /** With their new names, also those that an operator will create. */
@@ -47,6 +52,8 @@ export async function restoreClaims(
   const { claims, objects, ignorePlacement } = restore;
   const missing = new Set<PersistentVolumeClaim>();
   for (const claim of claims) if (!(await isComplete(cluster, claim, work))) missing.add(claim);
+  const earlier = claims.filter((claim) => !missing.has(claim)).map(keyOf);
+  if (earlier.length > 0) work.warn(`${NOT_WRITTEN_AGAIN}: ${earlier.join(', ')}. ${TO_REPLACE}`);
   const pods = await listPods(cluster.client, namespaceOf(claims[0] ?? {}));
   const fillings = claimUsers(claims, { objects, pods }).map((user) => ({
     ...user,

@@ -8,6 +8,7 @@ import { controllerRevisions } from '../api/resources.ts';
 import { sleep, type Clock } from '../base/clock.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
+import { checkedState } from './checked-state.ts';
 import {
   hasTemplateOf,
   historyOf,
@@ -19,7 +20,6 @@ import {
   undoPatch,
   type SetPatch,
 } from './plan/rollout-changes.ts';
-import { rolloutState } from './plan/rollout-state.ts';
 
 export interface RolloutTarget {
   readonly client: Client;
@@ -77,7 +77,7 @@ export async function followRollout(target: RolloutTarget, report: (state: strin
     if (message !== reported) report((reported = message));
   };
   for (;;) {
-    const { phase, message } = rolloutState(set);
+    const { phase, message } = await checkedState(target, set);
     if (uidOf(set) !== uid) throw rolloutFailed(target, 'the set was deleted and created again');
     if (phase === 'Failed') throw rolloutFailed(target, message);
     tell(message);

@@ -152,6 +152,10 @@ describeWithPods('backups', () => {
     const { code, stderr } = await run('restore', place, 'sts/web');
     expect(code).toBe(1);
     expect(stderr).toContain('default/data-web-0, default/data-web-1 (restore one member in place');
+    const repeated = await run('restore', place, 'sts/web', '--new-namespace', 'copy');
+    expect(repeated.stderr).toMatch(
+      /no data was written to .*: copy\/data-web-0, copy\/data-web-1/,
+    );
     const other = await run('restore', place, 'sts/web', '--ordinal', '7');
     expect(other).toMatchObject({
       code: 1,

@@ -39,4 +39,5 @@ export function uninstallCommand(): Command {
 
 const KEPT =
   'CRDs, sets, pods and PVCs were kept. ' +
-  'Until the controller is installed again, lost pods are not replaced.';
+  'Until the controller is installed again, lost pods are not replaced, the status of sets is ' +
+  'not updated, and PodDisruptionBudgets named NAME-ordinal-leader block drains.';

@@ -11,7 +11,7 @@ import type { ClusterOptions } from '../../client/open-cluster.ts';
 import { templateAtRevision } from '../../controllers/statefulset/plan/revisions.ts';
 import { openCluster } from '../../host/cluster/open-cluster.ts';
 import { manifestText } from '../../operator/manifest-text.ts';
-import { rolloutState } from '../../rollout/plan/rollout-state.ts';
+import { checkedState } from '../../rollout/checked-state.ts';
 import {
   followRollout,
   labelOf,
@@ -56,7 +56,7 @@ export async function rollout(
     else if (verb !== 'status') {
       report(await { restart, undo, pause, resume }[verb](target, options.toRevision));
     } else if (!options.watch) {
-      const { phase, message } = rolloutState(await readSet(target));
+      const { phase, message } = await checkedState(target, await readSet(target));
       if (phase === 'Failed') throw rolloutFailed(target, message);
       report(message);
       return phase === 'Complete' ? 0 : STILL_RUNNING;
