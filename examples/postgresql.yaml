@@ -141,6 +141,13 @@ spec:
       volumes:
         - name: config
           configMap: { name: postgresql }
+        # Patroni records in these which members have every acknowledged write. Naming them here puts them into
+        # backups. Without them, a replica that was behind could become the primary after a restore.
+        - name: patroni-state
+          projected:
+            sources:
+              - configMap: { name: postgresql-config, optional: true }
+              - configMap: { name: postgresql-sync, optional: true }
   volumeClaimTemplates:
     - metadata:
         name: data
