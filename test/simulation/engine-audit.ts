@@ -1,5 +1,5 @@
 // Looks over the shoulder of one engine process: every decision, every write, every answer.
-import type { StatefulSet } from '../../src/api/generated/types.ts';
+import type { PersistentVolumeClaim, StatefulSet } from '../../src/api/generated/types.ts';
 import { findCondition } from '../../src/api/meta/conditions.ts';
 import type { Json, KubernetesObject } from '../../src/api/meta/object.ts';
 import { controllerOf, keyOf, nameOf, uidOf } from '../../src/api/meta/object.ts';
@@ -31,6 +31,9 @@ const ALLOWED: readonly RegExp[] = [
   /^(POST|PUT) \/apis\/coordination.k8s.io\/v1\/namespaces\/[^/]+\/leases(\/[^/]+)?$/,
   /^GET /,
 ];
+
+/** OS-412: allowed for an OrdinalSet, and only if the PVC has no volume when it takes effect. */
+const CLAIM_DELETION = /^DELETE \/api\/v1\/namespaces\/[^/]+\/persistentvolumeclaims\/[^/]+$/;
 
 /** Rules of a plan that no field of an OrdinalSet changes. */
 const ALWAYS = ['onlyOwnPods', 'restWhileDeleted', 'deleteByUid'];
@@ -84,7 +87,12 @@ export class EngineAudit {
   /** A request that is about to leave. */
   send(request: TransportRequest): void {
     const line = `${request.method} ${request.path}`;
-    if (!ALLOWED.some((pattern) => pattern.test(line))) this.#fail('keepsToItsOwn', line);
+    const hasOrdinalSet = () =>
+      [...this.#decisions.values()].some(({ snapshot }) => snapshot.set.kind === 'OrdinalSet');
+    const isAllowed = CLAIM_DELETION.test(line)
+      ? hasOrdinalSet()
+      : ALLOWED.some((pattern) => pattern.test(line));
+    if (!isAllowed) this.#fail('keepsToItsOwn', line);
     const isPodDeletion = request.method === 'DELETE' && request.path.includes('/pods/');
     const body = request.body as { gracePeriodSeconds?: number } | undefined;
     if (isPodDeletion && body?.gracePeriodSeconds !== undefined) this.#fail('neverForces', line);
@@ -93,6 +101,11 @@ export class EngineAudit {
 
   /** A write that has taken effect: a deletion must have hit the pod that was decided on. */
   effect({ method, path, body }: TransportRequest, reply: Json, alive: boolean): void {
+    if (CLAIM_DELETION.test(`${method} ${path}`)) {
+      const { spec } = reply as unknown as PersistentVolumeClaim;
+      if (!spec || spec.volumeName)
+        this.#fail('keepsToItsOwn', `${path} was deleted with its data`);
+    }
     if (method !== 'DELETE' || !path.includes('/pods/')) return;
     const pod = reply as unknown as KubernetesObject;
     const decision = [...this.#decisions.values()].find(
