@@ -78,6 +78,8 @@ export interface ControllerOptions {
   readonly metrics?: MetricSink | undefined;
   /** Logs where each error comes from; default: not of those that the API server explains. */
   readonly tracesAll?: boolean;
+  /** Limits the back-off of a key that keeps failing. Default: 1000 seconds (SS-837). */
+  readonly retryMsMax?: number | undefined;
 }
 
 /** Stops the retries of a key until its next event. */

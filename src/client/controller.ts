@@ -50,6 +50,7 @@ export function createController(options: ControllerOptions): Controller {
       }
       if (error instanceof TransientError) queue.addBackedOff(key);
       else queue.addRateLimited(key);
+      if (options.retryMsMax !== undefined) queue.addAfter(key, options.retryMsMax);
       log.failed(key, error, queue.failures(key));
     }
   };

@@ -103,6 +103,8 @@ class HelperWatch {
       if (reason === 'FailedCreate' && !pod) throw this.#failure(`was refused: ${message}`);
       if (reason === 'FailedScheduling' || reason === 'FailedCreate') continue;
       this.obstacle = `${reason}: ${message}`;
+      // The API server learns a moment later that the node may read the pod's PVCs.
+      if (message.includes('no relationship found')) continue;
       this.#report(`is still waiting: ${this.obstacle}`);
     }
   }

@@ -112,11 +112,15 @@ export const postgresqlScenario: Scenario = {
 
     await drainPrimary(db);
     const acknowledged = await moreRows(namespace);
+    await namespace.kubectl('label', 'configmap/postgresql-sync', 'saved=yes');
     await namespace.ordinal('backup', directory, 'oset/postgresql', ...TIMEOUT);
 
     await namespace.kubectl('delete', 'pod', 'writer');
     await deleteWithClaims(namespace, 'postgresql');
+    await namespace.kubectl('delete', 'configmaps', '--selector=app=postgresql');
     await namespace.ordinal('restore', directory, 'oset/postgresql', ...TIMEOUT);
+    // Without Patroni's record, a replica that was behind could become the primary.
+    expect(await namespace.kubectl('get', 'configmaps', '--selector=saved')).toContain('-sync');
     await db.running([0, 1, 2]);
     const query = 'psql -h /tmp -U postgres -Atc "select id from ledger"';
     const restored = await namespace.shell(await primaryOf(namespace), query, 'postgresql');

@@ -20,10 +20,14 @@ export function withKstatus<C extends Explained>(
   const { lastTransitionTime: _own, ...ready } = found;
   const active =
     found.status === 'True' ? undefined : options.isStalled ? 'Stalled' : 'Reconciling';
-  return ['Reconciling', 'Stalled'].reduce((list, type) => {
+  // The default of a status cannot know the time, so its replacement counts as a transition.
+  const timed = conditions.map((one) =>
+    one.type === 'Reconciling' && one.reason === PENDING ? { ...one, status: 'Unknown' } : one,
+  );
+  return ['Reconciling', 'Stalled'].reduce<readonly C[]>((list, type) => {
     const state = type === active ? { status: 'True' } : { status: 'False', message: '' };
     return setCondition<C>(list, { ...ready, type, ...state }, options.now);
-  }, conditions);
+  }, timed);
 }
 
 /** The reason in the status that a new object has until its controller writes one. */

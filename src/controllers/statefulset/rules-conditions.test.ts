@@ -74,6 +74,15 @@ describe('an OrdinalSet', () => {
     expect(summary()).toEqual(['Reconciling:Updating']);
   });
 
+  it('OS-105: tries again within 30 seconds, however long it has failed', async () => {
+    kit.refuse(/^POST pods/, refusal);
+    await kit.create({ replicas: 1 });
+    await kit.pass(400_000);
+    kit.refuse(/./, undefined);
+    await kit.pass(31_000);
+    expect(summary()).not.toContain('SyncFailed:SyncFailed');
+  });
+
   it('OS-105: shows actions that keep failing, while the deadline of the update runs on', async () => {
     kit.refuse(/^POST pods/, refusal);
     await kit.create({ replicas: 1, progressDeadlineSeconds: 8 });

@@ -46,6 +46,8 @@ export interface StatefulSetControllerOptions extends EngineOptions {
 const SYNCS_AT_ONCE = 20;
 /** Shorter than a container takes to start, longer than one write. */
 const STATUS_PERIOD_MS = 100;
+/** OS-105: no event tells the controller that a quota or a policy has stopped refusing a pod. */
+const RETRY_MS_MAX = 30_000;
 
 export interface StatefulSetController extends Runnable {
   /** What the set of `namespace/name` waits for since its last sync. */
@@ -94,6 +96,7 @@ export function createStatefulSetController(
   const controller = createController({
     name,
     reconcile: (key) => syncSet(key, sync),
+    retryMsMax: kind === STATEFUL_SETS ? undefined : RETRY_MS_MAX,
     informers: Object.values(caches.informers),
     workers: options.workers ?? SYNCS_AT_ONCE,
     clock,

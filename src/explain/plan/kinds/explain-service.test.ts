@@ -22,6 +22,17 @@ const service = (spec: object = {}) =>
   });
 
 describe('a Service', () => {
+  test('for the leader of a set is not told to select other members during an election', () => {
+    const template = { metadata: { labels: { app: 'api' } } };
+    const leader = { selector: { matchLabels: { role: 'primary' } } };
+    const metadata = { namespace: 'default', name: 'db' };
+    const sets = [{ apiVersion: 'v1', kind: 'OrdinalSet', metadata, spec: { template, leader } }];
+    const forLeader = service({ selector: { app: 'api', role: 'primary' } });
+    const text = textAbout(forLeader, { pods, sets } as never);
+    expect(text).toContain('ordinalset/db has no leader');
+    expect(text).not.toContain('patch');
+  });
+
   test('whose selector matches nothing names the nearest pod, if one is near', () => {
     const text = textAbout(service({ selector: { app: 'apii' } }), { pods });
     expect(text).toContain('app=apii matches no pod; the nearest is api-1, which has app=api');

@@ -93,6 +93,15 @@ function explainNoPod(service: Service, facts: Facts): Reason {
       commands: [isAtRest ? kubectl('scale', maker, '--replicas=1') : whyCommand(maker)],
     });
   }
+  const leaderless = sets.find(({ spec }) => {
+    const ofLeader = { ...spec?.template.metadata?.labels, ...spec?.leader?.selector?.matchLabels };
+    return matches(selectorFromMap(selector), ofLeader);
+  });
+  if (leaderless) {
+    const message = `${nothing}: ordinalset/${nameOf(leaderless)} has no leader`;
+    const commands = [whyCommand(leaderless)];
+    return makeReason('NoPodYet', { message, opens: 'what that waits for:', commands });
+  }
   const near = nearestPod(service, facts.pods);
   const labels = near?.metadata.labels ?? {};
   const differing = Object.keys(selector).filter((key) => labels[key] !== selector[key]);
