@@ -129,7 +129,7 @@ async function carryOut({ sight, engine, memory }: Turn, decided: MembersPlan, i
   );
 }
 
-function withoutGate(pod: Pod): Pod {
+export function withoutGate(pod: Pod): Pod {
   const schedulingGates = pod.spec?.schedulingGates?.filter(({ name }) => name !== PLACED_GATE);
   return { ...pod, spec: { containers: [], ...pod.spec, schedulingGates } };
 }

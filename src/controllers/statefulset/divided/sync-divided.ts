@@ -10,14 +10,15 @@ import {
   ordinalSets,
 } from '../../../api/ordinal/any-set.ts';
 import { formatOrdinals, ordinalsIn, parseOrdinals } from '../../../api/ordinal/ordinal-ranges.ts';
+import { pods } from '../../../api/resources.ts';
 import { formatTime } from '../../../base/time.ts';
 import { isFenced, movedOrdinals, nextDivision } from '../plan/divided/division.ts';
 import { CLUSTERS_READY, linkFaults, readyMembers } from '../plan/divided/report.ts';
 import { type Role, roleOf } from '../plan/divided/role.ts';
-import { entryOf } from '../plan/divided/sight.ts';
+import { entryOf, isGated, membersIn } from '../plan/divided/sight.ts';
 import { podNameOf } from '../plan/identity.ts';
 import { deleteCopies, keepCopies, removeStrays, setFinalizer, specOfCopies } from './copies.ts';
-import { runMembers } from './run-members.ts';
+import { runMembers, withoutGate } from './run-members.ts';
 import { storedSet, tellStatus, type Turn } from './turn.ts';
 
 export async function syncDivided(turn: Turn): Promise<void> {
@@ -85,6 +86,10 @@ async function divide(turn: Turn, division: Division): Promise<void> {
 
 /** All members are here again, and the set is one like any other. */
 async function unite({ sight, engine }: Turn): Promise<void> {
+  // Afterwards nothing would remove the scheduling gate of a pod that was just created.
+  for (const pod of membersIn(sight, sight.self).filter(isGated)) {
+    await engine.client.resource(pods).update(withoutGate(pod));
+  }
   const { cluster: _own, clusters: _all, division: _last, ...rest } = sight.set.status ?? {};
   const conditions = sight.set.status?.conditions?.filter(({ type }) => type !== CLUSTERS_READY);
   const status = { replicas: 0, ...rest, conditions };
