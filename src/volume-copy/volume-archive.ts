@@ -37,7 +37,8 @@ export async function checkTools(
   uses: readonly (keyof typeof NEEDS)[],
 ): Promise<ImageTools> {
   const tools = new Set((await outputOf(shell, LIST_TOOLS)).split('\n'));
-  const missing = [...new Set(uses.flatMap((use) => NEEDS[use]))].filter((one) => !tools.has(one));
+  const has = (tool: string) => tools.has(tool) || (tool === 'gzip' && tools.has('zstd'));
+  const missing = [...new Set(uses.flatMap((use) => NEEDS[use]))].filter((one) => !has(one));
   if (missing.length > 0) {
     const message = `the image of the helper pod has no ${missing.join(' and no ')}`;
     const action = 'choose another one with --image; on Alpine, add the packages tar and coreutils';
@@ -70,17 +71,17 @@ export async function writeArchive(
 ): Promise<void> {
   const { path, kind, claim, tools } = volume;
   const transfer = watchTransfer(`writing PVC ${claim}`, work);
-  // A backup may have been written with zstd, which the default image lacks.
-  const lacksZstd = volume.compression === 'zst' && tools.compression !== 'zst';
+  // A backup may have been written with a program that this image lacks.
+  const foreign = volume.compression === tools.compression ? undefined : volume.compression;
   async function* stdin() {
-    for await (const piece of lacksZstd ? decompress(volume.data, 'zst') : volume.data) {
+    for await (const piece of foreign ? decompress(volume.data, foreign) : volume.data) {
       transfer.add(piece);
       yield piece;
     }
   }
   const script = unpackScript(path, {
     kind,
-    compression: lacksZstd ? undefined : volume.compression,
+    compression: foreign ? undefined : volume.compression,
   });
   const run = shell.exec(script, { stdin: stdin(), signal: transfer.signal });
   const report = reportOf(await run.finally(transfer.end));
