@@ -66,7 +66,7 @@ describe('stopping db-0', () => {
   it('waits for all others, unless a budget or quorum decides', () => {
     expect(verdict({}, [true, true, true]).obstacle).toBeUndefined();
     expect(verdict({}, [true, false, true]).obstacle).toBe('db-1 must be ready first');
-    const budget = { spec: { selector: {} } } as PodDisruptionBudget;
+    const budget = { metadata: {}, spec: { selector: {} } } as PodDisruptionBudget;
     expect(verdict({}, [true, false, true], [budget]).obstacle).toBeUndefined();
     const majority = { minAvailable: 'Majority' };
     expect(verdict(majority, [true, false, true, true, true]).obstacle).toBeUndefined();

@@ -1,5 +1,5 @@
 // Decompresses an archive in this process. Node.js 20 has no zstd of its own.
-import { Readable } from 'node:stream';
+import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import type { Compression } from './archive-scripts.ts';
 
@@ -10,7 +10,8 @@ export async function* decompress(
   data: AsyncIterable<Buffer>,
   compression: Compression,
 ): AsyncGenerator<Buffer> {
-  if (compression === 'gz') return yield* Readable.from(data).compose<Readable>(createGunzip());
+  // The pipeline passes errors on to the reader of its last stream.
+  if (compression === 'gz') return yield* pipeline(Readable.from(data), createGunzip(), () => {});
   const { Decompress } = await import('fzstd');
   const output: Buffer[] = [];
   const stream = new Decompress((piece) => void output.push(Buffer.from(piece)));

@@ -90,6 +90,11 @@ describe.skipIf(noGnuPrograms)('archives', () => {
     },
   );
 
+  it('a gzip archive is restored through an image without gzip', async () => {
+    await write(shell, await read(shell), { ...GZIP, tools: { lacksGzip: true } });
+    expect(readFileSync(at('to/file'), 'utf8')).toBe('content');
+  });
+
   it('a zstd archive is restored through an image without zstd', async (context) => {
     skipWithout(context, ['zstd']);
     const content = Buffer.concat([

@@ -22,6 +22,7 @@ export interface MountedVolume extends Packing {
 export interface ImageTools {
   /** The best one that the image has. */
   readonly compression: Compression;
+  readonly lacksGzip: boolean;
   readonly isRoot: boolean;
 }
 
@@ -44,7 +45,8 @@ export async function checkTools(
     const action = 'choose another one with --image; on Alpine, add the packages tar and coreutils';
     throw new OrdinalError('ORD_VOLUME_DATA', message, { action });
   }
-  return { compression: tools.has('zstd') ? 'zst' : 'gz', isRoot: tools.has('root') };
+  const compression = tools.has('zstd') ? 'zst' : 'gz';
+  return { compression, lacksGzip: !tools.has('gzip'), isRoot: tools.has('root') };
 }
 
 export async function readArchive(
@@ -72,7 +74,8 @@ export async function writeArchive(
   const { path, kind, claim, tools } = volume;
   const transfer = watchTransfer(`writing PVC ${claim}`, work);
   // A backup may have been written with a program that this image lacks.
-  const foreign = volume.compression === tools.compression ? undefined : volume.compression;
+  const isForeign = volume.compression === 'zst' ? tools.compression !== 'zst' : tools.lacksGzip;
+  const foreign = isForeign ? volume.compression : undefined;
   async function* stdin() {
     for await (const piece of foreign ? decompress(volume.data, foreign) : volume.data) {
       transfer.add(piece);

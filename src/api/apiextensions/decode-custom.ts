@@ -42,6 +42,11 @@ function coerce(value: Json, schema: Schema | undefined, place: Place): Json {
     }
   } else if (isJsonObject(value)) {
     for (const [name, member] of Object.entries(value)) {
+      // A body from within the process may have members that JSON would have left out.
+      if (member === undefined) {
+        delete value[name];
+        continue;
+      }
       const below = { unknown, path: [...path, name] };
       if (isEmbedded(schema)) coerceMeta(value, name, below);
       coerce(member, memberSchema(schema, name), below);
