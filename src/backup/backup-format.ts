@@ -22,6 +22,15 @@ export interface BackupInfo {
   readonly ordinal: string;
   /** `shop/web`; absent: everything. */
   readonly set?: string;
+  /** The UID of the namespace kube-system, or of the set's namespace. Older backups have none. */
+  readonly cluster?: string;
+  /** A backup that lists anything here is partial. */
+  readonly leftOut?: readonly LeftOut[];
+}
+
+export interface LeftOut {
+  readonly what: string;
+  readonly reason: string;
 }
 
 /** The data of a claim: compressed, in parts. */

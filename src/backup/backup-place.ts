@@ -8,6 +8,8 @@ export interface BackupPlace {
   read(backup: string, file: string): Promise<Buffer | undefined>;
   /** The size of files of a backup, given with their digests; undefined: one is gone or damaged. */
   sizeOfIntact(backup: string, files: Sums): Promise<number | undefined>;
+  /** The sum of the sizes of a backup's files. */
+  size(backup: string): Promise<number>;
   create(backup: string): Promise<BackupDraft>;
   /** Removes a backup; one that breaks off leaves none that seems whole. */
   remove(backup: string): Promise<void>;

@@ -29,6 +29,7 @@ export function filePlace(path: string, nowMs: () => number): BackupPlace {
     },
     // The next archive takes nothing from this one.
     sizeOfIntact: async () => undefined,
+    size: async () => [...(await parts()).values()].reduce((sum, { size }) => sum + size, 0),
     async read(backup, file) {
       const part = (await parts()).get(`${backup}/${file}`);
       if (!part) return undefined;

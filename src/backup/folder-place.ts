@@ -31,6 +31,11 @@ export function folderPlace(root: string, nowMs: () => number): BackupPlace {
       }
     },
     sizeOfIntact: (backup, files) => sizeOfIntact(join(root, backup), files),
+    async size(backup) {
+      const names = await readdir(join(root, backup), { recursive: true });
+      const all = await Promise.all(names.map((name) => stat(join(root, backup, name))));
+      return all.reduce((sum, stats) => sum + (stats.isFile() ? stats.size : 0), 0);
+    },
     async create(backup) {
       await mkdir(root, { recursive: true, mode: 0o700 });
       await removeLeftDrafts(root, nowMs());

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { formatSums, sha256 } from './backup-format.ts';
 import { folderPlace } from './folder-place.ts';
-import { readBackup } from './read-backup.ts';
+import { listBackups, readBackup } from './read-backup.ts';
 
 const NAME = '20261221T010000.000Z-shop.web';
 let root: string;
@@ -62,4 +62,10 @@ it('a set that was backed up in another namespace is found there', async () => {
   });
   const action = 'see `ordinal backup --help`';
   await expect(readBackup({ place }, 'default.eb')).rejects.toMatchObject({ action });
+});
+
+it('lists backups with their descriptions and sizes', async () => {
+  await read({ 'backup.yaml': 'format: 1\n', 'objects.yaml': objects });
+  const listed = await listBackups(folderPlace(root, Date.now));
+  expect(listed).toEqual([{ name: NAME, info: { format: 1 }, size: 167 + objects.length }]);
 });

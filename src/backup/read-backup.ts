@@ -64,6 +64,27 @@ export async function readBackup(
   };
 }
 
+export interface ListedBackup {
+  readonly name: string;
+  /** Undefined if the description of the backup is damaged. */
+  readonly info: BackupInfo | undefined;
+  /** In bytes, including the files that it shares with other backups. */
+  readonly size: number;
+}
+
+/** All finished backups, the oldest first. This needs no decryption key. */
+export async function listBackups(place: BackupPlace): Promise<ListedBackup[]> {
+  const listed: ListedBackup[] = [];
+  for (const name of await place.list()) {
+    const sums = (await place.read(name, SUMS_FILE))?.toString();
+    const text = await place.read(name, INFO_FILE);
+    const isIntact = text && sums?.includes(`${sha256(text)}  ${INFO_FILE}\n`);
+    const info = isIntact ? (parseYaml(text).value as unknown as BackupInfo) : undefined;
+    listed.push({ name, info, size: await place.size(name) });
+  }
+  return listed;
+}
+
 async function lastName(place: BackupPlace, scope: string | undefined): Promise<string> {
   const names = await place.list();
   const last = names.findLast(

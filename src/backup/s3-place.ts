@@ -34,6 +34,8 @@ export function s3Place(s3: S3Client, prefix: string, nowMs: () => number): Back
       const sizes = [...files.keys()].flatMap((file) => listed.get(keyOf(backup, file)) ?? []);
       return sizes.length < files.size ? undefined : sizes.reduce((sum, size) => sum + size, 0);
     },
+    size: async (backup) =>
+      (await s3.list(keyOf(backup, ''))).reduce((sum, { bytes }) => sum + bytes, 0),
     async create(backup) {
       await removeLeftDrafts();
       return {
