@@ -2,9 +2,9 @@
 import { createClient, createHttpTransport, createOperator, systemClock } from 'ordinalset';
 import type { HttpConnection, Logger } from 'ordinalset';
 import { cassandraOperator } from './cassandra/cassandra-operator.ts';
-import { foresee as foreseeCassandra } from './cassandra/objects.ts';
+import { foresee as foreseeCassandra } from './cassandra/foresee.ts';
 import { mongodbOperator } from './mongodb/mongodb-operator.ts';
-import { foresee as foreseeMongoDB } from './mongodb/objects.ts';
+import { foresee as foreseeMongoDB } from './mongodb/foresee.ts';
 
 export { createOperator, openCluster } from 'ordinalset';
 

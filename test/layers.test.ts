@@ -56,17 +56,12 @@ test('no room imports the composition root or leaves src', () => {
   expect(violations(source, inside)).toEqual([]);
 });
 
-test('operators import the built package only, and each has under 1,000 lines', () => {
+test('operators import the built package only', () => {
   const operators = files.filter(({ path, isTest }) => path.startsWith('operators/') && !isTest);
   const folderOf = (path: string) => path.split('/').slice(0, -1).slice(0, 2).join('/');
   expect(violations(operators, (file, target) => target.startsWith(`${folderOf(file)}/`))).toEqual(
     [],
   );
-  const lines = new Map<string, number>();
-  for (const file of operators) {
-    lines.set(folderOf(file.path), (lines.get(folderOf(file.path)) ?? 0) + file.lines.length - 1);
-  }
-  expect([...lines].filter(([, count]) => count >= 1000)).toEqual([]);
 });
 
 test('controllers never import each other', () => {

@@ -1,14 +1,15 @@
 import { admit } from 'ordinalset/testing';
 import { expect, test } from 'vitest';
 import { cassandras } from './cassandra-kind.ts';
-import { faultOf, rackSets } from './objects.ts';
+import { foresee } from './foresee.ts';
+import { specError } from './validate.ts';
 
 const spec = { version: '5.0.9', racks: ['a', 'b', 'c'], nodes: 3, storage: '100Gi' };
 const shop = (more: object, name = 'shop') =>
   admit(cassandras, { metadata: { name }, spec: { ...spec, ...more } });
 
 test('four lines are a set for each rack, in one rollout, of the official image', async () => {
-  const sets = rackSets(await shop({ zones: { b: 'west' } }), ['a-0', 'b-0', 'c-0', 'a-1']);
+  const sets = foresee(await shop({ nodes: 4, zones: { b: 'west' } }), undefined).sets;
   const told = sets.map(({ metadata, spec: set }) => [
     metadata.name,
     set?.replicas,
@@ -20,13 +21,22 @@ test('four lines are a set for each rack, in one rollout, of the official image'
     ['shop-b', 1, { name: 'shop', order: 1 }, ['west']],
     ['shop-c', 1, { name: 'shop', order: 2 }, []],
   ]);
-  expect(sets[0]?.spec?.template.spec?.containers[0]?.image).toBe('cassandra:5.0.9');
+  expect(sets[0]?.spec?.template.spec?.containers[0]?.image).toBe('docker.io/library/cassandra:5.0.9');
 });
 
 test('another size, a snapshot or a replacement restarts no node', async () => {
   const more = { nodes: 9, snapshots: ['x'], replace: ['0'.repeat(36)], repairSchedule: '' };
-  const templateOf = async (given: object) => rackSets(await shop(given), [])[0]?.spec?.template;
+  const templateOf = async (given: object) => foresee(await shop(given), undefined).sets[0]?.spec?.template;
   expect(await templateOf(more)).toEqual(await templateOf({}));
+});
+
+test('a Cassandra of an earlier release gets the new defaults when its pods change anyway', async () => {
+  const live = await shop({});
+  const templateAfter = async (change: object) =>
+    JSON.stringify(foresee(await shop(change), live).sets[0]?.spec?.template);
+  expect(await templateAfter({ nodes: 6 })).not.toMatch(/disk_failure|HEAP_NEWSIZE|docker\.io/);
+  const changed = await templateAfter({ jvmOptions: ['-Da=b'] });
+  expect(changed).toMatch(/disk_failure_policy.*docker\.io.*HEAP_NEWSIZE/);
 });
 
 test.each([
@@ -48,5 +58,5 @@ test.each([
   [{ resources: { limits: { memory: '1.2.3Gi' } } }, 'at least 512Mi'],
   [{ repairSchedule: 'weekly' }, 'repairSchedule: '],
 ])('the operator refuses %j', async (given, words) => {
-  expect(faultOf(await shop(given))).toContain(words);
+  expect(specError(await shop(given))).toContain(words);
 });

@@ -1,56 +1,167 @@
-// The kind `Cassandra`: one datacenter.
+// The custom resource `Cassandra`, which describes one datacenter.
 import { defineCustomKind, field, pendingConditions } from 'ordinalset';
 import type { ObjectOf, ResourceRequirements } from 'ordinalset';
 
-const { array, integer, map, oneOf, string, unchecked } = field;
-const word = { pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$', maxLength: 20 };
-const list = (pattern: string, description: string) =>
-  array(string({ pattern }), { default: [], description });
+/** Racks are part of pod names. */
+const SHORT_NAME = { pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$', maxLength: 20 };
 
-const spec = {
-  version: string({ pattern: '^5\\.[0-9]+(\\.[0-9]+)?$', description: 'Of Cassandra 5.' }),
-  nodes: integer({ default: 3, minimum: 1, maximum: 999, description: 'Of all racks.' }),
-  racks: array(string(word), { default: ['a'], minItems: 1, maxItems: 9, unique: true }),
-  zones: map(string(), { default: {}, maxProperties: 9, description: 'The zone of a rack.' }),
-  datacenter: string({ ...word, default: 'dc1' }),
-  storage: field.quantity({ description: 'Of each node. It can grow.' }),
-  storageClassName: string({ optional: true }),
-  whenDeleted: oneOf(['Retain', 'Delete'], { default: 'Retain', description: 'Data and Secrets.' }),
-  image: string({ optional: true, description: 'Default: cassandra:VERSION.' }),
-  resources: unchecked<ResourceRequirements>({ description: 'Half of the memory is the heap.' }),
-  config: unchecked<Record<string, unknown>>({ description: 'Settings of cassandra.yaml.' }),
-  jvmOptions: list('^-\\S+$', 'Beside those of the image.'),
-  template: unchecked<object>({ description: 'A patch of the pods, as kubectl takes it.' }),
-  clientTLS: oneOf(['Required', 'Optional'], { default: 'Required' }),
-  minReadySeconds: integer({ default: 10, minimum: 0, description: 'Between two restarts.' }),
-  repairSchedule: string({ default: '0 2 * * 0', description: 'As cron, in UTC; empty: never.' }),
-  snapshots: list('^\\w[-\\w]{0,63}$', 'Taken on all nodes when added, cleared when removed.'),
-  replace: list('^[0-9a-f-]{36}$', 'Host IDs of nodes whose volumes are given up for new ones.'),
+const topologyFields = {
+  nodes: field.integer({
+    default: 3,
+    minimum: 1,
+    maximum: 999,
+    description: 'The total number of nodes. They are distributed evenly over the racks.',
+  }),
+  racks: field.array(field.string(SHORT_NAME), {
+    default: ['a'],
+    minItems: 1,
+    maxItems: 9,
+    unique: true,
+    description: 'The names of the racks. Each rack is an OrdinalSet. Immutable.',
+  }),
+  zones: field.map(field.string(), {
+    default: {},
+    maxProperties: 9,
+    description: 'Maps a rack to the topology.kubernetes.io/zone in which its pods must run.',
+  }),
+  datacenter: field.string({
+    ...SHORT_NAME,
+    default: 'dc1',
+    description: 'The name of the datacenter, as keyspaces and drivers use it. Immutable.',
+  }),
 };
-const rules = Object.entries({
-  "racks can't be changed": "self.racks.join(',') == oldSelf.racks.join(',')",
-  "datacenter can't be changed": 'self.datacenter == oldSelf.datacenter',
-  'storage can only grow': '!quantity(self.storage).isLessThan(quantity(oldSelf.storage))',
-  'zones names a rack that racks has not': 'self.zones.all(rack, rack in self.racks)',
-}).map(([message, rule]) => ({ message, rule }));
+
+const storageFields = {
+  storage: field.quantity({
+    description: "The size of each node's volume. It can be increased but not decreased.",
+  }),
+  storageClassName: field.string({
+    optional: true,
+    description: "The StorageClass of the volumes. Defaults to the cluster's.",
+  }),
+  whenDeleted: field.oneOf(['Retain', 'Delete'], {
+    default: 'Retain',
+    description:
+      'Whether the PVCs, the generated Secrets and the ConfigMap are kept or deleted when this ' +
+      'object is deleted.',
+  }),
+};
+
+const podFields = {
+  version: field.string({
+    pattern: '^5\\.[0-9]+(\\.[0-9]+)?$',
+    description: 'The Cassandra version, which is the tag of the official image. It must be 5.x.',
+  }),
+  image: field.string({
+    optional: true,
+    description: 'An image to use instead of docker.io/library/cassandra:VERSION.',
+  }),
+  resources: field.unchecked<ResourceRequirements>({
+    description:
+      "The resources of each node's container. Half of the memory is used as heap. Defaults " +
+      'to a memory limit of 2Gi.',
+  }),
+  config: field.unchecked<Record<string, unknown>>({
+    description: 'Settings for cassandra.yaml. Those that the operator depends on are refused.',
+  }),
+  jvmOptions: field.array(field.string({ pattern: '^-\\S+$' }), {
+    default: [],
+    description: 'JVM options that are added to those of the image.',
+  }),
+  template: field.unchecked<object>({
+    description: 'A strategic merge patch for the pod template. The container is named cassandra.',
+  }),
+  clientTLS: field.oneOf(['Required', 'Optional'], {
+    default: 'Required',
+    description: 'Whether clients must use TLS. Nodes always use it among themselves.',
+  }),
+  minReadySeconds: field.integer({
+    default: 10,
+    minimum: 0,
+    description: 'How long a node must be ready before a rolling update restarts the next one.',
+  }),
+};
+
+const maintenanceFields = {
+  repairSchedule: field.string({
+    default: '0 2 * * 0',
+    description: 'When to run a full repair, in cron syntax and UTC. An empty string disables it.',
+  }),
+  snapshots: field.array(field.string({ pattern: '^\\w[-\\w]{0,63}$' }), {
+    default: [],
+    description:
+      'Tags for nodetool snapshot. A snapshot is taken on all nodes when its tag is added, and ' +
+      'cleared when the tag is removed.',
+  }),
+  replace: field.array(field.string({ pattern: '^[0-9a-f-]{36}$' }), {
+    default: [],
+    description:
+      'Host IDs of nodes to replace. The PVC of each is deleted, and a new node streams its data ' +
+      'from the other replicas.',
+  }),
+};
+
+const spec = field.object(
+  { ...podFields, ...topologyFields, ...storageFields, ...maintenanceFields },
+  {
+    description: 'The desired state of the datacenter.',
+    rules: [
+      { rule: "self.racks.join(',') == oldSelf.racks.join(',')", message: "racks can't be changed" },
+      { rule: 'self.datacenter == oldSelf.datacenter', message: "datacenter can't be changed" },
+      {
+        rule: '!quantity(self.storage).isLessThan(quantity(oldSelf.storage))',
+        message: 'storage can only grow',
+      },
+      {
+        rule: 'self.zones.all(rack, rack in self.racks)',
+        message: 'zones names a rack that is not in racks',
+      },
+    ],
+  },
+);
+
+const status = field.object(
+  {
+    observedGeneration: field.integer({
+      optional: true,
+      description: 'The metadata.generation that this status refers to.',
+    }),
+    conditions: field.conditions(),
+    nodes: field.integer({
+      optional: true,
+      description: 'The number of nodes, including one that is joining or leaving.',
+    }),
+    hostIDs: field.map(field.string(), {
+      optional: true,
+      description: 'The host ID of each node that has joined the ring, by the name of its pod.',
+    }),
+    version: field.string({
+      optional: true,
+      description: 'The most recent version that all nodes have run.',
+    }),
+    lastRepairTime: field.string({
+      optional: true,
+      description: 'When the last scheduled repair of all nodes finished.',
+    }),
+    podTemplateVariant: field.string({
+      optional: true,
+      description: "Which of the operator's pod templates is in use. v1 lacks the newer defaults.",
+    }),
+  },
+  {
+    description: 'The observed state of the datacenter.',
+    default: { observedGeneration: 0, conditions: pendingConditions() },
+  },
+);
 
 export const cassandras = defineCustomKind({
   group: 'databases.ordinal.dev',
   version: 'v1alpha1',
   kind: 'Cassandra',
   plural: 'cassandras',
-  spec: field.object(spec, { rules, description: 'A datacenter of Apache Cassandra.' }),
-  status: field.object(
-    {
-      observedGeneration: integer({ optional: true }),
-      conditions: field.conditions(),
-      nodes: integer({ optional: true }),
-      hostIDs: map(string(), { optional: true, description: 'By the names of the pods.' }),
-      version: string({ optional: true, description: 'The last one that all nodes had.' }),
-      lastRepairTime: string({ optional: true }),
-    },
-    { default: { observedGeneration: 0, conditions: pendingConditions() } },
-  ),
+  description: 'An Apache Cassandra cluster with one datacenter.',
+  spec,
+  status,
   columns: [
     { name: 'Nodes', type: 'integer', jsonPath: '.status.nodes' },
     { name: 'Version', type: 'string', jsonPath: '.status.version' },

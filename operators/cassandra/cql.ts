@@ -1,47 +1,68 @@
-// As much of Cassandra's native protocol (version 4) as it takes to log in and to run statements.
-// A driver can't be given the stream of a port-forward, and would look for the other nodes.
+// The part of Cassandra's native protocol (version 4) that is needed to log in and run statements.
+// A driver cannot take the stream of a port-forward, and would try to connect to the other nodes.
 import type { Duplex } from 'node:stream';
 
+const PROTOCOL_VERSION = 4;
 const OPCODE = { error: 0, startup: 1, authenticate: 3, query: 7, authResponse: 15 } as const;
+/** The version, the flags, the stream ID, the opcode and the length of the body. */
 const HEADER_BYTES = 9;
-const QUORUM = 4;
-export const BAD_CREDENTIALS = 0x100;
+const OPCODE_OFFSET = 4;
+const LENGTH_OFFSET = 5;
+const CONSISTENCY_QUORUM = 4;
+const BAD_CREDENTIALS = 0x100;
 
 export interface Login {
   readonly username: string;
   readonly password: string;
 }
 
-/** Resolves with the body of the result. Errors of the server have its `code`. */
+/** Resolves with the body of the result. If the server refuses, the error has its `code`. */
 export type RunStatement = (statement: string) => Promise<Buffer>;
 
 export const quoted = (text: string) => `'${text.replaceAll("'", "''")}'`;
 
-function sized(lengthBytes: 2 | 4, content: string | Buffer): Buffer {
+export const isLoginRefused = (error: unknown) =>
+  (error as { code?: unknown }).code === BAD_CREDENTIALS;
+
+function withLength(lengthBytes: 2 | 4, content: string | Buffer): Buffer {
   const length = Buffer.alloc(lengthBytes);
   length.writeUIntBE(Buffer.byteLength(content), 0, lengthBytes);
   return Buffer.concat([length, Buffer.from(content)]);
 }
 
-/** One statement at a time. Whoever has opened the stream ends it. */
-export async function logIn(stream: Duplex, { username, password }: Login): Promise<RunStatement> {
-  const pieces: AsyncIterator<Buffer> = stream[Symbol.asyncIterator]();
-  const call = async (opcode: number, ...body: Buffer[]) => {
-    stream.write(Buffer.concat([Buffer.of(4, 0, 0, 0, opcode), sized(4, Buffer.concat(body))]));
-    let frame = Buffer.alloc(0);
-    while (frame.length < HEADER_BYTES || frame.length < HEADER_BYTES + frame.readUInt32BE(5)) {
-      const piece = await pieces.next();
-      if (piece.done) throw new Error('Cassandra has closed the connection');
-      frame = Buffer.concat([frame, piece.value]);
-    }
-    const answer = frame.subarray(HEADER_BYTES);
-    if (frame[4] !== OPCODE.error) return { opcode: frame[4], answer };
-    const message = answer.toString('utf8', 6, 6 + answer.readUInt16BE(4));
-    throw Object.assign(new Error(message), { code: answer.readUInt32BE(0) });
-  };
-  const options = [Buffer.of(0, 1), sized(2, 'CQL_VERSION'), sized(2, '3.0.0')];
-  if ((await call(OPCODE.startup, ...options)).opcode === OPCODE.authenticate) {
-    await call(OPCODE.authResponse, sized(4, `\0${username}\0${password}`));
+const isComplete = (frame: Buffer) =>
+  frame.length >= HEADER_BYTES && frame.length >= HEADER_BYTES + frame.readUInt32BE(LENGTH_OFFSET);
+
+async function readResponse(chunks: AsyncIterator<Buffer>) {
+  let frame = Buffer.alloc(0);
+  while (!isComplete(frame)) {
+    const chunk = await chunks.next();
+    if (chunk.done) throw new Error('Cassandra closed the connection');
+    frame = Buffer.concat([frame, chunk.value]);
   }
-  return async (text) => (await call(OPCODE.query, sized(4, text), Buffer.of(0, QUORUM, 0))).answer;
+  const opcode = frame[OPCODE_OFFSET];
+  const body = frame.subarray(HEADER_BYTES);
+  if (opcode !== OPCODE.error) return { opcode, body };
+  const message = body.toString('utf8', 6, 6 + body.readUInt16BE(4));
+  throw Object.assign(new Error(message), { code: body.readUInt32BE(0) });
+}
+
+/** The result runs one statement at a time. The caller closes the stream. */
+export async function logIn(stream: Duplex, { username, password }: Login): Promise<RunStatement> {
+  const chunks: AsyncIterator<Buffer> = stream[Symbol.asyncIterator]();
+  const request = (opcode: number, ...body: Buffer[]) => {
+    const header = Buffer.of(PROTOCOL_VERSION, 0, 0, 0, opcode);
+    stream.write(Buffer.concat([header, withLength(4, Buffer.concat(body))]));
+    return readResponse(chunks);
+  };
+
+  const oneOption = [Buffer.of(0, 1), withLength(2, 'CQL_VERSION'), withLength(2, '3.0.0')];
+  const { opcode } = await request(OPCODE.startup, ...oneOption);
+  if (opcode === OPCODE.authenticate) {
+    await request(OPCODE.authResponse, withLength(4, `\0${username}\0${password}`));
+  }
+  return async (statement) => {
+    const parameters = Buffer.of(0, CONSISTENCY_QUORUM, 0);
+    return (await request(OPCODE.query, withLength(4, statement), parameters)).body;
+  };
 }

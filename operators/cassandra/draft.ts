@@ -1,66 +1,91 @@
-// What the planner is given, and a plan in the making. Pure.
-import { isPodReady, podTrouble } from 'ordinalset';
-import type { OrdinalSet, PersistentVolumeClaim, Pod, Waiting } from 'ordinalset';
-import type { Cassandra } from './cassandra-kind.ts';
-import { firstNodes, type Ledger } from './ledger.ts';
-import { readRing, type readReport } from './node-script.ts';
-import { named } from './objects.ts';
+// A plan in progress. The steps of the planner read the facts through it, change its copy of the
+// ledger and add actions. A step returns what it waits for, or undefined to let the next one run.
+import { isPodReady, needsAction, podTrouble } from 'ordinalset';
+import type { Action, Facts, Wait } from './facts.ts';
+import { isForeignHostId, type Ledger } from './ledger.ts';
+import { claimName, firstNodes, namespaceOf, podName } from './names.ts';
+import { parseRing, type RingEntry } from './node-output.ts';
 
-export interface Facts {
-  readonly cassandra: Cassandra;
-  readonly ledger: Ledger;
-  readonly sets: readonly OrdinalSet[];
-  readonly pods: ReadonlyMap<string, Pod>;
-  readonly claims: ReadonlyMap<string, PersistentVolumeClaim>;
-  readonly reports: ReadonlyMap<string, ReturnType<typeof readReport>>;
-  /** Of nodetool. Each takes a JVM, so it is asked for only when a decision needs it. */
-  readonly answers: { readonly status?: string; readonly describecluster?: string };
-  readonly nowMs: number;
+export interface Draft extends Facts {
+  readonly actions: Action[];
+  /** The members of the ledger when planning began. */
+  readonly nodes: readonly string[];
+  readonly desiredNodes: readonly string[];
+  /** Undefined until `nodetool status` has been requested. */
+  readonly ring: readonly RingEntry[] | undefined;
 }
 
-/** Each follows from the ledger that is stored, and may be done twice. */
-export type Action = [type: ActionType, node: string, ...words: string[]];
-type ActionType = 'order' | 'task' | 'restart' | 'kill' | 'delete-claim' | CqlType;
-type CqlType = 'secure' | 'replicate' | 'forget-streams';
-
-/** With `ask` the plan is to be made again, with the answer of that node. */
-export type Wait = Waiting & { readonly ask?: [node: string, question: keyof Facts['answers']] };
-
-export function draftOf(facts: Facts) {
-  const { cassandra, pods, answers } = facts;
-  const ledger = structuredClone(facts.ledger);
-  const nodes = Object.keys(ledger.members);
-  const ring = answers.status === undefined ? undefined : readRing(answers.status);
-  const entry = (node: string) => ring?.find((one) => one.hostId === ledger.members[node]?.hostId);
-  const others = (node: string) => nodes.filter((other) => other !== node);
-  const isUp = (node: string) => isPodReady(pods.get(node)) && !!ledger.members[node]?.hostId;
-  const say = (reason: string, node: string, text: string): Wait => {
-    const needsHelp = /Fails|Lost|NoRoom|TooFew/.test(reason);
-    return { reason, message: `${named(cassandra, node)} ${text}`, needsHelp };
+export function newDraft(facts: Facts, ledger: Ledger): Draft {
+  const { racks, nodes: count } = facts.cassandra.spec;
+  const { status } = facts.nodetoolOutput;
+  return {
+    ...facts,
+    ledger,
+    actions: [],
+    nodes: Object.keys(ledger.members),
+    desiredNodes: firstNodes(racks, count),
+    ring: status === undefined ? undefined : parseRing(status),
   };
-  /** The first of them that does not work, and why. */
-  const down = (among = nodes): Wait | undefined => {
-    const node = among.find((one) => !isUp(one));
-    if (node === undefined) return undefined;
-    const [trouble, member] = [podTrouble(pods.get(node)), ledger.members[node]];
-    if (trouble !== undefined) return say('NodeFails', node, trouble);
-    if (member?.isEmpty) return say('Replacing', node, `takes the place of ${member.hostId}`);
-    if (!member?.hostId) return say('Joining', node, 'starts and joins the ring');
-    return say('NodeDown', node, 'is not ready');
-  };
-  /** Another node answers: this one may be down, or believe what nobody else does. */
-  const ask = (about: string, question: keyof Facts['answers']): Wait => {
-    const [node, alone] = [others(about).find(isUp), say('NoPeer', about, 'needs another node')];
-    return node ? { ...alone, ask: [node, question] } : (down(others(about)) ?? alone);
-  };
-  /** The first of them that is not up and normal in the eyes of the ring. */
-  const unsettled = (among: readonly string[]) => {
-    const node = among.find((one) => entry(one)?.state !== 'UN');
-    return node ? say('NodeDown', node, `is ${entry(node)?.state ?? 'not'} in the ring`) : null;
-  };
-  const [spec, actions] = [cassandra.spec, [] as Action[]];
-  const known = { ...facts, spec, ledger, nodes, wanted: firstNodes(spec.racks, spec.nodes), ring };
-  return { ...known, actions, entry, others, isUp, say, down, ask, unsettled };
 }
 
-export type Draft = ReturnType<typeof draftOf>;
+export const otherNodes = ({ nodes }: Draft, node: string) =>
+  nodes.filter((other) => other !== node);
+
+/** Nodes are identified by host ID, because their addresses change. */
+export const ringEntry = ({ ring, ledger }: Draft, node: string) =>
+  ring?.find(({ hostId }) => hostId === ledger.members[node]?.hostId);
+
+export function hasForeignData({ ledger, reports }: Draft, node: string): boolean {
+  const member = ledger.members[node];
+  return member !== undefined && isForeignHostId(member, reports.get(node)?.hostId);
+}
+
+export function isUp(draft: Draft, node: string): boolean {
+  const hasJoined = draft.ledger.members[node]?.hostId !== undefined;
+  return hasJoined && isPodReady(draft.pods.get(node)) && !hasForeignData(draft, node);
+}
+
+/** Waits for the first of these nodes that is not up. */
+export function waitUntilUp(draft: Draft, nodes = draft.nodes): Wait | undefined {
+  const node = nodes.find((one) => !isUp(draft, one));
+  if (node === undefined) return undefined;
+  if (hasForeignData(draft, node)) return foreignVolume(draft, node);
+
+  const pod = podName(draft.cassandra, node);
+  const trouble = podTrouble(draft.pods.get(node));
+  const { hostId, isEmpty } = draft.ledger.members[node] ?? {};
+  if (trouble) return { reason: 'NodeFails', message: `${pod} ${trouble}`, needsHelp: true };
+  if (isEmpty) return { reason: 'Replacing', message: `${pod} is replacing the node ${hostId}` };
+  if (!hostId) return { reason: 'Joining', message: `${pod} is starting and joining the ring` };
+  return { reason: 'NodeDown', message: `${pod} is not ready` };
+}
+
+/** Waits for the first of these nodes that the ring does not see as up and normal. */
+export function waitUntilNormal(draft: Draft, nodes: readonly string[]): Wait | undefined {
+  const node = nodes.find((one) => ringEntry(draft, one)?.state !== 'UN');
+  if (node === undefined) return undefined;
+  const state = ringEntry(draft, node)?.state ?? 'missing';
+  const message = `${podName(draft.cassandra, node)} is ${state} in nodetool status`;
+  return { reason: 'NodeDown', message };
+}
+
+/** Asks another node, because the one in question may be down or have an outdated view. */
+export function askPeer(draft: Draft, about: string, query: keyof Facts['nodetoolOutput']): Wait {
+  const peers = otherNodes(draft, about);
+  const node = peers.find((peer) => isUp(draft, peer));
+  const message = `${podName(draft.cassandra, about)} needs another node that is up`;
+  const noPeer = { reason: 'NoPeer', message };
+  return node ? { ...noPeer, needs: { node, query } } : (waitUntilUp(draft, peers) ?? noPeer);
+}
+
+export function foreignVolume({ cassandra, pods }: Draft, node: string): Wait {
+  const claim = claimName(cassandra, node);
+  const pod = podName(cassandra, node);
+  const objects = pods.has(node) ? `pvc/${claim} pod/${pod}` : `pvc/${claim}`;
+  return needsAction(
+    'ForeignVolume',
+    `${pod} cannot use PVC ${claim}, which is left over from another cluster or another node. ` +
+      'Save its data if you need them, then delete the volume: ' +
+      `kubectl delete -n ${namespaceOf(cassandra)} ${objects}`,
+  );
+}

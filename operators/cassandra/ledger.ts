@@ -1,42 +1,76 @@
-// What the operator has to remember of a ring. It is in a ConfigMap, not in the status: it belongs
-// to the data, so backups have it, and it stays as long as they do. Nodes are `RACK-ORDINAL`.
+// What the operator remembers about a ring. The ledger is stored in a ConfigMap and not in the
+// status, because it belongs to the data: it is retained, backed up and restored with them.
+// It is stored as JSON, so its field names and values must not change.
+
+export interface Member {
+  /** Set once the node has joined the ring. */
+  hostId?: string;
+  /** The node is new, and the operator has not yet seen that its volume is empty. */
+  mustBeEmpty?: boolean;
+  /** The node has lost its data since it joined, and is being replaced. */
+  isEmpty?: boolean;
+  /** The UID of a PVC that is to be deleted because of `spec.replace`. */
+  discard?: string;
+}
+
+/** A nodetool command that is due on one node. */
+export interface Chore {
+  readonly id: string;
+  readonly node: string;
+  readonly command: string;
+}
 
 export interface Ledger {
-  /** Stays when the data are restored into another name, for they have it too. */
+  /** It is also in the data, so it stays the same when they are restored under another name. */
   readonly clusterName: string;
-  /** `hostId`: it has joined. `isEmpty`: it lost its data since. `discard`: a claim's uid. */
-  readonly members: Record<string, { hostId?: string; isEmpty?: boolean; discard?: string }>;
+  readonly members: Record<string, Member>;
+  /** The ledger was lost, and its members were derived from the PVCs. */
+  readonly wasRebuilt?: boolean;
+  /**
+   * The first node gets the superuser (`secured`) and the replication of the roles (`replicated`).
+   * The ring is `founded` once it has been ready at its initial size.
+   */
   stage: 'new' | 'secured' | 'replicated' | 'founded';
+  /** The node that is being decommissioned. */
   leaving?: string;
-  /** Has left; its pod and its claim may still be there. */
+  /** A node that has left the ring, and whose pod or PVC may still exist. */
   gone?: string;
-  /** Host IDs of `spec.replace` that were seen to: a successor may inherit the ID. */
+  /** The entries of `spec.replace` that have been handled. A successor may inherit the host ID. */
   replaced: string[];
+  /** The entries of `spec.snapshots` that have been handled. */
   snapshots: string[];
-  /** Calls of nodetool that are due. */
-  chores: { readonly id: string; readonly node: string; readonly command: string }[];
+  chores: Chore[];
+  /** The ID of the newest chore. */
   count: number;
+  /** The most recent version that all nodes have run. */
   version?: string;
   repairBegunMs?: number;
   lastRepairTime?: string;
 }
 
-/** `nodes`: those that have claims already. */
-export function newLedger(clusterName: string, nodes: readonly string[]): Ledger {
-  const members = Object.fromEntries(nodes.map((node) => [node, {}]));
-  return { clusterName, members, stage: 'new', replaced: [], snapshots: [], chores: [], count: 0 };
+export function newLedger(clusterName: string, nodesWithVolumes: readonly string[]): Ledger {
+  return {
+    clusterName,
+    members: Object.fromEntries(nodesWithVolumes.map((node) => [node, {}])),
+    ...(nodesWithVolumes.length > 0 && { wasRebuilt: true }),
+    stage: 'new',
+    replaced: [],
+    snapshots: [],
+    chores: [],
+    count: 0,
+  };
 }
 
-/** One that is due already begins anew, for what it has done so far may not do any more. */
+/** A chore that is already due starts over, because its work so far may be out of date. */
 export function addChores(ledger: Ledger, nodes: readonly string[], command: string): void {
-  const kept = ledger.chores.filter((one) => !nodes.includes(one.node) || one.command !== command);
+  const kept = ledger.chores.filter((old) => !nodes.includes(old.node) || old.command !== command);
   ledger.chores = [...kept, ...nodes.map((node) => ({ id: `${++ledger.count}`, node, command }))];
 }
 
-export const rackOf = (node: string) => node.slice(0, node.lastIndexOf('-'));
+/** True while the next host ID that the node reports is to be taken as its own. */
+export const awaitsHostId = ({ hostId, mustBeEmpty, isEmpty }: Member) =>
+  !mustBeEmpty && (hostId === undefined || isEmpty === true);
 
-/** The first nodes of a datacenter in the order in which they come: round the racks. */
-export function firstNodes(racks: readonly string[], count: number): string[] {
-  const nodeAt = (at: number) => `${racks[at % racks.length]}-${Math.floor(at / racks.length)}`;
-  return Array.from({ length: count }, (_, at) => nodeAt(at));
-}
+/** True if a volume with this host ID holds the data of another node or another cluster. */
+export const isForeignHostId = (member: Member, hostId: string | undefined) =>
+  hostId !== undefined && hostId !== member.hostId && !awaitsHostId(member);

@@ -2,9 +2,11 @@
 import type { OrdinalSet, PersistentVolumeClaim, Pod, PodStatus } from 'ordinalset';
 import { describe, expect, test } from 'vitest';
 import { cassandras, type Cassandra } from './cassandra-kind.ts';
-import type { Facts } from './draft.ts';
+import type { Action, Facts } from './facts.ts';
 import { newLedger, type Ledger } from './ledger.ts';
-import { readReport } from './node-script.ts';
+import { parseReport } from './node-output.ts';
+import { ringData } from './objects.ts';
+import { readLedger } from './observe.ts';
 import { plan } from './plan.ts';
 
 const THREE = ['a-0', 'b-0', 'c-0'];
@@ -32,6 +34,13 @@ function byNode<T, R>(all: Record<string, T | undefined>, make: (value: T, node:
     value === undefined ? [] : [[node, make(value, node)] as const],
   );
   return new Map(there);
+}
+
+function wordsOf(action: Action): string[] {
+  const { type, node } = action;
+  if (action.type === 'task') return [type, node, action.id, ...action.command.split(' ')];
+  if (action.type !== 'start') return [type, node];
+  return [type, node, action.seeds, ...(action.replacesAddress ? [action.replacesAddress] : [])];
 }
 
 /** Plans as the operator does: again with the answer, whenever it asks. */
@@ -69,17 +78,18 @@ function planned({ nodes = THREE, copies = 3, progress = 'Complete', ...given }:
       { ...each((uid) => ({ uid })), ...given.claims },
       (metadata) => ({ metadata }) as PersistentVolumeClaim,
     ),
-    reports: byNode({ ...each((node) => `host ${idOf(node)}`), ...given.reports }, readReport),
-    answers: {},
+    reports: byNode({ ...each((node) => `host ${idOf(node)}`), ...given.reports }, parseReport),
+    nodetoolOutput: {},
     nowMs: NOW_MS,
   };
   for (;;) {
     const next = plan(facts);
-    const [, question] = next.wait?.ask ?? [];
+    const question = next.wait?.needs?.query;
+    const actions = next.actions.map(wordsOf);
     const chores = next.ledger.chores.map(({ node, command }) => `${node} ${command}`);
     const says = next.wait && `${next.wait.reason}: ${next.wait.message}`;
-    if (!question) return { ...next, says, chores, asked: Object.keys(facts.answers) };
-    facts = { ...facts, answers: { ...facts.answers, [question]: all[question] } };
+    if (!question) return { ...next, actions, says, chores, asked: Object.keys(facts.nodetoolOutput) };
+    facts = { ...facts, nodetoolOutput: { ...facts.nodetoolOutput, [question]: all[question] } };
   }
 }
 
@@ -89,7 +99,7 @@ const task = (node: string, line: string) => ({ [node]: `host ${idOf(node)}\ntas
 const NEWCOMER = { nodes: FOUR, members: { 'a-1': {} }, ring: { 'a-1': undefined } };
 
 test('a ring at rest costs no JVM', () => {
-  expect(planned({})).toMatchObject({ says: undefined, chore: undefined, actions: [], asked: [] });
+  expect(planned({})).toMatchObject({ says: undefined, maintenance: undefined, actions: [], asked: [] });
 });
 
 describe('growing', () => {
@@ -101,16 +111,16 @@ describe('growing', () => {
 
   test('a new node is not its own seed, and waits until all are up', () => {
     const joining = { ...NEWCOMER, ...empty('a-1') };
-    expect(planned(joining).actions).toEqual([['order', 'a-1', seeds(...THREE)]]);
+    expect(planned(joining).actions).toEqual([['start', 'a-1', seeds(...THREE)]]);
     const held = planned({ ...joining, ring: { 'a-1': undefined, 'b-0': 'DN' } });
-    expect(held).toMatchObject({ actions: [], says: 'NodeDown: shop-b-0 is DN in the ring' });
+    expect(held).toMatchObject({ actions: [], says: 'NodeDown: shop-b-0 is DN in nodetool status' });
   });
 
   test('the others clean up when it has joined, and the size waits for one that does', () => {
     expect(planned(NEWCOMER).chores).toEqual(THREE.map((node) => `${node} cleanup`));
     const ledger = { chores: [{ id: '1', node: 'b-0', command: 'cleanup' }] };
     const { says } = planned({ spec: { nodes: 4 }, ledger, reports: task('b-0', '1 running') });
-    expect(says).toMatch(/^CleaningUp: shop-b-0/);
+    expect(says).toMatch(/^CleaningUp: .* shop-b-0/);
   });
 
   test('one that finds no room says so, and just goes when it is no longer wanted', () => {
@@ -126,7 +136,7 @@ describe('growing', () => {
 describe('shrinking', () => {
   const leaving = { nodes: FOUR, spec: { nodes: 3 }, ledger: { leaving: 'a-1' } };
   const DECOMMISSION = [
-    ['forget-streams', 'a-1'],
+    ['forget-streamed-ranges', 'a-1'],
     ['task', 'a-1', 'leave', 'decommission', '--force'],
   ];
 
@@ -140,10 +150,10 @@ describe('shrinking', () => {
 
   test('does not begin where the others could not hold the copies, or the data', () => {
     const few = planned({ spec: { nodes: 2 } });
-    expect(few.says).toMatch(/^TooFewNodes: shop-c-0 stays: shop has 3 copies/);
+    expect(few.says).toMatch(/^TooFewNodes: shop-c-0 cannot leave: keyspace shop has replication factor 3/);
     expect(planned({ spec: { nodes: 2 }, copies: 2 }).ledger.leaving).toBe('c-0');
     const full = planned({ ...leaving, ledger: {}, reports: { 'a-0': 'free 1000000' } });
-    expect(full.says).toMatch(/^NoRoom: shop-a-1 stays: shop-a-0 has no room for 1536 MiB/);
+    expect(full.says).toMatch(/^NoRoom: shop-a-1 cannot leave: shop-a-0 has no room for 1536 MiB/);
     expect([few.ledger.leaving, full.ledger.leaving]).toEqual([undefined, undefined]);
   });
 
@@ -168,7 +178,7 @@ describe('shrinking', () => {
   test('taken back half-way, the node restarts and stays with its data', () => {
     const back = { ...leaving, spec: { nodes: 4 } };
     const running = planned({ ...back, reports: task('a-1', 'leave running') });
-    expect(running.actions).toEqual([['restart', 'a-1']]);
+    expect(running.actions).toEqual([['restart-pod', 'a-1']]);
     expect(planned({ ...back, ring: { 'a-1': 'UL' } })).toMatchObject({
       actions: [],
       ledger: back.ledger,
@@ -183,7 +193,7 @@ describe('shrinking', () => {
     const wanted = { spec: { nodes: 4 } };
     expect(planned({ ...wanted, ledger, claims: { 'a-1': {} } }).ledger).toEqual(ledger);
     const buried = planned({ ...wanted, ledger }).ledger;
-    expect(planned({ ...wanted, ledger: buried }).ledger.members['a-1']).toEqual({});
+    expect(planned({ ...wanted, ledger: buried }).ledger.members['a-1']).toEqual({ mustBeEmpty: true });
   });
 });
 
@@ -195,7 +205,7 @@ describe('replacing', () => {
 
   test('an empty node takes the last address of its host ID, also while another is down', () => {
     const lost = { ...empty('a-0'), pods: { 'a-0': {}, 'b-0': {} }, ring: { 'a-0': 'DN' } };
-    expect(planned(lost).actions).toEqual([['order', 'a-0', seeds('c-0'), '10.0.97.0']]);
+    expect(planned(lost).actions).toEqual([['start', 'a-0', seeds('c-0'), '10.0.97.0']]);
     expect(planned(empty('a-0'))).toMatchObject({
       actions: [],
       says: expect.stringMatching(/is down$/),
@@ -220,9 +230,60 @@ describe('replacing', () => {
     const { ledger } = planned({ spec, pods: { 'a-0': {} } });
     expect(planned({ spec, ledger }).actions).toEqual([['delete-claim', 'a-0']]);
     const going = { 'a-0': { uid: 'a-0', deletionTimestamp: 'now' } };
-    expect(planned({ spec, ledger, claims: going }).actions).toEqual([['kill', 'a-0']]);
+    expect(planned({ spec, ledger, claims: going }).actions).toEqual([['force-delete-pod', 'a-0']]);
     expect(planned({ spec, ledger, claims: { 'a-0': { uid: 'new' } } }).says).toBeUndefined();
     expect(planned({ spec, pods: { 'b-0': {} } }).ledger.replaced).toEqual([]);
+  });
+});
+
+describe('volumes with foreign data', () => {
+  const FOREIGN = `host ${idOf('other')}`;
+  const allowedHostIds = (ledger: Ledger) => {
+    const cassandra = cassandras.object({ name: 'shop' }, { version: '5.0.9', storage: '1Gi' });
+    return ringData(cassandra, ledger)['host-ids'].split('\n');
+  };
+
+  test('no node is added on a leftover PVC, and maintenance continues', () => {
+    const chores = [{ id: '1', node: 'b-0', command: 'cleanup' }];
+    const blocked = planned({ spec: { nodes: 4 }, claims: { 'a-1': {} }, ledger: { chores } });
+    expect(blocked.wait).toMatchObject({ reason: 'ForeignVolume', isStalled: true });
+    expect(blocked.says).toMatch(/kubectl delete .* pvc\/data-shop-a-1$/);
+    expect(Object.keys(blocked.ledger.members)).toEqual(THREE);
+    expect(blocked.actions).toEqual([['task', 'b-0', '1', 'cleanup']]);
+  });
+
+  test('a new node may have a host ID only after it was seen empty', () => {
+    const added = { ...NEWCOMER, members: { 'a-1': { mustBeEmpty: true } }, pods: { 'a-1': {} } };
+    const foreign = planned({ ...added, reports: { 'a-1': FOREIGN } });
+    expect(foreign.says).toMatch(/^ForeignVolume: .* pvc\/data-shop-a-1 pod\/shop-a-1$/);
+    expect(allowedHostIds(foreign.ledger)).toEqual(THREE.map(idOf));
+    expect(allowedHostIds(planned({ ...added, ...empty('a-1') }).ledger)).toContain('any');
+    const withdrawn = planned({ ...added, reports: { 'a-1': FOREIGN }, spec: { nodes: 3 } });
+    expect(Object.keys(withdrawn.ledger.members)).toEqual(THREE);
+  });
+
+  test('a member keeps its host ID when its volume reports another', () => {
+    const { ledger, says } = planned({ reports: { 'b-0': FOREIGN } });
+    expect(says).toMatch(/^ForeignVolume: shop-b-0 cannot use PVC data-shop-b-0/);
+    expect(ledger.members['b-0']).toEqual({ hostId: idOf('b-0') });
+  });
+
+  test('a retained ledger without any data is reported', () => {
+    const reports = Object.fromEntries(THREE.map((node) => [node, 'waiting']));
+    expect(planned({ reports })).toMatchObject({ actions: [], wait: { reason: 'DataLost' } });
+  });
+
+  test('a retained ledger of other racks is refused', () => {
+    const cassandra = cassandras.object({ name: 'shop' }, { version: '5.0.9', storage: '1Gi' });
+    const stored = JSON.stringify(planned({}).ledger);
+    expect(() => readLedger(cassandra, new Map(), stored)).toThrow('have the racks a, b, c');
+  });
+
+  test('a dead node that the ledger does not know is named', () => {
+    const ring = { 'a-1': undefined, 'b-9': 'DN' };
+    const { actions, says } = planned({ ...NEWCOMER, ...empty('a-1'), ring });
+    expect(actions).toEqual([]);
+    expect(says).toContain(`nodetool removenode ${idOf('b-9')}`);
   });
 });
 
@@ -245,7 +306,7 @@ describe('chores', () => {
     expect(planned({ ledger, reports: task('a-0', '10 running') }).actions).toEqual([]);
     expect(planned({ ledger, pods: { 'c-0': {} } }).actions).toEqual([]);
     const failed = planned({ ledger, reports: task('a-0', '10 failed no') });
-    expect(failed).toMatchObject({ actions: repair('b-0', '11'), chore: { reason: 'ChoreFails' } });
+    expect(failed).toMatchObject({ actions: repair('b-0', '11'), maintenance: { reason: 'ChoreFails' } });
     const last = { ...ledger, chores: ledger.chores.slice(2) };
     const done = planned({ ledger: last, reports: task('c-0', '12 done') });
     expect([done.chores, done.ledger.lastRepairTime]).toEqual([[], new Date(NOW_MS).toISOString()]);

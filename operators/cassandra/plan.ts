@@ -1,88 +1,86 @@
-// What is to be done next for a Cassandra, and what it waits for. Pure.
-import { cronTimes, findCondition } from 'ordinalset';
-import { draftOf, type Draft, type Facts, type Wait } from './draft.ts';
-import { addChores, type Ledger } from './ledger.ts';
-import { admit, bury, discard, leave, record, resize, withdraw } from './membership.ts';
+// Decides what the operator does next and what the Cassandra waits for. It performs no I/O.
+import { findCondition, needsAction } from 'ordinalset';
+import { newDraft, waitUntilUp, type Draft } from './draft.ts';
+import type { Facts, Plan, Wait } from './facts.ts';
+import { addNode, discardReplacedVolumes, startEmptyNode, withReports } from './joining.ts';
+import { beginDecommission, continueDecommission } from './leaving.ts';
+import { deleteVolumeOfLeftNode, withdrawUnjoinedNode } from './leaving.ts';
+import { runChores, scheduleChores } from './maintenance.ts';
+import { podName } from './names.ts';
 
-/** Of its own ranges: when each node has done it, all data are repaired once. */
-const REPAIR = 'repair --full --partitioner-range';
+export function plan(facts: Facts): Plan {
+  const draft = newDraft(facts, withReports(facts));
+  const wait =
+    invalidSet(draft) ??
+    // These steps bring nodes back, so they must not wait until all nodes are up.
+    discardReplacedVolumes(draft) ??
+    deleteVolumeOfLeftNode(draft) ??
+    withdrawUnjoinedNode(draft) ??
+    startEmptyNode(draft) ??
+    continueDecommission(draft) ??
+    waitUntilUp(draft) ??
+    secureFirstNode(draft) ??
+    waitForRollout(draft) ??
+    resize(draft);
 
-export function plan(facts: Facts) {
-  const draft = draftOf(facts);
-  // What mends comes before `down`, so that it never waits for what it has to mend.
-  const mending = [record, refused, discard, bury, withdraw, admit, leave];
-  let wait: Wait | undefined;
-  for (const step of [...mending, () => draft.down(), secure, update, resize]) wait ??= step(draft);
   if (!wait) draft.ledger.stage = 'founded';
-  // A ring that may not shrink is at rest all the same.
-  const isAtRest = !wait || ['TooFewNodes', 'NoRoom'].includes(wait.reason);
-  if (draft.ledger.stage === 'founded') schedule(draft, isAtRest);
-  const chore = doChores(draft, facts.ledger, isAtRest);
-  return { ledger: draft.ledger, actions: draft.actions, wait, chore };
+  const isStable = !wait || wait.isStable === true;
+  if (draft.ledger.stage === 'founded') scheduleChores(draft, isStable);
+  const maintenance = runChores(draft, { isStable, lastStoredId: facts.ledger.count });
+  return { ledger: draft.ledger, actions: draft.actions, wait, maintenance };
 }
 
-function refused({ sets }: Draft): Wait | undefined {
+function invalidSet({ sets }: Draft): Wait | undefined {
   const conditions = sets.flatMap(({ status }) => status?.conditions ?? []);
-  const { message } = conditions.find(({ reason }) => reason === 'InvalidSpec') ?? {};
-  return message ? { reason: 'InvalidSpec', message, needsHelp: true } : undefined;
+  const message = conditions.find(({ reason }) => reason === 'InvalidSpec')?.message;
+  return message ? needsAction('InvalidSpec', message) : undefined;
 }
 
-/** Before the second node comes, so that no copy of a role can be missed. */
-function secure({ ledger, actions, say, nodes: [node] }: Draft): Wait | undefined {
-  if (node === undefined || !['new', 'secured'].includes(ledger.stage)) return undefined;
-  actions.push([ledger.stage === 'new' ? 'secure' : 'replicate', node]);
-  ledger.stage = ledger.stage === 'new' ? 'secured' : 'replicated';
-  return say('Securing', node, 'gets the superuser');
-}
-
-/** The sets do it, as one rollout; they replace a broken node without waiting for it (OS-302). */
-function update({ sets }: Draft): Wait | undefined {
-  for (const { metadata, status } of sets) {
-    const isSeen = status?.observedGeneration === metadata.generation;
-    const progress = isSeen ? findCondition(status?.conditions, 'Progressing') : undefined;
-    const message = `${metadata.name}: ${progress?.message ?? 'its controller has not seen it'}`;
-    if (progress?.reason !== 'Complete') return { reason: 'Updating', message };
-  }
-}
-
-function schedule({ spec, ledger, nowMs }: Draft, isAtRest: boolean): void {
-  const nodes = Object.keys(ledger.members).filter((node) => ledger.members[node]?.hostId);
-  for (const name of new Set([...ledger.snapshots, ...spec.snapshots])) {
-    const [is, was] = [spec.snapshots.includes(name), ledger.snapshots.includes(name)];
-    if (is !== was) addChores(ledger, nodes, `${is ? '' : 'clear'}snapshot -t ${name}`);
-  }
-  ledger.snapshots = [...spec.snapshots];
-  const isUpgraded = isAtRest && (ledger.version ?? spec.version) !== spec.version;
-  if (isUpgraded) addChores(ledger, nodes, 'upgradesstables');
-  if (isAtRest) ledger.version = spec.version;
-  ledger.repairBegunMs ??= nowMs;
-  if (spec.repairSchedule === '' || nodes.length < 2) return;
-  const dueMs = cronTimes(spec.repairSchedule).next(ledger.repairBegunMs) ?? Infinity;
-  if (dueMs > nowMs || ledger.chores.some(({ command }) => command === REPAIR)) return;
-  addChores(ledger, nodes, REPAIR);
-  ledger.repairBegunMs = nowMs;
-}
-
-/** Snapshots are taken at once; all else one after the other, while nothing changes. */
-function doChores({ ledger, reports, ...draft }: Draft, stored: Ledger, isAtRest: boolean) {
-  const all = ledger.chores.map((one) => ({ ...one, ...reports.get(one.node)?.tasks.get(one.id) }));
-  const due = all.filter((one) => one.state !== 'done' && !one.fault?.endsWith('already exists.'));
-  const repairs = (list: typeof all) => list.some(({ command }) => command === REPAIR);
-  if (repairs(all) && !repairs(due)) ledger.lastRepairTime = new Date(draft.nowMs).toISOString();
-  ledger.chores = due.map(({ id, node, command }) => ({ id, node, command }));
-  const snapshots = due.filter(({ command }) => command.includes('snapshot'));
-  // One that fails lets the others have their turn.
-  const [next] = ['running', undefined, 'failed'].flatMap((is) =>
-    due.filter((c) => c.state === is),
-  );
-  for (const chore of due.filter(({ id }) => Number(id) <= stored.count)) {
-    const { id, node, command, state } = chore;
-    const first = snapshots.find((other) => other.node === node) ?? (isAtRest && next);
-    if (chore !== first || state === 'running' || !draft.isUp(node)) continue;
-    draft.actions.push(['task', node, id, ...command.split(' ')]);
-  }
-  const { node, command, fault } = due.find((one) => one.fault) ?? next ?? {};
+/** Runs before the second node joins, so that every replica of the roles gets the superuser. */
+function secureFirstNode({ cassandra, ledger, actions, nodes }: Draft): Wait | undefined {
+  const [node] = nodes;
   if (node === undefined) return undefined;
-  if (fault) return draft.say('ChoreFails', node, `tries nodetool ${command} again: ${fault}`);
-  return draft.say('Working', node, `has to run nodetool ${command}; ${due.length} due in all`);
+  if (ledger.stage === 'new') {
+    actions.push({ type: 'create-superuser', node });
+    ledger.stage = 'secured';
+  } else if (ledger.stage === 'secured') {
+    actions.push({ type: 'replicate-roles', node });
+    ledger.stage = 'replicated';
+  } else {
+    return undefined;
+  }
+  return { reason: 'Securing', message: `Creating the superuser on ${podName(cassandra, node)}` };
+}
+
+/** The OrdinalSets update the pods. They replace a broken pod without waiting for it. */
+function waitForRollout({ sets }: Draft): Wait | undefined {
+  for (const { metadata, status } of sets) {
+    const isObserved = status?.observedGeneration === metadata.generation;
+    const progress = isObserved ? findCondition(status?.conditions, 'Progressing') : undefined;
+    if (progress?.reason === 'Complete') continue;
+    const detail = progress ? (progress.message ?? 'updating') : 'waiting for its controller';
+    return { reason: 'Updating', message: `${metadata.name}: ${detail}` };
+  }
+  return undefined;
+}
+
+/** Begins to add or remove one node. All nodes are up at this point. */
+function resize(draft: Draft): Wait | undefined {
+  const { nodes, desiredNodes } = draft;
+  const missing = desiredNodes.find((node) => !nodes.includes(node));
+  if (missing !== undefined) return waitForCleanup(draft) ?? addNode(draft, missing);
+  const surplus = nodes.findLast((node) => !desiredNodes.includes(node));
+  if (surplus !== undefined) return waitForCleanup(draft) ?? beginDecommission(draft, surplus);
+  return undefined;
+}
+
+/** A cleanup discards the ranges that a node does not own, so ownership must not change. */
+function waitForCleanup({ cassandra, ledger, reports }: Draft): Wait | undefined {
+  const running = ledger.chores.find(
+    ({ id, node, command }) =>
+      command === 'cleanup' && reports.get(node)?.tasks.get(id)?.state === 'running',
+  );
+  if (!running) return undefined;
+  const message = `Waiting for nodetool cleanup on ${podName(cassandra, running.node)} to finish`;
+  return { reason: 'CleaningUp', message };
 }

@@ -1,11 +1,36 @@
-// As much of BSON as commands of administration need.
+// The part of BSON (https://bsonspec.org) that administrative commands need.
 
 export type Document = Record<string, unknown>;
 
-/** Types that are only compared or sent back, by their sizes. */
-const SIZES: Readonly<Record<number, number>> = { 7: 12, 9: 8, 17: 8, 19: 16, 127: 0, 255: 0 };
+const TYPE = {
+  double: 1,
+  string: 2,
+  document: 3,
+  array: 4,
+  binary: 5,
+  objectId: 7,
+  boolean: 8,
+  date: 9,
+  null: 10,
+  int32: 16,
+  timestamp: 17,
+  int64: 18,
+  decimal128: 19,
+  maxKey: 127,
+  minKey: 255,
+} as const;
 
-/** An ObjectId (7), a date (9), a timestamp (17) … */
+/** The sizes in bytes of the types that are not decoded. */
+const OPAQUE_SIZES: Readonly<Record<number, number>> = {
+  [TYPE.objectId]: 12,
+  [TYPE.date]: 8,
+  [TYPE.timestamp]: 8,
+  [TYPE.decimal128]: 16,
+  [TYPE.maxKey]: 0,
+  [TYPE.minKey]: 0,
+};
+
+/** A value that the operator only compares or sends back, such as an ObjectId or a timestamp. */
 export class Opaque {
   readonly type: number;
   readonly bytes: Buffer;
@@ -16,60 +41,73 @@ export class Opaque {
   }
 }
 
-export const int32 = (value: number) => Buffer.from(Int32Array.of(value).buffer);
+export function int32(value: number): Buffer {
+  const bytes = Buffer.alloc(4);
+  bytes.writeInt32LE(value);
+  return bytes;
+}
 
-/** Without the fields that are undefined. */
+function double(value: number): Buffer {
+  const bytes = Buffer.alloc(8);
+  bytes.writeDoubleLE(value);
+  return bytes;
+}
+
+const cString = (text: string) => Buffer.from(`${text}\0`);
+
+/** Fields whose value is undefined are left out. */
 export function encode(document: object): Buffer {
   const fields = Object.entries(document).flatMap(([name, value]) => {
     if (value === undefined) return [];
     const [type, ...bytes] = encodeValue(value);
-    return [Buffer.of(type), Buffer.from(`${name}\0`), ...bytes];
+    return [Buffer.of(type), cString(name), ...bytes];
   });
   const body = Buffer.concat([...fields, Buffer.of(0)]);
   return Buffer.concat([int32(body.length + 4), body]);
 }
 
-function encodeValue(value: unknown): [number, ...Buffer[]] {
-  if (value === null) return [10];
-  if (typeof value === 'boolean') return [8, Buffer.of(Number(value))];
+function encodeValue(value: unknown): [type: number, ...bytes: Buffer[]] {
+  if (value === null) return [TYPE.null];
+  if (typeof value === 'boolean') return [TYPE.boolean, Buffer.of(Number(value))];
   if (typeof value === 'string') {
-    return [2, int32(Buffer.byteLength(value) + 1), Buffer.from(`${value}\0`)];
+    return [TYPE.string, int32(Buffer.byteLength(value) + 1), cString(value)];
   }
   if (typeof value === 'number') {
-    return value === (value | 0)
-      ? [16, int32(value)]
-      : [1, Buffer.from(Float64Array.of(value).buffer)];
+    const fitsInt32 = value === (value | 0);
+    return fitsInt32 ? [TYPE.int32, int32(value)] : [TYPE.double, double(value)];
   }
   if (value instanceof Opaque) return [value.type, value.bytes];
-  if (Buffer.isBuffer(value)) return [5, int32(value.length), Buffer.of(0), value];
-  return [Array.isArray(value) ? 4 : 3, encode(value as object)];
+  if (Buffer.isBuffer(value)) return [TYPE.binary, int32(value.length), Buffer.of(0), value];
+  return [Array.isArray(value) ? TYPE.array : TYPE.document, encode(value as object)];
 }
 
-/** Throws for what is damaged, and for regular expressions and code. */
+/** Throws for malformed input and for unsupported types, such as regular expressions. */
 export function decode(bytes: Buffer): Document {
   const entries: [string, unknown][] = [];
-  for (let at = 4; bytes.readUInt8(at) !== 0;) {
-    const end = bytes.indexOf(0, at + 1);
-    const [size, value] = decodeValue(bytes.readUInt8(at), bytes.subarray(end + 1));
-    if (end < 0 || size < 0) throw new Error('damaged BSON');
-    entries.push([bytes.toString('utf8', at + 1, end), value]);
-    at = end + 1 + size;
+  let offset = 4;
+  while (bytes.readUInt8(offset) !== 0) {
+    const nameEnd = bytes.indexOf(0, offset + 1);
+    const [size, value] = decodeValue(bytes.readUInt8(offset), bytes.subarray(nameEnd + 1));
+    if (nameEnd < 0 || size < 0) throw new Error('malformed BSON');
+    entries.push([bytes.toString('utf8', offset + 1, nameEnd), value]);
+    offset = nameEnd + 1 + size;
   }
   return Object.fromEntries(entries);
 }
 
-function decodeValue(type: number, bytes: Buffer): [number, unknown] {
-  const fixed = SIZES[type];
-  if (fixed !== undefined) return [fixed, new Opaque(type, bytes.subarray(0, fixed))];
-  if (type === 1) return [8, bytes.readDoubleLE()];
-  if (type === 8) return [1, bytes[0] === 1];
-  if (type === 10) return [0, null];
-  if (type === 18) return [8, Number(bytes.readBigInt64LE())];
-  const size = bytes.readInt32LE();
-  if (type === 16) return [4, size];
-  if (type === 2) return [4 + size, bytes.toString('utf8', 4, 3 + size)];
-  if (type === 3) return [size, decode(bytes.subarray(0, size))];
-  if (type === 4) return [size, Object.values(decode(bytes.subarray(0, size)))];
-  if (type === 5) return [5 + size, bytes.subarray(5, 5 + size)];
-  throw new Error(`BSON of the type ${type} is not known`);
+function decodeValue(type: number, bytes: Buffer): [size: number, value: unknown] {
+  const opaqueSize = OPAQUE_SIZES[type];
+  if (opaqueSize !== undefined) return [opaqueSize, new Opaque(type, bytes.subarray(0, opaqueSize))];
+  if (type === TYPE.double) return [8, bytes.readDoubleLE()];
+  if (type === TYPE.boolean) return [1, bytes[0] === 1];
+  if (type === TYPE.null) return [0, null];
+  if (type === TYPE.int32) return [4, bytes.readInt32LE()];
+  if (type === TYPE.int64) return [8, Number(bytes.readBigInt64LE())];
+
+  const length = bytes.readInt32LE();
+  if (type === TYPE.string) return [4 + length, bytes.toString('utf8', 4, 3 + length)];
+  if (type === TYPE.document) return [length, decode(bytes.subarray(0, length))];
+  if (type === TYPE.array) return [length, Object.values(decode(bytes.subarray(0, length)))];
+  if (type === TYPE.binary) return [5 + length, bytes.subarray(5, 5 + length)];
+  throw new Error(`unsupported BSON type ${type}`);
 }

@@ -1,130 +1,188 @@
-// From the members that a replica set has to those that it shall have: one change at a time, as
-// MongoDB demands, and none that would cost it its majority.
-import { isInStep, type Config, type Member } from './look.ts';
+// Plans the way from the current replica set configuration to the desired one. MongoDB accepts one
+// change of the votes at a time, and no change may cost the replica set its majority.
+import { isHealthy, type MemberConfig } from './member-report.ts';
 import type { MongoDB } from './mongodb-kind.ts';
-import { hostOf, purposeOf, wantedOrdinals } from './objects.ts';
+import { desiredOrdinals, hostOf, memberType } from './names.ts';
 
-const VOTES_MAX = 7;
+/** MongoDB's limit. */
+const MAX_VOTERS = 7;
 
-export interface View {
+export interface Membership {
   readonly mongodb: MongoDB;
-  readonly config: Config;
-  /** Its host. */
-  readonly primary: string;
-  /** By hosts, as the primary sees them. */
+  readonly members: readonly MemberConfig[];
+  readonly primaryHost: string;
+  /** The state of each host, as the primary sees it. */
   readonly states: ReadonlyMap<string, string>;
-  /** Ordinals whose mongod answers. */
-  readonly answering: readonly number[];
+  /** The ordinals that can be added: they are empty, or their data fit the primary's. */
+  readonly joinable: readonly number[];
 }
 
 export interface Change {
-  readonly words: string;
-  /** Absent: the primary steps down. */
-  readonly members?: readonly Member[];
-  /** It is not made: too few of those who would vote then are well. */
-  readonly isUnsafe?: boolean;
+  /** In the imperative, such as "remove shop-2". */
+  readonly description: string;
+  /** The new configuration. Without it, the change is that the primary steps down. */
+  readonly members?: readonly MemberConfig[];
+  /** False if the replica set would be left without a primary. */
+  readonly isSafe: boolean;
 }
 
-/** As it joins: it gets its vote when it has the data. An arbiter is nothing but a vote. */
-export function newMember(mongodb: MongoDB, ordinal: number, others: readonly Member[]): Member {
-  const purpose = purposeOf(ordinal);
+/** A member as it joins. It gets its vote once it has the data, unless it is an arbiter. */
+export function newMember(
+  mongodb: MongoDB,
+  ordinal: number,
+  existing: readonly MemberConfig[],
+): MemberConfig {
+  const type = memberType(ordinal);
   return {
-    _id: Math.max(-1, ...others.map(({ _id }) => _id)) + 1,
+    _id: Math.max(-1, ...existing.map(({ _id }) => _id)) + 1,
     host: hostOf(mongodb, ordinal),
-    votes: Number(purpose === 'arbiters'),
+    votes: type === 'arbiters' ? 1 : 0,
     priority: 0,
-    hidden: purpose === 'hidden' || purpose === 'delayed',
-    arbiterOnly: purpose === 'arbiters',
-    secondaryDelaySecs: purpose === 'delayed' ? mongodb.spec.delaySeconds : 0,
+    hidden: type === 'hidden' || type === 'delayed',
+    arbiterOnly: type === 'arbiters',
+    secondaryDelaySecs: type === 'delayed' ? mongodb.spec.delaySeconds : 0,
   };
 }
 
-/** The members that are there and stay, as they shall be. */
-function targets({ mongodb, config, primary, states }: View): Member[] {
-  const staying = wantedOrdinals(mongodb).flatMap((ordinal) => {
-    const plain = newMember(mongodb, ordinal, []);
-    const now = config.members.find(({ host }) => host === plain.host);
-    return now ? [{ now, plain: { ...now, ...plain, _id: now._id } }] : [];
-  });
-  // A delayed member would make every majority wait.
-  const able = staying.filter(({ now, plain }) => {
-    const hasData = now.votes > 0 || isInStep(states.get(now.host));
-    return hasData && !plain.arbiterOnly && plain.secondaryDelaySecs === 0;
-  });
-  const rank = ({ now, plain }: (typeof able)[number]) =>
-    [!plain.hidden, now.host === primary, now.votes > 0, isInStep(states.get(now.host))].join();
-  const { arbiters } = mongodb.spec;
-  const most = Math.min(able.length, VOTES_MAX - arbiters);
-  const count = Math.max(1, (most + arbiters) % 2 === 1 ? most : most - 1);
-  const voters = able.toSorted((a, b) => rank(b).localeCompare(rank(a))).slice(0, count);
-  const voting = (plain: Member) => ({ ...plain, votes: 1, priority: Number(!plain.hidden) });
-  return staying.map((one) => (voters.includes(one) ? voting(one.plain) : one.plain));
-}
-
-/** Undefined when there is none to make now. */
-export function nextChange(view: View): Change | undefined {
-  const changes = [...possibleChanges(view)].map((change) => {
-    const voters = change.members?.filter(({ votes }) => votes > 0) ?? [];
-    const well = voters.filter(({ host }) => isInStep(view.states.get(host)));
-    return { ...change, isUnsafe: voters.length > 0 && well.length * 2 <= voters.length };
-  });
-  return changes.find(({ isUnsafe }) => !isUnsafe) ?? changes[0];
-}
-
-const shortName = (host: string) => (/^[a-z]/.test(host) ? host.replace(/\..*/, '') : host);
-
-/** The most urgent first. Votes are given before any are taken. */
-function* possibleChanges(view: View): Generator<Change> {
-  const { mongodb, primary, answering, states } = view;
-  const { members } = view.config;
-  const aims = new Map(targets(view).map((member) => [member.host, member]));
-  const votes = members.filter((member) => member.votes > 0).length;
-  const change = (member: Member, words: string, to?: Member): Change => ({
-    words: `${shortName(member.host)} ${words}`,
-    members: [...members.filter(({ host }) => host !== member.host), ...(to ? [to] : [])],
-  });
-  const leaving = members.filter(({ host }) => !aims.has(host) && host !== primary).toReversed();
-  // One that is listed by its address may be a pod of ours, which can't be in it twice.
-  for (const member of leaving.filter(({ host }) => /^[\d.]+:|^\[/.test(host))) {
-    yield change(member, 'is removed');
-  }
-  for (const member of members) {
-    const aim = aims.get(member.host);
-    if (!aim || aim.votes <= member.votes || votes >= VOTES_MAX) continue;
-    // Not its priority at once: beside an arbiter, MongoDB refuses that.
-    yield change(member, 'gets a vote', { ...aim, priority: 0 });
-  }
-  for (const ordinal of wantedOrdinals(mongodb).filter((one) => answering.includes(one))) {
-    const member = newMember(mongodb, ordinal, members);
-    const mayVote = votes % 2 === 0 && votes < VOTES_MAX;
-    if (!aims.has(member.host) && (member.votes === 0 || mayVote))
-      yield change(member, 'is added', member);
-  }
-  const differing = members.flatMap((member) => {
-    const aim = aims.get(member.host) ?? member;
-    const differs = JSON.stringify(aim) !== JSON.stringify(member) && aim.votes <= member.votes;
-    return differs ? [{ member, aim }] : [];
-  });
-  for (const { member, aim } of differing.filter((one) => one.aim.votes === one.member.votes)) {
-    if (member.host !== primary || aim.priority > 0) yield change(member, 'gets its settings', aim);
-  }
-  for (const member of leaving) yield change(member, 'is removed');
-  if (!aims.get(primary)?.priority) {
-    const heirs = members.filter(({ host, priority }) => priority > 0 && host !== primary);
-    if (!heirs.some(({ host }) => isInStep(states.get(host)))) return;
-    return yield { words: `${shortName(primary)} steps down` };
-  }
-  for (const { member, aim } of differing) yield change(member, 'gives up its vote', aim);
-}
-
-/** For a set without a majority: only this member votes. The others learn that when they return. */
-export function forcedMembers(mongodb: MongoDB, ordinal: number, { members }: Config): Member[] {
-  const own = { ...newMember(mongodb, ordinal, members), hidden: false, secondaryDelaySecs: 0 };
-  const { _id } = members.find(({ host }) => host === own.host) ?? own;
-  const hosts = wantedOrdinals(mongodb).map((one) => hostOf(mongodb, one));
-  const others = members.filter((one) => hosts.includes(one.host) && one.host !== own.host);
-  return [
-    { ...own, _id, votes: 1, priority: 1 },
-    ...others.filter((one) => !one.arbiterOnly).map((one) => ({ ...one, votes: 0, priority: 0 })),
+/** The most urgent safe change. If none is safe, the most urgent unsafe one. */
+export function nextChange(membership: Membership): Change | undefined {
+  const targets = targetsOf(membership);
+  // Votes are granted before any are taken away.
+  const changes = [
+    ...removals(membership, targets, isIpAddress),
+    ...grantedVotes(membership, targets),
+    ...additions(membership, targets),
+    ...changedSettings(membership, targets),
+    ...removals(membership, targets, () => true),
+    ...(targets.get(membership.primaryHost)?.priority
+      ? revokedVotes(membership, targets)
+      : [stepDown(membership, targets)]),
   ];
+  return changes.find(({ isSafe }) => isSafe) ?? changes[0];
+}
+
+/** The desired settings of the configured members that stay, by host. */
+type Targets = ReadonlyMap<string, MemberConfig>;
+
+function targetsOf(membership: Membership): Targets {
+  const { mongodb, members } = membership;
+  const staying = desiredOrdinals(mongodb).flatMap((ordinal) => {
+    const defaults = newMember(mongodb, ordinal, []);
+    const current = members.find(({ host }) => host === defaults.host);
+    return current ? [{ ...current, ...defaults, _id: current._id }] : [];
+  });
+  const voters = chooseVoters(membership, staying);
+  return new Map(
+    staying.map((member) => [
+      member.host,
+      voters.includes(member) ? { ...member, votes: 1, priority: member.hidden ? 0 : 1 } : member,
+    ]),
+  );
+}
+
+/** Chooses the data-bearing voters so that the number of votes is odd and changes are few. */
+function chooseVoters(membership: Membership, staying: readonly MemberConfig[]): MemberConfig[] {
+  const { mongodb, members, primaryHost, states } = membership;
+  const votesNow = (host: string) => members.some((one) => one.host === host && one.votes > 0);
+  // A delayed voter would make majority writes wait for its delay.
+  const candidates = staying
+    .filter(({ arbiterOnly, secondaryDelaySecs }) => !arbiterOnly && secondaryDelaySecs === 0)
+    .filter(({ host }) => votesNow(host) || isHealthy(states.get(host)));
+  const preferences = ({ host, hidden }: MemberConfig) => [
+    !hidden,
+    host === primaryHost,
+    votesNow(host),
+    isHealthy(states.get(host)),
+  ];
+  const rank = (member: MemberConfig) =>
+    preferences(member).reduce((sum, isMet) => sum * 2 + Number(isMet), 0);
+
+  const { arbiters } = mongodb.spec;
+  const most = Math.min(candidates.length, MAX_VOTERS - arbiters);
+  const count = (most + arbiters) % 2 === 1 ? most : most - 1;
+  return candidates.toSorted((a, b) => rank(b) - rank(a)).slice(0, Math.max(1, count));
+}
+
+const isIpAddress = (host: string) => /^[\d.]+:|^\[/.test(host);
+const shortName = (host: string) => (isIpAddress(host) ? host : host.replace(/\..*/, ''));
+const countVotes = (members: readonly MemberConfig[]) =>
+  members.filter(({ votes }) => votes > 0).length;
+
+function reconfiguration(
+  { states }: Membership,
+  description: string,
+  members: readonly MemberConfig[],
+): Change {
+  const healthy = members.filter(({ host }) => isHealthy(states.get(host)));
+  return { description, members, isSafe: countVotes(healthy) * 2 > countVotes(members) };
+}
+
+/** The change that adds a member or replaces its settings. */
+function putMember(membership: Membership, verb: string, member: MemberConfig): Change {
+  const others = membership.members.filter(({ host }) => host !== member.host);
+  return reconfiguration(membership, `${verb} ${shortName(member.host)}`, [...others, member]);
+}
+
+/** A host that is an IP address is removed first: it may be one of the pods that must be added. */
+function removals(membership: Membership, targets: Targets, matches: (host: string) => boolean) {
+  const { members, primaryHost } = membership;
+  return members
+    .filter(({ host }) => !targets.has(host) && host !== primaryHost && matches(host))
+    .toReversed()
+    .map((leaving) => {
+      const remaining = members.filter((member) => member !== leaving);
+      return reconfiguration(membership, `remove ${shortName(leaving.host)}`, remaining);
+    });
+}
+
+function additions(membership: Membership, targets: Targets): Change[] {
+  const { mongodb, members, joinable } = membership;
+  const votes = countVotes(members);
+  const needsArbiter = votes % 2 === 0 && votes < MAX_VOTERS;
+  return desiredOrdinals(mongodb)
+    .filter((ordinal) => joinable.includes(ordinal))
+    .map((ordinal) => newMember(mongodb, ordinal, members))
+    .filter(({ host, arbiterOnly }) => !targets.has(host) && (!arbiterOnly || needsArbiter))
+    .map((member) => putMember(membership, 'add', member));
+}
+
+/** The targets that stand in this relation to the member's current settings. */
+function targetsWhere(
+  { members }: Membership,
+  targets: Targets,
+  matches: (target: MemberConfig, current: MemberConfig) => boolean,
+): MemberConfig[] {
+  return members.flatMap((current) => {
+    const target = targets.get(current.host);
+    return target && matches(target, current) ? [target] : [];
+  });
+}
+
+function grantedVotes(membership: Membership, targets: Targets): Change[] {
+  if (countVotes(membership.members) >= MAX_VOTERS) return [];
+  const gaining = targetsWhere(membership, targets, (target, now) => target.votes > now.votes);
+  // The priority follows in a second step. With an arbiter, MongoDB refuses both at once.
+  return gaining.map((target) => putMember(membership, 'give a vote to', { ...target, priority: 0 }));
+}
+
+function revokedVotes(membership: Membership, targets: Targets): Change[] {
+  const losing = targetsWhere(membership, targets, (target, now) => target.votes < now.votes);
+  return losing.map((target) => putMember(membership, 'take the vote from', target));
+}
+
+function changedSettings(membership: Membership, targets: Targets): Change[] {
+  const differs = (target: MemberConfig, now: MemberConfig) =>
+    target.votes === now.votes && JSON.stringify(target) !== JSON.stringify(now);
+  return targetsWhere(membership, targets, differs)
+    .filter(({ host, priority }) => host !== membership.primaryHost || priority > 0)
+    .map((target) => putMember(membership, 'update the settings of', target));
+}
+
+/** A successor that leaves as well would have to step down in turn, without end. */
+function stepDown({ members, primaryHost, states }: Membership, targets: Targets): Change {
+  const hasSuccessor = members.some(
+    ({ host, priority }) =>
+      priority > 0 && (targets.get(host)?.priority ?? 0) > 0 && isHealthy(states.get(host)),
+  );
+  return { description: `step down the primary ${shortName(primaryHost)}`, isSafe: hasSuccessor };
 }

@@ -1,79 +1,200 @@
-// The kind `MongoDB`: a replica set.
+// The custom resource `MongoDB`, which describes one replica set.
 import { defineCustomKind, field, pendingConditions, snapshotsField } from 'ordinalset';
 import type { ObjectOf, PodTemplateSpec } from 'ordinalset';
 
-const word = { pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$', maxLength: 40 };
-const few = { default: 0, minimum: 0, maximum: 9 };
-const fixed = [{ rule: 'self == oldSelf', message: "can't be changed" }];
+const IMMUTABLE = [{ rule: 'self == oldSelf', message: "can't be changed" }];
+const SECONDS_PER_YEAR = 366 * 86_400;
 
 const user = field.object({
-  name: field.string({ ...word, description: 'Its password is in the Secret NAME-user-USER.' }),
-  database: field.string({ default: 'admin', pattern: '^[-_A-Za-z0-9]{1,63}$' }),
-  roles: field.array(field.string(), { description: 'Such as readWrite or read@other.' }),
+  name: field.string({
+    pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$',
+    maxLength: 40,
+    description: 'The user name. The password is in the Secret NAME-user-USER.',
+  }),
+  database: field.string({
+    default: 'admin',
+    pattern: '^[-_A-Za-z0-9]{1,63}$',
+    description: 'The authentication database of the user.',
+  }),
+  roles: field.array(field.string(), {
+    description: "Roles in the user's database, such as readWrite, or in another, as read@other.",
+  }),
 });
+
+const memberFields = {
+  members: field.integer({
+    default: 3,
+    minimum: 1,
+    maximum: 30,
+    description: 'The number of members that can become primary. Their ordinals start at 0.',
+  }),
+  hidden: field.integer({
+    default: 0,
+    minimum: 0,
+    maximum: 9,
+    description:
+      'The number of additional hidden members, which can vote, never become primary and are ' +
+      'invisible to clients. Their ordinals start at 100.',
+  }),
+  delayed: field.integer({
+    default: 0,
+    minimum: 0,
+    maximum: 9,
+    description:
+      'The number of additional delayed members, which are hidden and do not vote. Their ' +
+      'ordinals start at 200.',
+  }),
+  delaySeconds: field.integer({
+    default: 3600,
+    minimum: 1,
+    maximum: SECONDS_PER_YEAR,
+    description: 'How far delayed members stay behind the primary.',
+  }),
+  arbiters: field.integer({
+    default: 0,
+    minimum: 0,
+    maximum: 1,
+    description:
+      'Set to 1 to add an arbiter, which votes but has no data. It requires 2, 4 or 6 members, ' +
+      'including hidden ones. Its ordinal is 300.',
+  }),
+};
+
+const storageFields = {
+  storage: field.quantity({
+    default: '10Gi',
+    rules: [{ rule: '!quantity(self).isLessThan(quantity(oldSelf))', message: 'can only grow' }],
+    description: "The size of each member's volume. It can be increased but not decreased.",
+  }),
+  storageLimit: field.quantity({
+    optional: true,
+    description: 'If set, volumes that are 80% full are expanded automatically up to this size.',
+  }),
+  storageClassName: field.string({
+    optional: true,
+    maxLength: 253,
+    rules: IMMUTABLE,
+    description: "The StorageClass of the volumes. Defaults to the cluster's. Immutable once set.",
+  }),
+  backup: snapshotsField,
+  restoreFrom: field.string({
+    optional: true,
+    description:
+      'The name of a VolumeSnapshot from which a new replica set gets its data. PVCs of an ' +
+      'earlier MongoDB of the same name must be deleted first.',
+  }),
+};
+
+const podFields = {
+  version: field.string({
+    default: '8.0',
+    pattern: '^[0-9][-._A-Za-z0-9]*$',
+    description: 'The MongoDB version, which is the tag of the official image.',
+  }),
+  image: field.string({
+    optional: true,
+    description:
+      'An image to use instead of docker.io/library/mongo:VERSION. It needs sh and mongod 5.0 ' +
+      'or later.',
+  }),
+  args: field.array(field.string(), {
+    default: [],
+    description: 'Additional command-line options for mongod.',
+  }),
+  template: field.unchecked<PodTemplateSpec>({
+    description:
+      'A strategic merge patch for the pod template, for example to set resources or a node ' +
+      'selector. The container is named mongod.',
+  }),
+  clusterDomain: field.string({
+    default: 'cluster.local',
+    maxLength: 253,
+    rules: IMMUTABLE,
+    description: "The cluster's DNS domain, which is part of the members' host names. Immutable.",
+  }),
+};
 
 const spec = field.object(
   {
-    version: field.string({ default: '8.0', pattern: '^[0-9][-._A-Za-z0-9]*$' }),
-    image: field.string({ optional: true, description: 'Instead of mongo:VERSION.' }),
-    members: field.integer({ default: 3, minimum: 1, maximum: 30, description: 'That may lead.' }),
-    hidden: field.integer({ ...few, description: 'Members more that clients are not told of.' }),
-    delayed: field.integer({ ...few, description: 'Hidden members more that stay behind.' }),
-    delaySeconds: field.integer({ default: 3600, minimum: 1, maximum: 366 * 86_400 }),
-    arbiters: field.integer({ ...few, maximum: 1, description: 'A vote more, without data.' }),
-    storage: field.quantity({
-      default: '10Gi',
-      rules: [{ rule: '!quantity(self).isLessThan(quantity(oldSelf))', message: 'can only grow' }],
+    ...podFields,
+    ...memberFields,
+    ...storageFields,
+    users: field.array(user, {
+      default: [{ name: 'admin', roles: ['root'] }],
+      unique: ['name'],
+      description: 'The users that the operator manages. A user that is removed here is dropped.',
     }),
-    storageLimit: field.quantity({ optional: true, description: 'Full volumes grow up to it.' }),
-    storageClassName: field.string({ optional: true, maxLength: 253, rules: fixed }),
-    clusterDomain: field.string({ default: 'cluster.local', maxLength: 253, rules: fixed }),
-    args: field.array(field.string(), { default: [], description: 'More options of mongod.' }),
-    template: field.unchecked<PodTemplateSpec>({ description: 'A patch of the pods.' }),
-    users: field.array(user, { default: [{ name: 'admin', roles: ['root'] }], unique: ['name'] }),
-    backup: snapshotsField,
-    restoreFrom: field.string({ optional: true, description: 'A VolumeSnapshot to begin with.' }),
   },
   {
     default: {},
+    description: 'The desired state of the replica set.',
     rules: [
       {
         rule: 'self.arbiters == 0 || (self.members + self.hidden) in [2, 4, 6]',
-        message: 'an arbiter makes the votes odd: it is for 2, 4 or 6 members, the hidden included',
+        message: 'an arbiter requires 2, 4 or 6 members, including hidden ones',
       },
     ],
   },
 );
 
-const nothingYet = { uri: '', wasInitiated: false, readyMembers: 0, members: [] };
+const memberStatus = field.object({
+  name: field.string({ description: "The name of the member's pod." }),
+  state: field.string({
+    description: 'The replica set state, such as PRIMARY. DOWN if the member does not respond.',
+  }),
+  votes: field.integer({ description: '1 if the member votes in elections, otherwise 0.' }),
+});
+
+const status = field.object(
+  {
+    observedGeneration: field.integer({
+      optional: true,
+      description: 'The metadata.generation that this status refers to.',
+    }),
+    conditions: field.conditions(),
+    uri: field.string({ description: 'The connection string for drivers, without credentials.' }),
+    primary: field.string({ optional: true, description: 'The pod of the primary, if any.' }),
+    wasInitiated: field.boolean({ description: 'True once the replica set has had a primary.' }),
+    replicaSetId: field.string({
+      optional: true,
+      description: 'The ID of the replica set. A member whose data have another ID is stopped.',
+    }),
+    podTemplateVariant: field.string({
+      optional: true,
+      description: "Which of the operator's pod templates is in use. v1 lacks the newer defaults.",
+    }),
+    readyMembers: field.integer({
+      description: 'The number of members in the state PRIMARY, SECONDARY or ARBITER.',
+    }),
+    members: field.array(memberStatus, { description: 'The members that have a pod.' }),
+  },
+  {
+    description: 'The observed state of the replica set.',
+    default: {
+      observedGeneration: 0,
+      conditions: pendingConditions(),
+      uri: '',
+      wasInitiated: false,
+      readyMembers: 0,
+      members: [],
+    },
+  },
+);
 
 export const mongodbs = defineCustomKind({
   group: 'databases.ordinal.dev',
   version: 'v1alpha1',
   kind: 'MongoDB',
   plural: 'mongodbs',
-  description: 'A replica set of MongoDB.',
+  description: 'A MongoDB replica set.',
   spec,
+  status,
   rules: [
     {
       rule: "self.metadata.name.matches('^[a-z]([-a-z0-9]{0,43}[a-z0-9])?$')",
-      message: 'its name is that of hosts: up to 45 small letters, digits and dashes',
+      message: 'the name is used in host names: use up to 45 lowercase letters, digits and dashes',
     },
   ],
-  status: field.object(
-    {
-      observedGeneration: field.integer({ optional: true }),
-      conditions: field.conditions(),
-      uri: field.string({ description: 'For drivers, without a user.' }),
-      primary: field.string({ optional: true }),
-      wasInitiated: field.boolean(),
-      readyMembers: field.integer(),
-      members: field.array(
-        field.object({ name: field.string(), state: field.string(), votes: field.integer() }),
-      ),
-    },
-    { default: { observedGeneration: 0, conditions: pendingConditions(), ...nothingYet } },
-  ),
   scale: { specReplicasPath: '.spec.members', statusReplicasPath: '.status.readyMembers' },
   columns: [
     { name: 'Ready', type: 'string', jsonPath: '.status.conditions[?(@.type=="Ready")].status' },

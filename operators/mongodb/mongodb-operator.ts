@@ -1,163 +1,121 @@
-// The operator of MongoDB: asks all members, has the next step planned, takes it, and tells.
-import { connectToPod, controllerFor, defineOperator, isControlledBy, may } from 'ordinalset';
-import { keepSnapshots, markPod, podTrouble, toldConditions, watching } from 'ordinalset';
-import { ordinalSets, pods, secrets, services, volumeSnapshots } from 'ordinalset';
-import { findCondition, isStalled, withKstatus } from 'ordinalset';
-import type { KubernetesObject, Pod } from 'ordinalset';
-import { isInStep, readReport } from './look.ts';
+// The MongoDB operator. Each reconciliation observes the members, plans one step, carries it out
+// and reports the result in the status.
+import { BlockedError, connectToPod, controllerFor, defineOperator, ignoring } from 'ordinalset';
+import { isNotFound, isTerminating, may, refuseForeign, watching } from 'ordinalset';
+import { limitRanges, ordinalSets, persistentVolumeClaims, pods } from 'ordinalset';
+import { resourceQuotas, secrets, services, volumeSnapshots } from 'ordinalset';
+import type { KubernetesObject, ReconcileContext } from 'ordinalset';
+import { applyObjects, markClaims, markPods, runAction } from './apply.ts';
+import { backUp } from './backups.ts';
+import { disownSecrets, keyfileOf } from './credentials.ts';
+import { primaryOf, type Step } from './facts.ts';
 import { mongodbs, type MongoDB } from './mongodb-kind.ts';
-import { hostOf, IN_STEP, LABEL, labelsOf, nameOf, PORT, REPLICA_SET, ROLE } from './objects.ts';
-import { serviceOf, setOf, wantedOrdinals } from './objects.ts';
-import { backupSource, ordinalsFor, plan, primaryOf, type Facts, type Step } from './plan.ts';
-import { logIn, type Run } from './session.ts';
-import { keepUsers, keyOf, type Context } from './users.ts';
+import { labelsOf, nameOf, namespaceOf, OWNER_LABEL } from './names.ts';
+import { observe, podsOfSet, type Context } from './observe.ts';
+import { plan } from './plan.ts';
+import { buildStatus, type Outcome } from './status.ts';
+import { syncUsers } from './users.ts';
 
-/** How it gets to members, and how often it looks; tests have others. */
-const USUAL = { connect: connectToPod, busyMs: 1000, atRestMs: 5000, answerMs: 5000 };
-/** Connections end then, whatever they wait for. */
-const CALL_MS = 60_000;
+/** Tests replace these. MongoDB has no watch for elections, so the operator polls. */
+const DEFAULT_SETTINGS = {
+  connect: connectToPod,
+  busyIntervalMs: 1000,
+  idleIntervalMs: 5000,
+  reportTimeoutMs: 5000,
+};
+type Settings = typeof DEFAULT_SETTINGS;
 
-type Call = Context &
-  typeof USUAL & { readonly runs: Map<number, Run>; readonly sets: NonNullable<Facts['set']>[] };
+/** After this time, the connections of a reconciliation are closed whatever they wait for. */
+const RECONCILE_TIMEOUT_MS = 60_000;
 
-async function look({ mongodb, set, ...found }: Facts, call: Call): Promise<void> {
-  const [{ namespace = '' }, key] = [mongodb.metadata, await keyOf(mongodb, call)];
-  const ask = async (pod: Pod) => {
-    const [name = '', late] = [pod.metadata.name, new AbortController()];
-    const at = Number(name.split('-').at(-1));
-    found.pods.set(at, pod);
-    if (pod.metadata.deletionTimestamp) return found.silent.set(at, 'is stopping');
-    const isRunning = pod.status?.containerStatuses?.some(({ state }) => state?.running);
-    if (!isRunning) return found.silent.set(at, podTrouble(pod) ?? 'is starting');
-    const timer = call.clock.schedule(call.answerMs, () => late.abort(new Error('too late')));
-    const signal = AbortSignal.any([call.signal, late.signal]);
-    try {
-      const stream = await call.connect(call.connection, {
-        namespace,
-        pod: name,
-        port: PORT,
-        signal,
-      });
-      const run = await logIn(stream, key.replaceAll(/\s/g, ''));
-      found.reports.set(at, await readReport(run));
-      return call.runs.set(at, run);
-    } catch (error) {
-      return found.silent.set(
-        at,
-        podTrouble(pod) ?? `does not answer: ${(error as Error).message}`,
-      );
-    } finally {
-      timer.cancel();
-    }
-  };
-  const all = call.cached(pods).list(namespace);
-  await Promise.all(all.filter((pod) => set && isControlledBy(pod, set)).map(ask));
-}
+async function reconcile(mongodb: MongoDB, base: ReconcileContext<MongoDB>, settings: Settings) {
+  if (isTerminating(mongodb)) return undefined;
+  const connections = new AbortController();
+  const timer = base.clock.schedule(RECONCILE_TIMEOUT_MS, () =>
+    connections.abort(new Error('timed out')),
+  );
+  const signal = AbortSignal.any([base.signal, connections.signal]);
+  const context = { ...base, ...settings, signal };
 
-const failing =
-  (about?: Step) =>
-  (error: Error): Step => {
-    const message = about ? `${about.message}: ${error.message}` : error.message;
-    return { reason: 'Failing', message, needsHelp: true };
-  };
-
-async function work(facts: Facts, call: Call): Promise<Step | undefined> {
-  const [{ mongodb, reports }, { namespace = '', name = '' }] = [facts, facts.mongodb.metadata];
-  const there = [facts.set, call.cached(services).get({ namespace, name })];
-  const foreign = there.find((one) => one && one.metadata.labels?.[LABEL] !== name);
-  if (foreign) throw new Error(`there is a ${foreign.kind} ${name} of somebody else`);
-  await look(facts, call);
-  const primary = primaryOf(facts);
-  // The engine goes by these. A silent member may be cut off from us only, and stays as it is.
-  for (const [at, pod] of facts.pods) {
-    const [state, role] = [reports.get(at)?.state, at === primary ? 'primary' : undefined];
-    const gates = state ? { [IN_STEP]: isInStep(state) } : {};
-    if (state || primary >= 0) await markPod(call.client, pod, { labels: { [ROLE]: role }, gates });
-  }
-  // Whatever state the members are in: the cure may be in the spec.
-  await call.own(services, serviceOf(mongodb));
-  const isNew = !mongodb.status?.wasInitiated;
-  const set = await call.own(ordinalSets, setOf(mongodb, ordinalsFor(facts), isNew));
-  call.sets.push(set);
-  const [step, run] = [plan({ ...facts, set }), call.runs.get(primary)];
-  const act = async () => {
-    if (!step?.command) return await (run && keepUsers(mongodb, call, run));
-    // Else MongoDB refuses the changes that would alter the default, such as an arbiter.
-    if (run && (await run({ getDefaultRWConcern: 1 }))['defaultWriteConcernSource'] !== 'global') {
-      await run({ setDefaultRWConcern: 1, defaultWriteConcern: { w: 'majority' } });
-    }
-    await call.runs.get(step.to ?? -1)?.(step.command);
-  };
-  return await act().then(() => step, failing(step));
-}
-
-/** The journal is on the same volume: no lock is needed, which a crash would leave behind. */
-async function backUp(facts: Facts, call: Call) {
-  const [{ mongodb }, at = -1] = [facts, backupSource(facts)];
-  const source = async () => {
-    if (await call.runs.get(at)?.({ fsync: 1 })) return `data-${nameOf(mongodb, at)}`;
-    return { reason: 'NoSecondary', message: 'no secondary is in step with a primary' };
-  };
-  const { backup } = mongodb.spec;
-  if (!backup) return findCondition(mongodb.status?.conditions, 'BackedUp') && 'none is asked for';
-  return await keepSnapshots(mongodb, { ...backup, labels: labelsOf(mongodb), source }, call);
-}
-
-function statusOf(facts: Facts) {
-  const [{ mongodb, reports }, primary] = [facts, primaryOf(facts)];
-  const listed = reports.get(primary)?.config?.members;
-  const ordinals = [...facts.pods.keys()].sort((a, b) => a - b);
-  const members = ordinals.map((at) => {
-    const votes = listed?.find(({ host }) => host === hostOf(mongodb, at))?.votes ?? 0;
-    return { name: nameOf(mongodb, at), state: reports.get(at)?.state ?? 'DOWN', votes };
-  });
-  const seeds = wantedOrdinals(mongodb).slice(0, Math.min(3, mongodb.spec.members));
-  return {
-    uri: `mongodb://${seeds.map((at) => hostOf(mongodb, at)).join()}/?replicaSet=${REPLICA_SET}`,
-    primary: listed && nameOf(mongodb, primary),
-    wasInitiated: primary >= 0 || mongodb.status?.wasInitiated === true,
-    readyMembers: members.filter(({ state }) => isInStep(state)).length,
-    members,
-  };
-}
-
-async function reconcile(mongodb: MongoDB, context: Context, reach: typeof USUAL) {
-  if (mongodb.metadata.deletionTimestamp) return undefined;
-  const [{ namespace = '', name = '' }, end] = [mongodb.metadata, new AbortController()];
-  const timer = context.clock.schedule(CALL_MS, () => end.abort(new Error('it takes too long')));
-  const signal = AbortSignal.any([context.signal, end.signal]);
-  const call: Call = { ...context, ...reach, signal, runs: new Map<number, Run>(), sets: [] };
-  const set = context.cached(ordinalSets).get({ namespace, name });
-  const facts: Facts = { mongodb, set, pods: new Map(), reports: new Map(), silent: new Map() };
-  const step = await work(facts, call).catch(failing());
-  const BackedUp = await backUp(facts, call).catch(failing());
+  const outcome = await takeStep(mongodb, context).catch(
+    (error): Outcome => ({ step: failure(error) }),
+  );
   timer.cancel();
-  end.abort(new Error('it is done'));
-  const isQuiet = !step?.command && !step?.needsHelp;
-  const told = { Ready: step ? { ...step, isQuiet } : 'all members are in step', BackedUp };
-  const conditions = withKstatus(toldConditions(mongodb, told, context), {
-    isStalled: call.sets.some(isStalled),
-    now: new Date(context.clock.now()),
-  });
-  const observedGeneration = mongodb.metadata.generation;
-  await context.writeStatus({ ...statusOf(facts), observedGeneration, conditions });
-  return { requeueAfterMs: step || typeof BackedUp === 'object' ? reach.busyMs : reach.atRestMs };
+  connections.abort(new Error('the reconciliation has ended'));
+
+  await context.writeStatus(buildStatus(mongodb, outcome, context));
+  const isBusy = outcome.step !== undefined || typeof outcome.backup === 'object';
+  return { requeueAfterMs: isBusy ? settings.busyIntervalMs : settings.idleIntervalMs };
 }
 
-export function mongodbOperatorWith(reach: Partial<typeof USUAL>) {
-  const wakes = ({ metadata: at }: KubernetesObject) => [`${at.namespace}/${at.labels?.[LABEL]}`];
-  const labelled = { labelSelector: LABEL, wakes };
+async function takeStep(mongodb: MongoDB, context: Context): Promise<Outcome> {
+  await disownSecrets(mongodb, context);
+  const set = await readOwnSet(mongodb, context);
+  const known = { mongodb, set, pods: podsOfSet(set, context) };
+  const key = await keyfileOf(known, context);
+  const { facts: observed, sessions } = await observe(known, key, context);
+
+  await markPods(observed, context);
+  await markClaims(observed, context);
+  const applied = await applyObjects(observed, context);
+
+  // The plan sees the new generation of the set, so that a pending update is not taken for done.
+  const facts = { ...observed, set: applied.set };
+  let step = plan(facts);
+  const primary = primaryOf(facts);
+  const runOnPrimary = primary && sessions.get(primary.ordinal);
+  try {
+    if (step?.action) await runAction(facts, step.action, sessions);
+    else if (runOnPrimary) await syncUsers({ mongodb, key, runOnPrimary }, context);
+  } catch (error) {
+    step = failure(error, step);
+  }
+  const backup = await backUp(facts, sessions, context).catch((error) => failure(error));
+  return { facts, step, backup, variant: applied.variant };
+}
+
+/** The set records which members may run, so it is read from the API server and not the cache. */
+async function readOwnSet(mongodb: MongoDB, context: Context) {
+  const name = { namespace: namespaceOf(mongodb), name: nameOf(mongodb) };
+  const ownership = { owner: mongodb, labels: labelsOf(mongodb) };
+  const set = await context.client.resource(ordinalSets).get(name).catch(ignoring(isNotFound));
+  refuseForeign(set, ownership);
+  refuseForeign(context.cached(services).get(name), ownership);
+  return set;
+}
+
+function failure(error: unknown, during?: Step): Step {
+  if (error instanceof BlockedError) return error.waiting;
+  // An instruction for the user must not disappear behind a passing error.
+  if (during?.isStalled) return during;
+  const cause = (error as Error).message;
+  const message = during ? `${during.message}: ${cause}` : cause;
+  return { reason: 'Failing', message, needsHelp: true };
+}
+
+const labelledObjects = {
+  labelSelector: OWNER_LABEL,
+  wakes: ({ metadata }: KubernetesObject) => [
+    `${metadata.namespace}/${metadata.labels?.[OWNER_LABEL]}`,
+  ],
+};
+
+export function mongodbOperatorWith(settings: Partial<Settings>) {
   const controller = controllerFor(mongodbs, {
     owns: [ordinalSets, services],
-    watches: [watching(pods, labelled), watching(secrets, labelled)],
+    watches: [watching(pods, labelledObjects), watching(secrets, labelledObjects)],
     uses: [
-      may(secrets, 'create'),
+      may(secrets, 'create', 'update'),
       may(pods, 'patch'),
       may([pods, 'status'], 'patch'),
       may([pods, 'portforward'], 'get', 'create'),
+      may(persistentVolumeClaims, 'get', 'list', 'patch'),
       may(volumeSnapshots, 'list', 'create', 'delete'),
+      may(limitRanges, 'list'),
+      may(resourceQuotas, 'list'),
     ],
-    reconcile: (mongodb, context) => reconcile(mongodb, context, { ...USUAL, ...reach }),
+    reconcile: (mongodb, context) =>
+      reconcile(mongodb, context, { ...DEFAULT_SETTINGS, ...settings }),
   });
   return defineOperator({ name: 'mongodb-operator', kinds: [mongodbs], controllers: [controller] });
 }

@@ -1,145 +1,157 @@
-// What is to be done next for a MongoDB, and in words what it waits for.
-import { findCondition, ordinalsOf, type OrdinalSet, type Pod, type Waiting } from 'ordinalset';
-import type { Document } from './bson.ts';
-import { isInStep, type Config, type Report } from './look.ts';
-import { forcedMembers, newMember, nextChange } from './membership.ts';
-import type { MongoDB } from './mongodb-kind.ts';
-import { hostOf, nameOf, ordinalOf, purposeOf, REPLICA_SET, wantedOrdinals } from './objects.ts';
+// Decides which members run and what the operator does next. It performs no I/O.
+import { findCondition, isPodUpToDate, needsAction, ordinalsOf } from 'ordinalset';
+import { configuredOrdinals, describeProblems, failingOrdinals, primaryOf } from './facts.ts';
+import type { Facts, Primary, Step } from './facts.ts';
+import { isHealthy } from './member-report.ts';
+import { nextChange, type Change } from './membership.ts';
+import { desiredOrdinals, keyfileSecretName, podName } from './names.ts';
+import { planWithoutPrimary } from './plan-without-primary.ts';
+import { discardCommand, foreignVolumes, replicaSetConflict, restoreObstacle } from './volumes.ts';
 
-export interface Facts {
-  readonly mongodb: MongoDB;
-  readonly set: OrdinalSet | undefined;
-  readonly pods: Map<number, Pod>;
-  readonly reports: Map<number, Report>;
-  /** Why the others give none. */
-  readonly silent: Map<number, string>;
-}
-
-/** `command` ends it, when it is said to the member `to`. */
-export type Step = Waiting & { readonly command?: Document; readonly to?: number };
-
-const REPAIR = 'databases.ordinal.dev/repair';
 const STEP_DOWN = { replSetStepDown: 60, secondaryCatchUpPeriodSecs: 10 };
-const BACKUP_LAG_SECONDS = 30;
 
-/** Two may think so for a moment. -1: nobody. */
-export function primaryOf({ reports }: Facts): number {
-  const leading = [...reports].filter(([, { state }]) => state === 'PRIMARY');
-  const newer = (a: Report, b: Report) =>
-    (b.config?.version ?? 0) - (a.config?.version ?? 0) || (b.term ?? 0) - (a.term ?? 0);
-  return leading.toSorted(([, a], [, b]) => newer(a, b))[0]?.[0] ?? -1;
+/** A member keeps its pod and its PVC until a majority knows that it has left the replica set. */
+export function ordinalsToKeep(facts: Facts): number[] {
+  const { mongodb, set, pods } = facts;
+  // In a new replica set, a member that was never scheduled must not hold up the others.
+  const mayHaveData = (ordinal: number) =>
+    mongodb.status?.wasInitiated || pods.get(ordinal)?.spec?.nodeName;
+  const isRemovalCommitted = primaryOf(facts)?.isCommitted === true;
+  const unconfirmed = set && !isRemovalCommitted ? ordinalsOf(set).filter(mayHaveData) : [];
+  return [...new Set([...desiredOrdinals(mongodb), ...configuredOrdinals(facts), ...unconfirmed])];
 }
 
-/** Those with data, the one with the newest first. */
-function byNewest({ reports }: Facts) {
-  const known = [...reports].flatMap(([at, { newest }]) => (newest ? [{ at, newest }] : []));
-  known.sort(({ newest: a }, { newest: b }) => b[0] - a[0] || Number(b[1] - a[1]));
-  return known.map(({ at, newest }) => ({ at, seconds: Number(newest[1] >> 32n) }));
-}
-
-/** A hidden secondary if there is one; the primary only where no other has the data. */
-export function backupSource(facts: Facts): number | undefined {
-  const [all, primary, { spec }] = [byNewest(facts), primaryOf(facts), facts.mongodb];
-  const since = (all.find(({ at }) => at === primary)?.seconds ?? Infinity) - BACKUP_LAG_SECONDS;
-  const state = spec.members + spec.hidden === 1 ? 'PRIMARY' : 'SECONDARY';
-  const fresh = all.filter(({ at, seconds }) => seconds >= since && purposeOf(at) !== 'delayed');
-  const able = fresh.map(({ at }) => at).filter((at) => facts.reports.get(at)?.state === state);
-  return able.find((at) => purposeOf(at) === 'hidden') ?? able[0];
-}
-
-/** A member keeps its pod and its volume until a majority knows that it has left. */
-export function ordinalsFor(facts: Facts): number[] {
-  const { mongodb, set, reports, pods } = facts;
-  const primary = reports.get(primaryOf(facts));
-  const known = primary ? [primary] : [...reports.values()];
-  const hosts = known.flatMap(({ config }) => config?.members ?? []).map(({ host }) => host);
-  const listed = hosts.flatMap((host) => ordinalOf(mongodb, host) ?? []);
-  // A new member that finds no node must not keep the others from beginning.
-  const mayHaveData = (at: number) => mongodb.status?.wasInitiated || pods.get(at)?.spec?.nodeName;
-  const kept = set && !primary?.isCommitted ? ordinalsOf(set).filter(mayHaveData) : [];
-  return [...new Set([...wantedOrdinals(mongodb), ...listed, ...kept])];
-}
-
-/** Undefined when all is as it shall be. */
+/** Returns undefined when the replica set matches the spec and all members are healthy. */
 export function plan(facts: Facts): Step | undefined {
-  const [{ mongodb, reports }, to] = [facts, primaryOf(facts)];
-  const { config, peers = [], isCommitted } = reports.get(to) ?? {};
-  if (!config) return withoutPrimary(facts);
-  const states = new Map(peers.map(({ name, stateStr }) => [name, stateStr]));
-  const primary = peers.find(({ self }) => self)?.name ?? '';
-  // Listed under another name, the primary is not added a second time.
-  const answering = [...reports.keys()].filter((ordinal) => ordinal !== to);
-  const change = nextChange({ mongodb, config, primary, states, answering });
-  const troubles = troublesOf(facts, isInStep);
-  if (!change) {
-    // Votes are given by what the primary sees, which is up to a heartbeat behind.
-    const unseen = peers.find(({ stateStr }) => !isInStep(stateStr));
-    const message = troubles || (unseen && `for the primary ${unseen.name} is ${unseen.stateStr}`);
-    return message ? { reason: 'Waiting', message } : updating(facts, config);
-  }
-  const { members, words: message, isUnsafe } = change;
-  const held = `${message} when a majority is in step${troubles && `: ${troubles}`}`;
-  if (isUnsafe || !isCommitted) return { reason: 'Held', message: held };
-  const replSetReconfig = { ...config, term: undefined, version: config.version + 1, members };
-  return { reason: 'Changing', message, to, command: members ? { replSetReconfig } : STEP_DOWN };
+  const obstacle =
+    restoreObstacle(facts) ??
+    missingSnapshot(facts) ??
+    replicaSetConflict(facts) ??
+    keyfileMismatch(facts);
+  if (obstacle) return obstacle;
+
+  const primary = primaryOf(facts);
+  if (!primary) return planWithoutPrimary(facts);
+
+  // A member that needs the user's attention does not hold up the changes that are safe.
+  const change = planMembership(facts, primary);
+  if (change?.isSafe && primary.isCommitted) return applyChange(primary, change);
+  return (
+    foreignVolumes(facts) ??
+    divergedMembers(facts) ??
+    (change && holdChange(facts, change)) ??
+    unhealthyMembers(facts, primary) ??
+    planUpdate(facts, primary)
+  );
 }
 
-function troublesOf({ mongodb, reports, silent }: Facts, isWell: (state: string) => boolean) {
-  const troubles = [...new Set([...wantedOrdinals(mongodb), ...silent.keys()])].flatMap((at) => {
-    const state = reports.get(at)?.state;
-    const said = { STARTUP: 'is not in the set yet', STARTUP2: 'copies the data' }[state ?? ''];
-    const words = state ? (said ?? `is ${state}`) : (silent.get(at) ?? 'has no pod yet');
-    return state && isWell(state) ? [] : [`${nameOf(mongodb, at)} ${words}`];
+function missingSnapshot({ mongodb, isSnapshotMissing }: Facts): Step | undefined {
+  if (!isSnapshotMissing) return undefined;
+  const message =
+    `VolumeSnapshot ${mongodb.spec.restoreFrom} does not exist in this namespace. ` +
+    'Correct spec.restoreFrom, or create the snapshot';
+  // It is not stalled, because the snapshot may be applied a moment after the MongoDB.
+  return { reason: 'SnapshotNotFound', message, needsHelp: true };
+}
+
+function keyfileMismatch({ mongodb, rejectingKey }: Facts): Step | undefined {
+  const [first] = rejectingKey;
+  if (first === undefined) return undefined;
+  const names = rejectingKey.map((ordinal) => podName(mongodb, ordinal)).join(', ');
+  return needsAction(
+    'KeyfileMismatch',
+    `The key in Secret ${keyfileSecretName(mongodb)} has changed since ${names} started. Put ` +
+      `back the previous key, which is in /tmp/key of ${podName(mongodb, first)}, or delete ` +
+      'these pods together to switch to the new key',
+  );
+}
+
+function planMembership({ mongodb, reports, diverged }: Facts, primary: Primary) {
+  const { config, peers = [] } = primary;
+  // A member in any other state still follows an old configuration, and may still accept writes.
+  const joinable = [...reports]
+    .filter(([, report]) => !report.config || report.state === 'REMOVED')
+    .map(([ordinal]) => ordinal)
+    .filter((ordinal) => !diverged.includes(ordinal));
+  return nextChange({
+    mongodb,
+    members: config.members,
+    primaryHost: peers.find(({ self }) => self)?.name ?? '',
+    states: new Map(peers.map(({ name, stateStr }) => [name, stateStr])),
+    joinable,
   });
-  return troubles.join('; ');
 }
 
-function updating(facts: Facts, { members }: Config): Step | undefined {
-  const [{ mongodb, set, pods }, to, reason] = [facts, primaryOf(facts), 'Updating'];
-  const { conditions, observedGeneration, updateRevision, readyReplicas } = set?.status ?? {};
-  const progress = findCondition(conditions, 'Progressing');
-  const revisionOf = ({ metadata }: Pod) => metadata.labels?.['controller-revision-hash'];
-  const old = [...pods].filter(([, pod]) => revisionOf(pod) !== updateRevision).map(([at]) => at);
-  const sizes = new Set([pods.size, members.length, readyReplicas, wantedOrdinals(mongodb).length]);
-  const isSettled = observedGeneration === set?.metadata.generation && sizes.size === 1;
-  const hasHeir = members.filter(({ priority }) => priority > 0).length > 1;
-  const message = `${nameOf(mongodb, to)} steps down, to be updated as the last`;
-  if (isSettled && hasHeir && old.join() === `${to}`)
-    return { reason, message, to, command: STEP_DOWN };
-  const isComplete = progress?.reason === 'Complete';
-  if (isSettled && isComplete && old.length === 0) return undefined;
-  return { reason, message: (!isComplete && progress?.message) || 'the pods follow the members' };
+function applyChange({ ordinal, config }: Primary, { description, members }: Change): Step {
+  // The primary fills in its own term.
+  const replSetReconfig = { ...config, term: undefined, version: config.version + 1, members };
+  return {
+    reason: 'Changing',
+    message: `Changing the replica set: ${description}`,
+    action: { ordinal, command: members ? { replSetReconfig } : STEP_DOWN },
+  };
 }
 
-function withoutPrimary(facts: Facts): Step {
-  const [{ mongodb, reports }, troubles] = [facts, troublesOf(facts, () => true)];
-  const { namespace, name, annotations } = mongodb.metadata;
-  const configs = [...reports.values()].flatMap(({ config }) => config ?? []);
-  const to = byNewest(facts)[0]?.at ?? -1;
-  const own = reports.get(to)?.config;
-  const forced = own && { ...own, term: undefined, members: forcedMembers(mongodb, to, own) };
-  const force = { to, command: { replSetReconfig: forced, force: true } };
-  const inside = [...reports].filter(([, { peers }]) => peers).map(([at]) => hostOf(mongodb, at));
-  const hosts = configs.flatMap(({ members }) => members.map(({ host }) => host));
-  if (inside.length === 0 && hosts.every((host) => ordinalOf(mongodb, host) === undefined)) {
-    // Whoever is silent may have the set and its data: a second one is never begun beside it.
-    if (troubles) return { reason: 'Waiting', message: troubles };
-    if (forced) return { reason: 'Adopting', message: 'the data name other hosts', ...force };
-    const members = [{ ...newMember(mongodb, 0, []), votes: 1, priority: 1 }];
-    const command = { replSetInitiate: { _id: REPLICA_SET, version: 1, members } };
-    return { reason: 'Initiating', message: 'the replica set is begun', to: 0, command };
+function holdChange(facts: Facts, { description, isSafe }: Change): Step {
+  const problems = describeProblems(facts, isHealthy);
+  const until = isSafe ? 'the last change is committed' : 'enough remaining members are healthy';
+  const message = `Waiting to ${description} until ${until}${problems && `: ${problems}`}`;
+  return { reason: 'Held', message, needsHelp: !isSafe && failingOrdinals(facts).length > 0 };
+}
+
+function divergedMembers(facts: Facts): Step | undefined {
+  const { mongodb, diverged } = facts;
+  if (diverged.length === 0) return undefined;
+  const names = diverged.map((ordinal) => podName(mongodb, ordinal)).join(', ');
+  return needsAction(
+    'ResyncRequired',
+    `${names} cannot rejoin: the last write there is not in the primary's oplog. Save any data ` +
+      `that you need, then delete the volumes to resync: ${discardCommand(facts, diverged)}`,
+  );
+}
+
+function unhealthyMembers(facts: Facts, { peers = [] }: Primary): Step | undefined {
+  const problems = describeProblems(facts, isHealthy);
+  if (problems) {
+    const failing = failingOrdinals(facts);
+    const crashing = failing.filter((ordinal) =>
+      facts.pods.get(ordinal)?.status?.containerStatuses?.some(({ restartCount }) => restartCount),
+    );
+    const advice =
+      crashing.length > 0
+        ? `. If the log blames the data, resync from the primary: ${discardCommand(facts, crashing)}`
+        : '';
+    return { reason: 'Waiting', message: problems + advice, needsHelp: failing.length > 0 };
   }
-  const { members, version } = configs.reduce((a, b) => (b.version > a.version ? b : a));
-  const voters = members.filter(({ votes }) => votes > 0);
-  const here = voters.filter(({ host }) => inside.includes(host)).length;
-  const count = `${here} of ${voters.length} voters answer${troubles && ` (${troubles})`}`;
-  if (here * 2 > voters.length) return { reason: 'Electing', message: `no primary yet: ${count}` };
-  // It names this loss: an annotation that is left behind can't repair the next one.
-  const token = `${Math.max(...[...reports.values()].map(({ term = 0 }) => term))}.${version}`;
-  const goOn = `go on from ${nameOf(mongodb, to)}, without what only the others have`;
-  if (forced && annotations?.[REPAIR] === token)
-    return { reason: 'Repairing', message: goOn, ...force };
-  const how = `kubectl annotate -n ${namespace} mongodb/${name} --overwrite ${REPAIR}=${token}`;
-  const message = `${count}. It heals when they return${forced ? `. To ${goOn}: ${how}` : ''}`;
-  return { reason: 'NoMajority', message, needsHelp: true };
+  // Votes follow the primary's view, which can be one heartbeat behind.
+  const lagging = peers.find(({ stateStr }) => !isHealthy(stateStr));
+  const message = `The primary still sees ${lagging?.name} in state ${lagging?.stateStr}`;
+  return lagging && { reason: 'Waiting', message };
+}
+
+/** The OrdinalSet replaces the pods. The operator only moves the primary away when it is next. */
+function planUpdate({ mongodb, set, pods }: Facts, primary: Primary): Step | undefined {
+  const { members } = primary.config;
+  const counts = [pods.size, members.length, set?.status?.readyReplicas];
+  const isSettled =
+    set?.status?.observedGeneration === set?.metadata.generation &&
+    counts.every((count) => count === desiredOrdinals(mongodb).length);
+  const outdated = [...pods]
+    .filter(([, pod]) => !set || !isPodUpToDate(set, pod))
+    .map(([ordinal]) => ordinal);
+
+  const isPrimaryNext = outdated.length === 1 && outdated[0] === primary.ordinal;
+  const hasSuccessor = members.filter(({ priority }) => priority > 0).length > 1;
+  if (isSettled && isPrimaryNext && hasSuccessor) {
+    return {
+      reason: 'Updating',
+      message: `Stepping down the primary ${podName(mongodb, primary.ordinal)} to update it last`,
+      action: { ordinal: primary.ordinal, command: STEP_DOWN },
+    };
+  }
+  const progress = findCondition(set?.status?.conditions, 'Progressing');
+  const isComplete = progress?.reason === 'Complete';
+  if (isSettled && isComplete && outdated.length === 0) return undefined;
+  const message = (!isComplete && progress?.message) || 'Waiting for the pods to match the spec';
+  return { reason: 'Updating', message };
 }

@@ -1,55 +1,79 @@
-// Commands to one mongod, in its wire protocol (OP_MSG), after a login by SCRAM-SHA-256.
+// Sends commands to one mongod in its wire protocol (OP_MSG). A driver cannot be used, because it
+// cannot take the stream of a port-forward and would try to connect to the other members.
 import type { Duplex } from 'node:stream';
 import { logInByScram } from 'ordinalset';
 import { decode, encode, int32, type Document } from './bson.ts';
 
-/** One command at a time. A refusal is thrown with the server's `code`. */
-export type Run = <T = Document>(command: Document, database?: string) => Promise<T>;
+/** Runs one command at a time. If the server refuses it, the error has the server's `code`. */
+export type RunCommand = <T = Document>(command: Document, database?: string) => Promise<T>;
 
 const OP_MSG = 2013;
-/** The header, the flags and the kind of the one section. */
-const HEAD_BYTES = 21;
-const BYTES_MAX = 48_000_000;
+/** The message header, the flag bits and the kind of the only section. */
+const HEADER_BYTES = 21;
+const OPCODE_OFFSET = 12;
+/** MongoDB's maxMessageSizeBytes. */
+const MAX_MESSAGE_BYTES = 48_000_000;
 
-export function message(document: Document, responseTo = 0): Buffer {
-  const body = encode(document);
-  const head = [HEAD_BYTES + body.length, 1, responseTo, OP_MSG, 0].map(int32);
-  return Buffer.concat([...head, Buffer.of(0), body]);
+/** The server's error code, or undefined for another error, such as a broken connection. */
+export function errorCode(error: unknown): number | undefined {
+  const { code } = error as { code?: unknown };
+  return typeof code === 'number' ? code : undefined;
 }
 
-export async function* messagesOf(stream: Duplex): AsyncGenerator<Document, void> {
-  let bytes = Buffer.alloc(0);
-  for await (const piece of stream) {
-    bytes = Buffer.concat([bytes, piece as Buffer]);
-    while (bytes.length >= HEAD_BYTES) {
-      const size = bytes.readUInt32LE();
-      if (bytes.readInt32LE(12) !== OP_MSG || size > BYTES_MAX) throw new Error('no mongod');
-      if (bytes.length < size) break;
-      yield decode(bytes.subarray(HEAD_BYTES, size));
-      bytes = bytes.subarray(size);
+export function encodeMessage(document: Document, responseTo = 0): Buffer {
+  const body = encode(document);
+  const requestId = 1;
+  const flagBits = 0;
+  const header = [HEADER_BYTES + body.length, requestId, responseTo, OP_MSG, flagBits].map(int32);
+  return Buffer.concat([...header, Buffer.of(0), body]);
+}
+
+export async function* readMessages(stream: Duplex): AsyncGenerator<Document, void> {
+  let buffered = Buffer.alloc(0);
+  for await (const chunk of stream) {
+    buffered = Buffer.concat([buffered, chunk as Buffer]);
+    while (buffered.length >= HEADER_BYTES) {
+      const size = buffered.readUInt32LE();
+      if (buffered.readInt32LE(OPCODE_OFFSET) !== OP_MSG || size > MAX_MESSAGE_BYTES) {
+        throw new Error('the response is not in the MongoDB wire protocol');
+      }
+      if (buffered.length < size) break;
+      yield decode(buffered.subarray(HEADER_BYTES, size));
+      buffered = buffered.subarray(size);
     }
   }
 }
 
-export function commandsOver(stream: Duplex): Run {
-  const replies = messagesOf(stream);
-  return async <T>(command: Document, $db = 'admin') => {
-    stream.write(message({ ...command, $db, $readPreference: { mode: 'primaryPreferred' } }));
+export function commandsOver(stream: Duplex): RunCommand {
+  const replies = readMessages(stream);
+  return async <T>(command: Document, database = 'admin') => {
+    // Without a read preference, a secondary refuses to read.
+    const $readPreference = { mode: 'primaryPreferred' };
+    stream.write(encodeMessage({ ...command, $db: database, $readPreference }));
     const { value: reply } = await replies.next();
-    if (!reply) throw new Error('the connection has ended');
+    if (!reply) throw new Error('the connection was closed');
     const { code, codeName, errmsg } = (reply['writeConcernError'] ?? reply) as Document;
     if (code) throw Object.assign(new Error(`${String(errmsg)} (${String(codeName)})`), { code });
     return reply as T;
   };
 }
 
-/** Without a user as the members log in to each other, which works before there is a set. */
-export async function logIn(stream: Duplex, password: string, user = '__system', db = 'local') {
+/**
+ * Authenticates with SCRAM-SHA-256. The default is the internal user of the members, whose password
+ * is the keyfile. It works even before the replica set is initiated.
+ */
+export async function logIn(
+  stream: Duplex,
+  password: string,
+  user = '__system',
+  database = 'local',
+): Promise<RunCommand> {
   const run = commandsOver(stream);
   const start = { saslStart: 1, mechanism: 'SCRAM-SHA-256', options: { skipEmptyExchange: true } };
   await logInByScram({ user, password }, async (text, isFirst) => {
     const command = isFirst ? start : { saslContinue: 1, conversationId: 1 };
-    return String((await run({ ...command, payload: Buffer.from(text) }, db))['payload']);
+    const reply = await run({ ...command, payload: Buffer.from(text) }, database);
+    return String(reply['payload']);
   });
   return run;
 }

@@ -1,53 +1,76 @@
-// The key that members share, and the users of the spec with the passwords of their Secrets.
-import { createHmac, randomBytes } from 'node:crypto';
-import { ignoring, isNotFound, secrets, type ReconcileContext } from 'ordinalset';
-import { controllerReference } from 'ordinalset';
+// Makes the database users match `spec.users` and their Secrets. Users that were created directly
+// in the database are left alone.
+import { createHmac } from 'node:crypto';
+import { passwordOf } from './credentials.ts';
 import type { MongoDB } from './mongodb-kind.ts';
-import { labelsOf, nameOf } from './objects.ts';
-import type { Run } from './session.ts';
+import type { Context } from './observe.ts';
+import type { RunCommand } from './session.ts';
 
-type Texts = Record<string, string>;
-export type Context = ReconcileContext<MongoDB>;
+const writeConcern = { w: 'majority', wtimeout: 10_000 };
 
-/** A value of the Secret NAME-PART, which is made if there is none and never changed. */
-async function secretOf(mongodb: MongoDB, context: Context, [part, first]: [string, Texts]) {
-  const api = context.client.resource(secrets);
-  const name = { namespace: mongodb.metadata.namespace ?? '', name: nameOf(mongodb, part) };
-  const ownerReferences = [controllerReference(mongodb)];
-  const metadata = { ...name, labels: labelsOf(mongodb), ownerReferences };
-  const { data } =
-    context.cached(secrets).get(name) ??
-    (await api.get(name).catch(ignoring(isNotFound))) ??
-    (await api.create({ apiVersion: 'v1', kind: 'Secret', metadata, stringData: first }));
-  const [field = ''] = Object.keys(first);
-  if (!data?.[field]) throw new Error(`the Secret ${name.name} has no ${field}`);
-  return Buffer.from(data[field], 'base64').toString();
+interface StoredUser {
+  readonly user: string;
+  readonly db: string;
+  readonly customData?: {
+    /** A fingerprint of the password and the roles. Only managed users have it. */
+    readonly ordinal?: string;
+    /** A fingerprint of the keyfile. It differs in data that come from another MongoDB. */
+    readonly ordinalKeyfile?: string;
+  };
 }
 
-export const keyOf = (mongodb: MongoDB, context: Context) =>
-  secretOf(mongodb, context, ['keyfile', { key: randomBytes(96).toString('base64') }]);
+interface Database {
+  readonly mongodb: MongoDB;
+  readonly key: string;
+  readonly runOnPrimary: RunCommand;
+}
 
-/** Users that others have made in the database are left alone. `run` is the primary's. */
-export async function keepUsers(mongodb: MongoDB, context: Context, run: Run): Promise<void> {
-  type User = { user: string; db: string; customData?: { ordinal?: string } };
-  const { users } = await run<{ users: User[] }>({ usersInfo: { forAllDBs: true } });
-  const key = await keyOf(mongodb, context);
-  const writeConcern = { w: 'majority', wtimeout: 10_000 };
-  for (const { name, database, roles: texts } of mongodb.spec.users) {
-    const first = { password: randomBytes(24).toString('hex'), username: name };
-    const pwd = await secretOf(mongodb, context, [`user-${name}`, first]);
-    // Tells whether anything has changed, and nothing of the password.
-    const mark = createHmac('sha256', key).update(JSON.stringify([pwd, texts]));
-    const customData = { ordinal: mark.digest('hex') };
-    const known = users.find(({ user, db }) => user === name && db === database);
-    if (known?.customData?.ordinal === customData.ordinal) continue;
-    const pairs = texts.map((text) => text.split('@'));
-    const roles = pairs.map(([role, db = database]) => ({ role, db }));
-    const verb = known ? 'updateUser' : 'createUser';
-    await run({ [verb]: name, pwd, roles, customData, writeConcern }, database);
+type DesiredUser = MongoDB['spec']['users'][number];
+
+const isSameUser = (desired: DesiredUser, stored: StoredUser) =>
+  desired.name === stored.user && desired.database === stored.db;
+
+/** It is keyed, so that somebody who can list users cannot test passwords against it. */
+const fingerprint = (key: string, value: unknown) =>
+  createHmac('sha256', key).update(JSON.stringify(value)).digest('hex');
+
+export async function syncUsers(database: Database, context: Context): Promise<void> {
+  const { mongodb, runOnPrimary } = database;
+  const { users } = await runOnPrimary<{ users: StoredUser[] }>({ usersInfo: { forAllDBs: true } });
+  // A problem with one user must not keep another from being created or dropped.
+  const errors: unknown[] = [];
+  for (const desired of mongodb.spec.users) {
+    const stored = users.find((user) => isSameUser(desired, user));
+    await syncUser(database, { desired, stored }, context).catch((error) => errors.push(error));
   }
-  for (const { user, db, customData } of users) {
-    const isWanted = mongodb.spec.users.some((one) => one.name === user && one.database === db);
-    if (customData?.ordinal && !isWanted) await run({ dropUser: user, writeConcern }, db);
+  for (const stored of users) {
+    const isDesired = mongodb.spec.users.some((desired) => isSameUser(desired, stored));
+    if (isDesired || !stored.customData?.ordinal) continue;
+    await runOnPrimary({ dropUser: stored.user, writeConcern }, stored.db);
   }
+  if (errors.length > 0) throw errors[0];
+}
+
+async function syncUser(
+  { mongodb, key, runOnPrimary }: Database,
+  { desired, stored }: { desired: DesiredUser; stored: StoredUser | undefined },
+  context: Context,
+): Promise<void> {
+  const { name, database } = desired;
+  const ordinalKeyfile = fingerprint(key, 'keyfile');
+  const hadSecret = stored?.customData?.ordinalKeyfile === ordinalKeyfile;
+  const password = await passwordOf(mongodb, { name, hadSecret }, context);
+  const customData = { ordinal: fingerprint(key, [password, desired.roles]), ordinalKeyfile };
+
+  if (stored?.customData?.ordinal === customData.ordinal) {
+    // A user that an earlier version of the operator created lacks the second fingerprint.
+    if (!hadSecret) await runOnPrimary({ updateUser: name, customData, writeConcern }, database);
+    return;
+  }
+  const roles = desired.roles.map((text) => {
+    const [role, db = database] = text.split('@');
+    return { role, db };
+  });
+  const verb = stored ? 'updateUser' : 'createUser';
+  await runOnPrimary({ [verb]: name, pwd: password, roles, customData, writeConcern }, database);
 }

@@ -12,17 +12,17 @@ import type { Waiting } from './told-conditions.ts';
 /** For the spec of a kind. */
 export const snapshotsField = field.object(
   {
-    schedule: field.string({ optional: true, description: 'As of a CronJob, in UTC.' }),
-    keep: field.integer({ default: 7, minimum: 1, description: 'Of those of the schedule.' }),
+    schedule: field.string({ optional: true, description: 'When to take snapshots, in the cron syntax of a CronJob and in UTC.' }),
+    keep: field.integer({ default: 7, minimum: 1, description: 'How many scheduled snapshots to keep. Requested snapshots are never deleted.' }),
     request: field.string({
       optional: true,
       pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$',
       maxLength: 40,
-      description: 'The snapshot NAME-REQUEST is taken if there is none.',
+      description: 'Takes the snapshot NAME-REQUEST now, unless it already exists.',
     }),
-    volumeSnapshotClassName: field.string({ optional: true }),
+    volumeSnapshotClassName: field.string({ optional: true, description: 'The VolumeSnapshotClass of the snapshots. Defaults to the default class.' }),
   },
-  { optional: true, description: 'VolumeSnapshots of the data. They outlive this object.' },
+  { optional: true, description: 'VolumeSnapshots of the data. They are kept when this object is deleted.' },
 );
 
 export interface SnapshotOptions extends ReadOf<typeof snapshotsField> {
@@ -63,8 +63,8 @@ export async function keepSnapshots(
   const dueMs = schedule && cronTimes(schedule).next(madeMs(scheduled[0] ?? owner));
   if (!isAsked && !(dueMs && dueMs <= clock.now())) {
     const [last] = all;
-    if (!last) return 'none is due yet';
-    if (last.status?.readyToUse) return `the last is ${nameOf(last)}`;
+    if (!last) return 'No snapshot is due yet';
+    if (last.status?.readyToUse) return `The latest snapshot is ${nameOf(last)}`;
     const why = last.status?.error?.message;
     return {
       reason: 'Taking',
@@ -86,5 +86,5 @@ export async function keepSnapshots(
       ...(volumeSnapshotClassName && { volumeSnapshotClassName }),
     },
   });
-  return { reason: 'Taking', message: `${name} is taken of ${persistentVolumeClaimName}` };
+  return { reason: 'Taking', message: `Taking snapshot ${name} of PVC ${persistentVolumeClaimName}` };
 }

@@ -10,6 +10,8 @@ export interface Waiting {
   readonly message: string;
   /** It does not end by itself: the event is a warning, and `ordinal why` asks for a hand. */
   readonly needsHelp?: boolean;
+  /** Only the user can end it, so `helm --wait` and Flux should give up. See `waitsForUser`. */
+  readonly isStalled?: boolean;
   /** No event: an object has 25 of them at once, and few after that. */
   readonly isQuiet?: boolean;
 }
@@ -17,6 +19,27 @@ export interface Waiting {
 type Told = KubernetesObject & {
   status?: { conditions?: readonly Condition[] | undefined } | undefined;
 };
+
+/** A wait that only the user can end. The message has to say how. */
+export function needsAction(reason: string, message: string): Waiting {
+  return { reason, message, needsHelp: true, isStalled: true };
+}
+
+/** Shorter than the hour after which the warning event expires. */
+const STALLED_AFTER_MS = 10 * 60_000;
+
+/**
+ * The value for the condition `Stalled`. A problem that may still pass, such as a lost majority,
+ * counts once the object has not been ready for ten minutes.
+ */
+export function waitsForUser(object: Told, waiting: Waiting | undefined, clock: Clock): boolean {
+  if (waiting?.isStalled) return true;
+  const ready = findCondition(object.status?.conditions, 'Ready');
+  if (!waiting?.needsHelp || ready?.status !== 'False' || ready.reason !== waiting.reason) {
+    return false;
+  }
+  return clock.now() - Date.parse(ready.lastTransitionTime) > STALLED_AFTER_MS;
+}
 
 /** Its conditions with these: false for what waits, true with a text, as it was without. */
 export function toldConditions(

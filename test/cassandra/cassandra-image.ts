@@ -80,7 +80,9 @@ ${JAVA} -javaagent:$CASSANDRA_HOME/lib/jamm-0.4.0.jar \\
   -Dcassandra-foreground=yes -Dcassandra.jmx.local.port=7199 -Dcassandra.storagedir=/var/lib/cassandra \\
   $JVM_EXTRA_OPTS org.apache.cassandra.service.CassandraDaemon
 `,
+  // The check is that of cassandra-env.sh, which nodetool reads up to version 5.0.4.
   '/opt/cassandra/bin/nodetool': `#!/bin/sh
+[ -z "$MAX_HEAP_SIZE" ] || [ -n "$HEAP_NEWSIZE" ] || { echo 'HEAP_NEWSIZE is not set'; exit 1; }
 ${JAVA} -Xmx128m -Dlogback.configurationFile=logback-tools.xml org.apache.cassandra.tools.NodeTool "$@"
 `,
 };
@@ -111,6 +113,11 @@ export async function cassandraImage(version: string): Promise<string> {
       config: [
         ['entrypoint', 'docker-entrypoint.sh'],
         ['env', 'PATH=/opt/cassandra/bin:/opt/java/openjdk/bin:/usr/local/bin:/usr/bin:/bin'],
+        ['env', 'JAVA_HOME=/opt/java/openjdk'],
+        ['env', 'LANG=en_US.UTF-8'],
+        ['env', 'LANGUAGE=en_US:en'],
+        ['env', 'LC_ALL=en_US.UTF-8'],
+        ['env', `CASSANDRA_VERSION=${version}`],
         ['env', 'CASSANDRA_HOME=/opt/cassandra'],
         ['env', 'CASSANDRA_CONF=/etc/cassandra'],
         ['volume', '/var/lib/cassandra'],

@@ -243,7 +243,7 @@ describe.skipIf(refusal)('real Cassandra', () => {
     await expectRows(singles, 'single.rows');
     await cql(['DROP KEYSPACE single']);
     await change({ nodes: 2 });
-    await untilSays(/^TooFewNodes: shop-c-0 stays: shop has 3 copies/);
+    await untilSays(/^TooFewNodes: shop-c-0 cannot leave: keyspace shop has replication factor 3/);
     await change({ nodes: 3 });
   });
 
@@ -252,7 +252,7 @@ describe.skipIf(refusal)('real Cassandra', () => {
     const address = await server.field('pod shop-a-0', '{.status.podIP}');
     await command('break', 'pod/shop-a-0', '--freeze');
     await change({ replace: [dead] });
-    await untilSays(/^Replacing: shop-a-0 takes the place/);
+    await untilSays(/^Replacing: shop-a-0 is replacing the node/);
     await untilLogs('shop-a-0', 'Gathering node replacement information');
     await killServer();
     const after = await untilSays(AT_REST);

@@ -24,7 +24,7 @@ describeWithPods('ordinal up', () => {
   test('has the kind at once, and starts its operator with the first object', async () => {
     await server.kubectl('create', 'service', 'clusterip', 'shop', '--tcp=80');
     await server.apply(manifest({}));
-    const is = /the name shop is taken by an object of somebody else/;
+    const is = /^Service shop already exists and does not belong to this Cassandra/;
     await server.untilField('cassandra shop', '{.status.conditions[0].message}', {
       is,
       seconds: 90,
@@ -219,6 +219,35 @@ describeWithPods('a Cassandra, with the rights that `ordinal install` gives', ()
     await change({ config: null });
     await untilSays('Ready Maintained');
     expect(await server.field('pod shop-b-0', '{.metadata.uid}')).toBe(untouched);
+  });
+
+  test('a deleted Secret is reported and not replaced', async () => {
+    for (const name of ['shop-superuser', 'shop-tls']) {
+      const { data } = JSON.parse(await server.kubectl('get', 'secret', name, '-o', 'json'));
+      await server.kubectl('delete', 'secret', name);
+      await server.kubectl('annotate', 'cassandra/shop', `without-${name}=true`);
+      await untilSays(`SecretMissing .*Secret ${name} is missing`);
+      expect((await command('why', 'cassandra/shop')).stdout).not.toContain('by itself');
+      await server.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name }, data });
+    }
+    await untilSays('Ready Maintained');
+    expect(await server.field('secret shop-superuser', '{.metadata.labels}')).toBe('');
+  });
+
+  test('a node does not start on a volume with a host ID that the ring does not know', async () => {
+    const own = await hostId('shop-b-0');
+    const writeHostId = (id: string) =>
+      server.kubectl('exec', 'shop-b-0', '--', 'sh', '-c', `echo ${id} >/var/lib/cassandra/host-id`);
+    await writeHostId('0'.repeat(36));
+    await server.kubectl('delete', 'pod/shop-b-0');
+    await until(
+      'the node refuses to start',
+      async () => (await server.run(['logs', 'shop-b-0'])).stdout.includes('Not starting'),
+      { seconds: 60, everyMs: 300 },
+    );
+    await untilSays('ForeignVolume .*pvc/data-shop-b-0');
+    await writeHostId(own);
+    await untilSays('Ready Maintained');
   });
 
   test('`kubectl scale` has a node leave the ring before its pod and its volume go', async () => {

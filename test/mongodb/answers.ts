@@ -2,10 +2,12 @@
 import { ordinalSets, secrets, services } from 'ordinalset';
 import { expect } from 'vitest';
 import type { Document } from '../../operators/mongodb/bson.ts';
-import { readReport } from '../../operators/mongodb/look.ts';
+import { hasOplogEntry, readReport, replicaSetIdIn } from '../../operators/mongodb/member-report.ts';
 import { mongodbs } from '../../operators/mongodb/mongodb-kind.ts';
-import { hostOf, serviceOf, setOf } from '../../operators/mongodb/objects.ts';
-import { commandsOver, type Run } from '../../operators/mongodb/session.ts';
+import { hostOf } from '../../operators/mongodb/names.ts';
+import { buildService, buildSet } from '../../operators/mongodb/objects.ts';
+import { LATEST_VARIANT } from '../../operators/mongodb/pod-template.ts';
+import { commandsOver, type RunCommand } from '../../operators/mongodb/session.ts';
 import { atMember, newNamespace, type World } from './world.ts';
 
 const KEY = 'aKeyOfTheMembers';
@@ -21,10 +23,10 @@ async function bareMembers(world: World) {
   const mongodb = mongodbs.object({ namespace, name: 'bare' }, { ...world.spec, storage: '1Gi' });
   const keyfile = { metadata: { namespace, name: 'bare-keyfile' }, stringData: { key: KEY } };
   await client.resource(secrets).create({ apiVersion: 'v1', kind: 'Secret', ...keyfile });
-  const service = { ...serviceOf(mongodb), metadata: { namespace, name: 'bare' } };
+  const service = { ...buildService(mongodb), metadata: { namespace, name: 'bare' } };
   await client.resource(services).create({ apiVersion: 'v1', kind: 'Service', ...service });
-  await client.resource(ordinalSets).create(setOf(mongodb, [0, 1, 2]));
-  const at = <T>(ordinal: number, act: (run: Run) => Promise<T>, key = KEY) =>
+  await client.resource(ordinalSets).create(buildSet(mongodb, { ordinals: [0, 1, 2], variant: LATEST_VARIANT }));
+  const at = <T>(ordinal: number, act: (run: RunCommand) => Promise<T>, key = KEY) =>
     atMember(world, { namespace, pod: `bare-${ordinal}`, login: [key] }, act);
   const becomes = (ordinal: number, state: string) =>
     expect.poll(async () => (await at(ordinal, readReport)).state, LONG).toBe(state);
@@ -83,6 +85,12 @@ async function together({ at, becomes, member, answers, reconfig }: Members) {
   await answers(0, 0, { setDefaultRWConcern: 1, defaultWriteConcern: { w: 'majority' } });
   await answers(0, 0, await reconfig([first, member(1, SILENT), arbiter]));
   await Promise.all([becomes(1, 'SECONDARY'), becomes(2, 'ARBITER')]);
+  const [primary, secondary] = [await at(0, readReport), await at(1, readReport)];
+  expect(replicaSetIdIn(secondary)).toMatch(/^[0-9a-f]{24}$/);
+  expect(replicaSetIdIn(secondary)).toBe(replicaSetIdIn(primary));
+  const entry = secondary.lastWrite ?? expect.fail('the secondary has no oplog');
+  expect(await at(0, (run) => hasOplogEntry(run, entry))).toBe(true);
+  expect(await at(0, (run) => hasOplogEntry(run, { ...entry, t: 99 }))).toBe(false);
   await answers(10_107, 1, await reconfig([first]));
   await answers(10_107, 1, STEP_DOWN);
   await answers(10_107, 1, { insert: 'rows', documents: [{}] });

@@ -1,8 +1,8 @@
 // What the operator of MongoDB must do, among members of the model and among real ones.
 import { events, ordinalSets, persistentVolumeClaims, pods, secrets } from 'ordinalset';
-import { volumeSnapshots } from 'ordinalset';
+import { services, volumeSnapshots } from 'ordinalset';
 import { expect } from 'vitest';
-import { readReport } from '../../operators/mongodb/look.ts';
+import { readReport } from '../../operators/mongodb/member-report.ts';
 import { Database, type World } from './world.ts';
 
 const LONG = { timeout: 100_000, interval: 100 };
@@ -49,7 +49,7 @@ export const cases: Readonly<Record<string, Case>> = {
     expect((await uidsOf(db)).filter((uid) => before.includes(uid))).toEqual([]);
     await expect.poll(() => order).toEqual(['shop-2', 'shop-1', 'shop-0']);
     watch.stop();
-    await expect.poll(() => said(db)).toContain('shop-0 steps down, to be updated as the last');
+    await expect.poll(() => said(db)).toContain('Stepping down the primary shop-0 to update it last');
     // The primary is one of those that go.
     await db.change({ members: 1 });
     expect(await db.ready()).toMatchObject({ primary: 'shop-0', votes: '0:1' });
@@ -133,7 +133,7 @@ export const cases: Readonly<Record<string, Case>> = {
     await expect.poll(anew, LONG).toBe(3);
     await expect
       .poll(() => db.at('shop-0', readReport), LONG)
-      .toMatchObject({ newest: expect.anything() as unknown });
+      .toMatchObject({ lastWrite: expect.anything() as unknown });
     await expect.poll(() => db.rows(), LONG).toEqual([7]);
   },
 
@@ -144,7 +144,7 @@ export const cases: Readonly<Record<string, Case>> = {
     await freeze(true);
     await db.change({ members: 2 });
     const { message, votes } = await db.says(
-      /^NoMajority: 1 of 3 voters answer.*go on from shop-1/,
+      /^NoMajority: 1 of 3 voting members respond.*continue from shop-1/,
     );
     expect(votes).toBe('0:0 1:0 2:0');
     const [, key = '', token] = /--overwrite (\S+)=(\S+)$/.exec(message) ?? [];
@@ -152,8 +152,10 @@ export const cases: Readonly<Record<string, Case>> = {
     await db.says(/^NoMajority/);
     expect((await db.at('shop-1', readReport)).state).toBe('SECONDARY');
     await db.change({}, { annotations: { [key]: token } });
-    expect((await db.says(/^Waiting: shop-0 does not answer/)).primary).toBe('shop-1');
+    expect((await db.says(/^Waiting: shop-0 does not respond/)).primary).toBe('shop-1');
     await freeze(false);
+    // A real primary may write a no-op before it learns of the repair.
+    await db.deleteAsAdvised((await db.says(/^(Ready|ResyncRequired: shop-0, shop-2)/)).message);
     expect((await db.ready()).votes).toBe('0:1 1:1 2:1');
     expect(await db.rows()).toEqual([7]);
   },
@@ -161,7 +163,7 @@ export const cases: Readonly<Record<string, Case>> = {
   async 'a backup is taken of a secondary, and begins a set of another name'(db, world) {
     const primary = await withRow(db, 3);
     await db.change({ backup: { request: 'first' } });
-    await db.says(world.isReal ? /the last is shop-first/ : /shop-first/, 'BackedUp');
+    await db.says(world.isReal ? /latest snapshot is shop-first/ : /shop-first/, 'BackedUp');
     const name = { namespace: db.namespace, name: 'shop-first' };
     const { source } = (await db.client.resource(volumeSnapshots).get(name)).spec;
     expect(source.persistentVolumeClaimName).toMatch(/^data-shop-/);
@@ -170,6 +172,80 @@ export const cases: Readonly<Record<string, Case>> = {
     await copy.create({ members: 2, restoreFrom: 'shop-first' });
     expect(await copy.rows()).toEqual([7]);
     expect((await db.ready()).votes).toBe('0:1 1:1 2:1');
+  },
+
+  async 'a recreated MongoDB keeps its data and its passwords'(db) {
+    await withRow(db, 1);
+    const password = await db.secret('user-admin', 'password');
+    await db.delete();
+    await db.create({ members: 1 });
+    expect(await db.rows()).toEqual([7]);
+    await db.at('shop-0', (run) => db.insert(run, 8), [password, 'admin', 'admin']);
+  },
+
+  async 'deleted Secrets are reported and not replaced'(db) {
+    await withRow(db, 1);
+    const api = db.client.resource(secrets);
+    for (const name of ['shop-keyfile', 'shop-user-admin']) {
+      const metadata = { namespace: db.namespace, name };
+      const { data = {} } = await api.get(metadata);
+      await api.delete(metadata);
+      await db.says(new RegExp(`^SecretMissing: Secret ${name} is missing`), 'Stalled');
+      await api.create({ apiVersion: 'v1', kind: 'Secret', metadata, data });
+      await db.ready();
+    }
+    const keyfile = { namespace: db.namespace, name: 'shop-keyfile' };
+    await api.patch(keyfile, { type: 'merge', body: { stringData: { key: 'anotherKey' } } });
+    await db.says(/^KeyfileMismatch: .*shop-keyfile/, 'Stalled');
+  },
+
+  async 'no member starts on the volume of another replica set'(db) {
+    await withRow(db, 3);
+    await db.delete();
+    await db.deleteAsAdvised(' pvc/data-shop-0');
+    await (await db.create({ members: 1 })).ready();
+    await db.change({ members: 3 });
+    const { message } = await db.says(/^ForeignVolume: .*data-shop-1, data-shop-2/, 'Stalled');
+    expect(await db.pods()).toHaveLength(1);
+    await db.deleteAsAdvised(message);
+    expect((await db.ready()).votes).toBe('0:1 1:1 2:1');
+    expect(await db.rows()).toEqual([]);
+  },
+
+  async 'restoreFrom reports leftover volumes and a misspelt snapshot'(db, world) {
+    await withRow(db, 1);
+    await db.change({ backup: { request: 'good' } });
+    await db.says(world.isReal ? /latest snapshot is shop-good/ : /shop-good/, 'BackedUp');
+    const copy = new Database(world, db.namespace, 'copy');
+    await (await copy.create({ members: 1 })).ready();
+    await copy.change({ restoreFrom: 'shop-good' });
+    await copy.says(/^AlreadyInitiated/, 'Restored');
+    await copy.delete();
+
+    await copy.create({ members: 1, restoreFrom: 'shop-godo' });
+    const { message } = await copy.says(/^RestoreBlocked: .*pvc\/data-copy-0$/, 'Stalled');
+    await copy.deleteAsAdvised(message);
+    await copy.says(/^SnapshotNotFound: VolumeSnapshot shop-godo/);
+    await copy.change({ restoreFrom: 'shop-good' });
+    expect(await copy.rows()).toEqual([7]);
+    await copy.says(/^Restored/, 'Restored');
+  },
+
+  async 'a change of the template makes the primary step down'(db, { spec }) {
+    await (await db.create({})).ready();
+    await db.change({ template: { ...spec.template, metadata: { annotations: { v: '2' } } } });
+    expect((await db.ready()).primary).not.toBe('shop-0');
+    await expect.poll(() => said(db)).toContain('Stepping down the primary shop-0');
+  },
+
+  async "somebody else's Service is left alone"(db) {
+    const metadata = { namespace: db.namespace, name: 'shop' };
+    const api = db.client.resource(services);
+    const spec = { ports: [{ port: 80 }] };
+    const before = await api.create({ apiVersion: 'v1', kind: 'Service', metadata, spec });
+    await db.create({ members: 1 });
+    await db.says(/^Failing: Service shop already exists/, 'Stalled');
+    expect(await api.get(metadata)).toEqual(before);
   },
 
   async 'storage grows'(db, world) {

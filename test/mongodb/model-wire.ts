@@ -2,8 +2,8 @@
 import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto';
 import { Duplex, PassThrough } from 'node:stream';
 import { Opaque, type Document } from '../../operators/mongodb/bson.ts';
-import type { Config } from '../../operators/mongodb/look.ts';
-import { message, messagesOf } from '../../operators/mongodb/session.ts';
+import type { ReplicaSetConfig as Config } from '../../operators/mongodb/member-report.ts';
+import { encodeMessage, readMessages } from '../../operators/mongodb/session.ts';
 import { refuse, type Mongod, type ReplicaSets } from './replica-set-model.ts';
 
 const ROLES = ['root', 'read', 'readWrite', 'dbAdmin'];
@@ -36,11 +36,11 @@ export function connectToModel(sets: ReplicaSets, server: Mongod, signal?: Abort
     }
   };
   const serve = async () => {
-    for await (const command of messagesOf(asked)) {
+    for await (const command of readMessages(asked)) {
       // As over a network: who asks in a loop must not starve all else.
       await new Promise(setImmediate);
       if (!server.isUp) break;
-      answered.write(message(answer(command), 1));
+      answered.write(encodeMessage(answer(command), 1));
     }
   };
   void serve()
@@ -79,7 +79,11 @@ function loginCommands(server: Mongod) {
 }
 
 function setCommands(sets: ReplicaSets, server: Mongod): Commands {
-  const config = () => server.disk.config ?? refuse('NotYetInitialized', 'no replset config');
+  const config = () => {
+    const stored = server.disk.config ?? refuse('NotYetInitialized', 'no replset config');
+    const id = Buffer.from(stored.setNumber.toString(16).padStart(24, '0'), 'hex');
+    return { ...stored, setNumber: undefined, settings: { replicaSetId: new Opaque(7, id) } };
+  };
   return {
     hello: () => ({
       isWritablePrimary: sets.stateOf(server) === 'PRIMARY',
@@ -107,30 +111,41 @@ function setCommands(sets: ReplicaSets, server: Mongod): Commands {
   };
 }
 
+/** The entry with a timestamp, or the last one. The timestamp's counter is its position. */
+function findInOplog(oplog: readonly number[], filter: { ts: Opaque } | undefined) {
+  const position = filter?.ts.bytes.readUInt32LE() ?? oplog.length;
+  const t = oplog[position - 1];
+  const ts = new Opaque(17, Buffer.from(Uint32Array.of(position, 1).buffer));
+  return t === undefined ? [] : [{ t, ts }];
+}
+
 function dataCommands(sets: ReplicaSets, server: Mongod): Commands {
   type Data = NonNullable<Mongod['disk']['data']>;
   const write = (change: (data: Data, command: Document) => void) => (command: Document) => {
     const data =
       (server.isPrimary && server.disk.data) || refuse('NotWritablePrimary', 'not primary');
     change(data, command);
-    data.writes++;
+    data.oplog.push(data.term);
     sets.replicate(server);
     if (!sets.canCommit(server)) refuse('WriteConcernTimeout', 'waiting for replication timed out');
+    data.committed = data.oplog.length;
+    sets.replicate(server);
   };
   const putUser = (data: Data, user: unknown, { $db: db, ...command }: Document) => {
     const roles = (command['roles'] ?? []) as { role: string }[];
     const unknown = roles.find(({ role }) => !ROLES.includes(role));
     if (unknown) refuse('RoleNotFound', `Could not find role: ${unknown.role}@${String(db)}`);
-    data.users = data.users.filter((one) => one['user'] !== user || one['db'] !== db);
-    if (command['pwd']) data.users.push({ ...command, user, db });
+    const stored = data.users.find((one) => one['user'] === user && one['db'] === db);
+    data.users = data.users.filter((one) => one !== stored);
+    if (!command['dropUser']) data.users.push({ ...stored, ...command, user, db });
   };
   return {
     fsync: () => ({}),
     insert: write((data, { documents }) => data.rows.push(...(documents as unknown[]))),
-    find({ find }) {
-      const { term: t = 0, writes = 0, rows = [] } = server.disk.data ?? {};
-      const ts = new Opaque(17, Buffer.from(Uint32Array.of(writes, 1).buffer));
-      return { cursor: { firstBatch: find === 'oplog.rs' ? [{ t, ts }] : rows } };
+    find({ find, filter }) {
+      const { oplog = [], rows = [] } = server.disk.data ?? {};
+      const firstBatch = find === 'oplog.rs' ? findInOplog(oplog, filter as { ts: Opaque }) : rows;
+      return { cursor: { firstBatch } };
     },
     getDefaultRWConcern: () => ({
       defaultWriteConcernSource: server.disk.data?.concern ? 'global' : 'implicit',

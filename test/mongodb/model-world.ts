@@ -4,7 +4,7 @@ import { persistentVolumeClaims, pods, secrets, volumeSnapshots } from 'ordinals
 import { createController, defineCustomKind, field, splitKey, watchObjects } from 'ordinalset';
 import { silentLogger, systemClock, systemRandom, type Client, type Pod } from 'ordinalset';
 import { startControlPlane } from 'ordinalset/testing';
-import { IN_STEP, PORT } from '../../operators/mongodb/objects.ts';
+import { HEALTHY_GATE, PORT } from '../../operators/mongodb/names.ts';
 import { connectToModel } from './model-wire.ts';
 import { ReplicaSets, type Disk, type Mongod } from './replica-set-model.ts';
 import type { World } from './world.ts';
@@ -32,7 +32,7 @@ class PlayedNode {
     if (!pod) return;
     const wrong = pod.spec?.containers[0]?.args?.find((word) => word === '--wrong');
     const server = wrong ? undefined : (this.running.get(key) ?? (await this.#start(pod)));
-    const ready = server !== undefined && isConditionTrue(pod.status?.conditions, IN_STEP);
+    const ready = server !== undefined && isConditionTrue(pod.status?.conditions, HEALTHY_GATE);
     const status = ready ? 'True' : 'False';
     if (findCondition(pod.status?.conditions, 'Ready')?.status === status) return;
     const message = `Error parsing command line: unrecognised option '${wrong}'`;
@@ -75,6 +75,8 @@ class PlayedNode {
       const { source } = (await snapshots.get({ namespace, name: spec.dataSource.name })).spec;
       disk = structuredClone(await this.#diskOf(namespace, source.persistentVolumeClaimName ?? ''));
     }
+    const bound = { type: 'merge', body: { status: { phase: 'Bound' } } } as const;
+    await claims.patch({ namespace, name, subresource: 'status' }, bound);
     this.#disks.set(metadata.uid, (disk ??= { term: 0 }));
     return disk;
   }

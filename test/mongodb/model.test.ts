@@ -4,7 +4,6 @@ import { admit, startOperator, type StartedOperator } from 'ordinalset/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { mongodbs } from '../../operators/mongodb/mongodb-kind.ts';
 import { mongodbOperatorWith } from '../../operators/mongodb/mongodb-operator.ts';
-import { setOf } from '../../operators/mongodb/objects.ts';
 import { checkAnswers } from './answers.ts';
 import { cases } from './cases.ts';
 import { startModelWorld } from './model-world.ts';
@@ -18,8 +17,9 @@ beforeAll(async () => {
   const definition = mongodbOperatorWith({
     connect: (_, { namespace, pod, signal }) =>
       world.connect(namespace, pod, signal as AbortSignal),
-    busyMs: 50,
-    answerMs: 60_000,
+    busyIntervalMs: 50,
+    idleIntervalMs: 500,
+    reportTimeoutMs: 60_000,
   });
   operator = await startOperator(world.plane, definition);
 });
@@ -57,7 +57,7 @@ test('snapshots follow their schedule, and only old ones of it are removed', asy
     return { said, names: items.map(({ metadata }) => metadata.name) };
   };
   expect((await after(0)).names).toEqual(['a-mine']);
-  expect(await after(0)).toEqual({ said: 'the last is a-mine', names: ['a-mine'] });
+  expect(await after(0)).toEqual({ said: 'The latest snapshot is a-mine', names: ['a-mine'] });
   await after(2);
   const { names } = await after(4);
   expect(names).toHaveLength(3);
@@ -65,15 +65,34 @@ test('snapshots follow their schedule, and only old ones of it are removed', asy
   expect((await after(0, 'often')).said).toMatchObject({ reason: 'InvalidSpec' });
 });
 
-test('the order of keys in a template restarts nobody', () => {
-  const textOf = (template: object) =>
-    JSON.stringify(setOf(mongodbs.object({ name: 'a' }, { template }), [0]));
-  expect(textOf({ spec: {}, metadata: {} })).toBe(textOf({ metadata: {}, spec: {} }));
+// Not among the shared cases: a real member that is frozen still receives writes into its socket.
+test('after a repair, members with lost writes stay outside until their PVCs are deleted', async () => {
+  const db = new Database(world, await newNamespace(world));
+  const { primary } = await (await db.create({ members: 3 })).ready();
+  const freeze = (pods: string[], isFrozen: boolean) =>
+    Promise.all(pods.map((pod) => world.freeze(db.namespace, pod, isFrozen)));
+  await db.at(primary, (run) => db.insert(run, 1));
+  await freeze(['shop-2'], true);
+  await db.at(primary, (run) => db.insert(run, 2));
+  await freeze(['shop-0', 'shop-1'], true);
+  await freeze(['shop-2'], false);
+  const { message } = await db.says(/^NoMajority: .*continue from shop-2/);
+  const [, key = '', token] = /--overwrite (\S+)=(\S+)$/.exec(message) ?? [];
+  await db.change({}, { annotations: { [key]: token } });
+  await db.says(/^Waiting: shop-0 does not respond/);
+
+  await freeze(['shop-0', 'shop-1'], false);
+  const stalled = await db.says(/^ResyncRequired: shop-0, shop-1 cannot rejoin/, 'Stalled');
+  expect(stalled).toMatchObject({ primary: 'shop-2', votes: '0:0 1:0 2:1' });
+  await db.deleteAsAdvised(stalled.message);
+  expect((await db.ready()).votes).toBe('0:1 1:1 2:1');
+  expect(await db.rows()).toEqual([1]);
+  await db.delete();
 });
 
 test.each([
-  [{ spec: { members: 3, arbiters: 1 } }, 'it is for 2, 4 or 6 members'],
-  [{ metadata: { name: 'a.b' } }, 'its name is that of hosts'],
+  [{ spec: { members: 3, arbiters: 1 } }, 'requires 2, 4 or 6 members'],
+  [{ metadata: { name: 'a.b' } }, 'the name is used in host names'],
   [{ spec: { users: [{ name: 'A b', roles: [] }] } }, 'spec.users[0].name'],
 ])('the kind refuses %j', async (object, words) => {
   await expect(admit(mongodbs, object)).rejects.toThrow(words);

@@ -8,7 +8,7 @@ import type { StartedOperator } from 'ordinalset/testing';
 import { afterAll, beforeAll, test } from 'vitest';
 import { mongodbs } from '../../operators/mongodb/mongodb-kind.ts';
 import { mongodbOperator } from '../../operators/mongodb/mongodb-operator.ts';
-import { PORT } from '../../operators/mongodb/objects.ts';
+import { PORT } from '../../operators/mongodb/names.ts';
 import { checkAnswers } from './answers.ts';
 import { cases } from './cases.ts';
 import { Database, newNamespace, type Spec, type World } from './world.ts';
@@ -24,7 +24,7 @@ const installation = {
 };
 const container = {
   name: 'mongod',
-  env: [{ name: 'PATH', value: '/tmp/programs/bin:/usr/bin:/bin' }],
+  env: [{ name: 'PATH', value: '/tmp/programs/bin:/usr/bin:/bin' }, { name: 'HOME', value: '/data/db' }],
   volumeMounts: [{ name: 'programs', mountPath: '/tmp/programs', readOnly: true }],
 };
 const spec: Spec = {

@@ -2,16 +2,28 @@
 // What real members do over seconds happens here a step before each command. answers.ts holds it
 // to the real server.
 import type { Document } from '../../operators/mongodb/bson.ts';
-import type { Config, Member } from '../../operators/mongodb/look.ts';
+import type { ReplicaSetConfig as Config, MemberConfig as Member } from '../../operators/mongodb/member-report.ts';
 
-type Stored = Config & { readonly settings: { readonly replicaSetId: number } };
+/** `setNumber` becomes the replicaSetId. */
+type Stored = Config & { readonly setNumber: number };
+
+interface Data {
+  term: number;
+  /** The term of each write. */
+  oplog: number[];
+  /** How many of these writes a majority is known to have. */
+  committed: number;
+  rows: unknown[];
+  users: Document[];
+  concern?: unknown;
+}
 
 /** What a member has on its volume. */
 export interface Disk {
   config?: Stored;
   term: number;
   /** Absent until it has copied the data. */
-  data?: { term: number; writes: number; rows: unknown[]; users: Document[]; concern?: unknown };
+  data?: Data;
 }
 
 export interface Mongod {
@@ -89,7 +101,6 @@ export class ReplicaSets {
   /** One round of copying, heartbeats and elections. */
   step(): void {
     const up = [...this.servers].filter((server) => server.isUp);
-    for (const server of up.filter(({ isPrimary }) => isPrimary)) this.replicate(server);
     for (const server of up) {
       for (const other of this.#peersOf(server)) {
         const [newer, older] = [server.disk, other.disk].sort(
@@ -101,6 +112,7 @@ export class ReplicaSets {
     for (const server of this.servers) {
       if (!server.isUp || !this.#mayLead(server)) server.isPrimary = false;
     }
+    for (const server of up.filter(({ isPrimary }) => isPrimary)) this.replicate(server);
     for (const server of up) this.#stand(server);
   }
 
@@ -109,6 +121,12 @@ export class ReplicaSets {
       const self = this.selfOf(other);
       if (!self || other === primary) continue;
       other.disk.term = primary.disk.term;
+      // mongod aborts rather than roll back a majority-committed write (assertion 51121).
+      const { oplog = [], committed = 0 } = other.disk.data ?? {};
+      if (committed > 0 && primary.disk.data?.oplog[committed - 1] !== oplog[committed - 1]) {
+        other.isUp = false;
+        continue;
+      }
       const isBehind = self.secondaryDelaySecs > 0 && other.disk.data;
       if (primary.disk.data && !self.arbiterOnly && !isBehind) {
         other.disk.data = structuredClone(primary.disk.data);
@@ -122,7 +140,7 @@ export class ReplicaSets {
     if (!this.selfOf(server, config))
       refuse('InvalidReplicaSetConfig', 'no host maps to this node');
     server.disk.config = config;
-    server.disk.data = { term: 0, writes: 1, rows: [], users: [] };
+    server.disk.data = { term: 0, oplog: [0], committed: 0, rows: [], users: [] };
   }
 
   reconfigure(server: Mongod, given: Config, force: boolean): void {
@@ -130,7 +148,7 @@ export class ReplicaSets {
     if (!force && !server.isPrimary) refuse('NotWritablePrimary', 'only a primary may reconfigure');
     if (!force && !this.canCommit(server)) refuse('CurrentConfigNotCommittedYet', 'no majority');
     const version = given.version + (force ? 10_000 : 0);
-    const config = this.#completed({ ...given, version }, old.settings.replicaSetId);
+    const config = this.#completed({ ...given, version }, old.setNumber);
     for (const { _id, host } of config.members) {
       const before = old.members.find((member) => member.host === host);
       if (before && before._id !== _id) incompatible(`${host} must keep its _id`);
@@ -171,9 +189,9 @@ export class ReplicaSets {
     if (!this.#hasQuorum(config)) refuse('NodeNotFound', 'Quorum check failed');
   }
 
-  #completed(given: Config, replicaSetId: number): Stored {
+  #completed(given: Config, setNumber: number): Stored {
     const members = given.members.map((member) => ({ ...DEFAULTS, ...member }));
-    const config = { ...given, members, settings: { replicaSetId } };
+    const config = { ...given, members, settings: {}, setNumber };
     for (const { priority, votes, hidden, secondaryDelaySecs } of members) {
       if (priority > 0 && (votes === 0 || hidden || secondaryDelaySecs > 0)) {
         refuse('InvalidReplicaSetConfig', 'priority must be 0');
@@ -189,7 +207,7 @@ export class ReplicaSets {
     if (!config || !this.selfOf(server)) return [];
     const isOfIt = ({ disk, key }: Mongod) =>
       key === server.key &&
-      (disk.config ?? config).settings.replicaSetId === config.settings.replicaSetId;
+      (disk.config ?? config).setNumber === config.setNumber;
     return config.members.flatMap(({ host }) => this.at(host) ?? []).filter(isOfIt);
   }
 
@@ -207,10 +225,10 @@ export class ReplicaSets {
     const [{ data }, peers] = [server.disk, this.#peersOf(server)];
     if (!data || !this.#mayLead(server) || peers.some(({ isPrimary }) => isPrimary)) return;
     const others = peers.filter((one) => one !== server && this.#mayLead(one));
-    const isAhead = ({ disk }: Mongod) => (disk.data?.writes ?? 0) > data.writes;
+    const isAhead = ({ disk }: Mongod) => (disk.data?.oplog.length ?? 0) > data.oplog.length;
     if (others.some(isAhead) || (server.hasSteppedDown && others.length > 0)) return;
     server.isPrimary = true;
     data.term = server.disk.term = Math.max(...peers.map(({ disk }) => disk.term)) + 1;
-    data.writes++;
+    data.oplog.push(data.term);
   }
 }

@@ -1,9 +1,10 @@
 // Where the cases of MongoDB run: among members of the model or real ones. And one MongoDB in it.
 import type { Duplex } from 'node:stream';
-import { findCondition, namespaces, pods, secrets, type Pod } from 'ordinalset';
+import { findCondition, namespaces, persistentVolumeClaims, pods, secrets, type Pod } from 'ordinalset';
+import type { KubernetesObject } from 'ordinalset';
 import { waitFor, type ControlPlane } from 'ordinalset/testing';
 import { mongodbs, type MongoDB } from '../../operators/mongodb/mongodb-kind.ts';
-import { logIn, type Run } from '../../operators/mongodb/session.ts';
+import { logIn, type RunCommand } from '../../operators/mongodb/session.ts';
 
 export type Spec = Parameters<typeof mongodbs.object>[1];
 
@@ -33,7 +34,7 @@ export async function newNamespace({ plane }: World): Promise<string> {
 export async function atMember<T>(
   world: Access,
   { namespace, pod, login }: { namespace: string; pod: string; login: [string, string?, string?] },
-  act: (run: Run) => Promise<T>,
+  act: (run: RunCommand) => Promise<T>,
 ): Promise<T> {
   const end = new AbortController();
   const timer = setTimeout(() => end.abort(new Error('no answer')), 30_000);
@@ -70,6 +71,23 @@ export class Database {
     await this.client.resource(mongodbs).patch(name, { type: 'merge', body: { metadata, spec } });
   }
 
+  /** Resolves when it is gone, together with its pods. */
+  async delete(): Promise<void> {
+    const { namespace, name } = this;
+    const options = { propagationPolicy: 'Foreground' } as const;
+    await this.client.resource(mongodbs).delete({ namespace, name }, options);
+    const until = (mongodb: MongoDB | undefined) => mongodb === undefined;
+    await waitFor(this.#world.plane, { resource: mongodbs, namespace, name, until, timeoutMs: WAIT_MS });
+  }
+
+  /** Deletes what the `kubectl delete` command in a status message names. */
+  async deleteAsAdvised(message: string): Promise<void> {
+    for (const [, kind, name = ''] of message.matchAll(/ (pvc|pod)\/(\S+)/g)) {
+      const resource = kind === 'pvc' ? persistentVolumeClaims : pods;
+      await this.client.resource<KubernetesObject>(resource).delete({ namespace: this.namespace, name });
+    }
+  }
+
   /** Its status, once a condition says this about the present spec. */
   async says(words: RegExp, type = 'Ready') {
     const until = (mongodb: MongoDB | undefined) => {
@@ -95,7 +113,7 @@ export class Database {
     return Buffer.from(data?.[key] ?? '', 'base64').toString();
   }
 
-  async at<T>(pod: string, act: (run: Run) => Promise<T>, login?: [string, string, string]) {
+  async at<T>(pod: string, act: (run: RunCommand) => Promise<T>, login?: [string, string, string]) {
     const key = await this.secret('keyfile', 'key');
     return await atMember(
       this.#world,
@@ -117,7 +135,7 @@ export class Database {
     return found.cursor.firstBatch.map(({ _id }) => _id);
   }
 
-  insert(run: Run, _id: number): Promise<unknown> {
+  insert(run: RunCommand, _id: number): Promise<unknown> {
     const writeConcern = { w: 'majority', wtimeout: 5000 };
     return run({ insert: 'rows', documents: [{ _id }], writeConcern }, 'shop').then((reply) => {
       if (reply['writeErrors']) throw new Error(JSON.stringify(reply['writeErrors']));
@@ -129,7 +147,7 @@ export class Database {
     const login = await this.secret('user-admin', 'password');
     const [acknowledged, state] = [[] as number[], { next: 0, isOver: false }];
     const pause = () => new Promise((resolve) => setTimeout(resolve, 25));
-    const toIt = async (run: Run) => {
+    const toIt = async (run: RunCommand) => {
       for (; !state.isOver; await pause()) {
         const id = state.next++;
         await this.insert(run, id);

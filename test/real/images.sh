@@ -96,7 +96,13 @@ build_mongodb() {
   # A mongod from conda-forge finds its own libraries in ../lib.
   libraries_of "$mongod" | sed -n '\|/\.\./lib/|p' | xargs --no-run-if-empty cp --dereference -t "$root/usr/lib"
   libraries_of "$mongod" | grep -v '/\.\./lib/' | add_files
-  config='{ "Cmd": ["mongod"] }'
+  # The user, the directories and the environment are those of the official image.
+  echo mongodb:x:999:999::/data/db:/bin/sh >>"$root/etc/passwd"
+  echo mongodb:x:999: >>"$root/etc/group"
+  mkdir -p "$root"/data/{db,configdb}
+  config='{ "Cmd": ["mongod"], "Volumes": { "/data/db": {}, "/data/configdb": {} }, "Env": [
+    "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/data/db",
+    "GLIBC_TUNABLES=glibc.pthread.rseq=0", "MONGO_MAJOR=8.0", "MONGO_PACKAGE=mongodb-org"] }'
 }
 
 # Writes the format of `docker save`. The layer is not compressed, because every node has to unpack it.

@@ -1,7 +1,7 @@
 // The scenario of the MongoDB operator, with real members.
 import { connectToPod } from 'ordinalset';
 import { expect } from 'vitest';
-import { PORT } from '../../operators/mongodb/objects.ts';
+import { PORT } from '../../operators/mongodb/names.ts';
 import { Database } from '../mongodb/world.ts';
 import { placement } from './profiles.ts';
 import type { Scenario } from './scenario.ts';

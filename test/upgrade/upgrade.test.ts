@@ -7,6 +7,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { defineResource } from '../../src/api/define-resource.ts';
 import type { Deployment } from '../../src/api/generated/types.ts';
 import {
+  controllerOf,
+  controllerReference,
   keyOf,
   nameOf,
   namespaceOf,
@@ -21,6 +23,7 @@ import {
   namespaces,
   persistentVolumeClaims,
   pods,
+  secrets,
   statefulSets,
 } from '../../src/api/resources.ts';
 import type { Client } from '../../src/client/client.ts';
@@ -34,6 +37,8 @@ import { at } from '../source-files.ts';
 
 type Stored = KubernetesObject & { readonly status?: object };
 
+const DATABASES = ['MongoDB', 'Cassandra'];
+const RELEASED_SECRET = 'releasedSecret';
 const FOLDER = at('test/upgrade/releases');
 const installation = installationObjects({
   image: 'localhost/ordinal:new',
@@ -70,6 +75,35 @@ async function load(client: Client, objects: readonly Stored[]): Promise<void> {
   }
 }
 
+/** The recordings have no Secrets. These are like those that the released operators created. */
+async function loadSecrets(client: Client, objects: readonly Stored[]): Promise<void> {
+  for (const object of objects.filter(({ kind }) => DATABASES.includes(kind))) {
+    const namespace = namespaceOf(object);
+    const owner = await client.resource(resourceOf(object)).get({ namespace, name: nameOf(object) });
+    const isMongoDB = object.kind === 'MongoDB';
+    const metadata = {
+      namespace,
+      name: `${nameOf(owner)}-${isMongoDB ? 'keyfile' : 'superuser'}`,
+      labels: { [`databases.ordinal.dev/${object.kind.toLowerCase()}`]: nameOf(owner) },
+      ownerReferences: isMongoDB ? [controllerReference(owner)] : [],
+    };
+    const stringData = { [isMongoDB ? 'key' : 'password']: RELEASED_SECRET };
+    await client.resource(secrets).create({ apiVersion: 'v1', kind: 'Secret', metadata, stringData });
+  }
+}
+
+/** The operators have taken over the sets and the Secrets, which now outlive their owners. */
+async function expectAdopted(client: Client, namespace: string): Promise<void> {
+  const { items: sets } = await client.resource(ordinalSets).list({ namespace });
+  const operated = sets.filter((set) => DATABASES.includes(controllerOf(set)?.kind ?? ''));
+  for (const { metadata } of operated) {
+    expect(metadata.annotations).toMatchObject({ 'ordinal.dev/pod-template-variant': 'v1' });
+  }
+  const { items } = await client.resource(secrets).list({ namespace });
+  const kept = items.filter(({ data = {} }) => Object.values(data).includes(btoa(RELEASED_SECRET)));
+  expect(kept.map(controllerOf)).toEqual(operated.map(() => undefined));
+}
+
 /** What changes when a member is restarted, or is going to be. */
 async function membersOf(client: Client, namespace: string) {
   const list = async <T extends KubernetesObject>(resource: ResourceDefinition<T>) =>
@@ -102,6 +136,7 @@ test.each(readdirSync(FOLDER))('the members in %s are kept', async (file) => {
     .resource(namespaces)
     .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
   await load(client, objects);
+  await loadSecrets(client, objects);
   const before = await membersOf(client, namespace);
   expect(before.objects.length).toBeGreaterThan(3);
 
@@ -127,6 +162,7 @@ test.each(readdirSync(FOLDER))('the members in %s are kept', async (file) => {
   const options = ['--kinds=statefulset,ordinalset', '--guard-image=localhost/ordinal:new'];
   await runUntilObserved(['StatefulSet', 'OrdinalSet'], ...options);
   expect(await membersOf(client, namespace)).toEqual(before);
+  await expectAdopted(client, namespace);
 });
 
 test("today's manifests keep the names and the immutable selectors of released Deployments", () => {

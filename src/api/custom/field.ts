@@ -130,14 +130,15 @@ const integer = plain<number, NumberOptions>({ type: 'integer' });
 
 function conditions(): Field<readonly Condition[], readonly Condition[], 'optional'> {
   const condition = object({
-    type: string({ maxLength: 316 }),
-    status: oneOf(['True', 'False', 'Unknown']),
-    reason: string({ maxLength: 1024 }),
-    message: string({ maxLength: 32_768 }),
-    lastTransitionTime: string({ format: 'date-time' }),
-    observedGeneration: integer({ minimum: 0, optional: true }),
+    type: string({ maxLength: 316, description: 'The aspect that the condition describes, such as Ready.' }),
+    status: oneOf(['True', 'False', 'Unknown'], { description: 'Whether the condition holds.' }),
+    reason: string({ maxLength: 1024, description: 'A CamelCase identifier of the cause, for programs.' }),
+    message: string({ maxLength: 32_768, description: 'The details, for people.' }),
+    lastTransitionTime: string({ format: 'date-time', description: 'When the status last changed.' }),
+    observedGeneration: integer({ minimum: 0, optional: true, description: 'The metadata.generation that the condition refers to.' }),
   });
-  return array(condition, { unique: ['type'], optional: true });
+  const description = 'The latest observations of the state of this object.';
+  return array(condition, { unique: ['type'], optional: true, description });
 }
 
 const QUANTITY = String.raw`^\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][-+]?[0-9]{1,2})?$`;

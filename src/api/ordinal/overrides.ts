@@ -8,6 +8,9 @@ import { builtinTypes, type TypeRef } from '../meta/type-model.ts';
 import type { AnySet, AnySetOverride } from './any-set.ts';
 import { parseRanges, type Range, rangeWith } from './ordinal-ranges.ts';
 
+/** The annotation of a pod that holds its `overrideMark`. */
+export const OVERRIDE = 'apps.ordinal.dev/override';
+
 /** Every member of every plan asks for them. */
 const parsed = new WeakMap<AnySetOverride['ordinals'], readonly Range[]>();
 

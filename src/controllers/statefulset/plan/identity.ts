@@ -12,7 +12,7 @@ const POD_INDEX_LABEL = 'apps.kubernetes.io/pod-index';
 export const REVISION_LABEL = 'controller-revision-hash';
 
 /** OS-204: by which override the pod was built. */
-export const OVERRIDE = 'apps.ordinal.dev/override';
+export { OVERRIDE } from '../../../api/ordinal/overrides.ts';
 /**
  * OS-316, on a member that gets other resources while it runs: of which revision. Until it has them
  * it counts as neither old nor new, so that a template that is changed back changes it back, too.

@@ -59,7 +59,9 @@ function notReady(object: KubernetesObject, condition: Partial<Condition>, facts
       event.type === 'Warning' &&
       event.reason === reason,
   );
-  const byItself = !isWarnedOf && !/Invalid|Fail|Error/.test(reason);
+  const { conditions = [] } = (object as { status?: Status }).status ?? {};
+  const isStalled = conditions.some(({ type, status }) => type === 'Stalled' && status === 'True');
+  const byItself = !isStalled && !isWarnedOf && !/Invalid|Fail|Error/.test(reason);
   return makeReason(reason, {
     message: message || reason,
     since,

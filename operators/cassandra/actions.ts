@@ -1,0 +1,112 @@
+// Carries out the actions of a plan.
+import { connect } from 'node:tls';
+import { BlockedError, connectToPod, ignoring, isNotFound, needsAction } from 'ordinalset';
+import { persistentVolumeClaims, pods } from 'ordinalset';
+import { isLoginRefused, logIn, quoted } from './cql.ts';
+import type { Credentials } from './credentials.ts';
+import type { Action, Facts } from './facts.ts';
+import { childName, claimName, CQL_PORT, namespaceOf, podName } from './names.ts';
+import { podTarget, runScript, type Context } from './observe.ts';
+
+export interface ActionContext extends Context {
+  readonly credentials: Credentials;
+  readonly facts: Facts;
+}
+
+/** Every new Cassandra cluster has this superuser. */
+const DEFAULT_LOGIN = { username: 'cassandra', password: 'cassandra' };
+const ROLES_REPLICATION_FACTOR = 3;
+
+export async function runAction(action: Action, context: ActionContext): Promise<void> {
+  try {
+    await dispatch(action, context);
+  } catch (error) {
+    // A new cluster refuses all logins until it has created its default role.
+    const isFounding = action.type === 'create-superuser' && !context.facts.ledger.wasRebuilt;
+    if (!isLoginRefused(error) || isFounding) throw error;
+    const message =
+      `Cassandra refuses the login in Secret ${childName(context.cassandra, 'superuser')}. ` +
+      "Put the superuser's current name and password there";
+    throw new BlockedError(needsAction('LoginRefused', message));
+  }
+}
+
+function dispatch(action: Action, context: ActionContext): Promise<unknown> {
+  const { node } = action;
+  switch (action.type) {
+    case 'start': {
+      const address = action.replacesAddress ? [action.replacesAddress] : [];
+      return runScript(context, { node }, 'order', action.seeds, ...address);
+    }
+    case 'task':
+      return runScript(context, { node }, 'task', action.id, ...action.command.split(' '));
+    case 'create-superuser':
+      return createSuperuser(context, node);
+    case 'replicate-roles':
+      return replicateRoles(context, node);
+    case 'forget-streamed-ranges':
+      // A decommission would skip what an earlier attempt has streamed, although that is outdated.
+      return runCql(context, node, 'TRUNCATE system.transferred_ranges_v2');
+    case 'restart-pod':
+      // With the usual grace period, the decommission that is to be cancelled would continue.
+      return deletePod(context, node, 1);
+    case 'force-delete-pod':
+      // A pod on an unreachable machine would never terminate.
+      return deletePod(context, node, 0);
+    case 'delete-claim':
+      return deleteClaim(context, node);
+  }
+}
+
+async function runCql(context: ActionContext, node: string, statement: string): Promise<void> {
+  const { connection, credentials } = context;
+  const socket = await connectToPod(connection, { ...podTarget(context, node), port: CQL_PORT });
+  const stream = connect({ socket, ca: credentials.ca, servername: 'localhost' });
+  socket.on('error', (error) => stream.destroy(error));
+  try {
+    const run = await logIn(stream, credentials);
+    await run(statement);
+  } finally {
+    stream.destroy();
+    socket.destroy();
+  }
+}
+
+async function createSuperuser(context: ActionContext, node: string): Promise<void> {
+  const { username, password } = context.credentials;
+  const isDefaultRole = username === DEFAULT_LOGIN.username;
+  const role = `${quoted(username)} WITH PASSWORD = ${quoted(password)} AND LOGIN = true`;
+  const create = isDefaultRole
+    ? `ALTER ROLE ${role}`
+    : `CREATE ROLE IF NOT EXISTS ${role} AND SUPERUSER = true`;
+  const asDefault = { ...context, credentials: { ...context.credentials, ...DEFAULT_LOGIN } };
+  // The default login is refused if this step was done before, or too early. The next login tells.
+  await runCql(asDefault, node, create).catch(ignoring(isLoginRefused));
+  const disableDefault = 'ALTER ROLE cassandra WITH SUPERUSER = false AND LOGIN = false';
+  await runCql(context, node, isDefaultRole ? 'LIST ROLES' : disableDefault);
+}
+
+function replicateRoles(context: ActionContext, node: string): Promise<void> {
+  const factor = `${quoted(context.cassandra.spec.datacenter)}: ${ROLES_REPLICATION_FACTOR}`;
+  const replication = `{'class': 'NetworkTopologyStrategy', ${factor}}`;
+  return runCql(context, node, `ALTER KEYSPACE system_auth WITH replication = ${replication}`);
+}
+
+// Deletions name the UID that the plan saw, so that they never hit a successor of the same name.
+
+async function deletePod(context: ActionContext, node: string, gracePeriodSeconds: number) {
+  const { cassandra, client, facts } = context;
+  const uid = facts.pods.get(node)?.metadata.uid;
+  if (uid === undefined) return;
+  const name = { namespace: namespaceOf(cassandra), name: podName(cassandra, node) };
+  const options = { preconditions: { uid }, gracePeriodSeconds };
+  await client.resource(pods).delete(name, options).catch(ignoring(isNotFound));
+}
+
+async function deleteClaim({ cassandra, client, facts }: ActionContext, node: string) {
+  const uid = facts.claims.get(node)?.metadata.uid;
+  if (uid === undefined) return;
+  const name = { namespace: namespaceOf(cassandra), name: claimName(cassandra, node) };
+  const api = client.resource(persistentVolumeClaims);
+  await api.delete(name, { preconditions: { uid } }).catch(ignoring(isNotFound));
+}

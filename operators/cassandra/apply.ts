@@ -1,0 +1,50 @@
+// Creates and updates the Kubernetes objects that a Cassandra owns.
+import { FIRST_VARIANT, ordinalSets, podDisruptionBudgets, refuseForeign } from 'ordinalset';
+import { services, variantToKeep, type OrdinalSet } from 'ordinalset';
+import type { Facts } from './facts.ts';
+import { decommissionTask } from './leaving.ts';
+import { childName, labelsOf, namespaceOf } from './names.ts';
+import { buildDisruptionBudget, buildRackSet, buildServices } from './objects.ts';
+import type { Context } from './observe.ts';
+import { LATEST_VARIANT, podsOf } from './pod-template.ts';
+
+function rackSet({ cassandra, cached }: Context, rack: string) {
+  const name = { namespace: namespaceOf(cassandra), name: childName(cassandra, rack) };
+  return cached(ordinalSets).get(name);
+}
+
+/** Throws before anything is written if one of the names belongs to somebody else. */
+export function checkNames(context: Context): void {
+  const { cassandra, cached } = context;
+  const namespace = namespaceOf(cassandra);
+  const budget = buildDisruptionBudget(cassandra).metadata.name;
+  const existing = [
+    ...buildServices(cassandra).map(({ metadata: { name } }) =>
+      cached(services).get({ namespace, name }),
+    ),
+    cached(podDisruptionBudgets).get({ namespace, name: budget }),
+    ...cassandra.spec.racks.map((rack) => rackSet(context, rack)),
+  ];
+  const ownership = { owner: cassandra, labels: labelsOf(cassandra) };
+  for (const object of existing) refuseForeign(object, ownership);
+}
+
+export async function applyObjects(context: Context, known: Pick<Facts, 'ledger' | 'reports'>) {
+  const { cassandra } = context;
+  for (const service of buildServices(cassandra)) await context.own(services, service);
+  await context.own(podDisruptionBudgets, buildDisruptionBudget(cassandra));
+
+  const nodes = Object.keys(known.ledger.members);
+  // A node that restarts would break the streams of a decommission.
+  const paused = decommissionTask(known)?.state === 'running';
+  const sets: OrdinalSet[] = [];
+  const variants: string[] = [];
+  for (const rack of cassandra.spec.racks) {
+    const kept = variantToKeep(rackSet(context, rack), (one) => podsOf(cassandra, rack, one));
+    const variant = kept ?? LATEST_VARIANT;
+    const desired = buildRackSet(cassandra, rack, { nodes, variant, paused });
+    sets.push(await context.own(ordinalSets, desired));
+    variants.push(variant);
+  }
+  return { sets, variant: variants.includes(FIRST_VARIANT) ? FIRST_VARIANT : LATEST_VARIANT };
+}

@@ -1,0 +1,46 @@
+// The input and the output of the planner.
+import type { OrdinalSet, PersistentVolumeClaim, Pod, Waiting } from 'ordinalset';
+import type { Cassandra } from './cassandra-kind.ts';
+import type { Ledger } from './ledger.ts';
+import type { NodeReport } from './node-output.ts';
+
+/** A nodetool command. Each starts a JVM, so it runs only when a decision depends on it. */
+type Query = 'status' | 'describecluster';
+
+/** The maps are by node. */
+export interface Facts {
+  readonly cassandra: Cassandra;
+  /** As it is stored. */
+  readonly ledger: Ledger;
+  readonly sets: readonly OrdinalSet[];
+  readonly pods: ReadonlyMap<string, Pod>;
+  readonly claims: ReadonlyMap<string, PersistentVolumeClaim>;
+  readonly reports: ReadonlyMap<string, NodeReport>;
+  readonly nodetoolOutput: Readonly<Partial<Record<Query, string>>>;
+  readonly nowMs: number;
+}
+
+/** Every action follows from the stored ledger, and is safe to repeat after a crash. */
+export type Action = { readonly node: string } & (
+  | { readonly type: 'start'; readonly seeds: string; readonly replacesAddress?: string }
+  | { readonly type: 'task'; readonly id: string; readonly command: string }
+  | { readonly type: 'restart-pod' | 'force-delete-pod' | 'delete-claim' }
+  | { readonly type: 'create-superuser' | 'replicate-roles' | 'forget-streamed-ranges' }
+);
+
+export interface Wait extends Waiting {
+  /** The planner has to be called again, with the output of this command on this node. */
+  readonly needs?: { readonly node: string; readonly query: Query };
+  /** All nodes are healthy and nothing changes, so maintenance can continue. */
+  readonly isStable?: boolean;
+}
+
+export interface Plan {
+  /** To be stored after the actions have succeeded. */
+  readonly ledger: Ledger;
+  readonly actions: readonly Action[];
+  /** Why the Cassandra is not ready. */
+  readonly wait: Wait | undefined;
+  /** The maintenance that is still due. */
+  readonly maintenance: Waiting | undefined;
+}

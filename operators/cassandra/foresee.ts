@@ -1,0 +1,39 @@
+// Tells `ordinal plan` what the operator would do with a changed Cassandra.
+import { FIRST_VARIANT, variantToKeep } from 'ordinalset';
+import type { Cassandra } from './cassandra-kind.ts';
+import { firstNodes, podName } from './names.ts';
+import { buildRackSet } from './objects.ts';
+import { LATEST_VARIANT, podsOf } from './pod-template.ts';
+import { specError } from './validate.ts';
+
+/** Returns the OrdinalSets as they will be in the end, and notes on the steps that lead there. */
+export function foresee(wanted: Cassandra, live: Cassandra | undefined) {
+  const refusal = specError(wanted);
+  if (refusal !== undefined) return { sets: [], notes: [], refusal };
+  const { racks } = wanted.spec;
+  const nodes = firstNodes(racks, wanted.spec.nodes);
+  const sets = racks.map((rack) =>
+    buildRackSet(wanted, rack, { nodes, variant: variantAfter(wanted, live, rack) }),
+  );
+  return { sets, notes: membershipNotes(wanted, live) };
+}
+
+function variantAfter(wanted: Cassandra, live: Cassandra | undefined, rack: string): string {
+  const variant = live?.status?.podTemplateVariant ?? FIRST_VARIANT;
+  const liveSet = live && buildRackSet(live, rack, { nodes: [], variant });
+  return variantToKeep(liveSet, () => podsOf(wanted, rack, variant)) ?? LATEST_VARIANT;
+}
+
+function membershipNotes(wanted: Cassandra, live: Cassandra | undefined): string[] {
+  const { racks, nodes: after, replace } = wanted.spec;
+  const before = live?.spec.nodes ?? 0;
+  const pods = firstNodes(racks, Math.max(before, after)).map((node) => podName(wanted, node));
+  const replaced = pods.filter((pod) => replace.includes(live?.status?.hostIDs?.[pod] ?? ''));
+  const note = (what: string, names: readonly string[]) =>
+    names.length > 0 ? [`nodes that ${what}: ${names.join(', ')}`] : [];
+  return [
+    ...note('join one after the other', pods.slice(before)),
+    ...note('are decommissioned one after the other and lose their PVCs', pods.slice(after).reverse()),
+    ...note('lose their PVCs and stream their data from the others', replaced),
+  ];
+}

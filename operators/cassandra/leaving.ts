@@ -1,0 +1,138 @@
+// The steps that take a node out of the ring. Only one node leaves at a time.
+import { needsAction } from 'ordinalset';
+import { askPeer, hasForeignData, isUp, otherNodes, ringEntry } from './draft.ts';
+import { waitUntilNormal, waitUntilUp, type Draft } from './draft.ts';
+import type { Facts, Wait } from './facts.ts';
+import { addChores } from './ledger.ts';
+import { podName, rackOf } from './names.ts';
+import { parseReplicationFactors } from './node-output.ts';
+
+const DECOMMISSION_TASK = 'leave';
+/** Without --force, Cassandra also counts its own keyspaces. `tooFewNodes` checks the users'. */
+const DECOMMISSION = 'decommission --force';
+
+export function decommissionTask({ ledger, reports }: Pick<Facts, 'ledger' | 'reports'>) {
+  return reports.get(ledger.leaving ?? '')?.tasks.get(DECOMMISSION_TASK);
+}
+
+/** Records that a node is to leave, if the other nodes can take over its data. */
+export function beginDecommission(draft: Draft, node: string): Wait {
+  const { describecluster } = draft.nodetoolOutput;
+  if (describecluster === undefined) return askPeer(draft, node, 'describecluster');
+  const tooFew = tooFewNodes(draft, node, describecluster);
+  if (tooFew) return tooFew;
+  if (!draft.ring) return askPeer(draft, node, 'status');
+  const obstacle = noRoom(draft, node) ?? waitUntilNormal(draft, draft.nodes);
+  if (obstacle) return obstacle;
+  draft.ledger.leaving = node;
+  return { reason: 'Leaving', message: `Decommissioning ${podName(draft.cassandra, node)}` };
+}
+
+function tooFewNodes(draft: Draft, node: string, describecluster: string): Wait | undefined {
+  const { cassandra, desiredNodes } = draft;
+  const keyspaces = parseReplicationFactors(describecluster, cassandra.spec.datacenter);
+  const found = keyspaces.find(({ factor }) => factor > desiredNodes.length);
+  if (!found) return undefined;
+  const message =
+    `${podName(cassandra, node)} cannot leave: keyspace ${found.keyspace} has replication ` +
+    `factor ${found.factor}. Lower that, or raise spec.nodes`;
+  return { ...needsAction('TooFewNodes', message), isStable: true };
+}
+
+function noRoom(draft: Draft, node: string): Wait | undefined {
+  const { cassandra, reports } = draft;
+  // The data stay in their rack if it has other nodes.
+  const others = otherNodes(draft, node);
+  const sameRack = others.filter((other) => rackOf(other) === rackOf(node));
+  const receivers = sameRack.length > 0 ? sameRack : others;
+  const shareBytes = (ringEntry(draft, node)?.loadBytes ?? 0) / receivers.length;
+  const full = receivers.find((one) => (reports.get(one)?.freeBytes ?? Infinity) < shareBytes);
+  if (full === undefined) return undefined;
+  const message =
+    `${podName(cassandra, node)} cannot leave: ${podName(cassandra, full)} has no room for ` +
+    `${Math.ceil(shareBytes / 2 ** 20)} MiB of its data. Raise spec.storage`;
+  return { ...needsAction('NoRoom', message), isStable: true };
+}
+
+/** Sees a decommission to its end, or cancels it if the spec wants the node again. */
+export function continueDecommission(draft: Draft): Wait | undefined {
+  const node = draft.ledger.leaving;
+  if (node === undefined) return undefined;
+  return draft.desiredNodes.includes(node) ? cancel(draft, node) : decommission(draft, node);
+}
+
+function decommission(draft: Draft, node: string): Wait {
+  const { state, error } = decommissionTask(draft) ?? {};
+  const failure = error ? `; the last attempt failed: ${error}` : '';
+  const message = `Decommissioning ${podName(draft.cassandra, node)}${failure}`;
+  if (state === 'running') return { reason: 'Leaving', message };
+  // Only the ring knows whether the node has left, whatever nodetool's exit code was.
+  if (!draft.ring) return askPeer(draft, node, 'status');
+  if (!ringEntry(draft, node)) return removeFromLedger(draft, node);
+
+  const down = waitUntilUp(draft);
+  if (down) return down;
+  draft.actions.push(
+    { type: 'forget-streamed-ranges', node },
+    { type: 'task', node, id: DECOMMISSION_TASK, command: DECOMMISSION },
+  );
+  return { reason: 'Leaving', message };
+}
+
+/** A node that restarts during its decommission is a normal member again. */
+function cancel(draft: Draft, node: string): Wait {
+  const { ledger } = draft;
+  const message = `Restarting ${podName(draft.cassandra, node)} to cancel its decommission`;
+  const staying = { reason: 'Staying', message };
+  const state = decommissionTask(draft)?.state;
+  if (state === 'running' || state === 'failed') {
+    draft.actions.push({ type: 'restart-pod', node });
+    return staying;
+  }
+  if (!draft.ring) return askPeer(draft, node, 'status');
+  const entry = ringEntry(draft, node);
+  if (!entry) return removeFromLedger(draft, node);
+
+  if (entry.state === 'UN' && isUp(draft, node)) {
+    delete ledger.leaving;
+    addChores(ledger, [node], 'repair --full');
+    addChores(ledger, otherNodes(draft, node), 'cleanup');
+  }
+  return waitUntilUp(draft) ?? staying;
+}
+
+/** A node that is no longer wanted before it could join needs no decommission. */
+export function withdrawUnjoinedNode(draft: Draft): Wait | undefined {
+  const { ledger, reports, nodes, desiredNodes, ring } = draft;
+  const node = nodes.find((one) => !ledger.members[one]?.hostId && !desiredNodes.includes(one));
+  if (node === undefined || ledger.stage === 'new') return undefined;
+  const isBootstrapping = reports.get(node)?.isWaiting === false && !hasForeignData(draft, node);
+  if (isBootstrapping) return undefined;
+  if (!ring) return askPeer(draft, node, 'status');
+
+  // It may have joined while the operator was not looking.
+  const known = Object.values(ledger.members).map(({ hostId }) => hostId);
+  const mayHaveJoined = ring.some(
+    ({ hostId, state }) => !known.includes(hostId) && state.endsWith('N'),
+  );
+  return mayHaveJoined ? undefined : removeFromLedger(draft, node);
+}
+
+function removeFromLedger({ cassandra, ledger }: Draft, node: string): Wait {
+  delete ledger.members[node];
+  delete ledger.leaving;
+  ledger.chores = ledger.chores.filter((chore) => chore.node !== node);
+  ledger.gone = node;
+  return { reason: 'Leaving', message: `${podName(cassandra, node)} is no longer in the ring` };
+}
+
+/** The data of a node that has left would keep a later node of that name from joining. */
+export function deleteVolumeOfLeftNode(draft: Draft): Wait | undefined {
+  const { cassandra, ledger, claims, pods } = draft;
+  const node = ledger.gone;
+  if (node === undefined) return undefined;
+  if (claims.has(node)) draft.actions.push({ type: 'delete-claim', node });
+  else if (!pods.has(node)) delete ledger.gone;
+  const message = `Deleting the pod and the PVC of ${podName(cassandra, node)}, which has left`;
+  return { reason: 'Leaving', message };
+}

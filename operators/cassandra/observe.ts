@@ -1,0 +1,94 @@
+// Collects the facts about a Cassandra from the caches, its ConfigMap and its pods.
+import { BlockedError, isPodReady, isTerminating, needsAction, outputInPod } from 'ordinalset';
+import { persistentVolumeClaims, pods } from 'ordinalset';
+import type { KubernetesObject, ReconcileContext } from 'ordinalset';
+import type { Cassandra } from './cassandra-kind.ts';
+import type { Facts } from './facts.ts';
+import { awaitsHostId, newLedger, type Ledger } from './ledger.ts';
+import { claimName, firstNodes, nameOf, namespaceOf, OWNER_LABEL, podName } from './names.ts';
+import { purgeCommand, rackOf } from './names.ts';
+import { parseReport, type NodeReport } from './node-output.ts';
+import { SCRIPT_COMMAND } from './node-script.ts';
+
+export interface Context extends ReconcileContext<Cassandra> {
+  readonly cassandra: Cassandra;
+}
+
+/** Long enough for a JVM to start on a busy machine. */
+const COMMAND_TIMEOUT_MS = 120_000;
+/** A pod on an unreachable machine must not hold up the others for long. */
+const REPORT_TIMEOUT_MS = 15_000;
+/** The maximum of `spec.nodes`. */
+const MAX_NODES = 999;
+
+export function podTarget(context: Context, node: string, timeoutMs = COMMAND_TIMEOUT_MS) {
+  return {
+    namespace: namespaceOf(context.cassandra),
+    pod: podName(context.cassandra, node),
+    signal: AbortSignal.any([context.signal, AbortSignal.timeout(timeoutMs)]),
+  };
+}
+
+/** Runs a function of the node script, or a program in the script's environment. */
+export function runScript(
+  context: Context,
+  { node, timeoutMs }: { node: string; timeoutMs?: number },
+  ...args: string[]
+): Promise<string> {
+  const target = podTarget(context, node, timeoutMs);
+  const command = [...SCRIPT_COMMAND, ...args];
+  return outputInPod(context.connection, { ...target, container: 'cassandra', command });
+}
+
+export function podsAndClaims({ cassandra, cached }: Context): Pick<Facts, 'pods' | 'claims'> {
+  const namespace = namespaceOf(cassandra);
+  const byNode = <T extends KubernetesObject>(objects: readonly T[], prefix: string) => {
+    const own = objects.filter(
+      ({ metadata }) =>
+        metadata.labels?.[OWNER_LABEL] === nameOf(cassandra) && metadata.name?.startsWith(prefix),
+    );
+    return new Map(own.map((object) => [object.metadata.name?.slice(prefix.length) ?? '', object]));
+  };
+  return {
+    pods: byNode(cached(pods).list(namespace), podName(cassandra, '')),
+    claims: byNode(cached(persistentVolumeClaims).list(namespace), claimName(cassandra, '')),
+  };
+}
+
+export function hasVolume(claims: Facts['claims'], node: string): boolean {
+  const claim = claims.get(node);
+  return claim !== undefined && !isTerminating(claim) && claim.status?.phase !== 'Pending';
+}
+
+/** Without a stored ledger, the nodes that have a volume are taken to be the ring. */
+export function readLedger(cassandra: Cassandra, claims: Facts['claims'], stored?: string): Ledger {
+  const { racks } = cassandra.spec;
+  if (stored === undefined) {
+    const nodes = firstNodes(racks, MAX_NODES).filter((node) => hasVolume(claims, node));
+    return newLedger(nameOf(cassandra), nodes);
+  }
+  const ledger = JSON.parse(stored) as Ledger;
+  const storedRacks = [...new Set(Object.keys(ledger.members).map(rackOf))];
+  if (storedRacks.every((rack) => racks.includes(rack))) return ledger;
+  const message =
+    `The data of an earlier Cassandra of this name have the racks ${storedRacks.join(', ')}. ` +
+    'Delete this Cassandra and create it with those racks, or delete the data as well: ' +
+    purgeCommand(cassandra);
+  throw new BlockedError(needsAction('ForeignVolume', message));
+}
+
+/** A node that does not answer has no report. Its pod tells the planner what is wrong. */
+export async function readReports(context: Context, ledger: Ledger, podsByNode: Facts['pods']) {
+  const reports = new Map<string, NodeReport>();
+  const reads = Object.entries(ledger.members).map(async ([node, member]) => {
+    const pod = podsByNode.get(node);
+    if (pod?.status?.phase !== 'Running') return;
+    // Only the report that finds out the host ID starts a JVM.
+    const timeoutMs = awaitsHostId(member) ? COMMAND_TIMEOUT_MS : REPORT_TIMEOUT_MS;
+    const readiness = isPodReady(pod) ? 'ready' : 'unready';
+    const text = await runScript(context, { node, timeoutMs }, 'report', readiness);
+    reports.set(node, parseReport(text));
+  });
+  await Promise.allSettled(reads);
+  return reports;
+}

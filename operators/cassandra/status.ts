@@ -1,0 +1,46 @@
+// Builds the status of a Cassandra from the outcome of a reconciliation.
+import { toldConditions, waitsForUser, withKstatus, type Waiting } from 'ordinalset';
+import type { Cassandra } from './cassandra-kind.ts';
+import type { Plan } from './facts.ts';
+import type { Ledger } from './ledger.ts';
+import { podName } from './names.ts';
+import type { Context } from './observe.ts';
+
+export interface Outcome {
+  /** Absent if the reconciliation ended before there was one. */
+  readonly plan?: Plan;
+  readonly failure?: Waiting;
+  readonly variant?: string;
+}
+
+export function buildStatus({ plan, failure, variant }: Outcome, context: Context) {
+  const { cassandra, clock } = context;
+  const wait = failure ?? plan?.wait;
+  const states = {
+    Ready: wait ?? 'All nodes are ready',
+    Maintained: plan && (plan.maintenance ?? 'No snapshot, cleanup or repair is due'),
+  };
+  const conditions = withKstatus(toldConditions(cassandra, states, context), {
+    isStalled: waitsForUser(cassandra, wait, clock),
+    now: new Date(clock.now()),
+  });
+  return {
+    ...cassandra.status,
+    ...(plan && ringFields(cassandra, plan.ledger)),
+    ...(variant && { podTemplateVariant: variant }),
+    observedGeneration: cassandra.metadata.generation,
+    conditions,
+  };
+}
+
+function ringFields(cassandra: Cassandra, { members, version, lastRepairTime }: Ledger) {
+  const hostIds = Object.entries(members).flatMap(([node, { hostId }]) =>
+    hostId ? [[podName(cassandra, node), hostId] as const] : [],
+  );
+  return {
+    nodes: Object.keys(members).length,
+    hostIDs: Object.fromEntries(hostIds),
+    version,
+    lastRepairTime,
+  };
+}

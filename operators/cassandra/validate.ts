@@ -1,0 +1,23 @@
+// The checks of a Cassandra that its CustomResourceDefinition cannot express.
+import { scheduleFault } from 'ordinalset';
+import type { Cassandra } from './cassandra-kind.ts';
+import { reservedSettings } from './cassandra-yaml.ts';
+import { nameOf } from './names.ts';
+import { memoryMiB } from './pod-template.ts';
+
+const MIN_MEMORY_MIB = 512;
+
+/** Describes the first mistake, or returns undefined if there is none. */
+export function specError(cassandra: Cassandra): string | undefined {
+  const { config = {}, repairSchedule } = cassandra.spec;
+  const reserved = reservedSettings(cassandra).find((key) => key in config);
+  if (reserved !== undefined) return `config.${reserved} is set by the operator. Remove it`;
+  if (!/^[a-z][-a-z0-9]{0,30}$/.test(nameOf(cassandra))) {
+    return 'The name must start with a letter and have up to 31 lowercase letters, digits and dashes';
+  }
+  if (memoryMiB(cassandra) < MIN_MEMORY_MIB) {
+    return `resources: a node needs at least ${MIN_MEMORY_MIB}Mi of memory`;
+  }
+  const scheduleError = repairSchedule === '' ? undefined : scheduleFault(repairSchedule);
+  return scheduleError && `repairSchedule: ${scheduleError}`;
+}

@@ -1,0 +1,84 @@
+// Writes what was planned: to pods, PVCs, the Service, the OrdinalSet and the members.
+import { isControlledBy, limitRanges, markPod, ordinalSets } from 'ordinalset';
+import { persistentVolumeClaims, resourceQuotas, services, variantToKeep } from 'ordinalset';
+import { primaryOf, wasInitiated, type Facts, type Step } from './facts.ts';
+import { isHealthy, replicaSetIdIn } from './member-report.ts';
+import { claimName, HEALTHY_GATE, namespaceOf, ROLE_LABEL } from './names.ts';
+import { buildService, buildSet } from './objects.ts';
+import type { Context, Sessions } from './observe.ts';
+import { ordinalsToKeep } from './plan.ts';
+import { latestVariantFor, podsOf } from './pod-template.ts';
+import type { RunCommand } from './session.ts';
+import { blockedOrdinals, claimAnnotations, restoreObstacle } from './volumes.ts';
+
+/** The OrdinalSet learns from these marks which member leads and which are ready. */
+export async function markPods(facts: Facts, { client }: Context): Promise<void> {
+  const primary = primaryOf(facts);
+  for (const [ordinal, pod] of facts.pods) {
+    // A member that does not respond may be cut off from the operator only, and keeps its marks.
+    const hasResponded = !facts.unreachable.has(ordinal);
+    if (!hasResponded && !primary) continue;
+    await markPod(client, pod, {
+      labels: { [ROLE_LABEL]: ordinal === primary?.ordinal ? 'primary' : undefined },
+      gates: hasResponded ? { [HEALTHY_GATE]: isHealthy(facts.reports.get(ordinal)?.state) } : {},
+    });
+  }
+}
+
+/** Records on each PVC which replica set its member has reported. */
+export async function markClaims(facts: Facts, { client }: Context): Promise<void> {
+  const { mongodb } = facts;
+  for (const [ordinal, report] of [...facts.reports, ...facts.foreignReports]) {
+    const claim = facts.claims.get(ordinal);
+    const id = replicaSetIdIn(report);
+    if (!claim || id === undefined) continue;
+    const annotations = claimAnnotations(mongodb, claim, id);
+    const { uid, annotations: present = {} } = claim.metadata;
+    if (Object.entries(annotations).every(([key, value]) => present[key] === value)) continue;
+    const name = { namespace: namespaceOf(mongodb), name: claimName(mongodb, ordinal) };
+    const body = { metadata: { uid, annotations } };
+    await client.resource(persistentVolumeClaims).patch(name, { type: 'merge', body });
+  }
+}
+
+/** Runs whatever state the members are in, because the spec may contain the fix for them. */
+export async function applyObjects(facts: Facts, context: Context) {
+  const { mongodb } = facts;
+  await context.own(services, buildService(mongodb));
+  const hasOwnSet = facts.set !== undefined && isControlledBy(facts.set, mongodb);
+  if (!hasOwnSet && restoreObstacle(facts)) return { set: facts.set, variant: undefined };
+
+  const variant = await chooseVariant(facts, context);
+  const ordinals = ordinalsToKeep(facts);
+  const offline = blockedOrdinals(facts, ordinals);
+  const snapshot = wasInitiated(facts) ? undefined : mongodb.spec.restoreFrom;
+  const desired = buildSet(mongodb, { ordinals, offline, variant, snapshot });
+  return { set: await context.own(ordinalSets, desired), variant };
+}
+
+async function chooseVariant({ mongodb, set }: Facts, { client }: Context): Promise<string> {
+  const kept = variantToKeep(set, (variant) => podsOf(mongodb, variant));
+  if (kept !== undefined) return kept;
+  const namespace = namespaceOf(mongodb);
+  const ranges = await client.resource(limitRanges).list({ namespace });
+  const quotas = await client.resource(resourceQuotas).list({ namespace });
+  return latestVariantFor(ranges.items, quotas.items);
+}
+
+export async function runAction(
+  facts: Facts,
+  { ordinal, command }: NonNullable<Step['action']>,
+  sessions: Sessions,
+): Promise<void> {
+  const run = sessions.get(ordinal);
+  if (!run) throw new Error(`there is no connection to member ${ordinal}`);
+  if (ordinal === primaryOf(facts)?.ordinal) await pinDefaultWriteConcern(run);
+  await run(command);
+}
+
+/** MongoDB refuses a reconfiguration that would change the implicit default, as an arbiter does. */
+async function pinDefaultWriteConcern(run: RunCommand): Promise<void> {
+  const { defaultWriteConcernSource } = await run({ getDefaultRWConcern: 1 });
+  if (defaultWriteConcernSource === 'global') return;
+  await run({ setDefaultRWConcern: 1, defaultWriteConcern: { w: 'majority' } });
+}

@@ -1,0 +1,46 @@
+// Takes the VolumeSnapshots of `spec.backup`, from a member that clients do not depend on.
+import { findCondition, keepSnapshots, type Waiting } from 'ordinalset';
+import { byLastWrite, primaryOf, type Facts } from './facts.ts';
+import { secondsOf } from './member-report.ts';
+import { claimName, labelsOf, memberType } from './names.ts';
+import type { Context, Sessions } from './observe.ts';
+
+const MAX_LAG_SECONDS = 30;
+
+/** Prefers a hidden secondary. The primary is used only if no other member has current data. */
+export function backupSource(facts: Facts): number | undefined {
+  const latest = primaryOf(facts)?.lastWrite;
+  if (!latest) return undefined;
+  const { members, hidden } = facts.mongodb.spec;
+  const state = members + hidden === 1 ? 'PRIMARY' : 'SECONDARY';
+  const candidates = byLastWrite(facts)
+    .filter(({ lastWrite }) => secondsOf(latest) - secondsOf(lastWrite) <= MAX_LAG_SECONDS)
+    .map(({ ordinal }) => ordinal)
+    .filter((ordinal) => memberType(ordinal) !== 'delayed')
+    .filter((ordinal) => facts.reports.get(ordinal)?.state === state);
+  return candidates.find((ordinal) => memberType(ordinal) === 'hidden') ?? candidates[0];
+}
+
+/** Returns the state of the condition `BackedUp`, or undefined if the MongoDB has none. */
+export async function backUp(
+  facts: Facts,
+  sessions: Sessions,
+  context: Context,
+): Promise<Waiting | string | undefined> {
+  const { mongodb } = facts;
+  const { backup } = mongodb.spec;
+  if (!backup) {
+    return findCondition(mongodb.status?.conditions, 'BackedUp') && 'Backups are not configured';
+  }
+  const source = async () => {
+    const ordinal = backupSource(facts);
+    if (ordinal === undefined) {
+      const message = `Waiting for a secondary within ${MAX_LAG_SECONDS} seconds of the primary`;
+      return { reason: 'NoSecondary', message };
+    }
+    // The journal is on the same volume, so a flush suffices. A lock would survive a crash of ours.
+    await sessions.get(ordinal)?.({ fsync: 1 });
+    return claimName(mongodb, ordinal);
+  };
+  return await keepSnapshots(mongodb, { ...backup, labels: labelsOf(mongodb), source }, context);
+}

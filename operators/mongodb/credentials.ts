@@ -1,0 +1,78 @@
+// The Secrets with the keyfile and the users' passwords. Like the volumes, they have no owner, so
+// a MongoDB that is deleted and created again still accepts the same passwords.
+import { randomBytes } from 'node:crypto';
+import { BlockedError, keptData, needsAction, secrets } from 'ordinalset';
+import type { Facts } from './facts.ts';
+import type { MongoDB } from './mongodb-kind.ts';
+import { keyfileSecretName, labelsOf, nameOf, namespaceOf, OWNER_LABEL } from './names.ts';
+import { isRunning, type Context } from './observe.ts';
+
+function openSecret(mongodb: MongoDB, name: string, { client }: Context) {
+  const labels = labelsOf(mongodb);
+  return keptData(secrets, name, { client, owner: mongodb, goesWithOwner: false, labels });
+}
+
+/** Earlier versions of the operator made the MongoDB the owner of its Secrets. */
+export async function disownSecrets(mongodb: MongoDB, context: Context): Promise<void> {
+  for (const { metadata } of context.cached(secrets).list(namespaceOf(mongodb))) {
+    const isOwned = metadata.ownerReferences?.some(({ uid }) => uid === mongodb.metadata.uid);
+    if (!isOwned || metadata.labels?.[OWNER_LABEL] !== nameOf(mongodb)) continue;
+    const secret = await openSecret(mongodb, metadata.name ?? '', context);
+    if (Object.keys(secret.data).length > 0) await secret.write(secret.data);
+  }
+}
+
+interface Credential {
+  readonly secretName: string;
+  readonly field: string;
+  /** Returns the data of a new Secret, or throws if a new value would lock somebody out. */
+  readonly generate: () => Record<string, string>;
+}
+
+/** A Secret that exists is only read, also one that the user has created. */
+async function readOrCreate(mongodb: MongoDB, credential: Credential, context: Context) {
+  const { secretName, field, generate } = credential;
+  const secret = await openSecret(mongodb, secretName, context);
+  const exists = secret.isForeign || Object.keys(secret.data).length > 0;
+  const value = (exists ? secret.data : await secret.write(generate()))[field];
+  if (value) return value;
+  const message =
+    `Secret ${secretName} has no entry "${field}". Add it, or delete the Secret if ` +
+    'nothing else uses it';
+  throw new BlockedError(needsAction('Failing', message));
+}
+
+/** The key with which the members, and the operator, authenticate to each other. */
+export function keyfileOf({ mongodb, pods }: Pick<Facts, 'mongodb' | 'pods'>, context: Context) {
+  const secretName = keyfileSecretName(mongodb);
+  const generate = () => {
+    // The data do not depend on the key, but running members would reject a new one.
+    const running = [...pods.values()].find(isRunning);
+    if (!running) return { key: randomBytes(96).toString('base64') };
+    const kubectl = `kubectl -n ${namespaceOf(mongodb)}`;
+    const message =
+      `Secret ${secretName} is missing, and the running members still use its key. Recreate it: ` +
+      `${kubectl} exec ${running.metadata.name} -c mongod -- cat /tmp/key | ` +
+      `${kubectl} create secret generic ${secretName} --from-file=key=/dev/stdin`;
+    throw new BlockedError(needsAction('SecretMissing', message));
+  };
+  return readOrCreate(mongodb, { secretName, field: 'key', generate }, context);
+}
+
+/** `hadSecret` means that clients may know a password, which a generated one would replace. */
+export function passwordOf(
+  mongodb: MongoDB,
+  user: { readonly name: string; readonly hadSecret: boolean },
+  context: Context,
+) {
+  const secretName = `${nameOf(mongodb)}-user-${user.name}`;
+  const generate = () => {
+    if (!user.hadSecret) return { username: user.name, password: randomBytes(24).toString('hex') };
+    const message =
+      `Secret ${secretName} is missing. The password of ${user.name} is unchanged. Recreate the ` +
+      `Secret with that password or a new one: kubectl -n ${namespaceOf(mongodb)} create secret ` +
+      `generic ${secretName} --from-literal=username=${user.name} --from-literal=password=PASSWORD`;
+    throw new BlockedError(needsAction('SecretMissing', message));
+  };
+  return readOrCreate(mongodb, { secretName, field: 'password', generate }, context);
+}

@@ -1,0 +1,92 @@
+// What the planner knows about a MongoDB, and the simple questions that it asks about that.
+import { podTrouble } from 'ordinalset';
+import type { OrdinalSet, PersistentVolumeClaim, Pod, Waiting } from 'ordinalset';
+import type { Document } from './bson.ts';
+import { compareOpTimes, type MemberReport, type OpTime } from './member-report.ts';
+import type { MongoDB } from './mongodb-kind.ts';
+import { desiredOrdinals, ordinalOfHost, podName } from './names.ts';
+
+/** All maps and lists are by ordinal. */
+export interface Facts {
+  readonly mongodb: MongoDB;
+  readonly set: OrdinalSet | undefined;
+  readonly pods: ReadonlyMap<number, Pod>;
+  /** The PVCs that exist and are not being deleted. */
+  readonly claims: ReadonlyMap<number, PersistentVolumeClaim>;
+  /** Undefined before the replica set exists, and while the volumes disagree about it. */
+  readonly replicaSetId: string | undefined;
+  /** The replica set whose data each volume holds, where that is known. */
+  readonly volumeIds: ReadonlyMap<number, string>;
+  /** From the members that are empty or belong to this replica set. */
+  readonly reports: ReadonlyMap<number, MemberReport>;
+  /** From the members that run with the data of another replica set. */
+  readonly foreignReports: ReadonlyMap<number, MemberReport>;
+  /** Why a pod gave no report, as a phrase that follows its name. */
+  readonly unreachable: ReadonlyMap<number, string>;
+  /** Members that refuse the key in the keyfile Secret. */
+  readonly rejectingKey: readonly number[];
+  /** Members outside the configuration whose last write is not in the primary's oplog. */
+  readonly diverged: readonly number[];
+  /** True if the VolumeSnapshot of `spec.restoreFrom` is needed and does not exist. */
+  readonly isSnapshotMissing: boolean;
+}
+
+/** What the MongoDB waits for, and the command that brings it closer, if there is one. */
+export interface Step extends Waiting {
+  readonly action?: { readonly ordinal: number; readonly command: Document };
+}
+
+/** Two members can claim to be primary for a moment. The newer configuration and term win. */
+export function primaryOf({ reports }: Pick<Facts, 'reports'>) {
+  const primaries = [...reports]
+    .filter(([, { state }]) => state === 'PRIMARY')
+    .flatMap(([ordinal, { config, ...report }]) => (config ? { ...report, config, ordinal } : []));
+  primaries.sort((a, b) => b.config.version - a.config.version || (b.term ?? 0) - (a.term ?? 0));
+  return primaries[0];
+}
+
+export type Primary = NonNullable<ReturnType<typeof primaryOf>>;
+
+export function wasInitiated(facts: Facts): boolean {
+  return facts.mongodb.status?.wasInitiated === true || primaryOf(facts) !== undefined;
+}
+
+/** The members that have data, starting with the one that has the latest write. */
+export function byLastWrite({ reports }: Facts): { ordinal: number; lastWrite: OpTime }[] {
+  return [...reports]
+    .flatMap(([ordinal, { lastWrite }]) => (lastWrite ? { ordinal, lastWrite } : []))
+    .sort((a, b) => compareOpTimes(b.lastWrite, a.lastWrite));
+}
+
+/** The members in the primary's configuration or, without a primary, in any member's. */
+export function configuredOrdinals(facts: Facts): number[] {
+  const primary = primaryOf(facts);
+  return (primary ? [primary] : [...facts.reports.values()])
+    .flatMap(({ config }) => config?.members ?? [])
+    .flatMap(({ host }) => ordinalOfHost(facts.mongodb, host) ?? []);
+}
+
+/** The members whose container has exited or cannot be scheduled or started. */
+export function failingOrdinals({ pods, unreachable }: Facts): number[] {
+  return [...unreachable.keys()].filter((ordinal) => podTrouble(pods.get(ordinal)) !== undefined);
+}
+
+const STATE_PHRASES: Readonly<Record<string, string>> = {
+  STARTUP: 'has not joined the replica set yet',
+  STARTUP2: 'is running its initial sync',
+};
+
+/** Describes the members that gave no report or are not in an expected state. Empty if none. */
+export function describeProblems(facts: Facts, isExpected: (state: string) => boolean): string {
+  const { mongodb, reports, unreachable, foreignReports } = facts;
+  const problemOf = (ordinal: number) => {
+    const state = reports.get(ordinal)?.state;
+    if (foreignReports.has(ordinal)) return 'belongs to another replica set';
+    if (state === undefined) return unreachable.get(ordinal) ?? 'has no pod';
+    return isExpected(state) ? undefined : (STATE_PHRASES[state] ?? `is in state ${state}`);
+  };
+  return [...new Set([...desiredOrdinals(mongodb), ...unreachable.keys()])]
+    .filter((ordinal) => problemOf(ordinal) !== undefined)
+    .map((ordinal) => `${podName(mongodb, ordinal)} ${problemOf(ordinal)}`)
+    .join('; ');
+}

@@ -1,0 +1,43 @@
+// Tells `ordinal plan` what the operator would do with a changed MongoDB.
+import { FIRST_VARIANT, variantToKeep } from 'ordinalset';
+import type { MongoDB } from './mongodb-kind.ts';
+import { desiredOrdinals, podName } from './names.ts';
+import { buildSet } from './objects.ts';
+import { LATEST_VARIANT, podsOf } from './pod-template.ts';
+
+/** Returns the OrdinalSet as it will be in the end, and notes on the steps that lead there. */
+export function foresee(wanted: MongoDB, live: MongoDB | undefined) {
+  const before = desiredOrdinals(live ?? wanted);
+  const ordinals = desiredOrdinals(wanted);
+  const leaving = before.filter((ordinal) => !ordinals.includes(ordinal));
+  const joining = ordinals.filter((ordinal) => !before.includes(ordinal));
+  const snapshot = live?.status?.wasInitiated ? undefined : wanted.spec.restoreFrom;
+  const notes = [
+    ...leaving.map(
+      (ordinal) =>
+        `${podName(wanted, ordinal)} leaves the replica set; then its pod and its PVC are deleted`,
+    ),
+    ...joining.map(
+      (ordinal) =>
+        `${podName(wanted, ordinal)} joins the replica set, and cannot vote before it has the data`,
+    ),
+    ...restoreNotes(wanted, live),
+  ];
+  const variant = variantAfter(wanted, live);
+  return { sets: [buildSet(wanted, { ordinals, variant, snapshot })], notes };
+}
+
+function variantAfter(wanted: MongoDB, live: MongoDB | undefined): string {
+  if (!live) return LATEST_VARIANT;
+  const variant = live.status?.podTemplateVariant ?? FIRST_VARIANT;
+  const liveSet = buildSet(live, { ordinals: [], variant });
+  const kept = variantToKeep(liveSet, () => podsOf(wanted, variant));
+  return kept ?? (variant === FIRST_VARIANT ? LATEST_VARIANT : variant);
+}
+
+function restoreNotes({ spec }: MongoDB, live: MongoDB | undefined): string[] {
+  if (!spec.restoreFrom || spec.restoreFrom === live?.spec.restoreFrom) return [];
+  return live?.status?.wasInitiated
+    ? ['restoreFrom has no effect, because the replica set already has data']
+    : [`the restore from ${spec.restoreFrom} starts only when no PVC of an earlier MongoDB is left`];
+}

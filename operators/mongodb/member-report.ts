@@ -1,0 +1,105 @@
+// Asks one member for its state, its replica set configuration and the end of its oplog.
+import type { Opaque } from './bson.ts';
+import { errorCode, type RunCommand } from './session.ts';
+
+export interface MemberConfig {
+  readonly _id: number;
+  readonly host: string;
+  readonly votes: number;
+  readonly priority: number;
+  readonly hidden: boolean;
+  readonly arbiterOnly: boolean;
+  readonly secondaryDelaySecs: number;
+}
+
+export interface ReplicaSetConfig {
+  readonly _id: string;
+  readonly version: number;
+  readonly members: readonly MemberConfig[];
+  readonly settings?: { readonly replicaSetId?: Opaque };
+}
+
+/** Identifies an oplog entry by its timestamp and its election term. */
+export interface OpTime {
+  readonly ts: Opaque;
+  readonly t?: number;
+}
+
+interface Status {
+  readonly term: number;
+  readonly members: readonly { name: string; stateStr: string; self?: boolean }[];
+}
+
+export interface MemberReport {
+  /** `STARTUP` if the member has no configuration, and `REMOVED` if that does not list it. */
+  readonly state: string;
+  readonly config?: ReplicaSetConfig;
+  /** Known to the primary only: a majority has the configuration and all writes before it. */
+  readonly isCommitted?: boolean | undefined;
+  readonly term?: number | undefined;
+  /** The states of all members, as this member sees them. */
+  readonly peers?: Status['members'] | undefined;
+  readonly lastWrite?: OpTime | undefined;
+}
+
+const INVALID_REPLICA_SET_CONFIG = 93;
+const NOT_YET_INITIALIZED = 94;
+
+export const isHealthy = (state = '') => ['PRIMARY', 'SECONDARY', 'ARBITER'].includes(state);
+
+/** MongoDB generates this ID when a replica set is initiated. It is stored with the data. */
+export const replicaSetIdIn = ({ config }: MemberReport) =>
+  config?.settings?.replicaSetId?.bytes.toString('hex');
+
+/** A timestamp has the seconds in its upper 32 bits and a counter in the lower. */
+export const secondsOf = ({ ts }: OpTime) => ts.bytes.readUInt32LE(4);
+
+export function compareOpTimes(a: OpTime, b: OpTime): number {
+  const byTerm = (a.t ?? 0) - (b.t ?? 0);
+  return byTerm || Number(a.ts.bytes.readBigUInt64LE() - b.ts.bytes.readBigUInt64LE());
+}
+
+export async function readReport(run: RunCommand): Promise<MemberReport> {
+  let status: Status | undefined;
+  try {
+    status = await run<Status>({ replSetGetStatus: 1 });
+  } catch (error) {
+    if (errorCode(error) === NOT_YET_INITIALIZED) return { state: 'STARTUP' };
+    if (errorCode(error) !== INVALID_REPLICA_SET_CONFIG) throw error;
+  }
+  const state = status?.members.find(({ self }) => self)?.stateStr ?? 'REMOVED';
+  const { config, commitmentStatus } = await readConfig(run, state);
+  const canReadOplog = ['PRIMARY', 'SECONDARY', 'REMOVED'].includes(state);
+  return {
+    state,
+    config,
+    isCommitted: commitmentStatus,
+    term: status?.term,
+    peers: status?.members,
+    lastWrite: canReadOplog ? await findInOplog(run, { sort: { $natural: -1 } }) : undefined,
+  };
+}
+
+async function readConfig(run: RunCommand, state: string) {
+  type Reply = { config: ReplicaSetConfig; commitmentStatus?: boolean };
+  if (state === 'PRIMARY') {
+    try {
+      return await run<Reply>({ replSetGetConfig: 1, commitmentStatus: true });
+    } catch (error) {
+      // A new primary refuses this until it has caught up. It is alive nevertheless.
+      if (errorCode(error) === undefined) throw error;
+    }
+  }
+  return await run<Reply>({ replSetGetConfig: 1 });
+}
+
+export async function hasOplogEntry(run: RunCommand, entry: OpTime): Promise<boolean> {
+  const found = await findInOplog(run, { filter: { ts: entry.ts } });
+  return found !== undefined && compareOpTimes(found, entry) === 0;
+}
+
+async function findInOplog(run: RunCommand, query: object): Promise<OpTime | undefined> {
+  const command = { find: 'oplog.rs', ...query, limit: 1, projection: { ts: 1, t: 1 } };
+  const { cursor } = await run<{ cursor: { firstBatch: OpTime[] } }>(command, 'local');
+  return cursor.firstBatch[0];
+}

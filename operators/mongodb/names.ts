@@ -1,0 +1,49 @@
+// Names, labels and ordinals. All members are in one OrdinalSet, so that one disruption budget
+// protects them and the primary is updated last. The hundreds of an ordinal give the member's type.
+import type { MongoDB } from './mongodb-kind.ts';
+
+export const PORT = 27_017;
+/** The same for every MongoDB, so that its data can be restored under another name. */
+export const REPLICA_SET_NAME = 'rs0';
+/** On all objects of a MongoDB, with its name as the value. */
+export const OWNER_LABEL = 'databases.ordinal.dev/mongodb';
+/** On the pod of the primary, with the value `primary`. */
+export const ROLE_LABEL = 'databases.ordinal.dev/role';
+/** The readiness gate that is true while a member is primary, secondary or arbiter. */
+export const HEALTHY_GATE = 'databases.ordinal.dev/in-step';
+
+/** The fields of the spec that count members, in the order of their ordinals. */
+const MEMBER_TYPES = ['members', 'hidden', 'delayed', 'arbiters'] as const;
+const ORDINALS_PER_TYPE = 100;
+
+export function memberType(ordinal: number) {
+  return MEMBER_TYPES[Math.floor(ordinal / ORDINALS_PER_TYPE)] ?? 'members';
+}
+
+export function desiredOrdinals({ spec }: MongoDB): number[] {
+  return MEMBER_TYPES.flatMap((type, typeIndex) =>
+    Array.from({ length: spec[type] }, (_, index) => typeIndex * ORDINALS_PER_TYPE + index),
+  );
+}
+
+export const nameOf = (mongodb: MongoDB) => mongodb.metadata.name ?? '';
+export const namespaceOf = (mongodb: MongoDB) => mongodb.metadata.namespace ?? '';
+export const labelsOf = (mongodb: MongoDB) => ({ [OWNER_LABEL]: nameOf(mongodb) });
+export const podName = (mongodb: MongoDB, ordinal: number) => `${nameOf(mongodb)}-${ordinal}`;
+export const claimName = (mongodb: MongoDB, ordinal: number) => `data-${podName(mongodb, ordinal)}`;
+export const keyfileSecretName = (mongodb: MongoDB) => `${nameOf(mongodb)}-keyfile`;
+
+/** The ordinal at the end of the name of a pod or PVC. */
+export const ordinalInName = (name = '') => Number(name.split('-').at(-1));
+
+/** Members are configured by DNS name, because the IP address changes with the pod. */
+export function hostOf(mongodb: MongoDB, ordinal: number): string {
+  const service = `${nameOf(mongodb)}.${namespaceOf(mongodb)}.svc.${mongodb.spec.clusterDomain}`;
+  return `${podName(mongodb, ordinal)}.${service}:${PORT}`;
+}
+
+/** Returns undefined for a host that is not a pod of this MongoDB. */
+export function ordinalOfHost(mongodb: MongoDB, host: string): number | undefined {
+  const ordinal = Number(/^[^.]*-(\d{1,3})\./.exec(host)?.[1]);
+  return hostOf(mongodb, ordinal) === host ? ordinal : undefined;
+}

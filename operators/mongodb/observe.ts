@@ -1,0 +1,152 @@
+// Collects the facts about a MongoDB from the API server and from its members.
+import { ignoring, isControlledBy, isNotFound, isTerminating, podTrouble } from 'ordinalset';
+import { persistentVolumeClaims, pods, volumeSnapshots } from 'ordinalset';
+import type { connectToPod, OrdinalSet, PersistentVolumeClaim } from 'ordinalset';
+import type { Pod, ReconcileContext } from 'ordinalset';
+import { configuredOrdinals, primaryOf, wasInitiated, type Facts } from './facts.ts';
+import { hasOplogEntry, readReport, type MemberReport } from './member-report.ts';
+import type { MongoDB } from './mongodb-kind.ts';
+import { claimName, desiredOrdinals, nameOf, namespaceOf, ordinalInName } from './names.ts';
+import { OWNER_LABEL, PORT } from './names.ts';
+import { errorCode, logIn, type RunCommand } from './session.ts';
+import { identifyMembers } from './volumes.ts';
+
+const AUTHENTICATION_FAILED = 18;
+
+export interface Context extends ReconcileContext<MongoDB> {
+  readonly connect: typeof connectToPod;
+  /** How long a member may take to give its report. */
+  readonly reportTimeoutMs: number;
+}
+
+/** Authenticated connections by ordinal. They are closed when the context's signal is aborted. */
+export type Sessions = ReadonlyMap<number, RunCommand>;
+
+export function podsOfSet(set: OrdinalSet | undefined, context: Context): Map<number, Pod> {
+  const all = set ? context.cached(pods).list(set.metadata.namespace) : [];
+  const own = all.filter((pod) => set && isControlledBy(pod, set));
+  const entries = own.map((pod) => [ordinalInName(pod.metadata.name), pod] as const);
+  return new Map(entries.sort(([a], [b]) => a - b));
+}
+
+export const isRunning = (pod: Pod) =>
+  pod.status?.containerStatuses?.some(({ name, state }) => name === 'mongod' && state?.running) ===
+  true;
+
+export async function observe(
+  known: Pick<Facts, 'mongodb' | 'set' | 'pods'>,
+  key: string,
+  context: Context,
+): Promise<{ facts: Facts; sessions: Sessions }> {
+  const { sessions, reports, ...silent } = await askMembers(known.pods, key, context);
+  const claims = await readClaims(known.mongodb, context);
+  const basic: Facts = {
+    ...known,
+    ...silent,
+    ...identifyMembers({ ...known, claims }, reports),
+    claims,
+    diverged: [],
+    isSnapshotMissing: false,
+  };
+  const diverged = await findDiverged(basic, sessions);
+  const isSnapshotMissing = await lacksSnapshot(basic, context);
+  return { facts: { ...basic, diverged, isSnapshotMissing }, sessions };
+}
+
+async function askMembers(members: Facts['pods'], key: string, context: Context) {
+  const answers = await Promise.all(
+    [...members].map(async ([ordinal, pod]) => ({ ordinal, ...(await ask(pod, key, context)) })),
+  );
+  const sessions = new Map<number, RunCommand>();
+  const reports = new Map<number, MemberReport>();
+  const unreachable = new Map<number, string>();
+  for (const { ordinal, run, report, problem } of answers) {
+    if (run) sessions.set(ordinal, run);
+    if (report) reports.set(ordinal, report);
+    if (problem) unreachable.set(ordinal, problem);
+  }
+  const rejectingKey = answers.filter(({ rejectsKey }) => rejectsKey).map(({ ordinal }) => ordinal);
+  return { sessions, reports, unreachable, rejectingKey };
+}
+
+interface Answer {
+  readonly run?: RunCommand;
+  readonly report?: MemberReport;
+  readonly problem?: string;
+  readonly rejectsKey?: boolean;
+}
+
+async function ask(pod: Pod, key: string, context: Context): Promise<Answer> {
+  if (isTerminating(pod)) return { problem: 'is terminating' };
+  if (!isRunning(pod)) return { problem: podTrouble(pod) ?? 'is starting' };
+
+  const timeout = new AbortController();
+  const timer = context.clock.schedule(context.reportTimeoutMs, () =>
+    timeout.abort(new Error('timed out')),
+  );
+  const { namespace = '', name = '' } = pod.metadata;
+  const signal = AbortSignal.any([context.signal, timeout.signal]);
+  try {
+    const target = { namespace, pod: name, port: PORT, signal };
+    // mongod ignores white space in a keyfile.
+    const password = key.replaceAll(/\s/g, '');
+    const run = await logIn(await context.connect(context.connection, target), password);
+    return { run, report: await readReport(run) };
+  } catch (error) {
+    return {
+      problem: podTrouble(pod) ?? `does not respond: ${(error as Error).message}`,
+      rejectsKey: errorCode(error) === AUTHENTICATION_FAILED,
+    };
+  } finally {
+    timer.cancel();
+  }
+}
+
+/** Reads from the API server, because a stale cache could hide a volume with foreign data. */
+async function readClaims(mongodb: MongoDB, { client }: Context): Promise<Facts['claims']> {
+  const api = client.resource(persistentVolumeClaims);
+  const namespace = namespaceOf(mongodb);
+  const labelSelector = `${OWNER_LABEL}=${nameOf(mongodb)}`;
+  const { items: labelled } = await api.list({ namespace, labelSelector });
+  const unlabelled = await Promise.all(
+    desiredOrdinals(mongodb)
+      .map((ordinal) => claimName(mongodb, ordinal))
+      .filter((name) => !labelled.some(({ metadata }) => metadata.name === name))
+      .map((name) => api.get({ namespace, name }).catch(ignoring(isNotFound))),
+  );
+  const claims = new Map<number, PersistentVolumeClaim>();
+  for (const claim of [...labelled, ...unlabelled]) {
+    if (!claim || isBeingDeleted(claim)) continue;
+    const ordinal = ordinalInName(claim.metadata.name);
+    if (claim.metadata.name === claimName(mongodb, ordinal)) claims.set(ordinal, claim);
+  }
+  return claims;
+}
+
+/** After a scale-down, the PVC is owned by its pod and is garbage-collected with it. */
+const isBeingDeleted = (claim: PersistentVolumeClaim) =>
+  isTerminating(claim) || claim.metadata.ownerReferences?.some(({ kind }) => kind === 'Pod');
+
+async function findDiverged(facts: Facts, sessions: Sessions): Promise<number[]> {
+  const primary = primaryOf(facts);
+  const runOnPrimary = primary && sessions.get(primary.ordinal);
+  if (!runOnPrimary) return [];
+  const configured = configuredOrdinals(facts);
+  const diverged: number[] = [];
+  for (const ordinal of desiredOrdinals(facts.mongodb)) {
+    const { state, lastWrite } = facts.reports.get(ordinal) ?? {};
+    if (state !== 'REMOVED' || !lastWrite || configured.includes(ordinal)) continue;
+    if (!(await hasOplogEntry(runOnPrimary, lastWrite))) diverged.push(ordinal);
+  }
+  return diverged;
+}
+
+async function lacksSnapshot(facts: Facts, { client }: Context): Promise<boolean> {
+  const { mongodb, claims } = facts;
+  const name = mongodb.spec.restoreFrom;
+  if (!name || wasInitiated(facts) || claims.get(0)?.status?.phase === 'Bound') return false;
+  const { items } = await client
+    .resource(volumeSnapshots)
+    .list({ namespace: namespaceOf(mongodb) });
+  return !items.some(({ metadata }) => metadata.name === name);
+}

@@ -1,0 +1,208 @@
+// The planner's decisions for situations that are described in a few lines.
+import type { OrdinalSet, PersistentVolumeClaim, Pod } from 'ordinalset';
+import { describe, expect, test } from 'vitest';
+import { backupSource } from './backups.ts';
+import { Opaque, type Document } from './bson.ts';
+import type { Facts } from './facts.ts';
+import { readReport, type MemberReport } from './member-report.ts';
+import { newMember } from './membership.ts';
+import { mongodbs, type MongoDB } from './mongodb-kind.ts';
+import { hostOf, OWNER_LABEL } from './names.ts';
+import { ordinalsToKeep, plan } from './plan.ts';
+import type { RunCommand } from './session.ts';
+import { blockedOrdinals, identifyMembers } from './volumes.ts';
+
+const OURS = 'aa';
+const THEIRS = 'bb';
+const DOWN = 'DOWN';
+
+interface Situation {
+  readonly spec?: Partial<MongoDB['spec']>;
+  readonly status?: Partial<NonNullable<MongoDB['status']>>;
+  /** The states of the members that have a pod, by ordinal. */
+  readonly states?: Record<number, string>;
+  /** The members of the configuration, all with a vote. Defaults to those with a pod. */
+  readonly configured?: readonly number[];
+  /** The members that report another replica set. */
+  readonly foreign?: readonly number[];
+  /** The annotations of the PVCs, by ordinal. */
+  readonly claims?: Record<number, Record<string, string>>;
+  readonly facts?: Partial<Facts>;
+}
+
+const HEALTHY = { 0: 'PRIMARY', 1: 'SECONDARY', 2: 'SECONDARY' };
+const INITIATED = { wasInitiated: true, replicaSetId: OURS };
+const NEW = { status: {}, states: {}, facts: { set: undefined } };
+const recorded = (id: string) => ({ 'databases.ordinal.dev/replica-set-id': id });
+
+function reportOf(mongodb: MongoDB, ordinal: number, situation: Situation): MemberReport {
+  const { states = HEALTHY, foreign = [] } = situation;
+  const { configured = Object.keys(states).map(Number) } = situation;
+  const state = (states as Record<number, string>)[ordinal] ?? DOWN;
+  if (state === 'STARTUP') return { state };
+  const members = configured.map((_id) => ({ ...newMember(mongodb, _id, []), _id, votes: 1, priority: 1 }));
+  const replicaSetId = new Opaque(7, Buffer.from(foreign.includes(ordinal) ? THEIRS : OURS, 'hex'));
+  const peers = configured.map((peer) => ({
+    name: hostOf(mongodb, peer),
+    stateStr: (states as Record<number, string>)[peer] ?? DOWN,
+    self: peer === ordinal,
+  }));
+  return {
+    state,
+    config: { _id: 'rs0', version: 5, members, settings: { replicaSetId } },
+    isCommitted: true,
+    term: 2,
+    peers: state === 'REMOVED' ? undefined : peers,
+    lastWrite: { t: 2, ts: new Opaque(17, Buffer.alloc(8)) },
+  };
+}
+
+function factsOf(situation: Situation): Facts {
+  const { spec = {}, status = INITIATED, states = HEALTHY } = situation;
+  const object = mongodbs.object({ namespace: 'ns', name: 'shop', uid: 'uid' }, spec);
+  const mongodb = { ...object, status } as MongoDB;
+  const ordinals = Object.keys(states).map(Number);
+  const down = ordinals.filter((ordinal) => (states as Record<number, string>)[ordinal] === DOWN);
+  const pod = (ordinal: number) =>
+    ({ metadata: { name: `shop-${ordinal}`, labels: { 'controller-revision-hash': 'r' } } }) as unknown as Pod;
+  const claim = (annotations: object) =>
+    ({ metadata: { uid: 'pvc', labels: { [OWNER_LABEL]: 'shop' }, annotations } }) as unknown as PersistentVolumeClaim;
+  const conditions = [{ type: 'Progressing', status: 'True', reason: 'Complete' }];
+  const set = {
+    metadata: { ownerReferences: [{ uid: 'uid', controller: true }] },
+    spec: { replicas: ordinals.length },
+    status: { updateRevision: 'r', readyReplicas: ordinals.length - down.length, conditions },
+  } as OrdinalSet;
+  const known = {
+    mongodb,
+    pods: new Map(ordinals.map((ordinal) => [ordinal, pod(ordinal)])),
+    claims: new Map(Object.entries(situation.claims ?? {}).map(([key, value]) => [Number(key), claim(value)])),
+  };
+  const responding = ordinals.filter((ordinal) => !down.includes(ordinal));
+  const reports = new Map(responding.map((one) => [one, reportOf(mongodb, one, situation)]));
+  return {
+    ...known,
+    ...identifyMembers(known, reports),
+    set,
+    unreachable: new Map(down.map((ordinal) => [ordinal, 'does not respond'])),
+    rejectingKey: [],
+    diverged: [],
+    isSnapshotMissing: false,
+    ...situation.facts,
+  };
+}
+
+function planned(situation: Situation) {
+  const facts = factsOf(situation);
+  const step = plan(facts);
+  const blocked = blockedOrdinals(facts, ordinalsToKeep(facts));
+  return { ...step, text: step && `${step.reason}: ${step.message}`, blocked };
+}
+
+test('a healthy replica set needs no step, and is backed up from a secondary', () => {
+  expect(planned({})).toEqual({ text: undefined, blocked: [] });
+  expect(backupSource(factsOf({}))).toBe(1);
+});
+
+describe('scaling down', () => {
+  test('removes secondaries first, and then steps down a primary that leaves', () => {
+    const spec = { members: 1 };
+    const three = planned({ spec, states: { 0: 'SECONDARY', 1: 'PRIMARY', 2: 'SECONDARY' } });
+    expect(three.text).toMatch(/^Changing: .*remove shop-2$/);
+    const two = planned({ spec, states: { 0: 'SECONDARY', 1: 'PRIMARY' } });
+    expect(two.action).toMatchObject({ ordinal: 1, command: { replSetStepDown: 60 } });
+  });
+
+  test('keeps the primary while the member that stays is down', () => {
+    const held = planned({ spec: { members: 1 }, states: { 0: DOWN, 1: 'PRIMARY', 2: 'SECONDARY' } });
+    expect(held.text).toMatch(/^Held: .*shop-0 does not respond$/);
+    expect(held.action).toBeUndefined();
+  });
+});
+
+describe('without a primary', () => {
+  const states = { 0: DOWN, 1: 'SECONDARY', 2: DOWN };
+
+  test('a repair removes the members that do not respond', () => {
+    const facts = factsOf({ states });
+    expect(plan(facts)?.message).toMatch(/repair=2\.5$/);
+    const annotations = { 'databases.ordinal.dev/repair': '2.5' };
+    const mongodb = { ...facts.mongodb, metadata: { ...facts.mongodb.metadata, annotations } };
+    expect(plan({ ...facts, mongodb })?.action?.command).toMatchObject({
+      force: true,
+      replSetReconfig: { members: [{ _id: 1, votes: 1 }] },
+    });
+  });
+
+  test('no repair is offered while a member sees a primary, or refuses the key', () => {
+    const reports = new Map([[1, reportOf(factsOf({}).mongodb, 1, {})]]);
+    expect(planned({ states, facts: { reports } }).reason).toBe('Electing');
+    expect(planned({ states, facts: { rejectingKey: [0, 2] } }).reason).toBe('KeyfileMismatch');
+  });
+
+  test('a new primary that refuses commitmentStatus still counts', async () => {
+    const run = async (command: Document) => {
+      if (command['commitmentStatus']) throw Object.assign(new Error('not yet'), { code: 10_107 });
+      const members = [{ name: 'a', stateStr: 'PRIMARY', self: true }];
+      return { members, config: {}, cursor: { firstBatch: [] } };
+    };
+    const report = await readReport(run as RunCommand);
+    expect(report).toMatchObject({ state: 'PRIMARY', isCommitted: undefined });
+  });
+
+  test('empty members are initiated only if the replica set never existed', () => {
+    const empty = { 0: 'STARTUP', 1: 'STARTUP', 2: 'STARTUP' };
+    expect(planned({ states: empty, status: {} }).reason).toBe('Initiating');
+    expect(planned({ states: { ...empty, 2: DOWN }, status: {} }).reason).toBe('Waiting');
+    expect(planned({ states: empty })).toMatchObject({ reason: 'DataLost', isStalled: true });
+  });
+});
+
+describe('volumes', () => {
+  const alone = { states: { 0: 'PRIMARY' } };
+
+  test('a removed member rejoins only if its oplog fits', () => {
+    const back = { states: { 0: 'PRIMARY', 1: 'REMOVED' }, configured: [0], spec: { members: 2 } };
+    expect(planned(back).text).toMatch(/add shop-1$/);
+    const { text } = planned({ ...back, facts: { diverged: [1] } });
+    expect(text).toMatch(/^ResyncRequired: .* pvc\/data-shop-1 pod\/shop-1$/);
+  });
+
+  test.each([[recorded(THEIRS)], [recorded(OURS)], [{}]])(
+    'a scale-up starts no member on a leftover PVC with %j',
+    (annotations) => {
+      expect(planned({ ...alone, claims: { 2: annotations } })).toMatchObject({
+        reason: 'ForeignVolume',
+        isStalled: true,
+        blocked: [2],
+      });
+    },
+  );
+
+  test('a running member of another replica set is stopped, and is never the primary', () => {
+    const situation = { states: { 0: 'PRIMARY', 1: 'PRIMARY' }, configured: [0], foreign: [1] };
+    expect(planned(situation)).toMatchObject({ reason: 'ForeignVolume', blocked: [1] });
+    // With the status of an earlier release, nothing tells which of the two is the right one.
+    const undecided = planned({ ...situation, spec: { members: 2 }, status: { wasInitiated: true } });
+    expect(undecided.text).toContain('(data-shop-0) and (data-shop-1)');
+    expect(undecided.blocked).toEqual([]);
+  });
+
+  test('a recreated MongoDB starts on its volumes only if they hold one replica set', () => {
+    const claims = { 0: recorded(OURS), 1: recorded(OURS), 2: {} };
+    expect(planned({ ...NEW, claims }).blocked).toEqual([]);
+    const mixed = planned({ ...NEW, claims: { ...claims, 2: recorded(THEIRS) } });
+    expect(mixed).toMatchObject({ reason: 'ForeignVolume', blocked: [0, 1, 2] });
+  });
+
+  test('restoreFrom refuses leftover PVCs, but not those that were restored with the MongoDB', () => {
+    const reasonWith = (annotations: Record<string, string>) =>
+      planned({ ...NEW, spec: { restoreFrom: 'good' }, claims: { 4: annotations } }).reason;
+    const restored = { 'ordinal.dev/restored-from': 'backup' };
+    const usedBy = (uids: string) => ({ ...restored, 'databases.ordinal.dev/used-by': uids });
+    expect(reasonWith({})).toBe('RestoreBlocked');
+    expect(reasonWith(usedBy('earlier/pvc'))).toBe('RestoreBlocked');
+    expect(reasonWith(usedBy('earlier/original-pvc'))).toBe('Waiting');
+    expect(reasonWith(restored)).toBe('Waiting');
+  });
+});

@@ -1,0 +1,141 @@
+// The pod template of the members.
+import { FIRST_VARIANT, parseQuantity, quantityToNumber } from 'ordinalset';
+import type { Container, LimitRange, PodTemplateSpec } from 'ordinalset';
+import type { ResourceQuota, ResourceRequirements } from 'ordinalset';
+import type { MongoDB } from './mongodb-kind.ts';
+import { HEALTHY_GATE, keyfileSecretName, labelsOf, PORT } from './names.ts';
+import { REPLICA_SET_NAME, ROLE_LABEL } from './names.ts';
+
+// Any change to what a released variant produces restarts all its members. Add a variant instead.
+export const LATEST_VARIANT = 'v2';
+const LATEST_WITHOUT_REQUESTS = 'v2-no-requests';
+
+/** Without requests, the pods would be the first that a kubelet evicts. */
+const DEFAULT_RESOURCES = { requests: { cpu: '100m', memory: '512Mi' } };
+const MINIMUM_CACHE_GIB = 0.25;
+/** The user `mongodb` of the official image. */
+const USER_ID = 999;
+
+/** mongod refuses a keyfile that its group can read, as the files of a Secret volume are. */
+const START_SCRIPT = 'umask 077 && cat /etc/mongodb/key >/tmp/key && umask 007 && exec mongod "$@"';
+
+/** Default requests could violate a LimitRange or exhaust a quota, so such namespaces get none. */
+export function latestVariantFor(
+  limitRanges: readonly LimitRange[],
+  quotas: readonly ResourceQuota[],
+): string {
+  const limitsPods = limitRanges.some(({ spec }) =>
+    spec?.limits.some(({ type }) => type !== 'PersistentVolumeClaim'),
+  );
+  const countsCompute = quotas.some(
+    ({ spec }) =>
+      spec?.scopes !== undefined ||
+      spec?.scopeSelector !== undefined ||
+      Object.keys(spec?.hard ?? {}).some((resource) => /(^|\.)(cpu|memory)$/.test(resource)),
+  );
+  return limitsPods || countsCompute ? LATEST_WITHOUT_REQUESTS : LATEST_VARIANT;
+}
+
+/** The operator's template and the user's patch, which together determine the pods. */
+export function podsOf(mongodb: MongoDB, variant: string) {
+  return { template: podTemplate(mongodb, variant), patch: mongodb.spec.template };
+}
+
+function podTemplate(mongodb: MongoDB, variant: string): PodTemplateSpec {
+  const labels = labelsOf(mongodb);
+  const podAffinityTerm = {
+    labelSelector: { matchLabels: labels },
+    topologyKey: 'kubernetes.io/hostname',
+  };
+  const roleFile = { path: 'role', fieldRef: { fieldPath: `metadata.labels['${ROLE_LABEL}']` } };
+  return {
+    metadata: { labels },
+    spec: {
+      automountServiceAccountToken: false,
+      terminationGracePeriodSeconds: 60,
+      readinessGates: [{ conditionType: HEALTHY_GATE }],
+      securityContext: {
+        runAsNonRoot: true,
+        runAsUser: USER_ID,
+        runAsGroup: USER_ID,
+        fsGroup: USER_ID,
+        fsGroupChangePolicy: 'OnRootMismatch',
+        seccompProfile: { type: 'RuntimeDefault' },
+      },
+      affinity: {
+        podAntiAffinity: {
+          preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm }],
+        },
+      },
+      containers: [
+        variant === FIRST_VARIANT ? firstContainer(mongodb) : latestContainer(mongodb, variant),
+      ],
+      volumes: [
+        { name: 'key', secret: { secretName: keyfileSecretName(mongodb) } },
+        { name: 'pod', downwardAPI: { items: [roleFile] } },
+        { name: 'tmp', emptyDir: {} },
+      ],
+    },
+  };
+}
+
+function firstContainer({ spec }: MongoDB): Container {
+  const options = [
+    `--replSet=${REPLICA_SET_NAME}`,
+    '--bind_ip_all',
+    '--dbpath=/data/db',
+    '--keyFile=/tmp/key',
+  ];
+  return {
+    name: 'mongod',
+    image: spec.image ?? `mongo:${spec.version}`,
+    command: ['sh', '-c', START_SCRIPT, 'mongod', ...options],
+    args: [...spec.args],
+    ports: [{ name: 'mongodb', containerPort: PORT }],
+    readinessProbe: { tcpSocket: { port: PORT }, periodSeconds: 2 },
+    terminationMessagePolicy: 'FallbackToLogsOnError',
+    securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
+    volumeMounts: [
+      { name: 'data', mountPath: '/data/db' },
+      { name: 'key', mountPath: '/etc/mongodb' },
+      { name: 'pod', mountPath: '/etc/pod' },
+      { name: 'tmp', mountPath: '/tmp' },
+    ],
+  };
+}
+
+function latestContainer(mongodb: MongoDB, variant: string): Container {
+  const { spec } = mongodb;
+  const ownResources = resourcesInPatch(mongodb);
+  // Defaults are not mixed with the user's values: a default request could exceed their limit.
+  const defaults = !ownResources && variant === LATEST_VARIANT ? DEFAULT_RESOURCES : undefined;
+  return {
+    ...firstContainer(mongodb),
+    // CRI-O refuses short image names.
+    image: spec.image ?? `docker.io/library/mongo:${spec.version}`,
+    args: [...cacheOptions(mongodb, ownResources ?? defaults), ...spec.args],
+    // The official image sets rseq=0, with which mongod 8 exits on Linux 6.19 and later.
+    env: [{ name: 'GLIBC_TUNABLES', value: 'glibc.pthread.rseq=1' }],
+    ...(defaults && { resources: defaults }),
+  };
+}
+
+function resourcesInPatch({ spec }: MongoDB): ResourceRequirements | undefined {
+  const pod = spec.template?.spec;
+  const containers = Array.isArray(pod?.containers) ? pod.containers : [];
+  return containers.find(({ name }) => name === 'mongod')?.resources ?? pod?.resources;
+}
+
+/**
+ * Without a memory limit, every mongod takes half of the node's memory as its cache. This applies
+ * MongoDB's own formula, half of what exceeds 1 GiB, to the memory of the container.
+ */
+function cacheOptions({ spec }: MongoDB, resources: ResourceRequirements | undefined): string[] {
+  const memory = resources?.limits?.['memory'] ?? resources?.requests?.['memory'];
+  const userOptions = JSON.stringify([spec.args, spec.template]);
+  const mayBeSetByUser = /wiredTigerCacheSize|--storageEngine|--config|"-f"/.test(userOptions);
+  if (memory === undefined || mayBeSetByUser) return [];
+  const memoryGiB = quantityToNumber(parseQuantity(String(memory))) / 2 ** 30;
+  const cacheGiB = Math.max(MINIMUM_CACHE_GIB, (memoryGiB - 1) / 2);
+  return [`--wiredTigerCacheSizeGB=${cacheGiB.toFixed(2)}`];
+}

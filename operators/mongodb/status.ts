@@ -1,0 +1,90 @@
+// Builds the status of a MongoDB from the outcome of a reconciliation.
+import { findCondition, isStalled, toldConditions, waitsForUser, withKstatus } from 'ordinalset';
+import type { Waiting } from 'ordinalset';
+import { primaryOf, wasInitiated, type Facts, type Step } from './facts.ts';
+import { isHealthy } from './member-report.ts';
+import type { MongoDB } from './mongodb-kind.ts';
+import { desiredOrdinals, hostOf, podName, REPLICA_SET_NAME } from './names.ts';
+import type { Context } from './observe.ts';
+
+/** Drivers discover the other members from any of these. */
+const MAX_HOSTS_IN_URI = 3;
+
+export interface Outcome {
+  /** Absent if the reconciliation ended before the members were asked. */
+  readonly facts?: Facts;
+  readonly step: Step | undefined;
+  readonly backup?: Waiting | string | undefined;
+  readonly variant?: string | undefined;
+}
+
+export function buildStatus(mongodb: MongoDB, outcome: Outcome, context: Context) {
+  const hosts = desiredOrdinals(mongodb)
+    .slice(0, Math.min(MAX_HOSTS_IN_URI, mongodb.spec.members))
+    .map((ordinal) => hostOf(mongodb, ordinal));
+  return {
+    observedGeneration: mongodb.metadata.generation,
+    conditions: buildConditions(mongodb, outcome, context),
+    uri: `mongodb://${hosts.join(',')}/?replicaSet=${REPLICA_SET_NAME}`,
+    podTemplateVariant: outcome.variant ?? mongodb.status?.podTemplateVariant,
+    wasInitiated: mongodb.status?.wasInitiated ?? false,
+    replicaSetId: mongodb.status?.replicaSetId,
+    readyMembers: 0,
+    members: [],
+    ...(outcome.facts && memberFields(outcome.facts)),
+  };
+}
+
+function memberFields(facts: Facts) {
+  const { mongodb, reports, foreignReports } = facts;
+  const primary = primaryOf(facts);
+  const members = [...facts.pods.keys()].map((ordinal) => ({
+    name: podName(mongodb, ordinal),
+    state: (reports.get(ordinal) ?? foreignReports.get(ordinal))?.state ?? 'DOWN',
+    votes: primary?.config.members.find(({ host }) => host === hostOf(mongodb, ordinal))?.votes ?? 0,
+  }));
+  return {
+    members,
+    readyMembers: [...reports.values()].filter(({ state }) => isHealthy(state)).length,
+    // Until there is a primary, the user may still replace the volumes.
+    ...(primary && {
+      primary: podName(mongodb, primary.ordinal),
+      wasInitiated: true,
+      replicaSetId: facts.replicaSetId,
+    }),
+  };
+}
+
+function buildConditions(mongodb: MongoDB, { facts, step, backup }: Outcome, context: Context) {
+  // Events are rate-limited, so they are kept for actions and for problems.
+  const isQuiet = !step?.action && !step?.needsHelp;
+  const states = {
+    Ready: step ? { ...step, isQuiet } : 'All members are healthy',
+    BackedUp: backup,
+    Restored: facts && restoreState(facts),
+  };
+  const conditions = toldConditions(mongodb, states, context).filter(
+    ({ type }) => type !== 'Restored' || mongodb.spec.restoreFrom,
+  );
+  const isSetStalled = facts?.set !== undefined && isStalled(facts.set);
+  return withKstatus(conditions, {
+    isStalled: isSetStalled || waitsForUser(mongodb, step, context.clock),
+    now: new Date(context.clock.now()),
+  });
+}
+
+/** Tells whether the data of a running replica set come from the snapshot in the spec. */
+function restoreState(facts: Facts): Waiting | string | undefined {
+  const { spec, status } = facts.mongodb;
+  if (!spec.restoreFrom || !wasInitiated(facts)) return undefined;
+  const restored = `The data were restored from VolumeSnapshot ${spec.restoreFrom}`;
+  // The condition remembers it, because the PVC may be replaced later.
+  const isRestored =
+    facts.claims.get(0)?.spec?.dataSource?.name === spec.restoreFrom ||
+    findCondition(status?.conditions, 'Restored')?.message === restored;
+  if (isRestored) return restored;
+  const message =
+    'spec.restoreFrom is ignored, because the replica set already has data. To restore ' +
+    `${spec.restoreFrom}, create a MongoDB under another name, or delete this one and its PVCs`;
+  return { reason: 'AlreadyInitiated', message, needsHelp: true };
+}

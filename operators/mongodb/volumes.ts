@@ -1,0 +1,156 @@
+// Decides whose data each volume holds, and on which volumes a member may run. Members that start
+// on the volumes of another replica set elect a second primary, and both accept writes.
+import { isControlledBy, needsAction, ordinalsOf } from 'ordinalset';
+import type { PersistentVolumeClaim, Waiting } from 'ordinalset';
+import { configuredOrdinals, wasInitiated, type Facts } from './facts.ts';
+import { replicaSetIdIn, type MemberReport } from './member-report.ts';
+import type { MongoDB } from './mongodb-kind.ts';
+import { claimName, desiredOrdinals, nameOf, namespaceOf, OWNER_LABEL, podName } from './names.ts';
+
+const REPLICA_SET_ID = 'databases.ordinal.dev/replica-set-id';
+/** The UIDs of the MongoDB and of the PVC itself. A restored copy of the PVC has another UID. */
+const USED_BY = 'databases.ordinal.dev/used-by';
+/** `ordinal restore` sets this annotation. */
+const RESTORED_FROM = 'ordinal.dev/restored-from';
+
+/** What the operator records on a PVC, so that it knows the data without starting a member. */
+export function claimAnnotations(mongodb: MongoDB, claim: PersistentVolumeClaim, id: string) {
+  return { [REPLICA_SET_ID]: id, [USED_BY]: `${mongodb.metadata.uid}/${claim.metadata.uid}` };
+}
+
+/** Works out which replica set this MongoDB is, and sets the reports of other ones aside. */
+export function identifyMembers(
+  { mongodb, pods, claims }: Pick<Facts, 'mongodb' | 'pods' | 'claims'>,
+  allReports: ReadonlyMap<number, MemberReport>,
+): Pick<Facts, 'replicaSetId' | 'volumeIds' | 'reports' | 'foreignReports'> {
+  const volumeIds = new Map<number, string>();
+  for (const ordinal of new Set([...claims.keys(), ...allReports.keys()])) {
+    const report = allReports.get(ordinal);
+    const recorded = claims.get(ordinal)?.metadata.annotations?.[REPLICA_SET_ID];
+    const id = report ? replicaSetIdIn(report) : recorded;
+    if (id !== undefined) volumeIds.set(ordinal, id);
+  }
+  const candidates = [...groupByReplicaSet({ mongodb, pods, volumeIds }).keys()];
+  const replicaSetId =
+    mongodb.status?.replicaSetId ?? (candidates.length === 1 ? candidates[0] : undefined);
+  const isOwn = (ordinal: number) => (volumeIds.get(ordinal) ?? replicaSetId) === replicaSetId;
+  return {
+    replicaSetId,
+    volumeIds,
+    reports: new Map([...allReports].filter(([ordinal]) => isOwn(ordinal))),
+    foreignReports: new Map([...allReports].filter(([ordinal]) => !isOwn(ordinal))),
+  };
+}
+
+/** The ordinals of the desired and the running members, by the replica set on their volumes. */
+function groupByReplicaSet(facts: Pick<Facts, 'mongodb' | 'pods' | 'volumeIds'>) {
+  const groups = new Map<string, number[]>();
+  for (const ordinal of new Set([...desiredOrdinals(facts.mongodb), ...facts.pods.keys()])) {
+    const id = facts.volumeIds.get(ordinal);
+    if (id !== undefined) groups.set(id, [...(groups.get(id) ?? []), ordinal]);
+  }
+  return groups;
+}
+
+/** The members that the operator has already allowed to run. */
+function startedOrdinals({ mongodb, set, pods }: Facts): number[] {
+  if (!set) return [];
+  if (!isControlledBy(set, mongodb)) return [...pods.keys()];
+  const offline = set.spec?.ordinals?.offline ?? [];
+  return [...ordinalsOf(set), ...pods.keys()].filter((ordinal) => !offline.includes(ordinal));
+}
+
+/** A PVC without the label of a database was provided by the user. Its member is checked later. */
+function wasUsedByDatabase(claim: PersistentVolumeClaim | undefined): boolean {
+  const labels = Object.keys(claim?.metadata.labels ?? {});
+  const hasVolume = claim?.status?.phase !== 'Pending';
+  return hasVolume && labels.some((key) => key.startsWith('databases.ordinal.dev/'));
+}
+
+/** Those of `ordinals` whose member must not run on its present volume. */
+export function blockedOrdinals(facts: Facts, ordinals: readonly number[]): number[] {
+  const { mongodb, claims, volumeIds, replicaSetId } = facts;
+  const started = startedOrdinals(facts);
+  if (replicaSetConflict(facts)) {
+    // If it is in use, the operator cannot know which part the clients need, and stops neither.
+    const isInUse = mongodb.status?.wasInitiated === true;
+    return ordinals.filter((ordinal) => !(isInUse && started.includes(ordinal)));
+  }
+  const configured = configuredOrdinals(facts);
+  return ordinals.filter((ordinal) => {
+    const claim = claims.get(ordinal);
+    const id = volumeIds.get(ordinal);
+    if (id !== undefined && replicaSetId !== undefined && id !== replicaSetId) return true;
+    if (started.includes(ordinal) || !wasUsedByDatabase(claim)) return false;
+    if (claim?.metadata.labels?.[OWNER_LABEL] !== nameOf(mongodb)) return true;
+    // A recreated MongoDB resumes on its volumes. Later, only configured members may bring data.
+    return started.length > 0 && !configured.includes(ordinal);
+  });
+}
+
+const claimNames = (mongodb: MongoDB, ordinals: readonly number[]) =>
+  ordinals.map((ordinal) => claimName(mongodb, ordinal)).join(', ');
+
+/** The command that discards the data of these members. A PVC is not deleted before its pod. */
+export function discardCommand({ mongodb, pods }: Facts, ordinals: readonly number[]): string {
+  const objects = ordinals.flatMap((ordinal) => [
+    `pvc/${claimName(mongodb, ordinal)}`,
+    ...(pods.has(ordinal) ? [`pod/${podName(mongodb, ordinal)}`] : []),
+  ]);
+  return `kubectl delete -n ${namespaceOf(mongodb)} ${objects.join(' ')}`;
+}
+
+export function foreignVolumes(facts: Facts): Waiting | undefined {
+  const blocked = blockedOrdinals(facts, desiredOrdinals(facts.mongodb));
+  if (blocked.length === 0) return undefined;
+  return needsAction(
+    'ForeignVolume',
+    `No member runs on PVC ${claimNames(facts.mongodb, blocked)}, because the data there are not ` +
+      'from a member of this replica set. Save them if you need them, then delete the volumes: ' +
+      discardCommand(facts, blocked),
+  );
+}
+
+/** The volumes hold several replica sets, and nothing tells which of them this MongoDB is. */
+export function replicaSetConflict(facts: Facts): Waiting | undefined {
+  const groups = [...groupByReplicaSet(facts).values()];
+  if (facts.replicaSetId !== undefined || groups.length < 2) return undefined;
+  const names = groups.map((ordinals) => `(${claimNames(facts.mongodb, ordinals)})`);
+  return needsAction(
+    'ForeignVolume',
+    `The volumes hold different replica sets: ${names.join(' and ')}. ` +
+      'Choose the one to keep, and delete the PVCs and pods of the others',
+  );
+}
+
+/** A snapshot is only the source of a new PVC, so existing data would silently take its place. */
+export function restoreObstacle(facts: Facts): Waiting | undefined {
+  const { mongodb, claims } = facts;
+  const { restoreFrom } = mongodb.spec;
+  if (!restoreFrom || wasInitiated(facts)) return undefined;
+  const started = startedOrdinals(facts);
+  const obstacles = [...claims].flatMap(([ordinal, claim]) => {
+    if (cameWith(mongodb, claim)) return [];
+    const isLeftOver = wasUsedByDatabase(claim) && !started.includes(ordinal);
+    const hasOtherSource = ordinal === 0 && claim.spec?.dataSource?.name !== restoreFrom;
+    // The OrdinalSet replaces a PVC of its own that was never bound.
+    const isReplaced = claim.status?.phase === 'Pending' && claim.metadata.labels?.[OWNER_LABEL];
+    return isLeftOver || (hasOtherSource && !isReplaced) ? [ordinal] : [];
+  });
+  if (obstacles.length === 0) return undefined;
+  obstacles.sort((a, b) => a - b);
+  return needsAction(
+    'RestoreBlocked',
+    `Cannot restore from ${restoreFrom} over the existing PVC ${claimNames(mongodb, obstacles)}. ` +
+      'To keep the existing data, remove spec.restoreFrom. To restore, delete the volumes: ' +
+      discardCommand(facts, obstacles),
+  );
+}
+
+/** True if this MongoDB has used the PVC, or if both were restored from a backup together. */
+function cameWith(mongodb: MongoDB, { metadata }: PersistentVolumeClaim): boolean {
+  const { [USED_BY]: usedBy, [RESTORED_FROM]: backup } = metadata.annotations ?? {};
+  if (usedBy === undefined) return backup !== undefined;
+  const [mongodbUid, claimUid] = usedBy.split('/');
+  return mongodbUid === mongodb.metadata.uid || claimUid !== metadata.uid;
+}

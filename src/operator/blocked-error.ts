@@ -1,0 +1,12 @@
+// Ends a reconciliation early with a reason that belongs in the status.
+import type { Waiting } from './told-conditions.ts';
+
+/** The operator catches it and reports `waiting` in its `Ready` condition. */
+export class BlockedError extends Error {
+  readonly waiting: Waiting;
+
+  constructor(waiting: Waiting) {
+    super(waiting.message);
+    this.waiting = waiting;
+  }
+}
