@@ -14,7 +14,12 @@ export { logInByScram } from './operator/scram.ts';
 export { outputInPod } from './operator/output-in-pod.ts';
 export { isPodReady, podTrouble } from './operator/pod-trouble.ts';
 export { isPodUpToDate } from './operator/pod-up-to-date.ts';
-export { needsAction, toldConditions, waitsForUser, type Waiting } from './operator/told-conditions.ts';
+export {
+  needsAction,
+  toldConditions,
+  waitsForUser,
+  type Waiting,
+} from './operator/told-conditions.ts';
 export { BlockedError } from './operator/blocked-error.ts';
 export { nameConflict, refuseForeign, type Ownership } from './operator/refuse-foreign.ts';
 export { FIRST_VARIANT, variantAnnotations, variantToKeep } from './operator/template-variant.ts';

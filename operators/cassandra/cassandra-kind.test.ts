@@ -21,12 +21,15 @@ test('four lines are a set for each rack, in one rollout, of the official image'
     ['shop-b', 1, { name: 'shop', order: 1 }, ['west']],
     ['shop-c', 1, { name: 'shop', order: 2 }, []],
   ]);
-  expect(sets[0]?.spec?.template.spec?.containers[0]?.image).toBe('docker.io/library/cassandra:5.0.9');
+  expect(sets[0]?.spec?.template.spec?.containers[0]?.image).toBe(
+    'docker.io/library/cassandra:5.0.9',
+  );
 });
 
 test('another size, a snapshot or a replacement restarts no node', async () => {
   const more = { nodes: 9, snapshots: ['x'], replace: ['0'.repeat(36)], repairSchedule: '' };
-  const templateOf = async (given: object) => foresee(await shop(given), undefined).sets[0]?.spec?.template;
+  const templateOf = async (given: object) =>
+    foresee(await shop(given), undefined).sets[0]?.spec?.template;
   expect(await templateOf(more)).toEqual(await templateOf({}));
 });
 

@@ -106,7 +106,10 @@ const spec = field.object(
   {
     description: 'The desired state of the datacenter.',
     rules: [
-      { rule: "self.racks.join(',') == oldSelf.racks.join(',')", message: "racks can't be changed" },
+      {
+        rule: "self.racks.join(',') == oldSelf.racks.join(',')",
+        message: "racks can't be changed",
+      },
       { rule: 'self.datacenter == oldSelf.datacenter', message: "datacenter can't be changed" },
       {
         rule: '!quantity(self.storage).isLessThan(quantity(oldSelf.storage))',

@@ -84,7 +84,10 @@ async function readCredentials(context: Context, known: Pick<Facts, 'ledger' | '
 }
 
 /** Plans again whenever the planner asks for the output of a nodetool command. */
-async function planWithNodetool(facts: Facts, context: Context): Promise<{ facts: Facts; next: Plan }> {
+async function planWithNodetool(
+  facts: Facts,
+  context: Context,
+): Promise<{ facts: Facts; next: Plan }> {
   const next = plan(facts);
   if (!next.wait?.needs) return { facts, next };
   const { node, query } = next.wait.needs;

@@ -62,7 +62,7 @@ export async function certificateAuthority(context: Context, hasRunningNodes: bo
     throw new BlockedError(needsAction('SecretMissing', message));
   }
   const newKeys = hasOwnKeys ? {} : { for: identity, ...generateKeys(context) };
-  const data = await secret.write({ ...secret.data, ...newKeys });
+  const data = await secret.write<Record<string, string>>({ ...secret.data, ...newKeys });
   return data['ca.crt'] ?? '';
 }
 

@@ -33,7 +33,10 @@ function membershipNotes(wanted: Cassandra, live: Cassandra | undefined): string
     names.length > 0 ? [`nodes that ${what}: ${names.join(', ')}`] : [];
   return [
     ...note('join one after the other', pods.slice(before)),
-    ...note('are decommissioned one after the other and lose their PVCs', pods.slice(after).reverse()),
+    ...note(
+      'are decommissioned one after the other and lose their PVCs',
+      pods.slice(after).reverse(),
+    ),
     ...note('lose their PVCs and stream their data from the others', replaced),
   ];
 }

@@ -9,7 +9,10 @@ import { podName, purgeCommand, seedList } from './names.ts';
 const MAX_SEEDS = 3;
 
 /** Returns the ledger with what the nodes have reported: who is empty, and who has joined. */
-export function withReports({ ledger: stored, reports }: Pick<Facts, 'ledger' | 'reports'>): Ledger {
+export function withReports({
+  ledger: stored,
+  reports,
+}: Pick<Facts, 'ledger' | 'reports'>): Ledger {
   const ledger = structuredClone(stored);
   for (const [node, member] of Object.entries(ledger.members)) {
     const { hostId, isWaiting } = reports.get(node) ?? {};

@@ -88,7 +88,8 @@ function planned({ nodes = THREE, copies = 3, progress = 'Complete', ...given }:
     const actions = next.actions.map(wordsOf);
     const chores = next.ledger.chores.map(({ node, command }) => `${node} ${command}`);
     const says = next.wait && `${next.wait.reason}: ${next.wait.message}`;
-    if (!question) return { ...next, actions, says, chores, asked: Object.keys(facts.nodetoolOutput) };
+    if (!question)
+      return { ...next, actions, says, chores, asked: Object.keys(facts.nodetoolOutput) };
     facts = { ...facts, nodetoolOutput: { ...facts.nodetoolOutput, [question]: all[question] } };
   }
 }
@@ -99,7 +100,12 @@ const task = (node: string, line: string) => ({ [node]: `host ${idOf(node)}\ntas
 const NEWCOMER = { nodes: FOUR, members: { 'a-1': {} }, ring: { 'a-1': undefined } };
 
 test('a ring at rest costs no JVM', () => {
-  expect(planned({})).toMatchObject({ says: undefined, maintenance: undefined, actions: [], asked: [] });
+  expect(planned({})).toMatchObject({
+    says: undefined,
+    maintenance: undefined,
+    actions: [],
+    asked: [],
+  });
 });
 
 describe('growing', () => {
@@ -113,7 +119,10 @@ describe('growing', () => {
     const joining = { ...NEWCOMER, ...empty('a-1') };
     expect(planned(joining).actions).toEqual([['start', 'a-1', seeds(...THREE)]]);
     const held = planned({ ...joining, ring: { 'a-1': undefined, 'b-0': 'DN' } });
-    expect(held).toMatchObject({ actions: [], says: 'NodeDown: shop-b-0 is DN in nodetool status' });
+    expect(held).toMatchObject({
+      actions: [],
+      says: 'NodeDown: shop-b-0 is DN in nodetool status',
+    });
   });
 
   test('the others clean up when it has joined, and the size waits for one that does', () => {
@@ -150,7 +159,9 @@ describe('shrinking', () => {
 
   test('does not begin where the others could not hold the copies, or the data', () => {
     const few = planned({ spec: { nodes: 2 } });
-    expect(few.says).toMatch(/^TooFewNodes: shop-c-0 cannot leave: keyspace shop has replication factor 3/);
+    expect(few.says).toMatch(
+      /^TooFewNodes: shop-c-0 cannot leave: keyspace shop has replication factor 3/,
+    );
     expect(planned({ spec: { nodes: 2 }, copies: 2 }).ledger.leaving).toBe('c-0');
     const full = planned({ ...leaving, ledger: {}, reports: { 'a-0': 'free 1000000' } });
     expect(full.says).toMatch(/^NoRoom: shop-a-1 cannot leave: shop-a-0 has no room for 1536 MiB/);
@@ -193,7 +204,9 @@ describe('shrinking', () => {
     const wanted = { spec: { nodes: 4 } };
     expect(planned({ ...wanted, ledger, claims: { 'a-1': {} } }).ledger).toEqual(ledger);
     const buried = planned({ ...wanted, ledger }).ledger;
-    expect(planned({ ...wanted, ledger: buried }).ledger.members['a-1']).toEqual({ mustBeEmpty: true });
+    expect(planned({ ...wanted, ledger: buried }).ledger.members['a-1']).toEqual({
+      mustBeEmpty: true,
+    });
   });
 });
 
@@ -306,7 +319,10 @@ describe('chores', () => {
     expect(planned({ ledger, reports: task('a-0', '10 running') }).actions).toEqual([]);
     expect(planned({ ledger, pods: { 'c-0': {} } }).actions).toEqual([]);
     const failed = planned({ ledger, reports: task('a-0', '10 failed no') });
-    expect(failed).toMatchObject({ actions: repair('b-0', '11'), maintenance: { reason: 'ChoreFails' } });
+    expect(failed).toMatchObject({
+      actions: repair('b-0', '11'),
+      maintenance: { reason: 'ChoreFails' },
+    });
     const last = { ...ledger, chores: ledger.chores.slice(2) };
     const done = planned({ ledger: last, reports: task('c-0', '12 done') });
     expect([done.chores, done.ledger.lastRepairTime]).toEqual([[], new Date(NOW_MS).toISOString()]);

@@ -97,7 +97,8 @@ export function decode(bytes: Buffer): Document {
 
 function decodeValue(type: number, bytes: Buffer): [size: number, value: unknown] {
   const opaqueSize = OPAQUE_SIZES[type];
-  if (opaqueSize !== undefined) return [opaqueSize, new Opaque(type, bytes.subarray(0, opaqueSize))];
+  if (opaqueSize !== undefined)
+    return [opaqueSize, new Opaque(type, bytes.subarray(0, opaqueSize))];
   if (type === TYPE.double) return [8, bytes.readDoubleLE()];
   if (type === TYPE.boolean) return [1, bytes[0] === 1];
   if (type === TYPE.null) return [0, null];

@@ -39,5 +39,7 @@ function restoreNotes({ spec }: MongoDB, live: MongoDB | undefined): string[] {
   if (!spec.restoreFrom || spec.restoreFrom === live?.spec.restoreFrom) return [];
   return live?.status?.wasInitiated
     ? ['restoreFrom has no effect, because the replica set already has data']
-    : [`the restore from ${spec.restoreFrom} starts only when no PVC of an earlier MongoDB is left`];
+    : [
+        `the restore from ${spec.restoreFrom} starts only when no PVC of an earlier MongoDB is left`,
+      ];
 }

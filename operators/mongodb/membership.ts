@@ -162,7 +162,9 @@ function grantedVotes(membership: Membership, targets: Targets): Change[] {
   if (countVotes(membership.members) >= MAX_VOTERS) return [];
   const gaining = targetsWhere(membership, targets, (target, now) => target.votes > now.votes);
   // The priority follows in a second step. With an arbiter, MongoDB refuses both at once.
-  return gaining.map((target) => putMember(membership, 'give a vote to', { ...target, priority: 0 }));
+  return gaining.map((target) =>
+    putMember(membership, 'give a vote to', { ...target, priority: 0 }),
+  );
 }
 
 function revokedVotes(membership: Membership, targets: Targets): Change[] {

@@ -37,9 +37,9 @@ async function reconcile(mongodb: MongoDB, base: ReconcileContext<MongoDB>, sett
   const signal = AbortSignal.any([base.signal, connections.signal]);
   const context = { ...base, ...settings, signal };
 
-  const outcome = await takeStep(mongodb, context).catch(
-    (error): Outcome => ({ step: failure(error) }),
-  );
+  const outcome = await takeStep(mongodb, context).catch((error): Outcome => ({
+    step: failure(error),
+  }));
   timer.cancel();
   connections.abort(new Error('the reconciliation has ended'));
 

@@ -18,7 +18,10 @@ export function planWithoutPrimary(facts: Facts): Step {
   );
   const isConfigured = listsOurPods || reports.some(({ peers }) => peers);
   if (!isConfigured) return planStart(facts);
-  return planElection(facts, configs.reduce((a, b) => (b.version > a.version ? b : a)));
+  return planElection(
+    facts,
+    configs.reduce((a, b) => (b.version > a.version ? b : a)),
+  );
 }
 
 function planStart(facts: Facts): Step {
@@ -100,7 +103,14 @@ function forcedReconfiguration(facts: Facts): Step['action'] {
 
   const defaults = newMember(mongodb, latest.ordinal, config.members);
   const { _id } = config.members.find(({ host }) => host === defaults.host) ?? defaults;
-  const survivor = { ...defaults, _id, votes: 1, priority: 1, hidden: false, secondaryDelaySecs: 0 };
+  const survivor = {
+    ...defaults,
+    _id,
+    votes: 1,
+    priority: 1,
+    hidden: false,
+    secondaryDelaySecs: 0,
+  };
   const otherHosts = desiredOrdinals(mongodb)
     .filter((ordinal) => ordinal !== latest.ordinal && reports.get(ordinal)?.lastWrite)
     .map((ordinal) => hostOf(mongodb, ordinal));

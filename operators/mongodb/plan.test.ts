@@ -40,7 +40,12 @@ function reportOf(mongodb: MongoDB, ordinal: number, situation: Situation): Memb
   const { configured = Object.keys(states).map(Number) } = situation;
   const state = (states as Record<number, string>)[ordinal] ?? DOWN;
   if (state === 'STARTUP') return { state };
-  const members = configured.map((_id) => ({ ...newMember(mongodb, _id, []), _id, votes: 1, priority: 1 }));
+  const members = configured.map((_id) => ({
+    ...newMember(mongodb, _id, []),
+    _id,
+    votes: 1,
+    priority: 1,
+  }));
   const replicaSetId = new Opaque(7, Buffer.from(foreign.includes(ordinal) ? THEIRS : OURS, 'hex'));
   const peers = configured.map((peer) => ({
     name: hostOf(mongodb, peer),
@@ -64,9 +69,13 @@ function factsOf(situation: Situation): Facts {
   const ordinals = Object.keys(states).map(Number);
   const down = ordinals.filter((ordinal) => (states as Record<number, string>)[ordinal] === DOWN);
   const pod = (ordinal: number) =>
-    ({ metadata: { name: `shop-${ordinal}`, labels: { 'controller-revision-hash': 'r' } } }) as unknown as Pod;
+    ({
+      metadata: { name: `shop-${ordinal}`, labels: { 'controller-revision-hash': 'r' } },
+    }) as unknown as Pod;
   const claim = (annotations: object) =>
-    ({ metadata: { uid: 'pvc', labels: { [OWNER_LABEL]: 'shop' }, annotations } }) as unknown as PersistentVolumeClaim;
+    ({
+      metadata: { uid: 'pvc', labels: { [OWNER_LABEL]: 'shop' }, annotations },
+    }) as unknown as PersistentVolumeClaim;
   const conditions = [{ type: 'Progressing', status: 'True', reason: 'Complete' }];
   const set = {
     metadata: { ownerReferences: [{ uid: 'uid', controller: true }] },
@@ -76,7 +85,9 @@ function factsOf(situation: Situation): Facts {
   const known = {
     mongodb,
     pods: new Map(ordinals.map((ordinal) => [ordinal, pod(ordinal)])),
-    claims: new Map(Object.entries(situation.claims ?? {}).map(([key, value]) => [Number(key), claim(value)])),
+    claims: new Map(
+      Object.entries(situation.claims ?? {}).map(([key, value]) => [Number(key), claim(value)]),
+    ),
   };
   const responding = ordinals.filter((ordinal) => !down.includes(ordinal));
   const reports = new Map(responding.map((one) => [one, reportOf(mongodb, one, situation)]));
@@ -114,7 +125,10 @@ describe('scaling down', () => {
   });
 
   test('keeps the primary while the member that stays is down', () => {
-    const held = planned({ spec: { members: 1 }, states: { 0: DOWN, 1: 'PRIMARY', 2: 'SECONDARY' } });
+    const held = planned({
+      spec: { members: 1 },
+      states: { 0: DOWN, 1: 'PRIMARY', 2: 'SECONDARY' },
+    });
     expect(held.text).toMatch(/^Held: .*shop-0 does not respond$/);
     expect(held.action).toBeUndefined();
   });
@@ -183,7 +197,11 @@ describe('volumes', () => {
     const situation = { states: { 0: 'PRIMARY', 1: 'PRIMARY' }, configured: [0], foreign: [1] };
     expect(planned(situation)).toMatchObject({ reason: 'ForeignVolume', blocked: [1] });
     // With the status of an earlier release, nothing tells which of the two is the right one.
-    const undecided = planned({ ...situation, spec: { members: 2 }, status: { wasInitiated: true } });
+    const undecided = planned({
+      ...situation,
+      spec: { members: 2 },
+      status: { wasInitiated: true },
+    });
     expect(undecided.text).toContain('(data-shop-0) and (data-shop-1)');
     expect(undecided.blocked).toEqual([]);
   });

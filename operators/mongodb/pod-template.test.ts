@@ -34,7 +34,10 @@ test.each([
   [[], { hard: { 'requests.memory': '1Gi' } }, false],
   [[], { hard: { pods: '0' }, scopes: ['NotBestEffort'] }, false],
 ])('with the limits %j and the quota %j, there are default requests: %s', (limits, spec, has) => {
-  const variant = latestVariantFor([{ spec: { limits } } as LimitRange], [{ spec } as ResourceQuota]);
+  const variant = latestVariantFor(
+    [{ spec: { limits } } as LimitRange],
+    [{ spec } as ResourceQuota],
+  );
   expect(containerOf(shop(), variant)?.resources !== undefined).toBe(has);
 });
 

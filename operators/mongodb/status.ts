@@ -41,7 +41,8 @@ function memberFields(facts: Facts) {
   const members = [...facts.pods.keys()].map((ordinal) => ({
     name: podName(mongodb, ordinal),
     state: (reports.get(ordinal) ?? foreignReports.get(ordinal))?.state ?? 'DOWN',
-    votes: primary?.config.members.find(({ host }) => host === hostOf(mongodb, ordinal))?.votes ?? 0,
+    votes:
+      primary?.config.members.find(({ host }) => host === hostOf(mongodb, ordinal))?.votes ?? 0,
   }));
   return {
     members,

@@ -12,17 +12,30 @@ import type { Waiting } from './told-conditions.ts';
 /** For the spec of a kind. */
 export const snapshotsField = field.object(
   {
-    schedule: field.string({ optional: true, description: 'When to take snapshots, in the cron syntax of a CronJob and in UTC.' }),
-    keep: field.integer({ default: 7, minimum: 1, description: 'How many scheduled snapshots to keep. Requested snapshots are never deleted.' }),
+    schedule: field.string({
+      optional: true,
+      description: 'When to take snapshots, in the cron syntax of a CronJob and in UTC.',
+    }),
+    keep: field.integer({
+      default: 7,
+      minimum: 1,
+      description: 'How many scheduled snapshots to keep. Requested snapshots are never deleted.',
+    }),
     request: field.string({
       optional: true,
       pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$',
       maxLength: 40,
       description: 'Takes the snapshot NAME-REQUEST now, unless it already exists.',
     }),
-    volumeSnapshotClassName: field.string({ optional: true, description: 'The VolumeSnapshotClass of the snapshots. Defaults to the default class.' }),
+    volumeSnapshotClassName: field.string({
+      optional: true,
+      description: 'The VolumeSnapshotClass of the snapshots. Defaults to the default class.',
+    }),
   },
-  { optional: true, description: 'VolumeSnapshots of the data. They are kept when this object is deleted.' },
+  {
+    optional: true,
+    description: 'VolumeSnapshots of the data. They are kept when this object is deleted.',
+  },
 );
 
 export interface SnapshotOptions extends ReadOf<typeof snapshotsField> {
@@ -86,5 +99,8 @@ export async function keepSnapshots(
       ...(volumeSnapshotClassName && { volumeSnapshotClassName }),
     },
   });
-  return { reason: 'Taking', message: `Taking snapshot ${name} of PVC ${persistentVolumeClaimName}` };
+  return {
+    reason: 'Taking',
+    message: `Taking snapshot ${name} of PVC ${persistentVolumeClaimName}`,
+  };
 }

@@ -237,7 +237,14 @@ describeWithPods('a Cassandra, with the rights that `ordinal install` gives', ()
   test('a node does not start on a volume with a host ID that the ring does not know', async () => {
     const own = await hostId('shop-b-0');
     const writeHostId = (id: string) =>
-      server.kubectl('exec', 'shop-b-0', '--', 'sh', '-c', `echo ${id} >/var/lib/cassandra/host-id`);
+      server.kubectl(
+        'exec',
+        'shop-b-0',
+        '--',
+        'sh',
+        '-c',
+        `echo ${id} >/var/lib/cassandra/host-id`,
+      );
     await writeHostId('0'.repeat(36));
     await server.kubectl('delete', 'pod/shop-b-0');
     await until(

@@ -2,7 +2,11 @@
 import { ordinalSets, secrets, services } from 'ordinalset';
 import { expect } from 'vitest';
 import type { Document } from '../../operators/mongodb/bson.ts';
-import { hasOplogEntry, readReport, replicaSetIdIn } from '../../operators/mongodb/member-report.ts';
+import {
+  hasOplogEntry,
+  readReport,
+  replicaSetIdIn,
+} from '../../operators/mongodb/member-report.ts';
 import { mongodbs } from '../../operators/mongodb/mongodb-kind.ts';
 import { hostOf } from '../../operators/mongodb/names.ts';
 import { buildService, buildSet } from '../../operators/mongodb/objects.ts';
@@ -25,7 +29,9 @@ async function bareMembers(world: World) {
   await client.resource(secrets).create({ apiVersion: 'v1', kind: 'Secret', ...keyfile });
   const service = { ...buildService(mongodb), metadata: { namespace, name: 'bare' } };
   await client.resource(services).create({ apiVersion: 'v1', kind: 'Service', ...service });
-  await client.resource(ordinalSets).create(buildSet(mongodb, { ordinals: [0, 1, 2], variant: LATEST_VARIANT }));
+  await client
+    .resource(ordinalSets)
+    .create(buildSet(mongodb, { ordinals: [0, 1, 2], variant: LATEST_VARIANT }));
   const at = <T>(ordinal: number, act: (run: RunCommand) => Promise<T>, key = KEY) =>
     atMember(world, { namespace, pod: `bare-${ordinal}`, login: [key] }, act);
   const becomes = (ordinal: number, state: string) =>

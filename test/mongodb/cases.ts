@@ -49,7 +49,9 @@ export const cases: Readonly<Record<string, Case>> = {
     expect((await uidsOf(db)).filter((uid) => before.includes(uid))).toEqual([]);
     await expect.poll(() => order).toEqual(['shop-2', 'shop-1', 'shop-0']);
     watch.stop();
-    await expect.poll(() => said(db)).toContain('Stepping down the primary shop-0 to update it last');
+    await expect
+      .poll(() => said(db))
+      .toContain('Stepping down the primary shop-0 to update it last');
     // The primary is one of those that go.
     await db.change({ members: 1 });
     expect(await db.ready()).toMatchObject({ primary: 'shop-0', votes: '0:1' });

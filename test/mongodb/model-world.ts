@@ -93,7 +93,8 @@ function snapshotsDefinition(): string {
 
 export async function startModelWorld(): Promise<World & { stop(): Promise<void> }> {
   const plane = await startControlPlane({
-    controllers: '*,-scheduler',
+    // The simulated node binds the PVCs.
+    controllers: '*,-scheduler,-persistentvolume-binder',
     manifests: [snapshotsDefinition()],
   });
   const node = new PlayedNode(plane.client);

@@ -24,7 +24,10 @@ const installation = {
 };
 const container = {
   name: 'mongod',
-  env: [{ name: 'PATH', value: '/tmp/programs/bin:/usr/bin:/bin' }, { name: 'HOME', value: '/data/db' }],
+  env: [
+    { name: 'PATH', value: '/tmp/programs/bin:/usr/bin:/bin' },
+    { name: 'HOME', value: '/data/db' },
+  ],
   volumeMounts: [{ name: 'programs', mountPath: '/tmp/programs', readOnly: true }],
 };
 const spec: Spec = {

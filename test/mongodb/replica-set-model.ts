@@ -2,7 +2,10 @@
 // What real members do over seconds happens here a step before each command. answers.ts holds it
 // to the real server.
 import type { Document } from '../../operators/mongodb/bson.ts';
-import type { ReplicaSetConfig as Config, MemberConfig as Member } from '../../operators/mongodb/member-report.ts';
+import type {
+  ReplicaSetConfig as Config,
+  MemberConfig as Member,
+} from '../../operators/mongodb/member-report.ts';
 
 /** `setNumber` becomes the replicaSetId. */
 type Stored = Config & { readonly setNumber: number };
@@ -206,8 +209,7 @@ export class ReplicaSets {
     // One that is not in its own configuration sends no heartbeats.
     if (!config || !this.selfOf(server)) return [];
     const isOfIt = ({ disk, key }: Mongod) =>
-      key === server.key &&
-      (disk.config ?? config).setNumber === config.setNumber;
+      key === server.key && (disk.config ?? config).setNumber === config.setNumber;
     return config.members.flatMap(({ host }) => this.at(host) ?? []).filter(isOfIt);
   }
 

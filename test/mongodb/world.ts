@@ -1,6 +1,13 @@
 // Where the cases of MongoDB run: among members of the model or real ones. And one MongoDB in it.
 import type { Duplex } from 'node:stream';
-import { findCondition, namespaces, persistentVolumeClaims, pods, secrets, type Pod } from 'ordinalset';
+import {
+  findCondition,
+  namespaces,
+  persistentVolumeClaims,
+  pods,
+  secrets,
+  type Pod,
+} from 'ordinalset';
 import type { KubernetesObject } from 'ordinalset';
 import { waitFor, type ControlPlane } from 'ordinalset/testing';
 import { mongodbs, type MongoDB } from '../../operators/mongodb/mongodb-kind.ts';
@@ -77,14 +84,22 @@ export class Database {
     const options = { propagationPolicy: 'Foreground' } as const;
     await this.client.resource(mongodbs).delete({ namespace, name }, options);
     const until = (mongodb: MongoDB | undefined) => mongodb === undefined;
-    await waitFor(this.#world.plane, { resource: mongodbs, namespace, name, until, timeoutMs: WAIT_MS });
+    await waitFor(this.#world.plane, {
+      resource: mongodbs,
+      namespace,
+      name,
+      until,
+      timeoutMs: WAIT_MS,
+    });
   }
 
   /** Deletes what the `kubectl delete` command in a status message names. */
   async deleteAsAdvised(message: string): Promise<void> {
     for (const [, kind, name = ''] of message.matchAll(/ (pvc|pod)\/(\S+)/g)) {
       const resource = kind === 'pvc' ? persistentVolumeClaims : pods;
-      await this.client.resource<KubernetesObject>(resource).delete({ namespace: this.namespace, name });
+      await this.client
+        .resource<KubernetesObject>(resource)
+        .delete({ namespace: this.namespace, name });
     }
   }
 

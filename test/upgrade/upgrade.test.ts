@@ -79,7 +79,9 @@ async function load(client: Client, objects: readonly Stored[]): Promise<void> {
 async function loadSecrets(client: Client, objects: readonly Stored[]): Promise<void> {
   for (const object of objects.filter(({ kind }) => DATABASES.includes(kind))) {
     const namespace = namespaceOf(object);
-    const owner = await client.resource(resourceOf(object)).get({ namespace, name: nameOf(object) });
+    const owner = await client
+      .resource(resourceOf(object))
+      .get({ namespace, name: nameOf(object) });
     const isMongoDB = object.kind === 'MongoDB';
     const metadata = {
       namespace,
@@ -88,7 +90,9 @@ async function loadSecrets(client: Client, objects: readonly Stored[]): Promise<
       ownerReferences: isMongoDB ? [controllerReference(owner)] : [],
     };
     const stringData = { [isMongoDB ? 'key' : 'password']: RELEASED_SECRET };
-    await client.resource(secrets).create({ apiVersion: 'v1', kind: 'Secret', metadata, stringData });
+    await client
+      .resource(secrets)
+      .create({ apiVersion: 'v1', kind: 'Secret', metadata, stringData });
   }
 }
 

@@ -130,12 +130,25 @@ const integer = plain<number, NumberOptions>({ type: 'integer' });
 
 function conditions(): Field<readonly Condition[], readonly Condition[], 'optional'> {
   const condition = object({
-    type: string({ maxLength: 316, description: 'The aspect that the condition describes, such as Ready.' }),
+    type: string({
+      maxLength: 316,
+      description: 'The aspect that the condition describes, such as Ready.',
+    }),
     status: oneOf(['True', 'False', 'Unknown'], { description: 'Whether the condition holds.' }),
-    reason: string({ maxLength: 1024, description: 'A CamelCase identifier of the cause, for programs.' }),
+    reason: string({
+      maxLength: 1024,
+      description: 'A CamelCase identifier of the cause, for programs.',
+    }),
     message: string({ maxLength: 32_768, description: 'The details, for people.' }),
-    lastTransitionTime: string({ format: 'date-time', description: 'When the status last changed.' }),
-    observedGeneration: integer({ minimum: 0, optional: true, description: 'The metadata.generation that the condition refers to.' }),
+    lastTransitionTime: string({
+      format: 'date-time',
+      description: 'When the status last changed.',
+    }),
+    observedGeneration: integer({
+      minimum: 0,
+      optional: true,
+      description: 'The metadata.generation that the condition refers to.',
+    }),
   });
   const description = 'The latest observations of the state of this object.';
   return array(condition, { unique: ['type'], optional: true, description });
