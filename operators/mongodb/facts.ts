@@ -66,9 +66,12 @@ export function configuredOrdinals(facts: Facts): number[] {
     .flatMap(({ host }) => ordinalOfHost(facts.mongodb, host) ?? []);
 }
 
-/** The members whose container has exited or cannot be scheduled or started. */
+/** The members whose container has exited or cannot start. New pods often wait for a node. */
 export function failingOrdinals({ pods, unreachable }: Facts): number[] {
-  return [...unreachable.keys()].filter((ordinal) => podTrouble(pods.get(ordinal)) !== undefined);
+  return [...unreachable.keys()].filter((ordinal) => {
+    const pod = pods.get(ordinal);
+    return pod?.status?.containerStatuses !== undefined && podTrouble(pod) !== undefined;
+  });
 }
 
 const STATE_PHRASES: Readonly<Record<string, string>> = {

@@ -5,6 +5,7 @@ import { expect } from 'vitest';
 import { readReport } from '../../operators/mongodb/member-report.ts';
 import { Database, type World } from './world.ts';
 
+const REPLICA_SET_ID = 'databases.ordinal.dev/replica-set-id';
 const LONG = { timeout: 100_000, interval: 100 };
 
 const uidsOf = async (db: Database) => (await db.pods()).map(({ metadata }) => metadata.uid);
@@ -209,6 +210,15 @@ export const cases: Readonly<Record<string, Case>> = {
     await db.change({ members: 3 });
     const { message } = await db.says(/^ForeignVolume: .*data-shop-1, data-shop-2/, 'Stalled');
     expect(await db.pods()).toHaveLength(1);
+
+    // On a PVC without the operator's marks, the member starts, is found out and is stopped.
+    const claims = db.client.resource(persistentVolumeClaims);
+    const name = { namespace: db.namespace, name: 'data-shop-1' };
+    const body = { metadata: { labels: null, annotations: { [REPLICA_SET_ID]: null } } };
+    await claims.patch(name, { type: 'merge', body });
+    const recordedId = async () => (await claims.get(name)).metadata.annotations?.[REPLICA_SET_ID];
+    await expect.poll(recordedId, LONG).toBeDefined();
+    await expect.poll(() => db.pods(), LONG).toHaveLength(1);
     await db.deleteAsAdvised(message);
     expect((await db.ready()).votes).toBe('0:1 1:1 2:1');
     expect(await db.rows()).toEqual([]);

@@ -19,6 +19,11 @@ test('what its operator waits for is told in its words; a warning asks for someb
   expect(told({ conditions: [joining] }, [warning])).toEqual(['down', 'shop-1 joins']);
 });
 
+test('a stalled object needs attention, also after the warning event has expired', () => {
+  const stalled = { type: 'Stalled', status: 'True' };
+  expect(told({ conditions: [joining, stalled] })).toEqual(['down', 'shop-1 joins']);
+});
+
 test('other conditions are notes, unless false is good', () => {
   const others = ['Repaired', 'Degraded'].map((type) => ({
     type,
