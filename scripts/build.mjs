@@ -46,6 +46,18 @@ const agentsOfUndici = {
   },
 };
 
+/** Large libraries that few commands need. In a program's bundle they would slow every start. */
+const ON_DEMAND = ['age-library', 'aws-providers'];
+const onDemand = {
+  name: 'on-demand',
+  setup({ onResolve }) {
+    onResolve({ filter: new RegExp(`^\\./(${ON_DEMAND.join('|')})\\.(ts|cjs)$`) }, ({ path }) => ({
+      path: path.replace(/ts$/, 'cjs'),
+      external: true,
+    }));
+  },
+};
+
 /** The launcher of a detached server never serves itself. */
 const withoutServer = {
   name: 'without-server',
@@ -76,7 +88,7 @@ const common = {
   legalComments: 'linked',
   logLevel: 'warning',
   external: ['undici'],
-  plugins: [tables],
+  plugins: [tables, onDemand],
 };
 
 await build({
@@ -118,6 +130,14 @@ await build({
     'move-agent': 'src/volume-copy/agent/move-agent.ts',
   },
   banner: { js: ownUrl },
+});
+await build({
+  ...programs,
+  entryPoints: ON_DEMAND.map((name) => `src/backup/${name}.ts`),
+  sourcemap: false,
+  // An ES module can import their exports by name only from unminified code.
+  minifyWhitespace: false,
+  plugins: [],
 });
 // As a user's: of the package that was just built. A server reads only their definitions at first.
 await build({

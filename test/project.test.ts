@@ -7,6 +7,10 @@ import { at, importsOf, packageOf, projectFiles, root, sourceFiles } from './sou
 
 /** Packages that the shipped program needs; each has its line in the decision record. */
 const runtimeDependencies = [
+  '@aws-sdk/credential-provider-ini',
+  '@aws-sdk/credential-provider-web-identity',
+  '@smithy/core',
+  'age-encryption',
   'commander',
   'dns-packet',
   'fast-json-patch',

@@ -19,9 +19,11 @@ export async function ownerOfArchive(
     data() {},
     dataEnd() {},
   });
+  let bytes = 0;
   for await (const piece of decompress(data, compression)) {
     reader.write(piece);
-    if (reader.position > BYTES_MAX) break;
+    bytes += piece.length;
+    if (reader.ended || bytes > BYTES_MAX) break;
   }
   const uid = mostFrequent(owners.map((owner) => owner.uid));
   const groups = owners.filter((owner) => owner.uid === uid).map(({ gid }) => gid);

@@ -1,6 +1,6 @@
-// How a backup lies wherever it is kept: a folder of ordinary files, described in
-// docs/guides/backup.md. SHA256SUMS names all others and is written last: without it there is no
-// backup.
+// The layout of a backup in every location: a folder of ordinary files, described in
+// docs/guides/backup-storage.md. SHA256SUMS lists all other files and is written last; without it
+// the backup does not count.
 import { createHash } from 'node:crypto';
 import { OrdinalError } from '../base/errors.ts';
 import type { Compression, DataKind } from '../volume-copy/archive-scripts.ts';
@@ -14,6 +14,19 @@ export const OWNERS_FILE = 'owners.json';
 export const FORMAT = 1;
 /** With raw volumes, which earlier versions would leave empty. */
 export const RAW_FORMAT = 2;
+/** Objects and volumes are encrypted, in files whose names end with `ENCRYPTED`. */
+export const ENCRYPTED_FORMAT = 3;
+export const ENCRYPTED = '.age';
+
+const MIB = 2 ** 20;
+
+/** Files are read into memory, so a backup may not decide how large they are. */
+export function bytesMaxOf(file: string): number {
+  // A part has at most 16 MiB before it is encrypted.
+  if (file.startsWith('volumes/')) return 17 * MIB;
+  // SHA256SUMS reaches its limit at about two million parts.
+  return file === INFO_FILE ? 16 * MIB : 256 * MIB;
+}
 
 /** The content of backup.yaml. */
 export interface BackupInfo {
@@ -24,6 +37,12 @@ export interface BackupInfo {
   readonly set?: string;
   /** The UID of the namespace kube-system, or of the set's namespace. Older backups have none. */
   readonly cluster?: string;
+  /** The group and kind of `set`, if it is an operator's object. A set's name may have dots too. */
+  readonly setKind?: string;
+  /** The backups that its PVCs were restored from. */
+  readonly restoredFrom?: readonly string[];
+  /** The public keys that it is encrypted to. */
+  readonly recipients?: readonly string[];
   /** A backup that lists anything here is partial. */
   readonly leftOut?: readonly LeftOut[];
 }
@@ -41,7 +60,11 @@ export interface VolumeFiles {
   readonly compression: Compression;
   /** In order. */
   readonly files: readonly string[];
+  /** The size of these files. */
+  readonly bytes?: number | undefined;
 }
+
+export type VolumeName = Omit<VolumeFiles, 'files' | 'bytes'>;
 
 /** Digests by file. */
 export type Sums = ReadonlyMap<string, string>;
@@ -84,20 +107,21 @@ export function isBackupName(name: string): boolean {
 export const scopeOf = (name: string) => name.slice(name.indexOf('-') + 1);
 
 export function partFile(
-  { namespace, claim, kind, compression }: Omit<VolumeFiles, 'files'>,
+  { namespace, claim, kind, compression }: VolumeName,
   index: number,
 ): string {
   return `volumes/${namespace}/${claim}.${kind}.${compression}.${`${index}`.padStart(6, '0')}`;
 }
 
-/** By it the next backup knows that nothing has changed; a restore has no use for it. */
-export const stateFile = ({ namespace, claim }: Pick<VolumeFiles, 'namespace' | 'claim'>) =>
-  `volumes/${namespace}/${claim}.state`;
+/** Tells the next backup which parts it can reuse. A restore does not need it. */
+export const indexFile = ({ namespace, claim }: VolumeName) => `index/${namespace}/${claim}.json`;
 
 export function volumesOf(sums: Sums): VolumeFiles[] {
   const volumes = new Map<string, VolumeFiles & { files: string[] }>();
-  for (const file of [...sums.keys()].toSorted()) {
-    const match = /^volumes\/([^/]+)\/([^/]+)\.(tar|raw)\.(zst|gz)\.\d{6,}$/.exec(file);
+  // Part 1000000 has a longer name than part 999999.
+  const inOrder = [...sums.keys()].toSorted().toSorted((one, other) => one.length - other.length);
+  for (const file of inOrder) {
+    const match = /^volumes\/([^/]+)\/([^/]+)\.(tar|raw)\.(zst|gz)\.\d{6,}(?:\.age)?$/.exec(file);
     if (!match) continue;
     const [, namespace = '', claim = '', ...rest] = match;
     const [kind, compression] = rest as [DataKind, Compression];
@@ -109,7 +133,7 @@ export function volumesOf(sums: Sums): VolumeFiles[] {
       volumes.set(key, { ...volume, files: [file] });
     }
   }
-  return [...volumes.values()];
+  return [...volumes.keys()].toSorted().flatMap((key) => volumes.get(key) ?? []);
 }
 
 /** As `sha256sum` writes and reads them. */
@@ -119,17 +143,29 @@ export function formatSums(sums: Sums): string {
 
 /** Throws OrdinalError `ORD_BACKUP_DAMAGED`. */
 export function parseSums(text: string, name: string): Sums {
-  const lines = text.split('\n').filter((line) => line !== '');
-  return new Map(
-    lines.map((line) => {
-      const match = /^([0-9a-f]{64}) [ *](.+)$/.exec(line);
-      if (!match || (match[2] ?? '').split('/').includes('..')) throw damaged(name, SUMS_FILE);
-      return [match[2] ?? '', match[1] ?? ''];
-    }),
-  );
+  const sums = new Map<string, string>();
+  for (const [line] of text.matchAll(/[^\n]+/g)) {
+    const [, digest, file] = /^([0-9a-f]{64}) [ *](.{1,1024})$/.exec(line) ?? [];
+    if (!digest || !file || file.split('/').includes('..')) throw damaged(name, SUMS_FILE);
+    sums.set(file, digest);
+  }
+  return sums;
 }
 
-export function damaged(name: string, file: string): OrdinalError {
-  const message = `the backup ${name} is damaged: ${file} is not what was written`;
-  return new OrdinalError('ORD_BACKUP_DAMAGED', message, { action: 'take another one' });
+export function damaged(
+  name: string,
+  file: string,
+  fault = 'is not what was written',
+): OrdinalError {
+  const message = `the backup ${name} is damaged: ${file} ${fault}`;
+  const action = 'choose another backup; `ordinal restore SOURCE --list` shows them';
+  return new OrdinalError('ORD_BACKUP_DAMAGED', message, { action });
+}
+
+export const tooLarge = (name: string, file: string) =>
+  damaged(name, file, `is larger than the limit of ${bytesMaxOf(file) / MIB} MiB`);
+
+/** For `catch`: a damaged file counts as missing, and all other errors are passed on. */
+export function unlessDamaged(error: unknown): undefined {
+  if (!(error instanceof OrdinalError && error.code === 'ORD_BACKUP_DAMAGED')) throw error;
 }

@@ -1,4 +1,5 @@
 // What every place for backups does: a folder, a file, a bucket.
+import { execFileSync } from 'node:child_process';
 import {
   existsSync,
   mkdirSync,
@@ -6,6 +7,7 @@ import {
   readdirSync,
   rmSync,
   statSync,
+  symlinkSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs';
@@ -19,6 +21,7 @@ import { folderPlace } from './folder-place.ts';
 import { s3Client } from './s3-client.ts';
 import { s3Place } from './s3-place.ts';
 import { startS3Server, type S3Server } from './s3-server.fixture.ts';
+import { s3Settings, type S3Settings } from './s3-settings.ts';
 
 const FIRST = '20261221T010000.000Z-shop.web';
 const SECOND = '20261221T020000.000Z-shop.web';
@@ -28,11 +31,13 @@ const DAY_MS = 24 * 3600 * 1000;
 
 let root: string;
 let s3: S3Server;
+let settings: S3Settings;
 let places = 0;
 
 beforeAll(async () => {
   root = mkdtempSync(join(tmpdir(), 'ordinal-places-'));
   s3 = await startS3Server('bucket');
+  settings = await s3Settings(s3.environment);
 });
 afterAll(async () => {
   rmSync(root, { recursive: true });
@@ -40,13 +45,14 @@ afterAll(async () => {
 });
 
 const bucket = (prefix: string, nowMs = Date.now) =>
-  s3Place(s3Client('bucket', s3.environment), prefix, nowMs);
+  s3Place(s3Client('bucket', settings), prefix, nowMs);
 
 async function write(place: BackupPlace, name: string, from?: string): Promise<boolean> {
   const draft = await place.create(name);
   await draft.write('backup.yaml', Buffer.from('format: 1\n'));
   const isReused =
-    from !== undefined && (await draft.reuse(PART, DATA, { backup: from, file: PART }));
+    from !== undefined &&
+    (await draft.reuse(PART, { backup: from, file: PART, digest: sha256(DATA) }));
   if (!isReused) await draft.write(PART, DATA);
   await draft.finish(Buffer.from('sums'));
   return isReused;
@@ -88,11 +94,19 @@ describe.each(kinds)('%s', (kind, open) => {
     expect(readdirSync(root).filter((name) => name.endsWith('.part'))).toEqual([]);
   });
 
-  it.skipIf(kind === 'a file')('knows whether parts are all there, and how large', async () => {
+  it('knows the sizes of the files, and reuses a part of the last backup', async () => {
     await write(place, FIRST);
-    const sums = new Map([[PART, sha256(DATA)]]);
-    expect(await place.sizeOfIntact(FIRST, sums)).toBe(DATA.length);
-    expect(await place.sizeOfIntact(FIRST, sums.set(`${PART}1`, sha256(DATA)))).toBeUndefined();
+    expect((await place.sizes(FIRST)).get(PART)).toBe(DATA.length);
+    expect(await write(place, SECOND, FIRST)).toBe(true);
+    expect(await place.read(SECOND, PART)).toEqual(DATA);
+  });
+
+  it('refuses to read a part that is larger than any that is written', async () => {
+    const draft = await place.create(FIRST);
+    await draft.write('backup.yaml', Buffer.from('format: 1\n'));
+    await draft.write(PART, Buffer.alloc(17 * 2 ** 20 + 1));
+    await draft.finish(Buffer.from('sums'));
+    await expect(place.read(FIRST, PART)).rejects.toThrow('larger than the limit of 17 MiB');
   });
 
   it.skipIf(kind === 'a file')('takes over what did not change; each can be removed', async () => {
@@ -112,9 +126,34 @@ it('a folder takes over nothing that its disk has damaged', async () => {
   const place = folderPlace(folder, Date.now);
   await write(place, FIRST);
   writeFileSync(join(folder, FIRST, PART), 'data of a valume');
-  expect(await place.sizeOfIntact(FIRST, new Map([[PART, sha256(DATA)]]))).toBeUndefined();
   expect(await write(place, SECOND, FIRST)).toBe(false);
   expect(await place.read(SECOND, PART)).toEqual(DATA);
+});
+
+it.for([true, false])('a bucket reuses no damaged part (server checksums: %s)', async (has) => {
+  s3.hasChecksums = has;
+  s3.downloads.length = 0;
+  const place = bucket(`checked-${has}`);
+  await write(place, FIRST);
+  expect(await write(place, SECOND, FIRST)).toBe(true);
+  expect(s3.downloads).toHaveLength(has ? 0 : 1);
+  const content = Buffer.from('data of a valume');
+  s3.objects.set(`checked-${has}/${SECOND}/${PART}`, { content, modified: '' });
+  const third = '20261221T030000.000Z-shop.web';
+  expect(await write(place, third, SECOND)).toBe(false);
+  expect(await place.read(third, PART)).toEqual(DATA);
+});
+
+it.skipIf(process.platform !== 'linux')('devices and FIFOs are refused, not read', async () => {
+  const folder = join(root, 'special', FIRST);
+  mkdirSync(folder, { recursive: true });
+  symlinkSync('/dev/zero', join(folder, 'zero'));
+  execFileSync('mkfifo', [join(folder, 'fifo')]);
+  for (const file of ['zero', 'fifo']) {
+    const read = folderPlace(join(root, 'special'), Date.now).read(FIRST, file);
+    await expect(read).rejects.toThrow('is not a regular file');
+    await expect(filePlace(join(folder, file), Date.now).list()).rejects.toThrow('not a regular');
+  }
 });
 
 it('a folder forgets what was left unfinished a day ago', async () => {
@@ -149,15 +188,14 @@ it('a bucket is asked again when it fails, and its refusals are told', async () 
   s3.failures = 2;
   expect(await write(bucket('again'), FIRST)).toBe(false);
   const wrong = { ...s3.environment, AWS_SECRET_ACCESS_KEY: 'other' };
-  const place = s3Place(s3Client('bucket', wrong), '', Date.now);
+  const place = s3Place(s3Client('bucket', await s3Settings(wrong)), '', Date.now);
   await expect(place.list()).rejects.toThrow('SignatureDoesNotMatch');
-  expect(() => s3Client('bucket', {})).toThrow('no credentials');
 });
 
 it('a file that is no backup is not written over; others may not read one', async () => {
   const path = join(root, 'thesis.tar');
   writeFileSync(path, 'years of work');
-  await expect(write(filePlace(path, Date.now), FIRST)).rejects.toThrow('is no backup');
+  await expect(write(filePlace(path, Date.now), FIRST)).rejects.toThrow('is not a backup');
   const backup = join(root, 'own.tar');
   await write(filePlace(backup, Date.now), FIRST);
   await write(filePlace(backup, Date.now), SECOND);

@@ -1,34 +1,48 @@
-// The narrow waist between backups and where they are kept: a folder, a file or a bucket.
-import type { Sums } from './backup-format.ts';
+// The interface between backups and the location that stores them: a folder, a file or a bucket.
+import { sha256, unlessDamaged } from './backup-format.ts';
 
 export interface BackupPlace {
-  /** Names of whole backups, the oldest first. */
+  /** The names of the finished backups, the oldest first. */
   list(): Promise<string[]>;
-  /** A file of a backup; undefined: there is none. */
+  /**
+   * Returns undefined if the file does not exist. Throws OrdinalError `ORD_BACKUP_DAMAGED` if it is
+   * larger than `bytesMaxOf(file)` or is not a regular file.
+   */
   read(backup: string, file: string): Promise<Buffer | undefined>;
-  /** The size of files of a backup, given with their digests; undefined: one is gone or damaged. */
-  sizeOfIntact(backup: string, files: Sums): Promise<number | undefined>;
-  /** The sum of the sizes of a backup's files. */
-  size(backup: string): Promise<number>;
+  /** The size of each file of a backup. */
+  sizes(backup: string): Promise<ReadonlyMap<string, number>>;
+  /** Does the check of `reuse` in advance. Only places that are cheap to read offer this. */
+  checkAhead?(stored: StoredFile): Promise<unknown>;
   create(backup: string): Promise<BackupDraft>;
-  /** Removes a backup; one that breaks off leaves none that seems whole. */
+  /** If this is interrupted, what is left does not count as a backup. */
   remove(backup: string): Promise<void>;
 }
 
-/** A backup that is being written. Nobody finds it before it is finished. */
+export interface StoredFile {
+  readonly backup: string;
+  readonly file: string;
+  /** The SHA-256 digest that the file should have. */
+  readonly digest: string;
+}
+
+/** A backup that is being written. It is not listed until it is finished. */
 export interface BackupDraft {
   write(file: string, content: Buffer): Promise<void>;
-  /**
-   * Takes the content from a file of another backup that should have it; false: write it. Without
-   * `content`: that one is known to be intact.
-   */
-  reuse(
-    file: string,
-    content: Buffer | undefined,
-    from: { backup: string; file: string },
-  ): Promise<boolean>;
-  /** Makes it durable, with its sums as the last file, and lets it be found. */
+  /** Takes a file from another backup. Returns false if that is missing or damaged. */
+  reuse(file: string, from: StoredFile): Promise<boolean>;
+  /** Takes back a file, so that its name can be used again. */
+  discard(file: string): Promise<void>;
+  /** Writes SHA256SUMS and makes the backup durable. */
   finish(sums: Buffer): Promise<void>;
   /** Removes what was written. */
   abandon(): Promise<void>;
+}
+
+/** Returns undefined if the file is missing or damaged. */
+export async function readIntact(
+  place: BackupPlace,
+  { backup, file, digest }: StoredFile,
+): Promise<Buffer | undefined> {
+  const content = await place.read(backup, file).catch(unlessDamaged);
+  return content && sha256(content) === digest ? content : undefined;
 }

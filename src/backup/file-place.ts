@@ -1,4 +1,4 @@
-// A backup in one file: a tar archive of its folder. Unpacked among others it is one of them.
+// A backup in one file: a tar archive of its folder. It can be unpacked into a folder of backups.
 import { open, rename, rm, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { OrdinalError, errorMessage } from '../base/errors.ts';
@@ -6,9 +6,10 @@ import { exists } from '../node/volume/atomic-writer.ts';
 import { ARCHIVE_END, dataPadding, encodeEntry } from '../node/image/store/tar-encode.ts';
 import { BLOCK_BYTES, type TarEntry } from '../node/image/store/tar-entry.ts';
 import { TarReader } from '../node/image/store/tar-reader.ts';
-import { INFO_FILE, isBackupName, SUMS_FILE } from './backup-format.ts';
-import type { BackupDraft, BackupPlace } from './backup-place.ts';
+import { bytesMaxOf, INFO_FILE, isBackupName, SUMS_FILE, tooLarge } from './backup-format.ts';
+import { readIntact, type BackupDraft, type BackupPlace } from './backup-place.ts';
 import { removeLeftDrafts, syncFolder } from './folder-place.ts';
+import { openRegularFile, readRange } from './bounded-read.ts';
 import { removeAtTheEnd } from './unfinished-files.ts';
 
 interface Part {
@@ -16,46 +17,62 @@ interface Part {
   readonly size: number;
 }
 
+/** The names are kept in memory. This is as much as SHA256SUMS can list. */
+const INDEX_BYTES_MAX = bytesMaxOf(SUMS_FILE);
+/** What an entry of the index costs beside its name. */
+const ENTRY_BYTES = 64;
+
 export function filePlace(path: string, nowMs: () => number): BackupPlace {
   let index: Promise<ReadonlyMap<string, Part>> | undefined;
   const parts = async () => {
     if (!(await exists(path))) return new Map<string, Part>();
     return await (index ??= readIndex(path));
   };
-  return {
+  const place: BackupPlace = {
     async list() {
       const files = [...(await parts()).keys()];
-      return files.filter((name) => name.endsWith(`/${SUMS_FILE}`)).map(dirname);
+      const names = files.filter((name) => name.endsWith(`/${SUMS_FILE}`)).map(dirname);
+      return names.filter(isBackupName).toSorted();
     },
-    // The next archive takes nothing from this one.
-    sizeOfIntact: async () => undefined,
-    size: async () => [...(await parts()).values()].reduce((sum, { size }) => sum + size, 0),
+    async sizes(backup) {
+      const own = [...(await parts())].filter(([name]) => name.startsWith(`${backup}/`));
+      return new Map(own.map(([name, { size }]) => [name.slice(backup.length + 1), size]));
+    },
     async read(backup, file) {
       const part = (await parts()).get(`${backup}/${file}`);
       if (!part) return undefined;
-      const handle = await open(path, 'r');
+      if (part.size > bytesMaxOf(file)) throw tooLarge(backup, file);
+      const handle = await openArchive(path);
       try {
-        const buffer = Buffer.alloc(part.size);
-        const { bytesRead } = await handle.read(buffer, 0, part.size, part.position);
-        return buffer.subarray(0, bytesRead);
+        return await readRange(handle, part);
       } finally {
         await handle.close();
       }
     },
     async create(backup) {
-      // A slip of the pen must not cost anybody a file.
+      // A mistyped name must not overwrite an unrelated file.
       if ((await exists(path)) && (await parts()).size === 0) throw foreign(path);
       await removeLeftDrafts(dirname(path), nowMs());
-      return await createDraft(path, { backup, mtime: `${Math.floor(nowMs() / 1000)}` });
+      const draft = await createDraft(path, { backup, mtime: `${Math.floor(nowMs() / 1000)}` });
+      return {
+        ...draft,
+        async reuse(file, from) {
+          const content = await readIntact(place, from);
+          if (content) await draft.write(file, content);
+          return content !== undefined;
+        },
+        finish: (sums) => draft.finish(sums).finally(() => (index = undefined)),
+      };
     },
     remove: () => rm(path, { force: true }),
   };
+  return place;
 }
 
 async function createDraft(
   path: string,
   { backup, mtime }: { backup: string; mtime: string },
-): Promise<BackupDraft> {
+): Promise<Omit<BackupDraft, 'reuse'>> {
   const draft = join(dirname(path), `.${basename(path)}.${backup}.part`);
   const handle = await open(draft, 'wx', 0o600);
   removeAtTheEnd(draft);
@@ -74,7 +91,8 @@ async function createDraft(
   };
   return {
     write,
-    reuse: async () => false,
+    // It stays in the archive, where SHA256SUMS does not list it and a later entry replaces it.
+    discard: async () => {},
     async finish(sums) {
       await write(SUMS_FILE, sums);
       await handle.writeFile(ARCHIVE_END);
@@ -93,10 +111,15 @@ async function createDraft(
 /** Where each file is in the archive. Throws OrdinalError `ORD_BACKUP_FOREIGN`. */
 async function readIndex(path: string): Promise<ReadonlyMap<string, Part>> {
   const found = new Map<string, Part>();
-  const handle = await open(path, 'r');
+  const handle = await openArchive(path);
+  let indexBytes = 0;
   try {
     const reader = new TarReader({
-      entry: ({ name, size }: TarEntry) => found.set(name, { position: reader.position, size }),
+      entry({ name, size }: TarEntry) {
+        indexBytes += name.length + ENTRY_BYTES;
+        if (indexBytes > INDEX_BYTES_MAX) throw new Error('it has too many entries');
+        found.set(name, { position: reader.position, size });
+      },
       data() {},
       dataEnd() {},
     });
@@ -112,6 +135,12 @@ async function readIndex(path: string): Promise<ReadonlyMap<string, Part>> {
   return found;
 }
 
+async function openArchive(path: string): Promise<FileHandle> {
+  const opened = await openRegularFile(path);
+  if (!opened) throw foreign(path, new Error('it is not a regular file'));
+  return opened.handle;
+}
+
 async function readHeaders(handle: FileHandle, reader: TarReader): Promise<void> {
   const block = Buffer.alloc(BLOCK_BYTES);
   while (!reader.ended) {
@@ -125,6 +154,6 @@ async function readHeaders(handle: FileHandle, reader: TarReader): Promise<void>
 
 function foreign(path: string, cause?: unknown): OrdinalError {
   const why = cause === undefined ? '' : `: ${errorMessage(cause)}`;
-  const action = 'name another file, or a folder';
-  return new OrdinalError('ORD_BACKUP_FOREIGN', `${path} is no backup${why}`, { action, cause });
+  const action = 'specify another file or a folder';
+  return new OrdinalError('ORD_BACKUP_FOREIGN', `${path} is not a backup${why}`, { action, cause });
 }

@@ -1,80 +1,45 @@
-// Backups in a folder, each in one of its own. A part that did not change is a further name of the
-// same file, so each backup is whole by itself and can be removed like any folder.
-import { link, mkdir, open, readdir, readFile, rename, rm, stat, utimes } from 'node:fs/promises';
+// Backups in a folder, each in a subfolder. An unchanged part is a hard link to the same file, so
+// each backup is complete by itself and can be deleted like any folder.
+import { link, mkdir, open, readdir, realpath, rename, rm, stat, utimes } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { systemErrorCode } from '../base/errors.ts';
 import { exists } from '../node/volume/atomic-writer.ts';
-import { isBackupName, sha256, SUMS_FILE, type Sums } from './backup-format.ts';
-import type { BackupPlace } from './backup-place.ts';
+import { bytesMaxOf, damaged, isBackupName, SUMS_FILE, tooLarge } from './backup-format.ts';
+import { readIntact, type BackupDraft, type BackupPlace, type StoredFile } from './backup-place.ts';
+import { openRegularFile, readRange } from './bounded-read.ts';
 import { removeAtTheEnd } from './unfinished-files.ts';
 
 /** `.NAME.part`, or `.web.tar.NAME.part` of a file: being written, or being removed. */
 const DRAFT = /^\.(?:.+\.)?(\d{8}T\d{6}.+)\.part$/;
-/** Nobody writes a part for so long: whoever began it, on whatever machine, is gone. */
+/** No part takes this long to write, so the command that began the draft has ended. */
 const DRAFT_MS_MAX = 24 * 3600 * 1000;
 
 export function folderPlace(root: string, nowMs: () => number): BackupPlace {
   const draftOf = (backup: string) => join(root, `.${backup}.part`);
-  return {
+  const checks = new Map<string, Promise<boolean>>();
+  const isIntact = (stored: StoredFile) => {
+    const key = `${stored.backup}/${stored.file} ${stored.digest}`;
+    const check = checks.get(key) ?? readIntact(place, stored).then(Boolean, () => false);
+    checks.set(key, check);
+    return check;
+  };
+  const place: BackupPlace = {
     async list() {
       const all = (await exists(root)) ? await readdir(root) : [];
       const names = all.filter(isBackupName).toSorted();
       const isWhole = await Promise.all(names.map((name) => exists(join(root, name, SUMS_FILE))));
       return names.filter((_, index) => isWhole[index]);
     },
-    async read(backup, file) {
-      try {
-        return await readFile(join(root, backup, file));
-      } catch (error) {
-        if (systemErrorCode(error) === 'ENOENT') return undefined;
-        throw error;
-      }
-    },
-    sizeOfIntact: (backup, files) => sizeOfIntact(join(root, backup), files),
-    async size(backup) {
-      const names = await readdir(join(root, backup), { recursive: true });
-      const all = await Promise.all(names.map((name) => stat(join(root, backup, name))));
-      return all.reduce((sum, stats) => sum + (stats.isFile() ? stats.size : 0), 0);
-    },
+    read: (backup, file) => readFileOf(root, backup, file),
+    sizes: (backup) => sizesIn(join(root, backup)),
+    checkAhead: isIntact,
     async create(backup) {
       await mkdir(root, { recursive: true, mode: 0o700 });
       await removeLeftDrafts(root, nowMs());
-      const draft = draftOf(backup);
-      await mkdir(draft, { mode: 0o700 });
-      removeAtTheEnd(draft);
-      const folders = new Set<string>([draft]);
-      const place = async (file: string) => {
-        const path = join(draft, file);
-        const folder = dirname(path);
-        if (!folders.has(folder)) await mkdir(folder, { recursive: true, mode: 0o700 });
-        for (let one = folder; one !== draft; one = dirname(one)) folders.add(one);
-        return path;
-      };
-      const write = async (file: string, content: Buffer) => {
-        await writeDurably(await place(file), content);
-        await utimes(draft, nowMs() / 1000, nowMs() / 1000); // a sign of life
-      };
-      return {
-        write,
-        async reuse(file, content, from) {
-          try {
-            const source = join(root, from.backup, from.file);
-            // What the disk has damaged must not go from one backup to the next.
-            if (content && !(await readFile(source)).equals(content)) return false;
-            await link(source, await place(file));
-            return true;
-          } catch {
-            return false; // it is gone, has too many names, or the disk knows only one
-          }
-        },
-        async finish(sums) {
-          await write(SUMS_FILE, sums);
-          for (const folder of folders) await syncFolder(folder);
-          await rename(draft, join(root, backup));
-          await syncFolder(root);
-        },
-        abandon: () => rm(draft, { recursive: true, force: true }),
-      };
+      const folder = draftOf(backup);
+      await mkdir(folder, { mode: 0o700 });
+      removeAtTheEnd(folder);
+      return folderDraft({ place, root, backup, folder, isIntact, nowMs });
     },
     async remove(backup) {
       const draft = draftOf(backup);
@@ -82,19 +47,85 @@ export function folderPlace(root: string, nowMs: () => number): BackupPlace {
       await rm(draft, { recursive: true, force: true });
     },
   };
+  return place;
 }
 
-async function sizeOfIntact(folder: string, files: Sums): Promise<number | undefined> {
-  let bytes = 0;
-  for (const [file, digest] of files) {
-    const content = await readFile(join(folder, file)).catch(() => undefined);
-    if (!content || sha256(content) !== digest) return undefined;
-    bytes += content.length;
+interface DraftOptions {
+  readonly place: BackupPlace;
+  readonly root: string;
+  readonly backup: string;
+  readonly folder: string;
+  readonly isIntact: (stored: StoredFile) => Promise<boolean>;
+  readonly nowMs: () => number;
+}
+
+function folderDraft({ place, root, backup, folder, isIntact, nowMs }: DraftOptions): BackupDraft {
+  const folders = new Set<string>([folder]);
+  const prepare = async (file: string) => {
+    const path = join(folder, file);
+    const parent = dirname(path);
+    if (!folders.has(parent)) await mkdir(parent, { recursive: true, mode: 0o700 });
+    for (let one = parent; one !== folder; one = dirname(one)) folders.add(one);
+    await utimes(folder, nowMs() / 1000, nowMs() / 1000); // shows that the draft is in use
+    return path;
+  };
+  const write = async (file: string, content: Buffer) => writeDurably(await prepare(file), content);
+  return {
+    write,
+    async reuse(file, from) {
+      if (!(await isIntact(from))) return false;
+      try {
+        await link(await realpath(join(root, from.backup, from.file)), await prepare(file));
+        return true;
+      } catch {
+        // The file system has no hard links, or the file has too many.
+        const content = await readIntact(place, from);
+        if (content) await write(file, content);
+        return content !== undefined;
+      }
+    },
+    discard: (file) => rm(join(folder, file), { force: true }),
+    async finish(sums) {
+      await write(SUMS_FILE, sums);
+      await Promise.all([...folders].map(syncFolder));
+      await rename(folder, join(root, backup));
+      await syncFolder(root);
+    },
+    abandon: () => rm(folder, { recursive: true, force: true }),
+  };
+}
+
+async function readFileOf(root: string, backup: string, file: string): Promise<Buffer | undefined> {
+  try {
+    const opened = await openRegularFile(join(root, backup, file));
+    if (!opened) throw damaged(backup, file, 'is not a regular file');
+    try {
+      if (opened.size > bytesMaxOf(file)) throw tooLarge(backup, file);
+      return await readRange(opened.handle, { position: 0, size: opened.size });
+    } finally {
+      await opened.handle.close();
+    }
+  } catch (error) {
+    const code = systemErrorCode(error);
+    if (code === 'ENOENT' || code === 'ENOTDIR') return undefined;
+    if (code === 'EIO' || code === 'ELOOP') throw damaged(backup, file, `cannot be read (${code})`);
+    throw error;
   }
-  return bytes;
 }
 
-/** Removes what a machine that lost its power has left in the folder. */
+/** Follows no links to directories, and goes no deeper than `volumes/NAMESPACE`. */
+async function sizesIn(folder: string, prefix = ''): Promise<Map<string, number>> {
+  const sizes = new Map<string, number>();
+  for (const entry of await readdir(join(folder, prefix), { withFileTypes: true })) {
+    const file = prefix + entry.name;
+    if (entry.isFile()) sizes.set(file, (await stat(join(folder, file))).size);
+    if (!entry.isDirectory() || file.split('/').length > 2) continue;
+    for (const [inner, size] of await sizesIn(folder, `${file}/`)) sizes.set(inner, size);
+  }
+  return sizes;
+}
+
+/** Removes the drafts that a power failure has left in the folder. */
 export async function removeLeftDrafts(root: string, nowMs: number): Promise<void> {
   for (const name of await readdir(root)) {
     if (!isBackupName(DRAFT.exec(name)?.[1] ?? '')) continue;
@@ -106,7 +137,7 @@ export async function removeLeftDrafts(root: string, nowMs: number): Promise<voi
   }
 }
 
-/** Secrets are in it: nobody else may read it. */
+/** Only the owner may read it, because backups contain Secrets. */
 async function writeDurably(path: string, content: Buffer): Promise<void> {
   const file = await open(path, 'wx', 0o600);
   try {
@@ -117,7 +148,7 @@ async function writeDurably(path: string, content: Buffer): Promise<void> {
   }
 }
 
-/** Without it a machine that loses its power may lose the names. */
+/** Makes the names in a folder survive a power failure. */
 export async function syncFolder(path: string): Promise<void> {
   if (process.platform === 'win32') return; // it has no such call
   const folder = await open(path, 'r');

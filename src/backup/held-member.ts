@@ -1,7 +1,6 @@
 // Keeps a member of a set away from its volumes. Its pod is deleted, and a finalizer keeps the
-// object: as long as that has its name, no set of any Kubernetes starts the member again, also when
-// the command that holds it was killed. A member that has no pod, as it rests, gets one that
-// never runs.
+// object. While the name is taken no controller starts the member again, even if this command is
+// killed. A member that is offline has no pod, so it gets a placeholder that never runs.
 import type { ObjectMeta, Pod, PodSpec } from '../api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../api/meta/object.ts';
 import { ignoring, isAlreadyExists, isConflict, isNotFound } from '../api/meta/status-error.ts';
@@ -14,9 +13,9 @@ import { timeoutOf, type Work } from '../volume-copy/work.ts';
 import { isTerminal } from '../workload/plan/pod-state.ts';
 
 export const HOLD = 'ordinal.dev/restore';
-/** On the pod: the job that fills its volumes. Another may take over when that is gone. */
+/** On the pod: the Job that fills its volumes. Another may take over once it is deleted. */
 const HELD_BY = 'ordinal.dev/restored-by';
-/** On the pod: its volumes have been touched, and are whole when this backup is in them. */
+/** On the pod: its volumes are incomplete until this backup has been written to them. */
 const FILLED_FROM = 'ordinal.dev/filled-from';
 
 const OTHER_MS_MAX = 24 * 3600 * 1000;
@@ -25,11 +24,11 @@ const WRITE_MS_MAX = 60_000;
 export interface HeldMember {
   /** Resolves when nothing of the member runs any more. */
   stop(work: Work): Promise<void>;
-  /** From now on it stays away unless it is released. */
+  /** From now on the member stays down until it is released. */
   fill(from: string): Promise<void>;
-  /** It comes back. */
+  /** Lets the member start again. */
   release(): Promise<void>;
-  /** It comes back if its volumes are untouched; false: it stays away. */
+  /** Releases the member if its volumes are untouched. Returns false if it stays down. */
   giveUp(): Promise<boolean>;
 }
 
@@ -44,7 +43,7 @@ export function heldMember(client: Client, name: ObjectName, holder: Holder): He
   const { job } = holder;
   const api = client.resource(pods);
   const get = async () => await api.get(name).catch(ignoring(isNotFound));
-  /** Undefined: another has written meanwhile. */
+  /** Returns undefined after a conflict. */
   const write = async ({ metadata }: Pod, changed: object) => {
     const { uid, resourceVersion } = metadata;
     const body = { metadata: { uid, resourceVersion, ...changed } };
@@ -89,7 +88,8 @@ export function heldMember(client: Client, name: ObjectName, holder: Holder): He
     async fill(from) {
       const mark = async () => {
         const pod = await get();
-        if (!pod || heldBy(pod) !== job) throw new Error(`pod ${name.name} is not held any more`);
+        if (!pod || heldBy(pod) !== job)
+          throw new Error(`pod ${name.name} is no longer held by this restore`);
         return await write(pod, { annotations: { [FILLED_FROM]: from } });
       };
       await untilSeen(mark, { timeoutMs: WRITE_MS_MAX, what: `pod ${name.name} is marked` });
@@ -104,7 +104,7 @@ export function heldMember(client: Client, name: ObjectName, holder: Holder): He
   };
 }
 
-/** No node ever gets it. */
+/** It is never scheduled. */
 async function placeholder({ namespace, name }: ObjectName, holder: Holder): Promise<Pod> {
   const { job } = holder;
   return {
@@ -127,7 +127,7 @@ async function placeholder({ namespace, name }: ObjectName, holder: Holder): Pro
 
 const heldBy = ({ metadata }: Pod) => metadata.annotations?.[HELD_BY];
 
-/** Finalizers can't be added to a pod that goes already: its successor is waited for. */
+/** Finalizers can't be added to a terminating pod, so its successor is awaited. */
 async function isFree(client: Client, pod: Pod, job: string): Promise<boolean> {
   const { finalizers = [], namespace = '' } = pod.metadata;
   if (isTerminating(pod) && !finalizers.includes(HOLD)) return false;
@@ -137,7 +137,7 @@ async function isFree(client: Client, pod: Pod, job: string): Promise<boolean> {
   return (await found.catch(ignoring(isNotFound))) === undefined;
 }
 
-/** Its node says so, by asking for the removal of the object; or it never had one. */
+/** The kubelet confirms this by requesting the removal of the object. */
 function hasStopped(pod: Pod): boolean {
   if (!pod.spec?.nodeName) return true;
   return pod.metadata.deletionGracePeriodSeconds === 0 && isTerminal(pod);

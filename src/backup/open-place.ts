@@ -18,7 +18,7 @@ export interface OpenPlace {
 }
 
 /**
- * `s3://bucket/prefix`, a folder, or a file; each of the first two may go on with a backup's name.
+ * `s3://bucket/prefix`, a folder, or a file; the first two may end with the name of a backup.
  */
 export async function openPlace(words: string, environment: Environment): Promise<OpenPlace> {
   if (words.startsWith('s3:')) return await openBucket(words, environment);
@@ -27,7 +27,7 @@ export async function openPlace(words: string, environment: Environment): Promis
     return { place: folderPlace(dirname(path), nowMs), backup: basename(path) };
   }
   const stats = statSync(path, { throwIfNoEntry: false });
-  // What is not there yet is what its name looks like: `web.tar` or `backups`.
+  // A path that does not exist yet is a file if it has an extension.
   const isFolder = stats?.isDirectory() ?? (words.endsWith('/') || extname(path) === '');
   return { place: isFolder ? folderPlace(path, nowMs) : filePlace(path, nowMs) };
 }
@@ -35,14 +35,15 @@ export async function openPlace(words: string, environment: Environment): Promis
 async function openBucket(words: string, environment: Environment): Promise<OpenPlace> {
   const match = /^s3:\/\/([a-z0-9][a-z0-9.-]+)(?:\/+(.*?))?\/*$/.exec(words);
   if (!match) {
-    const action = 'write s3://bucket/prefix';
-    throw new OrdinalError('ORD_S3', `${words} names no bucket`, { action });
+    const action = 'use the form s3://bucket/prefix';
+    throw new OrdinalError('ORD_S3', `${words} is not a valid S3 location`, { action });
   }
   const [, bucket = '', path = ''] = match;
   const { s3Client } = await import('./s3-client.ts');
   const { s3Place } = await import('./s3-place.ts');
+  const { s3Settings } = await import('./s3-settings.ts');
   const last = basename(path);
   const prefix = isBackupName(last) ? path.slice(0, -last.length).replace(/\/+$/, '') : path;
-  const place = s3Place(s3Client(bucket, environment), prefix, nowMs);
+  const place = s3Place(s3Client(bucket, await s3Settings(environment)), prefix, nowMs);
   return isBackupName(last) ? { place, backup: last } : { place };
 }

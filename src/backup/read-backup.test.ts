@@ -34,15 +34,15 @@ it('objects, and volumes with files or without', async () => {
   const backup = await read({ 'backup.yaml': 'format: 2\n', 'objects.yaml': objects, ...parts });
   expect(backup.objects).toMatchObject([{ metadata: { name: 'settings' } }]);
   expect(backup.volumes).toEqual([
-    { ...volume, claim: 'data', kind: 'tar', files: files.slice(0, 2) },
-    { ...volume, claim: 'disk', kind: 'raw', files: files.slice(2) },
+    { ...volume, claim: 'data', kind: 'tar', files: files.slice(0, 2), bytes: 8 },
+    { ...volume, claim: 'disk', kind: 'raw', files: files.slice(2), bytes: 4 },
   ]);
 });
 
 it('a format that is not known is named, with the remedy', async () => {
   const files = { 'backup.yaml': 'format: 7\n', 'objects.yaml': objects };
   await expect(read(files)).rejects.toMatchObject({
-    message: `the backup ${NAME} has format 7, which is not known here`,
+    message: `the backup ${NAME} has format 7, which this version does not support`,
     action: 'use the version of Ordinal that wrote it, or a newer one',
   });
 });
@@ -58,9 +58,9 @@ it('a set that was backed up in another namespace is found there', async () => {
   const place = folderPlace(root, Date.now);
   await expect(readBackup({ place }, 'default.web')).rejects.toMatchObject({
     message: 'there is no backup of default.web',
-    action: '-n shop if you mean the one of that namespace',
+    action: 'use -n shop if you mean the set in that namespace',
   });
-  const action = 'see `ordinal backup --help`';
+  const action = 'see `ordinal restore SOURCE --list`';
   await expect(readBackup({ place }, 'default.eb')).rejects.toMatchObject({ action });
 });
 
@@ -68,4 +68,11 @@ it('lists backups with their descriptions and sizes', async () => {
   await read({ 'backup.yaml': 'format: 1\n', 'objects.yaml': objects });
   const listed = await listBackups(folderPlace(root, Date.now));
   expect(listed).toEqual([{ name: NAME, info: { format: 1 }, size: 167 + objects.length }]);
+});
+
+it('refuses documents whose aliases add up to a huge size', async () => {
+  const levels = [1, 2, 3, 4].map((n) => `l${n}: &l${n} [${`*l${n - 1},`.repeat(10)}]\n`);
+  const bomb = `${objects}l0: &l0 ${'x'.repeat(200)}\n${levels.join('')}---\n`;
+  const files = { 'backup.yaml': 'format: 1\n', 'objects.yaml': bomb.repeat(1000) };
+  await expect(read(files)).rejects.toThrow('objects.yaml has excessive aliasing');
 });

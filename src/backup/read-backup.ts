@@ -1,25 +1,19 @@
-// Finds a backup and reads what it has; every file is checked by its digest.
-import { parseYaml } from '../api/meta/parse-yaml.ts';
+// Finds a backup and reads it. Every file is checked against its digest.
 import type { KubernetesObject } from '../api/meta/object.ts';
-import { OrdinalError } from '../base/errors.ts';
+import { errorMessage, OrdinalError } from '../base/errors.ts';
+import type { Client } from '../client/client.ts';
 import { objectsOf } from '../client/manifest-objects.ts';
-import {
-  damaged,
-  FORMAT,
-  INFO_FILE,
-  OBJECTS_FILE,
-  OWNERS_FILE,
-  parseSums,
-  RAW_FORMAT,
-  scopeOf,
-  sha256,
-  SUMS_FILE,
-  volumesOf,
-  type BackupInfo,
-  type VolumeFiles,
-} from './backup-format.ts';
+import { listOf } from '../volume-copy/plan/tar-messages.ts';
+import { describeBackups, readDescription } from './backup-description.ts';
+import type { DescribedBackup, Description } from './backup-description.ts';
+import { damaged, ENCRYPTED, ENCRYPTED_FORMAT, FORMAT, OBJECTS_FILE } from './backup-format.ts';
+import { OWNERS_FILE, RAW_FORMAT, scopeOf, sha256, volumesOf } from './backup-format.ts';
+import type { BackupInfo, VolumeFiles } from './backup-format.ts';
 import type { BackupPlace } from './backup-place.ts';
+import { clusterIdsOf } from './cluster-id.ts';
+import { keyError, openDecryption, type DecryptionOptions } from './encryption.ts';
 import { withFieldOwners, type FieldOwners } from './field-owners.ts';
+import { lastBackup } from './last-backup.ts';
 import type { OpenPlace } from './open-place.ts';
 
 export interface ReadBackup {
@@ -31,43 +25,115 @@ export interface ReadBackup {
   data(volume: VolumeFiles): AsyncIterable<Buffer>;
 }
 
-/** The backup that was named, else the last one; with a scope, the last that has it. */
+export interface ReadOptions extends DecryptionOptions {
+  /** The backups of its cluster are preferred. */
+  readonly client?: Client;
+  /** Whether the scope names an operator's object, or a set whose name contains a dot. */
+  readonly isOperated?: boolean | undefined;
+  readonly warn?: ((message: string) => void) | undefined;
+}
+
+/** Parts that are fetched while an earlier one is being sent. Each has at most 16 MiB. */
+const READ_AHEAD = 3;
+/** The API server stores no object of more than a few MiB. */
+const DOCUMENT_LENGTH_MAX = 16 * 2 ** 20;
+
+/** Reads the backup that was named, or else the last one that covers the scope. */
 export async function readBackup(
   { place, backup }: OpenPlace,
   scope: string | undefined,
+  options: ReadOptions = {},
 ): Promise<ReadBackup> {
-  const name = backup ?? (await lastName(place, scope));
-  const sumsFile = await place.read(name, SUMS_FILE);
-  if (!sumsFile) throw missing(`there is no backup ${name}, or it was never finished`);
-  const sums = parseSums(sumsFile.toString(), name);
-  const read = async (file: string) => {
-    const content = await place.read(name, file);
-    if (!content || sha256(content) !== sums.get(file)) throw damaged(name, file);
-    return content;
-  };
-  const info = parseYaml(await read(INFO_FILE)).value as unknown as BackupInfo;
-  if (![FORMAT, RAW_FORMAT].includes(info.format)) {
+  const name = backup ?? (await lastName(place, scope, options));
+  const description = await readDescription(place, name);
+  if (!description) throw missing(`the backup ${name} does not exist or was never finished`);
+  const { info, sums } = description;
+  if (![FORMAT, RAW_FORMAT, ENCRYPTED_FORMAT].includes(info.format)) {
     const action = 'use the version of Ordinal that wrote it, or a newer one';
-    const message = `the backup ${name} has format ${info.format}, which is not known here`;
+    const message = `the backup ${name} has format ${info.format}, which this version does not support`;
     throw new OrdinalError('ORD_BACKUP_FORMAT', message, { action });
   }
-  const objects = objectsOf((await read(OBJECTS_FILE)).toString(), `${name}/${OBJECTS_FILE}`);
-  const owners = sums.has(OWNERS_FILE) ? (await read(OWNERS_FILE)).toString() : '{}';
+  const read = await readerOf(place, { ...description, name }, options);
+  const suffix = info.format === ENCRYPTED_FORMAT ? ENCRYPTED : '';
+  const objects = parseObjects((await read(OBJECTS_FILE + suffix)).toString(), name);
+  const owners = sums.has(OWNERS_FILE + suffix) ? await read(OWNERS_FILE + suffix) : '{}';
+  const sizes = await place.sizes(name);
+  const sizeOf = (files: readonly string[]) =>
+    files.reduce((sum, file) => sum + (sizes.get(file) ?? 0), 0);
   return {
     name,
     info,
-    objects: withFieldOwners(objects, JSON.parse(owners) as FieldOwners),
-    volumes: volumesOf(sums),
-    async *data({ files }) {
-      for (const file of files) yield await read(file);
-    },
+    objects: withFieldOwners(objects, parseOwners(owners.toString(), name)),
+    volumes: volumesOf(sums).map((volume) => ({ ...volume, bytes: sizeOf(volume.files) })),
+    data: ({ files }) => readAhead(files, read),
   };
 }
 
-export interface ListedBackup {
-  readonly name: string;
-  /** Undefined if the description of the backup is damaged. */
-  readonly info: BackupInfo | undefined;
+async function readerOf(
+  place: BackupPlace,
+  { name, info, sums }: Description & { readonly name: string },
+  { identityFiles = [], warn }: ReadOptions,
+): Promise<(file: string) => Promise<Buffer>> {
+  const read = async (file: string) => {
+    const content = await place.read(name, file);
+    if (!content) throw damaged(name, file, 'is missing');
+    if (sha256(content) !== sums.get(file)) throw damaged(name, file);
+    return content;
+  };
+  if (info.format !== ENCRYPTED_FORMAT) {
+    if (identityFiles.length > 0) warn?.(`the backup ${name} is not encrypted`);
+    return read;
+  }
+  const action = `use --identity with the private key of ${listOf(info.recipients ?? [], ' or ')}`;
+  if (identityFiles.length === 0) throw keyError(`the backup ${name} is encrypted`, action);
+  const decrypt = await openDecryption(identityFiles);
+  return async (file) => {
+    const content = await decrypt(await read(file)).catch((error: unknown) => {
+      throw damaged(name, file, `cannot be decrypted: ${errorMessage(error)}`);
+    });
+    if (content) return content;
+    throw keyError(
+      `no key in ${identityFiles.join(' or ')} can decrypt the backup ${name}`,
+      action,
+    );
+  };
+}
+
+async function* readAhead(files: readonly string[], read: (file: string) => Promise<Buffer>) {
+  const pending: Promise<Buffer>[] = [];
+  for (const file of files) {
+    const part = read(file);
+    part.catch(() => {}); // it is reported in its turn, unless the reader stops earlier
+    pending.push(part);
+    if (pending.length > READ_AHEAD) yield* pending.splice(0, 1);
+  }
+  yield* pending;
+}
+
+/** YAML aliases let a document expand, so the documents together may expand only a little. */
+function parseObjects(text: string, name: string): KubernetesObject[] {
+  const objects: KubernetesObject[] = [];
+  let lengthLeft = 2 * text.length + DOCUMENT_LENGTH_MAX;
+  for (const document of text.split(/^---(?=\s|$)/m)) {
+    if (document.length > DOCUMENT_LENGTH_MAX)
+      throw damaged(name, OBJECTS_FILE, 'has an object of more than 16 MiB');
+    const found = objectsOf(document, `${name}/${OBJECTS_FILE}`);
+    lengthLeft -= JSON.stringify(found).length;
+    if (lengthLeft < 0) throw damaged(name, OBJECTS_FILE, 'has excessive aliasing');
+    for (const object of found) objects.push(object);
+  }
+  return objects;
+}
+
+function parseOwners(text: string, name: string): FieldOwners {
+  try {
+    return { ...(JSON.parse(text) as FieldOwners) };
+  } catch {
+    throw damaged(name, OWNERS_FILE, 'is not valid JSON');
+  }
+}
+
+export interface ListedBackup extends DescribedBackup {
   /** In bytes, including the files that it shares with other backups. */
   readonly size: number;
 }
@@ -75,30 +141,45 @@ export interface ListedBackup {
 /** All finished backups, the oldest first. This needs no decryption key. */
 export async function listBackups(place: BackupPlace): Promise<ListedBackup[]> {
   const listed: ListedBackup[] = [];
-  for (const name of await place.list()) {
-    const sums = (await place.read(name, SUMS_FILE))?.toString();
-    const text = await place.read(name, INFO_FILE);
-    const isIntact = text && sums?.includes(`${sha256(text)}  ${INFO_FILE}\n`);
-    const info = isIntact ? (parseYaml(text).value as unknown as BackupInfo) : undefined;
-    listed.push({ name, info, size: await place.size(name) });
+  for (const backup of await describeBackups(place, await place.list())) {
+    const sizes = [...(await place.sizes(backup.name)).values()];
+    listed.push({ ...backup, size: sizes.reduce((sum, size) => sum + size, 0) });
   }
   return listed;
 }
 
-async function lastName(place: BackupPlace, scope: string | undefined): Promise<string> {
+async function lastName(
+  place: BackupPlace,
+  scope: string | undefined,
+  { client, isOperated, warn }: ReadOptions,
+): Promise<string> {
   const names = await place.list();
-  const last = names.findLast(
-    (name) => scope === undefined || ['all', scope].includes(scopeOf(name)),
+  const covers = (name: string) => scope === undefined || ['all', scope].includes(scopeOf(name));
+  // Backups without a cluster are from versions that did not record the kind either.
+  const isOfKind = ({ info }: DescribedBackup) =>
+    isOperated === undefined ||
+    !info?.set ||
+    !info.cluster ||
+    (info.setKind !== undefined) === isOperated;
+  const candidates = (await describeBackups(place, names.filter(covers))).filter(isOfKind);
+  const namespace = (scope ?? candidates.at(-1)?.info?.set)?.split(/[./]/)[0];
+  const isShared = new Set(candidates.map(({ info }) => info?.cluster)).size > 1;
+  const choice = lastBackup(
+    candidates,
+    client && isShared ? await clusterIdsOf(client, namespace) : [],
   );
-  if (last !== undefined) return last;
-  if (scope === undefined) throw missing('there is no backup');
-  const name = scope.slice(scope.indexOf('.'));
-  const namesake = names.map(scopeOf).findLast((other) => other.endsWith(name));
-  const namespace = namesake?.slice(0, -name.length);
-  const action = namespace && `-n ${namespace} if you mean the one of that namespace`;
+  for (const warning of choice?.warnings ?? []) warn?.(warning);
+  if (choice) return choice.name;
+  if (scope === undefined) throw missing('there is no backup in this location');
+  const setOf = (one: string) => one.slice(one.indexOf('.'));
+  const namesake = names
+    .map(scopeOf)
+    .findLast((other) => other !== scope && setOf(other) === setOf(scope));
+  const action =
+    namesake && `use -n ${namesake.split('.')[0]} if you mean the set in that namespace`;
   throw missing(`there is no backup of ${scope}`, action);
 }
 
-function missing(message: string, action = 'see `ordinal backup --help`'): OrdinalError {
+function missing(message: string, action = 'see `ordinal restore SOURCE --list`'): OrdinalError {
   return new OrdinalError('ORD_BACKUP_MISSING', message, { action });
 }

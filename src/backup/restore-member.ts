@@ -1,6 +1,6 @@
 // `ordinal restore --ordinal`: writes the data of one member into its existing PVCs while the
 // others keep running. The backup, the helper pod and its image are checked before the member is
-// stopped.
+// stopped, and its data is deleted only when the replacement is known to be good.
 import type { PersistentVolumeClaim, Pod } from '../api/generated/types.ts';
 import { controllerOf, isTerminating } from '../api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
@@ -9,17 +9,24 @@ import { persistentVolumeClaims, pods, statefulSets } from '../api/resources.ts'
 import { isBlock } from '../api/storage/volume-disk.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
+import { STAGING } from '../volume-copy/archive-scripts.ts';
 import { createHelper, mountAll, mountPathOf, planHelper } from '../volume-copy/helper-job.ts';
-import { withHelper, type Helper, type HelperRequest } from '../volume-copy/helper-job.ts';
+import {
+  withHelper,
+  type Helper,
+  type HelperRequest,
+  type Shell,
+} from '../volume-copy/helper-job.ts';
 import { isForOnePod } from '../volume-copy/plan/helper-pod.ts';
 import { memberOf } from '../volume-copy/plan/member.ts';
-import { checkDeletable, checkTools } from '../volume-copy/volume-archive.ts';
-import { emptyVolume, writeArchive } from '../volume-copy/volume-archive.ts';
+import { checkReplacement, replace, stage, unstage } from '../volume-copy/replace-volume.ts';
+import type { CheckedReplacement } from '../volume-copy/replace-volume.ts';
+import { checkTools } from '../volume-copy/volume-archive.ts';
 import type { Work } from '../volume-copy/work.ts';
 import { ownerOfArchive } from './archive-owner.ts';
 import type { VolumeFiles } from './backup-format.ts';
 import { mountsOf } from './claim-users.ts';
-import { heldMember, HOLD } from './held-member.ts';
+import { heldMember, HOLD, type HeldMember } from './held-member.ts';
 import type { ReadBackup } from './read-backup.ts';
 import { RESTORED_FROM } from './restore-claims.ts';
 import type { SetName } from './set-name.ts';
@@ -40,9 +47,6 @@ export async function restoreMember(
   const name = `${set.name}-${ordinal}`;
   const { kept, volumes } = volumesOfMember(backup, { set, ordinal });
   const claims = await Promise.all(volumes.map((volume) => claimToRefill(cluster, volume)));
-  for (const volume of volumes) {
-    for await (const _part of backup.data(volume)) work.signal.throwIfAborted();
-  }
   const pod = await podOfMember(cluster, { set, name });
   const member = memberOf((await liveSet(cluster, set)) ?? kept, ordinal, pod);
   const fsGroup = member.template.spec?.securityContext?.fsGroup;
@@ -58,6 +62,9 @@ export async function restoreMember(
   const isExclusive = claims.some(isForOnePod);
   const kinds = volumes.map(({ kind }) => kind);
   if (isExclusive) {
+    for (const volume of volumes) {
+      for await (const _part of backup.data(volume)) work.signal.throwIfAborted();
+    }
     await withHelper(cluster, { request: unmounted, work }, (trial) => checkTools(trial, kinds));
   }
   const helper = await createHelper(cluster, request, work);
@@ -67,10 +74,9 @@ export async function restoreMember(
   try {
     if (isExclusive) await held.stop(work);
     await helper.start();
-    const mounted = await checkVolumes(helper, volumes);
+    const checked = await checkVolumes(helper, { backup, volumes }, work);
     if (!isExclusive) await held.stop(work);
-    await held.fill(backup.name);
-    for (const volume of mounted) await refill(cluster, { helper, volume, backup }, work);
+    await refill(cluster, { helper, held, backup, volumes: checked }, work);
   } catch (error) {
     await helper.remove();
     if (!(await held.giveUp())) {
@@ -83,14 +89,21 @@ export async function restoreMember(
   return name;
 }
 
-async function checkVolumes(helper: Helper, volumes: readonly VolumeFiles[]) {
-  const tools = await checkTools(
-    helper,
-    volumes.map(({ kind }) => kind),
-  );
-  const mounted = volumes.map((volume, index) => ({ ...volume, path: mountPathOf(index), tools }));
-  for (const volume of tools.isRoot ? [] : mounted) await checkDeletable(helper, volume);
-  return mounted;
+type CheckedVolume = CheckedReplacement & VolumeFiles;
+
+async function checkVolumes(
+  shell: Shell,
+  { backup, volumes }: { backup: ReadBackup; volumes: readonly VolumeFiles[] },
+  work: Work,
+): Promise<CheckedVolume[]> {
+  const kinds = volumes.map(({ kind }) => kind);
+  const tools = await checkTools(shell, kinds);
+  const checked: CheckedVolume[] = [];
+  for (const [index, volume] of volumes.entries()) {
+    const mounted = { ...volume, path: mountPathOf(index), tools, open: () => backup.data(volume) };
+    checked.push({ ...(await checkReplacement(shell, mounted, work)), ...volume });
+  }
+  return checked;
 }
 
 /** The set may have become one of the other kind since the backup. */
@@ -146,29 +159,59 @@ async function claimToRefill(
     throw new OrdinalError('ORD_RESTORE_MEMBER', message, { action });
   }
   if (isBlock(claim) === (kind === 'raw')) return claim;
-  const message = `PVC ${namespace}/${name} has another volumeMode than in the backup`;
+  const message = `PVC ${namespace}/${name} has a different volumeMode than the one in the backup`;
   throw new OrdinalError('ORD_RESTORE_MEMBER', message);
 }
 
 interface Refill {
   readonly helper: Helper;
-  readonly volume: Awaited<ReturnType<typeof checkVolumes>>[number];
+  readonly held: HeldMember;
+  readonly volumes: readonly CheckedVolume[];
   readonly backup: ReadBackup;
 }
 
-/** The PVC names the backup that its data is from, and none while the data is incomplete. */
+/** No volume loses its data before all that have room for it are staged. */
 async function refill(
   { client }: OpenCluster,
-  { helper, volume, backup }: Refill,
+  { helper, held, volumes, backup }: Refill,
   work: Work,
 ): Promise<void> {
-  const name = { namespace: volume.namespace, name: volume.claim };
-  const annotate = async (from: string | null) => {
+  const staged = new Set<CheckedVolume>();
+  try {
+    for (const volume of volumes) if (await stage(helper, volume, work)) staged.add(volume);
+    work.signal.throwIfAborted();
+    await held.fill(backup.name);
+  } catch (error) {
+    for (const volume of volumes) {
+      await unstage(helper.uninterruptible, volume).catch(() => {
+        work.warn(`the directory ${STAGING} in PVC ${volume.claim} is left over; delete it`);
+      });
+    }
+    throw error;
+  }
+  // A PVC names the backup that its data is from, and none while the data is incomplete.
+  const annotate = async ({ namespace, claim: name }: VolumeFiles, from: string | null) => {
     const body = { metadata: { annotations: { [RESTORED_FROM]: from } } };
-    await client.resource(persistentVolumeClaims).patch(name, { type: 'merge', body });
+    await client
+      .resource(persistentVolumeClaims)
+      .patch({ namespace, name }, { type: 'merge', body });
   };
-  await annotate(null);
-  await emptyVolume(helper, volume);
-  await writeArchive(helper, { ...volume, data: backup.data(volume) }, work);
-  await annotate(backup.name);
+  const explain = () =>
+    work.warn('the old data is already being replaced, so the restore continues');
+  work.signal.addEventListener('abort', explain);
+  try {
+    for (const volume of volumes) {
+      const isStaged = staged.has(volume);
+      if (!isStaged && volume.kind === 'tar') {
+        work.warn(
+          `PVC ${volume.claim} has no room for two copies, so its old data is deleted first`,
+        );
+      }
+      await annotate(volume, null);
+      await replace(helper.uninterruptible, { ...volume, isStaged }, work);
+      await annotate(volume, backup.name);
+    }
+  } finally {
+    work.signal.removeEventListener('abort', explain);
+  }
 }

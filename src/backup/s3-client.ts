@@ -5,6 +5,8 @@ import { Agent, type Dispatcher } from 'undici';
 import { systemClock } from '../base/clock.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import { proxyFor, type Environment } from '../client/connection/proxy.ts';
+import { readUpTo } from './bounded-read.ts';
+import type { S3Settings } from './s3-settings.ts';
 import { encodeS3, signS3, type S3Credentials } from './s3-signature.ts';
 
 export interface S3Object {
@@ -15,11 +17,11 @@ export interface S3Object {
 
 export interface S3Client {
   put(key: string, content: Buffer): Promise<void>;
-  /** Undefined: there is none. */
-  get(key: string): Promise<Buffer | undefined>;
+  /** Returns undefined if the object does not exist. Throws ResponseTooLarge. */
+  get(key: string, bytesMax: number): Promise<Buffer | undefined>;
   has(key: string): Promise<boolean>;
-  /** False: there is no such source. */
-  copy(from: string, to: string): Promise<boolean>;
+  /** Returns the server's checksum of the copy if it computes one, or undefined without a copy. */
+  copy(from: string, to: string): Promise<{ readonly sha256: string | undefined } | undefined>;
   delete(key: string): Promise<void>;
   list(prefix: string): Promise<S3Object[]>;
   /** What keys with the prefix have up to the next `/`. */
@@ -29,6 +31,17 @@ export interface S3Client {
 const TRIES_MAX = 6;
 const PAUSE_MS = 200;
 const CONNECT_TIMEOUT_MS = 10_000;
+/** A page of a listing has 1,000 keys of at most 1 KiB each. */
+const RESPONSE_BYTES_MAX = 8 * 2 ** 20;
+/** Both allow for the two million parts that a backup can have. */
+const PAGES_MAX = 5000;
+const LISTING_BYTES_MAX = 2 ** 30;
+
+export class ResponseTooLarge extends OrdinalError {
+  constructor(what: string, bytesMax: number) {
+    super('ORD_S3', `${what}: the response is larger than the limit of ${bytesMax / 2 ** 20} MiB`);
+  }
+}
 
 interface Call {
   readonly method: string;
@@ -36,6 +49,7 @@ interface Call {
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Buffer;
+  readonly bytesMax?: number;
 }
 
 interface Answer {
@@ -43,12 +57,12 @@ interface Answer {
   readonly body: Buffer;
 }
 
-/** Reads who we are and where the server is from the variables that all tools of S3 read. */
-export function s3Client(bucket: string, environment: Environment): S3Client {
-  const credentials = credentialsOf(environment);
-  const endpoint = endpointOf(bucket, { environment, region: credentials.region });
+export function s3Client(bucket: string, settings: S3Settings): S3Client {
+  const { environment, region } = settings;
+  const endpoint = endpointOf(bucket, settings);
   let dispatcher: Promise<Dispatcher> | undefined;
-  const once = async ({ method, key = '', query = {}, headers = {}, body }: Call) => {
+  const once = async (wanted: Call, credentials: S3Credentials, what: string) => {
+    const { method, key = '', query = {}, headers = {}, body } = wanted;
     const path = key.split('/').map(encodeS3).join('/');
     const search = Object.entries(query).map(([name, value]) => `${name}=${encodeS3(value)}`);
     const url = new URL(`${endpoint}/${path}${search.length > 0 ? `?${search.join('&')}` : ''}`);
@@ -63,12 +77,18 @@ export function s3Client(bucket: string, environment: Environment): S3Client {
       headers: signS3(request, credentials, systemClock.now()),
       body: body ?? null,
     });
-    return { code: answer.statusCode, body: Buffer.from(await answer.body.arrayBuffer()) };
+    const bytesMax = (answer.statusCode === 200 && wanted.bytesMax) || RESPONSE_BYTES_MAX;
+    const content = await readUpTo(answer.body, bytesMax);
+    if (!content) throw new ResponseTooLarge(what, bytesMax);
+    return { code: answer.statusCode, body: content };
   };
   const call = async (wanted: Call): Promise<Answer> => {
     const what = `${wanted.method} s3://${bucket}/${wanted.key ?? ''}`;
     for (let tries = 1; ; tries++) {
-      const answer = await once(wanted).catch((error: unknown) => failure(what, error));
+      const credentials = { ...(await settings.credentials()), region };
+      const answer = await once(wanted, credentials, what).catch((error: unknown) =>
+        failure(what, error),
+      );
       const isFinal = !(answer instanceof OrdinalError) && !mayPass(answer);
       if (isFinal && (answer.code < 300 || answer.code === 404)) return answer;
       if (isFinal || tries === TRIES_MAX) {
@@ -80,20 +100,31 @@ export function s3Client(bucket: string, environment: Environment): S3Client {
   return requestsWith(bucket, call);
 }
 
-function requestsWith(bucket: string, call: (wanted: Call) => Promise<Answer>): S3Client {
-  const pages = async (query: Record<string, string>) => {
-    const texts: string[] = [];
-    for (let token: string | undefined = ''; token !== undefined;) {
-      const next: Record<string, string> = token === '' ? {} : { 'continuation-token': token };
-      const all = { 'list-type': '2', 'encoding-type': 'url', ...query, ...next };
-      const answer = await call({ method: 'GET', query: all });
-      if (answer.code === 404) throw refusal('s3', answer);
-      const text = answer.body.toString();
-      texts.push(text);
-      token = valuesOf(text, 'NextContinuationToken')[0];
-    }
-    return texts;
-  };
+type Caller = (wanted: Call) => Promise<Answer>;
+
+/** The contents of the elements named `element` on all pages of a listing. */
+async function* listing(call: Caller, query: Record<string, string>, element: string) {
+  let [token, bytes] = ['', 0];
+  for (let page = 0; page < PAGES_MAX && bytes < LISTING_BYTES_MAX; page++) {
+    const next: Record<string, string> = token === '' ? {} : { 'continuation-token': token };
+    const all = { 'list-type': '2', 'encoding-type': 'url', ...query, ...next };
+    const answer = await call({ method: 'GET', query: all });
+    if (answer.code === 404) throw refusal('listing the bucket', answer);
+    const text = answer.body.toString();
+    bytes += text.length;
+    yield* valuesOf(text, element);
+    const [nextToken] = valuesOf(text, 'NextContinuationToken');
+    if (!nextToken) return;
+    if (nextToken === token) break;
+    token = nextToken;
+  }
+  throw new OrdinalError(
+    'ORD_S3',
+    `the listing of "${query['prefix']}" in the bucket does not end`,
+  );
+}
+
+function requestsWith(bucket: string, call: Caller): S3Client {
   return {
     async put(key, body) {
       // Buckets that protect their objects (Object Lock) take none without a checksum.
@@ -101,33 +132,42 @@ function requestsWith(bucket: string, call: (wanted: Call) => Promise<Answer>): 
       const answer = await call({ method: 'PUT', key, headers, body });
       if (answer.code === 404) throw refusal(`PUT ${key}`, answer);
     },
-    async get(key) {
-      const answer = await call({ method: 'GET', key });
+    async get(key, bytesMax) {
+      const answer = await call({ method: 'GET', key, bytesMax });
       return answer.code === 404 ? undefined : answer.body;
     },
     has: async (key) => (await call({ method: 'HEAD', key })).code !== 404,
     async copy(from, to) {
       const source = `/${bucket}/${from.split('/').map(encodeS3).join('/')}`;
-      const headers = { 'x-amz-copy-source': source };
-      const answer = await call({ method: 'PUT', key: to, headers });
-      // A server may begin to answer before it has failed.
-      return answer.code !== 404 && answer.body.includes('<CopyObjectResult');
+      const headers = { 'x-amz-copy-source': source, 'x-amz-checksum-algorithm': 'SHA256' };
+      // Whatever keeps the server from copying, such as an archived source, an upload can replace.
+      const answer = await call({ method: 'PUT', key: to, headers }).catch(() => undefined);
+      const text = answer?.body.toString() ?? '';
+      // A server may report a failure after it has sent the status 200.
+      if (!text.includes('<CopyObjectResult')) return undefined;
+      const checksum = Buffer.from(valuesOf(text, 'ChecksumSHA256')[0] ?? '', 'base64');
+      return { sha256: checksum.length === 32 ? checksum.toString('hex') : undefined };
     },
     async delete(key) {
       await call({ method: 'DELETE', key });
     },
     async list(prefix) {
-      const objects = (await pages({ prefix })).flatMap((text) => valuesOf(text, 'Contents'));
-      return objects.map((text) => ({
-        key: keyOf(valuesOf(text, 'Key')[0]),
-        modifiedMs: Date.parse(valuesOf(text, 'LastModified')[0] ?? ''),
-        bytes: Number(valuesOf(text, 'Size')[0] ?? 0),
-      }));
+      const objects: S3Object[] = [];
+      for await (const text of listing(call, { prefix }, 'Contents')) {
+        objects.push({
+          key: keyOf(valuesOf(text, 'Key')[0]),
+          modifiedMs: Date.parse(valuesOf(text, 'LastModified')[0] ?? ''),
+          bytes: Number(valuesOf(text, 'Size')[0] ?? 0),
+        });
+      }
+      return objects.filter(({ key }) => key.startsWith(prefix));
     },
     async folders(prefix) {
-      const texts = await pages({ prefix, delimiter: '/' });
-      const found = texts.flatMap((text) => valuesOf(text, 'CommonPrefixes'));
-      return found.map((text) => keyOf(valuesOf(text, 'Prefix')[0]));
+      const folders: string[] = [];
+      for await (const text of listing(call, { prefix, delimiter: '/' }, 'CommonPrefixes')) {
+        folders.push(keyOf(valuesOf(text, 'Prefix')[0]));
+      }
+      return folders;
     },
   };
 }
@@ -137,11 +177,11 @@ const keyOf = (name = '') => decodeURIComponent(name.replaceAll('+', ' '));
 
 /** The contents of all elements of a name: the answers are flat enough for that. */
 function valuesOf(xml: string, name: string): string[] {
-  const pattern = new RegExp(`<${name}>(.*?)</${name}>`, 'gs');
-  return [...xml.matchAll(pattern)].map(([, value = '']) => value.replaceAll('&amp;', '&'));
+  const pieces = xml.split(`<${name}>`).slice(1);
+  return pieces.map((piece) => (piece.split(`</${name}>`, 1)[0] ?? '').replaceAll('&amp;', '&'));
 }
 
-/** A slow line makes the server say RequestTimeout, which counts as a fault of the client. */
+/** On a slow connection the server reports RequestTimeout, as an error of the client. */
 function mayPass({ code, body }: Answer): boolean {
   return code === 429 || code >= 500 || (code === 400 && body.includes('<Code>RequestTimeout<'));
 }
@@ -149,10 +189,11 @@ function mayPass({ code, body }: Answer): boolean {
 function refusal(what: string, { code, body }: Answer): OrdinalError {
   const text = body.toString();
   const why = [valuesOf(text, 'Code')[0], valuesOf(text, 'Message')[0]].filter(Boolean).join(': ');
-  return new OrdinalError('ORD_S3', `${what}: ${why || `the server answered ${code}`}`);
+  return new OrdinalError('ORD_S3', `${what}: ${why.slice(0, 1000) || `HTTP status ${code}`}`);
 }
 
 function failure(what: string, cause: unknown): OrdinalError {
+  if (cause instanceof ResponseTooLarge) throw cause;
   return new OrdinalError('ORD_S3', `${what}: ${errorMessage(cause)}`, { cause });
 }
 
@@ -164,30 +205,16 @@ async function createDispatcher(url: URL, environment: Environment): Promise<Dis
   return createProxyAgent(proxy, { connect, connectProxy: connect });
 }
 
-function credentialsOf(environment: Environment): S3Credentials {
-  const accessKeyId = environment['AWS_ACCESS_KEY_ID'] ?? '';
-  const secretAccessKey = environment['AWS_SECRET_ACCESS_KEY'] ?? '';
-  if (accessKeyId === '' || secretAccessKey === '') {
-    throw new OrdinalError('ORD_S3', 'there are no credentials for S3', {
-      action: 'set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
-    });
-  }
-  const region = environment['AWS_REGION'] || environment['AWS_DEFAULT_REGION'] || 'us-east-1';
-  const sessionToken = environment['AWS_SESSION_TOKEN'] || undefined;
-  return { accessKeyId, secretAccessKey, sessionToken, region };
-}
-
 /** Address of the bucket, without a final slash. */
 export function endpointOf(
   bucket: string,
-  { environment, region }: { environment: Environment; region: string },
+  { endpoint: own = '', region }: Pick<S3Settings, 'endpoint' | 'region'>,
 ): string {
-  const own = environment['AWS_ENDPOINT_URL_S3'] || environment['AWS_ENDPOINT_URL'] || '';
   if (own === '') {
     const server = `s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
     // The server's certificate is good for one more label, not for two.
     return bucket.includes('.') ? `https://${server}/${bucket}` : `https://${bucket}.${server}`;
   }
   if (URL.canParse(own)) return `${own.replace(/\/$/, '')}/${bucket}`;
-  throw new OrdinalError('ORD_S3', `AWS_ENDPOINT_URL is no address: ${own}`);
+  throw new OrdinalError('ORD_S3', `the S3 endpoint is not a valid URL: ${own}`);
 }

@@ -13,11 +13,17 @@ export interface S3Server {
   failures: number;
   /** Says so many times that the request came too slowly. */
   timeouts: number;
+  /** Whether it reports the checksum of a copy. Not every server does. */
+  hasChecksums: boolean;
+  /** The keys of the objects that were downloaded. */
+  readonly downloads: string[];
+  /** A download waits for this. */
+  beforeDownload?: (key: string) => Promise<void>;
   readonly environment: Record<string, string>;
   stop(): Promise<void>;
 }
 
-type State = Pick<S3Server, 'objects' | 'uploads' | 'failures' | 'timeouts'>;
+type State = Omit<S3Server, 'environment' | 'stop'>;
 
 const SECRET = 'secret/key+1';
 const PAGE_SIZE = 3;
@@ -28,6 +34,8 @@ export async function startS3Server(bucket: string): Promise<S3Server> {
     uploads: [],
     failures: 0,
     timeouts: 0,
+    hasChecksums: true,
+    downloads: [],
   };
   const server = createServer((request, response) => {
     answer(request, response, { state, bucket }).catch((error: unknown) => {
@@ -43,6 +51,7 @@ export async function startS3Server(bucket: string): Promise<S3Server> {
       AWS_ACCESS_KEY_ID: 'me',
       AWS_SECRET_ACCESS_KEY: SECRET,
       AWS_REGION: 'eu-central-1',
+      AWS_EC2_METADATA_DISABLED: 'true',
     },
     async stop() {
       server.closeAllConnections();
@@ -89,6 +98,10 @@ async function answer(
   const modified = new Date(0).toISOString();
   if (request.method === 'DELETE') return end(objects.delete(key) ? 204 : 204);
   if (request.method === 'GET' && key === '') return end(200, listing(objects, url.searchParams));
+  if (request.method === 'GET') {
+    state.downloads.push(key);
+    await state.beforeDownload?.(key);
+  }
   if (request.method !== 'PUT') return found ? end(200, found.content) : end(404);
   if (source === undefined) {
     const sum = createHash('md5').update(body).digest('base64');
@@ -101,7 +114,10 @@ async function answer(
   }
   if (!found) return end(404, '<Error><Code>NoSuchKey</Code></Error>');
   objects.set(key, found);
-  end(200, '<CopyObjectResult></CopyObjectResult>');
+  const isAsked = state.hasChecksums && request.headers['x-amz-checksum-algorithm'] === 'SHA256';
+  const digest = createHash('sha256').update(found.content).digest('base64');
+  const checksum = isAsked ? `<ChecksumSHA256>${digest}</ChecksumSHA256>` : '';
+  end(200, `<CopyObjectResult>${checksum}</CopyObjectResult>`);
 }
 
 function listing(objects: S3Server['objects'], query: URLSearchParams): string {

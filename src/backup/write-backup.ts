@@ -1,26 +1,33 @@
 // Stores one backup: its objects, the data of its volumes and its description.
-import type { KubernetesObject } from '../api/meta/object.ts';
+import { keyOf, namespaceOf, nameOf, type KubernetesObject } from '../api/meta/object.ts';
 import { isBlock } from '../api/storage/volume-disk.ts';
 import { systemClock } from '../base/clock.ts';
+import { OrdinalError } from '../base/errors.ts';
 import { VERSION } from '../base/version.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
 import type { Work } from '../volume-copy/work.ts';
-import { FORMAT, formatSums, INFO_FILE, nextBackupName, OBJECTS_FILE } from './backup-format.ts';
-import { OWNERS_FILE, parseSums, RAW_FORMAT, scopeName, scopeOf } from './backup-format.ts';
-import { sha256, SUMS_FILE, type BackupInfo, type LeftOut } from './backup-format.ts';
+import { readDescription } from './backup-description.ts';
+import { bytesMaxOf, ENCRYPTED, ENCRYPTED_FORMAT, FORMAT, formatSums } from './backup-format.ts';
+import { INFO_FILE, nextBackupName, OBJECTS_FILE, OWNERS_FILE } from './backup-format.ts';
+import { RAW_FORMAT, scopeOf, sha256, SUMS_FILE, unlessDamaged } from './backup-format.ts';
+import type { BackupInfo, LeftOut } from './backup-format.ts';
 import type { BackupPlace } from './backup-place.ts';
-import { clusterIdOf } from './cluster-id.ts';
+import { clusterIdsOf } from './cluster-id.ts';
+import { openEncryption, type Encryption, type EncryptionOptions } from './encryption.ts';
 import { fieldOwners } from './field-owners.ts';
 import { groupKindOf, portable } from './kept-objects.ts';
-import type { Earlier, PartWriterOptions, Written } from './part-writer.ts';
+import type { PartWriterOptions, Written } from './part-writer.ts';
 import { removeOld } from './remove-old.ts';
+import { RESTORED_FROM } from './restore-claims.ts';
+import { isSet } from './set-objects.ts';
+import type { Earlier } from './volume-index.ts';
 
 export interface BackupContent {
   readonly objects: readonly KubernetesObject[];
   readonly leftOut: readonly LeftOut[];
 }
 
-export interface NewBackup {
+export interface NewBackup extends EncryptionOptions {
   readonly cluster: OpenCluster;
   /** As in `BackupInfo`; undefined for a backup of everything. */
   readonly set: string | undefined;
@@ -33,55 +40,143 @@ export interface NewBackup {
 /** If it throws, nothing of the new backup is left in the place. */
 export async function writeBackup(
   place: BackupPlace,
-  { cluster, set, keep, collect }: NewBackup,
+  wanted: NewBackup,
   work: Work,
 ): Promise<Written & { readonly name: string }> {
-  const { encodeYaml } = await import('../apiserver/wire/yaml-writer.ts');
+  const { cluster, set, keep } = wanted;
+  const encryption = await openEncryption(wanted);
   const created = new Date(systemClock.now()).toISOString();
-  const clusterId = await clusterIdOf(cluster.client, set?.split('/')[0]);
-  const scope = scopeName(set);
-  const name = nextBackupName(created, set, await place.list());
-  const earlier = await lastBackup(place, scope);
+  const [clusterIds, names] = await Promise.all([
+    clusterIdsOf(cluster.client, set?.split('/')[0]),
+    place.list(),
+  ]);
+  const name = nextBackupName(created, set, names);
+  const earlier = await findEarlier(
+    place,
+    names.filter((one) => scopeOf(one) === scopeOf(name)),
+    clusterIds,
+  );
+  if (earlier?.info.format === ENCRYPTED_FORMAT && !encryption) {
+    work.warn(`this backup is not encrypted, although ${earlier.backup} is; use --recipient`);
+  }
   work.signal.throwIfAborted();
   const draft = await place.create(name);
-  const sums = new Map<string, string>();
   const written = { bytes: 0, newBytes: 0 };
-  const write = async (file: string, text: string) => {
-    sums.set(file, sha256(text));
-    await draft.write(file, Buffer.from(text));
+  const stopChecking = checkWhileWaiting(earlier);
+  const output = {
+    draft,
+    earlier,
+    encryption,
+    written,
+    sums: new Map<string, string>(),
+    onVolume: stopChecking,
   };
+  let info: BackupInfo;
   try {
-    const { objects, leftOut } = await collect({ draft, earlier, sums, written });
-    const info: BackupInfo = {
-      format: objects.some(isRawClaim) ? RAW_FORMAT : FORMAT,
-      created,
-      ordinal: VERSION,
-      ...(set === undefined ? {} : { set }),
-      ...(clusterId === undefined ? {} : { cluster: clusterId }),
-      ...(leftOut.length === 0 ? {} : { leftOut }),
-    };
-    await write(INFO_FILE, encodeYaml(info));
-    await write(OBJECTS_FILE, objects.map((object) => encodeYaml(portable(object))).join('---\n'));
-    await write(OWNERS_FILE, JSON.stringify(fieldOwners(objects)));
+    const content = await wanted.collect(output);
+    info = describe(content, { created, set, cluster: clusterIds[0], encryption });
+    await writeObjects(output, info, content.objects);
     work.signal.throwIfAborted();
-    await draft.finish(Buffer.from(formatSums(sums)));
+    await draft.finish(withinLimit(SUMS_FILE, Buffer.from(formatSums(output.sums))));
   } catch (error) {
     await draft.abandon();
     throw error;
+  } finally {
+    stopChecking();
   }
-  if (keep !== undefined) await removeOld(place, scope, keep);
+  if (keep !== undefined) await removeOld(place, { name, info, clusterIds, keep }, work);
   return { name, ...written };
 }
 
-const isRawClaim = (object: KubernetesObject) =>
-  groupKindOf(object) === '/PersistentVolumeClaim' && isBlock(object);
+interface Circumstances {
+  readonly created: string;
+  readonly set: string | undefined;
+  readonly cluster: string | undefined;
+  readonly encryption: Encryption | undefined;
+}
 
-async function lastBackup(place: BackupPlace, scope: string): Promise<Earlier | undefined> {
-  const last = (await place.list()).findLast((name) => scopeOf(name) === scope);
-  if (last === undefined) return undefined;
-  const text = await place.read(last, SUMS_FILE);
-  if (!text) return undefined;
-  const sums = parseSums(text.toString(), last);
-  const files = new Map([...sums].map(([file, digest]) => [digest, file]));
-  return { place, backup: last, sums, files };
+function describe(
+  { objects, leftOut }: BackupContent,
+  { created, set, cluster, encryption }: Circumstances,
+): BackupInfo {
+  const claims = objects.filter((object) => groupKindOf(object) === '/PersistentVolumeClaim');
+  const restoredFrom = new Set(
+    claims.flatMap(({ metadata }) => metadata.annotations?.[RESTORED_FROM] ?? []),
+  );
+  const isOfSet = objects.some((object) => isSet(object) && keyOf(object) === set);
+  const operated = objects.find(
+    (one) => set === `${namespaceOf(one)}/${one.kind.toLowerCase()}.${nameOf(one)}`,
+  );
+  const plainFormat = claims.some(isBlock) ? RAW_FORMAT : FORMAT;
+  return {
+    format: encryption ? ENCRYPTED_FORMAT : plainFormat,
+    created,
+    ordinal: VERSION,
+    ...(set === undefined ? {} : { set }),
+    ...(operated && !isOfSet && { setKind: groupKindOf(operated) }),
+    ...(cluster === undefined ? {} : { cluster }),
+    ...(restoredFrom.size === 0 ? {} : { restoredFrom: [...restoredFrom] }),
+    ...(encryption && { recipients: encryption.recipients }),
+    ...(leftOut.length === 0 ? {} : { leftOut }),
+  };
+}
+
+async function writeObjects(
+  { draft, encryption, sums }: PartWriterOptions,
+  info: BackupInfo,
+  objects: readonly KubernetesObject[],
+): Promise<void> {
+  const { encodeYaml } = await import('../apiserver/wire/yaml-writer.ts');
+  const write = async (file: string, content: Buffer) => {
+    sums.set(file, sha256(withinLimit(file, content)));
+    await draft.write(file, content);
+  };
+  const writeSecret = async (file: string, text: string) => {
+    if (encryption) await write(file + ENCRYPTED, await encryption.encrypt(Buffer.from(text)));
+    else await write(file, Buffer.from(text));
+  };
+  await write(INFO_FILE, Buffer.from(encodeYaml(info)));
+  await writeSecret(
+    OBJECTS_FILE,
+    objects.map((object) => encodeYaml(portable(object))).join('---\n'),
+  );
+  await writeSecret(OWNERS_FILE, JSON.stringify(fieldOwners(objects)));
+}
+
+/** A backup that a restore would refuse must not succeed. */
+function withinLimit(file: string, content: Buffer): Buffer {
+  if (content.length <= bytesMaxOf(file)) return content;
+  const message = `${file} would be larger than the limit of ${bytesMaxOf(file) / 2 ** 20} MiB`;
+  throw new OrdinalError('ORD_BACKUP_WHAT', message, { action: 'back up one set at a time' });
+}
+
+/** The last of `names` that is from this cluster, or else the last that can be read. */
+async function findEarlier(
+  place: BackupPlace,
+  names: readonly string[],
+  clusterIds: readonly string[],
+): Promise<(Earlier & { readonly info: BackupInfo }) | undefined> {
+  let found;
+  for (const backup of names.toReversed()) {
+    const description = await readDescription(place, backup).catch(unlessDamaged);
+    const isOwn = clusterIds.includes(description?.info.cluster ?? '');
+    if (description && (isOwn || !found)) found = { ...description, place, backup };
+    if (isOwn) break;
+  }
+  return (
+    found && { ...found, files: new Map([...found.sums].map(([file, digest]) => [digest, file])) }
+  );
+}
+
+/** Uses the time until the snapshots are mounted to check the parts that may be reused. */
+function checkWhileWaiting(earlier: Earlier | undefined): () => void {
+  let isStopped = false;
+  const check = async ({ place, backup, sums }: Earlier) => {
+    for (const [file, digest] of sums) {
+      if (isStopped) return;
+      if (file.startsWith('volumes/')) await place.checkAhead?.({ backup, file, digest });
+    }
+  };
+  if (earlier) void check(earlier);
+  return () => void (isStopped = true);
 }

@@ -1,13 +1,15 @@
 // Writes the volumes that a helper pod has mounted into a backup.
 import type { PersistentVolumeClaim } from '../api/generated/types.ts';
-import { keyOf, nameOf, namespaceOf } from '../api/meta/object.ts';
+import { keyOf, nameOf, namespaceOf, uidOf } from '../api/meta/object.ts';
+import { LOCAL_PROVISIONER } from '../api/storage/volume-disk.ts';
 import { mountPathOf, type Shell } from '../volume-copy/helper-job.ts';
 import { checkTools, readArchive } from '../volume-copy/volume-archive.ts';
 import type { Work } from '../volume-copy/work.ts';
-import { sha256, stateFile } from './backup-format.ts';
 import { dataKindOf } from './claim-users.ts';
-import { partWriter, type PartWriterOptions } from './part-writer.ts';
-import { reuseVolume, stateOf } from './unchanged-volume.ts';
+import { PartWriter, type PartWriterOptions } from './part-writer.ts';
+import { driverOf } from './snapshot-classes.ts';
+import { fingerprinter, readIndex, type IndexedSegment } from './volume-index.ts';
+import { writeSegments, type VolumeSource } from './write-segments.ts';
 
 export interface MountedClaims {
   /** In the order of their mounts. */
@@ -17,24 +19,57 @@ export interface MountedClaims {
   readonly output: PartWriterOptions;
 }
 
+/** A volume that fails leaves nothing in the backup. */
 export async function writeVolumes(
   shell: Shell,
   { claims, snapshotMs, output }: MountedClaims,
   work: Work,
 ): Promise<void> {
-  const { compression } = await checkTools(shell, claims.map(dataKindOf));
+  const { earlier, encryption } = output;
+  const { compression, canSelect } = await checkTools(shell, claims.map(dataKindOf));
+  output.onVolume?.();
   for (const [index, claim] of claims.entries()) {
-    const volume = { namespace: namespaceOf(claim), claim: nameOf(claim) };
-    const path = mountPathOf(index);
-    const state = snapshotMs && (await stateOf(claim, { shell, path, snapshotMs }));
-    if (state) {
-      output.sums.set(stateFile(volume), sha256(state));
-      await output.draft.write(stateFile(volume), Buffer.from(state));
-      if (await reuseVolume(volume, state, output)) continue;
-    }
     const packing = { kind: dataKindOf(claim), compression } as const;
-    const writer = partWriter({ ...volume, ...packing }, output);
-    await readArchive(shell, { ...packing, path, claim: keyOf(claim), onData: writer.push }, work);
-    await writer.end();
+    const volume = { ...packing, namespace: namespaceOf(claim), claim: nameOf(claim) };
+    const fingerprint = fingerprinter(uidOf(claim), {
+      compression,
+      recipients: encryption?.recipients,
+    });
+    const earlierSegments = await readIndex(earlier, volume, encryption !== undefined);
+    const writer = new PartWriter({ volume, fingerprint, earlierSegments }, output);
+    const mounted = { ...packing, path: mountPathOf(index), claim: keyOf(claim) };
+    // Ordinal's driver freezes the file system. The snapshots of others may contain data whose
+    // change time was still in memory, or the reverse.
+    const frozenMs = driverOf(claim) === LOCAL_PROVISIONER ? snapshotMs : undefined;
+    const source = { shell, mounted, writer, fingerprint, earlierSegments, frozenMs };
+    const write = canSelect && packing.kind === 'tar' ? writeSegments : writeWhole;
+    try {
+      await writer.finish(await write(source, work));
+    } catch (error) {
+      // The first error is the one to report, and SHA256SUMS lists none of these files.
+      await writer.abandon().catch(() => {});
+      throw error;
+    } finally {
+      work.onProgress?.(undefined);
+    }
+    const [file] = writer.damaged;
+    if (file === undefined) continue;
+    work.warn(
+      `${file} of the backup ${earlier?.backup} is damaged or unavailable, so it was not reused`,
+    );
   }
+}
+
+async function writeWhole(
+  { shell, mounted, writer }: VolumeSource,
+  work: Work,
+): Promise<IndexedSegment[]> {
+  let bytes = 0;
+  const onData = async (piece: Buffer) => {
+    bytes += piece.length;
+    work.onProgress?.({ what: `reading PVC ${mounted.claim}`, bytes, totalBytes: undefined });
+    await writer.push(piece);
+  };
+  await readArchive(shell, { ...mounted, onData }, work);
+  return [{ parts: await writer.endSegment() }];
 }

@@ -17,6 +17,8 @@ export interface ExecCommand {
    * Gets the output in pieces, the next one when it is done with the last; `stdout` is empty then.
    */
   readonly onStdout?: (piece: Buffer) => void | Promise<void>;
+  /** Sees standard error as it arrives. The outcome still has all of it. */
+  readonly onStderr?: (piece: Buffer) => void;
   readonly signal?: AbortSignal;
 }
 
@@ -40,6 +42,8 @@ const protocolFor = ({ stdin }: ExecCommand) =>
 const CHANNEL = { stdin: 0, stdout: 1, stderr: 2, status: 3, close: 255 } as const;
 /** Servers refuse much larger messages. */
 const MESSAGE_BYTES = 256 * 1024;
+/** It is kept in memory. This is enough for a warning about each of a million files. */
+const STDERR_BYTES_MAX = 256 * 2 ** 20;
 
 interface ExecStatus {
   status?: string;
@@ -62,6 +66,7 @@ export async function execStream(
   const output: { stdout: Buffer[]; stderr: Buffer[] } = { stdout: [], stderr: [] };
   const take = command.onStdout ?? ((piece: Buffer) => void output.stdout.push(piece));
   let status: ExecStatus | undefined;
+  let stderrBytes = 0;
   return await new Promise((resolve, reject) => {
     const abort = () => socket.terminate();
     const fail = (error: unknown) => {
@@ -85,6 +90,9 @@ export async function execStream(
       else if (frame[0] === CHANNEL.stderr) {
         output.stderr.push(payload);
         onStderr?.(payload);
+        command.onStderr?.(payload);
+        stderrBytes += payload.length;
+        if (stderrBytes > STDERR_BYTES_MAX) fail(new Error('the command printed too many errors'));
       }
     });
     socket.on('error', reject);

@@ -15,20 +15,35 @@ export interface Packing {
 /** Lines of standard error that start with these come from the scripts, not from their programs. */
 export const FAILED = 'ordinal-failed:';
 export const DIGEST = 'ordinal-digest:';
+/** The digest of an archive before it is compressed. */
+export const CONTENT = 'ordinal-content:';
+/** Printed each time tar has read another `CHECKPOINT_BYTES`. */
+export const CHECKPOINT = 'ordinal-checkpoint';
+
+/** The directory of a volume in which `restore --ordinal` unpacks the new data. */
+export const STAGING = '.ordinal-restore';
+
+/** In blocks of 512 bytes. With its default of 20, tar spends its time on system calls. */
+const RECORD_BLOCKS = 256;
+const CHECKPOINT_RECORDS = 64;
+export const CHECKPOINT_BYTES = CHECKPOINT_RECORDS * RECORD_BLOCKS * 512;
+const IN_RECORDS = `--blocking-factor=${RECORD_BLOCKS}`;
+const WITH_CHECKPOINTS = `--checkpoint=${CHECKPOINT_RECORDS} --checkpoint-action=echo=${CHECKPOINT}`;
 
 /**
  * Sorted names and no access times, so that unchanged files give the same bytes. Sparse files, hard
  * links, numeric owners, ACLs and extended attributes are kept.
  */
-const TAR_CREATE =
+export const TAR_CREATE =
   'tar --create --format=posix --pax-option=exthdr.name=%d/PaxHeaders/%f,delete=atime,delete=ctime ' +
   "--sort=name --numeric-owner --sparse --acls --xattrs --xattrs-include='*' " +
   '--one-file-system --warning=no-file-ignored';
-const TAR_EXTRACT =
+export const TAR_EXTRACT =
   'tar --extract --numeric-owner --same-owner --preserve-permissions --acls --xattrs ' +
   "--xattrs-include='*' --delay-directory-restore --warning=no-timestamp";
 /** That directory belongs to the file system, and only root can use it. */
-const UNLESS_ROOT = `$([ "$(id -u)" = 0 ] || echo --anchored --exclude=./lost+found)`;
+const UNLESS_ROOT = `$([ "$(id -u)" = 0 ] || echo --exclude=./lost+found)`;
+const EXCLUSIONS = `--anchored --exclude=./${STAGING} ${UNLESS_ROOT}`;
 
 /**
  * With `--rsyncable` the compressed bytes after a change become what they were before. They are the
@@ -47,6 +62,7 @@ export const LIST_TOOLS = `for tool in zstd gzip sha1sum tee find node; do
 done
 case $(tar --version 2>&1) in *'GNU tar'*) echo GNU tar;; esac
 case $(dd --help 2>&1) in *sparse*) echo GNU dd;; esac
+case $(find --version 2>&1) in *'GNU findutils'*) echo GNU find;; esac
 [ "$(id -u)" = 0 ] && echo root
 exit 0`;
 
@@ -54,30 +70,102 @@ exit 0`;
 const step = (name: string, command: string) => `{ ${command} || echo "${FAILED}${name}" >&2; }`;
 
 /** Copies its input to its output, and reports the digest of what passed. */
-const WITH_DIGEST = `{ { ${step('tee', 'tee /dev/fd/3')} 3>&1 >&4 | sha1sum | {
-  read -r sum _; echo "${DIGEST}$sum" >&2; }; } 4>&1; }`;
+const withDigest = (mark: string) => `{ { ${step('tee', 'tee /dev/fd/3')} 3>&1 >&4 | sha1sum | {
+  read -r sum _; echo "${mark}$sum" >&2; }; } 4>&1; }`;
+
+const pipeline = (...steps: readonly (string | false | undefined)[]) =>
+  `export LC_ALL=C\n${steps.filter(Boolean).join(' | ')}`;
+
+const compress = (compression: Compression | undefined) =>
+  compression && step('compress', COMPRESS[compression]);
+const decompress = (compression: Compression | undefined) =>
+  compression && step('decompress', DECOMPRESS[compression]);
 
 /** Writes the archive of the volume at `path` to standard output. */
 export function packScript(path: string, { kind, compression }: Packing): string {
+  const options = `${IN_RECORDS} ${WITH_CHECKPOINTS} ${EXCLUSIONS}`;
   const read =
-    kind === 'raw' ? `cat ${path}` : `${TAR_CREATE} ${UNLESS_ROOT} --file=- --directory=${path} .`;
-  const compress = compression ? [step('compress', COMPRESS[compression])] : [];
-  return `export LC_ALL=C\n${[step(kind, read), ...compress, WITH_DIGEST].join(' | ')}`;
+    kind === 'raw' ? `cat ${path}` : `${TAR_CREATE} ${options} --file=- --directory=${path} .`;
+  return pipeline(step(kind, read), compress(compression), withDigest(DIGEST));
 }
+
+/** Prints a record for each file: type, links, inode, ctime, mtime, size and name. */
+export function listScript(path: string): string {
+  const skipped = `-path ./${STAGING} $([ "$(id -u)" = 0 ] || echo -o -path ./lost+found)`;
+  const find = `find . -xdev \\( ${skipped} \\) -prune -o ! -type s -printf '%y %n %i %C@ %T@ %s %p\\0'`;
+  return `cd ${path} || exit\n${pipeline(step('find', find), withDigest(DIGEST))}`;
+}
+
+/** Some files of a volume. The archives of all selections, joined, are one tar archive. */
+export interface Selection {
+  /** Each name ends with a NUL. */
+  readonly names: Buffer;
+  /** Only the last archive has the zeros that end a tar archive. */
+  readonly isLast: boolean;
+}
+
+export interface SelectionOutput {
+  /** Absent: only the digest is wanted. */
+  readonly compression?: Compression | undefined;
+  readonly withContentDigest: boolean;
+}
+
+/**
+ * Writes the archive of some files to standard output, given `input` on standard input.
+ *
+ * tar cannot leave out the end of an archive, so a first pass, which reads no data, measures where
+ * to cut. The second pass adds the root directory, whose header must come right after the cut.
+ */
+export function packSelection(
+  path: string,
+  { names, isLast }: Selection,
+  { compression, withContentDigest }: SelectionOutput,
+): { script: string; input: Buffer } {
+  const tar = `${TAR_CREATE} --no-recursion --no-unquote --null`;
+  const copy = (bytes: string) =>
+    `dd bs=128K iflag=count_bytes,fullblock status=none count=${bytes}`;
+  const measure = `size=$(${copy(`${names.length}`)} |
+  LC_ALL=C ${tar} --blocking-factor=1 --totals --file=/dev/null --files-from=- 2>&1)
+size=\${size##*Total bytes written: }
+root=$(LC_ALL=C ${tar} --file=- . 2>/dev/null | ${copy('512')} | sha1sum)`;
+  const cut = `{ ${copy('$((${size%% *} - 1024))')} && [ "$(${copy('512')} | sha1sum)" = "$root" ] || {
+  echo 'files changed while they were being read' >&2; echo "${FAILED}cut" >&2; }; cat >/dev/null; }`;
+  const script = pipeline(
+    step('tar', `${tar} ${IN_RECORDS} ${WITH_CHECKPOINTS} --file=- --files-from=-`),
+    !isLast && cut,
+    withContentDigest && withDigest(CONTENT),
+    compress(compression) ?? 'cat >/dev/null',
+    withDigest(DIGEST),
+  );
+  return {
+    script: `cd ${path} || exit\n${isLast ? '' : measure}\n${script}`,
+    input: isLast ? names : Buffer.concat([names, names, Buffer.from('.\0')]),
+  };
+}
+
+const FROM_INPUT = `${IN_RECORDS} --read-full-records ${EXCLUSIONS} --file=-`;
+/** tar stops at the end of the archive, and the programs before it must not find a closed pipe. */
+const drained = (script: string) => `{ ${script}; cat >/dev/null; }`;
 
 /** Fills an empty volume with the archive on standard input, and flushes it. */
 export function unpackScript(path: string, { kind, compression }: Packing): string {
   const write =
     kind === 'raw'
-      ? `dd bs=1M iflag=fullblock conv=sparse,notrunc status=none of=${path}`
-      : `${TAR_EXTRACT} ${UNLESS_ROOT} --file=- --directory=${path}`;
-  const decompress = compression ? [step('decompress', DECOMPRESS[compression])] : [];
-  return `export LC_ALL=C
-${[WITH_DIGEST, ...decompress, step(kind, write)].join(' | ')}
+      ? step(kind, `dd bs=1M iflag=fullblock conv=sparse,notrunc status=none of=${path}`)
+      : drained(step(kind, `${TAR_EXTRACT} ${FROM_INPUT} --directory=${path}`));
+  return `${pipeline(withDigest(DIGEST), decompress(compression), write)}
 ${step('sync', kind === 'raw' ? `sync ${path}` : `sync -f ${path}`)}`;
 }
 
-const topLevel = (path: string) => `find ${path} -mindepth 1 -maxdepth 1 ! -name lost+found`;
+/** Reads the archive on standard input, and prints its entries or, for a raw volume, its size. */
+export function inspectScript({ kind, compression }: Packing): string {
+  const list = `tar --list --verbose --block-number --numeric-owner ${FROM_INPUT}`;
+  const inspect = kind === 'raw' ? step(kind, 'wc -c') : drained(step(kind, list));
+  return pipeline(withDigest(DIGEST), decompress(compression), inspect);
+}
+
+export const topLevel = (path: string) =>
+  `find ${path} -mindepth 1 -maxdepth 1 ! -name lost+found ! -name ${STAGING}`;
 
 /** Prints the directories whose files this user could not delete. */
 export const undeletableScript = (path: string) =>

@@ -21,7 +21,7 @@ export interface HelperRequest extends Omit<Admission, 'name' | 'container'> {
   readonly owner?: OwnerReference;
 }
 
-export type Streams = Pick<ExecCommand, 'stdin' | 'onStdout' | 'signal'>;
+export type Streams = Pick<ExecCommand, 'stdin' | 'onStdout' | 'onStderr' | 'signal'>;
 
 /** Runs shell scripts where volumes are mounted. */
 export interface Shell {
@@ -34,6 +34,8 @@ export interface Helper extends LeasedJob, Shell {
   start(): Promise<void>;
   /** Call it when all helpers that run together have started. */
   dropMemberLabels(): Promise<void>;
+  /** Ignores the signal of the work, for steps that must not stop halfway. */
+  readonly uninterruptible: Shell;
 }
 
 const CONTAINER = 'volumes';
@@ -92,6 +94,19 @@ export async function createHelper(
   const template = { metadata, spec: gated };
   const job = await createLeasedJob(client, { namespace, name, template, labels, owner }, work);
   let pod: Pod | undefined;
+  const shellUntil = (signals: readonly AbortSignal[]): Shell => ({
+    async exec(script, streams) {
+      const signal = AbortSignal.any([...signals, ...(streams?.signal ? [streams.signal] : [])]);
+      const target = { namespace, pod: nameOf(pod ?? {}), container: CONTAINER };
+      const call = { ...streams, ...target, command: ['sh', '-c', script], signal };
+      return await execInPod(connection, call).catch((cause: unknown) => {
+        signal.throwIfAborted();
+        if (cause instanceof OrdinalError) throw cause;
+        const message = `helper pod ${namespace}/${target.pod}: ${errorMessage(cause)}`;
+        throw new OrdinalError('ORD_VOLUME_DATA', message, { cause });
+      });
+    },
+  });
   return {
     ...job,
     async start() {
@@ -103,17 +118,8 @@ export async function createHelper(
     async dropMemberLabels() {
       if (pod) await dropMemberLabels(client, pod, request);
     },
-    async exec(script, streams) {
-      const signal = AbortSignal.any([work.signal, ...(streams?.signal ? [streams.signal] : [])]);
-      const target = { namespace, pod: nameOf(pod ?? {}), container: CONTAINER };
-      const call = { ...streams, ...target, command: ['sh', '-c', script], signal };
-      return await execInPod(connection, call).catch((cause: unknown) => {
-        signal.throwIfAborted();
-        if (cause instanceof OrdinalError) throw cause;
-        const message = `helper pod ${namespace}/${target.pod}: ${errorMessage(cause)}`;
-        throw new OrdinalError('ORD_VOLUME_DATA', message, { cause });
-      });
-    },
+    ...shellUntil([work.signal]),
+    uninterruptible: shellUntil([]),
   };
 }
 

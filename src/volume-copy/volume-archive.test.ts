@@ -1,8 +1,7 @@
 // Archives written and read by the scripts of the helper pod, run on this machine.
-import { execFileSync, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -10,7 +9,10 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { noGnuPrograms, skipWithout } from '../node/runtime/needs-tools.fixture.ts';
 import type { Packing } from './archive-scripts.ts';
 import { CHECK_COPY, COPY_VOLUME } from './copy-scripts.ts';
+import { decompress } from './decompress.ts';
 import type { Shell } from './helper-job.ts';
+import { localShell } from './local-shell.fixture.ts';
+import { checkReplacement, replace, stage, unstage } from './replace-volume.ts';
 import { checkDeletable, checkTools, emptyVolume, readArchive } from './volume-archive.ts';
 import { writeArchive } from './volume-archive.ts';
 import { workOf } from './work.ts';
@@ -28,34 +30,6 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(root, { recursive: true }));
 
-interface ShellOptions {
-  readonly uid?: number;
-  readonly path?: string;
-  /** Changes each piece of the streams on its way. */
-  readonly alter?: (piece: Buffer) => Buffer;
-}
-
-function localShell({ uid, path, alter = (piece) => piece }: ShellOptions = {}): Shell {
-  return {
-    async exec(script, { stdin = Buffer.alloc(0), onStdout } = {}) {
-      const env = { PATH: [path, process.env['PATH']].filter(Boolean).join(':') };
-      const child = spawn('/bin/sh', ['-c', script], { env, cwd: '/', uid, gid: uid });
-      const closed = once(child, 'close');
-      const stderr = child.stderr.toArray();
-      Readable.from(stdin)
-        .map(alter)
-        .pipe(child.stdin.on('error', () => {}));
-      const stdout: Buffer[] = [];
-      for await (const piece of child.stdout) {
-        if (onStdout) await onStdout(alter(piece as Buffer));
-        else stdout.push(piece as Buffer);
-      }
-      const [exitCode] = (await closed) as [number];
-      return { exitCode, stdout: Buffer.concat(stdout), stderr: Buffer.concat(await stderr) };
-    },
-  };
-}
-
 const GZIP = { kind: 'tar', compression: 'gz' } as const;
 
 async function read(shell: Shell, packing: Packing = GZIP, path = 'from'): Promise<Buffer> {
@@ -70,6 +44,57 @@ async function write(shell: Shell, archive: Buffer, packing: Packing & { tools?:
   const volume = { ...packing, path: at('to'), claim: 'data', tools };
   await writeArchive(shell, { ...volume, data: Readable.from([archive]) }, work);
 }
+
+async function replacementOf(shell: Shell, archive: Buffer) {
+  const tools = await checkTools(shell, ['tar']);
+  const open = () => Readable.from([archive]);
+  return await checkReplacement(
+    shell,
+    { ...GZIP, path: at('to'), claim: 'data', tools, open },
+    work,
+  );
+}
+
+describe.skipIf(noGnuPrograms)('replacing the contents of a volume', () => {
+  const shell = localShell();
+  /** Reports so many free blocks of 4 KiB. */
+  const withFree = (blocks: number): Shell => ({
+    exec: (script, streams) =>
+      shell.exec(script.replace(/^stat -f.*/, `echo 4096 ${blocks} 0 0`), streams),
+  });
+  beforeEach(() => writeFileSync(at('to/old'), Buffer.alloc(2 ** 20, 1)));
+
+  it('keeps the old files until the new ones are unpacked', async () => {
+    chmodSync(at('from'), 0o750);
+    const volume = await replacementOf(shell, await read(shell));
+    expect(await stage(shell, volume, work)).toBe(true);
+    expect(readdirSync(at('to'))).toEqual(['.ordinal-restore', 'old']);
+    await replace(shell, { ...volume, isStaged: true }, work);
+    expect(readdirSync(at('to'))).toEqual(['file']);
+    expect(statSync(at('to')).mode & 0o777).toBe(0o750);
+  });
+
+  it('keeps the old files if the archive is damaged, or breaks off while it is unpacked', async () => {
+    const archive = await read(shell);
+    const half = archive.subarray(0, archive.length / 2);
+    await expect(replacementOf(shell, half)).rejects.toThrow('checking the backup of PVC data');
+    const volume = { ...(await replacementOf(shell, archive)), open: () => Readable.from([half]) };
+    await expect(stage(shell, volume, work)).rejects.toThrow('writing PVC data failed');
+    await unstage(shell, volume);
+    expect(readdirSync(at('to'))).toEqual(['old']);
+  });
+
+  it('works in place if only one copy fits, and refuses if none does', async () => {
+    writeFileSync(at('from/file'), Buffer.alloc(2 ** 19, 2));
+    execFileSync('truncate', ['-s', '1G', at('from/sparse')]);
+    const volume = await replacementOf(withFree(10), await read(shell));
+    expect(await stage(withFree(10), volume, work)).toBe(false);
+    await replace(shell, { ...volume, isStaged: false }, work);
+    expect(readdirSync(at('to'))).toEqual(['file', 'sparse']);
+    writeFileSync(at('from/file'), Buffer.alloc(2 ** 21, 2));
+    await expect(replacementOf(withFree(10), await read(shell))).rejects.toThrow('is too small');
+  });
+});
 
 describe.skipIf(noGnuPrograms)('archives', () => {
   const shell = localShell();
@@ -106,6 +131,12 @@ describe.skipIf(noGnuPrograms)('archives', () => {
     const archive = await read(shell, packing);
     await write(shell, archive, packing);
     expect(readFileSync(at('to/file')).equals(content)).toBe(true);
+  });
+
+  it('a zstd frame that asks for a window of a gigabyte is refused', async () => {
+    const frame = Buffer.from('28b52ffd00a0010000', 'hex');
+    const first = decompress(Readable.from([frame]), 'zst').next();
+    await expect(first).rejects.toThrow('window of more than 8 MiB');
   });
 
   it('a raw volume is all of its bytes', async () => {
@@ -155,6 +186,23 @@ describe.skipIf(noGnuPrograms || process.getuid?.() !== 0)("as the member's user
     expect(readFileSync(at('to/sealed/rows'), 'utf8')).toBe('x\n');
     expect(statSync(at('to/sealed'))).toMatchObject({ uid: 1000, mode: 0o42555 });
     expect(warnings).toEqual([]);
+  });
+
+  it('its files are replaced, also in directories that are read-only', async () => {
+    await write(member, await read(member));
+    prepare('echo y >from/sealed/rows');
+    const volume = await replacementOf(member, await read(member));
+    await replace(member, { ...volume, isStaged: await stage(member, volume, work) }, work);
+    expect(readFileSync(at('to/sealed/rows'), 'utf8')).toBe('y\n');
+    expect(statSync(at('to/sealed'))).toMatchObject({ uid: 1000, mode: 0o42555 });
+    expect(readdirSync(at('to'))).toEqual(['file', 'lost+found', 'sealed']);
+    expect(warnings).toEqual([]);
+  });
+
+  it('a device node that it cannot create is left out and named', async () => {
+    prepare('mknod from/null c 1 3; ln from/null from/twin');
+    await write(member, await read(member));
+    expect(warnings).toEqual([expect.stringMatching(/device nodes were not restored: \.\/null/)]);
   });
 
   it('a file that it cannot read is named', async () => {

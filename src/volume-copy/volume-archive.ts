@@ -5,9 +5,11 @@ import { humanDuration } from '../api/meta/duration.ts';
 import { systemClock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { ExecOutcome } from '../client/exec.ts';
-import { DIGEST, emptyScript, FAILED, LIST_TOOLS, packScript } from './archive-scripts.ts';
-import { undeletableScript, unpackScript } from './archive-scripts.ts';
+import { CHECKPOINT, CHECKPOINT_BYTES, CONTENT, DIGEST, emptyScript } from './archive-scripts.ts';
+import { FAILED, inspectScript, LIST_TOOLS, listScript, packScript } from './archive-scripts.ts';
+import { packSelection, undeletableScript, unpackScript } from './archive-scripts.ts';
 import type { Compression, DataKind, Packing } from './archive-scripts.ts';
+import type { Selection, SelectionOutput } from './archive-scripts.ts';
 import { decompress } from './decompress.ts';
 import { outputOf, type Shell } from './helper-job.ts';
 import { listOf, summarizeExtraction } from './plan/tar-messages.ts';
@@ -24,6 +26,8 @@ export interface ImageTools {
   readonly compression: Compression;
   readonly lacksGzip: boolean;
   readonly isRoot: boolean;
+  /** It has the programs that `listFiles` and `readSelection` need. */
+  readonly canSelect: boolean;
 }
 
 const NEEDS: Readonly<Record<DataKind | 'agent', readonly string[]>> = {
@@ -46,48 +50,80 @@ export async function checkTools(
     throw new OrdinalError('ORD_VOLUME_DATA', message, { action });
   }
   const compression = tools.has('zstd') ? 'zst' : 'gz';
-  return { compression, lacksGzip: !tools.has('gzip'), isRoot: tools.has('root') };
+  const canSelect = tools.has('GNU find') && tools.has('GNU dd');
+  return { compression, lacksGzip: !tools.has('gzip'), isRoot: tools.has('root'), canSelect };
 }
 
-export async function readArchive(
+export interface VolumeReader extends MountedVolume {
+  readonly onData: (piece: Buffer) => Promise<void> | void;
+  /** Receives how many bytes of files tar has read so far. */
+  readonly onRead?: (bytes: number) => void;
+}
+
+export async function readArchive(shell: Shell, volume: VolumeReader, work: Work): Promise<void> {
+  await readOutput(shell, { ...volume, script: packScript(volume.path, volume) }, work);
+}
+
+/** Passes the records of `listScript` to `onData`. */
+export async function listFiles(shell: Shell, volume: VolumeReader, work: Work): Promise<void> {
+  await readOutput(shell, { ...volume, script: listScript(volume.path) }, work);
+}
+
+/** Returns the digest of the uncompressed archive, if it was asked for. */
+export async function readSelection(
   shell: Shell,
-  volume: MountedVolume & { readonly onData: (piece: Buffer) => Promise<void> },
+  volume: VolumeReader & Selection & SelectionOutput,
   work: Work,
-): Promise<void> {
-  const transfer = watchTransfer(`reading PVC ${volume.claim}`, work);
+): Promise<string | undefined> {
+  const program = packSelection(volume.path, volume, volume);
+  return (await readOutput(shell, { ...volume, ...program }, work)).content;
+}
+
+async function readOutput(
+  shell: Shell,
+  reader: VolumeReader & { readonly script: string; readonly input?: Buffer },
+  work: Work,
+): Promise<Report> {
+  const transfer = watchTransfer(`reading PVC ${reader.claim}`, work);
   const onStdout = async (piece: Buffer) => {
     transfer.add(piece);
-    await volume.onData(piece);
+    await reader.onData(piece);
   };
-  const { signal } = transfer;
-  const run = shell.exec(packScript(volume.path, volume), { onStdout, signal });
+  let checkpoints = 0;
+  const onStderr = (piece: Buffer) => {
+    const count = piece.toString().split(CHECKPOINT).length - 1;
+    if (count === 0) return;
+    checkpoints += count;
+    transfer.extend();
+    reader.onRead?.(checkpoints * CHECKPOINT_BYTES);
+  };
+  const streams = { onStdout, onStderr, signal: transfer.signal };
+  const run = shell.exec(reader.script, {
+    ...streams,
+    ...(reader.input && { stdin: reader.input }),
+  });
   const report = reportOf(await run.finally(transfer.end));
   if (report.failed.length > 0) throw transfer.failure(report);
   transfer.verify(report);
+  return report;
+}
+
+export interface IncomingArchive extends MountedVolume {
+  readonly data: AsyncIterable<Buffer>;
+  /** The size of `data`, for reporting progress. */
+  readonly bytes?: number | undefined;
+  readonly tools: ImageTools;
 }
 
 export async function writeArchive(
   shell: Shell,
-  volume: MountedVolume & { readonly data: AsyncIterable<Buffer>; readonly tools: ImageTools },
+  volume: IncomingArchive,
   work: Work,
 ): Promise<void> {
-  const { path, kind, claim, tools } = volume;
-  const transfer = watchTransfer(`writing PVC ${claim}`, work);
-  // A backup may have been written with a program that this image lacks.
-  const isForeign = volume.compression === 'zst' ? tools.compression !== 'zst' : tools.lacksGzip;
-  const foreign = isForeign ? volume.compression : undefined;
-  async function* stdin() {
-    for await (const piece of foreign ? decompress(volume.data, foreign) : volume.data) {
-      transfer.add(piece);
-      yield piece;
-    }
-  }
-  const script = unpackScript(path, {
-    kind,
-    compression: foreign ? undefined : volume.compression,
-  });
-  const run = shell.exec(script, { stdin: stdin(), signal: transfer.signal });
-  const report = reportOf(await run.finally(transfer.end));
+  const { path, claim, tools } = volume;
+  const scriptFor = (packing: Packing) => unpackScript(path, packing);
+  const sending = { ...volume, scriptFor, what: `writing PVC ${claim}` };
+  const { transfer, report } = await sendArchive(shell, sending, work);
   const { errors, warnings } = summarizeExtraction(report.messages, tools);
   const isTolerable = errors.length === 0 && report.messages.length > 0;
   if (report.failed.some((name) => name !== 'tar' || !isTolerable)) {
@@ -95,6 +131,55 @@ export async function writeArchive(
   }
   transfer.verify(report);
   for (const warning of warnings) work.warn(`PVC ${claim}: ${warning}`);
+}
+
+/** Reads a whole archive in the pod without writing, and passes on what `inspectScript` prints. */
+export async function inspectArchive(
+  shell: Shell,
+  volume: IncomingArchive & { readonly onStdout: (piece: Buffer) => void },
+  work: Work,
+): Promise<void> {
+  const what = `checking the backup of PVC ${volume.claim}`;
+  const sending = { ...volume, scriptFor: inspectScript, what };
+  const { transfer, report } = await sendArchive(shell, sending, work);
+  if (report.failed.length > 0) throw transfer.failure(report);
+  transfer.verify(report);
+}
+
+interface Sending extends IncomingArchive {
+  readonly what: string;
+  readonly scriptFor: (packing: Packing) => string;
+  readonly onStdout?: (piece: Buffer) => void;
+}
+
+async function sendArchive(shell: Shell, sending: Sending, work: Work) {
+  const { what, kind, compression, tools, onStdout } = sending;
+  const transfer = watchTransfer(what, work);
+  // A backup may have been written with a program that this image lacks.
+  const isForeign = compression === 'zst' ? tools.compression !== 'zst' : tools.lacksGzip;
+  const foreign = isForeign ? compression : undefined;
+  async function* counted() {
+    let bytes = 0;
+    for await (const part of sending.data) {
+      yield part;
+      bytes += part.length;
+      work.onProgress?.({ what, bytes, totalBytes: sending.bytes });
+    }
+  }
+  async function* stdin() {
+    for await (const piece of foreign ? decompress(counted(), foreign) : counted()) {
+      transfer.add(piece);
+      yield piece;
+    }
+  }
+  const script = sending.scriptFor({ kind, compression: foreign ? undefined : compression });
+  try {
+    const streams = { stdin: stdin(), signal: transfer.signal, ...(onStdout && { onStdout }) };
+    return { transfer, report: reportOf(await shell.exec(script, streams)) };
+  } finally {
+    transfer.end();
+    work.onProgress?.(undefined);
+  }
 }
 
 /** Throws OrdinalError `ORD_VOLUME_DATA` unless `emptyVolume` could delete every file. */
@@ -116,22 +201,24 @@ interface Report {
   /** The steps of the script that failed. */
   readonly failed: readonly string[];
   readonly digest: string | undefined;
+  readonly content: string | undefined;
   readonly messages: readonly string[];
 }
 
 function reportOf({ exitCode, stderr }: ExecOutcome): Report {
-  const lines = stderr.toString().split('\n').filter(Boolean);
   // The programs of a pipe share standard error, so a mark may land in the middle of a message.
-  const valuesOf = (mark: string) => lines.flatMap((line) => line.split(mark).slice(1));
+  const text = stderr.toString();
+  const valuesOf = (mark: string) =>
+    [...text.matchAll(new RegExp(`${mark}(.*)`, 'g'))].map(([, value = '']) => value);
+  const marks = new RegExp(`(${FAILED}|${DIGEST}|${CONTENT}).*\n`, 'g');
+  const checkpoints = new RegExp(`(tar: )?${CHECKPOINT}\n?`, 'g');
   return {
     failed: [...valuesOf(FAILED), ...(exitCode === 0 ? [] : [`exit code ${exitCode}`])],
     digest: valuesOf(DIGEST)[0],
-    messages: unmarked(stderr.toString()).split('\n').filter(Boolean),
+    content: valuesOf(CONTENT)[0],
+    messages: text.replaceAll(marks, '').replaceAll(checkpoints, '').split('\n').filter(Boolean),
   };
 }
-
-const unmarked = (text: string) =>
-  text.replaceAll(new RegExp(`(${FAILED}|${DIGEST}).*\n`, 'g'), '');
 
 /** Computes the digest of a stream, and aborts it when no data passes for too long. */
 function watchTransfer(what: string, work: Work) {
@@ -144,6 +231,10 @@ function watchTransfer(what: string, work: Work) {
       stall.abort(new OrdinalError('ORD_TIMEOUT', message));
     });
   let timer = startTimer();
+  const extend = () => {
+    timer.cancel();
+    timer = startTimer();
+  };
   let bytes = 0;
   const failure = ({ failed, messages }: Pick<Report, 'failed' | 'messages'>) => {
     const reason = messages.length > 0 ? listOf(messages, '; ') : `${failed.join(', ')} failed`;
@@ -156,9 +247,9 @@ function watchTransfer(what: string, work: Work) {
     add(piece: Buffer) {
       hash.update(piece);
       bytes += piece.length;
-      timer.cancel();
-      timer = startTimer();
+      extend();
     },
+    extend,
     verify({ digest }: Report) {
       if (digest === hash.digest('hex')) return;
       const message = `the stream was cut off or changed on its way (${bytes} bytes seen here)`;

@@ -9,6 +9,16 @@ export interface Work {
   readonly image?: string | undefined;
   /** The limit of each single wait. Default: 10 minutes, and a day for snapshots. */
   readonly timeoutMs?: number | undefined;
+  /** Called while the data of a volume is transferred, and with undefined when that has ended. */
+  readonly onProgress?: ((progress: Progress | undefined) => void) | undefined;
+}
+
+export interface Progress {
+  /** For example, `reading PVC shop/data-web-0`. */
+  readonly what: string;
+  readonly bytes: number;
+  /** Undefined if it is not known in advance. */
+  readonly totalBytes: number | undefined;
 }
 
 const DEFAULT_TIMEOUT_MS = 600_000;
@@ -18,5 +28,5 @@ export const timeoutOf = ({ timeoutMs }: Work) => timeoutMs ?? DEFAULT_TIMEOUT_M
 /** Picks the fields from the options of a call, and fills in the defaults. */
 export function workOf(options: Partial<Work>): Work {
   const { signal = new AbortController().signal, warn = () => {}, image, timeoutMs } = options;
-  return { signal, warn, image, timeoutMs };
+  return { signal, warn, image, timeoutMs, onProgress: options.onProgress };
 }

@@ -1,11 +1,12 @@
 // Backups of a set that is being written to, restored beside it, and what a killed command leaves.
 import { spawn } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
+import { once } from 'node:events';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { startS3Server } from '../../src/backup/s3-server.fixture.ts';
 import { probeSandbox } from '../../src/node/runtime/sandbox/probe-sandbox.ts';
 import { runCommand } from './kubectl.ts';
 import { nodeMount, nodeVolume, shell, WAIT_FOR_TERM } from './manifests.ts';
@@ -134,9 +135,10 @@ describeWithPods('backups', () => {
       const last = join(folder, readdirSync(folder).toSorted().at(-1) ?? '');
       return (await runCommand(['sh', '-c', `cd "$1" && ${script}`, 'sh', last], {})).stdout;
     };
-    const [state, part] = ['state', 'tar.*0'].map((end) => `volumes/default/data-calm-0.${end}`);
+    const part = 'volumes/default/data-calm-0.tar.*0';
+    const hasStamps = 'grep -q stamps index/default/data-calm-0.json';
     // A part that only the last backup can have, once the file is old enough to be relied on.
-    const mark = `[ -e ${state} ] && echo marked >$(echo ${part}) && echo done &&
+    const mark = `${hasStamps} && echo marked >$(echo ${part}) && echo done &&
       sha256sum $(find * -type f ! -name SHA256SUMS) >SHA256SUMS`;
     await until('the state is noted', async () => (await inBackup(mark)) === 'done\n');
     expect(await inBackup(`sha256sum --quiet -c SHA256SUMS && cat ${part}`)).toBe('marked\n');
@@ -144,7 +146,7 @@ describeWithPods('backups', () => {
     // Of the same size and time, and as long ago.
     const rewrite = 'cp -p rows /tmp && echo new 1<>rows && touch -r /tmp/rows rows';
     await inPod('calm-0', `cd /data && ${rewrite} && sleep 3`);
-    expect(await inBackup(`[ -e ${state} ] && tar -xOf ${part} ./rows`)).toBe('new\n');
+    expect(await inBackup(`${hasStamps} && tar -xOf ${part} ./rows`)).toBe('new\n');
     await server.kubectl('delete', 'sts/calm', 'pvc/data-calm-0');
   });
 
@@ -168,26 +170,32 @@ describeWithPods('backups', () => {
       await server.kubectl('get', 'pod', pod, '-o', 'jsonpath={.metadata.uid}');
     const before = [await uidOf('web-0'), await uidOf('web-1')];
     const listing = await inPod('web-1', LISTING);
+    const s3 = await startS3Server('bucket');
+    onTestFinished(() => s3.stop());
+    const env = { ...server.environment, ...s3.environment };
+    expect(await ordinal(['backup', 's3://bucket', 'sts/web'], { env })).toMatchObject({ code: 0 });
     await inPod('web-1', 'rm -r /data/odd/sparse; echo new >/data/later');
-    // It is read twice; the second time nothing comes, when the volume is empty already.
-    const folder = join(place, readdirSync(place)[0] ?? '', 'volumes/default');
-    const parts = readdirSync(folder).filter((file) => file.startsWith('data-web-1.'));
-    const part = join(folder, parts.at(-1) ?? '');
-    const bytes = readFileSync(part);
-    rmSync(part);
-    await runCommand(['mkfifo', part], {});
-    const words = ['restore', place, 'sts/web', '--ordinal', '1'];
-    const [command = '', ...first] = ordinalWords;
-    const child = spawn(command, [...first, ...words], {
-      env: { ...process.env, ...server.environment },
-      stdio: 'ignore',
-    });
-    await writeFile(part, bytes);
     const held = async () => await server.kubectl('get', 'pod', 'web-1', '-o', 'yaml');
-    await until('it fills', async () => (await held()).includes('ordinal.dev/filled-from'));
-    child.kill('SIGKILL');
-    rmSync(part);
-    writeFileSync(part, bytes);
+    /** Sends the signal when the member has stopped and its new data is being unpacked. */
+    const interrupt = async (signal: NodeJS.Signals) => {
+      const [command = '', ...first] = ordinalWords;
+      const all = [...first, 'restore', 's3://bucket', 'sts/web', '--ordinal', '1'];
+      const child = spawn(command, all, { env: { ...process.env, ...env }, stdio: 'ignore' });
+      const ended = once(child, 'exit');
+      s3.beforeDownload = async (key) => {
+        if (!key.includes('/volumes/') || !(await held()).includes('deletionTimestamp')) return;
+        child.kill(signal);
+        await ended;
+      };
+      await ended;
+    };
+    await interrupt('SIGINT');
+    await until('it has a new pod', async () => (await uidOf('web-1')) !== before[1]);
+    await server.kubectl('rollout', 'status', 'sts/web', '--timeout=60s');
+    expect(await inPod('web-1', 'ls -A /data')).toBe('first\nlater\nodd\nsecond');
+    before[1] = await uidOf('web-1');
+    await interrupt('SIGKILL');
+    const words = ['restore', place, 'sts/web', '--ordinal', '1'];
     const [job = ''] = (await leftovers()).split('\n');
     await server.kubectl('patch', job, '-p', '{"spec":{"activeDeadlineSeconds":1}}');
     await until('its job is gone', async () => (await leftovers()) === '');

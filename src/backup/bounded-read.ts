@@ -1,0 +1,42 @@
+// Reads files and streams whose size and type cannot be trusted.
+import { constants, open, stat, type FileHandle } from 'node:fs/promises';
+
+/** Returns undefined for a device, a FIFO or a directory, which could block or never end. */
+export async function openRegularFile(
+  path: string,
+): Promise<{ handle: FileHandle; size: number } | undefined> {
+  const stats = await stat(path);
+  if (!stats.isFile()) return undefined;
+  // The flag matters only if the file is replaced with a FIFO at this moment.
+  return { handle: await open(path, constants.O_RDONLY | constants.O_NONBLOCK), size: stats.size };
+}
+
+/** Returns fewer bytes if the file ends earlier. */
+export async function readRange(
+  handle: FileHandle,
+  { position, size }: { readonly position: number; readonly size: number },
+): Promise<Buffer> {
+  const buffer = Buffer.allocUnsafe(size);
+  let length = 0;
+  while (length < size) {
+    const { bytesRead } = await handle.read(buffer, length, size - length, position + length);
+    if (bytesRead === 0) break;
+    length += bytesRead;
+  }
+  return buffer.subarray(0, length);
+}
+
+/** Returns undefined, and closes the stream, as soon as it has more than `bytesMax`. */
+export async function readUpTo(
+  stream: AsyncIterable<Buffer>,
+  bytesMax: number,
+): Promise<Buffer | undefined> {
+  const pieces: Buffer[] = [];
+  let bytes = 0;
+  for await (const piece of stream) {
+    bytes += piece.length;
+    if (bytes > bytesMax) return undefined;
+    pieces.push(piece);
+  }
+  return Buffer.concat(pieces);
+}

@@ -1,0 +1,46 @@
+// Shows the progress of a transfer on one line of a terminal.
+import { humanDuration } from '../api/meta/duration.ts';
+import { steadyMs, systemClock, type Clock } from '../base/clock.ts';
+import type { Progress, Work } from '../volume-copy/work.ts';
+import { formatBytes } from './text-table.ts';
+
+const REDRAW_MS = 200;
+/** Before that, the rate says too little for an estimate. */
+const ESTIMATE_AFTER_MS = 1000;
+const CLEAR_LINE = '\r\u001b[K';
+
+type Terminal = Pick<NodeJS.WriteStream, 'isTTY' | 'columns'> & { write(text: string): unknown };
+
+/** Returns undefined unless `terminal` is one, so that logs stay clean. */
+export function progressLine(
+  terminal: Terminal = process.stderr,
+  clock: Clock = systemClock,
+): Work['onProgress'] {
+  if (!terminal.isTTY) return undefined;
+  let transfer:
+    { readonly startMs: number; readonly startBytes: number; drawnMs: number } | undefined;
+  return (progress) => {
+    if (!progress) {
+      if (transfer) terminal.write(CLEAR_LINE);
+      transfer = undefined;
+      return;
+    }
+    const nowMs = steadyMs(clock);
+    transfer ??= { startMs: nowMs, startBytes: progress.bytes, drawnMs: -Infinity };
+    if (nowMs - transfer.drawnMs < REDRAW_MS) return;
+    transfer.drawnMs = nowMs;
+    const elapsedMs = nowMs - transfer.startMs;
+    const bytesPerMs =
+      elapsedMs < ESTIMATE_AFTER_MS ? 0 : (progress.bytes - transfer.startBytes) / elapsedMs;
+    // A line that wraps could not be cleared. The numbers are at its end.
+    terminal.write(CLEAR_LINE + textOf(progress, bytesPerMs).slice(1 - (terminal.columns || 80)));
+  };
+}
+
+function textOf({ what, bytes, totalBytes }: Progress, bytesPerMs: number): string {
+  const facts = [formatBytes(bytes) + (totalBytes ? ` of ${formatBytes(totalBytes)}` : '')];
+  if (bytesPerMs > 0) facts.push(`${formatBytes(bytesPerMs * 1000)}/s`);
+  if (bytesPerMs > 0 && totalBytes)
+    facts.push(`${humanDuration(Math.max(totalBytes - bytes, 0) / bytesPerMs)} left`);
+  return `${what}: ${facts.join(', ')}`;
+}

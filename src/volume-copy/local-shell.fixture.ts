@@ -1,0 +1,33 @@
+// Runs the scripts of the helper pod on this machine.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { Readable } from 'node:stream';
+import type { Shell } from './helper-job.ts';
+
+interface ShellOptions {
+  readonly uid?: number;
+  readonly path?: string;
+  /** Changes each piece of the streams on its way. */
+  readonly alter?: (piece: Buffer) => Buffer;
+}
+
+export function localShell({ uid, path, alter = (piece) => piece }: ShellOptions = {}): Shell {
+  return {
+    async exec(script, { stdin = Buffer.alloc(0), onStdout } = {}) {
+      const env = { PATH: [path, process.env['PATH']].filter(Boolean).join(':') };
+      const child = spawn('/bin/sh', ['-c', script], { env, cwd: '/', uid, gid: uid });
+      const closed = once(child, 'close');
+      const stderr = child.stderr.toArray();
+      Readable.from(stdin)
+        .map(alter)
+        .pipe(child.stdin.on('error', () => {}));
+      const stdout: Buffer[] = [];
+      for await (const piece of child.stdout) {
+        if (onStdout) await onStdout(alter(piece as Buffer));
+        else stdout.push(piece as Buffer);
+      }
+      const [exitCode] = (await closed) as [number];
+      return { exitCode, stdout: Buffer.concat(stdout), stderr: Buffer.concat(await stderr) };
+    },
+  };
+}

@@ -1,0 +1,41 @@
+// The shell scripts that replace the files of a volume with those in its staging directory.
+import { emptyScript, STAGING, TAR_CREATE, TAR_EXTRACT, topLevel } from './archive-scripts.ts';
+
+/** Where the new files are unpacked. */
+export const stagedPathOf = (path: string) => `${path}/${STAGING}/data`;
+
+/** An interrupted tar may still be creating files for a moment. */
+export const unstageScript = (path: string) => `for attempt in 1 2 3 4 5; do
+  [ "$(id -u)" = 0 ] || chmod -R u+rwX ${path}/${STAGING} 2>/dev/null
+  rm -rf --one-file-system ${path}/${STAGING} && exit
+  sleep 1
+done
+exit 1`;
+
+export const stageScript = (path: string) => `mkdir -p ${stagedPathOf(path)}`;
+
+/** Prints the block size, the available blocks, and the total and free inodes. */
+export const freeSpaceScript = (path: string) => `stat -f -c '%S %a %c %d' ${path}`;
+
+/** Prints the KiB that emptying the volume would free. */
+export const usedSpaceScript = (path: string) =>
+  `du -skx --exclude=${path}/lost+found ${path} 2>/dev/null; exit 0`;
+
+/**
+ * Deletes the old files and moves the new ones up, which needs no space. A user other than root can
+ * move a directory only while it is writable. The root directory gets its attributes last, as far
+ * as this user may set them.
+ */
+export function swapScript(path: string): string {
+  const [staging, staged] = [`${path}/${STAGING}`, stagedPathOf(path)];
+  const moveLocked = `'for one; do chmod u+w "$one" && mv "$one" "$0" && chmod u-w "$0/\${one##*/}" || exit; done'`;
+  return `root=$(${TAR_CREATE} --no-recursion --file=- --directory=${staged} . | base64)
+chmod u+rwx ${staged} || exit
+{ ${emptyScript(path, 'tar')}; } || exit
+${topLevel(staged)} -type d ! -perm -u+w -user "$(id -u)" -exec sh -c ${moveLocked} ${path} {} + || exit
+${topLevel(staged)} -exec mv -t ${path} {} + || exit
+[ ! -e ${staged}/lost+found ] || cp -alf ${staged}/lost+found ${path} || exit
+rm -rf ${staging} || exit
+echo "$root" | base64 -d | ${TAR_EXTRACT} --file=- --directory=${path} 2>/dev/null || [ "$(id -u)" != 0 ] || exit
+sync -f ${path}`;
+}

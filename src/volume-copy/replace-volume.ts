@@ -1,0 +1,110 @@
+// Replaces the contents of a volume with an archive. The old contents are deleted only after the
+// new ones were unpacked beside them or, where both do not fit, after a trial without writing.
+import { OrdinalError } from '../base/errors.ts';
+import { outputOf, type Shell } from './helper-job.ts';
+import { ArchiveSize } from './plan/archive-size.ts';
+import { freeSpaceScript, stagedPathOf, stageScript, swapScript } from './replace-scripts.ts';
+import { unstageScript, usedSpaceScript } from './replace-scripts.ts';
+import { checkDeletable, emptyVolume, inspectArchive, writeArchive } from './volume-archive.ts';
+import type { IncomingArchive } from './volume-archive.ts';
+import type { Work } from './work.ts';
+
+/** File systems need some space for large directories, extent trees and attributes. */
+const OVERHEAD = 1.02;
+/** Staging must not fill a volume to the brim, because the estimate is not exact. */
+const STAGING_OVERHEAD = 1.1;
+
+export interface Replacement extends Omit<IncomingArchive, 'data'> {
+  readonly open: () => AsyncIterable<Buffer>;
+}
+
+/** A replacement whose archive can be read and fits into its volume. */
+export interface CheckedReplacement extends Replacement {
+  readonly needed: { readonly bytes: number; readonly inodes: number };
+}
+
+/** Changes nothing, so the volume may be in use. Throws OrdinalError. */
+export async function checkReplacement(
+  shell: Shell,
+  volume: Replacement,
+  work: Work,
+): Promise<CheckedReplacement> {
+  if (volume.kind === 'raw') return await checkRaw(shell, volume, work);
+  if (!volume.tools.isRoot) await checkDeletable(shell, volume);
+  const size = new ArchiveSize((await freeSpaceOf(shell, volume)).blockBytes);
+  const onStdout = (piece: Buffer) => size.push(piece.toString('latin1'));
+  await inspectArchive(shell, { ...volume, data: volume.open(), onStdout }, work);
+  const usedBytes = Number.parseInt(await outputOf(shell, usedSpaceScript(volume.path))) * 1024;
+  const free = await freeSpaceOf(shell, volume);
+  refuseUnlessFits(volume, size.bytes * OVERHEAD, free.bytes + usedBytes);
+  if (size.inodes > free.totalInodes) {
+    throw tooSmall(volume, `has ${size.inodes} files, and the volume can hold ${free.totalInodes}`);
+  }
+  return { ...volume, needed: size };
+}
+
+async function checkRaw(shell: Shell, volume: Replacement, work: Work) {
+  let printed = '';
+  const onStdout = (piece: Buffer) => void (printed += piece.toString());
+  await inspectArchive(shell, { ...volume, data: volume.open(), onStdout }, work);
+  const deviceBytes = Number(await outputOf(shell, `blockdev --getsize64 ${volume.path}`));
+  refuseUnlessFits(volume, Number(printed), deviceBytes);
+  return { ...volume, needed: { bytes: Number(printed), inodes: 0 } };
+}
+
+/** Unpacks the archive beside the old files. Returns false if there is no room for both. */
+export async function stage(
+  shell: Shell,
+  volume: CheckedReplacement,
+  work: Work,
+): Promise<boolean> {
+  if (volume.kind === 'raw') return false;
+  await unstage(shell, volume);
+  const { path, needed } = volume;
+  const free = await freeSpaceOf(shell, volume);
+  const fits = (amount: number, available: number) => amount * STAGING_OVERHEAD <= available;
+  if (!fits(needed.bytes, free.bytes) || !fits(needed.inodes, free.inodes)) return false;
+  await outputOf(shell, stageScript(path));
+  await writeArchive(shell, { ...volume, path: stagedPathOf(path), data: volume.open() }, work);
+  return true;
+}
+
+/** Removes what `stage` has unpacked, also in an earlier run. */
+export async function unstage(shell: Shell, { kind, path }: Replacement): Promise<void> {
+  if (kind === 'tar') await outputOf(shell, unstageScript(path));
+}
+
+/** Deletes the old contents and puts the new ones in their place. */
+export async function replace(
+  shell: Shell,
+  volume: CheckedReplacement & { readonly isStaged: boolean },
+  work: Work,
+): Promise<void> {
+  if (volume.isStaged) return void (await outputOf(shell, swapScript(volume.path)));
+  await emptyVolume(shell, volume);
+  await writeArchive(shell, { ...volume, data: volume.open() }, work);
+}
+
+async function freeSpaceOf(shell: Shell, { path }: Replacement) {
+  const numbers = (await outputOf(shell, freeSpaceScript(path))).split(' ').map(Number);
+  const [blockBytes = 1, blocks = 0, totalInodes = 0, inodes = 0] = numbers;
+  // File systems that allocate inodes on demand report none.
+  const counts =
+    totalInodes > 0 ? { totalInodes, inodes } : { totalInodes: Infinity, inodes: Infinity };
+  // Network file systems report the size of a transfer as their block size.
+  return { blockBytes: Math.min(blockBytes, 4096), bytes: blocks * blockBytes, ...counts };
+}
+
+function refuseUnlessFits(volume: Replacement, neededBytes: number, availableBytes: number): void {
+  if (neededBytes <= availableBytes) return;
+  const [needed, available] = [
+    Math.ceil(neededBytes / 2 ** 20),
+    Math.floor(availableBytes / 2 ** 20),
+  ];
+  throw tooSmall(volume, `needs ${needed} MiB, and the volume can hold ${available} MiB`);
+}
+
+function tooSmall({ claim }: Replacement, reason: string): OrdinalError {
+  const message = `PVC ${claim} is too small: the backup ${reason}`;
+  return new OrdinalError('ORD_VOLUME_DATA', message, { action: 'expand the PVC, then try again' });
+}
