@@ -2,6 +2,7 @@
 import { backup, type BackupOptions } from '../backup/backup.ts';
 import type { ClusterOptions } from '../client/open-cluster.ts';
 import { openCluster } from '../host/cluster/open-cluster.ts';
+import { progressLine } from './progress-line.ts';
 import { formatBytes } from './text-table.ts';
 import { untilInterrupted, warn } from './until-interrupted.ts';
 
@@ -15,7 +16,12 @@ export async function backupTo(
   set: string | undefined,
   options: BackupCommandOptions,
 ): Promise<void> {
-  const work = { signal: untilInterrupted(), warn, environment: process.env };
+  const work = {
+    signal: untilInterrupted(),
+    warn,
+    onProgress: progressLine(),
+    environment: process.env,
+  };
   const { keep, image, withoutSnapshots, timeout: timeoutMs } = options;
   const wanted = { to, set, keep, image, withoutSnapshots, timeoutMs };
   const done = await backup(openCluster(options), { ...wanted, ...work });
