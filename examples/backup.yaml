@@ -1,44 +1,127 @@
-# Keeps the StatefulSet `web` every night, with the data of its claims: the last seven times.
+# Backs up the StatefulSet `web` every night, and verifies the backup by starting a copy of the set.
+# It expects the set in the namespace `default`. Build the image with
+# `ordinal image controller --tag localhost/ordinal:backup`, and load it or push it to your registry.
 apiVersion: v1
 kind: ServiceAccount
-metadata:
-  name: backup
+metadata: { name: backup, namespace: default }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: { name: backup, namespace: default }
+rules:
+  # The set and the objects that belong to it.
+  - apiGroups: ['']
+    resources: [configmaps, events, limitranges, resourcequotas, secrets, serviceaccounts, services]
+    verbs: [get, list]
+  - { apiGroups: [''], resources: [namespaces], verbs: [get] }
+  - { apiGroups: [apps], resources: [statefulsets, controllerrevisions], verbs: [get, list] }
+  - { apiGroups: [apps.ordinal.dev], resources: [ordinalsets], verbs: [get, list] }
+  - { apiGroups: [databases.ordinal.dev], resources: ['*'], verbs: [get, list] }
+  - { apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [list] }
+  - { apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list] }
+  - { apiGroups: [rbac.authorization.k8s.io], resources: [roles, rolebindings], verbs: [list] }
+  # The snapshots, and the helper pods that read them.
+  - {
+      apiGroups: [snapshot.storage.k8s.io],
+      resources: [volumesnapshots],
+      verbs: [get, list, create],
+    }
+  - apiGroups: [groupsnapshot.storage.k8s.io]
+    resources: [volumegroupsnapshots]
+    verbs: [get, create]
+  - { apiGroups: [batch], resources: [jobs], verbs: [get, create, patch, delete] }
+  - { apiGroups: [batch], resources: [jobs/finalizers], verbs: [update] }
+  - { apiGroups: [''], resources: [persistentvolumeclaims], verbs: [get, list, create] }
+  - { apiGroups: [''], resources: [pods], verbs: [get, list, create, patch] }
+  - { apiGroups: [''], resources: [pods/exec], verbs: [get, create] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
+metadata: { name: backup, namespace: default }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: backup }
+subjects: [{ kind: ServiceAccount, name: backup, namespace: default }]
+---
+# Without this, the driver must have a default VolumeSnapshotClass.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: { name: backup-classes }
+rules:
+  - apiGroups: [storage.k8s.io, snapshot.storage.k8s.io, groupsnapshot.storage.k8s.io]
+    resources: [storageclasses, volumesnapshotclasses, volumegroupsnapshotclasses]
+    verbs: [get, list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: { name: backup-classes }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: backup-classes }
+subjects: [{ kind: ServiceAccount, name: backup, namespace: default }]
+---
+# The copy runs here. The label allows the verification to empty this namespace.
+# Give it the same Pod Security labels as the namespace of the set.
+apiVersion: v1
+kind: Namespace
 metadata:
-  name: backup
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: ClusterRole
-  name: cluster-admin # in this namespace only; for all take a ClusterRoleBinding
-subjects:
-  - kind: ServiceAccount
-    name: backup
+  name: backup-verify
+  labels: { ordinal.dev/scratch: 'true' }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: { name: backup, namespace: backup-verify }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: admin }
+subjects: [{ kind: ServiceAccount, name: backup, namespace: default }]
+---
+# To survive the loss of the cluster, use s3://bucket/prefix as the target instead.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: backups, namespace: default }
+spec:
+  accessModes: [ReadWriteOnce]
+  resources: { requests: { storage: 2Gi } }
 ---
 apiVersion: batch/v1
 kind: CronJob
-metadata:
-  name: backup
+metadata: { name: backup, namespace: default }
 spec:
   schedule: '30 2 * * *'
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
-      backoffLimit: 2
+      backoffLimit: 1
       template:
         spec:
           serviceAccountName: backup
           restartPolicy: Never
-          containers:
+          terminationGracePeriodSeconds: 120 # time to delete the copy
+          securityContext:
+            runAsNonRoot: true
+            runAsUser: 65534
+            fsGroup: 65534
+            fsGroupChangePolicy: OnRootMismatch
+            seccompProfile: { type: RuntimeDefault }
+          initContainers:
             - name: backup
-              image: host # the programs of this machine, ordinal among them
-              command: [ordinal, backup, /backups/, sts/web, --keep, '7']
-              volumeMounts:
-                - name: backups
-                  mountPath: /backups
+              image: localhost/ordinal:backup
+              args: [backup, /backups/web/, sts/web, --keep, '7']
+              resources: &resources
+                requests: { cpu: 100m, memory: 256Mi }
+                limits: { cpu: '2', memory: 1Gi }
+              securityContext: &security
+                allowPrivilegeEscalation: false
+                capabilities: { drop: [ALL] }
+              volumeMounts: [{ name: backups, mountPath: /backups }]
+          containers:
+            - name: verify
+              image: localhost/ordinal:backup
+              args:
+                - restore
+                - /backups/web/
+                - sts/web
+                - --verify
+                - --new-namespace=backup-verify
+                - --run=true # replace `true` with a command that checks your data
+              resources: *resources
+              securityContext: *security
+              volumeMounts: [{ name: backups, mountPath: /backups }]
           volumes:
             - name: backups
-              hostPath:
-                path: /var/backups/ordinal
-                type: DirectoryOrCreate
+              persistentVolumeClaim: { claimName: backups }

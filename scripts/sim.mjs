@@ -4,6 +4,7 @@
 //   npm run sim -- SEED --database                          its one set runs a database
 //   npm run sim -- SEED --move                              a set moves between two clusters
 //   npm run sim -- SEED --clusters                          one set runs in several clusters
+//   npm run sim -- SEED --backup                            a cluster is backed up and restored
 //   npm run sim -- --seconds S [--from SEED] [--jobs J]     from a random seed unless one is given
 import { fork } from 'node:child_process';
 import { randomInt } from 'node:crypto';
@@ -31,6 +32,7 @@ const { values: options, positionals } = parseArgs({
     trace: { type: 'boolean', default: false },
     database: { type: 'boolean', default: false },
     move: { type: 'boolean', default: false },
+    backup: { type: 'boolean', default: false },
     clusters: { type: 'boolean', default: false },
     'no-shrink': { type: 'boolean', default: false },
     worker: { type: 'string' },
@@ -70,8 +72,11 @@ async function report(simulation, scenario, failed) {
   say(`  replay: npm run sim -- ${scenario.seed}${kind} --only '${only}' --trace${planted}`);
 }
 
-async function runOneMove(simulation, seed) {
-  const { violation, trace, blows } = await simulation.runMove(seed, options.bug);
+const runCommands = (simulation, seed) =>
+  options.backup ? simulation.runBackup(seed) : simulation.runMove(seed, options.bug);
+
+async function runOneOfCommands(simulation, seed) {
+  const { violation, trace, blows } = await runCommands(simulation, seed);
   if (options.trace) for (const line of trace) say(line);
   const end = violation ? `FAILED: ${violation.invariant}: ${violation.message}` : 'passed';
   say(`seed ${seed}, with ${blows} commands struck, ${end}`);
@@ -94,7 +99,7 @@ async function runOneOfClusters(simulation, seed) {
 
 async function runOne(simulation, seed) {
   if (options.clusters) return await runOneOfClusters(simulation, seed);
-  if (options.move) return await runOneMove(simulation, seed);
+  if (options.move || options.backup) return await runOneOfCommands(simulation, seed);
   const scenario = scenarioFor(simulation, seed);
   const bug = options.bug === undefined ? {} : { bug: options.bug };
   const startMs = performance.now();
@@ -123,7 +128,7 @@ async function work(file) {
   const bug = options.bug === undefined ? {} : { bug: options.bug };
   const simulate = () => {
     if (options.clusters) return runClusters(simulation, seed);
-    if (options.move) return simulation.runMove(seed, options.bug);
+    if (options.move || options.backup) return runCommands(simulation, seed);
     return simulation.run(scenarioFor(simulation, seed), bug);
   };
   const runSeed = async () => {
@@ -139,7 +144,7 @@ async function work(file) {
 
 function counted() {
   if (options.clusters) return 'lines traced';
-  return options.move ? 'commands struck' : 'decisions looked at';
+  return options.move || options.backup ? 'commands struck' : 'decisions looked at';
 }
 
 /** Runs many seeds, `jobs` at a time; resolves with the failed ones. */
@@ -153,7 +158,9 @@ async function runMany(file, { first, more }) {
       const child = fork(fileURLToPath(import.meta.url), [
         '--worker',
         file,
-        ...['database', 'move', 'clusters'].flatMap((name) => (options[name] ? [`--${name}`] : [])),
+        ...['database', 'move', 'backup', 'clusters'].flatMap((name) =>
+          options[name] ? [`--${name}`] : [],
+        ),
         ...['without', 'only', 'bug'].flatMap((name) =>
           options[name] === undefined ? [] : [`--${name}`, options[name]],
         ),

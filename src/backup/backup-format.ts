@@ -45,6 +45,22 @@ export interface BackupInfo {
   readonly recipients?: readonly string[];
   /** A backup that lists anything here is partial. */
   readonly leftOut?: readonly LeftOut[];
+  /** How a restore will differ from the original, although nothing failed. */
+  readonly notes?: readonly LeftOut[];
+  /** `shop/data-web-0`: PVCs whose data could not be read. They are in `leftOut` too. */
+  readonly claimsWithoutData?: readonly string[];
+  /** The sets that have members in other clusters as well. */
+  readonly divided?: readonly DividedSet[];
+}
+
+export interface DividedSet {
+  /** `shop/web`. */
+  readonly set: string;
+  /**
+   * The cluster whose members are in this backup, and the set's home, as `spec.clusters` has them.
+   */
+  readonly cluster: string;
+  readonly home: string;
 }
 
 export interface LeftOut {

@@ -13,6 +13,7 @@ import { claimUsers, mountsOf, type ClaimUser } from './claim-users.ts';
 import { listPods } from './list-pods.ts';
 import type { PartWriterOptions } from './part-writer.ts';
 import { copyOf, planSnapshots, takeSnapshots, type ClaimSnapshot } from './snapshots.ts';
+import type { OnFailure } from './snapshots.ts';
 import { writeVolumes } from './write-volumes.ts';
 
 export interface NamespaceBackup {
@@ -20,11 +21,12 @@ export interface NamespaceBackup {
   /** All objects of the backup. */
   readonly objects: readonly KubernetesObject[];
   readonly output: PartWriterOptions;
+  readonly onFailure: OnFailure;
 }
 
 export async function backUpFromSnapshots(
   cluster: OpenCluster,
-  { claims, objects, output }: NamespaceBackup,
+  { claims, objects, output, onFailure }: NamespaceBackup,
   work: Work,
 ): Promise<void> {
   const { client } = cluster;
@@ -45,14 +47,22 @@ export async function backUpFromSnapshots(
       ? undefined
       : withHelper(cluster, { request: { ...first, owner: job.owner }, work: untilFailure }, skip);
   try {
-    const taking = takeSnapshots(client, { plan, owner: job.owner }, untilFailure);
-    const [snapshots] = await Promise.all([taking, trial]);
+    const taking = takeSnapshots(client, { plan, owner: job.owner, onFailure }, untilFailure);
+    const [snapshots] = await Promise.all([
+      taking,
+      trial?.catch((error: unknown) => onFailure([], error)),
+    ]);
     warnOfMoments(users, snapshots, work);
     for (const [index, user] of users.entries()) {
       const own = user.claims.flatMap(
         (claim) => snapshots.find((one) => one.claim === claim) ?? [],
       );
-      await readSnapshots(cluster, { user, snapshots: own, job, index, output }, work);
+      const readable = { ...user, claims: own.map(({ claim }) => claim) };
+      if (own.length === 0) continue;
+      const member = { user: readable, snapshots: own, job, index, output };
+      await readSnapshots(cluster, member, work).catch((error: unknown) => {
+        onFailure(readable.claims, error);
+      });
     }
   } finally {
     abandoned.abort();
@@ -120,7 +130,7 @@ function warnOfMoments(
     const own = set ? `${set.kind} ${keyOf(set)}` : member.name;
     const application = owner ? `${owner.kind} ${namespaceOf(set)}/${owner.name}` : own;
     const seen = moments.get(application) ?? new Set();
-    for (const claim of claims) seen.add(momentOf.get(claim));
+    for (const claim of claims) if (momentOf.has(claim)) seen.add(momentOf.get(claim));
     moments.set(application, seen);
   }
   for (const [application, { size }] of moments) {

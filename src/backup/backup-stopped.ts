@@ -20,7 +20,7 @@ import { writeVolumes } from './write-volumes.ts';
 
 export async function backUpWithoutSnapshots(
   cluster: OpenCluster,
-  { claims, objects, output }: NamespaceBackup,
+  { claims, objects, output, onFailure }: NamespaceBackup,
   work: Work,
 ): Promise<void> {
   const namespace = namespaceOf(claims[0] ?? {});
@@ -43,8 +43,10 @@ export async function backUpWithoutSnapshots(
     // Members move and leaders change while the others are copied.
     const [user] = await look(left);
     if (!user) return;
+    const fail = (error: unknown) => onFailure(user.claims, error);
+    // After a failure with one member, no other member is stopped.
     if (user.set) await copyMember(cluster, { ...user, set: user.set, output }, work);
-    else await copyInUse(cluster, { ...user, output }, work);
+    else await copyInUse(cluster, { ...user, output }, work).catch(fail);
     left = left.filter((claim) => !user.claims.includes(claim));
   }
 }
@@ -91,7 +93,7 @@ async function copyMember(
 }
 
 /** Only members of sets are stopped. tar fails if a file changes while it is being read. */
-async function copyInUse(cluster: OpenCluster, copying: Copying, work: Work): Promise<void> {
+export async function copyInUse(cluster: OpenCluster, copying: Copying, work: Work): Promise<void> {
   const { claims, output } = copying;
   await warnOfWriters(cluster, copying, work);
   await withHelper(cluster, { request: readerOf(cluster, copying), work }, async (helper) => {

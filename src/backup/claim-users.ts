@@ -68,7 +68,7 @@ export function activeOrdinalsOf(set: AnySet): number[] {
 const isPodOf = (set: AnySet, pod: Pod, ordinal: number) =>
   nameOf(pod) === `${nameOf(set)}-${ordinal}` && controllerOf(pod)?.name === nameOf(set);
 
-const namedClaims = ({ spec }: PodTemplateSpec) =>
+export const namedClaims = ({ spec }: PodTemplateSpec) =>
   podReferences({ apiVersion: 'v1', kind: 'Pod', metadata: {}, spec }).claims;
 
 /** The pods on a node that have one of the PVCs. */
@@ -84,7 +84,7 @@ interface Workload {
   };
 }
 
-function templateOf(object: KubernetesObject): [name: string, template: PodTemplateSpec][] {
+export function templateOf(object: KubernetesObject): [name: string, template: PodTemplateSpec][] {
   const kind = groupKindOf(object);
   if (kind === '/Pod') return [[nameOf(object), object as Pod]];
   if (!/^(apps|batch)\//.test(kind)) return [];
@@ -102,4 +102,10 @@ export const dataKindOf = (claim: PersistentVolumeClaim) => (isBlock(claim) ? 'r
 export function byNamespace(claims: readonly PersistentVolumeClaim[]): PersistentVolumeClaim[][] {
   const namespaces = new Set(claims.map(namespaceOf));
   return [...namespaces].map((one) => claims.filter((claim) => namespaceOf(claim) === one));
+}
+
+export function isClaimOfActiveMember(claim: PersistentVolumeClaim, set: AnySet): boolean {
+  const parts = memberClaimParts(nameOf(claim), set);
+  if (!parts || namespaceOf(claim) !== namespaceOf(set)) return false;
+  return activeOrdinalsOf(set).includes(Number(parts.ordinal));
 }

@@ -1,15 +1,15 @@
-// Backups for programs. Loaded with the first call: most programs never make one.
+// Backup and restore for programs. They are loaded on first use, which most programs never reach.
 import type { OpenCluster } from '../client/open-cluster.ts';
 import type { BackupOptions, BackupResult } from './backup.ts';
 import type { RestoreOptions, RestoreResult } from './restore.ts';
 
-/** Keeps a set, or everything, with its data. Throws OrdinalError, with nothing left behind. */
+/** Backs up a set or the whole cluster. Throws OrdinalError; see `leftOut` for a partial backup. */
 export async function backup(cluster: OpenCluster, options: BackupOptions): Promise<BackupResult> {
   const module = await import('./backup.ts');
   return await module.backup(cluster, options);
 }
 
-/** Makes again what a backup has and the cluster has not. The same call again goes on. */
+/** Restores what the cluster lacks. Throws OrdinalError; another call continues with the rest. */
 export async function restore(
   cluster: OpenCluster,
   options: RestoreOptions,

@@ -147,22 +147,24 @@ it('in another namespace all keep their names, and accounts are meant there', ()
 });
 
 it('what controllers make again is not kept, what people and operators make is', () => {
-  const ownedBy = (apiVersion: string) => ({
-    metadata: { name: 'x', ownerReferences: [{ apiVersion, kind: 'K', controller: true }] },
+  const ownedBy = (apiVersion: string, kind = 'StatefulSet') => ({
+    metadata: { name: 'x', ownerReferences: [{ apiVersion, kind, controller: true }] },
   });
   const kept = [
     set,
     object('v1/Secret', 'x', ownedBy('postgresql.cnpg.io/v1')),
     object('v1/PersistentVolumeClaim', 'x', ownedBy('apps/v1')),
     object('example.com/v1/Event', 'x'),
+    object('v1/Secret', 'x', { type: 'kubernetes.io/service-account-token' }),
+    object('v1/Service', 'x', ownedBy('apps/v1')),
+    object('rbac.authorization.k8s.io/v1/ClusterRole', 'system:metrics-server'),
   ];
   const left = [
     object('v1/Event', 'x'),
     object('v1/Pod', 'x', ownedBy('apps/v1')),
     object('v1/ConfigMap', 'kube-root-ca.crt'),
-    object('v1/Secret', 'x', { type: 'kubernetes.io/service-account-token' }),
     object('v1/Secret', 'x', { metadata: { name: 'x', labels: { 'ordinal.dev/link': 'two' } } }),
-    object('v1/Namespace', 'kube-system'),
+    object('v1/PersistentVolumeClaim', 'x', ownedBy('v1', 'Pod')),
     object('rbac.authorization.k8s.io/v1/ClusterRole', 'admin', {
       metadata: { name: 'admin', labels: { 'kubernetes.io/bootstrapping': 'rbac-defaults' } },
     }),

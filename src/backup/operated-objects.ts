@@ -8,8 +8,9 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../api/meta/object.ts';
+import type { AnySet } from '../api/ordinal/any-set.ts';
 import { groupKindOf } from './kept-objects.ts';
-import { withMetadata, withPodLabels } from './renamed-objects.ts';
+import { retargeted, selectsPods, withMetadata, withPodLabels } from './renamed-objects.ts';
 import type { SetName } from './set-name.ts';
 import { isSet, memberClaimParts, setObjects } from './set-objects.ts';
 
@@ -27,17 +28,41 @@ export function namedObjects(
   return owner ? operatedObjects(objects, owner) : [];
 }
 
-/** It, what it controls, and what belongs to its sets. */
-function operatedObjects(
+/** The object, what it controls, its credentials, and what belongs to its sets. */
+export function operatedObjects(
   objects: readonly KubernetesObject[],
   owner: KubernetesObject,
 ): KubernetesObject[] {
-  const own = [owner, ...objects.filter((object) => isControlledBy(object, owner))];
-  const ofSets = own.filter(isSet).flatMap((set) => {
-    return setObjects(objects, { kind: set.kind, namespace: namespaceOf(set), name: nameOf(set) });
+  const near = objects.filter((object) => namespaceOf(object) === namespaceOf(owner));
+  const own = [owner, ...near.filter((object) => isControlledBy(object, owner))];
+  const sets = own.filter(isSet);
+  const ofSets = sets.flatMap((set) => {
+    return setObjects(near, { kind: set.kind, namespace: namespaceOf(set), name: nameOf(set) });
   });
-  return [...new Set([...own, ...ofSets])];
+  return [...new Set([...own, ...ofSets, ...near.filter(isReadByOperator(owner, sets))])];
 }
+
+/**
+ * An operator also reads Secrets and ConfigMaps that it does not own and that no pod mounts: those
+ * that the user has provided, and those that must outlive the object.
+ */
+function isReadByOperator(owner: KubernetesObject, sets: readonly AnySet[]) {
+  const { spec } = owner as { spec?: { users?: unknown } };
+  const users = (Array.isArray(spec?.users) ? spec.users : []) as ({ name?: string } | null)[];
+  const passwords = users.map((user) => `${nameOf(owner)}-user-${user?.name}`);
+  const selectors = sets.map((set) => set.spec?.selector?.matchLabels ?? {});
+  const ownLabels = Object.keys(selectors[0] ?? {}).filter((key) =>
+    selectors.every((selector) => selector[key] === nameOf(owner)),
+  );
+  return (object: KubernetesObject) => {
+    if (!['/Secret', '/ConfigMap'].includes(groupKindOf(object))) return false;
+    const hasLabel = ownLabels.some((key) => object.metadata.labels?.[key] === nameOf(owner));
+    return hasLabel || passwords.includes(nameOf(object)) || isNamedInSpec(owner, object);
+  };
+}
+
+const isNamedInSpec = (owner: KubernetesObject, object: KubernetesObject) =>
+  JSON.stringify((owner as { spec?: unknown }).spec ?? {}).includes(`"${nameOf(object)}"`);
 
 /** The object that all sets have as their controller, if it is there. */
 export function ownerOfSets(objects: readonly KubernetesObject[]): KubernetesObject | undefined {
@@ -46,11 +71,13 @@ export function ownerOfSets(objects: readonly KubernetesObject[]): KubernetesObj
   return objects.find(({ metadata }) => metadata.uid === uid);
 }
 
-const DATA_KINDS = ['/PersistentVolumeClaim', '/Secret', '/ConfigMap'];
+/** An operator cannot recreate these with the same contents. */
+export const holdsData = (object: KubernetesObject) =>
+  ['/PersistentVolumeClaim', '/Secret', '/ConfigMap'].includes(groupKindOf(object));
 
-/** Its operator makes the others again, and knows best what names have to be in them. */
+/** The operator recreates the other objects, with the right names in them. */
 export function isRestoredWith(owner: KubernetesObject, object: KubernetesObject): boolean {
-  return !isControlledBy(object, owner) || DATA_KINDS.includes(groupKindOf(object));
+  return !isControlledBy(object, owner) || holdsData(object);
 }
 
 /**
@@ -64,14 +91,13 @@ export function renameOperated(
   const old = nameOf(owner);
   const rename = (text: string) =>
     `${text}-`.startsWith(`${old}-`) ? name + text.slice(old.length) : text;
-  const spec = JSON.stringify((owner as { spec?: unknown }).spec ?? {});
   const newName = (object: KubernetesObject) => {
     for (const set of object.kind === 'PersistentVolumeClaim' ? objects.filter(isSet) : []) {
       const parts = memberClaimParts(nameOf(object), set);
       if (parts) return `${parts.template}-${rename(nameOf(set))}-${parts.ordinal}`;
     }
     const isUsers =
-      object !== owner && !isControlledBy(object, owner) && spec.includes(`"${nameOf(object)}"`);
+      object !== owner && !isControlledBy(object, owner) && isNamedInSpec(owner, object);
     return isUsers ? nameOf(object) : rename(nameOf(object));
   };
   const relabel = (labels: Record<string, string>) =>
@@ -80,8 +106,11 @@ export function renameOperated(
     const { labels, ownerReferences } = object.metadata;
     const owners = ownerReferences?.map((one) => ({ ...one, name: rename(one.name) }));
     // The operator creates the sets, but their templates decide where the volumes are placed.
-    return withMetadata(isSet(object) ? withPodLabels(object, relabel) : object, {
-      name: newName(object),
+    const relabelled = isSet(object) ? withPodLabels(object, relabel) : object;
+    const renamed = selectsPods(object)
+      ? retargeted(object, relabel, { old, name })
+      : withMetadata(relabelled, { name: newName(object) });
+    return withMetadata(renamed, {
       ...(labels && { labels: relabel(labels) }),
       ...(owners && { ownerReferences: owners }),
     });

@@ -1,4 +1,4 @@
-// Objects of a backup under other names, so that what is restored can live beside what is there.
+// Gives the objects of a backup other names, so that a restored copy can run beside the original.
 // Pure.
 import type { RoleBinding, Service } from '../api/generated/types.ts';
 import {
@@ -9,20 +9,31 @@ import {
   type JsonObject,
   type KubernetesObject,
 } from '../api/meta/object.ts';
+import { jsonEqual } from '../api/meta/json-equal.ts';
 import type { AnySet } from '../api/ordinal/any-set.ts';
+import { POD_NAME_LABEL } from '../volume-copy/plan/member.ts';
 import { groupKindOf } from './kept-objects.ts';
-import { isSet, memberClaimParts } from './set-objects.ts';
+import { isSet, memberClaimParts, ordinalInName } from './set-objects.ts';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
+const HELM_NAMESPACE = 'meta.helm.sh/release-namespace';
+const NAMESPACE_LABEL = 'kubernetes.io/metadata.name';
 
-/** All in one other namespace; what has none is left out. */
+/** Moves the objects to another namespace, and drops the cluster-scoped ones. */
 export function inNamespace(
   objects: readonly KubernetesObject[],
   namespace: string,
 ): KubernetesObject[] {
   const namespaced = objects.filter((object) => namespaceOf(object) !== '');
   return namespaced.map((object) => {
-    const moved = withoutNodePorts(withMetadata(object, { namespace }));
+    const old = namespaceOf(object);
+    const moved = withReleaseIn(withoutNodePorts(withMetadata(object, { namespace })), old);
+    if (groupKindOf(moved) === 'networking.k8s.io/NetworkPolicy') {
+      // A policy that names its own namespace would open the copy to the original.
+      return withSelectors(moved, (labels) =>
+        labels[NAMESPACE_LABEL] === old ? { ...labels, [NAMESPACE_LABEL]: namespace } : labels,
+      );
+    }
     if (groupKindOf(moved) !== 'rbac.authorization.k8s.io/RoleBinding') return moved;
     const { subjects = [] } = moved as RoleBinding;
     const movedSubjects = subjects.map((subject) =>
@@ -32,9 +43,17 @@ export function inNamespace(
   });
 }
 
+/** Helm takes over only objects that name the namespace of their release. */
+function withReleaseIn(moved: KubernetesObject, old: string): KubernetesObject {
+  const { annotations } = moved.metadata;
+  if (annotations?.[HELM_NAMESPACE] !== old) return moved;
+  const changed = { ...annotations, [HELM_NAMESPACE]: namespaceOf(moved) };
+  return withMetadata(moved, { annotations: changed });
+}
+
 /**
- * The set with its claims, Services and budgets under another name. Its pods get other labels, or
- * the Services of the old set would lead to them too.
+ * Renames the set with its PVCs, Services, PodDisruptionBudgets and NetworkPolicies. Its pods get
+ * other labels, or the Services of the original would select them too.
  */
 export function renameSet(
   objects: readonly KubernetesObject[],
@@ -46,7 +65,7 @@ export function renameSet(
     const parts = memberClaimParts(claim, set);
     return parts ? `${parts.template}-${name}-${parts.ordinal}` : rename(claim);
   };
-  const relabel = relabelling(selectedLabels(objects, set), rename);
+  const relabel = relabelling(selectedLabels(objects, set), { old, name });
   return objects.map((object) => {
     const kind = groupKindOf(object);
     const renamed = withMetadata(object, {
@@ -56,19 +75,41 @@ export function renameSet(
       const { labels } = renamed.metadata;
       return labels ? withMetadata(renamed, { labels: relabel(labels) }) : renamed;
     }
-    if (kind === '/Service') {
-      const { spec } = renamed as Service;
-      const selector = spec?.selector ? { selector: relabel(spec.selector) } : {};
-      return withoutNodePorts({ ...renamed, spec: { ...spec, ...selector } } as Service);
-    }
-    if (kind === 'policy/PodDisruptionBudget') return withSelectors(renamed, relabel);
+    if (selectsPods(object)) return retargeted(object, relabel, { old, name });
     if (!isSet(renamed)) return object;
     return renamedSet(withPodLabels(renamed, relabel), { rename, claimName });
   });
 }
 
+interface Renaming {
+  readonly old: string;
+  readonly name: string;
+}
+
+export const selectsPods = (object: KubernetesObject) =>
+  ['/Service', 'policy/PodDisruptionBudget', 'networking.k8s.io/NetworkPolicy'].includes(
+    groupKindOf(object),
+  );
+
+/** A Service, PodDisruptionBudget or NetworkPolicy for the pods of the copy. */
+export function retargeted(
+  object: KubernetesObject,
+  relabel: Relabel,
+  renaming: Renaming,
+): KubernetesObject {
+  const renamed = withMetadata(object, { name: otherName(nameOf(object), renaming) });
+  if (object.kind === 'Service') {
+    const { spec } = renamed as Service;
+    const selector = spec?.selector ? { selector: relabel(spec.selector) } : {};
+    return withoutNodePorts({ ...renamed, spec: { ...spec, ...selector } } as Service);
+  }
+  const changed = withSelectors(renamed, relabel);
+  // A policy that names no label of the set, such as a default deny, covers the copy as it is.
+  return object.kind === 'NetworkPolicy' && jsonEqual(changed, renamed) ? object : changed;
+}
+
 /** `web` → `copy`: `web-read` → `copy-read`, `nginx` → `copy-nginx`. */
-function otherName(text: string, { old, name }: { old: string; name: string }): string {
+function otherName(text: string, { old, name }: Renaming): string {
   const isOwn = text === old || text.startsWith(`${old}-`);
   return isOwn ? name + text.slice(old.length) : `${name}-${text}`;
 }
@@ -90,12 +131,15 @@ function selectedLabels(objects: readonly KubernetesObject[], set: AnySet): Read
   return new Set(labels.filter(isSelected).map(([key, value]) => `${key}=${value}`));
 }
 
-function relabelling(selected: ReadonlySet<string>, rename: (text: string) => string): Relabel {
+function relabelling(selected: ReadonlySet<string>, renaming: Renaming): Relabel {
+  const changes = (key: string, value: string) =>
+    selected.has(`${key}=${value}`) ||
+    (key === POD_NAME_LABEL && ordinalInName(value, renaming.old) !== undefined);
   return (labels) =>
     Object.fromEntries(
       Object.entries(labels).map(([key, value]) => [
         key,
-        selected.has(`${key}=${value}`) ? rename(value) : value,
+        changes(key, value) ? otherName(value, renaming) : value,
       ]),
     );
 }
@@ -159,7 +203,7 @@ function renamedSet(set: AnySet, { rename, claimName }: Names): KubernetesObject
   } as KubernetesObject;
 }
 
-/** The first Service may still have them. */
+/** The original Service may still use them. */
 export function withoutNodePorts(object: KubernetesObject): KubernetesObject {
   const { spec } = object as Service;
   if (groupKindOf(object) !== '/Service' || !spec?.ports) return object;
@@ -167,7 +211,7 @@ export function withoutNodePorts(object: KubernetesObject): KubernetesObject {
   return { ...object, spec: { ...spec, ports } } as KubernetesObject;
 }
 
-/** What was applied speaks of the old names, and kubectl would believe it. */
+/** Also drops the last applied configuration, whose old names would mislead kubectl. */
 export function withMetadata(
   object: KubernetesObject,
   changed: Partial<KubernetesObject['metadata']>,

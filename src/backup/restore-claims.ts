@@ -2,8 +2,8 @@
 // and is deleted with that Job if the command is killed.
 import type { PersistentVolumeClaim } from '../api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
-import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
-import { persistentVolumeClaims, storageClasses } from '../api/resources.ts';
+import { ignoring, isNotFound } from '../api/meta/status-error.ts';
+import { persistentVolumeClaims } from '../api/resources.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
 import { untilSeen } from '../client/until-seen.ts';
@@ -15,8 +15,10 @@ import type { Work } from '../volume-copy/work.ts';
 import { ownerOfArchive } from './archive-owner.ts';
 import type { VolumeFiles } from './backup-format.ts';
 import { claimUsers, dataKindOf, mountsOf, type ClaimUser } from './claim-users.ts';
+import { RESTORING } from './kept-objects.ts';
 import { listPods } from './list-pods.ts';
 import type { ReadBackup } from './read-backup.ts';
+import { bindableSpec } from './restore-class.ts';
 
 /** On PVCs: the name of the backup that their data is from. */
 export const RESTORED_FROM = 'ordinal.dev/restored-from';
@@ -36,6 +38,8 @@ export interface NamespaceRestore {
   readonly backup: ReadBackup;
   readonly volumes: ReadonlyMap<PersistentVolumeClaim, VolumeFiles>;
   readonly ignorePlacement: boolean;
+  /** Receives each PVC as soon as its data is complete. */
+  readonly filled: Set<PersistentVolumeClaim>;
 }
 
 interface Filling extends ClaimUser {
@@ -43,16 +47,16 @@ interface Filling extends ClaimUser {
   readonly missing: readonly PersistentVolumeClaim[];
 }
 
-/** Restores the PVCs of one namespace. Returns how many it created; the others were complete. */
+/** Restores the PVCs of one namespace. Those that are already complete are left alone. */
 export async function restoreClaims(
   cluster: OpenCluster,
   restore: NamespaceRestore,
   work: Work,
-): Promise<number> {
-  const { claims, objects, ignorePlacement } = restore;
+): Promise<void> {
+  const { claims, objects, ignorePlacement, filled } = restore;
   const missing = new Set<PersistentVolumeClaim>();
   for (const claim of claims) if (!(await isComplete(cluster, claim, work))) missing.add(claim);
-  const earlier = claims.filter((claim) => !missing.has(claim)).map(keyOf);
+  const earlier = claims.filter((claim) => !missing.has(claim) && !filled.has(claim)).map(keyOf);
   if (earlier.length > 0) work.warn(`${NOT_WRITTEN_AGAIN}: ${earlier.join(', ')}. ${TO_REPLACE}`);
   const pods = await listPods(cluster.client, namespaceOf(claims[0] ?? {}));
   const fillings = claimUsers(claims, { objects, pods }).map((user) => ({
@@ -68,7 +72,6 @@ export async function restoreClaims(
   for (const filling of fillings.filter((one) => !one.isActive && isMissing(one))) {
     await fillTogether(cluster, { ...restore, fillings: [filling] }, work);
   }
-  return missing.size;
 }
 
 async function fillTogether(
@@ -83,7 +86,8 @@ async function fillTogether(
       const count = fillings.length - helpers.size;
       const helper = await createHelper(cluster, { ...requestFor(filling, restore), count }, work);
       helpers.set(filling, helper);
-      for (const claim of filling.missing) await createClaim(cluster, claim, { helper, backup });
+      for (const claim of filling.missing)
+        await createClaim(cluster, { claim, helper, backup }, work);
     }
     await startAll([...helpers].toSorted(([a], [b]) => a.missing.length - b.missing.length));
     for (const helper of helpers.values()) await helper.dropMemberLabels();
@@ -127,8 +131,8 @@ function requestFor(
 
 async function createClaim(
   cluster: OpenCluster,
-  claim: PersistentVolumeClaim,
-  { helper, backup }: { helper: Helper; backup: ReadBackup },
+  { claim, helper, backup }: { claim: PersistentVolumeClaim; helper: Helper; backup: ReadBackup },
+  work: Work,
 ): Promise<void> {
   const { namespace, name, labels, annotations } = claim.metadata;
   await cluster.client.resource(persistentVolumeClaims).create({
@@ -137,10 +141,10 @@ async function createClaim(
       namespace,
       name,
       ...(labels ? { labels } : {}),
-      annotations: { ...annotations, [RESTORED_FROM]: backup.name },
+      annotations: { ...annotations, [RESTORED_FROM]: backup.name, [RESTORING]: backup.name },
       ownerReferences: [helper.owner],
     },
-    spec: await withKnownClass(cluster, claim.spec ?? {}),
+    spec: await bindableSpec(cluster.client, claim, work),
   });
 }
 
@@ -156,13 +160,15 @@ async function fill(
     const mounted = { ...volume, claim: keyOf(claim), path: mountPathOf(index), tools };
     if (volume.kind === 'raw') await emptyVolume(helper, mounted);
     await writeArchive(helper, { ...mounted, data: backup.data(volume) }, work);
-    const { managedFields } = claim.metadata;
-    const metadata = { ownerReferences: null, ...(managedFields ? { managedFields } : {}) };
+    const metadata = { ownerReferences: null };
     const name = { namespace: namespaceOf(claim), name: nameOf(claim) };
     const patch = { type: 'merge', body: { metadata } } as const;
     const kept = await client.resource(persistentVolumeClaims).patch(name, patch);
-    if (kept.metadata.deletionTimestamp === undefined) continue;
-    throw new OrdinalError('ORD_RESTORE', `PVC ${keyOf(claim)} was deleted while it was restored`);
+    if (kept.metadata.deletionTimestamp !== undefined) {
+      const message = `PVC ${keyOf(claim)} was deleted while it was restored`;
+      throw new OrdinalError('ORD_RESTORE', message);
+    }
+    restore.filled.add(claim);
   }
 }
 
@@ -199,21 +205,4 @@ async function isComplete(
   };
   const what = `PVC ${keyOf(claim)} is complete or deleted`;
   return await untilSeen(look, { signal, timeoutMs, what });
-}
-
-/** A class that this cluster does not have is replaced by its default class. */
-async function withKnownClass(
-  { client }: OpenCluster,
-  spec: NonNullable<PersistentVolumeClaim['spec']>,
-): Promise<NonNullable<PersistentVolumeClaim['spec']>> {
-  const { storageClassName, ...rest } = spec;
-  if (!storageClassName) return spec;
-  try {
-    await client.resource(storageClasses).get({ name: storageClassName });
-    return spec;
-  } catch (error) {
-    if (isForbidden(error)) return spec;
-    if (isNotFound(error)) return rest;
-    throw error;
-  }
 }

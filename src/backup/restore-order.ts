@@ -1,5 +1,5 @@
-// The order in which objects are made again: what others need comes first, and what would make
-// claims of its own, or stand in the way, after the data. Pure.
+// The order in which objects are restored: what others depend on comes first, and what would create
+// PVCs of its own, or refuse other objects, comes after the data. Pure.
 import type { KubernetesObject } from '../api/meta/object.ts';
 import { groupKindOf, groupOf } from './kept-objects.ts';
 
@@ -12,10 +12,12 @@ const FIRST = [
   '/Secret',
   '/ConfigMap',
 ];
-/** Their controllers make pods. */
+/** Their controllers create pods. */
 const WORKLOADS = /^(apps|batch)\/|^\/(Pod|ReplicationController)$/;
-/** They have a say in all that comes after them. */
-const GATES = /^(admissionregistration\.k8s\.io|apiregistration\.k8s\.io)\//;
+/**
+ * They can refuse whatever is created after them. Usage may exceed a quota that was added later.
+ */
+const GATES = /^(admissionregistration|apiregistration)\.k8s\.io\/|^\/ResourceQuota$/;
 
 export interface RestoreSteps {
   readonly before: readonly KubernetesObject[];
@@ -42,6 +44,8 @@ function rankOf(object: KubernetesObject): number {
   const rank = FIRST.indexOf(kind);
   if (rank >= 0) return rank;
   if (kind === '/PersistentVolumeClaim') return FIRST.length + 1;
+  // A restored PVC must not be bound to a free volume of the backup, which may have data on it.
+  if (kind === '/PersistentVolume') return FIRST.length + 2;
   // Operators begin to work when they see their objects.
   if (isCustom(object)) return FIRST.length + 2;
   if (WORKLOADS.test(kind)) return FIRST.length + 3;

@@ -7,7 +7,7 @@ import { findCustomKind } from '../client/served-kinds.ts';
 export interface SetName {
   /** `StatefulSet`, `OrdinalSet`, or that of `custom`. */
   readonly kind: string;
-  /** It is no set, but has some by its operator. */
+  /** Present for an object whose operator creates the sets. */
   readonly custom?: ResourceDefinition;
   readonly namespace: string;
   readonly name: string;
@@ -27,8 +27,9 @@ export async function readSetName(
   const custom = name === '' ? undefined : await findCustomKind(client, type + group);
   if (custom) return { kind: custom.kind, custom, namespace, name };
   const action =
-    'name one as sts/web, an object of an operator as cassandra/shop, or nothing for everything';
-  throw new OrdinalError('ORD_BACKUP_WHAT', `"${word}" is no StatefulSet`, { action });
+    "name a set as sts/web or oset/web, or an operator's object as mongodb/shop; its CRD must be installed";
+  const message = `"${word}" is neither a set nor an object of a custom kind that this cluster serves`;
+  throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
 }
 
 /** `shop/web`: tells its backups from those of others. */

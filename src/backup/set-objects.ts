@@ -1,21 +1,19 @@
-// What belongs to a StatefulSet or an OrdinalSet: what it needs to run somewhere else as it runs
-// here. Pure.
-import type {
-  PersistentVolumeClaim,
-  PodDisruptionBudget,
-  RoleBinding,
-  Service,
-  ServiceAccount,
-} from '../api/generated/types.ts';
+// The objects that a StatefulSet or an OrdinalSet needs to run elsewhere as it runs here. Pure.
 import { podReferences } from '../api/core/pod/pod-references.ts';
-import { matches, selectorFromMap, selectorFromObject, type Selector } from '../api/meta/labels.ts';
-import { nameOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
+import type { LabelSelector, NetworkPolicy, PodDisruptionBudget } from '../api/generated/types.ts';
+import type { RoleBinding, Service, ServiceAccount } from '../api/generated/types.ts';
+import type { ControllerRevision, PersistentVolumeClaim } from '../api/generated/types.ts';
+import type { PodTemplateSpec } from '../api/generated/types.ts';
+import { matches, selectorFromObject } from '../api/meta/labels.ts';
+import { isControlledBy, nameOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
 import { ORDINAL_GROUP, type AnySet } from '../api/ordinal/any-set.ts';
+import { ordinalsOf } from '../api/ordinal/chosen-ordinals.ts';
 import { mergeTemplate } from '../api/ordinal/overrides.ts';
-import { groupKindOf } from './kept-objects.ts';
+import { POD_INDEX_LABEL, POD_NAME_LABEL } from '../volume-copy/plan/member.ts';
+import { accountOfToken, groupKindOf } from './kept-objects.ts';
 import type { SetName } from './set-name.ts';
 
-/** The set and what belongs to it, of all objects; nothing if it is not among them. */
+/** The set and the objects that belong to it; nothing if the set is not among `objects`. */
 export function setObjects(
   objects: readonly KubernetesObject[],
   { kind, namespace, name }: SetName,
@@ -23,8 +21,24 @@ export function setObjects(
   const near = objects.filter((object) => namespaceOf(object) === namespace);
   const set = near.filter(isSet).find((one) => one.kind === kind && nameOf(one) === name);
   if (!set) return [];
-  const tests = variantsOf(set).map((variant) => belongingTo(variant, near));
-  return near.filter((object) => object === set || tests.some((belongs) => belongs(object)));
+  const revisions = near.filter(isRevision).filter((one) => isControlledBy(one, set));
+  // During a rollout, the old template may use other ConfigMaps and Secrets than the new one.
+  const versions = [set, ...revisions.map((revision) => setAtRevision(set, revision))];
+  const tests = versions.flatMap(variantsOf).map((variant) => belongingTo(variant, near));
+  const own = new Set<KubernetesObject>([set, ...revisions]);
+  return near.filter((object) => own.has(object) || tests.some((belongs) => belongs(object)));
+}
+
+export const isRevision = (object: KubernetesObject): object is ControllerRevision =>
+  groupKindOf(object) === 'apps/ControllerRevision';
+
+/** The set with the pod template of one of its revisions. */
+export function setAtRevision(set: AnySet, { data }: ControllerRevision): AnySet {
+  type Data = { spec?: { template?: PodTemplateSpec & { $patch?: string } } } | undefined;
+  const stored = (data as Data)?.spec?.template;
+  if (!set.spec || !stored) return set;
+  const { $patch: _directive, ...template } = stored;
+  return { ...set, spec: { ...set.spec, template } };
 }
 
 /** The set, and what it is for the members of each override: they may use other objects. */
@@ -48,36 +62,37 @@ export function isSet(object: KubernetesObject): object is AnySet {
 
 function belongingTo(set: AnySet, near: readonly KubernetesObject[]) {
   const { template, serviceName } = set.spec ?? {};
-  const labels = template?.metadata?.labels;
   const pod = { ...template, apiVersion: 'v1', kind: 'Pod', metadata: template?.metadata ?? {} };
   const { secrets, configMaps, claims } = podReferences(pod);
-  const account = template?.spec?.serviceAccountName ?? 'default';
+  const account = template?.spec?.serviceAccountName || 'default';
   const bindings = near.filter((object) => binds(object, account)) as RoleBinding[];
   const isAccount = (one: KubernetesObject) =>
-    one.kind === 'ServiceAccount' && nameOf(one) === account;
+    groupKindOf(one) === '/ServiceAccount' && nameOf(one) === account;
   const { imagePullSecrets = [] } = (near.find(isAccount) ?? {}) as Partial<ServiceAccount>;
   const isPullSecret = (one: KubernetesObject) =>
     imagePullSecrets.some(({ name }) => name === nameOf(one));
+  // Every namespace has the account `default`, but not with these pull secrets.
+  const needsAccount = account !== 'default' || imagePullSecrets.length > 0;
+  // The control plane deletes a token Secret whose account does not exist.
+  const tokenAccounts = near.filter((one) => secrets.has(nameOf(one))).map(accountOfToken);
   const isBoundRole = (object: KubernetesObject) =>
     bindings.some(({ roleRef }) => roleRef.kind === 'Role' && roleRef.name === nameOf(object));
-  const setSelector = selectorFromObject(set.spec?.selector);
-  /** Also by labels that pods get when they run, such as `role: primary`. */
-  const selects = (selector: Selector, wanted: Readonly<Record<string, string>> = {}) => {
-    const known = matches(setSelector, wanted) ? { ...wanted, ...labels } : labels;
-    return selector.requirements.length > 0 && matches(selector, known);
-  };
   const tests: Readonly<Record<string, (object: KubernetesObject) => boolean>> = {
     '/ConfigMap': (object) => configMaps.has(nameOf(object)),
     '/Secret': (object) => secrets.has(nameOf(object)) || isPullSecret(object),
     '/PersistentVolumeClaim': (claim) => claims.has(nameOf(claim)) || isMemberClaim(claim, set),
     '/Service': (service) => {
-      const { selector } = (service as Service).spec ?? {};
-      return nameOf(service) === serviceName || selects(selectorFromMap(selector), selector);
+      const { selector: matchLabels = {} } = (service as Service).spec ?? {};
+      const hasSelector = Object.keys(matchLabels).length > 0;
+      return nameOf(service) === serviceName || (hasSelector && selects({ matchLabels }, set));
     },
-    '/ServiceAccount': (object) => nameOf(object) === account && account !== 'default',
+    '/ServiceAccount': (object) =>
+      (isAccount(object) && needsAccount) || tokenAccounts.includes(nameOf(object)),
+    'networking.k8s.io/NetworkPolicy': (policy) =>
+      selects((policy as NetworkPolicy).spec?.podSelector ?? {}, set),
     'policy/PodDisruptionBudget': (budget) => {
       const { selector } = (budget as PodDisruptionBudget).spec ?? {};
-      return selects(selectorFromObject(selector), selector?.matchLabels);
+      return selectorFromObject(selector).requirements.length > 0 && selects(selector ?? {}, set);
     },
     'rbac.authorization.k8s.io/RoleBinding': (object) => bindings.includes(object as RoleBinding),
     'rbac.authorization.k8s.io/Role': isBoundRole,
@@ -85,10 +100,37 @@ function belongingTo(set: AnySet, near: readonly KubernetesObject[]) {
   return (object: KubernetesObject) => tests[groupKindOf(object)]?.(object) === true;
 }
 
+/**
+ * True if the selector matches a member. A selector that identifies the set or one member may also
+ * ask for labels that pods get while they run, such as `role: primary`.
+ */
+function selects(selector: LabelSelector, set: AnySet): boolean {
+  const parsed = selectorFromObject(selector);
+  const { matchLabels: wanted = {} } = selector;
+  const named = ordinalInName(wanted[POD_NAME_LABEL], nameOf(set));
+  const isOfSet = named !== undefined || matches(selectorFromObject(set.spec?.selector), wanted);
+  const labels = { ...(isOfSet && wanted), ...set.spec?.template.metadata?.labels };
+  const ordinals = [named ?? wanted[POD_INDEX_LABEL] ?? '0', ...ordinalsOf(set).map(String)];
+  return ordinals.some((ordinal) => {
+    const identity = { [POD_NAME_LABEL]: `${nameOf(set)}-${ordinal}`, [POD_INDEX_LABEL]: ordinal };
+    return matches(parsed, { ...labels, ...identity });
+  });
+}
+
+/** `1` for the pod `web-1` of the set `web`. */
+export function ordinalInName(pod: string | undefined, set: string): string | undefined {
+  const ordinal = pod?.slice(set.length + 1) ?? '';
+  return pod === `${set}-${ordinal}` && /^\d+$/.test(ordinal) ? ordinal : undefined;
+}
+
 function binds(object: KubernetesObject, account: string): boolean {
   if (object.kind !== 'RoleBinding' || account === 'default') return false;
   const { subjects = [] } = object as RoleBinding;
-  return subjects.some(({ kind, name }) => kind === 'ServiceAccount' && name === account);
+  const own = namespaceOf(object);
+  return subjects.some(
+    ({ kind, name, namespace }) =>
+      kind === 'ServiceAccount' && name === account && (namespace || own) === own,
+  );
 }
 
 /** `data-web-0`, also of members that the set does not have just now. */

@@ -17,6 +17,8 @@ import { isDefaultClass } from '../controllers/volumesnapshot/plan/snapshot-fact
 /** Without a name, the default class of the driver is meant. */
 export interface SnapshotClass {
   readonly name?: string;
+  /** The volume was created by hand and is hidden from this user, so it may have no snapshots. */
+  readonly isGuess?: boolean;
 }
 
 export interface SnapshotClasses {
@@ -45,8 +47,9 @@ export function snapshotClasses(client: Client): SnapshotClasses {
       const known = await (ofVolumes ??= read(volumeSnapshotClasses));
       if (known === 'not-served') return 'the cluster does not serve the VolumeSnapshot API';
       if (driver === NO_DRIVER) return 'its PersistentVolume has no CSI driver';
+      if (driver === undefined) return { isGuess: true };
       // A user who may not read classes can still use the default one.
-      if (known === 'forbidden' || driver === undefined) return {};
+      if (known === 'forbidden') return {};
       return chooseClass(driver, known) ?? `there is no VolumeSnapshotClass for ${driver}`;
     },
     async ofGroup(claims) {

@@ -61,7 +61,7 @@ export async function planSnapshots(
   const classes = new Map<PersistentVolumeClaim, SnapshotClass>();
   for (const claim of groups.flatMap(({ claims }) => claims)) {
     const found = await known.ofClaim(claim);
-    if (typeof found === 'string') throw failure(`PVC ${keyOf(claim)}`, found);
+    if (typeof found === 'string') throw noSnapshot(claim, found);
     classes.set(claim, found);
   }
   const withClass = async (group: ClaimGroup) => ({
@@ -71,10 +71,20 @@ export async function planSnapshots(
   return { groups: await Promise.all(groups.map(withClass)), classes };
 }
 
-/** Resolves when all are ready. They belong to `owner`. Throws OrdinalError `ORD_SNAPSHOT`. */
+/** Receives PVCs that could not be read. If it throws, the whole backup fails. */
+export type OnFailure = (claims: readonly PersistentVolumeClaim[], error: unknown) => void;
+
+interface SnapshotRequest {
+  readonly plan: SnapshotPlan;
+  readonly owner: OwnerReference;
+  /** Called with OrdinalError `ORD_SNAPSHOT`. */
+  readonly onFailure: OnFailure;
+}
+
+/** Resolves when all are ready or have failed. They belong to `owner`. */
 export async function takeSnapshots(
   client: Client,
-  { plan, owner }: { readonly plan: SnapshotPlan; readonly owner: OwnerReference },
+  { plan, owner, onFailure }: SnapshotRequest,
   work: Work,
 ): Promise<ClaimSnapshot[]> {
   const namespace = namespaceOf(plan.groups[0]?.claims[0] ?? {});
@@ -91,7 +101,7 @@ export async function takeSnapshots(
       .create(wanted)
       .catch((cause: unknown) => {
         if (!isNotFound(cause) && !isForbidden(cause)) throw cause;
-        throw failure(`PVC ${keyOf(claim)}`, errorMessage(cause));
+        throw noSnapshot(claim, errorMessage(cause));
       });
     return { claim, snapshot, moment: uidOf(snapshot) };
   };
@@ -108,12 +118,18 @@ export async function takeSnapshots(
       }),
     );
   };
-  const requested = (await Promise.all(plan.groups.map(takeGroup))).flat();
+  const failing = (claims: readonly PersistentVolumeClaim[]) => (error: unknown) => {
+    onFailure(claims, error);
+    return undefined;
+  };
+  const requests = plan.groups.map((group) => takeGroup(group).catch(failing(group.claims)));
   const ready: ClaimSnapshot[] = [];
-  for (const taken of requested) {
+  for (const taken of (await Promise.all(requests)).flatMap((group) => group ?? [])) {
     const name = { namespace, name: nameOf(taken.snapshot) };
     const read = async () => await client.resource(volumeSnapshots).get(name);
-    ready.push({ ...taken, snapshot: await untilReady(read, `PVC ${keyOf(taken.claim)}`, work) });
+    const waiting = untilReady(read, `PVC ${keyOf(taken.claim)}`, work);
+    const snapshot = await waiting.catch(failing([taken.claim]));
+    if (snapshot) ready.push({ ...taken, snapshot });
   }
   return ready;
 }
@@ -180,6 +196,9 @@ async function untilReady<T extends VolumeSnapshot | VolumeGroupSnapshot>(
   };
   return await untilSeen(look, { signal, timeoutMs, what: `the snapshot of ${source} is ready` });
 }
+
+export const noSnapshot = (claim: PersistentVolumeClaim, reason: string) =>
+  failure(`PVC ${keyOf(claim)}`, reason);
 
 function failure(source: string, reason: string): OrdinalError {
   const message = `cannot take a snapshot of ${source}: ${reason}`;

@@ -25,6 +25,7 @@ import type { Earlier } from './volume-index.ts';
 export interface BackupContent {
   readonly objects: readonly KubernetesObject[];
   readonly leftOut: readonly LeftOut[];
+  readonly details?: Pick<BackupInfo, 'notes' | 'claimsWithoutData' | 'divided'>;
 }
 
 export interface NewBackup extends EncryptionOptions {
@@ -96,7 +97,7 @@ interface Circumstances {
 }
 
 function describe(
-  { objects, leftOut }: BackupContent,
+  { objects, leftOut, details }: BackupContent,
   { created, set, cluster, encryption }: Circumstances,
 ): BackupInfo {
   const claims = objects.filter((object) => groupKindOf(object) === '/PersistentVolumeClaim');
@@ -118,6 +119,7 @@ function describe(
     ...(restoredFrom.size === 0 ? {} : { restoredFrom: [...restoredFrom] }),
     ...(encryption && { recipients: encryption.recipients }),
     ...(leftOut.length === 0 ? {} : { leftOut }),
+    ...details,
   };
 }
 

@@ -1,6 +1,7 @@
 // A cluster that a command or a program works with, whichever it is.
 import type { Client } from './client.ts';
 import type { HttpConnection } from './connection/http-transport.ts';
+import type { ExecCommand, ExecOutcome } from './exec.ts';
 
 export interface ClusterOptions {
   /**
@@ -19,6 +20,8 @@ export interface OpenCluster {
   readonly client: Client;
   /** For what is no plain request. */
   readonly connection: HttpConnection;
+  /** Runs commands in helper pods. Default: `execInPod`; a simulation provides its own. */
+  readonly exec?: (command: ExecCommand) => Promise<ExecOutcome>;
   /** The one that was asked for, else that of the context. */
   readonly namespace: string;
 }

@@ -1,12 +1,19 @@
-// The kinds that a server has, as its discovery tells.
+// The kinds that an API server serves, according to its discovery.
 import { define } from '../api/define-resource.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { builtinResources } from '../api/resources.ts';
 import type { Client } from './client.ts';
 import { isNamed } from './object-words.ts';
 
+interface GroupVersion {
+  readonly groupVersion: string;
+}
+
 interface APIGroupList {
-  readonly groups: readonly { readonly preferredVersion?: { readonly groupVersion: string } }[];
+  readonly groups: readonly {
+    readonly preferredVersion?: GroupVersion;
+    readonly versions?: readonly GroupVersion[];
+  }[];
 }
 
 interface APIResourceList {
@@ -22,14 +29,18 @@ interface APIResourceList {
 const read = async <T>(client: Client, path: string) =>
   (await client.transport.request({ method: 'GET', path })) as Partial<T>;
 
-/** Of each group but the core one, the version that the server prefers. */
-export async function servedVersions(client: Client): Promise<string[]> {
+/** Every version of every group except the core one. A group's preferred version comes first. */
+async function servedVersions(client: Client): Promise<string[]> {
   const { groups = [] } = await read<APIGroupList>(client, '/apis');
-  return groups.flatMap(({ preferredVersion }) => preferredVersion?.groupVersion ?? []);
+  const all = groups.flatMap(({ preferredVersion, versions = [] }) => [
+    ...(preferredVersion ? [preferredVersion] : []),
+    ...versions,
+  ]);
+  return [...new Set(all.map(({ groupVersion }) => groupVersion))];
 }
 
-/** Those of a group version that can be listed and made. */
-export async function servedKinds(client: Client, version: string): Promise<ResourceDefinition[]> {
+/** The kinds of a group version that can be listed and created. */
+async function kindsOfVersion(client: Client, version: string): Promise<ResourceDefinition[]> {
   const path = version === 'v1' ? '/api/v1' : `/apis/${version}`;
   const { resources = [] } = await read<APIResourceList>(client, path);
   return resources
@@ -42,15 +53,43 @@ export async function servedKinds(client: Client, version: string): Promise<Reso
     );
 }
 
+export interface Discovery {
+  /** For each kind, the versions in which it is served, the best one first. */
+  readonly kinds: readonly (readonly ResourceDefinition[])[];
+  /** The group versions whose discovery failed, such as that of an APIService that is down. */
+  readonly failures: ReadonlyMap<string, unknown>;
+}
+
+/** A kind need not be served in the preferred version of its group. */
+export async function discoverKinds(
+  client: Client,
+  isWanted: (groupVersion: string) => boolean = () => true,
+): Promise<Discovery> {
+  const versions = ['v1', ...(await servedVersions(client))].filter(isWanted);
+  const failures = new Map<string, unknown>();
+  const lists = await Promise.all(
+    versions.map((version) =>
+      kindsOfVersion(client, version).catch((error: unknown) => {
+        failures.set(version, error);
+        return [];
+      }),
+    ),
+  );
+  const kinds = new Map<string, ResourceDefinition[]>();
+  for (const kind of lists.flat()) {
+    const key = `${kind.group}/${kind.resource}`;
+    kinds.set(key, [...(kinds.get(key) ?? []), kind]);
+  }
+  return { kinds: [...kinds.values()], failures };
+}
+
 /** The namespaced custom kind that kubectl knows by a word: `cassandra`, `caches.example.com`. */
 export async function findCustomKind(
   client: Client,
   type: string,
 ): Promise<ResourceDefinition | undefined> {
   const isCustom = (version: string) =>
-    !builtinResources.some(({ group }) => version.startsWith(`${group}/`));
-  const versions = (await servedVersions(client)).filter(isCustom);
-  // A group whose server is away is no reason to fail for another.
-  const kinds = await Promise.all(versions.map((one) => servedKinds(client, one).catch(() => [])));
+    version !== 'v1' && !builtinResources.some(({ group }) => version.startsWith(`${group}/`));
+  const { kinds } = await discoverKinds(client, isCustom);
   return kinds.flat().find((kind) => kind.namespaced && isNamed(kind, type.toLowerCase()));
 }

@@ -1,4 +1,4 @@
-// `ordinal backup`: says what was kept.
+// `ordinal backup`: prints what was stored.
 import { backup, type BackupOptions } from '../backup/backup.ts';
 import type { ClusterOptions } from '../client/open-cluster.ts';
 import { openCluster } from '../host/cluster/open-cluster.ts';
@@ -11,11 +11,15 @@ export interface BackupCommandOptions
   readonly timeout?: number;
 }
 
+/** The backup was stored, but it lacks something that could not be read. */
+const PARTIAL_EXIT_CODE = 3;
+
+/** Returns the exit code. */
 export async function backupTo(
   to: string,
   set: string | undefined,
   options: BackupCommandOptions,
-): Promise<void> {
+): Promise<number> {
   const work = {
     signal: untilInterrupted(),
     warn,
@@ -28,4 +32,7 @@ export async function backupTo(
   const amount = `${formatBytes(done.bytes)} of data (${formatBytes(done.newBytes)} new)`;
   const seconds = done.seconds.toFixed(1);
   process.stdout.write(`${done.name}: ${done.objects} objects and ${amount} in ${seconds} s\n`);
+  if (done.leftOut.length === 0) return 0;
+  warn(`the backup is partial; it lacks: ${done.leftOut.map(({ what }) => what).join(', ')}`);
+  return PARTIAL_EXIT_CODE;
 }

@@ -79,7 +79,7 @@ export async function createDefaultObjects(options: DefaultObjects): Promise<voi
   // At once: one group of writes costs one write to the disk.
   await Promise.all([
     ...create(customResourceDefinitions, definitions),
-    ...create(clusterRoles, definitions.filter(isOrdinalDefinition).flatMap(aggregatedRoles)),
+    ...create(clusterRoles, definitions.filter(isForTenants).flatMap(aggregatedRoles)),
     ...create(ingressClasses, options.controllers.has('ingress') ? [OWN_INGRESS_CLASS] : []),
     options.controllers.has('gateway') &&
       ensureStored(options, {
@@ -108,8 +108,11 @@ export async function createDefaultObjects(options: DefaultObjects): Promise<voi
   ]);
 }
 
-const isOrdinalDefinition = ({ spec }: CustomResourceDefinition) =>
-  spec.group.endsWith('.ordinal.dev');
+/** The administrator of a namespace needs snapshots for a backup, and ServiceExports for a move. */
+const TENANT_KINDS = ['VolumeSnapshot', 'VolumeGroupSnapshot', 'ServiceExport'];
+
+const isForTenants = ({ spec }: CustomResourceDefinition) =>
+  spec.group.endsWith('.ordinal.dev') || TENANT_KINDS.includes(spec.names.kind);
 
 /** Users of earlier releases may have made one themselves, of that name or with that address. */
 function lacksDnsService({ store }: DefaultObjects): boolean {

@@ -100,8 +100,11 @@ async function bringObjects(route: Route, survey: Survey, warn: Beginning['warn'
   for (const object of restoreSteps(portableOf(survey.objects)).before) {
     const words = `${object.kind} ${nameOf(object)}`;
     const same = present.find((one) => one.kind === object.kind && nameOf(one) === nameOf(object));
-    if (same && differ(same, object)) warn(`${to.name} has another ${words}, which stays as it is`);
-    if (same) continue;
+    // The account `default` exists everywhere, and gets the pull secrets that it lacks.
+    const isExtended = words === 'ServiceAccount default';
+    if (same && !isExtended && differ(same, object))
+      warn(`${to.name} has another ${words}, which stays as it is`);
+    if (same && !isExtended) continue;
     await maker.make([object]).catch(async (error: unknown) => {
       const { cause } = error as Error;
       if (object.kind !== 'Service' || !isInvalid(cause)) throw cause ?? error;

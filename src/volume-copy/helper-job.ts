@@ -84,7 +84,7 @@ export async function planHelper(
 
 /** Creates the Job after a dry run. The caller must `remove()` it. */
 export async function createHelper(
-  { client, connection }: OpenCluster,
+  { client, connection, exec = (call) => execInPod(connection, call) }: OpenCluster,
   request: HelperRequest,
   work: Work,
 ): Promise<Helper> {
@@ -99,7 +99,7 @@ export async function createHelper(
       const signal = AbortSignal.any([...signals, ...(streams?.signal ? [streams.signal] : [])]);
       const target = { namespace, pod: nameOf(pod ?? {}), container: CONTAINER };
       const call = { ...streams, ...target, command: ['sh', '-c', script], signal };
-      return await execInPod(connection, call).catch((cause: unknown) => {
+      return await exec(call).catch((cause: unknown) => {
         signal.throwIfAborted();
         if (cause instanceof OrdinalError) throw cause;
         const message = `helper pod ${namespace}/${target.pod}: ${errorMessage(cause)}`;

@@ -268,23 +268,37 @@ describeWithPods('backups', () => {
     await until('its objects are gone', async () => (await leftovers()) === '');
   });
 
-  test('the CronJob of the examples keeps it with a service account', async () => {
+  test('the CronJob of the examples backs it up and verifies the backup', async () => {
     const manifest = readFileSync(new URL('../../examples/backup.yaml', import.meta.url), 'utf8');
     const root = fileURLToPath(new URL('../..', import.meta.url)).replace(/\/$/, '');
     // It may be in a folder that pods do not see.
     const volumes = [nodeVolume, { name: 'ordinal', hostPath: { path: root } }];
     const mounts = [nodeMount, { name: 'ordinal', mountPath: '/ordinal' }];
-    const lines = (items: readonly object[], indent: number) =>
-      items.map((item) => `\n${' '.repeat(indent)}- ${JSON.stringify(item)}`).join('');
+    const lines = (items: readonly object[]) => items.map((item) => JSON.stringify(item)).join();
+    const command = `image: host\n              command: [${nodeMount.mountPath}, /ordinal/bin/ordinal.js]`;
+    const nightly = {
+      name: 'backups',
+      hostPath: { path: join(place, 'nightly'), type: 'DirectoryOrCreate' },
+    };
     await server.apply(
       manifest
-        .replace('[ordinal, backup,', `[${nodeMount.mountPath}, /ordinal/bin/ordinal.js, backup,`)
-        .replace('/var/backups/ordinal', join(place, 'nightly'))
-        .replace(' volumeMounts:', ` volumeMounts:${lines(mounts, 16)}`)
-        .replace(' volumes:', ` volumes:${lines(volumes, 12)}`),
+        .replaceAll('image: localhost/ordinal:backup', command)
+        .replaceAll('volumeMounts: [', `volumeMounts: [${lines(mounts)}, `)
+        .replace(/ volumes:.*/s, ` volumes: [${lines([...volumes, nightly])}]`)
+        // Only root may write to that folder.
+        .replace(/runAsNonRoot: true\s+runAsUser: \d+/, 'runAsUser: 0')
+        .replace('--run=true', '--run=test -s /data/first'),
     );
     await server.kubectl('create', 'job', 'now', '--from=cronjob/backup');
     await server.untilField('job now', '{.status.succeeded}', { is: '1', seconds: 90 });
-    expect(readdirSync(join(place, 'nightly'))).toEqual([expect.stringMatching(/-default\.web$/)]);
+    expect(readdirSync(join(place, 'nightly', 'web'))).toEqual([
+      expect.stringMatching(/-default\.web$/),
+    ]);
+    expect(await server.kubectl('logs', 'job/now', '-c', 'verify')).toMatch(
+      /^verified .* 2 members/m,
+    );
+    expect(await server.kubectl('get', 'all,pvc,netpol', '-n', 'backup-verify', '-o', 'name')).toBe(
+      '',
+    );
   });
 });

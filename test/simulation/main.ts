@@ -6,4 +6,5 @@ export { only, without } from './schedule-filter.ts';
 export { faults } from './faults.ts';
 export { workloads } from './workloads.ts';
 export { runMove } from './move/run-move.ts';
+export { runBackup } from './backup/run-backup.ts';
 export { runDivided } from './divided/random-run.ts';

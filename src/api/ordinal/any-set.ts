@@ -69,6 +69,9 @@ export const ORDINAL_GROUP = 'apps.ordinal.dev';
 /** On a leader's pod: when it handed over so that it may be evicted (OS-329). */
 export const HANDED_OVER = `${ORDINAL_GROUP}/handed-over`;
 
+/** On a restored set: its members in other clusters start only when their PVCs exist. */
+export const AWAITS_RESTORE = `${ORDINAL_GROUP}/awaits-restore`;
+
 export const ordinalSets = define<AnySet>(
   `${ORDINAL_GROUP}/v1alpha1`,
   ['ordinalsets', 'OrdinalSet'],

@@ -9,7 +9,7 @@ export function backupCommand(): Command {
     .argument('<target>', 'a file, a folder, or s3://bucket/prefix')
     .argument(
       '[set]',
-      'sts/web or cassandra/shop, with all that belongs to it (default: everything)',
+      'sts/web, oset/web or mongodb/shop, with the objects that it needs (default: the whole cluster)',
     );
   return addHelperOptions(addClusterOptions(command))
     .option(
@@ -17,18 +17,22 @@ export function backupCommand(): Command {
       'stop one member at a time to copy its volumes, for clusters without volume snapshots',
     )
     .addOption(
-      new Option('--keep <n>', 'then remove all but the last n backups of the same').argParser(
-        count,
-      ),
+      new Option(
+        '--keep <n>',
+        'afterwards, delete all but the last n backups of the same set and cluster',
+      ).argParser(count),
+    )
+    .addHelpText(
+      'after',
+      '\nExits with 3 if the backup is partial: it then lists what could not be read.',
     )
     .action(async (target: string, set: string | undefined, options: BackupCommandOptions) => {
       const { backupTo } = await import('../backup.ts');
-      await backupTo(target, set, options);
-      process.exit();
+      process.exit(await backupTo(target, set, options));
     });
 }
 
 function count(text: string): number {
   if (/^[1-9]\d{0,5}$/.test(text)) return Number(text);
-  throw new InvalidArgumentError('must be a number from 1 on');
+  throw new InvalidArgumentError('must be a whole number of at least 1');
 }

@@ -1,27 +1,57 @@
 // `ordinal restore`: its words on the command line. What it does is in ../restore.ts.
 import { Command, Option } from 'commander';
 import type { RestoreCommandOptions } from '../restore.ts';
-import { addClusterOptions, addHelperOptions, wholeNumber } from '../options.ts';
+import { addClusterOptions, addHelperOptions, nonEmpty, wholeNumber } from '../options.ts';
 
 /** As in Kubernetes: an int32. */
 const ORDINAL_MAX = 2 ** 31 - 1;
+const RESTORE_OPTIONS = ['ordinal', 'newName', 'ignorePlacement'];
 
 export function restoreCommand(): Command {
   const command = new Command('restore')
     .description('restore missing objects and volumes from a backup')
-    .argument('<source>', 'where backups are, for the last one, or one of them')
-    .argument('[set]', 'a StatefulSet with all that belongs to it (default: all of the backup)');
+    .argument(
+      '<source>',
+      'a target of `ordinal backup`, for its latest backup, or one backup in it',
+    )
+    .argument('[set]', 'sts/web, oset/web or mongodb/shop (default: everything in the backup)');
   return addHelperOptions(addClusterOptions(command))
     .addOption(
-      new Option('--ordinal <n>', 'only the data of this member, in place').argParser(
+      new Option('--ordinal <n>', 'replace the data of this member in place').argParser(
         wholeNumber(ORDINAL_MAX),
       ),
     )
-    .option('--new-name <name>', 'another name for the StatefulSet and what has its name')
-    .option('--new-namespace <name>', 'another namespace')
+    .option('--new-name <name>', 'give the set, and the objects named after it, another name')
+    .option('--new-namespace <name>', 'restore into another namespace')
     .option(
       '--ignore-placement',
       'fill volumes on any node, even if the members cannot be scheduled there',
+    )
+    .addOption(
+      new Option('--list', 'list the backups in the source').conflicts([
+        ...RESTORE_OPTIONS,
+        'plan',
+        'verify',
+        'newNamespace',
+      ]),
+    )
+    .addOption(
+      new Option('--plan', 'show what would be created, and change nothing').conflicts('verify'),
+    )
+    .addOption(
+      new Option(
+        '--verify',
+        'start a copy of the set in an isolated scratch namespace, wait until it is ready, and delete it',
+      ).conflicts(RESTORE_OPTIONS),
+    )
+    .option(
+      '--run <command>',
+      'with --verify: a shell command that must succeed in every member',
+      nonEmpty,
+    )
+    .option(
+      '--without-isolation',
+      'with --verify: start the copy even if it could reach the original',
     )
     .action(async (source: string, set: string | undefined, options: RestoreCommandOptions) => {
       const { restoreFrom } = await import('../restore.ts');

@@ -1,10 +1,9 @@
 // Makes the claims of generic ephemeral volumes; they go with their pod.
 import type { PersistentVolumeClaim, Pod, Volume } from '../../api/generated/types.ts';
-import { claimNameOf } from '../../api/core/volume/claims-of-pod.ts';
+import { claimNameOf, foreignClaimFault } from '../../api/core/volume/claims-of-pod.ts';
 import {
   controllerOf,
   controllerReference,
-  isControlledBy,
   isTerminating,
   keyOf,
   nameOf,
@@ -29,9 +28,8 @@ export function createEphemeralVolumeController(context: ControllerContext): Run
     const wanted = claimFor(pod, volume);
     const known = claims.lister.get({ namespace: namespaceOf(pod), name: nameOf(wanted) });
     const claim = known ?? (await createOrGet(wanted));
-    if (!claim || isControlledBy(claim, pod)) return;
-    const whose = `PVC ${keyOf(claim)} was not created for pod ${keyOf(pod)}`;
-    throw new Error(`${whose} (pod is not owner)`);
+    const fault = claim && foreignClaimFault(pod, claim);
+    if (fault) throw new Error(fault);
   };
   const createOrGet = async (wanted: PersistentVolumeClaim) => {
     const api = client.resource(persistentVolumeClaims);

@@ -1,5 +1,6 @@
 // Volumes that a claim is bound to: a directory of this node (`local`, `hostPath`), or what a CSI
 // driver has.
+import { foreignClaimFault } from '../../api/core/volume/claims-of-pod.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
 import { matchesNodeSelector } from '../../api/core/node/node-affinity.ts';
 import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
@@ -97,6 +98,8 @@ export async function claimedDirectory(
 ): Promise<ClaimedDirectory> {
   const { reader, disks, csi } = sources;
   const { claim, volume } = await boundVolume(reader, namespaceOf(pod), claimName);
+  const foreign = foreignClaimFault(pod, claim);
+  if (foreign) throw new VolumeError(foreign);
   const { local, hostPath } = volume.spec ?? {};
   await requireAccess(volume, sources, { podUid: uidOf(pod), link });
   if (local !== undefined && isBlock(volume)) {

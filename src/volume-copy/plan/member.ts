@@ -5,7 +5,7 @@ import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { memberTemplate } from '../../api/ordinal/overrides.ts';
 
 export const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name';
-const POD_INDEX_LABEL = 'apps.kubernetes.io/pod-index';
+export const POD_INDEX_LABEL = 'apps.kubernetes.io/pod-index';
 
 export interface Member {
   /** The name of its pod, or of the object that has its template. */

@@ -1,6 +1,6 @@
 // Which claims a pod mounts: those that it names, and those that are made for it.
-import type { Pod, Volume } from '../../generated/types.ts';
-import { nameOf, namespaceOf } from '../../meta/object.ts';
+import type { PersistentVolumeClaim, Pod, Volume } from '../../generated/types.ts';
+import { isControlledBy, keyOf, nameOf, namespaceOf } from '../../meta/object.ts';
 
 /** The claim behind a volume; undefined for volumes of other kinds. */
 export function claimNameOf(pod: Pod, volume: Volume): string | undefined {
@@ -10,6 +10,14 @@ export function claimNameOf(pod: Pod, volume: Volume): string | undefined {
 
 export function claimNames(pod: Pod): string[] {
   return (pod.spec?.volumes ?? []).flatMap((volume) => claimNameOf(pod, volume) ?? []);
+}
+
+/** Why a pod may not use the PVC that has the name of one of its generic ephemeral volumes. */
+export function foreignClaimFault(pod: Pod, claim: PersistentVolumeClaim): string | undefined {
+  const isOfClaim = (volume: Volume) =>
+    volume.ephemeral && claimNameOf(pod, volume) === nameOf(claim);
+  if (!pod.spec?.volumes?.some(isOfClaim) || isControlledBy(claim, pod)) return undefined;
+  return `PVC ${keyOf(claim)} was not created for pod ${keyOf(pod)} (pod is not owner)`;
 }
 
 /** `namespace/name` of each. */

@@ -1,4 +1,5 @@
 // The volumes of a pod: which nodes reach them, and what to do for claims that wait for a node.
+import { foreignClaimFault } from '../../../api/core/volume/claims-of-pod.ts';
 import type {
   Node,
   PersistentVolume,
@@ -53,6 +54,8 @@ export function resolveVolumes(facts: PodFacts, view: VolumeView): PodVolumes | 
     const claim = view.claim(key);
     const found = claim ? resolveClaim(claim, view) : 'not found';
     if (typeof found === 'string') return `persistentvolumeclaim "${name}" ${found}`;
+    const foreign = claim && foreignClaimFault(facts.pod, claim);
+    if (foreign) return foreign;
     if (claim?.spec?.accessModes?.includes('ReadWriteOncePod') === true) {
       if (view.isUsedByOther(key, facts.key)) return EXCLUSIVE_CLAIM;
     }

@@ -6,12 +6,14 @@ import { isTerminating } from '../../../api/meta/object.ts';
 import {
   type AnySetCondition,
   type AnySetStatus,
+  AWAITS_RESTORE,
   type Division,
   ordinalSets,
 } from '../../../api/ordinal/any-set.ts';
 import { formatOrdinals, ordinalsIn, parseOrdinals } from '../../../api/ordinal/ordinal-ranges.ts';
 import { pods } from '../../../api/resources.ts';
 import { formatTime } from '../../../base/time.ts';
+import { awaitedOrdinals, awaitsRestore } from '../plan/divided/awaited-members.ts';
 import { isFenced, movedOrdinals, nextDivision } from '../plan/divided/division.ts';
 import { CLUSTERS_READY, linkFaults, readyMembers } from '../plan/divided/report.ts';
 import { type Role, roleOf } from '../plan/divided/role.ts';
@@ -57,9 +59,20 @@ async function decide(turn: Turn, division: Division): Promise<void> {
   const isAlone = !set.spec?.clusters && division.clusters.length === 1;
   if (await setFinalizer(turn, !isAlone)) return;
   if (isAlone) return await unite(turn);
+  if (awaitsRestore(sight) && awaitedOrdinals(sight, division).length === 0) {
+    return await endRestore(turn);
+  }
   memory.fenceLost(sight, division);
   const troubles = await keepCopies(turn, division);
   await runMembers(turn, division, troubles);
+}
+
+/** From now on, a member whose PVC is missing gets a new one, as in any set. */
+async function endRestore({ sight, engine }: Turn): Promise<void> {
+  const set = storedSet(sight);
+  const { [AWAITS_RESTORE]: _done, ...annotations } = set.metadata.annotations ?? {};
+  const metadata = { ...set.metadata, annotations };
+  await engine.client.resource(ordinalSets).update({ ...set, metadata });
 }
 
 /** A member that starts in another cluster has other volumes: it joins anew. */

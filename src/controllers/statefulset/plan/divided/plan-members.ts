@@ -9,6 +9,7 @@ import { buildPod } from '../new-pod.ts';
 import { placesOf } from '../places.ts';
 import { plan } from '../plan.ts';
 import type { Action, Plan, Snapshot, Task } from '../snapshot.ts';
+import { awaitedOrdinals } from './awaited-members.ts';
 import { compareHomes, destinationOf, holdersOf, isFenced, unaccounted } from './division.ts';
 import { floorsOf } from './floors.ts';
 import { isGated, membersIn, PLACED_GATE, type Sight, withOrdinal } from './sight.ts';
@@ -39,7 +40,9 @@ export function planMembers(
   const snapshot = unionOf(placement, given);
   const decided = planWithQuorum(snapshot);
   const { floors, isSafe } = budgetsOf(placement, snapshot, decided);
+  const awaited = awaitedOrdinals(placement.sight, placement.division);
   const isAllowed = ({ ordinal, actions }: Task) =>
+    !awaited.includes(ordinal) &&
     answeringHolder(placement, ordinal) !== undefined &&
     (isSafe || !actions.some(takesDown)) &&
     (!actions.some(({ type }) => type === 'create-pod') || mayStart(placement, ordinal));

@@ -12,6 +12,7 @@ import { formatOrdinals } from '../../../../api/ordinal/ordinal-ranges.ts';
 import { formatTime } from '../../../../base/time.ts';
 import { isRunningReady } from '../../../../workload/plan/pod-state.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
+import { awaitedIn } from './awaited-members.ts';
 import { contextsOf, entryOf, membersIn, shareOf, type Sight } from './sight.ts';
 
 export const CLUSTERS_READY = 'ClustersReady';
@@ -78,7 +79,9 @@ function reportOf(
   const ready = members.filter(works);
   const updated = ready.filter((pod) => revisionOf(pod) === status.updateRevision);
   const text = (pods: readonly Pod[]) => formatOrdinals(pods.map(ordinalOf));
-  const message = trouble ?? strangerIn(sight, context) ?? members.map(hindranceOf).find(Boolean);
+  const awaited = awaitedIn(sight, status.division, context);
+  const message =
+    trouble ?? awaited ?? strangerIn(sight, context) ?? members.map(hindranceOf).find(Boolean);
   const counts = { ready: text(ready), updated: text(updated) };
   return { context, state: 'Answers', ...counts, ...(message && { message }) };
 }

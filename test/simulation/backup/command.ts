@@ -1,0 +1,168 @@
+// One run of `backup` or `restore`, which may be killed or interrupted at any of its steps. The
+// scripts of its helper pods really run, with this machine's shell, on the directories of the
+// volumes.
+import { spawn } from 'node:child_process';
+import { once, setMaxListeners } from 'node:events';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import type { Json } from '../../../src/api/meta/object.ts';
+import { pods } from '../../../src/api/resources.ts';
+import { isResourcePath } from '../../../src/apiserver/request-info.ts';
+import { OrdinalError } from '../../../src/base/errors.ts';
+import { createClient } from '../../../src/client/create-client.ts';
+import type { ExecCommand, ExecOutcome } from '../../../src/client/exec.ts';
+import type { OpenCluster } from '../../../src/client/open-cluster.ts';
+import type { TransportRequest } from '../../../src/client/transport.ts';
+import { GROUP } from './random-cluster.ts';
+import type { Site } from './site.ts';
+import type { VirtualTime } from './virtual-time.ts';
+
+export interface Blow {
+  readonly type: 'kill' | 'interrupt';
+  /** A step is the start or the end of a write to the API, or a piece of a volume's data. */
+  readonly step: number;
+}
+
+export interface CommandOptions {
+  readonly site: Site;
+  readonly time: VirtualTime;
+  readonly namespace: string;
+  readonly blow: Blow | undefined;
+  /** May throw the server's refusal. */
+  readonly admit: (request: TransportRequest) => void;
+  /** The directories whose files cannot be read. */
+  readonly unreadable: ReadonlySet<string>;
+}
+
+/** What the programs of this machine are is asked only once. */
+const answers = new Map<string, ExecOutcome>();
+
+/** Both clusters have these CRDs, and writing their schemas would take a third of each run. */
+function withoutBuiltInDefinitions(reply: Json): Json {
+  const list = reply as { kind?: string; items: { spec: { group: string } }[] };
+  if (list.kind !== 'CustomResourceDefinitionList') return reply;
+  return { ...list, items: list.items.filter(({ spec }) => spec.group === GROUP) } as Json;
+}
+
+export class Command {
+  readonly warnings: string[] = [];
+  readonly cluster: OpenCluster;
+  /** Resolves when the command is killed. Nothing that it waits for ever answers after that. */
+  readonly killed: Promise<'killed'>;
+  wasStruck = false;
+  readonly #options: CommandOptions;
+  readonly #interruption = new AbortController();
+  readonly #death = new AbortController();
+  readonly #burial = new AbortController();
+  #steps = 0;
+
+  constructor(options: CommandOptions) {
+    this.#options = options;
+    const { site, namespace } = options;
+    const transport = {
+      ...site.client.transport,
+      request: (one: TransportRequest) => this.#request(one),
+    };
+    const exec = (call: ExecCommand) => this.#exec(call);
+    this.cluster = { client: createClient(transport), connection: { server: '' }, namespace, exec };
+    setMaxListeners(0, this.#death.signal, this.#burial.signal, this.#interruption.signal);
+    this.killed = once(this.#death.signal, 'abort').then(() => 'killed');
+  }
+
+  get work() {
+    const warn = (message: string) => void this.warnings.push(message);
+    return { signal: this.#interruption.signal, warn };
+  }
+
+  /** After the run, a killed command fails, so that it closes its files. */
+  bury(): void {
+    this.#burial.abort();
+    this.#interruption.abort(new Error('buried'));
+  }
+
+  async #step(counts = true): Promise<void> {
+    const { blow } = this.#options;
+    if (counts && ++this.#steps === blow?.step) {
+      this.wasStruck = true;
+      if (blow.type === 'kill') this.#death.abort();
+      else this.#interruption.abort(new OrdinalError('ORD_INTERRUPTED', 'interrupted'));
+    }
+    if (!this.#death.signal.aborted) return;
+    if (!this.#burial.signal.aborted) await once(this.#burial.signal, 'abort');
+    throw new Error('killed');
+  }
+
+  async #request(request: TransportRequest) {
+    const { site, time, admit } = this.#options;
+    const isWrite = request.method !== 'GET' && !request.query?.['dryRun'];
+    await this.#step(isWrite);
+    admit(request);
+    const isDiscovery = !isResourcePath(request.path) && request.path !== '/version';
+    const reply = isDiscovery
+      ? time.hold(site.http.request(request))
+      : site.client.transport.request(request);
+    return withoutBuiltInDefinitions(await reply.finally(() => this.#step(isWrite)));
+  }
+
+  async #exec(call: ExecCommand): Promise<ExecOutcome> {
+    const { site, time, unreadable } = this.#options;
+    await this.#step(false);
+    const { spec } = await site.client
+      .resource(pods)
+      .get({ namespace: call.namespace, name: call.pod });
+    const original = call.command.at(-1) ?? '';
+    let script = original;
+    for (const { name, mountPath } of spec?.containers[0]?.volumeMounts ?? []) {
+      const claim = spec?.volumes?.find((one) => one.name === name)?.persistentVolumeClaim;
+      if (!claim) continue;
+      const directory = await site.directoryOf(call.namespace, claim.claimName);
+      const place = unreadable.has(directory) ? `${directory}-missing` : directory;
+      script = script.replaceAll(new RegExp(`${mountPath}\\b`, 'g'), place);
+    }
+    const isQuestion = script === original && !call.stdin && !call.onStdout;
+    const running = time.hold(
+      Promise.race([this.killed, answers.get(script) ?? this.#run(script, call)]),
+    );
+    const outcome = await running.finally(() => this.#step(false));
+    if (isQuestion) answers.set(script, outcome as ExecOutcome);
+    return outcome as ExecOutcome;
+  }
+
+  async #run(script: string, { stdin = '', onStdout, signal }: ExecCommand): Promise<ExecOutcome> {
+    // The streams of a child process are sockets, which a script cannot open as /dev/fd/N.
+    const child = spawn('sh', ['-c', `exec 9>&2; { ( ${script}\n) 2>&9; echo "\n$?" >&9; } | cat`]);
+    const end = () => [child.stdin, child.stdout].forEach((stream) => stream.destroy());
+    const ending = AbortSignal.any([this.#death.signal, ...(signal ? [signal] : [])]);
+    ending.addEventListener('abort', end);
+    const counted = (pieces: AsyncIterable<Buffer>) => this.#counted(pieces);
+    const input =
+      typeof stdin === 'string' || Buffer.isBuffer(stdin) ? Readable.from([stdin]) : counted(stdin);
+    const read = async () => {
+      if (!onStdout) return await buffer(child.stdout);
+      for await (const piece of counted(child.stdout)) await onStdout(piece);
+      return Buffer.alloc(0);
+    };
+    const isClosedEarly = ({ code }: NodeJS.ErrnoException) =>
+      code === 'EPIPE' || code === 'ERR_STREAM_PREMATURE_CLOSE';
+    const feeding = pipeline(input, child.stdin).catch((error: Error) => {
+      if (!isClosedEarly(error)) throw error;
+    });
+    try {
+      const [stdout, errors] = await Promise.all([read(), buffer(child.stderr), feeding]);
+      const [, stderr = '', code] = /^(.*)\n(\d+)\n$/s.exec(errors.toString()) ?? [];
+      return { exitCode: Number(code ?? 1), stdout, stderr: Buffer.from(stderr) };
+    } finally {
+      ending.removeEventListener('abort', end);
+      end();
+      signal?.throwIfAborted();
+    }
+  }
+
+  async *#counted(pieces: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
+    for await (const piece of pieces) {
+      await this.#step();
+      yield piece;
+    }
+  }
+}

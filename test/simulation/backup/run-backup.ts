@@ -1,0 +1,315 @@
+// One seed: a random cluster is backed up and restored into an empty one, by commands that are
+// killed or interrupted at random steps and then run again. Every difference must have been
+// reported.
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { PersistentVolumeClaim, Pod } from '../../../src/api/generated/types.ts';
+import { keyOf, nameOf, namespaceOf } from '../../../src/api/meta/object.ts';
+import { statusError } from '../../../src/api/meta/status-error.ts';
+import { loadEngines } from '../../../src/apiserver/custom-resources/load-engines.ts';
+import { backup } from '../../../src/backup/backup.ts';
+import { openPlace } from '../../../src/backup/open-place.ts';
+import { listBackups } from '../../../src/backup/read-backup.ts';
+import { restore } from '../../../src/backup/restore.ts';
+import { errorMessage, OrdinalError } from '../../../src/base/errors.ts';
+import { seededRandom, type Random } from '../../../src/base/random.ts';
+import type { TransportRequest } from '../../../src/client/transport.ts';
+import type { Violation } from '../world.ts';
+import { Command, type Blow, type CommandOptions } from './command.ts';
+import { dataSubject, differences, haveSameFiles, inventory, strays, titleOf } from './compare.ts';
+import { RandomCluster, type DrawnSet } from './random-cluster.ts';
+import { Site } from './site.ts';
+import { VirtualTime } from './virtual-time.ts';
+import { changeVolume, fillVolume } from './volume-files.ts';
+
+export interface BackupRun {
+  readonly violation: Violation | undefined;
+  readonly trace: readonly string[];
+  /** Commands that were killed or interrupted. */
+  readonly blows: number;
+}
+
+/** By then the cluster has deleted what a killed command left. */
+const LEASE_OVER_MS = 75_000;
+const SETTLE_MS = 8000;
+
+class Violated extends Error {
+  readonly invariant: string;
+
+  constructor(invariant: string, message: string) {
+    super(message);
+    this.invariant = invariant;
+  }
+}
+
+export async function runBackup(seed: number): Promise<BackupRun> {
+  await loadEngines();
+  // Restores flush their volumes, which costs nothing in memory.
+  const directory = mkdtempSync(
+    join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'ordinal-sim-'),
+  );
+  const time = new VirtualTime();
+  const start = (name: string, salt: number) =>
+    Site.start({ name, time, directory, random: seededRandom(seed ^ salt) });
+  const [source, target] = [await start('source', 0x5a5a5a), await start('target', 0x7e7e7e)];
+  const run = new Run({ source, target, time, directory, random: seededRandom(seed) });
+  time.start();
+  let violation: Violation | undefined;
+  try {
+    await run.play();
+  } catch (error) {
+    const invariant = error instanceof Violated ? error.invariant : 'noInternalErrors';
+    const message = error instanceof Violated ? error.message : String((error as Error).stack);
+    violation = { invariant, message };
+  } finally {
+    await run.buryKilled().finally(() => time.stop());
+    await Promise.all([source.stop(), target.stop()]);
+    rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
+  }
+  return { violation, trace: run.trace, blows: run.blows };
+}
+
+interface Stage {
+  readonly source: Site;
+  readonly target: Site;
+  readonly time: VirtualTime;
+  readonly directory: string;
+  readonly random: Random;
+}
+
+class Run {
+  readonly trace: string[] = [];
+  blows = 0;
+  readonly #stage: Stage;
+  readonly #killed = new Map<Command, Promise<unknown>>();
+  readonly #place: string;
+  /** Undefined: the whole cluster is backed up. */
+  #only: DrawnSet | undefined;
+  /** A resource that the user may not list at the source. */
+  #forbidden: string | undefined;
+  readonly #unreadable = new Set<string>();
+  /** What the backup lists as left out, and its notes. */
+  #reports: string[] = [];
+  /** PVCs that the user has created empty, because the backup lacks their data. */
+  readonly #replaced = new Set<string>();
+  #earlyStart: string | undefined;
+
+  constructor(stage: Stage) {
+    this.#stage = stage;
+    this.#place = join(stage.directory, this.#oneIn(4) ? 'backup.tar' : 'backups');
+  }
+
+  async play(): Promise<void> {
+    const { source, target, time, random } = this.#stage;
+    const cluster = new RandomCluster(source, time, random);
+    await cluster.fill();
+    const volumes = await this.#volumes();
+    for (const directory of volumes.values()) fillVolume(directory, random);
+    const original = new Set(await inventory(source));
+    if (this.#oneIn(3)) this.#only = cluster.sets[random.integer(cluster.sets.length)];
+    if (this.#only?.isLeftBehind) return await this.#expectRefusal();
+    if (this.#oneIn(6)) {
+      await this.#backUp();
+      for (const directory of volumes.values()) changeVolume(directory, random);
+    }
+    const isDamaged = this.#damageSource(cluster, volumes);
+    for (const blow of this.#drawBlows(30)) await this.#backUp(blow);
+    await this.#checkReport(await this.#backUp(), isDamaged);
+    target.onStart = (pod) => this.#checkStart(pod);
+    await this.#restoreAll();
+    await time.pass(this.#killed.size > 0 ? LEASE_OVER_MS : SETTLE_MS);
+    if (this.#earlyStart) throw new Violated('startsOnCompleteData', this.#earlyStart);
+    const sets = this.#only ? [this.#only] : cluster.sets;
+    const found = await differences({
+      source,
+      target,
+      sets,
+      objects: this.#only?.needs ?? cluster.objects,
+    });
+    const unreported = found.find(({ subjects }) => !subjects.some((one) => this.#isReported(one)));
+    if (unreported) throw new Violated('differencesAreReported', unreported.text);
+    const left = [...(await strays(source, original)), ...(await strays(target, original))];
+    if (left.length > 0) throw new Violated('leavesNothingBehind', left.join(', '));
+  }
+
+  async buryKilled(): Promise<void> {
+    for (const command of this.#killed.keys()) command.bury();
+    await this.#stage.time.complete(Promise.allSettled(this.#killed.values()));
+  }
+
+  #oneIn(count: number): boolean {
+    return this.#stage.random.integer(count) === 0;
+  }
+
+  #isReported = (subject: RegExp) => this.#reports.some((report) => subject.test(report));
+
+  #drawBlows(steps: number): Blow[] {
+    const { random } = this.#stage;
+    return Array.from({ length: [0, 0, 1, 1, 2][random.integer(5)]! }, () => ({
+      type: this.#oneIn(4) ? 'interrupt' : 'kill',
+      step: 1 + random.integer(this.#only ? Math.ceil(steps * 0.6) : steps),
+    }));
+  }
+
+  /** The directories of the bound PVCs at the source, by `namespace/name`. */
+  async #volumes(): Promise<Map<string, string>> {
+    const { source } = this.#stage;
+    const claims: PersistentVolumeClaim[] = await source.list('v1', 'PersistentVolumeClaim');
+    const volumes = new Map<string, string>();
+    for (const claim of claims.filter(({ status }) => status?.phase === 'Bound')) {
+      volumes.set(keyOf(claim), await source.directoryOf(namespaceOf(claim), nameOf(claim)));
+    }
+    return volumes;
+  }
+
+  /** Returns true if anything may keep the backup from being complete. */
+  #damageSource(
+    { sets, hasDeadApi }: RandomCluster,
+    volumes: ReadonlyMap<string, string>,
+  ): boolean {
+    const { random } = this.#stage;
+    const resources = ['networkpolicies', 'poddisruptionbudgets', 'pagers'];
+    if (this.#oneIn(6)) this.#forbidden = resources[random.integer(resources.length)];
+    if (this.#only) return this.#forbidden !== undefined;
+    const broken = this.#oneIn(6) && [...volumes.values()][random.integer(volumes.size || 1)];
+    if (broken) this.#unreadable.add(broken);
+    return !!this.#forbidden || !!broken || hasDeadApi || sets.some((set) => set.isLeftBehind);
+  }
+
+  /** Returns the command's warnings, or undefined if it was struck. Throws what it throws. */
+  async #command(
+    name: string,
+    options: Pick<CommandOptions, 'site' | 'blow' | 'admit'>,
+    call: (command: Command, set: string | undefined) => Promise<unknown>,
+  ): Promise<string[] | undefined> {
+    const { time } = this.#stage;
+    const { set } = this.#only ?? {};
+    const namespace = set ? namespaceOf(set) : 'default';
+    const command = new Command({ ...options, time, namespace, unreadable: this.#unreadable });
+    const running = call(command, set && `${set.kind.toLowerCase()}/${nameOf(set)}`);
+    this.trace.push(
+      `${name} ${set ? titleOf(set) : 'everything'} ${JSON.stringify(options.blow ?? '')}`,
+    );
+    try {
+      const outcome = await time.complete(Promise.race([running, command.killed]));
+      if (outcome === 'killed')
+        this.#killed.set(
+          command,
+          running.catch(() => {}),
+        );
+    } catch (error) {
+      this.trace.push(`  failed: ${errorMessage(error)}`);
+      if (!command.wasStruck) throw Object.assign(error as Error, { warnings: command.warnings });
+    } finally {
+      this.trace.push(...command.warnings.map((warning) => `  ${warning}`));
+    }
+    if (!command.wasStruck) return command.warnings;
+    this.blows++;
+    await time.pass(this.#oneIn(3) ? LEASE_OVER_MS : 10);
+    return undefined;
+  }
+
+  #backUp(blow?: Blow) {
+    const { source: site } = this.#stage;
+    const admit = ({ method, path }: TransportRequest) => {
+      if (method === 'GET' && path.endsWith(`/${this.#forbidden}`)) {
+        throw statusError('Forbidden', `${this.#forbidden} is forbidden`);
+      }
+    };
+    return this.#command('backup', { site, blow, admit }, ({ cluster, work }, set) =>
+      backup(cluster, { to: this.#place, set, keep: 2, ...work }),
+    );
+  }
+
+  async #expectRefusal(): Promise<void> {
+    const code = await this.#backUp().catch((error: OrdinalError) => error.code);
+    if (code === 'ORD_BACKUP_MOVED') return;
+    throw new Violated('refusesMovedSets', 'a set that a move left behind was backed up');
+  }
+
+  /** The output and the backup have the same list, and it is empty unless something was wrong. */
+  async #checkReport(printed: readonly string[] = [], isDamaged = false): Promise<void> {
+    const { place } = await openPlace(this.#place, {});
+    const { leftOut = [], notes = [] } = (await listBackups(place)).at(-1)?.info ?? {};
+    this.#reports = [...leftOut, ...notes].map(({ what, reason }) => `${what}: ${reason}`);
+    const silent = this.#reports.find((report) => !printed.some((line) => line.endsWith(report)));
+    if (silent) throw new Violated('reportsArePrinted', silent);
+    if (leftOut[0] && !isDamaged) throw new Violated('completeWithoutFaults', this.#reports[0]!);
+  }
+
+  async #checkStart(pod: Pod): Promise<void> {
+    if (nameOf(pod).startsWith('ordinal-')) return;
+    for (const { persistentVolumeClaim } of pod.spec?.volumes ?? []) {
+      if (!persistentVolumeClaim) continue;
+      const metadata = { namespace: namespaceOf(pod), name: persistentVolumeClaim.claimName };
+      const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata };
+      if (this.#replaced.has(keyOf(claim)) || (await haveSameFiles(this.#stage, claim))) continue;
+      this.#earlyStart ??= `${keyOf(pod)} started without the data of ${keyOf(claim)}`;
+    }
+  }
+
+  async #restoreAll(): Promise<void> {
+    const { source, target } = this.#stage;
+    const claims: PersistentVolumeClaim[] = await source.list('v1', 'PersistentVolumeClaim');
+    const lost = claims.filter((claim) => this.#isReported(dataSubject(claim)));
+    const isIncomplete = (error: unknown) => lost.length > 0 && error instanceof OrdinalError;
+    for (const blow of this.#drawBlows(120)) {
+      await this.#restore(blow).catch((error: unknown) => {
+        if (!isIncomplete(error)) throw error;
+      });
+    }
+    if (lost.length > 0) {
+      await this.#expectIncomplete(this.#restore(), lost.map(titleOf));
+      for (const {
+        apiVersion,
+        kind,
+        metadata: { namespace, name },
+        spec,
+      } of lost) {
+        this.#replaced.add(`${namespace}/${name}`);
+        const { accessModes, resources } = spec ?? {};
+        await target.create({
+          apiVersion,
+          kind,
+          metadata: { namespace, name },
+          spec: { accessModes, resources },
+        });
+      }
+    } else if (this.blows === 0 && this.#oneIn(3)) {
+      await this.#expectIncomplete(this.#restore(undefined, 'services'), ['Service ']);
+    }
+    await this.#restore().catch((error: unknown) => {
+      throw new Violated('restores', errorMessage(error));
+    });
+  }
+
+  async #expectIncomplete(restoring: Promise<unknown>, titles: readonly string[]): Promise<void> {
+    const warnings = await restoring.then(
+      () => [],
+      (error: { warnings: string[] }) => error.warnings,
+    );
+    const isListed = (title: string) =>
+      warnings.some((line) => line.startsWith(`not restored: ${title}`));
+    const unlisted = titles.find((title) => !isListed(title));
+    if (unlisted)
+      throw new Violated('listsWhatIsLeft', `${unlisted} was neither restored nor listed`);
+  }
+
+  /** `denied`: a resource that a policy of the target rejects. */
+  #restore(blow?: Blow, denied?: string) {
+    const { target: site } = this.#stage;
+    const converts = (pod: Pod) =>
+      nameOf(pod).startsWith('converter-') && pod.status?.phase === 'Running';
+    const admit = ({ method, path }: TransportRequest) => {
+      if (method !== 'POST') return;
+      if (path.endsWith(`/${denied}`)) throw statusError('Forbidden', 'denied by a policy');
+      if (path.endsWith('/widgets') && !site.pods.some(converts)) {
+        throw statusError('InternalError', 'conversion webhook failed: no endpoints available');
+      }
+    };
+    return this.#command('restore', { site, blow, admit }, ({ cluster, work }, set) =>
+      restore(cluster, { from: this.#place, set, ...work }),
+    );
+  }
+}

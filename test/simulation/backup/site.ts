@@ -1,0 +1,220 @@
+// One cluster: the real API server and controllers in this process, with simulated nodes. Each
+// volume is a directory of this machine.
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { DEFAULT_VERSION } from '../../../src/api/emulated-version.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../src/api/generated/types.ts';
+import { isTerminating, nameOf, namespaceOf, uidOf } from '../../../src/api/meta/object.ts';
+import type { KubernetesObject } from '../../../src/api/meta/object.ts';
+import { ignoring, isConflict, isNotFound } from '../../../src/api/meta/status-error.ts';
+import { persistentVolumeClaims, pods } from '../../../src/api/resources.ts';
+import { volumeSnapshots } from '../../../src/api/snapshot/snapshot-resources.ts';
+import { LOCAL_PROVISIONER } from '../../../src/api/storage/volume-disk.ts';
+import { silentLogger as logger } from '../../../src/base/logger.ts';
+import type { Random } from '../../../src/base/random.ts';
+import type { Client } from '../../../src/client/client.ts';
+import { createHttpTransport } from '../../../src/client/connection/http-transport.ts';
+import { createInformerFactory } from '../../../src/client/informer-factory.ts';
+import type { InformerFactory } from '../../../src/client/informer.ts';
+import type { Transport } from '../../../src/client/transport.ts';
+import { NODE_MONITOR_PERIODS } from '../../../src/controllers/nodelifecycle/nodelifecycle-controller.ts';
+import { noVolumeBackend } from '../../../src/controllers/persistentvolume/volume-backend.ts';
+import { selectControllers } from '../../../src/embedded/controllers.ts';
+import { startEmbedded, type Embedded } from '../../../src/embedded/embedded.ts';
+import { createMemoryStore } from '../../../src/storage/memory-store.ts';
+import type { VirtualTime } from './virtual-time.ts';
+
+const CONTROLLERS = `scheduler, persistentvolume-binder, volumesnapshot, volumegroupsnapshot, statefulset,
+  ordinalset, deployment, replicaset, job, ttl-after-finished, ephemeral-volume, garbage-collector,
+  persistentvolumeclaim-protection, persistentvolume-protection, disruption, serviceaccount,
+  serviceaccount-token, root-ca-certificate-publisher, endpointslice`;
+
+/** Generating them would take most of a cluster's start, so each name keeps its own. */
+const certificates = new Map<string, string>();
+
+export interface SiteOptions {
+  readonly name: string;
+  readonly time: VirtualTime;
+  readonly random: Random;
+  readonly directory: string;
+}
+
+export type Address = Pick<KubernetesObject, 'apiVersion' | 'kind' | 'metadata'>;
+
+export class Site {
+  /** Called before a pod starts. */
+  onStart: (pod: Pod) => Promise<void> = () => Promise.resolve();
+  readonly client: Client;
+  /** Discovery is served only over HTTP. */
+  readonly http: Transport;
+  readonly #embedded: Embedded;
+  readonly #informers: InformerFactory;
+  readonly #directory: string;
+
+  private constructor(embedded: Embedded, { time: { clock }, random, ...options }: SiteOptions) {
+    const {
+      client,
+      server,
+      certificates: { ca, adminToken: token },
+    } = embedded;
+    this.client = client;
+    this.http = createHttpTransport({
+      server,
+      ca,
+      token,
+      userAgent: 'sim',
+      clock,
+      logger,
+      environment: {},
+    });
+    this.#embedded = embedded;
+    this.#informers = createInformerFactory({ client, clock, random, logger });
+    this.#directory = join(options.directory, options.name);
+  }
+
+  static async start(options: SiteOptions): Promise<Site> {
+    const { name, time, random } = options;
+    const { clock } = time;
+    const store = createMemoryStore({ logger });
+    const embedded = await startEmbedded({
+      clock,
+      random,
+      logger,
+      store,
+      certificateFiles: {
+        read: (file) => Promise.resolve(certificates.get(`${name}/${file}`)),
+        write: async (file, text) => void certificates.set(`${name}/${file}`, text),
+      },
+      hostNames: [],
+      listen: { host: '127.0.0.1', port: 0 },
+      podListen: undefined,
+      nodes: [],
+      dns: { listeners: [], forwarder: undefined, podAddress: '127.0.0.1' },
+      volumesDirectory: '/volumes',
+      volumeBackend: noVolumeBackend,
+      snapshotBackend: {
+        take: () => Promise.resolve({ takenAtMs: clock.now(), frozenMs: 0 }),
+        delete: () => Promise.resolve(),
+      },
+      controllers: selectControllers(CONTROLLERS, { hasNodes: true }),
+      nodeMonitor: NODE_MONITOR_PERIODS,
+      featureGates: new Map(),
+      emulatedVersion: DEFAULT_VERSION,
+    });
+    time.activity.push(() => store.revision);
+    const site = new Site(embedded, options);
+    await site.#addNodes(name);
+    return site;
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([this.http.close(), this.#informers.stop()]);
+    await this.#embedded.stop();
+  }
+
+  get pods(): readonly Pod[] {
+    return this.#informers.informer(pods).lister.list();
+  }
+
+  async create(object: object, manager = 'user'): Promise<KubernetesObject> {
+    const path = collectionPath(object as Address);
+    const request = {
+      method: 'POST',
+      path,
+      body: object,
+      query: { fieldManager: manager },
+    } as const;
+    return (await this.client.transport.request(request)) as unknown as KubernetesObject;
+  }
+
+  async patch(object: Address, body: object, subresource = ''): Promise<void> {
+    const path = `${collectionPath(object)}/${nameOf(object)}${subresource}`;
+    const options = {
+      contentType: 'application/merge-patch+json',
+      query: { fieldManager: 'editor' },
+    };
+    await this.client.transport.request({ method: 'PATCH', path, body, ...options });
+  }
+
+  async get(object: Address): Promise<KubernetesObject | undefined> {
+    const path = `${collectionPath(object)}/${nameOf(object)}`;
+    const reply = this.client.transport.request({ method: 'GET', path });
+    return (await reply.catch(ignoring(isNotFound))) as unknown as KubernetesObject | undefined;
+  }
+
+  /** In all namespaces. */
+  async list(apiVersion: string, kind: string): Promise<KubernetesObject[]> {
+    const path = collectionPath({ apiVersion, kind, metadata: {} });
+    const list = await this.client.transport.request({ method: 'GET', path });
+    return (list as unknown as { items: KubernetesObject[] }).items;
+  }
+
+  /** Nothing writes during a backup, so the copy of a snapshot is the directory of its source. */
+  async directoryOf(namespace: string, name: string): Promise<string> {
+    const api = this.client.resource(persistentVolumeClaims);
+    const { spec }: PersistentVolumeClaim = await api.get({ namespace, name });
+    if (spec?.dataSource) {
+      const place = { namespace, name: spec.dataSource.name };
+      const { source } = (await this.client.resource(volumeSnapshots).get(place)).spec;
+      return await this.directoryOf(namespace, source.persistentVolumeClaimName ?? '');
+    }
+    const directory = join(this.#directory, spec?.volumeName ?? `unbound-${namespace}-${name}`);
+    mkdirSync(directory, { recursive: true });
+    return directory;
+  }
+
+  async #addNodes(site: string): Promise<void> {
+    const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' };
+    await this.create({
+      apiVersion: 'storage.k8s.io/v1',
+      kind: 'StorageClass',
+      metadata: { name: 'local', annotations },
+      provisioner: LOCAL_PROVISIONER,
+      volumeBindingMode: 'WaitForFirstConsumer',
+    });
+    for (const [index, pool] of ['small', 'large', 'large', 'large'].entries()) {
+      const name = `${site}-${index}`;
+      const labels = { 'kubernetes.io/hostname': name, 'kubernetes.io/os': 'linux', pool };
+      const allocatable = { cpu: '8', memory: '32Gi', pods: '110' };
+      const status = { allocatable, conditions: [{ type: 'Ready', status: 'True' }] };
+      const node = await this.create({
+        apiVersion: 'v1',
+        kind: 'Node',
+        metadata: { name, labels },
+        status,
+      });
+      // No node lifecycle controller runs to remove the taint of a new node.
+      await this.patch(node, { spec: { taints: null } });
+    }
+    // After a conflict, the next event has the pod's current state.
+    const play = (pod: Pod) =>
+      void this.#play(pod).catch(ignoring((error) => isConflict(error) || isNotFound(error)));
+    this.#informers.informer(pods).addEventHandler({ add: play, update: (_old, pod) => play(pod) });
+    await this.#informers.start();
+  }
+
+  async #play(pod: Pod): Promise<void> {
+    const api = this.client.resource(pods);
+    const name = { namespace: namespaceOf(pod), name: nameOf(pod) };
+    if (isTerminating(pod) && pod.metadata.deletionGracePeriodSeconds !== 0) {
+      await api.delete(name, { gracePeriodSeconds: 0, preconditions: { uid: uidOf(pod) } });
+    } else if (!isTerminating(pod) && pod.spec?.nodeName && pod.status?.phase === 'Pending') {
+      await this.onStart(pod);
+      const containerStatuses = pod.spec.containers.map(({ name: container, image = '' }) => {
+        const state = { running: {} };
+        return { name: container, image, imageID: '', ready: true, restartCount: 0, state };
+      });
+      const conditions = [{ type: 'Ready', status: pod.spec.readinessGates ? 'False' : 'True' }];
+      const status = { ...pod.status, phase: 'Running', conditions, containerStatuses };
+      await api.updateStatus({ ...pod, status });
+    }
+  }
+}
+
+export const pluralOf = (kind: string) =>
+  `${kind.toLowerCase().replace(/y$/, 'ie').replace(/s$/, 'se')}s`;
+
+function collectionPath({ apiVersion, kind, metadata: { namespace } }: Address): string {
+  const root = apiVersion === 'v1' ? '/api/v1' : `/apis/${apiVersion}`;
+  return `${root}${namespace ? `/namespaces/${namespace}` : ''}/${pluralOf(kind)}`;
+}
