@@ -48,7 +48,15 @@ function parseInfo(text: Buffer): BackupInfo | undefined {
   try {
     const { value } = parseYaml(text);
     if (!isJsonObject(value) || typeof value['format'] !== 'number') return undefined;
-    const lists = [value['leftOut'], value['recipients'], value['restoredFrom']];
+    const fields = [
+      'leftOut',
+      'notes',
+      'claimsWithoutData',
+      'divided',
+      'recipients',
+      'restoredFrom',
+    ];
+    const lists = fields.map((field) => value[field]);
     const isValid = lists.every((list) => list === undefined || Array.isArray(list));
     return isValid ? (value as unknown as BackupInfo) : undefined;
   } catch {
