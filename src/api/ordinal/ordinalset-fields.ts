@@ -237,7 +237,15 @@ export const ownStatus = {
     {
       name: required(text('The pod that leads, or led last.')),
       lostTime: text('Since when no pod has the labels of the leader; absent while one has.'),
-      lastExtra: text('The highest extra member of an update (maxSurge) that may have led.'),
+      departing: array(
+        object({
+          name: required(text('The name of the pod.')),
+          uid: text('The UID of the pod; absent until it has been created.'),
+          deleteClaims: flag('True if whenScaled applies to its PVCs.'),
+          dismissed: flag('True if it is not created again when no member leads.'),
+        }),
+        about('Members that are extra or being removed, until they are gone and another one leads.'),
+      ),
     },
     about('What the controller has seen of spec.leader.'),
   ),

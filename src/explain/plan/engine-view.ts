@@ -32,7 +32,7 @@ export function snapshotOf(set: AnySet, facts: Facts): Snapshot {
     set,
     revisions: revisionsOf(set, facts),
     pods,
-    lostLeader: lostLeaderOf(set, pods, nowMs),
+    ...leaderOf(set, pods, nowMs),
     claim: (name) => byName.get(name),
     isCordoned: nodes && ((name) => isCordoned(nodes.find((node) => nameOf(node) === name))),
     budget: facts.budgets?.find((budget) => nameOf(budget) === nameOf(set)),
@@ -44,10 +44,15 @@ export function snapshotOf(set: AnySet, facts: Facts): Snapshot {
   };
 }
 
-function lostLeaderOf(set: AnySet, pods: readonly Pod[], nowMs: number): Snapshot['lostLeader'] {
-  const record = leaderRecord(set, pods, { before: set.status?.leader, nowMs });
-  const lostMs = parseTime(record?.lostTime);
-  return record && lostMs !== undefined ? { ...record, forMs: nowMs - lostMs } : undefined;
+function leaderOf(
+  set: AnySet,
+  pods: readonly Pod[],
+  nowMs: number,
+): Pick<Snapshot, 'leader' | 'lostLeader'> {
+  const leader = leaderRecord(set, pods, { before: set.status?.leader, nowMs });
+  const lostMs = parseTime(leader?.lostTime);
+  const isLost = leader && lostMs !== undefined;
+  return { leader, lostLeader: isLost ? { ...leader, forMs: nowMs - lostMs } : undefined };
 }
 
 /** As far as the API tells: the controller measures it by its own clock. */

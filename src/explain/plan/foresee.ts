@@ -140,6 +140,7 @@ class World {
       nowMs: this.#nowMs,
       budget: this.#budget(),
       // An election ends by itself.
+      leader: undefined,
       lostLeader: undefined,
     };
   }

@@ -18,7 +18,7 @@ import { heldClaims, type MembersPlan, planMembers } from '../plan/divided/plan-
 import { membersIn, PLACED_GATE, shareOf } from '../plan/divided/sight.ts';
 import { isGrowthHeld } from '../plan/held-growth.ts';
 import { belongsTo } from '../plan/revisions.ts';
-import { finishStatus } from '../plan/status.ts';
+import { finishStatus, recordAhead } from '../plan/status.ts';
 import { patchableRevisions } from '../rewrite-revisions.ts';
 import { createSetEvents } from '../set-events.ts';
 import { settleRevisions, truncate } from '../sync-set.ts';
@@ -47,6 +47,9 @@ export async function runMembers(turn: Turn, division: Division, troubles: Map<s
     options,
   });
   engine.onPlan(decided.snapshot, decided.plan);
+  // OS-326: this write starts the next sync, which then acts.
+  const record = recordAhead(set, decided.plan);
+  if (record) return await tellStatus(turn, record, troubles);
   const prepare = async (context: string) => {
     try {
       await prepareCluster(turn, { context, division, decided });

@@ -83,27 +83,35 @@ export const electionLeftMs = ({ lostLeader }: Snapshot) =>
  */
 export function heirWait(snapshot: Snapshot, slots: readonly Slot[], pod: Pod): Wait | undefined {
   const { set, pods } = snapshot;
-  const heir = set.spec?.leader && (slots[0]?.podName ?? restingHeir(set, pod));
-  if (heir === undefined) return undefined;
+  if (!needsHeir(set, pod)) return undefined;
   const wait = (gate: 'HeirMissing' | 'LeaderBroken', name: string): Wait => {
     const waitsFor = targetOf(gate, podObject(name));
     return { object: podObject(nameOf(pod)), gate, waitsFor, sinceMs: undefined };
   };
   const isLeader = leads(set, pod);
-  if (isLeader && !hasHeir(snapshot, slots, pod)) return wait('HeirMissing', heir);
+  if (isLeader && !hasHeir(snapshot, slots, pod)) {
+    const [resting] = parseRanges(set.spec?.ordinals?.offline);
+    return wait('HeirMissing', slots[0]?.podName ?? podNameOf(set, resting?.first ?? 0));
+  }
   const lost = electionLeftMs(snapshot) > 0 ? snapshot.lostLeader?.name : undefined;
   // Nobody counts on another one that does not work, unless it led a moment ago.
   if (isLeader === isRunningReady(pod) && lost !== nameOf(pod)) return undefined;
-  const leaders = pods.filter((one) => leads(set, one));
-  if (leaders.some(works)) return undefined;
-  const broken = leaders[0] ? nameOf(leaders[0]) : lost;
+  if (hasWorkingLeader(snapshot)) return undefined;
+  const broken = pods.find((one) => leads(set, one))?.metadata.name ?? lost;
   return broken === undefined ? undefined : wait('LeaderBroken', broken);
 }
 
-/** True while the PVCs of a member that is removed may have the only copy of some writes. */
+/**
+ * True while the PVCs of a member that is removed may have the only copy of some writes. Where the
+ * status records the leader, that holds for as long as the pod exists: see departing.ts.
+ */
 export function needsItsClaims(snapshot: Snapshot, slots: readonly Slot[], pod: Pod): boolean {
+  if (snapshot.leader) return true;
   return heirWait(snapshot, slots, pod) !== undefined || awaitsHandOver(snapshot, pod);
 }
+
+export const hasWorkingLeader = ({ set, pods }: Snapshot) =>
+  pods.some((pod) => leads(set, pod) && works(pod));
 
 const works = (pod: Pod) => isRunningReady(pod) && !isTerminating(pod);
 
@@ -132,12 +140,14 @@ export function heldLeader(
   return undefined;
 }
 
-/** All that stay are at rest: what they have is older than what the last one takes with it. */
-function restingHeir(set: AnySet, pod: Pod): string | undefined {
-  const { replicas = 1, ordinals } = set.spec ?? {};
-  const [resting] = parseRanges(ordinals?.offline);
-  if (replicas === 0 || !resting || placesOf(set).isMember(ordinalOf(pod))) return undefined;
-  return podNameOf(set, resting.first);
+/**
+ * True if a member that stays has to take over when this one goes. An offline member counts for one
+ * that goes for good, because its data is older than what the last running member takes with it.
+ */
+export function needsHeir(set: AnySet, pod: Pod): boolean {
+  const { leader, replicas = 1 } = set.spec ?? {};
+  const { count, isMember } = placesOf(set);
+  return leader !== undefined && (count > 0 || (replicas > 0 && !isMember(ordinalOf(pod))));
 }
 
 function canTakeOver({ pod, isGoing }: Slot): boolean {

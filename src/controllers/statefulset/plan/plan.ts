@@ -2,6 +2,7 @@
 // The steps are those of SS-301; apply-plan.ts carries them out.
 import type { Pod } from '../../../api/generated/types.ts';
 import type { AnySet, AnySetStatus } from '../../../api/ordinal/any-set.ts';
+import { departingMembers, planReleasedClaims, recalledOrdinals } from './departing.ts';
 import { departureDueMs, heldLeader } from './departures.ts';
 import { planDrain } from './drain.ts';
 import { releaseOverdue, withSuccessors } from './fence.ts';
@@ -25,7 +26,7 @@ import { completionWait, heldUpdates, maxUnavailableOf, planUpdate } from './pla
 import { layOut, type Layout } from './slots.ts';
 import type { Plan, Snapshot, Stage, Wait } from './snapshot.ts';
 import { countStatus } from './status.ts';
-import { markExtra, withSurge } from './surge.ts';
+import { markExtra, withOrdinals, withSurge } from './surge.ts';
 import { tellProgress, type UpdateProgress } from './update-progress.ts';
 import { planVerify, type Verification, verificationOf, withUnverified } from './verify.ts';
 import { hookWaits, ownWait, setObject, type Blocker } from './waits.ts';
@@ -37,11 +38,19 @@ export function plan(snapshot: Snapshot): Plan {
 
 /** OS-320: more members while it is updated, which go when the others are available. */
 function planSurged(asked: Snapshot): Plan {
-  const snapshot = withSurge(asked);
-  const decided = planSet(snapshot);
+  const surged = withSurge(asked);
+  const snapshot = withOrdinals(surged, recalledOrdinals(asked));
+  const decided = withDeparting(asked, surged.set, planSet(snapshot));
   if (snapshot === asked) return decided;
   const extra = placesOf(snapshot.set).count - placesOf(asked.set).count;
   return { ...decided, stages: markExtra(asked.set, decided.stages), extra };
+}
+
+function withDeparting(asked: Snapshot, surged: AnySet, decided: Plan): Plan {
+  if (!asked.leader) return decided;
+  const departing = departingMembers(asked, surged, decided.stages);
+  if (departing.length === 0) return decided;
+  return { ...decided, status: { ...decided.status, leader: { ...asked.leader, departing } } };
 }
 
 function planSet(snapshot: Snapshot): Plan {
@@ -142,7 +151,7 @@ function planSteps(
   const { condemned } = layout;
 
   const replicas = planReplicas(snapshot, layout, monotonic);
-  const kept = planKeptClaims(snapshot, layout);
+  const kept = [...planKeptClaims(snapshot, layout), ...planReleasedClaims(snapshot)];
   if (kept.length > 0) {
     // The other steps need another sync, and a write to a claim queues none.
     const stage: Stage = { step: 'condemned-claims', order, tasks: kept };

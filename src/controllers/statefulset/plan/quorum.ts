@@ -69,7 +69,8 @@ function quorumOf({ set, pods }: Snapshot, outgoing: readonly Pod[]): Quorum {
     well,
     staying: new Map(staying.map(({ pod }) => [nameOf(pod), pod])),
     atRest: of(going),
-    withoutNext: of(going - 1),
+    // If others were counted out already, those that are really left would have no quorum.
+    withoutNext: of(going === outgoing.length ? going - 1 : going),
   };
 }
 

@@ -55,18 +55,6 @@ describe('OS-320: a member more while others are updated', () => {
     expect(texts(set, pods, { revisions, options })).toEqual([]);
   });
 
-  it('comes back if it was lost while it led, and nobody takes over', () => {
-    const set = buildOrdinalSet({}, { leader: { selector: { matchLabels: { role: 'primary' } } } });
-    const pods = build(set, '+ready', '+ready', '+ready', '+pending');
-    const lost = (forMs: number, wasExtra = true) => ({
-      lostLeader: { name: 'web-3', lastExtra: wasExtra ? 'web-3' : undefined, forMs },
-    });
-    expect(texts(set, pods.slice(0, 3), lost(29_000))).toEqual([]);
-    expect(texts(set, pods.slice(0, 3), lost(30_000))).toEqual(['create web-3']);
-    expect(texts(set, pods.slice(0, 3), lost(30_000, false))).toEqual([]);
-    expect(texts(set, pods, lost(31_000))).toEqual([]);
-  });
-
   it('does not make maxUnavailable larger', () => {
     const set = buildOrdinalSet({ maxUnavailable: '50%' });
     const options = { ...DEFAULT_OPTIONS, maxUnavailable: true };

@@ -1,15 +1,14 @@
-// Members that an OrdinalSet has beyond its replicas while it is updated, so that as many as usual
-// serve meanwhile (OS-320).
+// Members that an OrdinalSet has beyond its replicas: while it is updated, so that as many as usual
+// serve meanwhile (OS-320), and while no member leads (OS-321).
 import type { Pod } from '../../../api/generated/types.ts';
-import { isTerminating, nameOf } from '../../../api/meta/object.ts';
 import type { AnySet, AnySetSpec } from '../../../api/ordinal/any-set.ts';
+import { parseRanges, type Range } from '../../../api/ordinal/ordinal-ranges.ts';
 import { shareOf } from '../../../workload/plan/share.ts';
 import { isAvailableSince } from '../../../workload/plan/pod-state.ts';
-import { electionLeftMs } from './departures.ts';
 import { isLeaving } from './hooks.ts';
-import { ordinalOf, parsePodName } from './identity.ts';
+import { ordinalOf } from './identity.ts';
 import { membersOf, placeIn, revisionIn, sharedNameOf } from './member.ts';
-import { placesOf } from './places.ts';
+import { ordinalStart, placesOf } from './places.ts';
 import { maxUnavailableOf } from './plan-update.ts';
 import { neededByAll } from './quorum.ts';
 import { isResizable } from './resize.ts';
@@ -23,7 +22,7 @@ export function withSurge(snapshot: Snapshot): Snapshot {
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
   if (type !== 'RollingUpdate' || rollingUpdate?.maxSurge === undefined) return snapshot;
   const most = shareOf(rollingUpdate.maxSurge, placesOf(set).count, 'up');
-  const extra = Math.max(extraMembers(snapshot, most), upToLostLeader(snapshot, most));
+  const extra = extraMembers(snapshot, most);
   return extra === 0 ? snapshot : { ...snapshot, set: withExtra(set, extra) };
 }
 
@@ -53,7 +52,7 @@ function specWithExtra(set: AnySet, extra: number): AnySetSpec {
   };
 }
 
-/** On a pod that is there for the time of an update. */
+/** On a pod that the set has created beyond its replicas. */
 const EXTRA = 'apps.ordinal.dev/extra';
 
 export const isExtra = ({ metadata }: Pod) => metadata.annotations?.[EXTRA] !== undefined;
@@ -106,16 +105,40 @@ function extraMembers(snapshot: Snapshot, most: number): number {
   return wanted > 0 && neededByAll(withExtra(set, wanted)) !== undefined ? 0 : wanted;
 }
 
-/**
- * One that came for an update and was lost while it led may alone have the last writes. If nobody
- * takes over it comes back to its volume, and stays until somebody leads.
- */
-function upToLostLeader(snapshot: Snapshot, most: number): number {
-  const { set, pods, lostLeader } = snapshot;
-  const name = lostLeader?.lastExtra;
-  if (name === undefined) return 0;
-  const isBack = pods.some((pod) => nameOf(pod) === name && !isTerminating(pod));
-  if (!isBack && electionLeftMs(snapshot) > 0) return 0;
-  const index = placesOf(withExtra(set, most)).indexOf(parsePodName(name).ordinal);
-  return Math.max(index + 1 - placesOf(set).count, 0);
+/** The snapshot of a set that also has pods for these ordinals, wherever they are. */
+export function withOrdinals(snapshot: Snapshot, ordinals: readonly number[]): Snapshot {
+  const { set } = snapshot;
+  const added = ordinals.filter((ordinal) => placesOf(set).indexOf(ordinal) < 0);
+  if (added.length === 0) return snapshot;
+  const spec = set.spec as AnySetSpec;
+  const all = placesOf({ ...set, spec: { ...spec, ordinals: { ...spec.ordinals, offline: [] } } });
+  const members = Array.from({ length: all.count }, (_, index) => all.ordinalAt(index));
+  const sorted = [...new Set([...members, ...added])].toSorted((a, b) => a - b);
+  const [start = 0] = sorted;
+  const removed = sorted.flatMap((ordinal, index) => {
+    const next = sorted[index + 1] ?? 0;
+    return next > ordinal + 1 ? `${ordinal + 1}-${next - 1}` : [];
+  });
+  const offline = added
+    .reduce(withoutOrdinal, parseRanges(spec.ordinals?.offline))
+    .map(({ first, last }) => `${first}-${last}`);
+  const { updateStrategy, ...larger } = specWithExtra(set, sorted.length - members.length);
+  // A partition counts from the first ordinal.
+  const partition = (updateStrategy?.rollingUpdate?.partition ?? 0) + ordinalStart(set) - start;
+  const rollingUpdate = { ...updateStrategy?.rollingUpdate, partition: Math.max(partition, 0) };
+  const changed: AnySetSpec = {
+    ...larger,
+    ordinals: { start, removed, offline },
+    updateStrategy: { ...updateStrategy, rollingUpdate },
+  };
+  return { ...snapshot, set: { ...set, spec: changed } };
+}
+
+function withoutOrdinal(ranges: readonly Range[], ordinal: number): readonly Range[] {
+  return ranges
+    .flatMap(({ first, last }) => [
+      { first, last: Math.min(last, ordinal - 1) },
+      { first: Math.max(first, ordinal + 1), last },
+    ])
+    .filter(({ first, last }) => first <= last);
 }

@@ -9,7 +9,7 @@ import {
   parseOrdinals,
   rangeWith,
 } from '../../../../api/ordinal/ordinal-ranges.ts';
-import { ordinalOf } from '../identity.ts';
+import { ordinalOf, parsePodName } from '../identity.ts';
 import { contextsOf, entryOf, isGated, membersIn, shareOf, type Sight } from './sight.ts';
 
 /** Positive: `a` is of a later home than `b`. No two homes are equal. */
@@ -100,6 +100,14 @@ function placed(sight: Sight, division: Division): ClusterShare[] {
   for (const context of living) {
     const started = membersIn(sight, context).filter((pod) => !isGated(pod));
     for (const pod of started) next.set(ordinalOf(pod), context);
+  }
+  // OS-321: the PVCs of a departing member stay in sight until another member leads.
+  for (const { name } of set.status?.leader?.departing ?? []) {
+    const { ordinal } = parsePodName(name);
+    const holder = holdersOf(division).get(ordinal);
+    if (!next.has(ordinal) && holder !== undefined && living.includes(holder)) {
+      next.set(ordinal, holder);
+    }
   }
   // Also a pod that the set has lost, or that has not started, keeps its ordinal where it is.
   for (const context of living) {
