@@ -140,6 +140,7 @@ try {
   runProgram('snapshots.mjs');
   runProgram('backup.mjs');
   runProgram('move.mjs');
+  runProgram('move-memory.mjs');
   runProgram('memory.mjs');
   runProgram('ui.mjs');
   row('bare Node.js start', `${bareNodeMs().toFixed(0)} ms`);

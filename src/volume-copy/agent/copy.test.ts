@@ -11,6 +11,7 @@ import { BLOCK_BYTES } from './blocks.ts';
 import { encodeFrame, readFrames, type Message, type PassResult } from './frames.ts';
 import { runReceiver } from './receiver.ts';
 import { runSender } from './sender.ts';
+import { BATCH_FILES } from './volumes.ts';
 
 let [from, to] = ['', ''];
 const made = (name: string) => {
@@ -120,6 +121,17 @@ describe.skipIf(noGnuPrograms)('a copy', () => {
     prepare('echo x >file');
     const pass = startCopy(({ op }) => op === 'flush' && void shell(from, 'echo y >>file'));
     expect((await pass(true)).isQuiet).toBe(false);
+  });
+
+  test('keeps hard links and the times of directories across batches', async () => {
+    prepare(`mkdir d; cd d; seq ${BATCH_FILES + 10} | xargs touch; echo x >0; ln 0 ../z; chmod 555 .`);
+    const pass = startCopy();
+    await pass(false);
+    shell(from, 'chmod 755 d; rm d/0 d/999 z; echo y >d/0; ln d/0 z');
+    await pass(true);
+    const times = (base: string) => shell(base, `stat -c '%a %Y %h %s' d/0 z; stat -c '%a %Y' d`);
+    expect(times(to)).toBe(times(from));
+    expect(shell(to, 'ls d | cksum; cat z')).toBe(shell(from, 'ls d | cksum; cat z'));
   });
 
   test('of a raw volume is all its bytes', async () => {

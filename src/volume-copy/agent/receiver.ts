@@ -21,10 +21,13 @@ import { brotliDecompressSync } from 'node:zlib';
 import { systemErrorCode } from '../../base/errors.ts';
 import { BLOCK_BYTES, blockReader, hashOf, isEmpty, newHashKey, openToRead } from './blocks.ts';
 import type { Frame, Message, Send } from './frames.ts';
+import { scan } from './scan.ts';
+import { inBatches } from './spool.ts';
 import { startUnpacking, withAttributes, type Tar } from './tar.ts';
-import { bytesOf, flush, parentOf, placeOf, scan, unlessGone } from './volumes.ts';
+import { BATCH_FILES, bytesOf, flush, parentOf, placeOf, unlessGone } from './volumes.ts';
 
 const PAGE_BYTES = 4096;
+const DIRTY_MAX = 4 * BATCH_FILES;
 const OWNER_WRITES = 0o200;
 
 export async function runReceiver(
@@ -43,24 +46,25 @@ export async function runReceiver(
 }
 
 async function tellWhatIsThere(base: string, send: Send): Promise<void> {
-  const found = scan(base);
-  const pathsOf = (...types: string[]) =>
-    [...found].filter(([, { type }]) => types.includes(type)).map(([path]) => path);
-  // A copy that was broken off has left them in the cache, and they will not be sent again.
-  flush(base, pathsOf('file', 'raw', 'directory'));
-  const marked = await withAttributes(base, pathsOf('file'));
   const [readBlocks, key] = [blockReader(), newHashKey()];
   await send({ op: 'key', key: key.toString('base64') });
-  for (const [path, { inode: _inode, stamp: _stamp, isSparse: _isSparse, ...plain }] of found) {
-    const entry = marked.has(path) ? { ...plain, type: 'packed' as const } : plain;
-    const hashes: string[] = [];
-    if (entry.type === 'file' || entry.type === 'raw') {
-      const descriptor = openToRead(placeOf(base, path));
-      const size = entry.type === 'raw' ? undefined : entry.size;
-      for (const block of readBlocks(descriptor, size)) hashes.push(hashOf(block, key));
-      closeSync(descriptor);
+  for (const batch of inBatches(scan(base), BATCH_FILES)) {
+    const pathsOf = (...types: string[]) =>
+      batch.filter(({ type }) => types.includes(type)).map(({ path }) => path);
+    // A copy that was interrupted has left them in the cache, and they will not be sent again.
+    flush(base, pathsOf('file', 'raw', 'directory'));
+    const marked = await withAttributes(base, pathsOf('file'));
+    for (const { path, inode: _inode, stamp: _stamp, ...plain } of batch) {
+      const entry = marked.has(path) ? { ...plain, type: 'packed' as const } : plain;
+      const hashes: string[] = [];
+      if (entry.type === 'file' || entry.type === 'raw') {
+        const descriptor = openToRead(placeOf(base, path));
+        const size = entry.type === 'raw' ? undefined : entry.size;
+        for (const block of readBlocks(descriptor, size)) hashes.push(hashOf(block, key));
+        closeSync(descriptor);
+      }
+      await send({ op: 'have', path, entry, hashes });
     }
-    await send({ op: 'have', path, entry, hashes });
   }
   await send({ op: 'ready' });
 }
@@ -82,6 +86,7 @@ class Receiver {
     if (message.op === 'block') return this.#write(message, bytes);
     if (this.#descriptor !== undefined) closeSync(this.#descriptor);
     this.#descriptor = undefined;
+    if (this.#dirty.size >= DIRTY_MAX) this.#flush();
     if (message.op === 'archive') {
       const { stdin } = (this.#tar ??= startUnpacking(this.#base)).child;
       await new Promise((resolve) => stdin.write(bytes, resolve));
@@ -90,14 +95,17 @@ class Receiver {
       await this.#tar?.ended(0);
       this.#tar = undefined;
       for (const path of message.paths) this.#touch(path);
-    } else if (message.op === 'flush') {
-      const isFlushable = (path: string) => {
-        const stats = unlessGone(() => lstatSync(placeOf(this.#base, path)));
-        return !path.includes('/') || stats?.isFile() || stats?.isDirectory();
-      };
-      flush(this.#base, [...this.#dirty].filter(isFlushable));
-      this.#dirty.clear();
-    } else this.#changeWithAccess(message);
+    } else if (message.op === 'flush') this.#flush();
+    else this.#changeWithAccess(message);
+  }
+
+  #flush(): void {
+    const isFlushable = (path: string) => {
+      const stats = unlessGone(() => lstatSync(placeOf(this.#base, path)));
+      return !path.includes('/') || stats?.isFile() || stats?.isDirectory();
+    };
+    flush(this.#base, [...this.#dirty].filter(isFlushable));
+    this.#dirty.clear();
   }
 
   /**

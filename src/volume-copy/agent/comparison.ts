@@ -1,0 +1,79 @@
+// Compares the volumes of the sender with what the receiver has.
+import { createHash } from 'node:crypto';
+import type { Entry } from './frames.ts';
+import { scan, scanOrder, type Found } from './scan.ts';
+import { paired, Spool } from './spool.ts';
+
+/** What the receiver has at a path. Stamp and inode are those of the file that it is a copy of. */
+export interface Sent extends Entry, Partial<Pick<Found, 'inode' | 'stamp' | 'hasOtherNames'>> {
+  readonly hashes?: readonly string[] | undefined;
+  /** As long as the file has the same stamp, it is as it was sent. */
+  readonly isSure?: true | undefined;
+}
+
+export interface Row {
+  readonly path: string;
+  readonly sent?: Sent | undefined;
+  /** Present if the path has yet to be sent. */
+  readonly found?: Omit<Found, 'path'> | undefined;
+  /** When its present stamp was first seen. */
+  readonly sinceMs?: number | undefined;
+}
+
+export interface Comparison {
+  /** One for each path in the volumes. */
+  readonly rows: Spool<Row>;
+  /** Paths that only the receiver has. */
+  readonly gone: Spool<string>;
+  readonly renames: readonly { readonly from: string; readonly to: string; readonly sent: Sent }[];
+  /** The same as `stampsOf` for as long as nothing changes. */
+  readonly stamps: string;
+}
+
+/** Smaller files are sent again after a rename, and so are those beyond the limit. */
+const RENAMED_BYTES_MIN = 64 * 1024;
+const RENAMES_MAX = 50_000;
+
+/** A socket is created by the program that listens on it. */
+function* copiedFiles(base: string): Generator<Found, void> {
+  for (const found of scan(base)) if (found.type !== 'socket') yield found;
+}
+
+export function stampsOf(base: string): string {
+  const stamps = createHash('sha256');
+  for (const { path, stamp } of copiedFiles(base)) stamps.update(`${path}\0${stamp}\0`);
+  return stamps.digest('hex');
+}
+
+export function compare(base: string, before: Spool<Row>, nowMs: () => number): Comparison {
+  const [rows, gone, stamps] = [new Spool<Row>(), new Spool<string>(), createHash('sha256')];
+  const [oldNames, newNames] = [new Map<string, [string, Sent]>(), new Map<string, string>()];
+  const isWorthRenaming = ({ type, size }: Entry) => type === 'file' && size >= RENAMED_BYTES_MIN;
+  for (const [entry, row] of paired([copiedFiles(base), before.drain()], scanOrder)) {
+    const sent = row?.sent;
+    const isSameFile = entry?.type === 'file' && entry.inode === sent?.inode;
+    if (row && sent?.inode && !isSameFile && isWorthRenaming(sent) && oldNames.size < RENAMES_MAX) {
+      oldNames.set(sent.inode, [row.path, sent]);
+    }
+    if (!entry) {
+      if (sent) gone.push(row.path);
+      continue;
+    }
+    const { path, ...found } = entry;
+    stamps.update(`${path}\0${found.stamp}\0`);
+    if (sent?.isSure && sent.stamp === found.stamp && sent.to === found.to) {
+      rows.push({ path, sent });
+      continue;
+    }
+    const sinceMs = (row?.found ?? sent)?.stamp === found.stamp ? row?.sinceMs : undefined;
+    rows.push({ path, sent, found, sinceMs: sinceMs ?? Math.ceil(nowMs()) });
+    if (!isSameFile && isWorthRenaming(found) && newNames.size < RENAMES_MAX) {
+      newNames.set(found.inode, path);
+    }
+  }
+  const renames = [...oldNames].flatMap(([inode, [from, sent]]) => {
+    const to = newNames.get(inode);
+    return to === undefined ? [] : { from, to, sent };
+  });
+  return { rows, gone, renames, stamps: stamps.digest('hex') };
+}

@@ -1,0 +1,74 @@
+// Lists with an item for each file of a volume. As objects, a million files would take gigabytes,
+// so the items are kept as compressed JSON and are only ever read in order.
+import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
+
+const CHUNK_ITEMS = 500;
+const FAST = { params: { [constants.BROTLI_PARAM_QUALITY]: 1 } };
+
+export class Spool<T> {
+  readonly #chunks: Uint8Array<ArrayBuffer>[] = [];
+  #open: T[] = [];
+
+  push(item: T): void {
+    if (this.#open.push(item) < CHUNK_ITEMS) return;
+    this.#chunks.push(new Uint8Array(brotliCompressSync(JSON.stringify(this.#open), FAST)));
+    this.#open = [];
+  }
+
+  /** Yields the items in order and forgets them. */
+  *drain(): Generator<T> {
+    for (let chunk = this.#chunks.shift(); chunk; chunk = this.#chunks.shift()) {
+      const items = JSON.parse(brotliDecompressSync(chunk).toString()) as T[];
+      // An old buffer would keep its memory until a full collection, and a new one does not.
+      structuredClone(chunk.buffer, { transfer: [chunk.buffer] });
+      yield* items;
+    }
+    yield* this.#open.splice(0);
+  }
+}
+
+export function* inBatches<T>(items: Iterable<T>, size: number): Generator<T[]> {
+  let batch: T[] = [];
+  for (const item of items) {
+    if (batch.push(item) < size) continue;
+    yield batch;
+    batch = [];
+  }
+  if (batch.length > 0) yield batch;
+}
+
+/** Joins two lists that are sorted by their keys. Items with the same key form a pair. */
+export function* paired<A, B>(
+  [lefts, rights]: readonly [Iterator<A, void>, Iterator<B, void>],
+  keyOf: (item: A | B) => string,
+): Generator<[A, B | undefined] | [undefined, B], void> {
+  let [left, right] = [lefts.next(), rights.next()];
+  while (!left.done && !right.done) {
+    const [leftKey, rightKey] = [keyOf(left.value), keyOf(right.value)];
+    if (rightKey < leftKey) yield [undefined, right.value];
+    else yield [left.value, leftKey === rightKey ? right.value : undefined];
+    if (leftKey <= rightKey) left = lefts.next();
+    if (rightKey <= leftKey) right = rights.next();
+  }
+  for (; !left.done; left = lefts.next()) yield [left.value, undefined];
+  for (; !right.done; right = rights.next()) yield [undefined, right.value];
+}
+
+/** So many names are sorted in memory at a time. */
+const RUN_NAMES = 20_000;
+
+/** Reads all names before it yields the first, and yields each name once. */
+export function sortedNames(names: Iterable<string>, runNames = RUN_NAMES): Generator<string, void> {
+  const runs: Generator<string, void>[] = [];
+  for (const batch of inBatches(names, runNames)) {
+    const run = new Spool<string>();
+    for (const name of [...new Set(batch)].toSorted()) run.push(name);
+    runs.push(run.drain());
+  }
+  while (runs.length > 1) runs.push(merged(runs.shift()!, runs.shift()!));
+  return runs[0] ?? new Spool<string>().drain();
+}
+
+function* merged(...runs: [Generator<string, void>, Generator<string, void>]) {
+  for (const [left, right] of paired(runs, (name) => name)) yield left ?? right;
+}
