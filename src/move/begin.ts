@@ -1,26 +1,21 @@
 // Before the first member moves: the target gets what the set needs, and the set without members.
 // Each part may be done again; the record, written last, says that the move has begun.
 import { semanticEqual } from '../api/meta/json-equal.ts';
-import { isTerminating, nameOf, uidOf, type KubernetesObject } from '../api/meta/object.ts';
-import { ignoring, isAlreadyExists, isForbidden, isInvalid } from '../api/meta/status-error.ts';
-import { serviceExports } from '../api/multicluster/service-resources.ts';
+import { isTerminating, nameOf, uidOf } from '../api/meta/object.ts';
 import type { AnySet } from '../api/ordinal/any-set.ts';
-import { namespaces } from '../api/resources.ts';
-import { fieldOwners, withFieldOwners } from '../backup/field-owners.ts';
-import { portable } from '../backup/kept-objects.ts';
-import { objectMaker } from '../backup/make-objects.ts';
-import { readObjects } from '../backup/read-objects.ts';
-import { withoutNodePorts } from '../backup/renamed-objects.ts';
-import { restoreSteps } from '../backup/restore-order.ts';
 import { OrdinalError } from '../base/errors.ts';
+import { bringObjects, portableOf } from './bring-objects.ts';
 import { copyOrderOf } from './copy-order.ts';
 import type { Hands } from './hands.ts';
+import { heldOwnersOf } from './plan/held-owners.ts';
 import { emptyTwin } from './plan/new-objects.ts';
 import { obstaclesOf, remarksOn, sharedClaims } from './plan/obstacles.ts';
 import type { Survey, Wishes } from './plan/obstacles.ts';
-import { annotationOf, heldFieldsOf, isOutdated, isStandIn, membersOf } from './plan/record.ts';
-import { MOVE, MOVER, STANDS_FOR, type MoveRecord } from './plan/record.ts';
+import { annotationOf, askedOf, heldFieldsOf, isOutdated, isStandIn, membersOf } from '../api/ordinal/move-record.ts';
+import { MOVE, MOVER, STANDS_FOR, type MoveRecord } from '../api/ordinal/move-record.ts';
 import { hasShape, patchTo, shapeOf } from './plan/shape.ts';
+import { gatePatch } from './plan/placeholders.ts';
+import { hashesOf } from './plan/updates.ts';
 import { changeSet, placeOf, readSet, setsAt } from './site.ts';
 import { surveyOf, type Route } from './survey.ts';
 
@@ -56,7 +51,9 @@ export async function begin(route: Route, set: AnySet, options: Beginning): Prom
   refuseObstacles(survey, options);
   await checkAdmission(route, survey, options.hands);
   const there = survey.target.set;
-  if (there && (isTerminating(there) || isOutdated(there, set))) {
+  // A manifest that was applied there since the last move may have changed its template.
+  const isReapplied = there && askedOf(there).length > 0;
+  if (there && (isTerminating(there) || isOutdated(there, set) || isReapplied)) {
     // Much of a StatefulSet can't be changed.
     const preconditions = { uid: uidOf(there), resourceVersion: there.metadata.resourceVersion };
     await setsAt(to, name).delete(placeOf(name), { preconditions, propagationPolicy: 'Orphan' });
@@ -69,6 +66,8 @@ export async function begin(route: Route, set: AnySet, options: Beginning): Prom
     to: to.name,
     awayUid: uidOf(away),
     own: heldFieldsOf(set),
+    heldOwners: heldOwnersOf(set),
+    specs: { home: hashesOf(set), away: hashesOf(away) },
     atHome: set.spec?.replicas ?? 1,
     shared: sharedClaims(survey),
     isAtOnce: options.isAtOnce === true,
@@ -84,58 +83,6 @@ export async function begin(route: Route, set: AnySet, options: Beginning): Prom
   return true;
 }
 
-const portableOf = (objects: readonly KubernetesObject[]) =>
-  withFieldOwners(objects.map(portable), fieldOwners(objects));
-
-async function bringObjects(route: Route, survey: Survey, warn: Beginning['warn']): Promise<void> {
-  const { to, name } = route;
-  const { namespace } = name;
-  await to.client
-    .resource(namespaces)
-    .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
-    // Who may not make one may still use it.
-    .catch(ignoring((error) => isAlreadyExists(error) || isForbidden(error)));
-  const present = await readObjects(to.client, name);
-  const maker = objectMaker(to.client);
-  for (const object of restoreSteps(portableOf(survey.objects)).before) {
-    const words = `${object.kind} ${nameOf(object)}`;
-    const same = present.find((one) => one.kind === object.kind && nameOf(one) === nameOf(object));
-    // The account `default` exists everywhere, and gets the pull secrets that it lacks.
-    const isExtended = words === 'ServiceAccount default';
-    if (same && !isExtended && differ(same, object))
-      warn(`${to.name} has another ${words}, which stays as it is`);
-    if (same && !isExtended) continue;
-    await maker.make([object]).catch(async (error: unknown) => {
-      const { cause } = error as Error;
-      if (object.kind !== 'Service' || !isInvalid(cause)) throw cause ?? error;
-      await maker.make([withoutNodePorts(object)]);
-      warn(`${words} has other node ports at ${to.name}`);
-    });
-  }
-  await exportService(route, survey);
-}
-
-function differ(one: KubernetesObject, other: KubernetesObject): boolean {
-  const essence = (object: KubernetesObject) => {
-    const { metadata: _, ...rest } = withoutNodePorts(portable(object));
-    return rest;
-  };
-  return !semanticEqual(essence(one), essence(other));
-}
-
-/** So members on either side have their names on both. */
-async function exportService({ from, to, name }: Route, survey: Survey): Promise<void> {
-  const service = survey.source.set.spec?.serviceName;
-  const isIt = (object: KubernetesObject) =>
-    object.kind === 'Service' && nameOf(object) === service;
-  if (!survey.canExport || !service || !survey.objects.some(isIt)) return;
-  const type = { apiVersion: 'multicluster.x-k8s.io/v1alpha1', kind: 'ServiceExport' };
-  const object = { ...type, metadata: { namespace: name.namespace, name: service } };
-  for (const { client } of [from, to]) {
-    await client.resource(serviceExports).create(object).catch(ignoring(isAlreadyExists));
-  }
-}
-
 async function makeTwin({ to, name }: Route, survey: Survey, wishes: Wishes): Promise<AnySet> {
   const { set } = survey.source;
   const shape = shapeOf(set.kind, heldFieldsOf(set), []);
@@ -143,7 +90,8 @@ async function makeTwin({ to, name }: Route, survey: Survey, wishes: Wishes): Pr
   if (twin) {
     const mark = isStandIn(twin, set) ? annotationOf(twin, STANDS_FOR)! : uidOf(set);
     const annotations = { [STANDS_FOR]: mark };
-    twin = await changeSet(to, twin, { annotations, spec: patchTo(twin, shape) });
+    const spec = { ...patchTo(twin, shape), ...gatePatch(twin, false) };
+    twin = await changeSet(to, twin, { annotations, spec });
   } else {
     const classes = { known: survey.target.classes, chosen: wishes.storageClass };
     const [plain] = portableOf([set]) as [AnySet];
@@ -155,7 +103,7 @@ async function makeTwin({ to, name }: Route, survey: Survey, wishes: Wishes): Pr
     if (managedFields) await setsAt(to, name).patch(placeOf(name), { type: 'merge', body });
   }
   if (isStandIn(twin, set) && hasShape(twin, shape)) return twin;
-  throw new OrdinalError('ORD_MOVE_REFUSED', `${to.name} does not keep ${nameOf(set)} as made`, {
-    action: 'it needs spec.ordinals, which Kubernetes has since 1.27; delete the set there',
+  throw new OrdinalError('ORD_MOVE_REFUSED', `${to.name} did not store ${nameOf(set)} as it was sent`, {
+    action: 'the move needs spec.ordinals (Kubernetes 1.27 or later); delete the set there',
   });
 }

@@ -11,7 +11,7 @@ import type { Copy, Hands } from './hands.ts';
 import { claimFor, roomOf } from './plan/new-objects.ts';
 import type { Passage, Progress, View } from './plan/next-step.ts';
 import { isCopyOf } from './plan/obstacles.ts';
-import { otherSide, type Side } from './plan/record.ts';
+import { otherSide, type Side } from '../api/ordinal/move-record.ts';
 import type { Site } from './site.ts';
 import { classesAt } from './survey.ts';
 
@@ -85,16 +85,16 @@ export class Carrier {
       const wanted = { set: view[to].set, ordinal, room, original, classes };
       await api.create(claimFor(portable(claim) as PersistentVolumeClaim, wanted));
     } else if (isTerminating(there) || (to === 'away' && !isCopyOf(there, original))) {
-      const why = isTerminating(there) ? 'is being deleted' : 'has other data';
-      throw new OrdinalError('ORD_MOVE_REFUSED', `claim ${name.name} of ${site.name} ${why}`, {
-        action: 'the move goes on when it is gone',
+      const why = isTerminating(there) ? 'is being deleted' : 'contains other data';
+      throw new OrdinalError('ORD_MOVE_REFUSED', `the PVC ${name.name} in ${site.name} ${why}`, {
+        action: 'run the command again when that PVC is gone',
       });
     } else if (compareQuantities(parseQuantity(roomOf(there)), parseQuantity(room)) < 0) {
       const body = { spec: { resources: { requests: { storage: room } } } };
       // The data may fit all the same.
       await api.patch(name, { type: 'merge', body }).catch((error: unknown) => {
         this.#options.warn(
-          `claim ${name.name} of ${site.name} stays small: ${errorMessage(error)}`,
+          `the PVC ${name.name} in ${site.name} could not be expanded: ${errorMessage(error)}`,
         );
       });
     }
@@ -111,8 +111,8 @@ export class Carrier {
       this.state = tookMs > SHORT_PASS_MS && isWorthMore ? 'open' : 'close';
     } else if (results.every(({ isQuiet }) => isQuiet)) this.state = 'whole';
     else if (++this.#lastPasses >= LAST_PASSES_MAX) {
-      throw new OrdinalError('ORD_MOVE_REFUSED', 'a volume changes though its member has stopped', {
-        action: 'stop what else has it mounted',
+      throw new OrdinalError('ORD_MOVE_REFUSED', 'a volume keeps changing although its member has stopped', {
+        action: 'stop whatever else has mounted it',
       });
     }
     const sum = (field: 'sentBytes' | 'totalBytes') =>
@@ -123,6 +123,11 @@ export class Carrier {
   /** The members have run on for a while. */
   age(): void {
     if (this.state === 'close') this.state = 'open';
+  }
+
+  /** A member has run at the source, so a pass that was the last one no longer is. */
+  doubt(): void {
+    if (this.state === 'whole') this.state = 'close';
   }
 
   /** Returns at once. */

@@ -21,8 +21,8 @@ export interface LockOptions {
 }
 
 export const anotherMover = ({ name }: SetName) =>
-  new OrdinalError('ORD_MOVE_BUSY', `another command moves ${name} just now`, {
-    action: 'wait for it, or end it',
+  new OrdinalError('ORD_MOVE_BUSY', `another command is moving ${name}`, {
+    action: 'wait until it has finished, or stop it',
   });
 
 /** Returns what releases it. Throws OrdinalError `ORD_MOVE_BUSY`. */

@@ -1,8 +1,8 @@
 // Takes a set to another cluster: looks at both, does the one next step, and looks again. Nothing
 // that counts is kept in this process, so it may be killed at any moment.
 import { humanDuration } from '../api/meta/duration.ts';
-import { nameOf, namespaceOf, uidOf } from '../api/meta/object.ts';
-import { ignoring, isAlreadyExists, isConflict, isNotFound } from '../api/meta/status-error.ts';
+import { nameOf, uidOf } from '../api/meta/object.ts';
+import { isAlreadyExists, isConflict, isForbidden, isInvalid } from '../api/meta/status-error.ts';
 import { StatusError } from '../api/meta/status-error.ts';
 import type { AnySet } from '../api/ordinal/any-set.ts';
 import { podDisruptionBudgets, pods } from '../api/resources.ts';
@@ -11,6 +11,7 @@ import { variantsOf } from '../backup/set-objects.ts';
 import { sleep, steadyMs, type Clock } from '../base/clock.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import { begin } from './begin.ts';
+import { bringObjects } from './bring-objects.ts';
 import { Carrier, type Pass } from './carrier.ts';
 import { end, endAtHome } from './end.ts';
 import type { Hands } from './hands.ts';
@@ -26,15 +27,18 @@ import {
   MOVER,
   podNameOf,
   type Side,
-} from './plan/record.ts';
-import { patchTo } from './plan/shape.ts';
-import { changeSet, placeOf, readSide, setsAt } from './site.ts';
+} from '../api/ordinal/move-record.ts';
+import { placeholderFor } from './plan/placeholders.ts';
+import { patchOfFields, patchTo } from './plan/shape.ts';
+import { changeSet, deletePod, placeOf, readSide, setsAt } from './site.ts';
 import { situationOf, type Journey, type Situation, type UnderWay } from './situation.ts';
+import { surveyOf } from './survey.ts';
 
 export type MoveEvent =
   | { readonly type: 'waits'; readonly what: string }
   | ({ readonly type: 'copied'; readonly pods: string[]; readonly isLast: boolean } & Pass)
   | { readonly type: 'copies' | 'hands-over' | 'stops' | 'stays'; readonly pods: string[] }
+  | { readonly type: 'updated'; readonly fields: readonly string[]; readonly at: string }
   | { readonly type: 'starts'; readonly pods: string[]; readonly at: string };
 
 export interface MoveOptions extends Work, Wishes {
@@ -73,7 +77,7 @@ export async function move(journey: Journey, options: MoveOptions): Promise<Arri
     return await mover.run();
   } catch (error) {
     await mover.giveUp().catch((cause: unknown) => {
-      options.warn(`a member may be stopped until the move goes on: ${errorMessage(cause)}`);
+      options.warn(`a member may stay stopped until you resume the move: ${errorMessage(cause)}`);
     });
     throw error;
   } finally {
@@ -94,6 +98,7 @@ class Mover {
   #handedOver: { uid: string; atMs: number } | undefined;
   #waiting: { what: string; sinceMs: number; isTold: boolean } | undefined;
   #copyFailures = 0;
+  #refusedPlaceholders: number[] = [];
 
   constructor(journey: Journey, options: MoveOptions) {
     [this.#journey, this.#options] = [journey, options];
@@ -137,7 +142,7 @@ class Mover {
       return await work();
     } catch (error) {
       this.#signal.throwIfAborted();
-      if (isConflict(error) || isAlreadyExists(error)) await this.#wait('a write gets through');
+      if (isConflict(error) || isAlreadyExists(error)) await this.#wait('a write succeeds');
       else if (isPassing(error)) {
         this.#options.warn(`${errorMessage(error)}; trying again`);
         await this.#wait('both clusters answer', { pauseMs: RETRY_MS });
@@ -197,9 +202,10 @@ class Mover {
     const { uid, atMs = 0 } = this.#handedOver ?? {};
     const handedOver = steadyMs(clock) - atMs < HANDED_OVER_MS ? uid : undefined;
     const { state: copy, isTriedOut } = this.carrier;
-    const progress = { copy, isTriedOut, handedOver };
+    const progress = { copy, isTriedOut, handedOver, refusedPlaceholders: this.#refusedPlaceholders };
     const step = nextStep(view, mayMove ? goal : undefined, progress);
     if (step.type === 'rest') return true;
+    if (step.type === 'refuse') throw new OrdinalError('ORD_MOVE_REFUSED', step.message, step);
     if (step.type === 'wait') await this.#wait(step.what, { isUrgent: !!record.stopped });
     else if (step.type === 'hand-over') await this.#handOver(situation, step);
     else {
@@ -218,9 +224,12 @@ class Mover {
         carrier.drop();
         // kube-scheduler takes five minutes to retry a member that its helper pod has repelled.
         if (hasRequiredAntiAffinity(view[step.side].set)) await carrier.close();
-      }
+      } else carrier.doubt();
     }
+    if ('warning' in step && step.warning) this.#options.warn(step.warning);
     if (step.type === 'end') await end(sites, view);
+    else if (step.type === 'create-placeholder') await this.#createPlaceholder(sites, view, step);
+    else if (step.type === 'copy-update') await this.#copyUpdate(sites, view, step.fields);
     else if (step.type === 'open-copy' || step.type === 'copy') await this.#copy(sites, view, step);
     else if (step.type === 'try-out') await carrier.tryOut(sites, view, step.passage);
     else if (step.type === 'shape') {
@@ -234,16 +243,48 @@ class Mover {
       const body = { metadata: { resourceVersion }, status: { members: step.members } };
       const status = { ...placeOf(name), subresource: 'status' };
       await setsAt(sites.away, name).patch(status, { type: 'merge', body });
-    } else if (step.type === 'delete-pod') {
-      const pod = { namespace: namespaceOf(step.pod), name: nameOf(step.pod) };
-      const preconditions = { uid: uidOf(step.pod) };
-      const api = sites[step.side].client.resource(pods);
-      await api.delete(pod, { preconditions }).catch(ignoring(isNotFound));
-    } else if ('record' in step) await this.#write(sites, view, step);
+    } else if (step.type === 'delete-pod') await deletePod(sites[step.side], step.pod);
+    else if ('record' in step) await this.#write(sites, view, step);
+  }
+
+  async #createPlaceholder(
+    sites: UnderWay['sites'],
+    view: View,
+    { side, ordinal }: { side: Side; ordinal: number },
+  ): Promise<void> {
+    const pod = placeholderFor(view[side].set, ordinal);
+    this.carrier.doubt();
+    try {
+      await sites[side].client.resource(pods).create(pod);
+    } catch (error) {
+      if (!isForbidden(error) && !isInvalid(error)) throw error;
+      this.#refusedPlaceholders.push(ordinal);
+      // A quota may still count the pod that has just stopped. It is tried again after the stop.
+      if (view.record.stopped) return;
+      const advice = `do not apply or scale the set in ${sites[side].name} until the move is over`;
+      this.#options.warn(`no placeholder pod for ${nameOf(pod)}: ${errorMessage(error)}; ${advice}`);
+    }
+  }
+
+  /** Brings the objects that have been added since the move began, such as a Helm revision. */
+  async #bringObjects(sites: UnderWay['sites'], { home }: View): Promise<void> {
+    const route = { from: sites.home, to: sites.away, name: this.#journey.name };
+    await bringObjects(route, await surveyOf(route, home.set), this.#options.warn);
+  }
+
+  async #copyUpdate(sites: UnderWay['sites'], view: View, fields: readonly string[]) {
+    const { home, away } = view;
+    await this.#bringObjects(sites, view);
+    const spec = patchOfFields(away.set, home.set.spec ?? {}, fields);
+    await changeSet(sites.away, away.set, { spec });
+    this.#options.tell({ type: 'updated', fields, at: sites.away.name });
   }
 
   async #write(sites: UnderWay['sites'], view: View, step: Extract<Step, { record: object }>) {
-    const { type, record, passage } = step;
+    const { type, record } = step;
+    const passage = 'passage' in step ? step.passage : undefined;
+    if (record.isEnding && record.atHome === 0) await this.#bringObjects(sites, view);
+    this.#refusedPlaceholders = [];
     const annotations = { [MOVE]: JSON.stringify(record) };
     // Before the write, of which we may never hear: a copy is of one passage, and of one stop.
     if (type !== 'stop' && type !== 'give') this.carrier.drop();
@@ -317,7 +358,7 @@ class Mover {
     const waitedMs = nowMs - waiting.sinceMs;
     if (waitedMs > this.#timeoutMs) {
       const message = `timed out after ${humanDuration(this.#timeoutMs)} waiting until ${what}`;
-      const action = 'see ordinal why; the same command resumes the move, and --back reverses it';
+      const action = 'run `ordinal why` for the cause; the same command resumes the move, and --back reverses it';
       throw new OrdinalError('ORD_TIMEOUT', message, { action });
     }
     if (waitedMs >= QUIET_WAIT_MS) {

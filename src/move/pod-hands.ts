@@ -26,6 +26,7 @@ import { checkTools } from '../volume-copy/volume-archive.ts';
 import type { Work } from '../volume-copy/work.ts';
 import { runHook } from '../workload/run-hook.ts';
 import type { Copy, CopyOrder, Hands } from './hands.ts';
+import { COPIES_FOR } from './plan/claim-users.ts';
 import type { Site } from './site.ts';
 import { checkTarget } from './target-admission.ts';
 
@@ -38,11 +39,10 @@ export interface PodHandsOptions extends Work {
   readonly onPassed: (bytes: number) => void;
 }
 
-/** On the helper pods and their Jobs: for which set, and whether they `send` or `receive`. */
-const COPIES_FOR = 'ordinal.dev/copies-for';
+/** On the helper pods and their Jobs: whether they `send` or `receive`. */
 const ROLE = 'ordinal.dev/copy-role';
-/** The agent keeps about 4 kB for each file. */
-const MEMORY_LIMIT = '8Gi';
+/** Enough for ten million files, or for several terabytes of block hashes. */
+const MEMORY_LIMIT = '2Gi';
 
 type Role = 'send' | 'receive';
 
@@ -174,7 +174,7 @@ function agentScript(role: Role, agent: Buffer): string {
     'try { at += require("fs").readSync(0, text, at, text.length - at) || process.reallyExit(1); }' +
     'catch (error) { if (error.code !== "EAGAIN") throw error; } }' +
     'new Function("require", "__filename", text.toString())(require, "/agent");';
-  return `exec node -e '${load}' ${role} /volumes`;
+  return `exec node --max-semi-space-size=4 -e '${load}' ${role} /volumes`;
 }
 
 /** Starts both agents; returns what makes a pass. */

@@ -5,7 +5,7 @@ import { copyOrderOf } from './copy-order.ts';
 import type { Hands } from './hands.ts';
 import type { ForecastFacts } from './plan/forecast.ts';
 import { remarksOn, sharedClaims, type Wishes } from './plan/obstacles.ts';
-import { heldFieldsOf, membersAt, membersOf, otherSide } from './plan/record.ts';
+import { heldFieldsOf, membersAt, membersOf, otherSide } from '../api/ordinal/move-record.ts';
 import { readSide } from './site.ts';
 import { situationOf, type Journey } from './situation.ts';
 import { surveyOf } from './survey.ts';

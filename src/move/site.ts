@@ -1,5 +1,6 @@
 // One of the two clusters of a move, and what is read there.
-import type { Node, Pod } from '../api/generated/types.ts';
+import type { ManagedFieldsEntry, Node, Pod } from '../api/generated/types.ts';
+import { nameOf, namespaceOf, uidOf } from '../api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
@@ -8,8 +9,9 @@ import { pods, statefulSets } from '../api/resources.ts';
 import type { SetName } from '../backup/set-name.ts';
 import type { Client } from '../client/client.ts';
 import { listAll } from '../client/list-all.ts';
+import { isPlaceholder } from './plan/placeholders.ts';
 import type { SideView } from './plan/next-step.ts';
-import { podNameOf, type MoveRecord } from './plan/record.ts';
+import { podNameOf, type MoveRecord } from '../api/ordinal/move-record.ts';
 
 export interface Site {
   /** What people call it: its context. */
@@ -28,18 +30,28 @@ export async function readSet(site: Site, name: SetName): Promise<AnySet | undef
   return await setsAt(site, name).get(placeOf(name)).catch(ignoring(isNotFound));
 }
 
+interface SetChange {
+  readonly annotations?: Record<string, string | null>;
+  readonly spec?: object;
+  readonly managedFields?: readonly ManagedFieldsEntry[];
+}
+
 /**
  * Changes the set only if it is still as it was read: what was decided on an older one, or by a
  * command that another has taken over from, has no effect.
  */
-export async function changeSet(
-  site: Site,
-  set: AnySet,
-  { annotations = {}, spec = {} }: { annotations?: Record<string, string | null>; spec?: object },
-): Promise<AnySet> {
+export async function changeSet(site: Site, set: AnySet, change: SetChange): Promise<AnySet> {
+  const { annotations = {}, spec = {}, managedFields = [] } = change;
   const { namespace = '', name = '', uid, resourceVersion } = set.metadata;
-  const body = { metadata: { uid, resourceVersion, annotations }, spec };
+  const managers = managedFields.length > 0 && { managedFields };
+  const body = { metadata: { uid, resourceVersion, annotations, ...managers }, spec };
   return await setsAt(site, set).patch({ namespace, name }, { type: 'merge', body });
+}
+
+export async function deletePod({ client }: Site, pod: Pod): Promise<void> {
+  const name = { namespace: namespaceOf(pod), name: nameOf(pod) };
+  const preconditions = { uid: uidOf(pod) };
+  await client.resource(pods).delete(name, { preconditions }).catch(ignoring(isNotFound));
 }
 
 export const isHidden = (error: unknown) => isNotFound(error) || isForbidden(error);
@@ -65,9 +77,12 @@ export async function readSide(
     stopped ? undefined : listAll(client.resource(podDisruptionBudgets), { namespace }),
     Promise.all((stopped?.nodes ?? []).map(nodeOf)),
   ]);
+  const all = found.filter((pod): pod is Pod => pod !== undefined);
+  const isOfSet = (pod: Pod) => nameOf(pod).replace(/-\d+$/, '') === nameOf(set);
   return {
     set,
-    pods: found.filter((pod): pod is Pod => pod !== undefined),
+    pods: all.filter((pod) => !isPlaceholder(pod)),
+    placeholders: all.filter((pod) => isPlaceholder(pod) && isOfSet(pod)),
     claims: claims.items,
     budgets: budgets?.items ?? [],
     nodes: known.filter((node): node is Node => node !== undefined),

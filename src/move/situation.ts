@@ -2,8 +2,8 @@
 import { uidOf } from '../api/meta/object.ts';
 import type { AnySet } from '../api/ordinal/any-set.ts';
 import { OrdinalError } from '../base/errors.ts';
-import { annotationOf, isStandIn, membersAt, MOVE, MOVED_FROM, recordOf } from './plan/record.ts';
-import type { MoveRecord, Side } from './plan/record.ts';
+import { annotationOf, isStandIn, membersAt, MOVE, MOVED_FROM, recordOf } from '../api/ordinal/move-record.ts';
+import type { MoveRecord, Side } from '../api/ordinal/move-record.ts';
 import { readSet, type Site } from './site.ts';
 import type { Route } from './survey.ts';
 
@@ -35,7 +35,7 @@ const refusal = (message: string, action: string) =>
 export async function situationOf({ from, to, name, isBack }: Journey): Promise<Situation> {
   const [source, target] = await Promise.all([readSet(from, name), readSet(to, name)]);
   if (source && target && uidOf(source) === uidOf(target)) {
-    throw refusal(`${from.name} and ${to.name} are the same cluster`, 'name another with --to');
+    throw refusal(`${from.name} and ${to.name} are the same cluster`, 'choose another context with --to');
   }
   const ends = [
     { sites: { home: from, away: to }, home: source, away: target, goal: 'away' },
@@ -45,7 +45,7 @@ export async function situationOf({ from, to, name, isBack }: Journey): Promise<
     const record = recordOf(home);
     if (!home || !record) continue;
     if (record === 'unreadable') {
-      throw refusal(`the annotation ${MOVE} of ${name.name} is damaged`, 'see the guide on moving');
+      throw refusal(`the annotation ${MOVE} of ${name.name} is damaged`, 'see docs/guides/move.md');
     }
     if (away && uidOf(away) === record.awayUid) {
       return { type: 'under-way', record, sites, sets: { home, away }, goal };
@@ -54,9 +54,9 @@ export async function situationOf({ from, to, name, isBack }: Journey): Promise<
       return { type: 'deserted', set: home, record };
     }
     throw refusal(
-      `${name.name} of ${sites.home.name} is on its way to ${record.to}, and ` +
-        `${sites.away.name} has not the set that it goes to`,
-      `name that cluster with --to; if the set there is deleted, see the guide on moving`,
+      `${name.name} in ${sites.home.name} is being moved to ${record.to}, but ` +
+        `${sites.away.name} does not have the target set of that move`,
+      'choose that cluster with --to; if its set was deleted, see docs/guides/move.md',
     );
   }
   if (target && (isStandIn(source, target) || (isBack && !source))) {
@@ -67,10 +67,10 @@ export async function situationOf({ from, to, name, isBack }: Journey): Promise<
   if (source && (!isBack || hasCome)) return { type: 'not-begun', set: source };
   if (isBack && source) {
     throw refusal(
-      `${name.name} of ${from.name} has not come there by a move`,
+      `${name.name} was not moved to ${from.name}, so there is no move to reverse`,
       `move it with --context ${from.name} --to ${to.name}`,
     );
   }
   const where = `namespace ${name.namespace} of ${isBack ? to.name : from.name}`;
-  throw refusal(`there is no ${name.kind} ${name.name} in ${where}`, 'see -n and --context');
+  throw refusal(`there is no ${name.kind} ${name.name} in ${where}`, 'check -n and --context');
 }

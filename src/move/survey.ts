@@ -15,6 +15,7 @@ import { isSet, setObjects, variantsOf } from '../backup/set-objects.ts';
 import { isOrdinalCluster } from '../client/is-ordinal-cluster.ts';
 import { listAll } from '../client/list-all.ts';
 import { holdNameOf } from './plan/budgets.ts';
+import { isReleaseOf } from './plan/helm-release.ts';
 import type { Survey } from './plan/obstacles.ts';
 import { isHidden, placeOf, readSide, setsAt, type Site } from './site.ts';
 
@@ -63,7 +64,7 @@ export async function surveyOf({ from, to, name }: Route, set: AnySet): Promise<
     classesAt(to),
   ]);
   const comesAlong = (object: KubernetesObject) =>
-    !isSet(object) && object.kind !== 'PersistentVolumeClaim' && nameOf(object) !== holdNameOf(set);
+    !isSet(object) && !['PersistentVolumeClaim', 'ControllerRevision'].includes(object.kind) && nameOf(object) !== holdNameOf(set);
   const named = variantsOf(set).flatMap(({ spec }) => [
     ...podReferences({ metadata: {}, spec: spec?.template.spec } as Pod).claims,
   ]);
@@ -77,7 +78,7 @@ export async function surveyOf({ from, to, name }: Route, set: AnySet): Promise<
   const canExport = exported.every((list) => list !== undefined);
   return {
     source,
-    objects: setObjects(all, name).filter(comesAlong),
+    objects: [...new Set([...setObjects(all, name), ...all.filter(isReleaseOf(set))])].filter(comesAlong),
     named: [...new Set(named)].filter((claim) => !replaced.includes(claim)),
     autoscalers: (scalers ?? []).filter(isOfSet).map(nameOf),
     target: {

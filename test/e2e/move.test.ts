@@ -1,6 +1,7 @@
 // `ordinal move` between two real clusters: members that write all the time, and a command that is
 // killed.
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { StatefulSet } from '../../src/api/generated/types.ts';
 import { follow } from './kubectl.ts';
 import { shell } from './manifests.ts';
 import { describeWithPods, ordinal, ordinalWords, TestServer } from './server.ts';
@@ -104,6 +105,18 @@ describeWithPods('ordinal move', () => {
     expect(await inPod(next, 'web-1', ODD)).toBe(odd);
     const policy = '{.spec.persistentVolumeClaimRetentionPolicy.whenScaled}';
     expect(await next.field('sts web', policy, '-n', 'shop')).toBe('Delete');
+
+    // The old manifest starts nothing at the source, and conflicts with nothing at the target.
+    await old.apply({ apiVersion: 'v1', kind: 'List', items }, '-n', 'shop');
+    await shop(old, 'wait', 'pod/web-2', '--for=create');
+    const gate = '{.spec.schedulingGates[0].name}';
+    expect(await old.field('pod web-2', gate, '-n', 'shop')).toBe('ordinal.dev/moved');
+    const managers = await shop(next, 'get', 'sts/web', '-o', 'json', '--show-managed-fields');
+    const { managedFields = [] } = (JSON.parse(managers) as StatefulSet).metadata;
+    const ofReplicas = managedFields.filter(({ fieldsV1 }) =>
+      JSON.stringify((fieldsV1 as Record<string, object>)['f:spec'] ?? {}).includes('f:replicas'),
+    );
+    expect(ofReplicas.map(({ manager }) => manager)).toEqual(['kubectl-client-side-apply']);
 
     await shop(next, 'patch', 'sts/web', '-p', '{"spec":{"revisionHistoryLimit":3}}');
     const back = await move('--back', '--at-once');

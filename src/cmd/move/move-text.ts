@@ -3,7 +3,7 @@ import { nameOf } from '../../api/meta/object.ts';
 import type { MoveEvent } from '../../move/move.ts';
 import type { MemberForecast } from '../../move/plan/forecast.ts';
 import type { SideView } from '../../move/plan/next-step.ts';
-import { annotationOf, COPY_OF, STANDS_FOR } from '../../move/plan/record.ts';
+import { annotationOf, COPY_OF, MOVED_GATE, STANDS_FOR } from '../../api/ordinal/move-record.ts';
 import type { Preview } from '../../move/preview.ts';
 import type { Journey } from '../../move/situation.ts';
 import { formatBytes, textTable } from '../text-table.ts';
@@ -18,6 +18,10 @@ function timeText(seconds: number): string {
 
 export function eventText(event: MoveEvent): string {
   if (event.type === 'waits') return `waiting until ${event.what}\n`;
+  if (event.type === 'updated') {
+    const fields = event.fields.map((field) => `spec.${field}`).join(', ');
+    return `${fields} was changed during the move; the change is now applied in ${event.at} too\n`;
+  }
   const who = event.pods.join(', ');
   if (event.type === 'starts') return `${who}: starts at ${event.at}\n`;
   if (event.type !== 'copied') {
@@ -25,7 +29,7 @@ export function eventText(event: MoveEvent): string {
       copies: 'copying',
       'hands-over': 'hands over',
       stops: 'stops',
-      stays: 'starts again where it was',
+      stays: 'restarts in its previous cluster',
     };
     return `${who}: ${words[event.type]}\n`;
   }
@@ -44,10 +48,10 @@ export function arrivalText({ from, to, name }: Journey, left: SideView | undefi
     `${name.kind.toLowerCase()}/${name.name}`,
     ...claims.map((claim) => `pvc/${nameOf(claim)}`),
   ];
-  const data = claims.length > 0 ? ', and its claims with older data' : '';
+  const data = claims.length > 0 ? ', and its PVCs with the old data' : '';
   return (
-    `${arrived}${from.name} still has the set without members${data}. ` +
-    'Do not apply or scale it there. To remove it, there:\n' +
+    `${arrived}${from.name} still has the set${data}. ` +
+    `The scheduling gate ${MOVED_GATE} keeps its pods from starting. To remove it, run there:\n` +
     `  kubectl -n ${name.namespace} delete ${objects.join(' ')}\n`
   );
 }
@@ -70,20 +74,20 @@ export function planText(
   const downs = members.map(({ downSeconds }) => downSeconds);
   const downSeconds = record.isAtOnce ? Math.max(0, ...downs) : sum((one) => one.downSeconds);
   const total = timeText(sum(({ copySeconds }) => copySeconds) + downSeconds);
-  const pace = record.isAtOnce ? 'all members together' : 'one member after the other';
+  const pace = record.isAtOnce ? 'all members together' : 'one member at a time';
   return [
     `${name.kind} ${name.namespace}/${name.name} from ${from.name} to ${to.name}, ${pace}\n`,
-    objects.length > 0 ? `First, where ${to.name} has none: ${objects.join(', ')}\n` : '',
-    `\n${textTable([['MEMBER', 'CLAIMS', 'DATA', 'COPY', 'DOWN', 'STEPS'], ...rows])}\n`,
+    objects.length > 0 ? `Objects to create in ${to.name} if they are missing: ${objects.join(', ')}\n` : '',
+    `\n${textTable([['MEMBER', 'PVCS', 'DATA', 'COPY', 'DOWNTIME', 'STEPS'], ...rows])}\n`,
     `${formatBytes(sum(({ bytes }) => bytes))} in about ${total}, `,
-    `at ${formatBytes(ASSUMED_BYTES_PER_SECOND)}/s and if members start as fast as last time.\n`,
-    `${from.name} keeps the set without members, and its claims, until you delete them.\n`,
+    `at ${formatBytes(ASSUMED_BYTES_PER_SECOND)}/s if members start as fast as they did last time.\n`,
+    `${from.name} keeps the set without members, and its PVCs, until you delete them.\n`,
     ...remarks.map((remark) => `Warning: ${remark}\n`),
   ].join('');
 }
 
 function stepsOf({ claims, isAtRest, handsOver, copySeconds }: MemberForecast, to: string): string {
-  if (isAtRest) return claims.length > 0 ? 'copy; stays at rest' : 'stays at rest';
+  if (isAtRest) return claims.length > 0 ? 'copy; stays offline' : 'stays offline';
   const steps = [
     copySeconds > 0 && 'copy',
     handsOver && 'hand over',

@@ -47,8 +47,8 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
     if (!(error instanceof OrdinalError) || error.code !== 'ORD_BACKUP_WHAT') throw error;
   });
   if (!name || name.custom) {
-    throw new OrdinalError('ORD_MOVE_REFUSED', `"${words}" is no StatefulSet or OrdinalSet`, {
-      action: 'name one as sts/web or oset/web',
+    throw new OrdinalError('ORD_MOVE_REFUSED', `"${words}" is not a StatefulSet or an OrdinalSet`, {
+      action: 'specify one as sts/web or oset/web',
     });
   }
   const { context = 'this cluster' } = here.connection as KubeconfigConnection;
@@ -92,7 +92,7 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
 
 async function printPlan(journey: Journey, wishes: Wishes, hands: Hands): Promise<void> {
   const seen = await preview(journey, wishes, hands);
-  if (!seen) return print(`${journey.name.name} is at ${journey.to.name}: nothing to move\n`);
+  if (!seen) return print(`${journey.name.name} already runs in ${journey.to.name}; there is nothing to move\n`);
   // Who may not ask nodes gets the sizes of the claims.
   const fills = fillOf(seen.side.claims, await summaries(journey.from.client).catch(() => []));
   const usedBytes = new Map(

@@ -17,6 +17,7 @@ import { podObject } from '../../controllers/statefulset/plan/waits.ts';
 import { membersOf, snapshotOf } from './engine-view.ts';
 import { explainCreation } from './explain-creation.ts';
 import { explainGate, isOfOne } from './explain-gate.ts';
+import { explainMove } from './explain-move.ts';
 import { explainPod, stateOf, stateSince } from './explain-pod.ts';
 import { explainSetService } from './explain-set-service.ts';
 import { explainWhole } from './explain-whole.ts';
@@ -62,7 +63,8 @@ export function explainSet(set: AnySet, facts: Facts): Explained & { readonly is
   const whole = explainWhole(snapshot, decided);
   const isQuiet = whole.length === 0 && members.every((member) => member.waits.length === 0);
   const service = explainSetService(set, facts, isQuiet);
-  const waits = service ? [...whole, service] : whole;
+  const move = explainMove(set);
+  const waits = [...(move ? [move] : []), ...whole, ...(service ? [service] : [])];
   return {
     object: `${set.kind}/${nameOf(set)}`,
     namespace: namespaceOf(set),

@@ -2,9 +2,10 @@
 import { expect, test } from 'vitest';
 import type { Node, Pod } from '../../api/generated/types.ts';
 import { nextStep, type Progress, type SideView, type View } from './next-step.ts';
-import { runningAt, type MoveRecord, type Side } from './record.ts';
+import { runningAt, type MoveRecord, type Side } from '../../api/ordinal/move-record.ts';
 import { budget, claim, pod, setWith, sideOf } from './views.fixture.ts';
 import { shapeOf } from './shape.ts';
+import { hashesOf } from './updates.ts';
 
 /** Three members; both clusters are as the record asks. */
 function viewOf(
@@ -12,12 +13,15 @@ function viewOf(
   changed: Partial<Record<Side, Partial<SideView>>> = {},
 ) {
   const plain = { to: 'b', awayUid: 'b', own: { replicas: 3 }, shared: [], isAtOnce: false };
-  const record: MoveRecord = { ...plain, atHome: 3, ...given };
+  const hashes = hashesOf(setWith({}));
+  const record: MoveRecord = { ...plain, atHome: 3, specs: { home: hashes, away: hashes }, ...given };
   const side = (name: Side): SideView => {
     const running = runningAt(record, name);
     const set = setWith(shapeOf('StatefulSet', record.own, running));
     const claims = [0, 1, 2].map((ordinal) => claim(`data-web-${ordinal}`));
-    return sideOf(set, { pods: running.map((one) => pod(one)), claims, ...changed[name] });
+    const left = [...(record.stopped?.ordinals ?? []), ...(name === 'home' ? runningAt(record, 'away') : [])];
+    const placeholders = left.map((one) => pod(one));
+    return sideOf(set, { pods: running.map((one) => pod(one)), placeholders, claims, ...changed[name] });
   };
   return { record, home: side('home'), away: side('away') } satisfies View;
 }
@@ -89,4 +93,48 @@ test('a member that does not get ready away holds up the move, but not the way b
   const view = viewOf({ atHome: 2 }, { away: { pods: [pod(2, false)] } });
   expect(stepOf(view)).toEqual({ type: 'wait', what: 'pod web-2 is ready' });
   expect(stepOf(view, 'home')).toMatchObject({ type: 'stop', passage: { from: 'away' } });
+});
+
+test('the name of a stopped member is taken before the last pass, and freed for its return', () => {
+  const open = viewOf({ stopped }, { home: { placeholders: [] } });
+  expect(stepOf(open)).toEqual({ type: 'create-placeholder', side: 'home', ordinal: 2 });
+  const refused = nextStep(open, 'away', { copy: 'close', refusedPlaceholders: [2] });
+  expect(refused).toMatchObject({ type: 'copy', isLast: true });
+  const back = viewOf({}, { home: { placeholders: [pod(2)] } });
+  expect(stepOf(back)).toMatchObject({ type: 'delete-pod', side: 'home' });
+});
+
+test.each(['home', 'away'] as const)('a PVC that another pod uses (%s) is not copied', (side) => {
+  const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'data-web-2' } }];
+  const other = { ...pod('uploads'), spec: { containers: [], volumes } };
+  const view = viewOf({}, { [side]: { pods: [...viewOf()[side].pods, other] } });
+  expect(stepOf(view)).toMatchObject({ type: 'refuse', message: expect.stringMatching('uploads') });
+});
+
+/** The same view, in which the template of one side has changed since the record was written. */
+function updated(view: View, side: Side, image = 'v2'): View {
+  const { set } = view[side];
+  const template = { spec: { containers: [{ name: 'c', image }] } };
+  return { ...view, [side]: { ...view[side], set: { ...set, spec: { ...set.spec, template } } } };
+}
+
+test('an update of the source is copied after its rollout, before the next member stops', () => {
+  const rolling = viewOf({ atHome: 2 }, { home: { pods: [pod(0, true, 'old'), pod(1)] } });
+  expect(stepOf(updated(rolling, 'home'))).toMatchObject({ type: 'wait' });
+  const view = updated(viewOf({ atHome: 2 }), 'home');
+  expect(stepOf(view)).toEqual({ type: 'copy-update', fields: ['template'] });
+  expect(stepOf(updated(view, 'away'))).toMatchObject({ type: 'note', warning: undefined });
+  expect(stepOf(updated(viewOf({ stopped }), 'home')).type).toBe('restart');
+});
+
+test('an update never overwrites a template that was adapted to the target', () => {
+  const adapted = updated(viewOf(), 'away', 'mirror/v1');
+  const { record } = stepOf(adapted) as { record: MoveRecord };
+  expect(stepOf(updated({ ...adapted, record }, 'home')).type).toBe('refuse');
+});
+
+test('members that were updated at the target do not return to the old template', () => {
+  const view = updated(viewOf({ atHome: 2 }), 'away');
+  expect(stepOf(view, 'home').type).toBe('refuse');
+  expect(stepOf(updated(view, 'home'), 'home').type).toBe('note');
 });

@@ -14,9 +14,11 @@ import { isTerminating } from '../../workload/plan/pod-state.ts';
 import { isForOnePod } from '../../volume-copy/plan/helper-pod.ts';
 import { parsedSelector } from '../../workload/plan/selector.ts';
 import { budgetsFor, countsFor, holdNameOf, works } from './budgets.ts';
-import { askedOf, claimNamesOf, membersAt, membersOf, otherSide, podNameOf } from './record.ts';
-import { runningAt, type HeldFields, type MoveRecord, type Side } from './record.ts';
+import { otherUserOf } from './claim-users.ts';
+import { askedOf, claimNamesOf, isAtRest, membersAt, membersOf, otherSide, podNameOf } from '../../api/ordinal/move-record.ts';
+import { runningAt, type HeldFields, type MoveRecord, type Side } from '../../api/ordinal/move-record.ts';
 import { hasShape, shapeOf } from './shape.ts';
+import { followUpdates, isOutOfStep, isRollingOut } from './updates.ts';
 
 /** What one cluster shows of the namespace. */
 export interface SideView {
@@ -24,6 +26,8 @@ export interface SideView {
   readonly set: AnySet;
   /** While members are stopped: only theirs. */
   readonly pods: readonly Pod[];
+  /** They are not among the pods. */
+  readonly placeholders: readonly Pod[];
   readonly claims: readonly PersistentVolumeClaim[];
   readonly budgets: readonly PodDisruptionBudget[];
   /** Those that ran the stopped members, as far as they are there and may be seen. */
@@ -42,6 +46,8 @@ export interface Progress {
   readonly isTriedOut?: boolean;
   /** The uid of the pod that has handed over a moment ago. */
   readonly handedOver?: string | undefined;
+  /** The ordinals whose placeholders a cluster has refused. */
+  readonly refusedPlaceholders?: readonly number[];
 }
 
 /** Members on their way. */
@@ -52,7 +58,10 @@ export interface Passage {
 
 export type Step =
   | { type: 'wait'; what: string }
-  | { type: 'shape'; side: Side; shape: HeldFields }
+  | { type: 'refuse'; message: string; action: string }
+  | { type: 'shape'; side: Side; shape: HeldFields; warning?: string | undefined }
+  | { type: 'create-placeholder'; side: Side; ordinal: number }
+  | { type: 'copy-update'; fields: readonly string[] }
   | { type: 'hold-drains'; side: Side }
   | { type: 'tell-joined'; members: string }
   | { type: 'open-copy'; passage: Passage }
@@ -60,7 +69,8 @@ export type Step =
   | { type: 'copy'; passage: Passage; isLast: boolean }
   | { type: 'hand-over'; side: Side; pod: Pod; hook: SetHook }
   | { type: 'delete-pod'; side: Side; pod: Pod }
-  | { type: 'stop' | 'give' | 'restart' | 'note'; record: MoveRecord; passage?: Passage }
+  | { type: 'stop' | 'give' | 'restart'; record: MoveRecord; passage?: Passage }
+  | { type: 'note'; record: MoveRecord; warning?: string | undefined }
   | { type: 'end' }
   | { type: 'rest' };
 
@@ -74,13 +84,15 @@ export function nextStep(view: View, goal: Side | undefined, progress: Progress)
   const { stopped } = record;
   const from =
     stopped && membersAt(record, 'home').includes(stopped.ordinals[0]!) ? 'home' : 'away';
-  if (stopped && goal !== otherSide(from)) {
+  if (stopped && (goal !== otherSide(from) || isOutOfStep(view, goal))) {
     return { type: 'restart', record: { ...record, stopped: undefined } };
   }
-  const shaping = followRecord(view);
+  const shaping = placeholderInTheWay(view) ?? followRecord(view) ?? holdLeft(view, progress);
   if (shaping) return shaping;
   if (!goal) return { type: 'rest' };
   if (stopped) return carryOver(view, { from, ordinals: stopped.ordinals }, progress);
+  const update = followUpdates(view, goal);
+  if (update) return update;
   const left = membersAt(record, otherSide(goal));
   if (left.length === 0) {
     // What was never well away must not keep the move from being turned back.
@@ -89,11 +101,14 @@ export function nextStep(view: View, goal: Side | undefined, progress: Progress)
   }
   const next = goal === 'away' ? left.slice(-1) : left.slice(0, 1);
   const passage = { from: otherSide(goal), ordinals: record.isAtOnce ? left : next };
-  return holdDrains(view) ?? prepare(view, passage, progress);
+  return refuseSharing(view, passage) ?? holdDrains(view) ?? prepare(view, passage, progress);
 }
 
 const podOf = ({ set, pods }: SideView, ordinal: number) =>
   pods.find((pod) => nameOf(pod) === podNameOf(set, ordinal));
+
+const placeholderOf = ({ set, placeholders }: SideView, ordinal: number) =>
+  placeholders.find((pod) => nameOf(pod) === podNameOf(set, ordinal));
 
 /** Its controller has seen the spec: it makes no pod by an older one any more. */
 const isObserved = ({ metadata, status }: AnySet) =>
@@ -132,7 +147,47 @@ function followRecord(view: View): Step | undefined {
   }
   if (twin) return untilGone(view, otherSide(side), twin);
   const joined = side === 'away' && more.length > 0 ? tellJoined(view, more) : undefined;
-  return joined ?? { type: 'shape', side, shape };
+  const { set } = view[side];
+  const isScaled = askedOf(set).some((ordinal) => !membersAt(record, side).includes(ordinal));
+  const warning =
+    isScaled
+      ? `the replicas of ${nameOf(set)} were changed during the move; that change is undone`
+      : undefined;
+  return joined ?? { type: 'shape', side, shape, warning };
+}
+
+/** One that has the name of a member that is to run on its side. */
+function placeholderInTheWay(view: View): Step | undefined {
+  for (const side of SIDES) {
+    const running = runningAt(view.record, side);
+    const pod = running.map((ordinal) => placeholderOf(view[side], ordinal)).find(Boolean);
+    if (pod && !isTerminating(pod)) return { type: 'delete-pod', side, pod };
+  }
+  return undefined;
+}
+
+/** For a move that an earlier version began, and for placeholders that were refused or deleted. */
+function holdLeft(view: View, progress: Progress): Step | undefined {
+  if (view.record.stopped) return undefined;
+  return holdNames(view, { from: 'home', ordinals: runningAt(view.record, 'away') }, progress);
+}
+
+function holdNames(view: View, { from, ordinals }: Passage, progress: Progress): Step | undefined {
+  const ordinal = ordinals.find(
+    (one) =>
+      !isAtRest(view.record, one) &&
+      !placeholderOf(view[from], one) &&
+      !progress.refusedPlaceholders?.includes(one),
+  );
+  return ordinal === undefined ? undefined : { type: 'create-placeholder', side: from, ordinal };
+}
+
+function refuseSharing(view: View, { ordinals }: Passage): Step | undefined {
+  const claims = ordinals.flatMap((ordinal) => claimNamesOf(view.home.set, ordinal, view.record));
+  const user = otherUserOf(claims, view.home) ?? otherUserOf(claims, view.away);
+  if (user === undefined) return undefined;
+  const action = 'stop that pod, then run the command again';
+  return { type: 'refuse', message: `${user}, which the move has to copy`, action };
 }
 
 /** One that was started by hand, or by a `kubectl apply`, beside the real one. */
@@ -177,6 +232,7 @@ function untilAvailable(view: View, side: Side): Step | undefined {
   const running = runningAt(view.record, side);
   const late = running.find((ordinal) => !works(podOf(view[side], ordinal)));
   if (late !== undefined) return wait(`pod ${podNameOf(set, late)} is ready`);
+  if (isRollingOut(view[side])) return wait(`the rollout of ${nameOf(set)} has finished`);
   // By the clock of its own cluster.
   const isEarly = (set.status?.availableReplicas ?? 0) < running.length;
   return untilObserved(view[side]) ?? (isEarly ? wait(`${nameOf(set)} is available`) : undefined);
@@ -240,8 +296,8 @@ function untilSpared(view: View, labels: Record<string, string> | undefined): St
 }
 
 /** When the members are to stop, or have. */
-function carryOver(view: View, passage: Passage, { copy }: Progress): Step {
-  const { record } = view;
+function carryOver(view: View, passage: Passage, progress: Progress): Step {
+  const [{ record }, { copy }] = [view, progress];
   const { from, ordinals } = passage;
   const pods = ordinals.flatMap((ordinal) => podOf(view[from], ordinal) ?? []);
   const pod = pods.find((one) => !isTerminating(one)) ?? pods[0];
@@ -250,7 +306,9 @@ function carryOver(view: View, passage: Passage, { copy }: Progress): Step {
   const waiting =
     untilObserved(view[from]) ??
     (silent && wait(`node ${nameOf(silent)} is ready or out of service: its pod may still run`));
-  if (waiting) return waiting;
+  // From here on no pod can write to the volumes behind the back of the last pass.
+  const before = waiting ?? holdNames(view, passage, progress);
+  if (before) return before;
   if (claimsOf(view, passage).length > 0 && copy !== 'whole') {
     return copy === 'none'
       ? { type: 'open-copy', passage }

@@ -3,7 +3,7 @@ import type { KubernetesObject } from '../../api/meta/object.ts';
 import { claimFor, emptyTwin } from './new-objects.ts';
 import type { SideView } from './next-step.ts';
 import { obstaclesOf, remarksOn, type Survey, type Wishes } from './obstacles.ts';
-import { COPY_OF } from './record.ts';
+import { COPY_OF } from '../../api/ordinal/move-record.ts';
 import { budget, claim, pod, setWith, sideOf } from './views.fixture.ts';
 
 type Changes = Partial<Omit<Survey, 'source' | 'target'>> & {
@@ -41,9 +41,9 @@ test.each<[string, Changes, Wishes?]>([
   ['belongs to Cassandra c', { source: { set: setWith({}, { ownerReferences: [owner] }) } }],
   ['has no members', { source: { set: setWith({ replicas: 0 }), pods: [] } }],
   ['the autoscaler h', { autoscalers: ['h'] }],
-  ['web-3 is still to go', { source: { pods: [pod(3)] } }],
+  ['web-3 is still being removed', { source: { pods: [pod(3)] } }],
   ['web-0 is not up to date', { source: { pods: [pod(0, true, 'old')] } }],
-  ['all members use the claim files', { named: ['files'] }],
+  ['all members use the PVC files', { named: ['files'] }],
   ['b has no StatefulSets', { target: { servesKind: false } }],
   ['has a set called web', { target: { set: setWith({}) } }],
   ['has a set called web', { target: { hasNamesake: true } }],

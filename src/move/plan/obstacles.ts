@@ -5,9 +5,12 @@ import type { KubernetesObject } from '../../api/meta/object.ts';
 import { isDivided, type AnySet } from '../../api/ordinal/any-set.ts';
 import { countsFor } from './budgets.ts';
 import { isForOnePod } from '../../volume-copy/plan/helper-pod.ts';
+import { otherUserOf } from './claim-users.ts';
+import { isReleaseOf, releaseNameOf } from './helm-release.ts';
+import { hasMovedGate } from './placeholders.ts';
 import type { SideView } from './next-step.ts';
-import { annotationOf, askedOf, claimNamesOf, COPY_OF, heldFieldsOf } from './record.ts';
-import { isOutdated, membersOf, podNameOf, STANDS_FOR } from './record.ts';
+import { annotationOf, askedOf, claimNamesOf, COPY_OF, heldFieldsOf } from '../../api/ordinal/move-record.ts';
+import { isOutdated, membersOf, podNameOf, STANDS_FOR } from '../../api/ordinal/move-record.ts';
 
 /** Both clusters before a move. */
 export interface Survey {
@@ -57,7 +60,7 @@ export function sharedClaims({ source, target, named }: Survey): string[] {
 }
 
 export function obstaclesOf(survey: Survey, wishes: Wishes): Obstacle[] {
-  const found = [...ofSource(survey), ...ofTarget(survey, wishes), ...ofPace(survey, wishes)];
+  const found = [...ofSource(survey), ...ofTarget(survey, wishes), ...ofSharing(survey), ...ofPace(survey, wishes)];
   return found.flatMap((one) => (one ? [{ message: one[0], action: one[1] }] : []));
 }
 
@@ -76,29 +79,29 @@ function ofSource(survey: Survey): Found[] {
   const [shared] = sharedClaims(survey);
   const [autoscaler] = survey.autoscalers;
   return [
-    isTerminating(set) && [`${name} is being deleted`, 'name another set'],
+    isTerminating(set) && [`${name} is being deleted`, 'choose another set'],
     (members.length === 0 || annotationOf(set, STANDS_FOR) !== undefined) && [
-      `${name} has no members here`,
-      'take its claims along with ordinal backup and ordinal restore',
+      `${name} has no members in this cluster`,
+      'copy its PVCs with `ordinal backup` and `ordinal restore`',
     ],
     owner && [
       `${name} belongs to ${owner.kind} ${owner.name}, whose operator would undo each step`,
-      'take that along with ordinal backup and ordinal restore',
+      `copy the ${owner.kind} with \`ordinal backup\` and \`ordinal restore\``,
     ],
     isDivided(set) && [`${name} is divided over clusters`, 'change spec.clusters instead'],
     autoscaler !== undefined && [
-      `the autoscaler ${autoscaler} would start members again that have moved`,
-      'delete it, and make it at the target after the move',
+      `the autoscaler ${autoscaler} would restart members that have moved`,
+      'delete it, and create it in the target cluster after the move',
     ],
-    going && [`${nameOf(going)} is still to go`, 'wait until the set has scaled down'],
+    going && [`${nameOf(going)} is still being removed`, 'wait until the set has scaled down'],
     old && [
       `${nameOf(old)} is not up to date, and would start with the new template`,
-      'finish the update, or take it back',
+      'finish the rollout, or undo it',
     ],
     shared !== undefined &&
       members.length > 1 && [
-        `all members use the claim ${shared}, which can be on one side only`,
-        'make a claim of this name at the target, for the same storage or a copy',
+        `all members use the PVC ${shared}, which can be in only one cluster`,
+        'create a PVC of this name in the target cluster, for the same storage or a copy',
       ],
   ];
 }
@@ -110,35 +113,55 @@ function ofTarget(survey: Survey, { storageClass }: Wishes): Found[] {
   const members = membersOf({ own: heldFieldsOf(set) });
   const podNames = new Set(members.map((ordinal) => podNameOf(set, ordinal)));
   const claimNames = new Set(members.flatMap((one) => claimNamesOf(set, one, { shared: [] })));
-  const pod = target.pods.find((one) => podNames.has(nameOf(one)));
+  const pod = target.pods.find((one) => podNames.has(nameOf(one)) && !hasMovedGate(one.spec));
   const foreign = target.claims.filter((one) => claimNames.has(nameOf(one)) && !isCopyOf(one, set));
   const there = target.set;
   const isEmpty =
     there?.spec?.replicas === 0 ||
-    (there && annotationOf(there, STANDS_FOR) !== undefined && askedOf(there).length === 0);
+    (there && annotationOf(there, STANDS_FOR) !== undefined && askedOf(there).length === 0) ||
+    hasMovedGate(there?.spec?.template.spec);
   const templatesOf = (one: AnySet) => claimNamesOf(one, 0, { shared: [] }).toSorted().join();
   const isUnknown = storageClass !== undefined && target.classes?.includes(storageClass) === false;
   const remove = 'delete it there, or move to another cluster';
   return [
-    !target.servesKind && [`${target.name} has no ${set.kind}s`, 'see ordinal install'],
+    !target.servesKind && [`${target.name} has no ${set.kind}s`, 'run `ordinal install` there'],
     (target.hasNamesake || (there && !isEmpty)) && [
-      `${target.name} has a set called ${name} already`,
+      `${target.name} already has a set called ${name}`,
       remove,
     ],
     there &&
       !isOutdated(there, set) &&
       templatesOf(there) !== templatesOf(set) && [
-        `the empty ${name} of ${target.name} has other volumeClaimTemplates`,
+        `the empty set ${name} in ${target.name} has different volumeClaimTemplates`,
         'give them the same names, or delete it',
       ],
-    pod && [`${target.name} has a pod ${nameOf(pod)} already`, remove],
+    pod && [`${target.name} already has a pod ${nameOf(pod)}`, remove],
     foreign.length > 0 && [
-      `${target.name} has claims with other data: ${foreign.map(nameOf).join(', ')}`,
-      'delete them there; they are never written over',
+      `${target.name} has PVCs that contain other data: ${foreign.map(nameOf).join(', ')}`,
+      'delete them there; a move never overwrites them',
     ],
     isUnknown && [
-      `${target.name} has no storage class ${storageClass}`,
-      'see kubectl get storageclass',
+      `${target.name} has no StorageClass ${storageClass}`,
+      '`kubectl get storageclass` lists the available ones',
+    ],
+  ];
+}
+
+function ofSharing(survey: Survey): Found[] {
+  const { source, target } = survey;
+  const { set } = source;
+  const record = { own: heldFieldsOf(set), shared: sharedClaims(survey) };
+  const claims = membersOf(record).flatMap((ordinal) => claimNamesOf(set, ordinal, record));
+  const here = otherUserOf(claims, source);
+  const there = otherUserOf(claims, { set, pods: target.pods });
+  return [
+    here !== undefined && [
+      `${here} too, and the move would miss what that pod writes`,
+      'stop that pod first',
+    ],
+    there !== undefined && [
+      `in ${target.name}, ${there}, which the move would overwrite`,
+      'stop that pod first, and save what it has written',
     ],
   ];
 }
@@ -152,15 +175,15 @@ function ofPace({ source, objects }: Survey, { isAtOnce }: Wishes): Found[] {
   const role = objects.find((object) => mayElect(object, set));
   return [
     tight && [
-      `${tight.rule} asks for all ${tight.most} pods: no member may ever stop`,
-      'ask for fewer, or stop all members together with --at-once',
+      `${tight.rule} requires all ${tight.most} pods, so no member may stop`,
+      'require fewer, or stop all members together with --at-once',
     ],
     role &&
       isAtOnce === undefined &&
       askedOf(set).length > 1 && [
-        `its members may choose their leader through the API (Role ${nameOf(role)}), as Patroni ` +
-          'does: then each cluster would get a leader of its own',
-        'move with --at-once; or with --one-by-one, if they do not',
+        `its members may elect their leader through the API (Role ${nameOf(role)}), as Patroni ` +
+          'does, and then each cluster would get its own leader',
+        'use --at-once, or --one-by-one if they do not elect that way',
       ],
   ];
 }
@@ -192,18 +215,23 @@ export function remarksOn(survey: Survey, { isAtOnce }: Wishes): string[] {
   const keys = Object.keys({ ...set.metadata.labels, ...set.metadata.annotations });
   const keeper = keys.find((key) => /^(argocd\.argoproj|\w+\.toolkit\.fluxcd)\.io\//.test(key));
   const isApart = !survey.isLinked && isAtOnce !== true && askedOf(set).length > 1;
+  const release = releaseNameOf(set);
   const hasPaths = set.spec?.template.spec?.volumes?.some(({ hostPath }) => hostPath);
   return [
     isApart &&
-      'members will not find each other by name while they are on both sides: see ordinal link, ' +
-        'or move with --at-once',
-    keeper !== undefined && `suspend what syncs the set (${keeper}): it would undo each step`,
-    behind.length > 0 && `claims of no member stay behind: ${behind.join(', ')}`,
+      'members will not find each other by name while they are in both clusters; run ' +
+        '`ordinal link` first, or use --at-once',
+    keeper !== undefined && `suspend the GitOps tool that syncs the set (${keeper}), or it undoes each step`,
+    release !== undefined &&
+      (survey.objects.some(isReleaseOf(set))
+        ? `the Helm release ${release} moves too; \`helm upgrade\` then creates its other workloads`
+        : `the Helm release ${release} is not stored in this namespace and is not moved`),
+    behind.length > 0 && `these PVCs belong to no member and are not moved: ${behind.join(', ')}`,
     single.length > 0 &&
-      'claims with ReadWriteOncePod are copied only when their member has stopped',
-    hasPaths && 'what is in hostPath volumes stays behind',
+      'PVCs with ReadWriteOncePod are copied only after their member has stopped',
+    hasPaths && 'the contents of hostPath volumes are not moved',
     ...survey.named
       .filter((name) => !shared.includes(name))
-      .map((name) => `the claim ${name} of ${target.name} is used as it is`),
+      .map((name) => `the existing PVC ${name} in ${target.name} is used as it is`),
   ].filter((remark) => typeof remark === 'string');
 }

@@ -2,7 +2,7 @@
 import { semanticEqual } from '../../api/meta/json-equal.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { formatOrdinals } from '../../api/ordinal/ordinal-ranges.ts';
-import { HELD_FIELDS, heldFieldsOf, membersOf, type HeldFields } from './record.ts';
+import { HELD_FIELDS, heldFieldsOf, membersOf, type HeldFields } from '../../api/ordinal/move-record.ts';
 
 /** A claim stays, whatever becomes of pod and set: it may have the only data. */
 const RETAIN = { whenDeleted: 'Retain', whenScaled: 'Retain' };
@@ -36,15 +36,21 @@ const plain = ({ ordinals, ...rest }: HeldFields) => {
 export const hasShape = (set: AnySet, shape: HeldFields) =>
   semanticEqual(plain(heldFieldsOf(set)), plain(shape));
 
-/** A merge patch of the spec after which the set has these fields, and none of them besides. */
-export function patchTo(set: AnySet, shape: HeldFields): object {
-  const isMap = (value: unknown): value is Record<string, unknown> =>
-    typeof value === 'object' && value !== null && !Array.isArray(value);
-  const replacing = (old: unknown, wanted: unknown): unknown => {
-    if (!isMap(old) || !isMap(wanted)) return wanted ?? null;
-    const keys = new Set([...Object.keys(old), ...Object.keys(wanted)]);
-    return Object.fromEntries([...keys].map((key) => [key, replacing(old[key], wanted[key])]));
-  };
-  const fields = HELD_FIELDS.filter((field) => (set.spec?.[field] ?? shape[field]) !== undefined);
-  return Object.fromEntries(fields.map((one) => [one, replacing(set.spec?.[one], shape[one])]));
+/** A merge patch of the spec after which the set has these held fields, and no others. */
+export const patchTo = (set: AnySet, shape: HeldFields) => patchOfFields(set, shape, HELD_FIELDS);
+
+/** A merge patch of the spec after which the named fields are as in `wanted`. */
+export function patchOfFields(set: AnySet, wanted: object, fields: readonly string[]): object {
+  const [before, after] = [{ ...set.spec }, wanted] as Record<string, unknown>[];
+  const given = fields.filter((field) => (before?.[field] ?? after?.[field]) !== undefined);
+  return Object.fromEntries(given.map((one) => [one, replacing(before?.[one], after?.[one])]));
+}
+
+const isMap = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+function replacing(old: unknown, wanted: unknown): unknown {
+  if (!isMap(old) || !isMap(wanted)) return wanted ?? null;
+  const keys = new Set([...Object.keys(old), ...Object.keys(wanted)]);
+  return Object.fromEntries([...keys].map((key) => [key, replacing(old[key], wanted[key])]));
 }

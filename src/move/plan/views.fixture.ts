@@ -57,6 +57,7 @@ export function budget(spec: PodDisruptionBudget['spec'], name = 'budget'): PodD
 export const sideOf = (set: AnySet, rest: Partial<SideView> = {}): SideView => ({
   set,
   pods: [],
+  placeholders: [],
   claims: [],
   budgets: [],
   nodes: [],

@@ -13,7 +13,7 @@ import type { TransportRequest } from '../../../src/client/transport.ts';
 import type { Hands } from '../../../src/move/hands.ts';
 import { move } from '../../../src/move/move.ts';
 import { works } from '../../../src/move/plan/budgets.ts';
-import { MOVE, MOVED_FROM, recordOf } from '../../../src/move/plan/record.ts';
+import { MOVE, MOVED_FROM, recordOf } from '../../../src/api/ordinal/move-record.ts';
 import { setsAt, type Site } from '../../../src/move/site.ts';
 import { Reality } from '../reality.ts';
 import { SimulatedProcess } from '../simulated-process.ts';
@@ -182,9 +182,25 @@ class Run {
       () => cluster.engine.crash(forMs),
       () => cluster.nodes[random.integer(2)]!.freeze(forMs),
       () => cluster.server.crash(),
+      () => void this.#applyAgain().catch(() => {}),
+      () => void this.#applyAgain().catch(() => {}),
     ];
     const number = random.integer(troubles.length * 2);
     world.schedule(random.integer(4000), () => troubles[number]?.());
+  }
+
+  /** Somebody applies the old manifest at the source in the middle of the move. */
+  async #applyAgain(): Promise<void> {
+    const { set } = this.#drawn;
+    for (const cluster of this.#clusters) {
+      const api = setsAt(this.#siteOf(cluster), set);
+      const now = await api.get(PLACE);
+      const record = recordOf(now);
+      if (typeof record !== 'object' || record.isEnding) continue;
+      const { resourceVersion } = now.metadata;
+      const body = { metadata: { resourceVersion }, spec: set.spec };
+      await api.patch(PLACE, { type: 'merge', body });
+    }
   }
 
   /** Now and then a member is not ready for some seconds, just when another is to stop. */

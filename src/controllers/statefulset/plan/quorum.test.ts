@@ -189,6 +189,11 @@ describe('OS-312: scaling down', () => {
     },
   );
 
+  it('the last working members stay when those that replace them are broken', () => {
+    const set = buildOrdinalSet({ ...parallel, replicas: 2 });
+    expect(inTurn(set, members(set, ['unready', 'unready', 'ready', 'ready'])).after).toEqual([]);
+  });
+
   it('a member is broken after 30 s, or since before the clock was put back', () => {
     const set = buildOrdinalSet({ replicas: 3 });
     const unreadySince = (ms: number) => {

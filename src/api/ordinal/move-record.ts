@@ -1,9 +1,10 @@
 // All that a move knows stands on its two sets, so that any command can go on with it.
-import type { AnySet, AnySetSpec } from '../../api/ordinal/any-set.ts';
-import { fnv32 } from '../../api/meta/fnv.ts';
-import { nameOf, uidOf } from '../../api/meta/object.ts';
-import { ordinalsOf } from '../../api/ordinal/chosen-ordinals.ts';
-import { parseRanges, rangeWith } from '../../api/ordinal/ordinal-ranges.ts';
+import type { ManagedFieldsEntry } from '../generated/types.ts';
+import type { AnySet, AnySetSpec } from './any-set.ts';
+import { fnv32 } from '../meta/fnv.ts';
+import { nameOf, uidOf } from '../meta/object.ts';
+import { ordinalsOf } from './chosen-ordinals.ts';
+import { parseRanges, rangeWith } from './ordinal-ranges.ts';
 
 /** On the set where a move began, its home: the record. */
 export const MOVE = 'ordinal.dev/move';
@@ -15,6 +16,9 @@ export const STANDS_FOR = 'ordinal.dev/stands-for';
 export const MOVED_FROM = 'ordinal.dev/moved-from';
 /** On a claim that a move may write over: the uid of the set that has the data. */
 export const COPY_OF = 'ordinal.dev/copy-of';
+
+/** The scheduling gate of pods that must not start, because their members have moved away. */
+export const MOVED_GATE = 'ordinal.dev/moved';
 
 /** What a move changes in the spec of both sets, and gives back to one of them. */
 export const HELD_FIELDS = [
@@ -28,6 +32,10 @@ export const HELD_FIELDS = [
 
 export type HeldFields = Pick<AnySetSpec, (typeof HELD_FIELDS)[number]>;
 
+/** By field of the spec, other than the held ones. */
+export type SpecHashes = Readonly<Record<string, string>>;
+
+/** Records of version 0.1.0 lack `heldOwners` and `specs`. */
 export interface MoveRecord {
   /** The context of the other cluster, for people. */
   readonly to: string;
@@ -35,6 +43,10 @@ export interface MoveRecord {
   readonly awayUid: string;
   /** As they were before. */
   readonly own: HeldFields;
+  /** Their field managers before the move. */
+  readonly heldOwners?: readonly ManagedFieldsEntry[];
+  /** Both specs, without the changes that have yet to reach the other side. */
+  readonly specs?: Readonly<Record<Side, SpecHashes>>;
   /** The data of so many members, the lowest, are at home; those of the others are away. */
   readonly atHome: number;
   /** Members that neither set runs for now, and the nodes that ran them. */
@@ -60,7 +72,10 @@ export function recordOf(set: AnySet | undefined): MoveRecord | 'unreadable' | u
     const record = JSON.parse(text) as MoveRecord;
     const { atHome, shared, awayUid } = record;
     const fits = Number.isInteger(atHome) && atHome >= 0 && atHome <= membersOf(record).length;
-    return fits && Array.isArray(shared) && typeof awayUid === 'string' ? record : 'unreadable';
+    const { stopped = { ordinals: [] }, specs = { home: {}, away: {} }, heldOwners = [] } = record;
+    const hasLists = [shared, stopped.ordinals, heldOwners].every((list) => Array.isArray(list));
+    const hasNames = typeof awayUid === 'string' && typeof record.to === 'string';
+    return fits && hasLists && hasNames && specs.home && specs.away ? record : 'unreadable';
   } catch {
     return 'unreadable';
   }

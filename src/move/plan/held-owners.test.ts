@@ -1,0 +1,19 @@
+import { expect, test } from 'vitest';
+import { heldOwnersOf, ownersAfterMove } from './held-owners.ts';
+import { setWith } from './views.fixture.ts';
+
+const owning = (manager: string, ...fields: string[]) => ({
+  manager,
+  operation: 'Apply',
+  fieldsV1: { 'f:spec': Object.fromEntries(fields.map((field) => [`f:${field}`, {}])) },
+});
+const managedBy = (...managedFields: object[]) => setWith({}, { managedFields });
+
+test('the fields that a move has changed return to their managers', () => {
+  const before = managedBy(owning('helm', 'template', 'replicas'), owning('hpa', 'replicas'));
+  const source = managedBy(owning('helm', 'template'), owning('ordinal', 'replicas', 'ordinals'));
+  const target = managedBy(owning('ordinal', 'template', 'replicas'));
+  expect(ownersAfterMove(target, source, heldOwnersOf(before))).toEqual(
+    before.metadata.managedFields,
+  );
+});
