@@ -15,7 +15,9 @@ const HEAD_BYTES = 8;
 function start(role) {
   mkdirSync(join(directory, role, '0'), { recursive: true });
   const stdio = ['pipe', 'pipe', 'inherit'];
-  return spawn(process.execPath, ['--max-semi-space-size=4', agent, role, join(directory, role)], { stdio });
+  return spawn(process.execPath, ['--max-semi-space-size=4', agent, role, join(directory, role)], {
+    stdio,
+  });
 }
 
 const peakMb = ({ pid }) =>
@@ -54,7 +56,10 @@ try {
     else {
       for (const [end, child] of Object.entries({ sender, receiver })) {
         const mb = peakMb(child);
-        row(`move of ${FILES} files: ${end}`, `${mb.toFixed(0)} MB, ${(mb / idleMb).toFixed(1)} × idle`);
+        row(
+          `move of ${FILES} files: ${end}`,
+          `${mb.toFixed(0)} MB, ${(mb / idleMb).toFixed(1)} × idle`,
+        );
       }
       break;
     }

@@ -20,7 +20,7 @@ export async function foretellLoss(client: Client, node: string): Promise<string
   if (all.length === 0) return ['  no pod was there'];
   const members = all.filter((pod) => SETS.includes(controllerOf(pod)?.kind ?? ''));
   return [
-    `  in ${SILENCE_S} s: the node counts as lost, and its pods as not ready: ${listed(all)}`,
+    `  after --node-monitor-grace-period (${SILENCE_S} s by default) the node counts as lost, and its pods as not ready: ${listed(all)}`,
     `  ${toleration(all)} s later: they are deleted, and Deployments start others elsewhere`,
     ...(members.length > 0 ? [`  ${keptText(members)}`] : []),
   ];

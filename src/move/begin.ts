@@ -11,7 +11,14 @@ import { heldOwnersOf } from './plan/held-owners.ts';
 import { emptyTwin } from './plan/new-objects.ts';
 import { obstaclesOf, remarksOn, sharedClaims } from './plan/obstacles.ts';
 import type { Survey, Wishes } from './plan/obstacles.ts';
-import { annotationOf, askedOf, heldFieldsOf, isOutdated, isStandIn, membersOf } from '../api/ordinal/move-record.ts';
+import {
+  annotationOf,
+  askedOf,
+  heldFieldsOf,
+  isOutdated,
+  isStandIn,
+  membersOf,
+} from '../api/ordinal/move-record.ts';
 import { MOVE, MOVER, STANDS_FOR, type MoveRecord } from '../api/ordinal/move-record.ts';
 import { hasShape, patchTo, shapeOf } from './plan/shape.ts';
 import { gatePatch } from './plan/placeholders.ts';
@@ -103,7 +110,11 @@ async function makeTwin({ to, name }: Route, survey: Survey, wishes: Wishes): Pr
     if (managedFields) await setsAt(to, name).patch(placeOf(name), { type: 'merge', body });
   }
   if (isStandIn(twin, set) && hasShape(twin, shape)) return twin;
-  throw new OrdinalError('ORD_MOVE_REFUSED', `${to.name} did not store ${nameOf(set)} as it was sent`, {
-    action: 'the move needs spec.ordinals (Kubernetes 1.27 or later); delete the set there',
-  });
+  throw new OrdinalError(
+    'ORD_MOVE_REFUSED',
+    `${to.name} did not store ${nameOf(set)} as it was sent`,
+    {
+      action: 'the move needs spec.ordinals (Kubernetes 1.27 or later); delete the set there',
+    },
+  );
 }

@@ -72,7 +72,8 @@ async function exportService({ from, to, name }: Route, survey: Survey, warn: Wa
     try {
       await site.client.resource(serviceExports).create(object);
     } catch (error) {
-      if (isForbidden(error)) warn(`you may not create the ServiceExport ${service} in ${site.name}`);
+      if (isForbidden(error))
+        warn(`you may not create the ServiceExport ${service} in ${site.name}`);
       else if (!isAlreadyExists(error)) throw error;
     }
   }

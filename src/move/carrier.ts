@@ -111,9 +111,13 @@ export class Carrier {
       this.state = tookMs > SHORT_PASS_MS && isWorthMore ? 'open' : 'close';
     } else if (results.every(({ isQuiet }) => isQuiet)) this.state = 'whole';
     else if (++this.#lastPasses >= LAST_PASSES_MAX) {
-      throw new OrdinalError('ORD_MOVE_REFUSED', 'a volume keeps changing although its member has stopped', {
-        action: 'stop whatever else has mounted it',
-      });
+      throw new OrdinalError(
+        'ORD_MOVE_REFUSED',
+        'a volume keeps changing although its member has stopped',
+        {
+          action: 'stop whatever else has mounted it',
+        },
+      );
     }
     const sum = (field: 'sentBytes' | 'totalBytes') =>
       results.reduce((total, result) => total + result[field], 0);

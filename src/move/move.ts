@@ -202,7 +202,12 @@ class Mover {
     const { uid, atMs = 0 } = this.#handedOver ?? {};
     const handedOver = steadyMs(clock) - atMs < HANDED_OVER_MS ? uid : undefined;
     const { state: copy, isTriedOut } = this.carrier;
-    const progress = { copy, isTriedOut, handedOver, refusedPlaceholders: this.#refusedPlaceholders };
+    const progress = {
+      copy,
+      isTriedOut,
+      handedOver,
+      refusedPlaceholders: this.#refusedPlaceholders,
+    };
     const step = nextStep(view, mayMove ? goal : undefined, progress);
     if (step.type === 'rest') return true;
     if (step.type === 'refuse') throw new OrdinalError('ORD_MOVE_REFUSED', step.message, step);
@@ -262,7 +267,9 @@ class Mover {
       // A quota may still count the pod that has just stopped. It is tried again after the stop.
       if (view.record.stopped) return;
       const advice = `do not apply or scale the set in ${sites[side].name} until the move is over`;
-      this.#options.warn(`no placeholder pod for ${nameOf(pod)}: ${errorMessage(error)}; ${advice}`);
+      this.#options.warn(
+        `no placeholder pod for ${nameOf(pod)}: ${errorMessage(error)}; ${advice}`,
+      );
     }
   }
 
@@ -358,7 +365,8 @@ class Mover {
     const waitedMs = nowMs - waiting.sinceMs;
     if (waitedMs > this.#timeoutMs) {
       const message = `timed out after ${humanDuration(this.#timeoutMs)} waiting until ${what}`;
-      const action = 'run `ordinal why` for the cause; the same command resumes the move, and --back reverses it';
+      const action =
+        'run `ordinal why` for the cause; the same command resumes the move, and --back reverses it';
       throw new OrdinalError('ORD_TIMEOUT', message, { action });
     }
     if (waitedMs >= QUIET_WAIT_MS) {

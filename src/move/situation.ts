@@ -2,7 +2,14 @@
 import { uidOf } from '../api/meta/object.ts';
 import type { AnySet } from '../api/ordinal/any-set.ts';
 import { OrdinalError } from '../base/errors.ts';
-import { annotationOf, isStandIn, membersAt, MOVE, MOVED_FROM, recordOf } from '../api/ordinal/move-record.ts';
+import {
+  annotationOf,
+  isStandIn,
+  membersAt,
+  MOVE,
+  MOVED_FROM,
+  recordOf,
+} from '../api/ordinal/move-record.ts';
 import type { MoveRecord, Side } from '../api/ordinal/move-record.ts';
 import { readSet, type Site } from './site.ts';
 import type { Route } from './survey.ts';
@@ -35,7 +42,10 @@ const refusal = (message: string, action: string) =>
 export async function situationOf({ from, to, name, isBack }: Journey): Promise<Situation> {
   const [source, target] = await Promise.all([readSet(from, name), readSet(to, name)]);
   if (source && target && uidOf(source) === uidOf(target)) {
-    throw refusal(`${from.name} and ${to.name} are the same cluster`, 'choose another context with --to');
+    throw refusal(
+      `${from.name} and ${to.name} are the same cluster`,
+      'choose another context with --to',
+    );
   }
   const ends = [
     { sites: { home: from, away: to }, home: source, away: target, goal: 'away' },

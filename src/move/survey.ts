@@ -64,7 +64,9 @@ export async function surveyOf({ from, to, name }: Route, set: AnySet): Promise<
     classesAt(to),
   ]);
   const comesAlong = (object: KubernetesObject) =>
-    !isSet(object) && !['PersistentVolumeClaim', 'ControllerRevision'].includes(object.kind) && nameOf(object) !== holdNameOf(set);
+    !isSet(object) &&
+    !['PersistentVolumeClaim', 'ControllerRevision'].includes(object.kind) &&
+    nameOf(object) !== holdNameOf(set);
   const named = variantsOf(set).flatMap(({ spec }) => [
     ...podReferences({ metadata: {}, spec: spec?.template.spec } as Pod).claims,
   ]);
@@ -78,7 +80,9 @@ export async function surveyOf({ from, to, name }: Route, set: AnySet): Promise<
   const canExport = exported.every((list) => list !== undefined);
   return {
     source,
-    objects: [...new Set([...setObjects(all, name), ...all.filter(isReleaseOf(set))])].filter(comesAlong),
+    objects: [...new Set([...setObjects(all, name), ...all.filter(isReleaseOf(set))])].filter(
+      comesAlong,
+    ),
     named: [...new Set(named)].filter((claim) => !replaced.includes(claim)),
     autoscalers: (scalers ?? []).filter(isOfSet).map(nameOf),
     target: {

@@ -1,5 +1,5 @@
 // Scenarios with a second cluster, which is an embedded one.
-import type { Pod } from 'ordinalset';
+import { pods, type Pod } from 'ordinalset';
 import { expect } from 'vitest';
 import { TIMEOUT } from './backups.ts';
 import type { Scenario } from './scenario.ts';
@@ -30,6 +30,40 @@ export const twoClusterScenarios: readonly Scenario[] = [
       await returned.running([0, 1]);
       await returned.expectData([0, 1]);
       await moved.running([]);
+    },
+  },
+  {
+    name: 'move-with-update',
+    needsPeer: true,
+    images: ['node'],
+    async run({ db, namespace, peerNamespace }) {
+      const peer = await peerNamespace();
+      await db.start(2, { kind: 'StatefulSet' });
+      const { context, api } = peer.cluster;
+      const move = ['move', 'sts/db', '--to', context, '--other-kubeconfig', api.kubeconfig];
+      const moved = db.copyIn(peer);
+      const hold = (finalizers: string[]) =>
+        namespace.client
+          .resource(pods)
+          .patch({ namespace: namespace.name, name: 'db-0' }, { type: 'merge', body: { metadata: { finalizers } } });
+      const isGated = (ordinal: number) => db.pod(ordinal)?.spec?.schedulingGates?.length === 1;
+
+      // The move cannot finish before the whole manifest has been applied again.
+      await hold(['example.com/hold']);
+      const update = async () => {
+        await moved.running([1]);
+        await db.apply({ version: '2' });
+        expect(isGated(1)).toBe(true);
+        await hold([]);
+      };
+      await Promise.all([namespace.ordinal(...move, ...TIMEOUT), update()]);
+      await moved.running([0, 1]);
+      await moved.expectData([0, 1]);
+      expect(await moved.versions([0, 1])).toEqual(['2', '2']);
+
+      await db.running([]);
+      await db.apply({ spec: { ordinals: { start: 0 } } });
+      await namespace.until('the pods at the source are gated', () => isGated(0) && isGated(1));
     },
   },
   {

@@ -244,7 +244,9 @@ export const ownStatus = {
           deleteClaims: flag('True if whenScaled applies to its PVCs.'),
           dismissed: flag('True if it is not created again when no member leads.'),
         }),
-        about('Members that are extra or being removed, until they are gone and another one leads.'),
+        about(
+          'Members that are extra or being removed, until they are gone and another one leads.',
+        ),
       ),
     },
     about('What the controller has seen of spec.leader.'),

@@ -77,7 +77,9 @@ export function planText(
   const pace = record.isAtOnce ? 'all members together' : 'one member at a time';
   return [
     `${name.kind} ${name.namespace}/${name.name} from ${from.name} to ${to.name}, ${pace}\n`,
-    objects.length > 0 ? `Objects to create in ${to.name} if they are missing: ${objects.join(', ')}\n` : '',
+    objects.length > 0
+      ? `Objects to create in ${to.name} if they are missing: ${objects.join(', ')}\n`
+      : '',
     `\n${textTable([['MEMBER', 'PVCS', 'DATA', 'COPY', 'DOWNTIME', 'STEPS'], ...rows])}\n`,
     `${formatBytes(sum(({ bytes }) => bytes))} in about ${total}, `,
     `at ${formatBytes(ASSUMED_BYTES_PER_SECOND)}/s if members start as fast as they did last time.\n`,

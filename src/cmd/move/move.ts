@@ -92,7 +92,10 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
 
 async function printPlan(journey: Journey, wishes: Wishes, hands: Hands): Promise<void> {
   const seen = await preview(journey, wishes, hands);
-  if (!seen) return print(`${journey.name.name} already runs in ${journey.to.name}; there is nothing to move\n`);
+  if (!seen)
+    return print(
+      `${journey.name.name} already runs in ${journey.to.name}; there is nothing to move\n`,
+    );
   // Who may not ask nodes gets the sizes of the claims.
   const fills = fillOf(seen.side.claims, await summaries(journey.from.client).catch(() => []));
   const usedBytes = new Map(

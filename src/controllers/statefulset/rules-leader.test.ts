@@ -38,7 +38,7 @@ describe('OS-326: after a restart', () => {
     });
     await kit.pass(28_000);
     expect(kit.podNames()).toEqual(['web-0', 'web-1', 'web-2']);
-    expect(kit.set().status?.leader).toEqual({ name: 'web-2', lostTime: expect.any(String) });
+    expect(kit.set().status?.leader).toMatchObject({ name: 'web-2', lostTime: expect.any(String) });
     await kit.pass(3000);
     expect(kit.podNames()).toEqual(['web-0']);
   });
@@ -77,7 +77,7 @@ it('OS-326: no member is removed before the leader is recorded', async () => {
   expect(kit.podNames()).toHaveLength(2);
 });
 
-it('OS-321: the PVC of a leader does not go with its pod before the hand-over', async () => {
+it('OS-321: the PVC of a leader is released only when its pod is gone and another leads', async () => {
   const persistentVolumeClaimRetentionPolicy = { whenScaled: 'Delete', whenDeleted: 'Retain' };
   const volumeClaimTemplates = [claimTemplate('data')];
   await kit.create({
@@ -96,6 +96,9 @@ it('OS-321: the PVC of a leader does not go with its pod before the hand-over', 
   expect(owners()).toBeUndefined();
   calls[0]?.end({ exitCode: 0, output: '' });
   await kit.converge();
+  expect(kit.podNames()).toEqual(['web-0']);
+  expect(owners()).toBeUndefined();
+  await label('web-0', 'primary');
   expect(owners()).toMatchObject([{ kind: 'Pod', name: 'web-1' }]);
 });
 

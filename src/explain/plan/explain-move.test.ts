@@ -6,7 +6,8 @@ import { buildFacts } from './facts.fixture.ts';
 
 function reasonWith(annotations: Record<string, string>) {
   const set = buildSet({ replicas: 0 });
-  return explainSet({ ...set, metadata: { ...set.metadata, annotations } }, buildFacts({})).waits[0];
+  return explainSet({ ...set, metadata: { ...set.metadata, annotations } }, buildFacts({}))
+    .waits[0];
 }
 
 test('the source of a move names the stopped member and the command that resumes the move', () => {

@@ -27,7 +27,8 @@ export function explainMove(set: AnySet): Reason | undefined {
     message:
       'a move has taken its members to another cluster, and its PVCs here have old data' +
       (isApplied ? '; it was applied or scaled since then, but its pods must not start' : ''),
-    opens: 'use the other cluster, return with `ordinal move --back`, or delete the set and its PVCs',
+    opens:
+      'use the other cluster, return with `ordinal move --back`, or delete the set and its PVCs',
   });
 }
 
@@ -40,7 +41,10 @@ function explainSource(set: AnySet, record: MoveRecord): Reason {
     record.stopped && `stopped, and down in both clusters: ${pods(record.stopped.ordinals)}`,
   ];
   // With `=`, whatever somebody has written into the annotation cannot become an option.
-  const resume: Command = { program: 'ordinal', args: ['move', ...wordsFor(set), `--to=${record.to}`] };
+  const resume: Command = {
+    program: 'ordinal',
+    args: ['move', ...wordsFor(set), `--to=${record.to}`],
+  };
   return makeReason('MoveUnderWay', {
     message: facts.filter(Boolean).join('; '),
     opens: 'if the command is no longer running, resume the move, or reverse it by adding --back:',

@@ -9,7 +9,12 @@ import { parsedSelector } from '../../workload/plan/selector.ts';
 import { roomOf } from './new-objects.ts';
 import { isForOnePod } from '../../volume-copy/plan/helper-pod.ts';
 import type { SideView } from './next-step.ts';
-import { claimNamesOf, isAtRest, podNameOf, type MoveRecord } from '../../api/ordinal/move-record.ts';
+import {
+  claimNamesOf,
+  isAtRest,
+  podNameOf,
+  type MoveRecord,
+} from '../../api/ordinal/move-record.ts';
 
 export interface MemberForecast {
   readonly pod: string;

@@ -26,7 +26,9 @@ export function heldOwnersOf({ metadata }: AnySet): ManagedFieldsEntry[] {
   });
 }
 
-/** The entries for `set`: those of the source, with the held fields as they were before the move. */
+/**
+ * The entries for `set`: those of the source, with the held fields as they were before the move.
+ */
 export function ownersAfterMove(
   set: AnySet,
   source: AnySet,

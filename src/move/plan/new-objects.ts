@@ -5,7 +5,14 @@ import { compareQuantities, parseQuantity } from '../../api/meta/quantity.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { memberClaims } from '../../api/ordinal/overrides.ts';
 import { holdNameOf } from './budgets.ts';
-import { COPY_OF, HELD_FIELDS, heldFieldsOf, podNameOf, STANDS_FOR, standsFor } from '../../api/ordinal/move-record.ts';
+import {
+  COPY_OF,
+  HELD_FIELDS,
+  heldFieldsOf,
+  podNameOf,
+  STANDS_FOR,
+  standsFor,
+} from '../../api/ordinal/move-record.ts';
 import { shapeOf } from './shape.ts';
 
 type ClaimShape = Pick<PersistentVolumeClaim, 'spec'>;

@@ -14,14 +14,27 @@ function viewOf(
 ) {
   const plain = { to: 'b', awayUid: 'b', own: { replicas: 3 }, shared: [], isAtOnce: false };
   const hashes = hashesOf(setWith({}));
-  const record: MoveRecord = { ...plain, atHome: 3, specs: { home: hashes, away: hashes }, ...given };
+  const record: MoveRecord = {
+    ...plain,
+    atHome: 3,
+    specs: { home: hashes, away: hashes },
+    ...given,
+  };
   const side = (name: Side): SideView => {
     const running = runningAt(record, name);
     const set = setWith(shapeOf('StatefulSet', record.own, running));
     const claims = [0, 1, 2].map((ordinal) => claim(`data-web-${ordinal}`));
-    const left = [...(record.stopped?.ordinals ?? []), ...(name === 'home' ? runningAt(record, 'away') : [])];
+    const left = [
+      ...(record.stopped?.ordinals ?? []),
+      ...(name === 'home' ? runningAt(record, 'away') : []),
+    ];
     const placeholders = left.map((one) => pod(one));
-    return sideOf(set, { pods: running.map((one) => pod(one)), placeholders, claims, ...changed[name] });
+    return sideOf(set, {
+      pods: running.map((one) => pod(one)),
+      placeholders,
+      claims,
+      ...changed[name],
+    });
   };
   return { record, home: side('home'), away: side('away') } satisfies View;
 }

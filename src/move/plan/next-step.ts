@@ -15,8 +15,21 @@ import { isForOnePod } from '../../volume-copy/plan/helper-pod.ts';
 import { parsedSelector } from '../../workload/plan/selector.ts';
 import { budgetsFor, countsFor, holdNameOf, works } from './budgets.ts';
 import { otherUserOf } from './claim-users.ts';
-import { askedOf, claimNamesOf, isAtRest, membersAt, membersOf, otherSide, podNameOf } from '../../api/ordinal/move-record.ts';
-import { runningAt, type HeldFields, type MoveRecord, type Side } from '../../api/ordinal/move-record.ts';
+import {
+  askedOf,
+  claimNamesOf,
+  isAtRest,
+  membersAt,
+  membersOf,
+  otherSide,
+  podNameOf,
+} from '../../api/ordinal/move-record.ts';
+import {
+  runningAt,
+  type HeldFields,
+  type MoveRecord,
+  type Side,
+} from '../../api/ordinal/move-record.ts';
 import { hasShape, shapeOf } from './shape.ts';
 import { followUpdates, isOutOfStep, isRollingOut } from './updates.ts';
 
@@ -149,10 +162,9 @@ function followRecord(view: View): Step | undefined {
   const joined = side === 'away' && more.length > 0 ? tellJoined(view, more) : undefined;
   const { set } = view[side];
   const isScaled = askedOf(set).some((ordinal) => !membersAt(record, side).includes(ordinal));
-  const warning =
-    isScaled
-      ? `the replicas of ${nameOf(set)} were changed during the move; that change is undone`
-      : undefined;
+  const warning = isScaled
+    ? `the replicas of ${nameOf(set)} were changed during the move; that change is undone`
+    : undefined;
   return joined ?? { type: 'shape', side, shape, warning };
 }
 

@@ -48,14 +48,14 @@ test.each<[string, Changes, Wishes?]>([
   ['has a set called web', { target: { set: setWith({}) } }],
   ['has a set called web', { target: { hasNamesake: true } }],
   [
-    'other volumeClaimTemplates',
+    'different volumeClaimTemplates',
     { target: { set: setWith({ replicas: 0, volumeClaimTemplates: [] }) } },
   ],
   ['has a pod web-1', { target: { pods: [pod(1)] } }],
-  ['claims with other data: data-web-1', { target: { claims: [claim('data-web-1')] } }],
-  ['no storage class slow', {}, { storageClass: 'slow' }],
-  ['no member may ever stop', tight],
-  ['a leader of its own', { objects: [role] }],
+  ['PVCs that contain other data: data-web-1', { target: { claims: [claim('data-web-1')] } }],
+  ['no StorageClass slow', {}, { storageClass: 'slow' }],
+  ['no member may stop', tight],
+  ['its own leader', { objects: [role] }],
 ])('refused: %s', (message, changes, wishes) => {
   expect(messagesOf(changes, wishes)).toEqual([expect.stringContaining(message)]);
 });
@@ -77,7 +77,7 @@ test.each<[string, Changes, Wishes?]>([
 test('what stays behind is told', () => {
   const claims = ['data-web-2', 'data-web-3', 'data-other-3'].map((name) => claim(name));
   expect(remarksOn(surveyOf({ source: { claims } }), {})).toEqual([
-    'claims of no member stay behind: data-web-3',
+    'these PVCs belong to no member and are not moved: data-web-3',
   ]);
 });
 

@@ -9,7 +9,13 @@ import { otherUserOf } from './claim-users.ts';
 import { isReleaseOf, releaseNameOf } from './helm-release.ts';
 import { hasMovedGate } from './placeholders.ts';
 import type { SideView } from './next-step.ts';
-import { annotationOf, askedOf, claimNamesOf, COPY_OF, heldFieldsOf } from '../../api/ordinal/move-record.ts';
+import {
+  annotationOf,
+  askedOf,
+  claimNamesOf,
+  COPY_OF,
+  heldFieldsOf,
+} from '../../api/ordinal/move-record.ts';
 import { isOutdated, membersOf, podNameOf, STANDS_FOR } from '../../api/ordinal/move-record.ts';
 
 /** Both clusters before a move. */
@@ -60,7 +66,12 @@ export function sharedClaims({ source, target, named }: Survey): string[] {
 }
 
 export function obstaclesOf(survey: Survey, wishes: Wishes): Obstacle[] {
-  const found = [...ofSource(survey), ...ofTarget(survey, wishes), ...ofSharing(survey), ...ofPace(survey, wishes)];
+  const found = [
+    ...ofSource(survey),
+    ...ofTarget(survey, wishes),
+    ...ofSharing(survey),
+    ...ofPace(survey, wishes),
+  ];
   return found.flatMap((one) => (one ? [{ message: one[0], action: one[1] }] : []));
 }
 
@@ -221,7 +232,8 @@ export function remarksOn(survey: Survey, { isAtOnce }: Wishes): string[] {
     isApart &&
       'members will not find each other by name while they are in both clusters; run ' +
         '`ordinal link` first, or use --at-once',
-    keeper !== undefined && `suspend the GitOps tool that syncs the set (${keeper}), or it undoes each step`,
+    keeper !== undefined &&
+      `suspend the GitOps tool that syncs the set (${keeper}), or it undoes each step`,
     release !== undefined &&
       (survey.objects.some(isReleaseOf(set))
         ? `the Helm release ${release} moves too; \`helm upgrade\` then creates its other workloads`

@@ -1,5 +1,6 @@
 // Keeps members from starting in the cluster that they have left, also if somebody applies the old
-// manifest there while no command is running. It needs only a namespace administrator's permissions.
+// manifest there while no command is running. It needs only a namespace administrator's
+// permissions.
 import type { Pod, PodSpec } from '../../api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
@@ -18,8 +19,11 @@ export const hasMovedGate = (spec: PodSpec | undefined) =>
  * It has the member's images, resources and security context, which the namespace has admitted.
  */
 export function placeholderFor(set: AnySet, ordinal: number): Pod {
-  const { containers = [], securityContext, priorityClassName } =
-    memberOf(set, ordinal).template.spec ?? {};
+  const {
+    containers = [],
+    securityContext,
+    priorityClassName,
+  } = memberOf(set, ordinal).template.spec ?? {};
   const owner = { apiVersion: set.apiVersion, kind: set.kind, name: nameOf(set), uid: uidOf(set) };
   return {
     apiVersion: 'v1',

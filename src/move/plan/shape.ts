@@ -2,7 +2,12 @@
 import { semanticEqual } from '../../api/meta/json-equal.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { formatOrdinals } from '../../api/ordinal/ordinal-ranges.ts';
-import { HELD_FIELDS, heldFieldsOf, membersOf, type HeldFields } from '../../api/ordinal/move-record.ts';
+import {
+  HELD_FIELDS,
+  heldFieldsOf,
+  membersOf,
+  type HeldFields,
+} from '../../api/ordinal/move-record.ts';
 
 /** A claim stays, whatever becomes of pod and set: it may have the only data. */
 const RETAIN = { whenDeleted: 'Retain', whenScaled: 'Retain' };

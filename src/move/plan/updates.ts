@@ -73,12 +73,20 @@ export function followUpdates(view: View, goal: Side): Step | undefined {
 /** The record keeps the old hash only of a field whose change has yet to reach the other side. */
 function noteChanges({ record }: View, { now, ahead, onBoth }: Changes): Step | undefined {
   const kept = (side: Side, fields: readonly string[]): SpecHashes => {
-    const all = { ...now[side], ...Object.fromEntries(fields.map((one) => [one, record.specs?.[side][one]])) };
-    return Object.fromEntries(Object.entries(all).filter(([, hash]) => hash !== undefined)) as SpecHashes;
+    const all = {
+      ...now[side],
+      ...Object.fromEntries(fields.map((one) => [one, record.specs?.[side][one]])),
+    };
+    return Object.fromEntries(
+      Object.entries(all).filter(([, hash]) => hash !== undefined),
+    ) as SpecHashes;
   };
   // While the target has no members, users adapt its set, and no data depends on that.
   const hasMembers = membersAt(record, 'away').length > 0;
-  const specs = { home: kept('home', ahead.home), away: kept('away', hasMembers ? ahead.away : []) };
+  const specs = {
+    home: kept('home', ahead.home),
+    away: kept('away', hasMembers ? ahead.away : []),
+  };
   if (semanticEqual(specs, record.specs)) return undefined;
   const warning =
     onBoth.length > 0

@@ -124,7 +124,9 @@ describe.skipIf(noGnuPrograms)('a copy', () => {
   });
 
   test('keeps hard links and the times of directories across batches', async () => {
-    prepare(`mkdir d; cd d; seq ${BATCH_FILES + 10} | xargs touch; echo x >0; ln 0 ../z; chmod 555 .`);
+    prepare(
+      `mkdir d; cd d; seq ${BATCH_FILES + 10} | xargs touch; echo x >0; ln 0 ../z; chmod 555 .`,
+    );
     const pass = startCopy();
     await pass(false);
     shell(from, 'chmod 755 d; rm d/0 d/999 z; echo y >d/0; ln d/0 z');

@@ -137,7 +137,9 @@ export class SendingPass {
     for (const item of settled) item.isSure = true;
   }
 
-  /** Removes what cannot be changed into what is there now, and puts a renamed file in its place. */
+  /**
+   * Removes what cannot be changed into what is there now, and puts a renamed file in its place.
+   */
   async #makeRoom(item: Item): Promise<void> {
     const { send } = this.#options;
     const { path, sent, found = sent! } = item;

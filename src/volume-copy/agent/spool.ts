@@ -58,7 +58,10 @@ export function* paired<A, B>(
 const RUN_NAMES = 20_000;
 
 /** Reads all names before it yields the first, and yields each name once. */
-export function sortedNames(names: Iterable<string>, runNames = RUN_NAMES): Generator<string, void> {
+export function sortedNames(
+  names: Iterable<string>,
+  runNames = RUN_NAMES,
+): Generator<string, void> {
   const runs: Generator<string, void>[] = [];
   for (const batch of inBatches(names, runNames)) {
     const run = new Spool<string>();

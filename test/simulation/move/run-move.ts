@@ -338,8 +338,11 @@ class Run {
 
 type Watcher = (request: TransportRequest) => TransportRequest;
 
-/** Asks for a pod that is never there. */
-const blind: Watcher = (request) =>
-  request.method === 'GET' && /\/pods\/./.test(request.path)
-    ? { ...request, path: `${request.path}-none` }
-    : request;
+/** Asks for a pod that is never there. Its placeholder, which would notice the pod, is refused. */
+const blind: Watcher = (request) => {
+  if (request.method === 'POST' && request.path.endsWith('/pods')) {
+    return { ...request, body: { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'invalid' } } };
+  }
+  const isOfPod = request.method === 'GET' && /\/pods\/./.test(request.path);
+  return isOfPod ? { ...request, path: `${request.path}-none` } : request;
+};

@@ -10,7 +10,12 @@ import { isLeaving } from './hooks.ts';
 import { ordinalOf, parsePodName } from './identity.ts';
 import type { LeaderRecord } from './leader-record.ts';
 import { placesOf } from './places.ts';
-import { blocksCreation, claimMatchesPolicy, claimWithPolicy, retentionPolicy } from './retention.ts';
+import {
+  blocksCreation,
+  claimMatchesPolicy,
+  claimWithPolicy,
+  retentionPolicy,
+} from './retention.ts';
 import { claimsOf } from './slots.ts';
 import type { Snapshot, Stage, Task } from './snapshot.ts';
 import { isExtra } from './surge.ts';
@@ -39,7 +44,7 @@ function hasItsData(snapshot: Snapshot, member: Departing): boolean {
   const usable = claimsOf(snapshot, ordinal).filter(
     (claim) => !isTerminating(claim) && !blocksCreation(snapshot.set, claim, owner),
   );
-  return usable.length > 0 && usable.length === claimNames(snapshot.set, ordinal).length;
+  return usable.length === claimNames(snapshot.set, ordinal).length;
 }
 
 /**
