@@ -36,7 +36,9 @@ export async function bringObjects(route: Route, survey: Survey, warn: Warn): Pr
   for (const object of restoreSteps(portableOf(survey.objects)).before) {
     const words = `${object.kind} ${nameOf(object)}`;
     const same = present.find((one) => one.kind === object.kind && nameOf(one) === nameOf(object));
-    if (isRelease(object) && (same || hasOwnRelease)) continue;
+    // Helm rewrites a revision when it supersedes it.
+    const isHistory = same !== undefined && object.metadata.labels?.['status'] === 'superseded';
+    if (isRelease(object) && (isHistory || hasOwnRelease)) continue;
     // Every namespace has this one, and it gets the pull secrets added.
     if (same && words !== 'ServiceAccount default') {
       if (differ(same, object)) warn(`${words} differs in ${to.name}, and was left as it is there`);

@@ -9,7 +9,7 @@ import { errorMessage, OrdinalError } from '../base/errors.ts';
 import { copyOrderOf, type CopyRoute } from './copy-order.ts';
 import type { Copy, Hands } from './hands.ts';
 import { claimFor, roomOf } from './plan/new-objects.ts';
-import type { Passage, Progress, View } from './plan/next-step.ts';
+import type { Passage, Progress, View } from './plan/view.ts';
 import { isCopyOf } from './plan/obstacles.ts';
 import { otherSide, type Side } from '../api/ordinal/move-record.ts';
 import type { Site } from './site.ts';

@@ -3,7 +3,7 @@ import { nameOf } from '../api/meta/object.ts';
 import type { AnySet } from '../api/ordinal/any-set.ts';
 import { memberOf } from '../volume-copy/plan/member.ts';
 import type { CopyOrder } from './hands.ts';
-import type { SideView } from './plan/next-step.ts';
+import type { SideView } from './plan/view.ts';
 import { claimNamesOf, isAtRest, podNameOf, type MoveRecord } from '../api/ordinal/move-record.ts';
 import type { Site } from './site.ts';
 

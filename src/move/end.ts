@@ -9,7 +9,7 @@ import type { MoveRecord, Side } from '../api/ordinal/move-record.ts';
 import { persistentVolumeClaims, podDisruptionBudgets } from '../api/resources.ts';
 import { holdNameOf } from './plan/budgets.ts';
 import { ownersAfterMove } from './plan/held-owners.ts';
-import type { SideView, View } from './plan/next-step.ts';
+import type { SideView, View } from './plan/view.ts';
 import { gatePatch, hasMovedGate } from './plan/placeholders.ts';
 import { patchTo } from './plan/shape.ts';
 import { changeSet, deletePod, readSide, type Site } from './site.ts';

@@ -17,7 +17,8 @@ import { end, endAtHome } from './end.ts';
 import type { Hands } from './hands.ts';
 import { anotherMover, lock } from './lock.ts';
 import { drainHold } from './plan/new-objects.ts';
-import { nextStep, type Passage, type Step, type View } from './plan/next-step.ts';
+import { nextStep } from './plan/next-step.ts';
+import type { Passage, Step, View } from './plan/view.ts';
 import type { Wishes } from './plan/obstacles.ts';
 import {
   annotationOf,

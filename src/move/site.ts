@@ -10,7 +10,7 @@ import type { SetName } from '../backup/set-name.ts';
 import type { Client } from '../client/client.ts';
 import { listAll } from '../client/list-all.ts';
 import { isPlaceholder } from './plan/placeholders.ts';
-import type { SideView } from './plan/next-step.ts';
+import type { SideView } from './plan/view.ts';
 import { podNameOf, type MoveRecord } from '../api/ordinal/move-record.ts';
 
 export interface Site {

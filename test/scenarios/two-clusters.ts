@@ -45,7 +45,10 @@ export const twoClusterScenarios: readonly Scenario[] = [
       const hold = (finalizers: string[]) =>
         namespace.client
           .resource(pods)
-          .patch({ namespace: namespace.name, name: 'db-0' }, { type: 'merge', body: { metadata: { finalizers } } });
+          .patch(
+            { namespace: namespace.name, name: 'db-0' },
+            { type: 'merge', body: { metadata: { finalizers } } },
+          );
       const isGated = (ordinal: number) => db.pod(ordinal)?.spec?.schedulingGates?.length === 1;
 
       // The move cannot finish before the whole manifest has been applied again.

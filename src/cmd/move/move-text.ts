@@ -2,7 +2,7 @@
 import { nameOf } from '../../api/meta/object.ts';
 import type { MoveEvent } from '../../move/move.ts';
 import type { MemberForecast } from '../../move/plan/forecast.ts';
-import type { SideView } from '../../move/plan/next-step.ts';
+import type { SideView } from '../../move/plan/view.ts';
 import { annotationOf, COPY_OF, MOVED_GATE, STANDS_FOR } from '../../api/ordinal/move-record.ts';
 import type { Preview } from '../../move/preview.ts';
 import type { Journey } from '../../move/situation.ts';

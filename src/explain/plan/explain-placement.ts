@@ -12,6 +12,7 @@ import {
 import { ClusterState, SCHEDULER_NAME } from '../../controllers/scheduler/plan/cluster-state.ts';
 import type { NodeFacts } from '../../controllers/scheduler/plan/node-facts.ts';
 import { podFacts, type PodFacts } from '../../controllers/scheduler/plan/pod-facts.ts';
+import { MOVED_GATE } from '../../api/ordinal/move-record.ts';
 import { explainClaim } from './explain-claim.ts';
 import type { Facts } from './facts.ts';
 import { kubectl, kubectlWords } from './command.ts';
@@ -27,7 +28,9 @@ export function explainPlacement(pod: Pod, facts: Facts): Reason[] {
       makeReason('SchedulingGated', {
         message: `the pod may not be placed before its scheduling gates are gone: ${names}`,
         since: pod.metadata.creationTimestamp,
-        opens: 'whoever has set them takes them off',
+        opens: gates.some(({ name }) => name === MOVED_GATE)
+ ? 'do not remove the gate: this member has moved to another cluster'
+ : 'the controller or user that set the gates has to remove them',
       }),
     ];
   }

@@ -8,7 +8,7 @@ import { parseTime } from '../../base/time.ts';
 import { parsedSelector } from '../../workload/plan/selector.ts';
 import { roomOf } from './new-objects.ts';
 import { isForOnePod } from '../../volume-copy/plan/helper-pod.ts';
-import type { SideView } from './next-step.ts';
+import type { SideView } from './view.ts';
 import {
   claimNamesOf,
   isAtRest,

@@ -1,7 +1,8 @@
 // The rules that the simulation of moves seldom or never meets.
 import { expect, test } from 'vitest';
 import type { Node, Pod } from '../../api/generated/types.ts';
-import { nextStep, type Progress, type SideView, type View } from './next-step.ts';
+import { nextStep } from './next-step.ts';
+import type { Progress, SideView, View } from './view.ts';
 import { runningAt, type MoveRecord, type Side } from '../../api/ordinal/move-record.ts';
 import { budget, claim, pod, setWith, sideOf } from './views.fixture.ts';
 import { shapeOf } from './shape.ts';

@@ -4,7 +4,6 @@
 // stopped, its pod is gone, its last difference is copied, and then one write of the record gives
 // it to the other side. Before that write it can start again where it was.
 import type { Node, PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
-import type { PodDisruptionBudget } from '../../api/generated/types.ts';
 import { isConditionTrue } from '../../api/meta/conditions.ts';
 import { matches } from '../../api/meta/labels.ts';
 import { nameOf, uidOf } from '../../api/meta/object.ts';
@@ -32,60 +31,7 @@ import {
 } from '../../api/ordinal/move-record.ts';
 import { hasShape, shapeOf } from './shape.ts';
 import { followUpdates, isOutOfStep, isRollingOut } from './updates.ts';
-
-/** What one cluster shows of the namespace. */
-export interface SideView {
-  /** Read before the pods. */
-  readonly set: AnySet;
-  /** While members are stopped: only theirs. */
-  readonly pods: readonly Pod[];
-  /** They are not among the pods. */
-  readonly placeholders: readonly Pod[];
-  readonly claims: readonly PersistentVolumeClaim[];
-  readonly budgets: readonly PodDisruptionBudget[];
-  /** Those that ran the stopped members, as far as they are there and may be seen. */
-  readonly nodes: readonly Node[];
-}
-
-export interface View extends Readonly<Record<Side, SideView>> {
-  readonly record: MoveRecord;
-}
-
-/** What this command has done since the record was last written. A new one does it again. */
-export interface Progress {
-  /** `open`: both ends run. `close`: the copy is nearly as the volumes. `whole`: it is. */
-  readonly copy: 'none' | 'open' | 'close' | 'whole';
-  /** For volumes that cannot be opened before the stop: their helper pods have been seen to run. */
-  readonly isTriedOut?: boolean;
-  /** The uid of the pod that has handed over a moment ago. */
-  readonly handedOver?: string | undefined;
-  /** The ordinals whose placeholders a cluster has refused. */
-  readonly refusedPlaceholders?: readonly number[];
-}
-
-/** Members on their way. */
-export interface Passage {
-  readonly from: Side;
-  readonly ordinals: readonly number[];
-}
-
-export type Step =
-  | { type: 'wait'; what: string }
-  | { type: 'refuse'; message: string; action: string }
-  | { type: 'shape'; side: Side; shape: HeldFields; warning?: string | undefined }
-  | { type: 'create-placeholder'; side: Side; ordinal: number }
-  | { type: 'copy-update'; fields: readonly string[] }
-  | { type: 'hold-drains'; side: Side }
-  | { type: 'tell-joined'; members: string }
-  | { type: 'open-copy'; passage: Passage }
-  | { type: 'try-out'; passage: Passage }
-  | { type: 'copy'; passage: Passage; isLast: boolean }
-  | { type: 'hand-over'; side: Side; pod: Pod; hook: SetHook }
-  | { type: 'delete-pod'; side: Side; pod: Pod }
-  | { type: 'stop' | 'give' | 'restart'; record: MoveRecord; passage?: Passage }
-  | { type: 'note'; record: MoveRecord; warning?: string | undefined }
-  | { type: 'end' }
-  | { type: 'rest' };
+import type { Passage, Progress, SideView, Step, View } from './view.ts';
 
 const SIDES = ['home', 'away'] as const;
 const wait = (what: string): Step => ({ type: 'wait', what });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { KubernetesObject } from '../../api/meta/object.ts';
 import { claimFor, emptyTwin } from './new-objects.ts';
-import type { SideView } from './next-step.ts';
+import type { SideView } from './view.ts';
 import { obstaclesOf, remarksOn, type Survey, type Wishes } from './obstacles.ts';
 import { COPY_OF } from '../../api/ordinal/move-record.ts';
 import { budget, claim, pod, setWith, sideOf } from './views.fixture.ts';

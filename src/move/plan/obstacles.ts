@@ -8,7 +8,7 @@ import { isForOnePod } from '../../volume-copy/plan/helper-pod.ts';
 import { otherUserOf } from './claim-users.ts';
 import { isReleaseOf, releaseNameOf } from './helm-release.ts';
 import { hasMovedGate } from './placeholders.ts';
-import type { SideView } from './next-step.ts';
+import type { SideView } from './view.ts';
 import {
   annotationOf,
   askedOf,

@@ -6,7 +6,7 @@ import { nameOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { HELD_FIELDS, membersAt, runningAt } from '../../api/ordinal/move-record.ts';
 import type { Side, SpecHashes } from '../../api/ordinal/move-record.ts';
-import type { SideView, Step, View } from './next-step.ts';
+import type { SideView, Step, View } from './view.ts';
 
 /** These decide which program runs on a volume. */
 const POD_FIELDS = ['template', 'overrides'];

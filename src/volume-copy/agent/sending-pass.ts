@@ -1,5 +1,5 @@
 // One pass of the sender: sends the differences that a comparison has found, batch by batch.
-import { randomUUID } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { closeSync, fstatSync, statfsSync } from 'node:fs';
 import { brotliCompressSync, constants } from 'node:zlib';
 import { BLOCK_BYTES, blockReader, hashOf, isEmpty, openToRead } from './blocks.ts';
@@ -70,9 +70,11 @@ export class SendingPass {
 
   /** Returns what the receiver has afterwards. */
   async run({ rows, gone, renames }: Comparison): Promise<Spool<Row>> {
-    const { send } = this.#options;
+    const { send, key } = this.#options;
+    // The key is new in each copy, so no file has such a name.
+    const unique = createHash('sha256').update(key).digest('hex').slice(0, 16);
     for (const { from, to, sent } of renames) {
-      const aside = `${volumeOf(from)}/.ordinal-move-${randomUUID()}`;
+      const aside = `${volumeOf(from)}/.ordinal-move-${unique}-${this.#arriving.size}`;
       await send({ op: 'rename', path: from, to: aside });
       this.#arriving.set(to, { from: aside, sent });
       this.#vacated.add(from);
