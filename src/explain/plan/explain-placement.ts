@@ -29,8 +29,8 @@ export function explainPlacement(pod: Pod, facts: Facts): Reason[] {
         message: `the pod may not be placed before its scheduling gates are gone: ${names}`,
         since: pod.metadata.creationTimestamp,
         opens: gates.some(({ name }) => name === MOVED_GATE)
- ? 'do not remove the gate: this member has moved to another cluster'
- : 'the controller or user that set the gates has to remove them',
+          ? 'do not remove the gate: this member has moved to another cluster'
+          : 'the controller or user that set the gates has to remove them',
       }),
     ];
   }

@@ -23,12 +23,7 @@ import {
   otherSide,
   podNameOf,
 } from '../../api/ordinal/move-record.ts';
-import {
-  runningAt,
-  type HeldFields,
-  type MoveRecord,
-  type Side,
-} from '../../api/ordinal/move-record.ts';
+import { runningAt, type Side } from '../../api/ordinal/move-record.ts';
 import { hasShape, shapeOf } from './shape.ts';
 import { followUpdates, isOutOfStep, isRollingOut } from './updates.ts';
 import type { Passage, Progress, SideView, Step, View } from './view.ts';
