@@ -1,4 +1,7 @@
 // Scenarios of `ordinal backup` and `ordinal restore`.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { volumeSnapshots } from 'ordinalset';
 import { expect } from 'vitest';
 import type { Scenario } from './scenario.ts';
@@ -33,14 +36,25 @@ export const backupScenarios: readonly Scenario[] = [
       await db.start(2, { claims: { data: {}, logs: {} } });
       await db.shell(1, 'echo second volume >/logs/one; sync /logs/one');
       const [before, claims] = [db.identities([0, 1]), namespace.claimNames()];
-      await namespace.ordinal('backup', directory, 'oset/db', ...TIMEOUT);
+      const [identity, keyFile] = [await generateIdentity(), join(directory, 'key.txt')];
+      writeFileSync(keyFile, identity);
+      const backup = ['backup', directory, 'oset/db', ...TIMEOUT];
+      backup.push('--recipient', await identityToRecipient(identity));
+      const large = 'head -c 17M /dev/urandom >/logs/large; sync /logs/large; cksum </logs/large';
+      const checksum = await db.shell(1, large);
+      await namespace.ordinal(...backup);
+      await db.writeData([0, 1]);
+      expect(await namespace.ordinal(...backup)).toMatch(/MB of data \([\d.]+ k?B new\)/);
       expect(db.identities([0, 1])).toEqual(before);
       await cleanedUp(db, claims);
 
       await deleteWithClaims(namespace, 'db');
-      await namespace.ordinal('restore', directory, 'oset/db', ...TIMEOUT);
+      const restore = ['restore', directory, 'oset/db', ...TIMEOUT];
+      await expect(namespace.ordinal(...restore)).rejects.toThrow('is encrypted');
+      await namespace.ordinal(...restore, '--identity', keyFile);
       await db.running([0, 1]);
       await db.expectData([0, 1]);
+      expect(await db.shell(1, 'cksum </logs/large')).toBe(checksum);
       expect(await db.shell(1, 'cat /logs/one')).toBe('second volume');
       await cleanedUp(db, claims);
     },
