@@ -36,6 +36,7 @@ export async function awaitHelper(client: Client, helper: AwaitedHelper, work: W
     reason: () => watch.obstacle,
     timeoutMs: timeoutOf(work),
     signal: work.signal,
+    isEager: true,
   });
 }
 

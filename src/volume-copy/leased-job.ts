@@ -56,7 +56,7 @@ export async function createLeasedJob(
     const timeoutMs = Math.min(timeoutOf(work), REMOVAL_MS_MAX);
     // The wait ends with NotFound.
     const look = async () => void (await api.get({ namespace, name }));
-    await untilSeen(look, { timeoutMs, what: `Job ${name} is deleted` });
+    await untilSeen(look, { timeoutMs, what: `Job ${name} is deleted`, isEager: true });
   };
   return {
     owner: { apiVersion: 'batch/v1', kind: 'Job', name, uid: uidOf(job), blockOwnerDeletion: true },

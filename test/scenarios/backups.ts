@@ -6,7 +6,7 @@ import { volumeSnapshots } from 'ordinalset';
 import { expect } from 'vitest';
 import type { Scenario } from './scenario.ts';
 import type { TestNamespace } from './test-namespace.ts';
-import type { TestSet } from './test-set.ts';
+import { sized, type TestSet } from './test-set.ts';
 
 export const TIMEOUT = ['--timeout', '3m'];
 
@@ -33,7 +33,7 @@ export const backupScenarios: readonly Scenario[] = [
     name: 'backup-restore',
     images: ['node'],
     async run({ db, namespace, directory }) {
-      await db.start(2, { claims: { data: {}, logs: {} } });
+      await db.start(2, { claims: { data: {}, logs: sized('64Mi') } });
       await db.shell(1, 'echo second volume >/logs/one; sync /logs/one');
       const [before, claims] = [db.identities([0, 1]), namespace.claimNames()];
       const [identity, keyFile] = [await generateIdentity(), join(directory, 'key.txt')];
