@@ -7,11 +7,12 @@ import { workOf, type Work } from '../volume-copy/work.ts';
 import { backUpClaims } from './backup-claims.ts';
 import type { LeftOut } from './backup-format.ts';
 import { backupObjects } from './backup-objects.ts';
+import type { EncryptionOptions } from './encryption.ts';
 import { openPlace } from './open-place.ts';
 import { readSetName, setKeyOf } from './set-name.ts';
 import { writeBackup, type NewBackup } from './write-backup.ts';
 
-export interface BackupOptions extends Partial<Work> {
+export interface BackupOptions extends Partial<Work>, EncryptionOptions {
   /** A file, a folder, or `s3://bucket/prefix`. */
   readonly to: string;
   /** `sts/web`, `cassandra/shop`, or nothing for everything. */
@@ -38,7 +39,7 @@ export interface BackupResult {
 
 /** Throws OrdinalError, and then leaves nothing behind. A partial backup does not throw. */
 export async function backup(cluster: OpenCluster, options: BackupOptions): Promise<BackupResult> {
-  const { to: target, set: words, keep, environment = {} } = options;
+  const { to: target, set: words, keep, recipients, recipientsFiles, environment = {} } = options;
   const work = workOf(options);
   const set = words === undefined ? undefined : await readSetName(words, cluster);
   const { place, backup: named } = await openPlace(target, environment);
@@ -66,7 +67,7 @@ export async function backup(cluster: OpenCluster, options: BackupOptions): Prom
   };
   const written = await writeBackup(
     place,
-    { cluster, set: set && setKeyOf(set), keep, collect },
+    { cluster, set: set && setKeyOf(set), keep, collect, recipients, recipientsFiles },
     work,
   );
   const seconds = (steadyMs(systemClock) - startMs) / 1000;

@@ -6,12 +6,14 @@ import { OrdinalError } from '../base/errors.ts';
 import type { Environment } from '../client/connection/proxy.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
 import type { Work } from '../volume-copy/work.ts';
+import type { DescribedBackup } from './backup-description.ts';
 import { scopeName, scopeOf } from './backup-format.ts';
+import type { DecryptionOptions } from './encryption.ts';
 import { openPlace, type OpenPlace } from './open-place.ts';
-import { listBackups, readBackup, type ReadBackup } from './read-backup.ts';
+import { readBackup, type ReadBackup } from './read-backup.ts';
 import { readSetName, setKeyOf, type SetName } from './set-name.ts';
 
-export interface BackupSource extends Partial<Work> {
+export interface BackupSource extends Partial<Work>, DecryptionOptions {
   /** A target of `backup`, for its latest backup, or one backup in it. */
   readonly from: string;
   /** `sts/web`, or nothing for all that the backup contains. */
@@ -28,10 +30,15 @@ export interface OpenBackup {
 export async function openBackup(cluster: OpenCluster, source: BackupSource): Promise<OpenBackup> {
   const set = source.set === undefined ? undefined : await readSetName(source.set, cluster);
   const open = await openPlace(source.from, source.environment ?? {});
-  const read = (place: OpenPlace, scope?: string) => readBackup(place, scope);
-  const latest = await read(open, set && (await scopeIn(open, set)));
-  const name = await nameForThisCluster(cluster, open, latest);
-  return { backup: name === latest.name ? latest : await read({ ...open, backup: name }), set };
+  const scope = set && (await scopeIn(open, set));
+  const backup = await readBackup(open, scope, {
+    client: cluster.client,
+    identityFiles: source.identityFiles,
+    warn: source.warn,
+    isOperated: set && (set.custom !== undefined || scope !== scopeName(setKeyOf(set))),
+    narrow: (backups) => backupsForThisCluster(cluster, backups),
+  });
+  return { backup, set };
 }
 
 /** The set `shop` or `shop-rack1` may be in the backup of an operator's object `shop`. */
@@ -50,22 +57,23 @@ async function scopeIn({ place, backup }: OpenPlace, set: SetName): Promise<stri
  * The clusters of a divided set may share a target. After a disaster they have new UIDs, so their
  * backups are told apart by the names that the links give them.
  */
-async function nameForThisCluster(
+async function backupsForThisCluster(
   cluster: OpenCluster,
-  { place, backup: named }: OpenPlace,
-  latest: ReadBackup,
-): Promise<string> {
-  const from = latest.info.divided?.[0]?.cluster;
-  if (from === undefined || named !== undefined) return latest.name;
+  backups: readonly DescribedBackup[],
+): Promise<readonly DescribedBackup[]> {
+  const latest = backups.at(-1);
+  if (!latest?.info?.divided?.[0]) return backups;
+  const ofSet = backups.filter(({ name }) => scopeOf(name) === scopeOf(latest.name));
   const latestOf = new Map<string, string>();
-  for (const { name, info } of await listBackups(place)) {
+  for (const { name, info } of ofSet) {
     const part = info?.divided?.[0];
-    if (part && scopeOf(name) === scopeOf(latest.name)) latestOf.set(part.cluster, name);
+    if (part) latestOf.set(part.cluster, name);
   }
+  if (latestOf.size <= 1) return backups;
   const ownName = await linkNameOf(cluster);
-  if (ownName === from || latestOf.size <= 1) return latest.name;
-  const own = ownName && latestOf.get(ownName);
-  if (own) return own;
+  if (ownName && latestOf.has(ownName)) {
+    return ofSet.filter(({ info }) => !info || info.divided?.[0]?.cluster === ownName);
+  }
   const message = 'the source has backups of a set from several clusters, each with other members';
   const choices = [...latestOf].map(([context, name]) => `${name} of ${context}`).join(', ');
   throw new OrdinalError('ORD_BACKUP_WHAT', message, { action: `name one of them: ${choices}` });

@@ -30,6 +30,8 @@ export interface ReadOptions extends DecryptionOptions {
   readonly client?: Client;
   /** Whether the scope names an operator's object, or a set whose name contains a dot. */
   readonly isOperated?: boolean | undefined;
+  /** Narrows the candidates for the last backup, if none of them is from this cluster. */
+  readonly narrow?: (backups: readonly DescribedBackup[]) => Promise<readonly DescribedBackup[]>;
   readonly warn?: ((message: string) => void) | undefined;
 }
 
@@ -151,7 +153,7 @@ export async function listBackups(place: BackupPlace): Promise<ListedBackup[]> {
 async function lastName(
   place: BackupPlace,
   scope: string | undefined,
-  { client, isOperated, warn }: ReadOptions,
+  { client, isOperated, narrow, warn }: ReadOptions,
 ): Promise<string> {
   const names = await place.list();
   const covers = (name: string) => scope === undefined || ['all', scope].includes(scopeOf(name));
@@ -163,11 +165,9 @@ async function lastName(
     (info.setKind !== undefined) === isOperated;
   const candidates = (await describeBackups(place, names.filter(covers))).filter(isOfKind);
   const namespace = (scope ?? candidates.at(-1)?.info?.set)?.split(/[./]/)[0];
-  const isShared = new Set(candidates.map(({ info }) => info?.cluster)).size > 1;
-  const choice = lastBackup(
-    candidates,
-    client && isShared ? await clusterIdsOf(client, namespace) : [],
-  );
+  const clusterIds = client ? await clusterIdsOf(client, namespace) : [];
+  const hasOwn = candidates.some(({ info }) => clusterIds.includes(info?.cluster ?? ''));
+  const choice = lastBackup(narrow && !hasOwn ? await narrow(candidates) : candidates, clusterIds);
   for (const warning of choice?.warnings ?? []) warn?.(warning);
   if (choice) return choice.name;
   if (scope === undefined) throw missing('there is no backup in this location');

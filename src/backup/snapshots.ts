@@ -194,7 +194,12 @@ async function untilReady<T extends VolumeSnapshot | VolumeGroupSnapshot>(
     if (failedMs === undefined || nowMs - failedMs < ERROR_MS) return undefined;
     throw failure(source, message ?? '');
   };
-  return await untilSeen(look, { signal, timeoutMs, what: `the snapshot of ${source} is ready` });
+  return await untilSeen(look, {
+    signal,
+    timeoutMs,
+    isEager: true,
+    what: `the snapshot of ${source} is ready`,
+  });
 }
 
 export const noSnapshot = (claim: PersistentVolumeClaim, reason: string) =>

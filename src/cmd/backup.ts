@@ -9,6 +9,8 @@ import { untilInterrupted, warn } from './until-interrupted.ts';
 export interface BackupCommandOptions
   extends ClusterOptions, Pick<BackupOptions, 'keep' | 'image' | 'withoutSnapshots'> {
   readonly timeout?: number;
+  readonly recipient?: readonly string[];
+  readonly recipientsFile?: readonly string[];
 }
 
 /** The backup was stored, but it lacks something that could not be read. */
@@ -28,7 +30,8 @@ export async function backupTo(
   };
   const { keep, image, withoutSnapshots, timeout: timeoutMs } = options;
   const wanted = { to, set, keep, image, withoutSnapshots, timeoutMs };
-  const done = await backup(openCluster(options), { ...wanted, ...work });
+  const keys = { recipients: options.recipient, recipientsFiles: options.recipientsFile };
+  const done = await backup(openCluster(options), { ...wanted, ...keys, ...work });
   const amount = `${formatBytes(done.bytes)} of data (${formatBytes(done.newBytes)} new)`;
   const seconds = done.seconds.toFixed(1);
   process.stdout.write(`${done.name}: ${done.objects} objects and ${amount} in ${seconds} s\n`);

@@ -182,3 +182,9 @@ export function kindsOption(byDefault: readonly SetKindName[]): Option {
     .argParser(parse)
     .default(byDefault, byDefault.join());
 }
+
+/** Collects the values of an option that may be given several times. */
+export const repeatable = (text: string, earlier: readonly string[] = []) => [
+  ...earlier,
+  nonEmpty(text),
+];

@@ -9,6 +9,7 @@ import { verifyBackup, type MemberResult, type VerifyOptions } from '../backup/v
 import { OrdinalError } from '../base/errors.ts';
 import type { ClusterOptions, OpenCluster } from '../client/open-cluster.ts';
 import { openCluster } from '../host/cluster/open-cluster.ts';
+import { progressLine } from './progress-line.ts';
 import { formatBytes, textTable } from './text-table.ts';
 import { untilInterrupted, warn } from './until-interrupted.ts';
 
@@ -18,6 +19,7 @@ export interface RestoreCommandOptions
     Pick<RestoreOptions, 'newName' | 'newNamespace' | 'ordinal' | 'image' | 'ignorePlacement'>,
     Pick<VerifyOptions, 'run' | 'withoutIsolation'> {
   readonly timeout?: number;
+  readonly identity?: readonly string[];
   readonly list?: boolean;
   readonly plan?: boolean;
   readonly verify?: boolean;
@@ -37,7 +39,14 @@ export async function restoreFrom(
   }
   if (options.list) return await printBackups(from, set, options.namespace);
   const work = { signal: untilInterrupted(), warn, environment: process.env, timeoutMs };
-  const wanted = { ...options, ...work, from, set };
+  const wanted = {
+    ...options,
+    ...work,
+    from,
+    set,
+    identityFiles: options.identity,
+    onProgress: progressLine(),
+  };
   const cluster = openCluster(options);
   if (options.plan) return await printPlan(cluster, wanted);
   if (options.verify) return await verify(cluster, wanted);

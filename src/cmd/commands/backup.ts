@@ -1,7 +1,7 @@
 // `ordinal backup`: its words on the command line. What it does is in ../backup.ts.
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { BackupCommandOptions } from '../backup.ts';
-import { addClusterOptions, addHelperOptions } from '../options.ts';
+import { addClusterOptions, addHelperOptions, repeatable } from '../options.ts';
 
 export function backupCommand(): Command {
   const command = new Command('backup')
@@ -21,6 +21,16 @@ export function backupCommand(): Command {
         '--keep <n>',
         'afterwards, delete all but the last n backups of the same set and cluster',
       ).argParser(count),
+    )
+    .option(
+      '--recipient <key>',
+      'encrypt the backup to this age public key; can be repeated',
+      repeatable,
+    )
+    .option(
+      '--recipients-file <file>',
+      'encrypt the backup to the age public keys in this file; can be repeated',
+      repeatable,
     )
     .addHelpText(
       'after',

@@ -1,7 +1,13 @@
 // `ordinal restore`: its words on the command line. What it does is in ../restore.ts.
 import { Command, Option } from 'commander';
 import type { RestoreCommandOptions } from '../restore.ts';
-import { addClusterOptions, addHelperOptions, nonEmpty, wholeNumber } from '../options.ts';
+import {
+  addClusterOptions,
+  addHelperOptions,
+  nonEmpty,
+  repeatable,
+  wholeNumber,
+} from '../options.ts';
 
 /** As in Kubernetes: an int32. */
 const ORDINAL_MAX = 2 ** 31 - 1;
@@ -22,6 +28,11 @@ export function restoreCommand(): Command {
       ),
     )
     .option('--new-name <name>', 'give the set, and the objects named after it, another name')
+    .option(
+      '--identity <file>',
+      'decrypt the backup with the age private keys in this file; can be repeated',
+      repeatable,
+    )
     .option('--new-namespace <name>', 'restore into another namespace')
     .option(
       '--ignore-placement',
