@@ -13,6 +13,10 @@ it('shows bytes and the time remaining on a terminal, and clears the line at the
   clock.advance(2000);
   at(20e6);
   report?.(undefined);
-  expect(lines).toEqual(['reading: 0 B of 100 MB', 'reading: 20 MB of 100 MB, 10 MB/s, 8s left', '']);
+  expect(lines).toEqual([
+    'reading: 0 B of 100 MB',
+    'reading: 20 MB of 100 MB, 10 MB/s, 8s left',
+    '',
+  ]);
   expect(progressLine({ ...terminal, isTTY: false })).toBeUndefined();
 });

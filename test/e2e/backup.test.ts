@@ -184,7 +184,7 @@ describeWithPods('backups', () => {
       const ended = once(child, 'exit');
       s3.beforeDownload = async (key) => {
         if (!key.includes('/volumes/') || !(await held()).includes('deletionTimestamp')) return;
-        child.kill(signal);
+        if (!child.killed) child.kill(signal);
         await ended;
       };
       await ended;

@@ -40,7 +40,8 @@ export const backupScenarios: readonly Scenario[] = [
       writeFileSync(keyFile, identity);
       const backup = ['backup', directory, 'oset/db', ...TIMEOUT];
       backup.push('--recipient', await identityToRecipient(identity));
-      const large = 'head -c 17M /dev/urandom >/logs/large; sync /logs/large; cksum </logs/large';
+      const large =
+        'head -c 17900000 /dev/urandom >/logs/large; sync /logs/large; cksum </logs/large';
       const checksum = await db.shell(1, large);
       await namespace.ordinal(...backup);
       await db.writeData([0, 1]);
