@@ -11,11 +11,13 @@ import type { Scenario } from './scenario.ts';
 import type { Run } from './suite.ts';
 import { twoClusterScenarios } from './two-clusters.ts';
 import { updateScenarios } from './updates.ts';
+import { verificationScenarios } from './verification.ts';
 import { volumeScenarios } from './volumes.ts';
 
 /** Long ones come first, so that the short ones fill the gaps. */
 export const scenarios: readonly Scenario[] = [
   ...backupScenarios,
+  ...verificationScenarios,
   ...twoClusterScenarios,
   ...volumeScenarios,
   ...hookScenarios,

@@ -100,7 +100,7 @@ export class Command {
     admit(request);
     const isDiscovery = !isResourcePath(request.path) && request.path !== '/version';
     const reply = isDiscovery
-      ? time.hold(site.http.request(request))
+      ? time.hold(site.discover(request.path))
       : site.client.transport.request(request);
     return withoutBuiltInDefinitions(await reply.finally(() => this.#step(isWrite)));
   }

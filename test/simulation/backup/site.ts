@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { DEFAULT_VERSION } from '../../../src/api/emulated-version.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../src/api/generated/types.ts';
 import { isTerminating, nameOf, namespaceOf, uidOf } from '../../../src/api/meta/object.ts';
-import type { KubernetesObject } from '../../../src/api/meta/object.ts';
+import type { Json, KubernetesObject } from '../../../src/api/meta/object.ts';
 import { ignoring, isConflict, isNotFound } from '../../../src/api/meta/status-error.ts';
 import { persistentVolumeClaims, pods } from '../../../src/api/resources.ts';
 import { volumeSnapshots } from '../../../src/api/snapshot/snapshot-resources.ts';
@@ -31,6 +31,7 @@ const CONTROLLERS = `scheduler, persistentvolume-binder, volumesnapshot, volumeg
 
 /** Generating them would take most of a cluster's start, so each name keeps its own. */
 const certificates = new Map<string, string>();
+const discovered = new Map<string, Json>();
 
 export interface SiteOptions {
   readonly name: string;
@@ -45,8 +46,7 @@ export class Site {
   /** Called before a pod starts. */
   onStart: (pod: Pod) => Promise<void> = () => Promise.resolve();
   readonly client: Client;
-  /** Discovery is served only over HTTP. */
-  readonly http: Transport;
+  readonly #http: Transport;
   readonly #embedded: Embedded;
   readonly #informers: InformerFactory;
   readonly #directory: string;
@@ -58,7 +58,7 @@ export class Site {
       certificates: { ca, adminToken: token },
     } = embedded;
     this.client = client;
-    this.http = createHttpTransport({
+    this.#http = createHttpTransport({
       server,
       ca,
       token,
@@ -108,12 +108,19 @@ export class Site {
   }
 
   async stop(): Promise<void> {
-    await Promise.all([this.http.close(), this.#informers.stop()]);
+    await Promise.all([this.#http.close(), this.#informers.stop()]);
     await this.#embedded.stop();
   }
 
   get pods(): readonly Pod[] {
     return this.#informers.informer(pods).lister.list();
+  }
+
+  /** Discovery is served only over HTTP, which is slow. That of built-in groups never changes. */
+  async discover(path: string): Promise<Json> {
+    const reply = discovered.get(path) ?? (await this.#http.request({ method: 'GET', path }));
+    if (path !== '/apis' && !path.includes('.example.com')) discovered.set(path, reply);
+    return reply;
   }
 
   async create(object: object, manager = 'user'): Promise<KubernetesObject> {

@@ -76,8 +76,8 @@ export class VirtualTime {
       const waitedMs = clock.now() - startMs;
       if (waitedMs > WAIT_MS_MAX) throw new Error('a wait did not end');
       // The API server, too, may keep a request waiting for a timer.
-      if (this.#busy > 0 || (onlyWhileAsleep && this.#polls === 0 && ++stalls % 200 !== 0)) {
-        await pause(2);
+      if (this.#busy > 0 || (onlyWhileAsleep && this.#polls === 0 && ++stalls % 100 !== 0)) {
+        await pause(5);
         continue;
       }
       if (waitedMs > SLOW_AFTER_MS) await pause(10);

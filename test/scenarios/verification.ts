@@ -1,0 +1,75 @@
+// Scenarios of `ordinal restore --verify`. The embedded cluster enforces NetworkPolicies and the real
+// one does not, so together they cover both answers of the isolation check.
+import { readFileSync } from 'node:fs';
+import { expect } from 'vitest';
+import { TIMEOUT } from './backups.ts';
+import type { Scenario } from './scenario.ts';
+
+const EXAMPLE = new URL('../../examples/backup.yaml', import.meta.url);
+const SCRATCH = 'ordinal.dev/scratch';
+const HAS_ROW = 'grep -q kept /data/row';
+
+export const verificationScenarios: readonly Scenario[] = [
+  {
+    name: 'verify',
+    images: ['node'],
+    profiles: ['hardened'],
+    async run({ cluster, db, namespace, directory }) {
+      await db.start(2);
+      for (const ordinal of [0, 1]) await db.shell(ordinal, 'echo kept >/data/row; sync /data/row');
+      await db.shell(0, 'httpd -p 8080 -h /data </dev/null >/dev/null 2>&1');
+      const fetch = `timeout 2 wget -q -O - http://${db.pod(0)?.status?.podIP}:8080/row`;
+      expect(await db.shell(1, fetch)).toBe('kept');
+      // Only db-1 runs the new template, and the copy must have both.
+      await db.apply({ version: 'new', spec: { updateStrategy: { rollingUpdate: { partition: 1 } } } });
+      await namespace.until('db-1 is updated', () => namespace.set('db')?.status?.updatedReplicas === 1);
+      await db.running([0, 1]);
+      await namespace.ordinal('backup', directory, 'oset/db', ...TIMEOUT);
+      const before = db.identities([0, 1]);
+
+      const verify = ['restore', directory, 'oset/db', '--verify', ...TIMEOUT];
+      if (cluster.kind === 'real') {
+        await expect(namespace.ordinal(...verify)).rejects.toThrow('does not enforce NetworkPolicies');
+        verify.push('--without-isolation');
+      }
+      const isCutOff = cluster.kind === 'real' ? 'true' : `! ${fetch}`;
+      const run = `${HAS_ROW} && ${isCutOff} && [ "$VERSION" != new ]`;
+      await expect(namespace.ordinal(...verify, '--run', run)).rejects.toThrow(
+        /db-0 is ready, and the command succeeded.*the command failed in db-1 /s,
+      );
+      expect(db.identities([0, 1])).toEqual(before);
+      expect(await namespace.kubectl('get', 'ns', '-l', `${SCRATCH}=temporary`, '-o', 'name')).toBe('');
+    },
+  },
+  {
+    name: 'nightly-backup',
+    images: ['node', 'controller'],
+    profiles: ['hardened'],
+    async run({ cluster, db, namespace, otherNamespace }) {
+      await db.start(1);
+      await db.shell(0, 'echo kept >/data/row; sync /data/row');
+      const scratch = await otherNamespace();
+      const isolation = cluster.kind === 'real' ? '\n                - --without-isolation' : '';
+      await cluster.api.apply(
+        readFileSync(EXAMPLE, 'utf8')
+          .replaceAll('namespace: default', `namespace: ${namespace.name}`)
+          .replaceAll('backup-verify', scratch.name)
+          .replaceAll('backup-classes', namespace.name)
+          .replaceAll('localhost/ordinal:backup', 'localhost/ordinal:test')
+          .replaceAll('sts/web', 'oset/db')
+          .replace('--run=true', `--run=${HAS_ROW}${isolation}`),
+      );
+      await namespace.kubectl('create', 'job', 'now', '--from=cronjob/backup');
+      const outcome = await namespace.until('the Job has a result', async () => {
+        const path = 'jsonpath={.status.succeeded}/{.status.failed}';
+        const counts = await namespace.kubectl('get', 'job', 'now', '-o', path);
+        return counts !== '/' && counts;
+      });
+      const selector = ['-l', 'job-name=now', '--all-containers', '--ignore-errors'];
+      const log = await namespace.kubectl('logs', ...selector);
+      expect(log).toMatch(/db-0 is ready, and the command succeeded\nverified /);
+      expect(outcome).toBe('1/');
+      expect(await scratch.kubectl('get', 'oset,pods,pvc,jobs,netpol', '-o', 'name')).toBe('');
+    },
+  },
+];
