@@ -227,3 +227,31 @@ it('what would make claims or pods waits for the data', () => {
     'ValidatingWebhookConfiguration/gate',
   ]);
 });
+
+it("a member's own Service and the NetworkPolicies belong to the set, and follow its name", () => {
+  const ofMember = (name: string) => ({ 'statefulset.kubernetes.io/pod-name': name });
+  const policy = (name: string, matchLabels: object) =>
+    object('networking.k8s.io/v1/NetworkPolicy', name, { spec: { podSelector: { matchLabels } } });
+  const own = [
+    object('v1/Service', 'web-0', { spec: { selector: ofMember('web-0') } }),
+    policy('web', { app: 'web' }),
+    policy('deny-all', {}),
+  ];
+  const foreign = [
+    object('v1/Service', 'web-2-0', { spec: { selector: ofMember('web-2-0') } }),
+    policy('other', { app: 'other' }),
+  ];
+  const found = setObjects([set, ...own, ...foreign], { kind: 'StatefulSet', namespace, name: 'web' });
+  expect(found).toEqual([set, ...own]);
+  expect(renameSet(found, { set, name: 'copy' }).slice(1)).toMatchObject([
+    { metadata: { name: 'copy-0' }, spec: { selector: ofMember('copy-0') } },
+    { metadata: { name: 'copy' }, spec: { podSelector: { matchLabels: { app: 'copy' } } } },
+    { metadata: { name: 'deny-all' } },
+  ]);
+});
+
+it('Helm can take over a copy in another namespace', () => {
+  const annotations = { 'meta.helm.sh/release-namespace': namespace };
+  const [copy] = inNamespace([{ ...set, metadata: { ...set.metadata, annotations } }], 'new');
+  expect(copy?.metadata.annotations).toEqual({ 'meta.helm.sh/release-namespace': 'new' });
+});

@@ -62,3 +62,16 @@ test('under another name its data are restored; what its spec names stays', () =
   expect(restored[1]?.metadata.ownerReferences?.[0]?.name).toBe('copy');
   expect(restored.at(-1)?.metadata.labels).toEqual({ db: 'copy', zone: 'b', team: 'shopping' });
 });
+
+test('Secrets that the operator reads without owning them belong to its object', () => {
+  const spec = { users: [{ name: 'app' }], certificate: 'from-vault' };
+  const own = [
+    object('Secret', 'shop-user-app'),
+    object('Secret', 'from-vault'),
+    object('Secret', 'shop-keyfile', {}, { labels: { db: 'shop' } }),
+  ];
+  const foreign = object('Secret', 'shop-2-user-app', {}, { labels: { db: 'shop-2' } });
+  const objects = [{ ...owner, spec }, set('a'), ...own, foreign];
+  const found = namedObjects(objects, { kind: 'Db', custom, namespace: 'default', name: 'shop' });
+  expect(found).toEqual(objects.slice(0, -1));
+});

@@ -1,10 +1,13 @@
 // Backups by a program: it gets results, and errors that it can tell apart.
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { backup, openCluster, restore } from '../../src/index.ts';
-import { configMaps } from '../../src/api/resources.ts';
+import { resourceQuotas } from '../../src/api/other-resources.ts';
+import { clusterRoles, configMaps, services, statefulSets } from '../../src/api/resources.ts';
+import { sha256 } from '../../src/backup/backup-format.ts';
+import { previewRestore } from '../../src/backup/restore-preview.ts';
 import { ordinalSets } from '../../src/api/ordinal/any-set.ts';
 import { useCluster } from './control-plane.ts';
 
@@ -53,4 +56,51 @@ test('a backup says that it lacks the members of a set in other clusters', async
   const open = openCluster({ kubeconfig: cluster.kubeconfig, namespace });
   await backup(open, { to, set: 'oset/db', warn: (text) => said.push(text) });
   expect(said).toEqual([expect.stringContaining('db has members in other clusters')]);
+});
+
+test('a restore continues past a rejected object, lists it, and can be repeated', async () => {
+  const namespace = await cluster.namespace('rejected');
+  const labels = { app: 'db' };
+  const ports = [{ port: 80 }];
+  await cluster.create(services, { metadata: { namespace, name: 'db' }, spec: { selector: labels, ports } });
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'main', image: 'db' }] } };
+  const spec = { replicas: 0, selector: { matchLabels: labels }, template };
+  await cluster.create(statefulSets, { metadata: { namespace, name: 'db' }, spec });
+  const open = openCluster({ kubeconfig: cluster.kubeconfig, namespace });
+  await backup(open, { to, set: 'sts/db' });
+
+  const newNamespace = await cluster.namespace('limited');
+  const quota = { namespace: newNamespace, name: 'none' };
+  await cluster.create(resourceQuotas, { metadata: quota, spec: { hard: { services: '0' } } });
+  const warnings: string[] = [];
+  const options = { from: to, set: 'sts/db', newNamespace, warn: (text: string) => warnings.push(text) };
+  await expect(restore(open, options)).rejects.toMatchObject({ code: 'ORD_RESTORE' });
+  expect(warnings.at(-1)).toMatch(/^not restored: Service limited-\d+\/db: .*exceeded quota/);
+  expect(await cluster.get(statefulSets, { namespace: newNamespace, name: 'db' })).toBeDefined();
+
+  await cluster.client.resource(resourceQuotas).delete(quota);
+  expect(await restore(open, options)).toMatchObject({ made: 1, kept: 1 });
+});
+
+test('cluster-scoped objects in the backup of a set are shown by the plan, and never created', async () => {
+  const from = join(to, 'forged');
+  const folder = join(from, '20260101T000000.000Z-default.db');
+  const role = (name: string, more = '') =>
+    `apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\nmetadata: { name: ${name}${more} }\n`;
+  const files = {
+    'backup.yaml': 'format: 1\nset: default/db\n',
+    'objects.yaml': `${role('plain')}---\n${role('disguised', ', namespace: default')}`,
+  };
+  mkdirSync(folder, { recursive: true });
+  for (const [file, text] of Object.entries(files)) {
+    writeFileSync(join(folder, file), text);
+    appendFileSync(join(folder, 'SHA256SUMS'), `${sha256(text)}  ${file}\n`);
+  }
+  const open = openCluster({ kubeconfig: cluster.kubeconfig });
+  const refused = { action: 'refuse', isClusterScoped: true };
+  expect((await previewRestore(open, { from })).objects).toMatchObject([refused, refused]);
+  await expect(restore(open, { from })).rejects.toThrow('2 of 2 objects were not restored');
+  for (const name of ['plain', 'disguised']) {
+    expect(await cluster.get(clusterRoles, { name })).toBeUndefined();
+  }
 });

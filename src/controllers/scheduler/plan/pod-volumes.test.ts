@@ -147,3 +147,10 @@ describe('volumes choose nodes', () => {
     expect(decision.node && decision.volumes.provision.map(nameOf)).toEqual(['data-web-0']);
   });
 });
+
+it("a pod is not scheduled with another owner's PVC as its generic ephemeral volume", () => {
+  const spec = { volumes: [{ name: 'web-0', ephemeral: { volumeClaimTemplate: { spec: {} } } }] };
+  const cluster = buildCluster(nodes, { claim: () => bound, volume: () => buildVolume('pv', 'a') });
+  const decision = chooseNode(podFacts(buildPod('data', { spec })), cluster);
+  expect(decision).toMatchObject({ message: expect.stringContaining('pod is not owner') as string });
+});

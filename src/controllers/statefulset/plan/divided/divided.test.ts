@@ -1,7 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { AnySet, AnySetSpec, Division } from '../../../../api/ordinal/any-set.ts';
+import { AWAITS_RESTORE } from '../../../../api/ordinal/any-set.ts';
 import { clusterFaults } from '../../../../api/ordinal/cluster-validation.ts';
 import { buildSet, NOW_MS } from '../set-builder.ts';
+import { awaitedOrdinals } from './awaited-members.ts';
 import { floorsOf } from './floors.ts';
 import { dueFences, roleOf } from './role.ts';
 import type { Sight, Silence } from './sight.ts';
@@ -109,4 +111,23 @@ test('OS-706: a copy takes over only when every other cluster answers or is fenc
   const taken = { type: 'begin', division: { home: 'b', epoch: 2 } };
   expect(roleWith('a', { a: LOST })).toMatchObject(taken);
   expect(roleWith('ac', { a: LOST, c: LOST })).toMatchObject(taken);
+});
+
+test('a restored set waits for the complete PVCs of its members in other clusters', () => {
+  const division = divisionOf('0-1', '2-4');
+  const volumeClaimTemplates = [{ metadata: { name: 'data' } }];
+  const plain = setOf({ clusters: clustersOf('0-1', '2-4'), volumeClaimTemplates }, division);
+  const claimOf = (ordinal: number, metadata: object = {}) => ({
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: `data-${plain.metadata.name}-${ordinal}`, ...metadata },
+  });
+  const claims = [claimOf(2), claimOf(3, { ownerReferences: [{ kind: 'Job' }] })];
+  const awaited = (set: AnySet) => {
+    const seen = new Map([['b', { set, pods: [], claims, budget: undefined }]]);
+    return awaitedOrdinals({ ...sightOf('a', set, {}), seen }, division);
+  };
+  const metadata = { ...plain.metadata, annotations: { [AWAITS_RESTORE]: 'true' } };
+  expect(awaited({ ...plain, metadata })).toEqual([3, 4]);
+  expect(awaited(plain)).toEqual([]);
 });
