@@ -93,6 +93,8 @@ async function printPlan(cluster: OpenCluster, options: RestoreOptions): Promise
   const wide = created.filter(({ isClusterScoped }) => isClusterScoped);
   if (objects.some(({ action }) => action === 'conflict')) {
     print(`\nA restore of ${backup} would be refused, because it never overwrites a PVC.\n`);
+  } else if (options.ordinal !== undefined) {
+    print(`\nA restore of ${backup} would overwrite ${count(objects.length, 'volume')}.\n`);
   } else print(`\nA restore of ${backup} would create ${count(created.length, 'object')}.\n`);
   if (wide.length === 0) return;
   print('These are cluster-scoped, and affect the whole cluster:\n');

@@ -58,9 +58,9 @@ export async function withScratchNamespace<T>(
 ): Promise<T> {
   const { name } = request;
   await deleteAbandoned(client, name);
-  const isTemporary = await openNamespace(client, request);
+  const { isNew, isTemporary } = await openNamespace(client, request);
   const lock = await takeLock(client, name, work).catch(async (error: unknown) => {
-    if (isTemporary) await deleteNamespace(client, name, work);
+    if (isNew) await deleteNamespace(client, name, work);
     throw error;
   });
   const cleanUp = async () => {
@@ -73,7 +73,7 @@ export async function withScratchNamespace<T>(
   };
   let result: T;
   try {
-    if (!isTemporary) await emptyNamespace(client, request, work);
+    if (!isNew) await emptyNamespace(client, request, work);
     result = await use({ name, owner: lock.owner });
   } catch (error) {
     await cleanUp().catch((failure: unknown) => work.warn(errorMessage(failure)));
@@ -83,17 +83,17 @@ export async function withScratchNamespace<T>(
   return result;
 }
 
-/** True if it was created just now. */
 async function openNamespace(client: Client, { name, original }: ScratchRequest) {
   const api = client.resource(namespaces);
   const read = (one: string) => api.get({ name: one }).catch(ignoring(isHidden));
   const existing = await read(name);
-  if (name === original || (existing && existing.metadata.labels?.[SCRATCH] !== 'true')) {
+  const mark = existing?.metadata.labels?.[SCRATCH] ?? '';
+  if (name === original || (existing && !['true', TEMPORARY].includes(mark))) {
     const message = `namespace ${name} is not a scratch namespace, and --verify would empty it`;
     const action = `leave out --new-namespace, or use an unused namespace with the label ${SCRATCH}=true`;
     throw new OrdinalError('ORD_VERIFY', message, { action });
   }
-  if (existing) return false;
+  if (existing) return { isNew: false, isTemporary: mark === TEMPORARY };
   const security = Object.entries((await read(original))?.metadata.labels ?? {}).filter(([key]) =>
     key.startsWith('pod-security.kubernetes.io/'),
   );
@@ -110,7 +110,7 @@ async function openNamespace(client: Client, { name, original }: ScratchRequest)
     .resource(resourceQuotas)
     .create({ apiVersion: 'v1', kind: 'ResourceQuota', ...quota })
     .catch(ignoring(isForbidden));
-  return true;
+  return { isNew: true, isTemporary: true };
 }
 
 const isHidden = (error: unknown) => isNotFound(error) || isForbidden(error);
