@@ -241,7 +241,11 @@ it("a member's own Service and the NetworkPolicies belong to the set, and follow
     object('v1/Service', 'web-2-0', { spec: { selector: ofMember('web-2-0') } }),
     policy('other', { app: 'other' }),
   ];
-  const found = setObjects([set, ...own, ...foreign], { kind: 'StatefulSet', namespace, name: 'web' });
+  const found = setObjects([set, ...own, ...foreign], {
+    kind: 'StatefulSet',
+    namespace,
+    name: 'web',
+  });
   expect(found).toEqual([set, ...own]);
   expect(renameSet(found, { set, name: 'copy' }).slice(1)).toMatchObject([
     { metadata: { name: 'copy-0' }, spec: { selector: ofMember('copy-0') } },

@@ -1,5 +1,12 @@
 // Backups by a program: it gets results, and errors that it can tell apart.
-import { appendFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -62,7 +69,10 @@ test('a restore continues past a rejected object, lists it, and can be repeated'
   const namespace = await cluster.namespace('rejected');
   const labels = { app: 'db' };
   const ports = [{ port: 80 }];
-  await cluster.create(services, { metadata: { namespace, name: 'db' }, spec: { selector: labels, ports } });
+  await cluster.create(services, {
+    metadata: { namespace, name: 'db' },
+    spec: { selector: labels, ports },
+  });
   const template = { metadata: { labels }, spec: { containers: [{ name: 'main', image: 'db' }] } };
   const spec = { replicas: 0, selector: { matchLabels: labels }, template };
   await cluster.create(statefulSets, { metadata: { namespace, name: 'db' }, spec });
@@ -73,7 +83,12 @@ test('a restore continues past a rejected object, lists it, and can be repeated'
   const quota = { namespace: newNamespace, name: 'none' };
   await cluster.create(resourceQuotas, { metadata: quota, spec: { hard: { services: '0' } } });
   const warnings: string[] = [];
-  const options = { from: to, set: 'sts/db', newNamespace, warn: (text: string) => warnings.push(text) };
+  const options = {
+    from: to,
+    set: 'sts/db',
+    newNamespace,
+    warn: (text: string) => warnings.push(text),
+  };
   await expect(restore(open, options)).rejects.toMatchObject({ code: 'ORD_RESTORE' });
   expect(warnings.at(-1)).toMatch(/^not restored: Service limited-\d+\/db: .*exceeded quota/);
   expect(await cluster.get(statefulSets, { namespace: newNamespace, name: 'db' })).toBeDefined();

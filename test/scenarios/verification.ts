@@ -1,5 +1,5 @@
-// Scenarios of `ordinal restore --verify`. The embedded cluster enforces NetworkPolicies and the real
-// one does not, so together they cover both answers of the isolation check.
+// Scenarios of `ordinal restore --verify`. The embedded cluster enforces NetworkPolicies and the
+// real one does not, so together they cover both answers of the isolation check.
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { TIMEOUT } from './backups.ts';
@@ -21,15 +21,23 @@ export const verificationScenarios: readonly Scenario[] = [
       const fetch = `timeout 2 wget -q -O - http://${db.pod(0)?.status?.podIP}:8080/row`;
       expect(await db.shell(1, fetch)).toBe('kept');
       // Only db-1 runs the new template, and the copy must have both.
-      await db.apply({ version: 'new', spec: { updateStrategy: { rollingUpdate: { partition: 1 } } } });
-      await namespace.until('db-1 is updated', () => namespace.set('db')?.status?.updatedReplicas === 1);
+      await db.apply({
+        version: 'new',
+        spec: { updateStrategy: { rollingUpdate: { partition: 1 } } },
+      });
+      await namespace.until(
+        'db-1 is updated',
+        () => namespace.set('db')?.status?.updatedReplicas === 1,
+      );
       await db.running([0, 1]);
       await namespace.ordinal('backup', directory, 'oset/db', ...TIMEOUT);
       const before = db.identities([0, 1]);
 
       const verify = ['restore', directory, 'oset/db', '--verify', ...TIMEOUT];
       if (cluster.kind === 'real') {
-        await expect(namespace.ordinal(...verify)).rejects.toThrow('does not enforce NetworkPolicies');
+        await expect(namespace.ordinal(...verify)).rejects.toThrow(
+          'does not enforce NetworkPolicies',
+        );
         verify.push('--without-isolation');
       }
       const isCutOff = cluster.kind === 'real' ? 'true' : `! ${fetch}`;
@@ -38,7 +46,9 @@ export const verificationScenarios: readonly Scenario[] = [
         /db-0 is ready, and the command succeeded.*the command failed in db-1 /s,
       );
       expect(db.identities([0, 1])).toEqual(before);
-      expect(await namespace.kubectl('get', 'ns', '-l', `${SCRATCH}=temporary`, '-o', 'name')).toBe('');
+      expect(await namespace.kubectl('get', 'ns', '-l', `${SCRATCH}=temporary`, '-o', 'name')).toBe(
+        '',
+      );
     },
   },
   {

@@ -102,7 +102,9 @@ export class Command {
     const reply = isDiscovery
       ? time.hold(site.discover(request.path))
       : site.client.transport.request(request);
-    return withoutBuiltInDefinitions(await reply.finally(() => this.#step(isWrite)));
+    await Promise.allSettled([reply]);
+    await this.#step(isWrite);
+    return withoutBuiltInDefinitions(await reply);
   }
 
   async #exec(call: ExecCommand): Promise<ExecOutcome> {
@@ -124,7 +126,9 @@ export class Command {
     const running = time.hold(
       Promise.race([this.killed, answers.get(script) ?? this.#run(script, call)]),
     );
-    const outcome = await running.finally(() => this.#step(false));
+    await Promise.allSettled([running]);
+    await this.#step(false);
+    const outcome = await running;
     if (isQuestion) answers.set(script, outcome as ExecOutcome);
     return outcome as ExecOutcome;
   }

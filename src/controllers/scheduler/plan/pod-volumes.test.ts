@@ -152,5 +152,7 @@ it("a pod is not scheduled with another owner's PVC as its generic ephemeral vol
   const spec = { volumes: [{ name: 'web-0', ephemeral: { volumeClaimTemplate: { spec: {} } } }] };
   const cluster = buildCluster(nodes, { claim: () => bound, volume: () => buildVolume('pv', 'a') });
   const decision = chooseNode(podFacts(buildPod('data', { spec })), cluster);
-  expect(decision).toMatchObject({ message: expect.stringContaining('pod is not owner') as string });
+  expect(decision).toMatchObject({
+    message: expect.stringContaining('pod is not owner') as string,
+  });
 });
