@@ -146,6 +146,16 @@ describe.skipIf(noGnuPrograms)('incremental backups', () => {
     },
   );
 
+  it('spread small files and their directories over several segments', async () => {
+    sh(
+      `cd volume; mkdir many; for n in $(seq 30); do truncate -s 8M many/$n; done; chmod 555 many`,
+    );
+    const { name } = await backUp(local);
+    expect(readdirSync(join(root, 'backups', name, 'volumes/shop')).length).toBeGreaterThan(6);
+    await expectRestorable();
+    sh('chmod 755 volume/many restored/many');
+  });
+
   it('read a file again whose part is damaged', async () => {
     const { name } = await backUp(local);
     sh(`for part in backups/${name}/volumes/shop/*; do echo x 1<>$part; done`);

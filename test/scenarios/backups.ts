@@ -41,7 +41,7 @@ export const backupScenarios: readonly Scenario[] = [
       const backup = ['backup', directory, 'oset/db', ...TIMEOUT];
       backup.push('--recipient', await identityToRecipient(identity));
       const large =
-        'head -c 17900000 /dev/urandom >/logs/large; sync /logs/large; cksum </logs/large';
+        'head -c 17900000 /dev/urandom >/logs/large; sync /logs/large; sha256sum </logs/large';
       const checksum = await db.shell(1, large);
       await namespace.ordinal(...backup);
       await db.writeData([0, 1]);
@@ -55,7 +55,7 @@ export const backupScenarios: readonly Scenario[] = [
       await namespace.ordinal(...restore, '--identity', keyFile);
       await db.running([0, 1]);
       await db.expectData([0, 1]);
-      expect(await db.shell(1, 'cksum </logs/large')).toBe(checksum);
+      expect(await db.shell(1, 'sha256sum </logs/large')).toBe(checksum);
       expect(await db.shell(1, 'cat /logs/one')).toBe('second volume');
       await cleanedUp(db, claims);
     },
