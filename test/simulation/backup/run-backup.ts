@@ -63,8 +63,13 @@ export async function runBackup(seed: number): Promise<BackupRun> {
     const message = error instanceof Violated ? error.message : String((error as Error).stack);
     violation = { invariant, message };
   } finally {
-    await run.buryKilled().finally(() => time.stop());
-    await Promise.all([source.stop(), target.stop()]);
+    try {
+      await run.buryKilled();
+      // A controller that is in the middle of a sync may need the clock to finish it.
+      await time.complete(Promise.all([source.stop(), target.stop()]));
+    } finally {
+      time.stop();
+    }
     rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
   }
   return { violation, trace: run.trace, blows: run.blows };
@@ -254,7 +259,8 @@ class Run {
     const claims: PersistentVolumeClaim[] = await source.list('v1', 'PersistentVolumeClaim');
     const lost = claims.filter((claim) => this.#isReported(dataSubject(claim)));
     const isIncomplete = (error: unknown) => lost.length > 0 && error instanceof OrdinalError;
-    for (const blow of this.#drawBlows(120)) {
+    const blows = this.#drawBlows(120);
+    for (const blow of blows) {
       await this.#restore(blow).catch((error: unknown) => {
         if (!isIncomplete(error)) throw error;
       });
@@ -276,7 +282,7 @@ class Run {
           spec: { accessModes, resources },
         });
       }
-    } else if (this.blows === 0 && this.#oneIn(3)) {
+    } else if (blows.length === 0 && this.#oneIn(2)) {
       await this.#expectIncomplete(this.#restore(undefined, 'services'), ['Service ']);
     }
     await this.#restore().catch((error: unknown) => {
