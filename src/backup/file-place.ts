@@ -75,7 +75,7 @@ async function createDraft(
 ): Promise<Omit<BackupDraft, 'reuse'>> {
   const draft = join(dirname(path), `.${basename(path)}.${backup}.part`);
   const handle = await open(draft, 'wx', 0o600);
-  removeAtTheEnd(draft);
+  const endWatch = removeAtTheEnd(draft);
   const attributes = { mode: 0o600, uid: 0, gid: 0, mtime };
   // Several may be written at once.
   let last = Promise.resolve();
@@ -99,11 +99,13 @@ async function createDraft(
       await handle.sync();
       await handle.close();
       await rename(draft, path);
+      endWatch();
       await syncFolder(dirname(path));
     },
     async abandon() {
       await handle.close().catch(() => {});
       await rm(draft, { force: true });
+      endWatch();
     },
   };
 }

@@ -38,8 +38,13 @@ export function folderPlace(root: string, nowMs: () => number): BackupPlace {
       await removeLeftDrafts(root, nowMs());
       const folder = draftOf(backup);
       await mkdir(folder, { mode: 0o700 });
-      removeAtTheEnd(folder);
-      return folderDraft({ place, root, backup, folder, isIntact, nowMs });
+      const endWatch = removeAtTheEnd(folder);
+      const draft = folderDraft({ place, root, backup, folder, isIntact, nowMs });
+      return {
+        ...draft,
+        finish: (sums) => draft.finish(sums).then(endWatch),
+        abandon: () => draft.abandon().finally(endWatch),
+      };
     },
     async remove(backup) {
       const draft = draftOf(backup);

@@ -6,8 +6,8 @@ const SCRIPT = `trap '' HUP INT TERM
 cat >/dev/null
 rm -rf -- "$1"`;
 
-/** Removes `path` when this process ends, if it is still there. */
-export function removeAtTheEnd(path: string): void {
+/** Removes `path` when this process ends, or when the returned function is called. */
+export function removeAtTheEnd(path: string): () => void {
   const child = spawn('sh', ['-c', SCRIPT, 'ordinal', path], {
     cwd: '/',
     detached: true,
@@ -15,4 +15,5 @@ export function removeAtTheEnd(path: string): void {
   });
   child.on('error', () => {}); // without a shell there is nobody who removes it
   child.unref();
+  return () => void child.stdin.destroy();
 }
