@@ -4,7 +4,7 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { PersistentVolumeClaim, Pod } from '../../../src/api/generated/types.ts';
+import type { ObjectMeta, PersistentVolumeClaim, Pod } from '../../../src/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../src/api/meta/object.ts';
 import { statusError } from '../../../src/api/meta/status-error.ts';
 import { loadEngines } from '../../../src/apiserver/custom-resources/load-engines.ts';
@@ -32,6 +32,7 @@ export interface BackupRun {
 
 /** By then the cluster has deleted what a killed command left. */
 const LEASE_OVER_MS = 75_000;
+const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 const SETTLE_MS = 8000;
 
 class Violated extends Error {
@@ -275,10 +276,11 @@ class Run {
       } of lost) {
         this.#replaced.add(`${namespace}/${name}`);
         const { accessModes, resources } = spec ?? {};
+        const annotations = await this.#placementOf({ namespace, name });
         await target.create({
           apiVersion,
           kind,
-          metadata: { namespace, name },
+          metadata: { namespace, name, annotations },
           spec: { accessModes, resources },
         });
       }
@@ -288,6 +290,24 @@ class Run {
     await this.#restore().catch((error: unknown) => {
       throw new Violated('restores', errorMessage(error));
     });
+  }
+
+  /** As the guide advises, the user puts an empty PVC on a node that the other members leave free. */
+  async #placementOf({ namespace, name = '' }: ObjectMeta): Promise<Record<string, string>> {
+    const { source, target } = this.#stage;
+    const key = `${namespace}/${name.slice(name.indexOf('-') + 1)}`;
+    const member = source.pods.find((pod) => keyOf(pod) === key);
+    if (!member?.spec?.affinity) return {};
+    const { nodeSelector } = member.spec;
+    const taken = (await target.list('v1', 'PersistentVolumeClaim'))
+      .filter(({ metadata }) => metadata.labels?.['app'] === member.metadata.labels?.['app'])
+      .map(({ metadata }) => metadata.annotations?.[SELECTED_NODE]);
+    const free = (await target.list('v1', 'Node')).find(
+      (node) =>
+        !taken.includes(nameOf(node)) &&
+        (!nodeSelector || node.metadata.labels?.['pool'] === nodeSelector['pool']),
+    );
+    return free ? { [SELECTED_NODE]: nameOf(free) } : {};
   }
 
   async #expectIncomplete(restoring: Promise<unknown>, titles: readonly string[]): Promise<void> {
