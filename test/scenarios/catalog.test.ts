@@ -8,7 +8,7 @@ const titlesOf = (runs: Run[]) =>
 
 test('every row of the table in the OrdinalSet guide has a scenario', () => {
   const guide = readFileSync(new URL('../../docs/guides/ordinalset.md', import.meta.url), 'utf8');
-  const table = /^\| you want .*\n.*\n((?:\|.*\n)+)/im.exec(guide)?.[1] ?? '';
+  const table = /^\| Task .*\n.*\n((?:\|.*\n)+)/im.exec(guide)?.[1] ?? '';
   const rows = Array.from(table.matchAll(/^\| (.*?) +\|/gm), ([, row = '']) => row);
   expect(scenarios.flatMap((scenario) => scenario.rows ?? []).sort()).toEqual(rows.sort());
 });

@@ -31,7 +31,7 @@ const SOON_EVICTED = ['not-ready', 'unreachable'].map((taint) => ({
 
 export const fencingScenario: Scenario = {
   name: 'fencing',
-  rows: ['a member of a lost node to come back elsewhere'],
+  rows: ['Fail over a member whose node is lost'],
   runsAlone: true,
   async run({ cluster, db, namespace, together, afterwards }) {
     const [, lost = '', ...spare] = cluster.nodes;

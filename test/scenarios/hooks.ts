@@ -42,7 +42,7 @@ const LEAVING = {
 export const hookScenarios: readonly Scenario[] = [
   {
     name: 'join-and-leave',
-    rows: ["members to leave their database's cluster before they go"],
+    rows: ['Decommission a member before it is removed'],
     async run({ cluster, db, namespace }) {
       const join = { command: ['sh', '-c', 'touch /data/joined'] };
       const spec = { ...LEAVING, hooks: { ...LEAVING.hooks, join } };
@@ -70,7 +70,7 @@ export const hookScenarios: readonly Scenario[] = [
   },
   {
     name: 'leader',
-    rows: ['the leading member to be updated last'],
+    rows: ['Update the leader last'],
     async run({ cluster, db, namespace }) {
       await db.start(2, { spec: LEADING });
       // Without a leader, the highest ordinal would be updated first.
@@ -91,7 +91,7 @@ export const hookScenarios: readonly Scenario[] = [
   },
   {
     name: 'verify',
-    rows: ['each updated member to be checked'],
+    rows: ['Check each updated member'],
     async run({ cluster, db }) {
       const verify = { command: ['test', '-e', '/data/verified'] };
       await db.start(2, { spec: { hooks: { verify } } });
@@ -111,7 +111,7 @@ export const hookScenarios: readonly Scenario[] = [
   },
   {
     name: 'drain-leader',
-    rows: ['the leader to hand over before a drain evicts it'],
+    rows: ['Switch over before a drain evicts the leader'],
     runsAlone: true,
     async run({ cluster, db, namespace, together, afterwards }) {
       const [, , , drained = ''] = cluster.nodes;

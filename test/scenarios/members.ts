@@ -15,7 +15,7 @@ const override = (ordinal: number, container: object, pod: object = {}) => ({
 export const memberScenarios: readonly Scenario[] = [
   {
     name: 'removed',
-    rows: ['to remove member 1 of 0 to 3'],
+    rows: ['Remove a member from the middle'],
     async run({ db, namespace }) {
       await db.start(3, { spec: DELETE_WHEN_SCALED });
       const others = db.identities([0, 2]);
@@ -28,7 +28,7 @@ export const memberScenarios: readonly Scenario[] = [
   },
   {
     name: 'offline',
-    rows: ['to stop member 2 for a while and keep its volume'],
+    rows: ['Take a member offline and keep its volume'],
     async run({ db }) {
       await db.start(2, { spec: DELETE_WHEN_SCALED });
       const other = db.identities([0]);
@@ -41,7 +41,7 @@ export const memberScenarios: readonly Scenario[] = [
   },
   {
     name: 'overrides',
-    rows: ['some members on other nodes, with more memory …'],
+    rows: ['Give some members other nodes or resources'],
     async run({ cluster, db }) {
       const overrides = (memory: string) => [
         override(0, {}, onNode(cluster.nodes[2])),
@@ -60,7 +60,7 @@ export const memberScenarios: readonly Scenario[] = [
   },
   {
     name: 'min-available',
-    rows: ['a majority to stay ready, whoever updates, drains or evicts'],
+    rows: ['Keep a quorum during rollouts, drains and evictions'],
     async run({ cluster, db, namespace }) {
       const updateStrategy = { rollingUpdate: { maxUnavailable: 3 } };
       await db.start(3, { spec: { minAvailable: 'Majority', updateStrategy } });
@@ -83,7 +83,7 @@ export const memberScenarios: readonly Scenario[] = [
   },
   {
     name: 'broken-scale-down',
-    rows: ['to scale down though a member is broken'],
+    rows: ['Scale down although a member is broken'],
     async run({ db, namespace }) {
       await db.start(3, { spec: { podManagementPolicy: 'OrderedReady', minAvailable: 1 } });
       const healthy = db.identities([0]);

@@ -71,7 +71,7 @@ export const twoClusterScenarios: readonly Scenario[] = [
   },
   {
     name: 'several-clusters',
-    rows: ['members in several clusters, as one set'],
+    rows: ['Spread the members over several clusters'],
     needsPeer: true,
     // A link changes both clusters, and `move` behaves differently between linked ones.
     runsAlone: true,

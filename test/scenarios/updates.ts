@@ -8,7 +8,7 @@ const rolling = (rollingUpdate: object) => ({ updateStrategy: { rollingUpdate } 
 export const updateScenarios: readonly Scenario[] = [
   {
     name: 'broken-template',
-    rows: ['a fixed template to replace the pod that the last broke'],
+    rows: ['Replace a pod that a broken template left unready'],
     async run({ db }) {
       await db.start(2, { spec: { podManagementPolicy: 'OrderedReady' } });
       const untouched = db.identities([0]);
@@ -28,7 +28,7 @@ export const updateScenarios: readonly Scenario[] = [
   },
   {
     name: 'paused',
-    rows: ['to hold an update'],
+    rows: ['Pause a rollout'],
     async run({ cluster, db }) {
       await db.start(2);
       const before = db.identities([0, 1]);
@@ -47,7 +47,7 @@ export const updateScenarios: readonly Scenario[] = [
   },
   {
     name: 'undo',
-    rows: ['a failed update to undo itself'],
+    rows: ['Roll back a failed rollout automatically'],
     async run({ db }) {
       await db.start(2);
       await db.progress('Complete');
@@ -64,7 +64,7 @@ export const updateScenarios: readonly Scenario[] = [
   },
   {
     name: 'in-place',
-    rows: ['more or less CPU and memory without a restart'],
+    rows: ['Change CPU and memory without a restart'],
     async run({ db }) {
       await db.start(1, { spec: rolling({ podUpdatePolicy: 'InPlaceIfPossible' }) });
       const before = db.identities([0]);
@@ -81,7 +81,7 @@ export const updateScenarios: readonly Scenario[] = [
   },
   {
     name: 'surge',
-    rows: ['as many members as usual during an update'],
+    rows: ['Keep full capacity during a rollout'],
     async run({ cluster, db, namespace }) {
       await db.start(2, { spec: rolling({ maxSurge: 1 }) });
       await db.apply({ version: '2' });
@@ -95,7 +95,7 @@ export const updateScenarios: readonly Scenario[] = [
   },
   {
     name: 'rollout-group',
-    rows: ['several sets to be updated as one, such as zones'],
+    rows: ['Roll out several sets one after the other'],
     async run({ namespace }) {
       const [first, second] = await Promise.all(
         ['z', 'a'].map((name, order) =>
@@ -121,7 +121,7 @@ export const updateScenarios: readonly Scenario[] = [
   },
   {
     name: 'mutable-fields',
-    rows: ['to change `selector`, `serviceName`, `podManagementPolicy`'],
+    rows: ['Change `selector`, `serviceName` or `podManagementPolicy`'],
     async run({ db, namespace }) {
       await namespace.apply([headlessService('db'), headlessService('other', 'db')]);
       await db.start(1, { labels: { tier: 'data' } });

@@ -14,7 +14,7 @@ async function megabytes(db: TestSet, ordinal: number): Promise<number> {
 export const volumeScenarios: readonly Scenario[] = [
   {
     name: 'larger-volumes',
-    rows: ['larger volumes'],
+    rows: ['Expand the volumes'],
     async run({ cluster, db, namespace }) {
       await db.start(1);
       const [before, volume] = [db.identities([0]), namespace.claim('data-db-0')?.spec?.volumeName];
@@ -29,7 +29,7 @@ export const volumeScenarios: readonly Scenario[] = [
   },
   {
     name: 'volume-growth',
-    rows: ['volumes that grow before they are full'],
+    rows: ['Expand volumes before they are full'],
     async run({ db, namespace }) {
       await db.start(2);
       const before = await megabytes(db, 0);
@@ -43,7 +43,7 @@ export const volumeScenarios: readonly Scenario[] = [
   },
   {
     name: 'claim-templates',
-    rows: ['one volume more, or less'],
+    rows: ['Add or remove a volume'],
     async run({ db, namespace }) {
       await db.start(1);
       await db.apply({ claims: { data: {}, logs: {} } });
@@ -59,7 +59,7 @@ export const volumeScenarios: readonly Scenario[] = [
   },
   {
     name: 'storage-class',
-    rows: ['the volumes in another storage class, with their data'],
+    rows: ['Migrate the data to another StorageClass'],
     images: ['node'],
     async run({ cluster, db, namespace }) {
       await db.start(2);
