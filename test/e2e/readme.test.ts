@@ -1,5 +1,5 @@
 // The first steps as the documents have them, pasted into a shell by somebody who has installed the
-// package: README's chapters with kubectl, and the project without an image.
+// package: the tutorial, and the project without an image.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
@@ -62,8 +62,8 @@ describeWithKubectl('the first steps of the documents', () => {
     rmSync(home, { recursive: true, force: true });
   });
 
-  test('README, with the example that needs no images, ends with a page', async () => {
-    const script = commandsIn('README.md', '## Five minutes', '## In your tests')
+  test('the tutorial, with the example that needs no images, ends with a page', async () => {
+    const script = commandsIn('docs/tutorial.md', '## Start a cluster', '## Next steps')
       .replace('ordinal example nginx', 'ordinal example web')
       // What a browser does.
       .replace(
@@ -76,7 +76,7 @@ describeWithKubectl('the first steps of the documents', () => {
   });
 
   test('a project folder without an image: saved, and the new code answers', async () => {
-    const page = commandsIn('docs/guides/from-kind.md', '## Without an image', '## Data for');
+    const page = commandsIn('docs/guides/from-kind.md', '## Running your code', '## Sharing seed');
     const save = (answer: string) =>
       writeFileSync(
         join(home, 'server.js'),
