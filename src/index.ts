@@ -1,22 +1,30 @@
 // The front door: everything that users of the library may rely on, by name.
 export * from './api/index.ts';
 export { createOperator, type Operator, type OperatorOptions } from './operator/create-operator.ts';
-export { defineOperator, rightsOf, type OperatorDefinition } from './operator/define-operator.ts';
+export {
+  defineOperator,
+  rightsOf as permissionsOf,
+  type OperatorDefinition,
+} from './operator/define-operator.ts';
 export { operatorManifests, type ManifestOptions } from './operator/operator-manifests.ts';
 export { controllerFor, watching, type ControllerForOptions } from './operator/controller-for.ts';
 export type { OperatorContext, ReconcileContext } from './operator/reconcile-context.ts';
 export { webhookFor, type Webhook, type WebhookOptions } from './operator/webhooks/webhook-for.ts';
 export { writeProgramImage, type ProgramImage } from './host/image/program-image.ts';
-export { keptData, type KeptData, type KeptDataOptions } from './operator/kept-data.ts';
+export {
+  keptData as storedData,
+  type KeptData as StoredData,
+  type KeptDataOptions as StoredDataOptions,
+} from './operator/kept-data.ts';
 export { keepSnapshots, snapshotsField, type SnapshotOptions } from './operator/keep-snapshots.ts';
 export { markPod, type PodMarks } from './operator/mark-pod.ts';
 export { logInByScram } from './operator/scram.ts';
 export { outputInPod } from './operator/output-in-pod.ts';
-export { isPodReady, podTrouble } from './operator/pod-trouble.ts';
+export { isPodReady, podTrouble as podProblem } from './operator/pod-trouble.ts';
 export { isPodUpToDate } from './operator/pod-up-to-date.ts';
 export {
   needsAction,
-  toldConditions,
+  toldConditions as updateConditions,
   waitsForUser,
   type Waiting,
 } from './operator/told-conditions.ts';
@@ -24,7 +32,7 @@ export { BlockedError } from './operator/blocked-error.ts';
 export { nameConflict, refuseForeign, type Ownership } from './operator/refuse-foreign.ts';
 export { FIRST_VARIANT, variantAnnotations, variantToKeep } from './operator/template-variant.ts';
 export { peerCertificates } from './operator/peer-certificates.ts';
-export { scheduleFault } from './api/batch/cron-schedule.ts';
+export { scheduleFault as scheduleError } from './api/batch/cron-schedule.ts';
 export { cronTimes, type CronTimes } from './api/batch/cron-times.ts';
 export { connectToPod, type PodPort } from './client/connect-to-pod.ts';
 export { openCluster } from './host/cluster/open-cluster.ts';
@@ -86,3 +94,10 @@ export { systemRandom } from './base/random.ts';
 export type { Random } from './base/random.ts';
 export { OrdinalError } from './base/errors.ts';
 export type { Runnable } from './base/runnable.ts';
+
+// Earlier names of the above, which programs may still use.
+export { scheduleFault } from './api/batch/cron-schedule.ts';
+export { rightsOf } from './operator/define-operator.ts';
+export { keptData, type KeptData, type KeptDataOptions } from './operator/kept-data.ts';
+export { podTrouble } from './operator/pod-trouble.ts';
+export { toldConditions } from './operator/told-conditions.ts';

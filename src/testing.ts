@@ -217,8 +217,8 @@ export async function breakObject(
   await breakTargets(client, targetsOf([object], namespace), wanted);
 }
 
-/** As `ordinal mend`: the object, or all that is broken. */
-export async function mend(
+/** Removes the injected faults of one object, or all of them, as `ordinal heal` does. */
+export async function heal(
   { client }: Pick<ControlPlane, 'client'>,
   object?: string,
   { namespace = 'default' }: Pick<Breaking, 'namespace'> = {},
@@ -230,3 +230,6 @@ export async function mend(
       : targetsOf([object], namespace);
   for (const target of targets) await mendTarget(client, target);
 }
+
+/** The earlier name of `heal`. */
+export const mend = heal;

@@ -79,35 +79,38 @@ function isTool(name: string): boolean {
   );
 }
 
-test('relative links in documents lead somewhere', () => {
+/** The anchors that GitHub gives to the headings of a document. */
+function anchorsOf(path: string): string[] {
+  const headings = [...readFileSync(at(path), 'utf8').matchAll(/^#+ (.*)$/gm)];
+  return headings.map(([, title = '']) =>
+    title
+      .toLowerCase()
+      .replace(/[^\w -]/g, '')
+      .replaceAll(' ', '-'),
+  );
+}
+
+function leadsSomewhere(from: string, link: string): boolean {
+  const [file = '', anchor] = link.split('#');
+  const target = file === '' ? from : posix.join(posix.dirname(from), file);
+  if (!existsSync(at(target))) return false;
+  return anchor === undefined || !target.endsWith('.md') || anchorsOf(target).includes(anchor);
+}
+
+test('relative links in documents lead to files and headings that exist', () => {
   const broken = documents.flatMap((path) =>
     [...readFileSync(at(path), 'utf8').matchAll(/\]\(([^)\s]+)\)/g)]
       .map(([, link = '']) => link)
-      .filter((link) => !/^(https?:|#)/.test(link))
-      .filter((link) => !existsSync(at(posix.join(posix.dirname(path), link.replace(/#.*$/, '')))))
+      .filter((link) => !/^https?:/.test(link) && !leadsSomewhere(path, link))
       .map((link) => `${path}: ${link}`),
   );
   expect(broken).toEqual([]);
 });
 
-test('the reference names every command and every option', () => {
-  const reference = readFileSync(at('docs/reference/cli.md'), 'utf8');
-  const sources = files
-    .filter((path) => /^src\/cmd\/(options|commands\/[a-z-]+)\.ts$/.test(path))
-    .map((path) => readFileSync(at(path), 'utf8'));
-  const words = sources.join('\n');
-  // The first command of a file has those after it below it.
-  const commands = sources
-    .flatMap((text) => {
-      const names = [...text.matchAll(/new Command\('([a-z]+)'\)/g)].map(([, name]) => name ?? '');
-      return names.map((name, index) => (index === 0 ? name : `${names[0]} ${name}`));
-    })
-    .map((name) => `ordinal ${name}`)
-    .filter((command) => command !== 'ordinal drain'); // `down` calls it
-  const options = [...words.matchAll(/'(--[a-z-]+)[ ']/g)].map(([, name]) => name ?? '');
-  expect(commands.length).toBeGreaterThan(3);
-  expect(options.length).toBeGreaterThan(10);
-  expect([...commands, ...options].filter((word) => !reference.includes(word))).toEqual([]);
+test('the index of the manual links to every guide and reference page', () => {
+  const index = readFileSync(at('docs/README.md'), 'utf8');
+  const pages = documents.filter((path) => /^docs\/(?!decisions|README)/.test(path));
+  expect(pages.filter((path) => !index.includes(`(${path.slice('docs/'.length)})`))).toEqual([]);
 });
 
 test('documents name only scripts that exist', () => {

@@ -1,7 +1,7 @@
 // The Cassandra operator. Each reconciliation observes the nodes, plans one step, carries it out
 // and reports the result in the status.
 import { BlockedError, controllerFor, defineOperator, isConflict, isTerminating } from 'ordinalset';
-import { keptData, may, nameConflict, needsAction, watching } from 'ordinalset';
+import { storedData, may, nameConflict, needsAction, watching } from 'ordinalset';
 import { configMaps, ordinalSets, persistentVolumeClaims, podDisruptionBudgets } from 'ordinalset';
 import { pods, secrets, services } from 'ordinalset';
 import type { KubernetesObject, ReconcileContext, Waiting } from 'ordinalset';
@@ -64,7 +64,7 @@ async function takeStep(context: Context): Promise<Result> {
 async function openLedger(context: Context, claims: Facts['claims']) {
   const { cassandra } = context;
   const name = childName(cassandra, 'ring');
-  const configMap = await keptData(configMaps, name, retentionOptions(context));
+  const configMap = await storedData(configMaps, name, retentionOptions(context));
   if (configMap.isForeign) throw nameConflict('ConfigMap', name, cassandra);
   return {
     stored: readLedger(cassandra, claims, configMap.data['ledger']),

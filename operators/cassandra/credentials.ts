@@ -1,7 +1,7 @@
 // The Secrets with the superuser's password and the TLS keys. They are kept or deleted together
 // with the volumes, and are never generated again while something depends on the old values.
 import { randomBytes } from 'node:crypto';
-import { BlockedError, keptData, nameConflict, needsAction } from 'ordinalset';
+import { BlockedError, storedData, nameConflict, needsAction } from 'ordinalset';
 import { peerCertificates, secrets, type KeptDataOptions } from 'ordinalset';
 import type { Login } from './cql.ts';
 import { childName, labelsOf, nameOf, namespaceOf, purgeCommand } from './names.ts';
@@ -25,7 +25,7 @@ export function retentionOptions({ client, cassandra }: Context): KeptDataOption
 export async function superuserLogin(context: Context, isInData: boolean): Promise<Login> {
   const { cassandra } = context;
   const name = childName(cassandra, 'superuser');
-  const secret = await keptData(secrets, name, retentionOptions(context));
+  const secret = await storedData(secrets, name, retentionOptions(context));
   const { username = DEFAULT_USERNAME, password } = secret.data;
   // A complete Secret that the user has created is only read.
   if (secret.isForeign && password) return { username, password };
@@ -49,7 +49,7 @@ export async function superuserLogin(context: Context, isInData: boolean): Promi
 export async function certificateAuthority(context: Context, hasRunningNodes: boolean) {
   const { cassandra } = context;
   const name = childName(cassandra, 'tls');
-  const secret = await keptData(secrets, name, retentionOptions(context));
+  const secret = await storedData(secrets, name, retentionOptions(context));
   const identity = `${namespaceOf(cassandra)}/${nameOf(cassandra)}`;
   const hasOwnKeys = secret.data['for'] === identity;
   if (secret.isForeign && !hasOwnKeys) throw nameConflict('Secret', name, cassandra);

@@ -1,6 +1,6 @@
 // A plan in progress. The steps of the planner read the facts through it, change its copy of the
 // ledger and add actions. A step returns what it waits for, or undefined to let the next one run.
-import { isPodReady, needsAction, podTrouble } from 'ordinalset';
+import { isPodReady, needsAction, podProblem } from 'ordinalset';
 import type { Action, Facts, Wait } from './facts.ts';
 import { isForeignHostId, type Ledger } from './ledger.ts';
 import { claimName, firstNodes, namespaceOf, podName } from './names.ts';
@@ -52,7 +52,7 @@ export function waitUntilUp(draft: Draft, nodes = draft.nodes): Wait | undefined
   if (hasForeignData(draft, node)) return foreignVolume(draft, node);
 
   const pod = podName(draft.cassandra, node);
-  const trouble = podTrouble(draft.pods.get(node));
+  const trouble = podProblem(draft.pods.get(node));
   const { hostId, isEmpty } = draft.ledger.members[node] ?? {};
   if (trouble) return { reason: 'NodeFails', message: `${pod} ${trouble}`, needsHelp: true };
   if (isEmpty) return { reason: 'Replacing', message: `${pod} is replacing the node ${hostId}` };

@@ -1,5 +1,5 @@
 // Builds the status of a Cassandra from the outcome of a reconciliation.
-import { toldConditions, waitsForUser, withKstatus, type Waiting } from 'ordinalset';
+import { updateConditions, waitsForUser, withKstatus, type Waiting } from 'ordinalset';
 import type { Cassandra } from './cassandra-kind.ts';
 import type { Plan } from './facts.ts';
 import type { Ledger } from './ledger.ts';
@@ -20,7 +20,7 @@ export function buildStatus({ plan, failure, variant }: Outcome, context: Contex
     Ready: wait ?? 'All nodes are ready',
     Maintained: plan && (plan.maintenance ?? 'No snapshot, cleanup or repair is due'),
   };
-  const conditions = withKstatus(toldConditions(cassandra, states, context), {
+  const conditions = withKstatus(updateConditions(cassandra, states, context), {
     isStalled: waitsForUser(cassandra, wait, clock),
     now: new Date(clock.now()),
   });

@@ -1,5 +1,5 @@
 // The checks of a Cassandra that its CustomResourceDefinition cannot express.
-import { scheduleFault } from 'ordinalset';
+import { scheduleError } from 'ordinalset';
 import type { Cassandra } from './cassandra-kind.ts';
 import { reservedSettings } from './cassandra-yaml.ts';
 import { nameOf } from './names.ts';
@@ -18,6 +18,6 @@ export function specError(cassandra: Cassandra): string | undefined {
   if (memoryMiB(cassandra) < MIN_MEMORY_MIB) {
     return `resources: a node needs at least ${MIN_MEMORY_MIB}Mi of memory`;
   }
-  const scheduleError = repairSchedule === '' ? undefined : scheduleFault(repairSchedule);
-  return scheduleError && `repairSchedule: ${scheduleError}`;
+  const problem = repairSchedule === '' ? undefined : scheduleError(repairSchedule);
+  return problem && `repairSchedule: ${problem}`;
 }

@@ -1,7 +1,7 @@
 // The Secrets with the keyfile and the users' passwords. Like the volumes, they have no owner, so
 // a MongoDB that is deleted and created again still accepts the same passwords.
 import { randomBytes } from 'node:crypto';
-import { BlockedError, keptData, needsAction, secrets } from 'ordinalset';
+import { BlockedError, storedData, needsAction, secrets } from 'ordinalset';
 import type { Facts } from './facts.ts';
 import type { MongoDB } from './mongodb-kind.ts';
 import { keyfileSecretName, labelsOf, nameOf, namespaceOf, OWNER_LABEL } from './names.ts';
@@ -9,7 +9,7 @@ import { isRunning, type Context } from './observe.ts';
 
 function openSecret(mongodb: MongoDB, name: string, { client }: Context) {
   const labels = labelsOf(mongodb);
-  return keptData(secrets, name, { client, owner: mongodb, goesWithOwner: false, labels });
+  return storedData(secrets, name, { client, owner: mongodb, goesWithOwner: false, labels });
 }
 
 /** Earlier versions of the operator made the MongoDB the owner of its Secrets. */

@@ -1,5 +1,5 @@
 // What the planner knows about a MongoDB, and the simple questions that it asks about that.
-import { podTrouble } from 'ordinalset';
+import { podProblem } from 'ordinalset';
 import type { OrdinalSet, PersistentVolumeClaim, Pod, Waiting } from 'ordinalset';
 import type { Document } from './bson.ts';
 import { compareOpTimes, type MemberReport, type OpTime } from './member-report.ts';
@@ -70,7 +70,7 @@ export function configuredOrdinals(facts: Facts): number[] {
 export function failingOrdinals({ pods, unreachable }: Facts): number[] {
   return [...unreachable.keys()].filter((ordinal) => {
     const pod = pods.get(ordinal);
-    return pod?.status?.containerStatuses !== undefined && podTrouble(pod) !== undefined;
+    return pod?.status?.containerStatuses !== undefined && podProblem(pod) !== undefined;
   });
 }
 

@@ -1,5 +1,5 @@
 // Collects the facts about a MongoDB from the API server and from its members.
-import { ignoring, isControlledBy, isNotFound, isTerminating, podTrouble } from 'ordinalset';
+import { ignoring, isControlledBy, isNotFound, isTerminating, podProblem } from 'ordinalset';
 import { persistentVolumeClaims, pods, volumeSnapshots } from 'ordinalset';
 import type { connectToPod, OrdinalSet, PersistentVolumeClaim } from 'ordinalset';
 import type { Pod, ReconcileContext } from 'ordinalset';
@@ -78,7 +78,7 @@ interface Answer {
 
 async function ask(pod: Pod, key: string, context: Context): Promise<Answer> {
   if (isTerminating(pod)) return { problem: 'is terminating' };
-  if (!isRunning(pod)) return { problem: podTrouble(pod) ?? 'is starting' };
+  if (!isRunning(pod)) return { problem: podProblem(pod) ?? 'is starting' };
 
   const timeout = new AbortController();
   const timer = context.clock.schedule(context.reportTimeoutMs, () =>
@@ -94,7 +94,7 @@ async function ask(pod: Pod, key: string, context: Context): Promise<Answer> {
     return { run, report: await readReport(run) };
   } catch (error) {
     return {
-      problem: podTrouble(pod) ?? `does not respond: ${(error as Error).message}`,
+      problem: podProblem(pod) ?? `does not respond: ${(error as Error).message}`,
       rejectsKey: errorCode(error) === AUTHENTICATION_FAILED,
     };
   } finally {

@@ -1,5 +1,5 @@
 // Builds the status of a MongoDB from the outcome of a reconciliation.
-import { findCondition, isStalled, toldConditions, waitsForUser, withKstatus } from 'ordinalset';
+import { findCondition, isStalled, updateConditions, waitsForUser, withKstatus } from 'ordinalset';
 import type { Waiting } from 'ordinalset';
 import { primaryOf, wasInitiated, type Facts, type Step } from './facts.ts';
 import { isHealthy } from './member-report.ts';
@@ -64,7 +64,7 @@ function buildConditions(mongodb: MongoDB, { facts, step, backup }: Outcome, con
     BackedUp: backup,
     Restored: facts && restoreState(facts),
   };
-  const conditions = toldConditions(mongodb, states, context).filter(
+  const conditions = updateConditions(mongodb, states, context).filter(
     ({ type }) => type !== 'Restored' || mongodb.spec.restoreFrom,
   );
   const isSetStalled = facts?.set !== undefined && isStalled(facts.set);

@@ -1,6 +1,7 @@
 // Runs the command that the user has typed, and says what went wrong.
 import { Command } from 'commander';
 import { OrdinalError, errorMessage } from '../base/errors.ts';
+import { addExamples } from './examples-in-help.ts';
 import { meantBy } from './other-words.ts';
 import { asCalledHere } from './pasteable.ts';
 import { tolerateUnreadOutput } from '../host/unread-output.ts';
@@ -13,13 +14,19 @@ export async function runCommandLine(
 ): Promise<void> {
   const program = new Command('ordinal')
     .description(
-      'StatefulSets, everywhere: an embedded Kubernetes control plane that runs real pods',
+      'Ordinal runs a local Kubernetes-compatible cluster, and manages, explains, backs up and moves ' +
+        'stateful applications on any cluster.',
     )
-    .version(VERSION);
+    .version(VERSION)
+    .commandsGroup('Other commands:')
+    .helpCommand(true)
+    .configureHelp({ subcommandTerm: (command) => command.name() })
+    .addHelpText('after', '\nRun `ordinal COMMAND --help` for its options and examples.');
   for (const command of commands) program.addCommand(command);
   for (const command of hidden) program.addCommand(command, { hidden: true });
   for (const command of [program, ...program.commands]) command.showHelpAfterError('(see --help)');
 
+  addExamples(program);
   // Every command ends by process.exit(). Until then it runs, though it only waits on timers, which
   // do not keep the process alive by themselves (base/clock.ts).
   setInterval(() => {}, 2 ** 30);

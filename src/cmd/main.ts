@@ -1,5 +1,6 @@
 // The command line: argv in, exit code out. Each command has its file in commands/; what it does is
 // loaded when it is called.
+import type { Command } from 'commander';
 import { runCommandLine } from './command-line.ts';
 import { adoptCommand } from './commands/adopt.ts';
 import { backupCommand } from './commands/backup.ts';
@@ -13,6 +14,7 @@ import { downCommand } from './commands/down.ts';
 import { drainCommand } from './commands/drain.ts';
 import { exampleCommand } from './commands/example.ts';
 import { guardCommand } from './commands/guard.ts';
+import { healCommand } from './commands/heal.ts';
 import { imageCommand } from './commands/image.ts';
 import { installCommand } from './commands/install.ts';
 import { integrationCommand } from './commands/integration.ts';
@@ -21,7 +23,6 @@ import { learnCommand } from './commands/learn.ts';
 import { linkCommand } from './commands/link.ts';
 import { logsCommand } from './commands/logs.ts';
 import { lsCommand } from './commands/ls.ts';
-import { mendCommand } from './commands/mend.ts';
 import { moveCommand } from './commands/move.ts';
 import { operatorCommand } from './commands/operator.ts';
 import { planCommand } from './commands/plan.ts';
@@ -37,40 +38,53 @@ import { upCommand } from './commands/up.ts';
 import { watchCommand } from './commands/watch.ts';
 import { whyCommand } from './commands/why.ts';
 
+/** In the order and the groups of `ordinal --help`. */
+export function visibleCommands(): Command[] {
+  const groups = {
+    'Run a local cluster:': [
+      upCommand,
+      downCommand,
+      statusCommand,
+      lsCommand,
+      logsCommand,
+      kubeconfigCommand,
+      runCommand,
+      imageCommand,
+      containerCommand,
+      doctorCommand,
+    ],
+    'Inspect and troubleshoot any cluster:': [
+      whyCommand,
+      watchCommand,
+      planCommand,
+      dfCommand,
+      uiCommand,
+    ],
+    'Back up and move data:': [backupCommand, restoreCommand, moveCommand, linkCommand],
+    'Use OrdinalSets:': [
+      installCommand,
+      uninstallCommand,
+      adoptCommand,
+      rolloutCommand,
+      integrationCommand,
+      postRenderCommand,
+      controllerCommand,
+    ],
+    'Learn, develop and test:': [
+      exampleCommand,
+      learnCommand,
+      operatorCommand,
+      breakCommand,
+      healCommand,
+    ],
+    'Other commands:': [completionCommand],
+  };
+  return Object.entries(groups).flatMap(([heading, commands]) =>
+    commands.map((create) => create().helpGroup(heading)),
+  );
+}
+
 export function main(): Promise<void> {
-  const commands = [
-    upCommand(),
-    downCommand(),
-    statusCommand(),
-    lsCommand(),
-    dfCommand(),
-    logsCommand(),
-    runCommand(),
-    uiCommand(),
-    whyCommand(),
-    watchCommand(),
-    planCommand(),
-    rolloutCommand(),
-    backupCommand(),
-    restoreCommand(),
-    moveCommand(),
-    breakCommand(),
-    mendCommand(),
-    adoptCommand(),
-    linkCommand(),
-    installCommand(),
-    uninstallCommand(),
-    integrationCommand(),
-    postRenderCommand(),
-    operatorCommand(),
-    imageCommand(),
-    exampleCommand(),
-    learnCommand(),
-    kubeconfigCommand(),
-    containerCommand(),
-    controllerCommand(),
-    doctorCommand(),
-    completionCommand(),
-  ];
-  return runCommandLine(commands, [drainCommand(), guardCommand(), seeRootClusterCommand()]);
+  const hidden = [drainCommand(), guardCommand(), seeRootClusterCommand()];
+  return runCommandLine(visibleCommands(), hidden);
 }

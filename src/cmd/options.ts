@@ -66,17 +66,14 @@ export function dataDirOption(): Option {
   const byDefault = defaultDataDirectory(process.env);
   return new Option(
     '--data-dir <dir>',
-    `where the data lives (default: ${byDefault}, or with -NAME)`,
+    `data directory of the cluster (default: ${byDefault}, with -NAME added for --name)`,
   )
     .argParser(nonEmpty)
     .env('ORDINAL_DATA_DIR');
 }
 
 export function nameOption(): Option {
-  return new Option(
-    '--name <name>',
-    `which cluster, if there are several (default: ${DEFAULT_NAME})`,
-  )
+  return new Option('--name <name>', `name of the cluster (default: ${DEFAULT_NAME})`)
     .argParser(clusterName)
     .env('ORDINAL_NAME');
 }
@@ -88,7 +85,7 @@ export function engineOption(description: string): Option {
 export function baseImageOption(): Option {
   return new Option(
     '--base-image <name>',
-    'image with Node.js to build on (default: node:24-bookworm-slim)',
+    'base image that provides Node.js (default: node:24-bookworm-slim)',
   )
     .argParser(nonEmpty)
     .env('ORDINAL_BASE_IMAGE');
@@ -96,42 +93,45 @@ export function baseImageOption(): Option {
 
 /** Of commands that tell something; `up` has its own words for it. */
 export function outputOption(): Option {
-  return new Option('--output <format>', 'form of what is printed')
-    .choices(['text', 'json'])
-    .default('text');
+  return new Option('--output <format>', 'output format').choices(['text', 'json']).default('text');
 }
 
 /** Of commands that look at a cluster. */
 export function formatOption(): Option {
-  return new Option('-o, --output <format>', 'form of what is printed')
+  return new Option('-o, --output <format>', 'output format')
     .choices(['text', 'json', 'yaml'])
     .default('text');
 }
 
+export const KUBECONFIG_HELP = 'kubeconfig file (default: $KUBECONFIG or ~/.kube/config)';
+
 /** Which cluster, as kubectl asks for it. */
 export function addClusterOptions(command: Command): Command {
   return command
-    .option('--kubeconfig <file>', 'how to reach the API (default: as kubectl)')
-    .option('--context <name>', 'of the kubeconfig (default: its current one)')
-    .option('-n, --namespace <name>', 'namespace (default: that of the context)');
+    .option('--kubeconfig <file>', KUBECONFIG_HELP)
+    .option('--context <name>', 'kubeconfig context to use (default: the current context)')
+    .option('-n, --namespace <name>', "namespace to use (default: the context's namespace)");
 }
 
 export function logLevelOption(): Option {
-  return new Option('--log-level <level>', 'least level that is logged')
+  return new Option('--log-level <level>', 'lowest severity that is logged')
     .choices(['debug', 'info', 'warn', 'error', 'silent'])
     .default('warn')
     .env('ORDINAL_LOG_LEVEL');
 }
 
 export function versionOption(): Option {
-  return new Option('--emulated-version <version>', 'Kubernetes minor version to follow')
+  return new Option('--emulated-version <version>', 'Kubernetes minor version to emulate')
     .choices(EMULATED_VERSIONS)
     .default(DEFAULT_VERSION)
     .env('ORDINAL_EMULATED_VERSION');
 }
 
 export function gatesOption(): Option {
-  return new Option('--feature-gates <gates>', 'Gate=true|false, comma-separated')
+  return new Option(
+    '--feature-gates <gates>',
+    'comma-separated feature gates, such as Gate=true,Other=false',
+  )
     .argParser(parseFeatureGates)
     .default({}, 'those of the emulated version')
     .env('ORDINAL_FEATURE_GATES');
@@ -162,7 +162,9 @@ export function operatorsOption(): Option {
     const names = text.split(',').map((name) => name.trim().toLowerCase());
     const known = OPERATOR_NAMES.filter((name) => names.includes(name));
     if (known.length === new Set(names).size) return known;
-    throw new InvalidArgumentError(`must be of ${OPERATOR_NAMES.join(', ')}`);
+    throw new InvalidArgumentError(
+      `must be a comma-separated list of ${OPERATOR_NAMES.join(', ')}`,
+    );
   };
   const description = `comma-separated database operators to include: ${OPERATOR_NAMES.join(', ')}`;
   return new Option('--with <operators>', description).argParser(parse);
@@ -173,7 +175,7 @@ export function kindsOption(byDefault: readonly SetKindName[]): Option {
     const kinds = text.split(',').map((kind) => kind.trim().toLowerCase().replace(/s$/, ''));
     const known = SET_KINDS.filter((kind) => kinds.includes(kind));
     if (known.length === new Set(kinds).size) return known;
-    throw new InvalidArgumentError(`must be of ${SET_KINDS.join(', ')}`);
+    throw new InvalidArgumentError(`must be a comma-separated list of ${SET_KINDS.join(', ')}`);
   };
   return new Option(
     '--kinds <kinds>',

@@ -8,7 +8,7 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
   watch: ['events', 'follow', 'tail'],
   learn: ['tutorial', 'tour', 'lesson'],
   plan: ['diff', 'preview'],
-  mend: ['fix', 'heal', 'repair'],
+  heal: ['fix', 'repair'],
   example: ['examples', 'sample', 'samples', 'template'],
   'image ls': ['images'],
   'image load': ['load'],

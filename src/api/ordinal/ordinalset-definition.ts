@@ -4,6 +4,7 @@ import type { CustomResourceDefinition, JSONSchemaProps } from '../generated/typ
 import { pendingCondition, pendingConditions } from '../meta/kstatus.ts';
 import { ordinalSets } from './any-set.ts';
 import {
+  about,
   count,
   int32,
   labelSelector,
@@ -28,19 +29,31 @@ const defaulted = ({ schema }: Field, value: unknown): Field => ({
 const required = (schema: JSONSchemaProps): Field => ({ schema, presence: 'required' });
 
 function specField(): Field {
-  const retention = defaulted(oneOf('Retain', 'Delete')(), 'Retain');
+  const retention = (when: string) =>
+    defaulted(oneOf('Retain', 'Delete')(`What happens to PVCs when the set is ${when}.`), 'Retain');
   const rollingUpdate = {
     partition: count('Members below this ordinal are not updated.'),
-    maxUnavailable: numberOrPercent('A number or a percentage; 1 if absent.'),
+    maxUnavailable: numberOrPercent(
+      'How many members may be unavailable during an update, as a number or a percentage. Defaults to 1.',
+    ),
     ...ownRollingUpdate,
   };
-  const updateStrategy = object({
-    type: defaulted(oneOf('RollingUpdate', 'OnDelete', 'Recreate')(), 'RollingUpdate'),
-    rollingUpdate: object(rollingUpdate, optional),
-  });
+  const strategy = oneOf('RollingUpdate', 'OnDelete', 'Recreate');
+  const updateStrategy = object(
+    {
+      type: defaulted(
+        strategy('Pods are replaced in order, only when you delete them, or all at once.'),
+        'RollingUpdate',
+      ),
+      rollingUpdate: object(rollingUpdate, about('The settings of a rolling update.')),
+    },
+    { description: 'How pods are replaced when the template changes.' },
+  );
   return object({
     replicas: defaulted(count('The number of members.'), 1),
-    selector: required(labelSelector('Must match the labels of the template.').schema),
+    selector: required(
+      labelSelector('Selects the pods. It must match the labels of the template.').schema,
+    ),
     serviceName: text('The headless Service that gives the pods their DNS names.'),
     template: required({
       description: 'The template of the pods, as in a StatefulSet.',
@@ -50,16 +63,25 @@ function specField(): Field {
       description: 'The PVCs of each member, as in a StatefulSet.',
       ...optional,
     }),
-    podManagementPolicy: defaulted(oneOf('OrderedReady', 'Parallel')(), 'OrderedReady'),
+    podManagementPolicy: defaulted(
+      oneOf(
+        'OrderedReady',
+        'Parallel',
+      )('Whether pods are created and deleted one at a time or together.'),
+      'OrderedReady',
+    ),
     persistentVolumeClaimRetentionPolicy: defaulted(
-      object({ whenDeleted: retention, whenScaled: retention }),
+      object(
+        { whenDeleted: retention('deleted'), whenScaled: retention('scaled down') },
+        { description: 'Whether PVCs are deleted with their members.' },
+      ),
       {},
     ),
-    minReadySeconds: count('For how long a pod must be ready to count as available.'),
-    revisionHistoryLimit: defaulted(int32(), 10),
+    minReadySeconds: count('How long a pod must be ready to count as available.'),
+    revisionHistoryLimit: defaulted(int32('How many old revisions are kept.'), 10),
     ordinals: object(
       { start: defaulted(count('The first ordinal.'), 0), ...ownOrdinals },
-      optional,
+      about('Which ordinals have members.'),
     ),
     updateStrategy: defaulted(updateStrategy, {
       type: 'RollingUpdate',
@@ -79,16 +101,23 @@ function statusField(): Field {
     lastUpdateTime: text(),
   });
   const status = object({
-    observedGeneration: { ...int32(), schema: { type: 'integer', format: 'int64' } },
-    replicas: count(),
-    readyReplicas: count(),
-    availableReplicas: count(),
-    currentReplicas: int32(),
-    updatedReplicas: count(),
-    currentRevision: text(),
-    updateRevision: text(),
-    collisionCount: count(),
-    conditions: array(condition, optional),
+    observedGeneration: {
+      ...int32(),
+      schema: {
+        description: 'The metadata.generation that this status refers to.',
+        type: 'integer',
+        format: 'int64',
+      },
+    },
+    replicas: count('The number of pods.'),
+    readyReplicas: count('The number of ready pods.'),
+    availableReplicas: count('The number of pods that have been ready for minReadySeconds.'),
+    currentReplicas: int32('The number of pods with the current revision.'),
+    updatedReplicas: count('The number of pods with the update revision.'),
+    currentRevision: text('The revision of the last completed rollout.'),
+    updateRevision: text('The revision that pods are being updated to.'),
+    collisionCount: count('The number of hash collisions between revision names.'),
+    conditions: array(condition, about('Progressing, Ready, Reconciling, Stalled and others.')),
     ...ownStatus,
   });
   const conditions = [pendingCondition('Progressing', 'Unknown'), ...pendingConditions()];
@@ -115,7 +144,7 @@ export function ordinalSetDefinition(): CustomResourceDefinition {
       spec: specField(),
       status: statusField(),
     },
-    { description: 'OrdinalSet is a StatefulSet without its limits.' },
+    { description: 'OrdinalSet is a StatefulSet with more features for databases.' },
   );
   return {
     apiVersion: 'apiextensions.k8s.io/v1',

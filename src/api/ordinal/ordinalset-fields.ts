@@ -23,7 +23,7 @@ const required = <T>({ schema }: Field<T, T>): Field<T, T, 'required'> => ({
   presence: 'required',
 });
 
-const about = (description: string) => ({ description, optional: true }) as const;
+export const about = (description: string) => ({ description, optional: true }) as const;
 
 export const text = optional<string>({ type: 'string' });
 const flag = optional<boolean>({ type: 'boolean' });
@@ -59,8 +59,8 @@ export const labelSelector = optional<LabelSelector>(
 );
 
 const call = {
-  command: array(text(), { minItems: 1 }),
-  container: text('The first container of the template if absent.'),
+  command: array(text(), { minItems: 1, description: 'The program and its arguments.' }),
+  container: text('The container to run in. Defaults to the first one of the template.'),
 };
 const hook = (description: string) => object(call, about(description));
 
@@ -70,7 +70,7 @@ const hooks = {
       'repeated until it succeeds.',
   ),
   leave: hook(
-    'Runs in a member that is removed for good, before its pod is deleted. It is repeated until ' +
+    'Runs in a member that is removed permanently, before its pod is deleted. It is repeated until ' +
       'it succeeds.',
   ),
   handOver: hook(
@@ -82,25 +82,30 @@ const hooks = {
       'with onFailure: Undo.',
   ),
   fence: object(
-    { ...call, afterSeconds: atLeast(1)('60 if absent.') },
+    {
+      ...call,
+      afterSeconds: atLeast(1)('How long a cluster must be unreachable. Defaults to 60.'),
+    },
     about(
-      'Runs in a ready member when a cluster has not answered for afterSeconds, with its name as ' +
+      'Runs in a ready member when a cluster has been unreachable for afterSeconds, with its name as ' +
         'the last argument. It must succeed only when no member runs there any more.',
     ),
   ),
 };
 
 const cluster = object({
-  context: field.string({ minLength: 1, description: 'Its name in ordinal link.' }),
-  ordinals: numberOr(`^${RANGE}(,${RANGE})*$`)('Such as 3, "3-5" or "0-2,6"; none if absent.'),
+  context: field.string({ minLength: 1, description: 'The name of the cluster in ordinal link.' }),
+  ordinals: numberOr(`^${RANGE}(,${RANGE})*$`)(
+    'The ordinals that run there, such as 3, "3-5" or "0-2,6". Defaults to none.',
+  ),
   fenced: flag(
     'True confirms that no member runs there, so that other clusters take its members over. ' +
-      'False lifts the fence of a hook when the cluster answers.',
+      'False lifts the fence of a hook when the cluster is reachable.',
   ),
 });
 
 const override = object({
-  ordinals: array(ordinalRange, { description: 'Such as 1 or "3-5".' }),
+  ordinals: array(ordinalRange, { description: 'The members to patch, such as 1 or "3-5".' }),
   template: optional<object>(PATCH)('A strategic merge patch of the pod template.'),
   volumeClaimTemplates: array(
     optional<Embedded<PersistentVolumeClaim>>(PATCH)(),
@@ -139,7 +144,10 @@ export const ownRollingUpdate = {
   ),
   maxSurge: numberOrPercent('Extra members during an update, as a number or a percentage.'),
   group: object(
-    { name: field.string({ minLength: 1 }), order: int32() },
+    {
+      name: field.string({ minLength: 1, description: 'The name of the group.' }),
+      order: int32('The position of this set in the group. Defaults to 0.'),
+    },
     about(
       'OrdinalSets of a namespace with the same group are updated one after the other, the ' +
         'lowest order first, then by name.',
@@ -150,12 +158,12 @@ export const ownRollingUpdate = {
 export const ownSpec = {
   overrides: array(override, about('Patches of the templates for some of the members.')),
   clusters: array(cluster, {
-    ...about('Which ordinals run in which linked cluster; all run in this one if absent.'),
+    ...about('Which ordinals run in which linked cluster. By default all run in this one.'),
     minItems: 1,
     maxItems: CLUSTERS_MAX,
   }),
   fencing: object(
-    { leaseDurationSeconds: atLeast(10)('30 if absent.') },
+    { leaseDurationSeconds: atLeast(10)('The duration of the Lease. Defaults to 30.') },
     about('A member stops when it cannot renew its Lease, and is replaced if its node is lost.'),
   ),
   volumeMigration: object(
@@ -168,11 +176,11 @@ export const ownSpec = {
   volumeGrowth: object(
     {
       threshold: field.string({
-        ...about('How full a volume is when it grows; 80% if absent.'),
+        ...about('How full a volume is when it is expanded. Defaults to 80%.'),
         pattern: '^[1-9][0-9]?%$',
       }),
       increase: numberOr(`^([1-9][0-9]{0,2}%|${SIZE})$`)(
-        'A percentage or an amount such as 10Gi; 25% if absent.',
+        'How much is added, as a percentage or an amount such as 10Gi. Defaults to 25%.',
       ),
       limit: required(numberOr(`^${SIZE}$`)('The largest size of a PVC.')),
     },
@@ -196,35 +204,44 @@ export const ownSpec = {
     about('The leader is updated or removed last.'),
   ),
   hooks: object(hooks, about('Commands that the controller runs in members.')),
-  paused: flag('Nothing is updated; a pod that is lost is recreated as it was.'),
+  paused: flag('Pauses the rollout. A lost pod is recreated with the revision that it had.'),
   progressDeadlineSeconds: atLeast(1)(
-    'An update that has made no progress for this long has failed; 600 if absent.',
+    'An update that has made no progress for this long has failed. Defaults to 600.',
   ),
 };
 
+const clusterName = field.string({ description: 'The name of the cluster.' });
+
 const division = object(
   {
-    home: required(text('The cluster that decides.')),
-    epoch: required(count('Rises with each new home.')),
+    home: required(text('The cluster that makes the decisions for the set.')),
+    epoch: required(count('Increases with each new home.')),
     since: required(text('When the epoch began.')),
-    serial: required(count('Rises with each change.')),
+    serial: required(count('Increases with each change.')),
     clusters: array(
       object({
-        context: field.string(),
-        ordinals: required(text('Those that run there, or nowhere: 0-2,4.')),
-        fencedBy: optional<'Spec' | 'Hook'>({ type: 'string' })(),
+        context: clusterName,
+        ordinals: required(text('The ordinals that may run only there, such as 0-2,4.')),
+        fencedBy: optional<'Spec' | 'Hook'>({ type: 'string' })(
+          'Spec or Hook, if the cluster is fenced.',
+        ),
       }),
+      { description: 'The ordinals of each cluster.' },
     ),
   },
   about('Which cluster decides, and where each member may run.'),
 );
 
 const clusterReport = object({
-  context: field.string(),
-  state: required(optional<'Answers' | 'Lost' | 'Refuses' | 'Fenced'>({ type: 'string' })()),
-  ready: text('The members that are ready there: 0-2,4.'),
-  updated: text('Those that are ready and up to date.'),
-  message: text('Why the cluster does not answer, or what holds up a member there.'),
+  context: clusterName,
+  state: required(
+    optional<'Answers' | 'Lost' | 'Refuses' | 'Fenced'>({ type: 'string' })(
+      'Answers, Lost, Refuses or Fenced.',
+    ),
+  ),
+  ready: text('The members that are ready there, such as 0-2,4.'),
+  updated: text('The members that are ready and up to date.'),
+  message: text('Why the cluster is unreachable, or what blocks a member there.'),
 });
 
 export const ownStatus = {
@@ -236,7 +253,9 @@ export const ownStatus = {
   leader: object(
     {
       name: required(text('The pod that leads, or led last.')),
-      lostTime: text('Since when no pod has the labels of the leader; absent while one has.'),
+      lostTime: text(
+        'When the leader was lost. It is absent while a pod has the labels of the leader.',
+      ),
       departing: array(
         object({
           name: required(text('The name of the pod.')),

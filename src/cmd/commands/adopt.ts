@@ -5,8 +5,8 @@ import { addClusterOptions } from '../options.ts';
 
 export function adoptCommand(): Command {
   const command = new Command('adopt')
-    .description('turn a StatefulSet into an OrdinalSet, or back, while its pods go on')
-    .argument('<set>', 'sts/web or oset/web');
+    .description('convert a StatefulSet to an OrdinalSet, or back, without restarting pods')
+    .argument('<set>', 'the set to convert, such as sts/web or oset/web');
   return addClusterOptions(command).action(async (set: string, options: ClusterOptions) => {
     const { adopt } = await import('../adopt.ts');
     await adopt(set, options);

@@ -5,13 +5,16 @@ import { addClusterOptions, outputOption } from '../options.ts';
 
 export function breakCommand(): Command {
   const command = new Command('break')
-    .description('break nodes, pods and volumes on purpose, until they are mended')
-    .argument('[object...]', 'node/ordinal-1, pod/web-1 or pvc/data-web-1 (default: list them)');
+    .description('inject a fault into a node, pod or volume of a local cluster')
+    .argument(
+      '[object...]',
+      'node/ordinal-1, pod/web-1 or pvc/data-web-1 (default: list the current faults)',
+    );
   return addClusterOptions(command)
-    .option('--cut', 'cut the node off from all others and from the API')
-    .option('--stop', 'turn the node off, with its pods')
-    .option('--freeze', 'have all processes of the pod stand still')
-    .option('--full', 'leave no room on the volume of the claim')
+    .option('--cut', 'disconnect the node from the other nodes and from the API server')
+    .option('--stop', 'power off the node, which kills its pods')
+    .option('--freeze', 'suspend all processes of the pod')
+    .option('--full', 'use up all free space on the volume of the PVC')
     .addOption(outputOption())
     .action(async (words: string[], options: BreakOptions) => {
       const { breakObjects } = await import('../breakage.ts');

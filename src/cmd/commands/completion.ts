@@ -3,7 +3,7 @@ import { Argument, Command } from 'commander';
 
 export function completionCommand(): Command {
   return new Command('completion')
-    .description('print a script that completes commands and options in your shell')
+    .description('print a shell completion script')
     .addArgument(new Argument('<shell>').choices(['bash', 'zsh', 'fish']))
     .action(async (shell: 'bash' | 'zsh' | 'fish', _options: object, command: Command) => {
       const { completionScript } = await import('../completion.ts');

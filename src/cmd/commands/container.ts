@@ -8,7 +8,7 @@ import { ROOT } from '../pasteable.ts';
 
 export function containerCommand(): Command {
   return new Command('container')
-    .description('a cluster as one container: build its image, be its program')
+    .description('build or run the image of a cluster in one container')
     .addCommand(build().showHelpAfterError('(see --help)'))
     .addCommand(serve())
     .addCommand(offerPorts(), { hidden: true })
@@ -17,8 +17,8 @@ export function containerCommand(): Command {
 
 function build(): Command {
   return new Command('build')
-    .description('build the image of a cluster, for compose, Testcontainers and services of CI')
-    .addOption(engineOption('which engine builds it (default: the first that runs)'))
+    .description('build the cluster image for Docker Compose, Testcontainers and CI services')
+    .addOption(engineOption('container engine to build with (default: any that is running)'))
     .addOption(baseImageOption())
     .option('--tag <name>', 'name of the image', nonEmpty, `ordinal-cluster:${VERSION}`)
     .action(async (options: { in?: EngineCommand; baseImage?: string; tag: string }) => {
@@ -31,13 +31,18 @@ function build(): Command {
 }
 
 function serve(): Command {
-  const handOut = new Option('--hand-out <whom>', 'who gets the kubeconfig by POST /kubeconfig')
+  const handOut = new Option(
+    '--hand-out <whom>',
+    'who may get the admin kubeconfig from POST /kubeconfig',
+  )
     .choices(['anybody', 'nobody'])
     .default('nobody')
     .env('ORDINAL_HAND_OUT');
   return new Command('serve')
-    .description('what that image runs: a cluster at port 6443 of all addresses')
-    .argument('[options...]', 'those of `ordinal up`')
+    .description(
+      'run a cluster on port 6443 of all addresses; this is the entry point of the image',
+    )
+    .argument('[options...]', 'options for `ordinal up`')
     .allowUnknownOption()
     .addOption(handOut)
     .action(async (words: string[], options: { handOut: string }) => {

@@ -15,44 +15,34 @@ import {
 } from '../options.ts';
 
 export function controllerCommand(): Command {
-  return new Command('controller')
-    .description('run the controller for StatefulSets or OrdinalSets against any Kubernetes API')
+  const command = new Command('controller')
+    .description('run the StatefulSet or OrdinalSet controller in this process')
     .option(
       '--kubeconfig <file>',
-      'how to reach the API (default: KUBECONFIG, the account of the pod, ~/.kube/config)',
+      "kubeconfig file (default: $KUBECONFIG, the pod's ServiceAccount, or ~/.kube/config)",
     )
     .addOption(kindsOption(['statefulset']))
-    .addOption(new Option('--operator <name>', 'run this operator instead').choices(OPERATOR_NAMES))
+    .addOption(
+      new Option(
+        '--operator <name>',
+        'run this database operator instead of the controller',
+      ).choices(OPERATOR_NAMES),
+    )
     .option(
       '--metrics-address <host:port>',
       'serve /metrics, /healthz and /readyz on this address',
       nonEmpty,
-    )
-    .option('--leader-elect', 'work only while holding the lease', false)
+    );
+  return addLeaderElectionOptions(command)
     .addOption(
-      durationOption('--leader-elect-lease-duration', 'a lease this old may be taken', '15s'),
+      new Option('--workers <n>', 'number of sets that are reconciled concurrently')
+        .argParser(wholeNumber(1000))
+        .default(20),
     )
-    .addOption(
-      durationOption('--leader-elect-renew-deadline', 'the leader gives up after this', '10s'),
-    )
-    .addOption(durationOption('--leader-elect-retry-period', 'between two tries', '2s'))
-    .addOption(
-      new Option('--leader-elect-resource-name <name>', 'name of the lease').default(
-        'ordinal-statefulset-controller',
-      ),
-    )
-    .addOption(
-      new Option('--leader-elect-resource-namespace <namespace>', 'its namespace').default(
-        'kube-system',
-      ),
-    )
-    .addOption(
-      new Option('--workers <n>', 'sets synced at once').argParser(wholeNumber(1000)).default(20),
-    )
-    .option('--guard-image <image>', 'an image of this program, for fenced members', nonEmpty)
+    .option('--guard-image <image>', 'Ordinal image for the fencing sidecar', nonEmpty)
     .option(
       '--copy-image <image>',
-      'with sh, find and cp, for volumes that get another class',
+      'image of the helper pods that migrate volumes to another StorageClass; it needs sh, find and cp',
       nonEmpty,
       DEFAULT_HELPER_IMAGE,
     )
@@ -64,4 +54,44 @@ export function controllerCommand(): Command {
       const { controller } = await import('../controller/controller.ts');
       process.exit(await controller(options, loggerAt(options.logLevel)));
     });
+}
+
+function addLeaderElectionOptions(command: Command): Command {
+  return command
+    .option(
+      '--leader-elect',
+      'use leader election, so that only one of several controllers is active',
+      false,
+    )
+    .addOption(
+      durationOption(
+        '--leader-elect-lease-duration',
+        'how long a standby waits before it takes over a Lease that is not renewed',
+        '15s',
+      ),
+    )
+    .addOption(
+      durationOption(
+        '--leader-elect-renew-deadline',
+        'how long the leader tries to renew its Lease before it exits',
+        '10s',
+      ),
+    )
+    .addOption(
+      durationOption(
+        '--leader-elect-retry-period',
+        'interval between attempts to acquire or renew the Lease',
+        '2s',
+      ),
+    )
+    .addOption(
+      new Option('--leader-elect-resource-name <name>', 'name of the Lease').default(
+        'ordinal-statefulset-controller',
+      ),
+    )
+    .addOption(
+      new Option('--leader-elect-resource-namespace <namespace>', 'namespace of the Lease').default(
+        'kube-system',
+      ),
+    );
 }

@@ -4,9 +4,9 @@ import type { DfOptions } from '../df.ts';
 import { addClusterOptions, outputOption } from '../options.ts';
 
 export function dfCommand(): Command {
-  const command = new Command('df').description('say how full the volumes are, on any cluster');
+  const command = new Command('df').description('show the disk usage of PVCs');
   return addClusterOptions(command)
-    .option('-A, --all-namespaces', 'the claims of all namespaces', false)
+    .option('-A, --all-namespaces', 'show the PVCs of all namespaces', false)
     .addOption(outputOption())
     .action(async (options: DfOptions) => {
       const { df } = await import('../df.ts');

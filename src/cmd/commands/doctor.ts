@@ -3,8 +3,11 @@ import { Command } from 'commander';
 
 export function doctorCommand(): Command {
   return new Command('doctor')
-    .description('show what this machine can do, and what follows')
-    .option('--apparmor', 'print a script for root that lets AppArmor allow sandboxed pods')
+    .description('check which features this machine supports')
+    .option(
+      '--apparmor',
+      'print a script, to be run as root, that makes AppArmor allow sandboxed pods',
+    )
     .action(async ({ apparmor }: { apparmor?: true }) => {
       if (apparmor) {
         const { appArmorScript } = await import('../machine/apparmor-profile.ts');

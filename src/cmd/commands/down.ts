@@ -6,11 +6,11 @@ import { resolvePlace, type PlaceOptions } from '../server/place.ts';
 
 export function downCommand(): Command {
   return new Command('down')
-    .description('stop the pods gracefully, then the control plane')
+    .description('stop a cluster and its pods, and keep its data')
     .addOption(nameOption())
     .addOption(dataDirOption())
-    .option('--now', 'kill the pods, without waiting for their grace periods', false)
-    .option('--wipe', 'remove the data too', false)
+    .option('--now', 'kill the pods without waiting for their grace periods', false)
+    .option('--wipe', "also delete the cluster's objects and volumes", false)
     .action(async (options: PlaceOptions & DownOptions) => {
       const { down } = await import('../server/down.ts');
       await down({ ...options, ...resolvePlace(options) });

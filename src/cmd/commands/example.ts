@@ -3,8 +3,8 @@ import { Command } from 'commander';
 
 export function exampleCommand(): Command {
   return new Command('example')
-    .argument('[name]', 'such as nginx; without one they are listed')
-    .description('print a manifest to start from: ordinal example nginx | kubectl apply -f -')
+    .argument('[name]', 'name of the example, such as nginx (default: list the examples)')
+    .description('print an example manifest')
     .action(async (name: string | undefined) => {
       const { example } = await import('../example.ts');
       example(name);

@@ -5,8 +5,12 @@ import type { GuardOptions } from '../../set-controller/guard.ts';
 
 export function guardCommand(): Command {
   return new Command('guard')
-    .addOption(durationOption('--lease-duration', 'a lease this old may be taken', '30s'))
-    .requiredOption('--port <port>', 'listened on while the lease is held', wholeNumber(65_535))
+    .addOption(durationOption('--lease-duration', 'duration of the member Lease', '30s'))
+    .requiredOption(
+      '--port <port>',
+      'port that is open while the Lease is held',
+      wholeNumber(65_535),
+    )
     .action(async (options: GuardOptions) => {
       const { guard } = await import('../../set-controller/guard.ts');
       process.exit(await guard(options));

@@ -16,7 +16,7 @@ import { resolvePlace, type PlaceOptions } from '../server/place.ts';
 
 export function imageCommand(): Command {
   const command = new Command('image').description(
-    "pull, load, list and remove container images, and build the controller's image",
+    "manage local container images, or build the controller's image",
   );
   for (const subcommand of [list(), pull(), load(), remove(), prune()]) {
     subcommand.addOption(nameOption()).addOption(dataDirOption());
@@ -34,7 +34,7 @@ async function passOn(options: PlaceOptions, words: readonly string[]): Promise<
 function list(): Command {
   return new Command('ls')
     .alias('list')
-    .description('list the images that are here')
+    .description('list the local images')
     .addOption(outputOption())
     .action(async (options: PlaceOptions & { output: 'text' | 'json' }) => {
       await passOn(options, ['ls', `--output=${options.output}`]);
@@ -46,8 +46,8 @@ function list(): Command {
 
 function pull(): Command {
   return new Command('pull')
-    .argument('<name...>', 'such as postgres:17 or ghcr.io/owner/app@sha256:…')
-    .description('fetch images from their registries')
+    .argument('<name...>', 'images to pull, such as postgres:17 or ghcr.io/owner/app@sha256:…')
+    .description('pull images from their registries')
     .action(async (names: string[], options: PlaceOptions) => {
       await passOn(options, ['pull', '--', ...names]);
       const { pullImages } = await import('../image/image-pull.ts');
@@ -56,12 +56,13 @@ function pull(): Command {
 }
 
 function load(): Command {
-  const tag = new Option('--tag <name>', 'name for the image, beside those that the archive has');
+  const tag = new Option('--tag <name>', 'additional name for the loaded image');
   return new Command('load')
-    .argument('<source...>', 'archive, OCI layout, - for standard input, or name of an image')
-    .description(
-      'take images from archives and folders, or from the Docker or Podman of this machine',
+    .argument(
+      '<source...>',
+      'an archive, an OCI layout, - for standard input, or the name of an image in Docker or Podman',
     )
+    .description('load images from archives, or from Docker or Podman')
     .addOption(tag.argParser(nonEmpty))
     .action(async (sources: string[], options: PlaceOptions & { tag?: string }) => {
       const { loadImages } = await import('../image/image-load.ts');
@@ -74,7 +75,7 @@ function load(): Command {
 
 function remove(): Command {
   return new Command('rm')
-    .argument('<name...>', 'names or ids, as ls shows them')
+    .argument('<name...>', 'names or IDs of the images')
     .description('remove images that no container uses')
     .action(async (names: string[], options: PlaceOptions) => {
       await passOn(options, ['rm', '--', ...names]);
@@ -86,8 +87,8 @@ function remove(): Command {
 
 function prune(): Command {
   return new Command('prune')
-    .description('remove images that have lost their name and that no container uses')
-    .option('-a, --all', 'those with names too', false)
+    .description('remove untagged images that no container uses')
+    .option('-a, --all', 'also remove tagged images that no container uses', false)
     .action(async (options: PlaceOptions & { all: boolean }) => {
       await passOn(options, ['prune', ...(options.all ? ['--all'] : [])]);
       const { pruneImages } = await import('../image/image-remove.ts');

@@ -5,7 +5,7 @@ import { kindsOption, nonEmpty, operatorsOption, wholeNumber } from '../options.
 
 export function installCommand(): Command {
   return new Command('install')
-    .description('print the manifests that run the controller in a cluster, for kubectl apply -f -')
+    .description('print the manifests that install the controller on Kubernetes')
     .requiredOption('--image <image>', 'the image built by `ordinal image controller`', nonEmpty)
     .option('-n, --namespace <name>', 'namespace of the controller', nonEmpty, 'ordinal-system')
     .addOption(kindsOption(['ordinalset']))

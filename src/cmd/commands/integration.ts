@@ -6,7 +6,7 @@ import { ROOT, word } from '../pasteable.ts';
 
 export function integrationCommand(): Command {
   const command = new Command('integration').description(
-    'generate what kustomize, Helm, Argo CD and Prometheus need for OrdinalSets',
+    'generate configuration for kustomize, Helm, Argo CD or Prometheus',
   );
   for (const subcommand of [kustomize(), helm(), argoCd(), prometheus()]) {
     command.addCommand(subcommand.showHelpAfterError('(see --help)'));
@@ -17,7 +17,7 @@ export function integrationCommand(): Command {
 function kustomize(): Command {
   return new Command('kustomize')
     .description('write a component that makes kustomize treat OrdinalSets like StatefulSets')
-    .argument('<dir>', 'a new folder', nonEmpty)
+    .argument('<dir>', 'folder to create', nonEmpty)
     .action(async (folder: string) => {
       const { kustomizeComponent } = await import('../../integrations/kustomize.ts');
       await write(folder, await kustomizeComponent());
@@ -30,7 +30,7 @@ function kustomize(): Command {
 function helm(): Command {
   return new Command('helm')
     .description('write the Helm 4 plugin for `--post-renderer ordinal`')
-    .argument('<dir>', 'a new folder', nonEmpty)
+    .argument('<dir>', 'folder to create', nonEmpty)
     .action(async (folder: string) => {
       const { helmPlugin } = await import('../../integrations/helm.ts');
       await write(folder, helmPlugin(join(ROOT, 'bin/ordinal.js')));

@@ -10,11 +10,14 @@ import { placeArguments, resolvePlace, type PlaceOptions } from '../server/place
 
 export function kubeconfigCommand(): Command {
   return new Command('kubeconfig')
-    .description('print a kubeconfig that has this cluster only')
+    .description('print the kubeconfig of a cluster')
     .addOption(nameOption())
     .addOption(dataDirOption())
     .addOption(
-      new Option('--server <host:port>', 'where its user reaches the API: a published port')
+      new Option(
+        '--server <host:port>',
+        'API server address to write into it, such as a published port',
+      )
         .argParser(address)
         .env('ORDINAL_SERVER'),
     )

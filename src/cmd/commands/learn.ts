@@ -11,11 +11,14 @@ function stepNumber(text: string): number {
 
 export function learnCommand(): Command {
   const command = new Command('learn')
-    .description('a lesson on StatefulSets, live on a cluster that is thrown away afterwards')
-    .option('--terminal', 'the whole lesson as text, with guesses from standard input')
-    .option('--step <n>', 'where to begin', stepNumber, 1)
+    .description('take an interactive StatefulSet lesson on a temporary cluster')
+    .option('--terminal', 'run the lesson in the terminal instead of a browser')
+    .option('--step <n>', 'step to start with, from 1 to 7', stepNumber, 1)
     .addOption(
-      new Option('--runtime <runtime>', 'how pods are run')
+      new Option(
+        '--runtime <runtime>',
+        'run pods in Linux namespaces (sandbox) or as plain processes',
+      )
         .choices(['auto', 'sandbox', 'process'])
         .default('auto')
         .env('ORDINAL_RUNTIME'),

@@ -2,22 +2,38 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { TunnelAddress } from '../../api/multicluster/link-tunnel.ts';
 import type { LinkOptions } from '../link.ts';
-import { nonEmpty } from '../options.ts';
+import { KUBECONFIG_HELP, nonEmpty } from '../options.ts';
 
 export function linkCommand(): Command {
   const command = new Command('link')
-    .description('link this cluster and another one, or list its links')
-    .argument('[context]', 'of the other cluster (default: list the links)', nonEmpty)
-    .option('--kubeconfig <file>', 'how to reach the API (default: as kubectl)', nonEmpty)
-    .option('--context <name>', 'of this cluster (default: the current one)', nonEmpty)
-    .option('--other-kubeconfig <file>', 'has the other cluster, by whatever name', nonEmpty);
+    .description('connect two clusters, or list the links of a cluster')
+    .argument('[context]', 'context of the other cluster (default: list the links)', nonEmpty)
+    .option('--kubeconfig <file>', KUBECONFIG_HELP, nonEmpty)
+    .option('--context <name>', 'context of this cluster (default: the current context)', nonEmpty)
+    .option(
+      '--other-kubeconfig <file>',
+      'kubeconfig file of the other cluster (default: the same file)',
+      nonEmpty,
+    );
   const forMaking = [
-    new Option('--address <host[:port]>', "where this machine reaches the other cluster's"),
-    new Option('--own-address <host[:port]>', 'where the other machine reaches this one'),
+    new Option(
+      '--address <host[:port]>',
+      "address at which this machine reaches the other cluster's machine",
+    ),
+    new Option(
+      '--own-address <host[:port]>',
+      'address at which the other machine reaches this one',
+    ),
   ].map((option) => option.argParser(address));
   const forOthers = [
-    new Option('--server <url>', "not both of ours: where this cluster reaches the other's API"),
-    new Option('--own-server <url>', "the same for this cluster's API"),
+    new Option(
+      '--server <url>',
+      'without a tunnel: URL at which this cluster reaches the other API server',
+    ),
+    new Option(
+      '--own-server <url>',
+      'without a tunnel: URL at which the other cluster reaches this API server',
+    ),
   ].map((option) => option.argParser(url));
   const forScope = [
     new Option('--namespaces <names>', 'let sets span both clusters only in these namespaces')
@@ -32,7 +48,9 @@ export function linkCommand(): Command {
     command.addOption(option.conflicts('remove'));
   return command
     .option('--remove', 'remove the link from both clusters')
-    .addOption(new Option('-o, --output <format>', 'of the list').choices(['text', 'json']))
+    .addOption(
+      new Option('-o, --output <format>', 'output format of the list').choices(['text', 'json']),
+    )
     .action(async (context: string | undefined, options: LinkOptions) => {
       const { link } = await import('../link.ts');
       const text = await link(context, options);

@@ -5,12 +5,12 @@ import { resolvePlace, type PlaceOptions } from '../server/place.ts';
 
 export function logsCommand(): Command {
   return new Command('logs')
-    .description('show what a server that was started with --detach has logged')
+    .description('print the server log of a cluster that was started with --detach')
     .addOption(nameOption())
     .addOption(dataDirOption())
-    .option('-f, --follow', 'go on with what is logged from now on', false)
+    .option('-f, --follow', 'keep printing new lines', false)
     .addOption(
-      new Option('--tail <n>', 'only the last lines').argParser(wholeNumber(1_000_000_000)),
+      new Option('--tail <n>', 'print only the last n lines').argParser(wholeNumber(1_000_000_000)),
     )
     .action(async (options: PlaceOptions & { follow: boolean; tail?: number }) => {
       const { passLogsOn } = await import('../container/pass-on.ts');

@@ -4,7 +4,7 @@ import { outputOption } from '../options.ts';
 
 export function lsCommand(): Command {
   return new Command('ls')
-    .description('list the clusters of this user, by the names that --name takes')
+    .description('list your local clusters')
     .addOption(outputOption())
     .action(async (options: { output: 'text' | 'json' }) => {
       const { ls } = await import('../ls.ts');

@@ -5,20 +5,29 @@ import { addClusterOptions, durationOption, nonEmpty } from '../options.ts';
 
 export function moveCommand(): Command {
   const command = new Command('move')
-    .description('take a running set with its data to another cluster, member by member')
-    .argument('<set>', 'sts/web or oset/web')
-    .requiredOption('--to <context>', 'the other cluster', nonEmpty);
+    .description('move a running set with its data to another cluster')
+    .argument('<set>', 'the set to move, such as sts/web or oset/web')
+    .requiredOption('--to <context>', 'context of the target cluster', nonEmpty);
   return addClusterOptions(command)
-    .option('--other-kubeconfig <file>', 'has that context (default: as --kubeconfig)', nonEmpty)
-    .option('--plan', 'say all steps, sizes and times, and change nothing')
-    .option('--back', 'turn back: the members return, with what they have written meanwhile')
-    .option('--at-once', 'stop all members together: they never run on both sides')
-    .addOption(
-      new Option('--one-by-one', 'also where members may elect through the API').conflicts(
-        'atOnce',
-      ),
+    .option(
+      '--other-kubeconfig <file>',
+      'kubeconfig file of the target cluster (default: the same file)',
+      nonEmpty,
     )
-    .option('--storage-class <name>', 'of the new claims (default: the same name)', nonEmpty)
+    .option('--plan', 'show the steps, sizes and estimated downtime, and change nothing')
+    .option('--back', 'reverse the move; the members return with their current data')
+    .option('--at-once', 'stop all members together, so that they never run in both clusters')
+    .addOption(
+      new Option(
+        '--one-by-one',
+        'move members one at a time, even if they may elect a leader through the Kubernetes API',
+      ).conflicts('atOnce'),
+    )
+    .option(
+      '--storage-class <name>',
+      'StorageClass of the new PVCs (default: the class with the same name, or else the default class)',
+      nonEmpty,
+    )
     .option(
       '--image <name>',
       'image of the helper pods that copy volumes; it needs Node.js and GNU tar',

@@ -4,12 +4,12 @@ import type { NewOperatorOptions } from '../operator/new-operator.ts';
 import { nonEmpty } from '../options.ts';
 
 export function operatorCommand(): Command {
-  return new Command('operator').description('write an operator of your own').addCommand(
+  return new Command('operator').description('create an operator project in TypeScript').addCommand(
     new Command('new')
-      .description('make a project with a kind, its controller, tests, image and manifests')
-      .argument('<name>', 'of its kind, such as message-queue')
-      .option('--group <domain>', 'of its kind', nonEmpty, 'example.com')
-      .option('--dir <dir>', 'a new folder (default: NAME-operator)', nonEmpty)
+      .description('create a project with a custom resource, a controller, tests and manifests')
+      .argument('<name>', 'name of the custom resource, such as message-queue')
+      .option('--group <domain>', 'API group of the custom resource', nonEmpty, 'example.com')
+      .option('--dir <dir>', 'folder to create (default: NAME-operator)', nonEmpty)
       .action(async (name: string, options: NewOperatorOptions) => {
         const { newOperator } = await import('../operator/new-operator.ts');
         process.stdout.write(newOperator(name, options), () => process.exit());

@@ -5,17 +5,21 @@ import type { PlanCommandOptions } from '../explain/plan.ts';
 
 export function planCommand(): Command {
   const command = new Command('plan').description(
-    'say what applying manifests would do to StatefulSets, on any cluster; exit code 2: something',
+    'preview what applying manifests would do to sets and their data',
   );
   return addClusterOptions(command)
     .addOption(
       new Option(
         '-f, --filename <file...>',
-        'files, folders or - with manifests',
+        'manifest files or folders, or - for standard input',
       ).makeOptionMandatory(),
     )
-    .option('-R, --recursive', 'folders with all that is in them', false)
+    .option('-R, --recursive', 'also read the subfolders of folders', false)
     .addOption(formatOption())
+    .addHelpText(
+      'after',
+      '\nExits with 2 if the manifests would change anything, and with 1 if they are not valid.',
+    )
     .action(async (options: PlanCommandOptions) => {
       const { plan } = await import('../explain/plan.ts');
       process.exit(await plan(options));

@@ -7,9 +7,7 @@ const INPUT_BYTES_MAX = 32 * 1024 * 1024;
 
 export function postRenderCommand(): Command {
   return new Command('post-render')
-    .description(
-      'turn the StatefulSets on standard input into OrdinalSets, as a Helm post-renderer',
-    )
+    .description('convert StatefulSets to OrdinalSets, as a Helm post-renderer')
     .argument('[name...]', 'names of the StatefulSets to convert (default: all)')
     .action(async (names: string[]) => {
       const { postRender } = await import('../../integrations/helm.ts');

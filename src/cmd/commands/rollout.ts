@@ -7,7 +7,7 @@ const revisionNumber = wholeNumber(Number.MAX_SAFE_INTEGER);
 
 export function rolloutCommand(): Command {
   const command = new Command('rollout').description(
-    'follow, undo, restart or pause the rollout of an OrdinalSet or a StatefulSet',
+    'follow, undo, restart or pause the rollout of a set',
   );
   const subcommands = [
     new Command('status')
@@ -34,7 +34,7 @@ function waiting(command: Command): Command {
 function onOneSet(command: Command): Command {
   return addClusterOptions(command)
     .argument('<set...>', 'the set, such as oset/db or sts/web')
-    .addOption(durationOption('--timeout', 'give up after this long', '30m'))
+    .addOption(durationOption('--timeout', 'how long to wait', '30m'))
     .showHelpAfterError('(see --help)')
     .action(async (words: string[], options: RolloutOptions) => {
       const { rollout } = await import('../rollout/rollout.ts');

@@ -5,12 +5,12 @@ import { resolvePlace, type PlaceOptions } from '../server/place.ts';
 
 export function runCommand(): Command {
   return new Command('run')
-    .description("run a program of this machine in the cluster's network, with the cluster's names")
+    .description("run a program of this machine inside the cluster's network")
     .usage('[options] -- PROGRAM [ARGUMENT...]')
     .argument('<program...>', 'the program and its arguments')
     .addOption(nameOption())
     .addOption(dataDirOption())
-    .option('-n, --namespace <name>', 'whose Services have short names', 'default')
+    .option('-n, --namespace <name>', 'namespace in which short DNS names are resolved', 'default')
     .action(async (argv: string[], options: PlaceOptions & { namespace: string }) => {
       const { passOn } = await import('../container/pass-on.ts');
       const words = ['run', `--namespace=${options.namespace}`, '--', ...argv];

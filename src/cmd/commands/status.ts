@@ -5,7 +5,7 @@ import { resolvePlace, type PlaceOptions } from '../server/place.ts';
 
 export function statusCommand(): Command {
   return new Command('status')
-    .description('show whether a server runs, and what it holds')
+    .description('show the state of a cluster; exits with 3 if it is not running')
     .addOption(nameOption())
     .addOption(dataDirOption())
     .addOption(outputOption())

@@ -4,12 +4,11 @@ import { addClusterOptions, wholeNumber } from '../options.ts';
 import type { UiOptions } from '../ui/ui.ts';
 
 export function uiCommand(): Command {
-  const command = new Command('ui').description(
-    'see sets, their members and what they wait for in a browser, on any cluster',
-  );
+  const command = new Command('ui').description('open the dashboard in a browser');
   addClusterOptions(command);
   const namespace = command.options.find(({ long }) => long === '--namespace');
-  if (namespace) namespace.description = 'show only this one (default: all that you may see)';
+  if (namespace)
+    namespace.description = 'show only this namespace (default: all that you may read)';
   return addPageOptions(command).action(async (options: UiOptions) => {
     const { servePage } = await import('../ui/ui.ts');
     await servePage(options);
@@ -19,6 +18,11 @@ export function uiCommand(): Command {
 
 export function addPageOptions(command: Command): Command {
   return command
-    .option('--port <n>', 'of the page, on 127.0.0.1; 0: any', wholeNumber(65_535), 0)
-    .option('--no-open', 'print the link, and open no browser');
+    .option(
+      '--port <n>',
+      'port of the dashboard on 127.0.0.1; 0 picks a free port',
+      wholeNumber(65_535),
+      0,
+    )
+    .option('--no-open', 'print the link instead of opening a browser');
 }

@@ -2,7 +2,7 @@
 import { Command } from 'commander';
 import { systemClock } from '../../base/clock.ts';
 import type { ClusterOptions } from '../../client/open-cluster.ts';
-import { durationOption, nonEmpty } from '../options.ts';
+import { durationOption, KUBECONFIG_HELP, nonEmpty } from '../options.ts';
 
 interface Options extends ClusterOptions {
   readonly crds: boolean;
@@ -11,9 +11,9 @@ interface Options extends ClusterOptions {
 
 export function uninstallCommand(): Command {
   return new Command('uninstall')
-    .description('remove the controller and the operators from a cluster; sets keep running')
-    .option('--kubeconfig <file>', 'how to reach the API (default: as kubectl)')
-    .option('--context <name>', 'context of the kubeconfig (default: its current one)')
+    .description('remove the controller and the operators; sets keep running')
+    .option('--kubeconfig <file>', KUBECONFIG_HELP)
+    .option('--context <name>', 'kubeconfig context to use (default: the current context)')
     .option('-n, --namespace <name>', 'namespace of the controller (default: detected)', nonEmpty)
     .option('--crds', 'also remove the CRDs; fails if objects of their kinds exist', false)
     .addOption(durationOption('--timeout', 'how long to wait for the deletions', '2m'))

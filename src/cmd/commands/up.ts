@@ -25,7 +25,7 @@ import type { UpOptions } from '../server/up.ts';
 
 export function upCommand(): Command {
   const command = new Command('up').description(
-    'start the control plane and a node; runs in the foreground',
+    'start a cluster, in the foreground unless you pass --detach',
   );
   const options = [
     ...placeOptions(),
@@ -60,26 +60,38 @@ export function upCommand(): Command {
 /** Where things are: on disk and in the network. */
 function placeOptions(): Option[] {
   return [
-    new Option('--config <file>', "the cluster as a file, also one of kind's; - is standard input")
+    new Option(
+      '--config <file>',
+      "cluster configuration file, in Ordinal's, kind's or k3d's format; - reads standard input",
+    )
       .argParser(nonEmpty)
       .env('ORDINAL_CONFIG'),
     nameOption(),
     dataDirOption(),
-    new Option('--take-over', 'take the data from a server elsewhere that still seems to have them')
+    new Option(
+      '--take-over',
+      'use the data directory even if a server on another machine still seems to use it',
+    )
       .default(false)
       .env('ORDINAL_TAKE_OVER'),
-    new Option('--port <port>', 'port of the API on 127.0.0.1; 0 picks a free one')
+    new Option('--port <port>', 'port of the API server on 127.0.0.1; 0 picks a free port')
       .argParser(wholeNumber(65535))
       .default(6443)
       .env('ORDINAL_PORT'),
-    new Option('--dns-port <port>', 'port of the cluster DNS on 127.0.0.1; 0 picks a free one')
+    new Option('--dns-port <port>', 'port of the cluster DNS on 127.0.0.1; 0 picks a free port')
       .argParser(wholeNumber(65535))
       .default(0)
       .env('ORDINAL_DNS_PORT'),
-    new Option('--kubeconfig <file>', 'file that gets the context (default: that of kubectl)')
+    new Option(
+      '--kubeconfig <file>',
+      'kubeconfig file to add the context to (default: $KUBECONFIG or ~/.kube/config)',
+    )
       .argParser(nonEmpty)
       .env('ORDINAL_KUBECONFIG'),
-    new Option('--durability <durability>', 'memory forgets everything at the end')
+    new Option(
+      '--durability <durability>',
+      'where API objects are stored; with memory, they are lost when the server stops',
+    )
       .choices(['disk', 'memory'])
       .default('disk')
       .env('ORDINAL_DURABILITY'),
@@ -88,36 +100,39 @@ function placeOptions(): Option[] {
 
 function nodeOptions(): Option[] {
   return [
-    new Option('--nodes <n>', 'number of nodes; 0 runs no node agent')
+    new Option('--nodes <n>', 'number of nodes; with 0, no pods run')
       .argParser(wholeNumber(NODES_MAX))
       .default(1)
       .env('ORDINAL_NODES'),
-    new Option('--runtime <runtime>', 'how pods are run')
+    new Option(
+      '--runtime <runtime>',
+      'run pods in Linux namespaces (sandbox) or as plain processes',
+    )
       .choices(['auto', 'sandbox', 'process'])
       .default('auto')
       .env('ORDINAL_RUNTIME'),
-    new Option('--images <source>', 'host: containers have the programs of this machine only')
+    new Option(
+      '--images <source>',
+      'pull images from registries, or run only programs of this machine (host)',
+    )
       .choices(['registry', 'host'])
       .default('registry')
       .env('ORDINAL_IMAGES'),
-    new Option(
-      '--pod-network <cidr>',
-      'where pods have their addresses; give linked clusters others',
-    )
+    new Option('--pod-network <cidr>', 'pod CIDR; linked clusters should have different ones')
       .argParser(podNetwork)
       .default(USUAL_POD_NETWORK)
       .env('ORDINAL_POD_NETWORK'),
-    new Option('--socks-port <n>', "lets programs of the machine into the cluster's network")
+    new Option('--socks-port <n>', "port of a SOCKS5 proxy on 127.0.0.1 into the cluster's network")
       .argParser(wholeNumber(65_535))
       .default(0, 'none')
       .env('ORDINAL_SOCKS_PORT'),
-    new Option('--host-access <access>', 'whether pods reach the machine itself')
+    new Option('--host-access <access>', 'whether pods may connect to this machine')
       .choices(['all', 'none'])
       .default('all')
       .env('ORDINAL_HOST_ACCESS'),
     new Option(
       '--link-local-access <access>',
-      'whether pods reach link-local addresses, where clouds keep credentials',
+      'whether pods may connect to link-local addresses, such as a cloud metadata service',
     )
       .choices(['all', 'none'])
       .default('none')
@@ -132,13 +147,19 @@ function podNetwork(text: string): string {
 
 function waysInOptions(): Option[] {
   const port = (scheme: string, usual: string) =>
-    new Option(`--${scheme}-port <port>`, `of Ingresses and Gateways; 0: any (default: ${usual})`)
+    new Option(
+      `--${scheme}-port <port>`,
+      `${scheme.toUpperCase()} port of Ingresses and Gateways; 0 picks a free port (default: ${usual})`,
+    )
       .argParser(wholeNumber(65_535))
       .env(`ORDINAL_${scheme.toUpperCase()}_PORT`);
   return [
-    port('http', '80, else 8080'),
-    port('https', '443, else 8443'),
-    new Option('--registry-port <port>', 'of the registry; 0: any, none: none (default: 5001)')
+    port('http', '80, or else 8080'),
+    port('https', '443, or else 8443'),
+    new Option(
+      '--registry-port <port>',
+      'port of the local registry; 0 picks a free port, and none disables it (default: 5001)',
+    )
       .argParser((text) => (text === 'none' ? text : wholeNumber(65_535)(text)))
       .env('ORDINAL_REGISTRY_PORT'),
     // For the `up` in a container.
@@ -149,29 +170,42 @@ function waysInOptions(): Option[] {
 
 function containerOptions(): Option[] {
   return [
-    engineOption('run it in a container of this engine (default: only where pods need one)'),
-    baseImageOption(),
-    new Option('--mount <dir>', 'a folder that the container has too; may be repeated').argParser(
-      (text, before: string[] | false | undefined) => [...(before || []), nonEmpty(text)],
+    engineOption(
+      'run the cluster in a container of this engine (default: only on macOS and Windows)',
     ),
-    new Option('--no-mount', 'none of those of the last time'),
+    baseImageOption(),
+    new Option(
+      '--mount <dir>',
+      'with --in: mount this folder into the container; can be repeated',
+    ).argParser((text, before: string[] | false | undefined) => [
+      ...(before || []),
+      nonEmpty(text),
+    ]),
+    new Option('--no-mount', 'with --in: remove the mounts of the previous start'),
   ];
 }
 
 function controllerOptions(): Option[] {
   return [
-    new Option('--controllers <list>', '*, name or -name, comma-separated; empty runs none')
+    new Option(
+      '--controllers <list>',
+      'comma-separated controllers to run: * for all, NAME to add one, -NAME to omit one',
+    )
       .default('*')
       .env('ORDINAL_CONTROLLERS'),
-    durationOption('--node-monitor-period', 'between two looks at the nodes', '5s').env(
+    durationOption('--node-monitor-period', 'interval between checks of node health', '5s').env(
       'ORDINAL_NODE_MONITOR_PERIOD',
     ),
-    durationOption('--node-monitor-grace-period', 'a node may be silent so long', '50s').env(
-      'ORDINAL_NODE_MONITOR_GRACE_PERIOD',
-    ),
-    durationOption('--node-startup-grace-period', 'the same for one that never spoke', '60s').env(
-      'ORDINAL_NODE_STARTUP_GRACE_PERIOD',
-    ),
+    durationOption(
+      '--node-monitor-grace-period',
+      'how long a node may miss heartbeats before it is marked unreachable',
+      '50s',
+    ).env('ORDINAL_NODE_MONITOR_GRACE_PERIOD'),
+    durationOption(
+      '--node-startup-grace-period',
+      'how long a new node may take to send its first heartbeat',
+      '60s',
+    ).env('ORDINAL_NODE_STARTUP_GRACE_PERIOD'),
     gatesOption(),
     versionOption(),
   ];
@@ -180,21 +214,27 @@ function controllerOptions(): Option[] {
 /** What is told, to whom. */
 function outputOptions(): Option[] {
   return [
-    new Option('--detach', 'return when ready and leave the server running')
+    new Option('--detach', 'run in the background, and return when the cluster is ready')
       .default(false)
       .env('ORDINAL_DETACH'),
-    new Option('--at-login', 'start it whenever you log in, until `ordinal down`').env(
+    new Option('--at-login', 'start the cluster whenever you log in, until `ordinal down`').env(
       'ORDINAL_AT_LOGIN',
     ),
-    new Option('--no-at-login', 'do not, also after the next `up`'),
-    new Option('--output <format>', 'form of the ready line')
+    new Option('--no-at-login', 'stop starting the cluster at login'),
+    new Option('--output <format>', 'format of the ready message and the log')
       .choices(['text', 'json'])
       .default('text')
       .env('ORDINAL_OUTPUT'),
-    new Option('--audit-log <file>', 'write who asked for what, as JSON lines')
+    new Option(
+      '--audit-log <file>',
+      'write an audit log of API requests to this file, as JSON lines',
+    )
       .argParser(nonEmpty)
       .env('ORDINAL_AUDIT_LOG'),
-    new Option('--audit-policy-file <file>', 'which requests are logged, and how much')
+    new Option(
+      '--audit-policy-file <file>',
+      'audit Policy that selects which requests are logged, and at what level',
+    )
       .argParser(nonEmpty)
       .env('ORDINAL_AUDIT_POLICY_FILE'),
     logLevelOption(),

@@ -5,11 +5,14 @@ import { addClusterOptions } from '../options.ts';
 
 export function watchCommand(): Command {
   const command = new Command('watch')
-    .description('tell in words what happens while it happens, on any cluster')
-    .argument('[object...]', 'sts/web, deploy/api, …: only this and its pods (default: all)');
-  const output = new Option('-o, --output <format>', 'form of what is printed');
+    .description('describe changes to workloads and pods as they happen')
+    .argument(
+      '[object...]',
+      'watch only this object and its pods, such as sts/web or deploy/api (default: all)',
+    );
+  const output = new Option('-o, --output <format>', 'output format');
   return addClusterOptions(command)
-    .option('-A, --all-namespaces', 'in all namespaces', false)
+    .option('-A, --all-namespaces', 'watch all namespaces', false)
     .addOption(output.choices(['text', 'json']).default('text'))
     .action(async (words: string[], options: WatchCommandOptions) => {
       const { watch } = await import('../explain/watch.ts');

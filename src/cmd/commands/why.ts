@@ -5,16 +5,22 @@ import type { WhyCommandOptions } from '../explain/why.ts';
 
 export function whyCommand(): Command {
   const command = new Command('why')
-    .description('say what is wrong and what it waits for, on any cluster')
+    .description('explain why an object is not ready or a rollout is stuck')
     .argument(
       '[object...]',
-      'sts/web, deploy/api, svc/web, node/a, … (default: all that is wrong)',
+      'the object to explain, such as sts/web, deploy/api or node/a (default: all problems)',
     );
   return addClusterOptions(command)
-    .option('-A, --all-namespaces', 'in all namespaces', false)
-    .option('--to <server>', 'which policies let the pod connect to svc/db:5432, or stop it')
-    .option('--to-namespace <name>', "namespace of that server (default: the pod's)")
-    .option('-w, --watch', 'say it again whenever it changes', false)
+    .option('-A, --all-namespaces', 'check all namespaces', false)
+    .option(
+      '--to <server>',
+      'show which NetworkPolicies allow or deny a connection to this destination, such as svc/db:5432',
+    )
+    .option(
+      '--to-namespace <name>',
+      "namespace of the destination of --to (default: the pod's namespace)",
+    )
+    .option('-w, --watch', 'print the explanation again whenever it changes', false)
     .addOption(formatOption())
     .action(async (words: string[], options: WhyCommandOptions) => {
       const { why } = await import('../explain/why.ts');

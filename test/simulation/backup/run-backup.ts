@@ -292,7 +292,7 @@ class Run {
     });
   }
 
-  /** As the guide advises, the user puts an empty PVC on a node that the other members leave free. */
+  /** As the guide advises, the user puts an empty PVC on a node without other members. */
   async #placementOf({ namespace, name = '' }: ObjectMeta): Promise<Record<string, string>> {
     const { source, target } = this.#stage;
     const key = `${namespace}/${name.slice(name.indexOf('-') + 1)}`;

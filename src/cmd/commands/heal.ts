@@ -1,12 +1,13 @@
-// `ordinal mend`: its words on the command line. What it does is in ../breakage.ts.
+// `ordinal heal`: its words on the command line. What it does is in ../breakage.ts.
 import { Command } from 'commander';
 import { addClusterOptions } from '../options.ts';
 import type { ClusterOptions } from '../../client/open-cluster.ts';
 
-export function mendCommand(): Command {
-  const command = new Command('mend')
-    .description('mend what was broken on purpose')
-    .argument('[object...]', 'node/ordinal-1, pod/web-1 or pvc/data-web-1 (default: everything)');
+export function healCommand(): Command {
+  const command = new Command('heal')
+    .alias('mend')
+    .description('remove faults that `ordinal break` injected')
+    .argument('[object...]', 'node/ordinal-1, pod/web-1 or pvc/data-web-1 (default: all faults)');
   return addClusterOptions(command).action(async (words: string[], options: ClusterOptions) => {
     const { mendObjects } = await import('../breakage.ts');
     await mendObjects(words, options);

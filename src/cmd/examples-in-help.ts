@@ -1,0 +1,74 @@
+// The examples that `--help` shows below the options of each command.
+import type { Command } from 'commander';
+
+/** The key is the command without `ordinal`. */
+export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
+  up: ['ordinal up --detach', 'ordinal up --detach --name two --nodes 3'],
+  down: ['ordinal down', 'ordinal down --name two --wipe'],
+  status: ['ordinal status --output json'],
+  ls: ['ordinal ls'],
+  logs: ['ordinal logs --follow --tail 100'],
+  run: ['ordinal run -- psql -h pg-0.pg -U postgres'],
+  kubeconfig: ['ordinal kubeconfig --name two >two.yaml'],
+  doctor: ['ordinal doctor', 'ordinal doctor --apparmor | sudo sh'],
+  image: ['ordinal image load app.tar', 'ordinal image controller'],
+  'image ls': ['ordinal image ls --output json'],
+  'image pull': ['ordinal image pull postgres:17'],
+  'image load': ['ordinal image load app:dev', 'docker save app:dev | ordinal image load -'],
+  'image rm': ['ordinal image rm app:dev'],
+  'image prune': ['ordinal image prune --all'],
+  'image controller': ['ordinal image controller --tag registry.example.com/ordinal:0.1.0'],
+  container: ['ordinal container build'],
+  'container build': ['ordinal container build --in podman --tag ordinal-cluster:dev'],
+  'container serve': ['ordinal container serve --hand-out nobody'],
+  why: ['ordinal why', 'ordinal why sts/web', 'ordinal why pod/web-0 --to svc/db:5432'],
+  watch: ['ordinal watch sts/web'],
+  plan: ['ordinal plan -f web.yaml', 'helm template db ./chart | ordinal plan -f -'],
+  ui: ['ordinal ui --context staging -n shop'],
+  df: ['ordinal df --all-namespaces'],
+  adopt: ['ordinal adopt sts/web', 'ordinal adopt oset/web'],
+  rollout: ['ordinal rollout status oset/db', 'ordinal rollout undo oset/db'],
+  'rollout status': ['ordinal rollout status oset/db --timeout 10m'],
+  'rollout history': ['ordinal rollout history oset/db --revision 3'],
+  'rollout undo': ['ordinal rollout undo oset/db --to-revision 3 --wait'],
+  'rollout restart': ['ordinal rollout restart oset/db --wait'],
+  'rollout pause': ['ordinal rollout pause oset/db'],
+  'rollout resume': ['ordinal rollout resume oset/db'],
+  backup: [
+    'ordinal backup /mnt/backups sts/web',
+    'ordinal backup s3://bucket/prod oset/db --recipients-file keys.txt --keep 7',
+  ],
+  restore: [
+    'ordinal restore /mnt/backups --list',
+    'ordinal restore /mnt/backups sts/web --verify',
+    'ordinal restore /mnt/backups sts/web --new-namespace copy',
+  ],
+  move: ['ordinal move sts/web --to other --plan', 'ordinal move sts/web --to other'],
+  link: ['ordinal link other --namespaces shop', 'ordinal link other --remove'],
+  install: ['ordinal install --image registry.example.com/ordinal:0.1.0 | kubectl apply -f -'],
+  uninstall: ['ordinal uninstall --context staging'],
+  controller: ['ordinal controller --kinds ordinalset --leader-elect'],
+  integration: ['ordinal integration argocd'],
+  'integration kustomize': ['ordinal integration kustomize components/ordinal'],
+  'integration helm': ['ordinal integration helm ordinal-helm-plugin'],
+  'integration argocd': ['ordinal integration argocd >health.yaml'],
+  'integration prometheus': ['ordinal integration prometheus --operator | kubectl apply -f -'],
+  'post-render': ['helm template db ./chart | ordinal post-render'],
+  break: ['ordinal break node/ordinal-1 --cut', 'ordinal break pvc/data-web-1 --full'],
+  heal: ['ordinal heal node/ordinal-1', 'ordinal heal'],
+  example: ['ordinal example nginx | kubectl apply -f -'],
+  learn: ['ordinal learn', 'ordinal learn --terminal --step 3'],
+  operator: ['ordinal operator new message-queue'],
+  'operator new': ['ordinal operator new message-queue --group example.com'],
+  completion: ['ordinal completion fish | source'],
+};
+
+/** Adds the examples to the help of all commands below `parent`. */
+export function addExamples(parent: Command, prefix = ''): void {
+  for (const command of parent.commands) {
+    const path = `${prefix}${command.name()}`;
+    const lines = EXAMPLES[path]?.map((example) => `  ${example}`);
+    if (lines) command.addHelpText('after', ['', 'Examples:', ...lines].join('\n'));
+    addExamples(command, `${path} `);
+  }
+}
