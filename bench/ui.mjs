@@ -34,7 +34,7 @@ async function populate({ target, nodes }) {
 const counts = (page, pods) =>
   page.waitForFunction(
     (text) =>
-      document.querySelector('h1')?.textContent.startsWith('All is well') &&
+      document.querySelector('h1')?.textContent.startsWith('All workloads are healthy') &&
       document.querySelector('h1').textContent.includes(text),
     ` ${pods.toLocaleString('en')} pods`,
     { timeout: 60_000 },

@@ -53,26 +53,26 @@ async function visit(page) {
     await page.goto(new URL(`#/${place}`, page.url()).href);
     await page.getByText(text).first().waitFor();
   };
-  await open('StatefulSet/shop/db', 'at this pace');
+  await open('StatefulSet/shop/db', 'at this rate');
   await page.getByText('is full').first().waitFor();
-  await page.getByText('Pale:').waitFor();
+  await page.getByText('Pale bars').waitFor();
   await take(page, 'set');
   await page.getByRole('button', { name: /^2 / }).click();
-  await page.getByRole('button', { name: 'Grow' }).click();
+  await page.getByRole('button', { name: 'Expand' }).click();
   await page.getByText('kubectl').last().waitFor();
   await take(page, 'grow');
   await page.keyboard.press('Escape');
   for (const [name, place, text] of [
     ['logs', 'StatefulSet/shop/db/logs', 'checkpoint'],
     ['events', 'StatefulSet/shop/db/events', 'SuccessfulCreate'],
-    ['figures', 'StatefulSet/shop/db/figures', 'limit'],
+    ['figures', 'StatefulSet/shop/db/metrics', 'limit'],
     ['yaml', 'StatefulSet/shop/db/yaml', 'apiVersion'],
     ['shell', 'OrdinalSet/shop/queue/shell', /[#$]\s*$/],
     ['deployment', 'Deployment/shop/web', '3 of 3'],
-    ['sets', '', 'Left behind'],
-    ['volumes', 'volumes', 'scaled away'],
+    ['sets', '', 'Unused volumes'],
+    ['volumes', 'volumes', 'scaled down'],
     ['services', 'services', 'headless'],
-    ['plan', 'plan/OrdinalSet/shop/queue', 'stays as it is'],
+    ['plan', 'plan/OrdinalSet/shop/queue', 'is unchanged'],
   ]) {
     await open(place, text);
     if (name === 'plan') await editManifest(page);

@@ -8,7 +8,7 @@ export function explanationText(explanations: readonly Explanation[], nowMs: num
   const parts = explanations.map((explanation) => textOf(explanation, nowMs));
   const unread = new Set(explanations.flatMap((explanation) => explanation.unread));
   if (unread.size > 0) {
-    parts.push(`You may not read ${[...unread].join(', ')}: reasons that lie there are missing.\n`);
+    parts.push(`You have no permission to read ${[...unread].join(', ')}, ` + 'so the explanation may be incomplete.\n');
   }
   return parts.join('\n');
 }
@@ -17,7 +17,7 @@ function textOf(explanation: Explanation, nowMs: number): string {
   const { object, namespace, summary, waits, members } = explanation;
   const place = namespace === '' ? '' : ` in ${namespace}`;
   const isQuiet = waits.length === 0 && members.every((member) => member.waits.length === 0);
-  const end = isQuiet ? '; nothing waits' : '';
+  const end = isQuiet ? '; nothing is pending' : '';
   const lines = [`${object.toLowerCase()}${place}: ${summary}${end}`];
   lines.push(...waits.flatMap((reason) => reasonLines(reason, nowMs, '  ')));
   lines.push(...(explanation.notes ?? []).map((note) => `  note: ${note}`));
@@ -40,7 +40,7 @@ function nameOf({ object, ordinals: { first, last } }: MemberReport): string {
 function reasonLines(reason: Reason, nowMs: number, indent: string): string[] {
   const { message, opens, opensAt, waitsFor, lastLines = [] } = reason;
   const leftMs = (parseTime(opensAt) ?? 0) - nowMs;
-  const when = leftMs >= 1000 ? `; goes on in ${durationText(leftMs)}` : '';
+  const when = leftMs >= 1000 ? `; continues in ${durationText(leftMs)}` : '';
   // Who is waited for is in the message, and has lines of its own.
   const steps = waitsFor === undefined ? opens : [];
   const lines = steps.flatMap(({ how, commands }) => [

@@ -71,7 +71,7 @@ export async function forecast(
       );
       continue;
     }
-    const untried = `the server does not have ${manifest.kind} of ${manifest.apiVersion} yet`;
+    const untried = `the API server does not serve ${manifest.kind} in ${manifest.apiVersion} yet`;
     forecasts.push({ ...known, change: 'create', fields: [], untried });
   }
   return forecasts;

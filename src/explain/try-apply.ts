@@ -80,9 +80,9 @@ const hasCode = (error: unknown, code: number) =>
 /** When the server has said nothing about the change, our own rules answer. */
 function reasonNotToTry(error: unknown): string | undefined {
   const message = errorMessage(error);
-  if (isNotFound(error)) return 'its namespace is not there yet';
+  if (isNotFound(error)) return 'its namespace does not exist yet';
   if (isForbidden(error) && / cannot (create|patch) resource /.test(message)) {
-    return 'you have not the right to change it';
+    return 'you have no permission to change it';
   }
   return message.includes('does not support dry run') ? message : undefined;
 }

@@ -43,7 +43,7 @@ export async function waitForObject<T extends KubernetesObject>(
     if (steadyMs(systemClock) > deadlineMs) {
       const what = `${resource.kind} ${keyOf({ metadata: { ...place, name } })}`;
       const how = object ? await describe(client, object, resource) : 'it does not exist';
-      const message = `${what} is not as awaited after ${timeoutMs / 1000} s: ${how}`;
+      const message = `${what} has not reached the expected state after ${timeoutMs / 1000} s: ${how}`;
       throw new OrdinalError('ORD_TIMEOUT', [message, ...complaints()].join('\n  '));
     }
     await sleep(systemClock, POLL_MS);
@@ -72,7 +72,7 @@ async function describe(
     .list({ fieldSelector: `involvedObject.uid=${object.metadata.uid},type=Warning` });
   const warnings = items.slice(-EVENTS_MAX).map(({ reason, message }) => `${reason}: ${message}`);
   const lines = [...conditions, ...warnings, ...(await describeOwnedSets(client, object))];
-  return lines.length > 0 ? lines.join('\n  ') : 'no condition and no event says why';
+  return lines.length > 0 ? lines.join('\n  ') : 'no condition or event explains why';
 }
 
 /** What an operator's object waits for is mostly what its sets wait for. */

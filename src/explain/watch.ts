@@ -78,8 +78,8 @@ function connectionNews(fault: string | undefined): Happening {
     reason: fault === undefined ? 'ConnectionBack' : 'ConnectionLost',
     message:
       fault === undefined
-        ? 'the cluster answers again; what has changed meanwhile follows'
-        : `the connection to the cluster is lost, trying again: ${fault}`,
+        ? 'the cluster is reachable again; the changes since the connection was lost follow'
+        : `the connection to the cluster was lost, retrying: ${fault}`,
     isTrouble: fault !== undefined,
   };
 }

@@ -67,7 +67,7 @@ export async function whyConnection(
     policies: lists.flatMap(({ items }) => items),
     dns: to.kind === 'Service' ? dns : undefined,
   });
-  const unknown = 'you may not read namespaces: of their labels only the name is known';
+  const unknown = 'you have no permission to read namespaces, so only their name labels were considered';
   const cuts = await cutsBetween(client, pod, found);
   return { ...report, notes: [...report.notes, ...cuts, ...(unread.length > 0 ? [unknown] : [])] };
 }
@@ -86,7 +86,7 @@ async function cutsBetween(client: Client, from: Pod, { servers }: Found): Promi
     .filter((node) => breakagesOf(node).some(({ breakage }) => breakage === 'cut'))
     .map(nameOf)
     .map(
-      (name) => `node ${name} is cut off, and nothing passes until \`ordinal mend node/${name}\``,
+      (name) => `node ${name} is partitioned, so no traffic passes until ` + `you run \`ordinal heal node/${name}\``,
     );
 }
 
@@ -102,7 +102,7 @@ const addressOf = (pod: Pod) => pod.status?.podIP ?? `${namespaceOf(pod)}/${name
 async function readOne(client: Client, to: ConnectionQuestion['to']): Promise<Found> {
   const { kind, namespace, name, port, protocol = 'TCP' } = to;
   if (typeof port !== 'number') {
-    throw new OrdinalError('ORD_WHY_WHAT', `the number of a port of ${name} is missing`, {
+    throw new OrdinalError('ORD_WHY_WHAT', `the port number of ${name} is missing`, {
       action: `add it, as in ${kind === 'Pod' ? 'pod/' : ''}${name}:8080`,
     });
   }
@@ -154,6 +154,6 @@ function portOf(service: Service, { name, port, protocol }: Destination): Servic
   const problem = port === undefined ? 'needs a port' : `has no port ${asked}`;
   const known = all.map((one) => `${one.port}/${one.protocol ?? 'TCP'}`).join(', ');
   throw new OrdinalError('ORD_WHY_WHAT', `the Service ${name} ${problem}`, {
-    action: known === '' ? 'name a pod behind it: pod/NAME:PORT' : `name one of ${known}`,
+    action: known === '' ? 'specify one of its pods: pod/NAME:PORT' : `specify one of ${known}`,
   });
 }

@@ -98,7 +98,7 @@ export class Bench {
     this.#kubectl('delete', 'pod', name, '--wait=false');
     const { metadata } = (await this.#pods.delete({ name, namespace })) as Pod;
     const endMs = (parseTime(metadata.deletionTimestamp) ?? 0) + OUTWAIT_MS;
-    await this.#stage.until(`the time of ${name} is over`, () => this.#stage.clock.now() > endMs);
+    await this.#stage.until(`the grace period of ${name} is over`, () => this.#stage.clock.now() > endMs);
     await this.catchUp();
   }
 
@@ -180,7 +180,7 @@ export class Bench {
   }
 
   async mend(node: string): Promise<void> {
-    this.#ordinal('mend', `node/${node}`);
+    this.#ordinal('heal', `node/${node}`);
     await this.#stage.cluster.mend(node);
   }
 
@@ -207,7 +207,7 @@ export class Bench {
 
   /** Resolves when all that has happened to pods is told. */
   async catchUp(): Promise<void> {
-    await this.#stage.until('all is told', async () =>
+    await this.#stage.until('all events are reported', async () =>
       this.#journal.hasCaughtUp(await this.#stage.pods()),
     );
   }

@@ -5,16 +5,16 @@ export const CLAIM_SIZE = '16Mi';
 export const MEMBER_COUNT = 3;
 
 /** Of a pod template, up to where its container may say more. */
-const template = (app: string) => `  selector: # how it knows its pods: by this label
+const template = (app: string) => `  selector: # it finds its pods by this label
     matchLabels: { app: ${app} }
   template: # what each pod looks like
     metadata:
       labels: { app: ${app} }
     spec:
-      terminationGracePeriodSeconds: 2 # time to stop
+      terminationGracePeriodSeconds: 2 # how long it may take to stop
       containers:
         - name: main
-          image: host # programs of this machine; usually such as postgres:18
+          image: host # programs of this machine, instead of an image such as postgres:18
           command: [sh, -c, 'trap exit TERM; sleep 86400 & wait'] # it only waits`;
 
 const MOUNT = `          volumeMounts:
@@ -58,7 +58,7 @@ ${set('peers', policy)}
 `;
 
 export const MANIFESTS = {
-  'shop.yaml': deployment('shop', 'emptyDir: {} # a folder that belongs to the pod'),
+  'shop.yaml': deployment('shop', 'emptyDir: {} # a directory that is deleted with the pod'),
   'notes.yaml': `apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: { name: notes, labels: { app: notes } }
@@ -66,11 +66,11 @@ spec:
   accessModes: [ReadWriteOnce] # used on one node at a time
   resources: { requests: { storage: ${CLAIM_SIZE} } } # how large
 ---
-${deployment('notes', 'persistentVolumeClaim: { claimName: notes } # the claim above')}`,
+${deployment('notes', 'persistentVolumeClaim: { claimName: notes } # the PVC above')}`,
   'db.yaml': `${service('db')}
 ${set('db')}
 ${MOUNT}
-  volumeClaimTemplates: # what claims are made from
+  volumeClaimTemplates: # each member gets a PVC like this
     - metadata: { name: data }
       spec:
         accessModes: [ReadWriteOnce]

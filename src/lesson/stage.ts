@@ -71,8 +71,8 @@ export class Stage {
       this.#signal.throwIfAborted();
       if (await isSo()) return;
       if (steadyMs(this.clock) > endMs) {
-        throw new OrdinalError('ORD_LESSON_STUCK', `the lesson has waited in vain until ${what}`, {
-          action: 'ordinal doctor says what this machine can do',
+        throw new OrdinalError('ORD_LESSON_STUCK', `the lesson timed out waiting until ${what}`, {
+          action: 'run ordinal doctor to check this machine',
         });
       }
       await sleep(this.clock, POLL_MS, this.#signal);
@@ -136,7 +136,7 @@ export class Stage {
   async deleteClaims(app: string): Promise<void> {
     await this.cluster.client.resource(persistentVolumeClaims).deleteCollection(selection(app));
     await this.until(
-      `the claims of ${app} are gone`,
+      `the PVCs of ${app} are gone`,
       async () => (await this.claims(app)).length === 0,
     );
   }

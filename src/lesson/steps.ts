@@ -2,99 +2,96 @@
 import type { Experiment, LessonStep } from './experiment.ts';
 
 export const WELCOME =
-  'Some programs must remember things: databases, queues. This lesson shows how Kubernetes runs ' +
-  'them, in seven steps and about fifteen minutes. Each time you guess first; then it is done for ' +
-  'real, on a small Kubernetes of your own that is thrown away at the end. Nothing can break.';
+  'Some applications, such as databases and queues, must keep their data. This ' + 'lesson shows how Kubernetes runs them, in seven steps and about fifteen minutes. ' + 'In each experiment you guess first, and then it runs for real on a small, ' + 'temporary Kubernetes of your own. You cannot break anything.';
 
 export const FAREWELL =
-  'A StatefulSet is a row of mailboxes: each has a fixed number and keeps its contents, whoever ' +
-  'comes to empty it. It gives names, volumes and order. What is in the volumes is up to you.';
+  'A StatefulSet gives each of its pods a stable name and its own ' + 'volume, and it starts, stops and updates them in order. The data ' + 'in the volumes remains your responsibility.';
 
 const podsComeAndGo = {
   id: 'pods-come-and-go',
   words: [
-    { word: 'cluster', meaning: 'Computers that Kubernetes runs programs on. Yours has one.' },
+    { word: 'cluster', meaning: 'A group of computers on which Kubernetes runs applications. Yours has one computer.' },
     { word: 'node', meaning: 'One computer of a cluster.' },
-    { word: 'container', meaning: 'A running program, kept apart from the others.' },
+    { word: 'container', meaning: 'A running program that is isolated from other programs.' },
     {
       word: 'pod',
       meaning:
-        'One or more containers with a name and a network address. It is "ready" when it can do its work.',
+        'One or more containers with a name and an IP address. A ' + 'pod is "ready" when it can do its work.',
     },
     {
       word: 'Deployment',
       meaning:
-        'Your wish to have a number of equal pods ("replicas"), made from one pattern (the "template").',
+        'A request for a number of identical pods ("replicas"), ' + 'created from one description (the "template").',
     },
     {
       word: 'controller',
       meaning:
-        'A part of Kubernetes that compares such a wish with what is there, and makes up the difference.',
+        'A part of Kubernetes that compares what you requested with ' + 'what exists, and corrects the difference.',
     },
-    { word: 'volume', meaning: 'A folder or a disk that a pod keeps files in.' },
-    { word: 'manifest', meaning: 'A file with wishes.' },
+    { word: 'volume', meaning: 'A directory or disk in which a pod stores files.' },
+    { word: 'manifest', meaning: 'A YAML file that describes what you want to run.' },
     {
       word: 'kubectl',
       meaning:
-        'The command that talks to a cluster: "apply" hands in a manifest, "get" lists things, "exec" runs a command in a pod.',
+        'The command-line client for a cluster: "apply" submits a manifest, ' + '"get" lists objects, and "exec" runs a command in a pod.',
     },
   ],
   intro:
-    'The Deployment shop has one pod. We write a note into its folder /data, and delete the pod.',
+    'The Deployment shop has one pod. We write a note into its ' + 'directory /data, and then delete the pod.',
   manifests: ['shop.yaml'],
-  question: 'What is there afterwards?',
+  question: 'What exists afterwards?',
   choices: [
     'No pod: it was deleted.',
     'The same pod again, with the note.',
-    'A pod of another name, without the note.',
+    'A pod with a different name, without the note.',
   ],
   answer: 2,
   claims: {
-    replaced: 'The controller made a new pod, with another name.',
-    forgotten: 'The note went with the old pod.',
+    replaced: 'The controller created a new pod with a different name.',
+    forgotten: 'The note was deleted with the old pod.',
   },
-  moral: 'Pods are not repaired but replaced. That suits programs that have nothing to remember.',
+  moral: 'Pods are replaced, not repaired. That suits stateless ' + 'applications, which have no data to keep.',
 } as const satisfies Experiment;
 
 const claimsStay = {
   id: 'claims-stay',
   words: [
     {
-      word: 'claim',
+      word: 'PVC',
       meaning:
-        'A request for a volume that is a thing of its own, beside the pods. In full: PersistentVolumeClaim, or pvc.',
+        'A PersistentVolumeClaim: a request for a volume ' + 'that exists independently of any pod.',
     },
   ],
   intro:
-    'The Deployment notes has its /data from a claim. Again we write a note, and delete the pod.',
+    'The Deployment notes mounts a PVC at /data. Again we ' + 'write a note, and then delete the pod.',
   manifests: ['notes.yaml'],
   question: 'Does the new pod have the note?',
   choices: ['Yes.', 'No.'],
   answer: 0,
-  claims: { kept: 'A pod of another name read the note.' },
-  moral: 'A claim outlives the pods that use it. What must be remembered belongs in one.',
+  claims: { kept: 'A pod with a different name read the note.' },
+  moral: 'A PVC outlives the pods that use it. Store data that must be kept in a PVC.',
 } as const satisfies Experiment;
 
 const deploymentForDatabase = {
   id: 'deployment-for-database',
   words: [{ word: 'scale', meaning: 'To change the number of replicas.' }],
   intro:
-    'So a Deployment with a claim will do for a database? We scale notes to two pods, and each writes its own name into /data/note.',
+    'Is a Deployment with a PVC enough for a database? We scale notes to ' + 'two pods, and each writes its own name into /data/note.',
   manifests: [],
-  question: 'What does the first pod read there then?',
+  question: 'What does the first pod read from that file afterwards?',
   choices: [
     'Its own name.',
-    'The name of the second.',
-    'There is no second pod: the claim is taken.',
+    'The name of the second pod.',
+    'There is no second pod, because the PVC is in use.',
   ],
   answer: 1,
   claims: {
-    oneClaim: 'Two pods run, and there is one claim.',
+    oneClaim: 'Two pods are running, and there is one PVC.',
     overwritten: 'The second pod overwrote what the first had written.',
   },
   mistake: { kind: 'habit', text: 'using a Deployment for a database' },
   moral:
-    'All pods of a Deployment name the same claim. Two databases that write the same files ruin them. Each needs a volume of its own, and must find it again.',
+    'All pods of a Deployment use the same PVC. Two databases that ' + 'write to the same files corrupt them. Each needs its own volume, ' + 'and must get the same one after a restart.',
 } as const satisfies Experiment;
 
 const namesStay = {
@@ -102,18 +99,18 @@ const namesStay = {
   words: [
     {
       word: 'StatefulSet',
-      meaning: 'Like a Deployment, but its pods, the "members", are numbered. For short: a set.',
+      meaning: 'Like a Deployment, but its pods (the "members") are ' + 'numbered. This lesson also calls it a set.',
     },
     { word: 'ordinal', meaning: 'The number of a member: 0, 1, 2.' },
     {
       word: 'Service',
       meaning:
-        'A name under which pods are found. A "headless" one gives each member its own, such as db-1.db; the command "getent hosts" looks it up.',
+        'A stable name for reaching pods. A "headless" Service gives each member its own ' + 'hostname, such as db-1.db, which the command "getent hosts" looks up.',
     },
   ],
   intro: 'The StatefulSet db has three members. We delete db-1.',
   manifests: ['db.yaml'],
-  question: 'What is the pod called that replaces it?',
+  question: 'What is the name of the pod that replaces it?',
   choices: ['db-3', 'db-1', 'Something like db-7f9c4'],
   answer: 1,
   claims: {
@@ -122,24 +119,24 @@ const namesStay = {
   },
   mistake: { kind: 'belief', text: 'members get new names after a restart' },
   moral:
-    'Think of a row of mailboxes: the numbers are fixed, whoever moves in. An address may change, so members call each other by name.',
+    'A member keeps its name when its pod is replaced. Its IP address may ' + 'change, so members should reach each other by name.',
 } as const satisfies Experiment;
 
 const volumeEach = {
   id: 'volume-each',
   words: [],
-  intro: 'The manifest of db has one template for claims. We write a note in db-0.',
+  intro: 'The manifest of db has one template for PVCs ' + '(volumeClaimTemplates). We write a note in db-0.',
   manifests: [],
   question: 'Can db-1 read it?',
   choices: ['Yes, at once: they share the volume.', 'Yes, a little later: it is copied.', 'No.'],
   answer: 2,
   claims: {
-    threeClaims: 'There are three claims, each named for its member and with a volume of its own.',
-    apart: 'db-0 has the note, db-1 has not.',
+    threeClaims: 'There are three PVCs, each named after its member and with its own volume.',
+    apart: 'db-0 has the note, and db-1 does not.',
   },
   mistake: { kind: 'belief', text: 'all members share one volume' },
   moral:
-    'Each mailbox has its own contents. If members are to have the same data, their program has to copy it.',
+    'Each member has its own volume. If members need the same ' + 'data, the application has to replicate it.',
 } as const satisfies Experiment;
 
 const volumeWaits = {
@@ -151,32 +148,32 @@ const volumeWaits = {
   choices: ['The note.', 'An empty volume.'],
   answer: 0,
   claims: {
-    claimStays: 'While db-2 was away, its claim stayed.',
+    claimStays: 'While db-2 did not exist, its PVC was retained.',
     kept: 'The new db-2 read the note.',
   },
   moral:
-    'A volume belongs to the ordinal, not to the pod. It waits for whoever has that number next.',
+    'A volume belongs to the ordinal, not to the pod. The next ' + 'pod with that ordinal gets the same volume.',
 } as const satisfies Experiment;
 
 const inOrder = {
   id: 'in-order',
   words: [],
-  intro: 'We scale db to no members at all, and then to three.',
+  intro: 'We scale db down to zero members, and then up to three.',
   manifests: [],
-  question: 'In which order do they stop, and start?',
+  question: 'In which order do they stop and start?',
   choices: [
-    'In any order: whoever is fastest.',
+    'In no particular order.',
     'They stop 2, 1, 0 and start 0, 1, 2.',
     'Both times 0, 1, 2.',
   ],
   answer: 1,
   claims: {
-    down: 'They stopped from the highest ordinal down, each when the one above was gone.',
-    up: 'They started from 0 up, each when the one below was ready.',
+    down: 'They stopped from the highest ordinal down, each after the previous one was gone.',
+    up: 'They started from ordinal 0 up, each after the previous one was ready.',
   },
   mistake: { kind: 'belief', text: 'members start and stop in any order' },
   moral:
-    'So a program can count on it: the first member founds the group, the others join one by one.',
+    'An application can rely on this order: the first member ' + 'initializes the group, and the others join one at a time.',
 } as const satisfies Experiment;
 
 const oneByOne = {
@@ -185,56 +182,56 @@ const oneByOne = {
     {
       word: 'rolling update',
       meaning:
-        'Replacing pods by those of a changed template, such as for a new version of the program.',
+        'Replacing pods one after another when the template changes, for ' + 'example for a new version of the application.',
     },
   ],
-  intro: 'We change the template of db: its program gets a variable VERSION.',
+  intro: 'We change the template of db by adding the environment variable VERSION.',
   manifests: [],
   question: 'Which member is replaced first?',
   choices: ['db-0', 'db-2', 'All at once.'],
   answer: 1,
-  claims: { order: 'They were replaced 2, 1, 0, each when the one before was ready again.' },
-  moral: 'In a rolling update one member is away at a time, and the others go on working.',
+  claims: { order: 'They were replaced in the order 2, 1, 0, each after the previous one was ready again.' },
+  moral: 'During a rolling update, only one member is down at a time, and the others keep working.',
 } as const satisfies Experiment;
 
 const allAtOnce = {
   id: 'all-at-once',
   words: [
-    { word: 'probe', meaning: 'A test that is repeated to learn whether a pod is ready.' },
-    { word: 'ordinal why', meaning: 'A command that says what something waits for.' },
+    { word: 'probe', meaning: 'A check that runs repeatedly to find out whether a pod is ready.' },
+    { word: 'ordinal why', meaning: 'A command that explains what an object is waiting for.' },
   ],
   intro:
-    'The members of the set peers want company: the probe of each succeeds only when it finds the last one, peers-2.',
+    'The members of the set peers depend on each other: the probe of each ' + 'succeeds only when it can find the last member, peers-2.',
   manifests: ['peers.yaml'],
-  question: 'How many of the three get ready?',
+  question: 'How many of the three become ready?',
   choices: ['All three.', 'Only peers-2.', 'None.'],
   answer: 2,
   claims: {
-    stuck: 'Only peers-0 was made: it waited for peers-2, and peers-2 for it.',
-    parallel: 'Made anew with podManagementPolicy: Parallel, all three got ready.',
+    stuck: 'Only peers-0 was created: it waited for peers-2, and peers-2 waited for it.',
+    parallel: 'After the set was recreated with podManagementPolicy: Parallel, all three became ready.',
   },
-  mistake: { kind: 'habit', text: 'expecting all members at once' },
+  mistake: { kind: 'habit', text: 'expecting all members to start at once' },
   moral:
-    'One member that is not ready holds up all above it. Where members need each other to get ready, let them start in parallel.',
+    'A member that is not ready blocks all higher ordinals. If members need ' + 'each other to become ready, start them in parallel.',
 } as const satisfies Experiment;
 
 const dataIsYours = {
   id: 'data-is-yours',
   words: [],
   intro:
-    'All members of db have the same note. We ruin that of db-1, and delete the pod to get a fresh one.',
+    'All members of db have the same note. We ruin the note of ' + 'db-1, and then delete its pod to get a new one.',
   manifests: [],
   question: 'What does the new db-1 read?',
   choices: [
-    'The good note: the controller takes it from the others.',
+    'The good note: the controller copies it from the others.',
     'Nothing: it starts empty.',
     'The ruined note.',
   ],
   answer: 2,
   claims: { ruined: 'The new db-1 has the ruined note, though db-0 has the good one.' },
-  mistake: { kind: 'belief', text: 'the controller mends the data' },
+  mistake: { kind: 'belief', text: 'the controller repairs the data' },
   moral:
-    'The controller replaces pods and never looks into a volume. Repairs and backups are the work of the program, or yours.',
+    'The controller replaces pods, but never looks inside a volume. ' + 'Repairs and backups are up to you or the application.',
 } as const satisfies Experiment;
 
 const neverTwice = {
@@ -242,72 +239,72 @@ const neverTwice = {
   words: [
     {
       word: 'ordinal break',
-      meaning: 'A command that breaks something on purpose, until "ordinal mend" undoes it.',
+      meaning: 'A command that injects a fault, which lasts until "ordinal heal" undoes it.',
     },
-    { word: 'Terminating', meaning: 'Said of a pod that is told to stop, and is not gone yet.' },
+    { word: 'Terminating', meaning: 'The state of a pod that has been asked to stop but still exists.' },
   ],
   intro:
-    'We turn the node off, and delete db-1. The controller only notices silence: for all it knows a cable is loose, and db-1 still runs.',
+    'We turn the node off and delete db-1. The controller only sees that the node does ' + 'not respond: the network might be down, with db-1 still running.',
   manifests: [],
-  question: 'When is a new db-1 made?',
+  question: 'When is a new db-1 created?',
   choices: [
-    'At once.',
-    'When its two seconds to stop are over.',
-    'When the node has said that the old one is gone.',
+    'Immediately.',
+    'When its grace period of two seconds is over.',
+    'When the node confirms that the old pod has stopped.',
   ],
   answer: 2,
   claims: {
-    waits: 'After its time to stop the old db-1 was still Terminating, and no new one was made.',
-    replaced: 'When the node was back, the new db-1 came.',
+    waits: 'After its grace period the old db-1 was still Terminating, and no new pod was created.',
+    replaced: 'When the node returned, the new db-1 was created.',
   },
   moral:
-    'Two pods that both take themselves for db-1 could ruin its data. A set would rather have none than two. The other members lost power with the node, and started again.',
+    'Two pods that both act as db-1 could corrupt its data, so a set ' + 'runs at most one pod for each ordinal. The other members lost ' + 'power with the node and were restarted.',
 } as const satisfies Experiment;
 
 const fixedFields = {
   id: 'fixed-fields',
-  words: [{ word: 'patch', meaning: 'A change of a single field.' }],
+  words: [{ word: 'patch', meaning: 'A change to individual fields of an object.' }],
   intro:
-    'The volumes of db get too small. We patch the size in its template for claims, from 16Mi to 32Mi (mebibytes).',
+    'The volumes of db are getting too small. We patch the size in its ' + 'volumeClaimTemplates from 16Mi to 32Mi (mebibytes).',
   manifests: [],
   question: 'What happens?',
   choices: [
     'All three volumes grow.',
     'Only new members get larger ones.',
-    'The change is refused.',
+    'The change is rejected.',
   ],
   answer: 2,
   claims: {
-    refused: 'The cluster refused to change the template for claims.',
-    claimAsks: 'It took the same change for a single claim.',
+    refused: 'The cluster rejected the change to volumeClaimTemplates.',
+    claimAsks: 'It accepted the same change for a single PVC.',
   },
-  moral: 'Parts of a StatefulSet are fixed when it is made. For more room, change each claim.',
+  moral: 'Some fields of a StatefulSet are immutable. To get more space, expand each PVC.',
 } as const satisfies Experiment;
 
 const claimsRemain = {
   id: 'claims-remain',
   words: [],
-  intro: 'We are done with db, and delete the set.',
+  intro: 'We no longer need db, so we delete the set.',
   manifests: [],
-  question: 'What is left of its pods and claims?',
-  choices: ['Nothing.', 'The claims.', 'Both.'],
+  question: 'What is left of its pods and PVCs?',
+  choices: ['Nothing.', 'The PVCs.', 'Both.'],
   answer: 1,
   claims: {
-    podsGo: 'The pods went with the set.',
-    claimsStay: 'The three claims stayed.',
-    inherited: 'A new set of the same name found the old note.',
-    cleared: 'The claims went when they were deleted themselves.',
+    podsGo: 'The pods were deleted with the set.',
+    claimsStay: 'The three PVCs were retained.',
+    inherited: 'A new set with the same name found the old note.',
+    cleared: 'The PVCs were removed only when we deleted them explicitly.',
   },
-  mistake: { kind: 'habit', text: 'deleting a set and expecting everything to go' },
+  mistake: { kind: 'habit', text: 'expecting that deleting a set also deletes its data' },
   moral:
-    'That saves your data from a slip of the hand. But volumes that nobody uses take room, and a fresh start is not fresh until you delete the claims.',
+    'This protects your data from accidental deletion. But unused volumes take up space, ' + 'and a new set with the same name gets the old data unless you delete the PVCs.',
 } as const satisfies Experiment;
 
 const OUTLINE = [
   { title: 'Pods and Deployments', experiments: [podsComeAndGo] },
-  { title: 'Claims', experiments: [claimsStay, deploymentForDatabase] },
+  { title: 'Persistent volumes', experiments: [claimsStay, deploymentForDatabase] },
   { title: 'Identity', experiments: [namesStay] },
-  { title: 'A volume each', experiments: [volumeEach, volumeWaits] },
+  { title: 'One volume per pod', experiments: [volumeEach, volumeWaits] },
   { title: 'Order', experiments: [inOrder, oneByOne, allAtOnce] },
   { title: 'Failures', experiments: [dataIsYours, neverTwice] },
   { title: 'Limits', experiments: [fixedFields, claimsRemain] },

@@ -96,7 +96,7 @@ async function readAgain(target: RolloutTarget, report: (state: string) => void)
       const code = error instanceof StatusError ? (error.status.code ?? 500) : 500;
       const isRefused = code < 500 && code !== 429;
       if (isRefused || target.signal.aborted) throw error;
-      report(`cannot read the set, and keeps trying: ${errorMessage(error)}`);
+      report(`cannot read the set, retrying: ${errorMessage(error)}`);
     }
   }
 }

@@ -114,7 +114,7 @@ test('OS-503: what a StatefulSet can not do is not lost silently', async () => {
     from: 'OrdinalSet',
   } as const;
   await expect(adoptSet(back)).rejects.toMatchObject({
-    action: 'take out spec.ordinals.removed, spec.paused first',
+    action: 'remove spec.ordinals.removed, spec.paused first',
   });
   const absent = { ...back, name: 'none' };
   await expect(adoptSet(absent)).rejects.toSatisfy(isNotFound);

@@ -23,12 +23,12 @@ test('says why it is not', async () => {
   await cluster.create(statefulSets, { metadata: { namespace, name: 'web' }, spec });
   const vain = { name: 'web', until: () => false, timeoutMs: 100 };
   await expect(waitFor(cluster, { resource: statefulSets, namespace, ...vain })).rejects.toThrow(
-    /^StatefulSet vain.*\/web is not as awaited after 0.1 s: statefulset\/web in .*: .*web-0 /s,
+    /^StatefulSet vain.*\/web has not reached the expected state after 0.1 s: statefulset\/web in .*: .*web-0 /s,
   );
   await expect(waitFor(cluster, { resource: pods, namespace, ...vain })).rejects.toThrow(
     'it does not exist',
   );
   await expect(
     waitFor(cluster, { resource: namespaces, ...vain, name: namespace }),
-  ).rejects.toThrow('no condition and no event says why');
+  ).rejects.toThrow('no condition or event explains why');
 });

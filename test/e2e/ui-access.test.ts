@@ -148,7 +148,7 @@ describe('the server', () => {
   test('a port that is taken is said so', async () => {
     const words = ['ui', '--no-open', '--kubeconfig', kubeconfig, '--port', new URL(page).port];
     const { code, stderr } = await ordinal(words);
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/is taken .*\[ORD_UI_PORT\]\n$/)]);
+    expect([code, stderr]).toEqual([1, expect.stringMatching(/is already in use .*\[ORD_UI_PORT\]\n$/)]);
   });
 
   test('Ctrl-C ends it', async () => {
@@ -205,9 +205,9 @@ describeUnless(noBrowser ?? noKubectl, 'the page', () => {
     });
     const ui = await started(changedKubeconfig('reader', { user: { as: 'reader' } }));
     const at = await TestPage.open(browser, ui.link);
-    await at.sees(/not let you list .*nodes.* web default · StatefulSet/);
+    await at.sees(/no permission to list .*nodes.* web default · StatefulSet/);
     await at.go('StatefulSet/default/web');
-    const reason = 'You may not patch statefulsets/scale in default.';
+    const reason = 'You have no permission to patch statefulsets/scale in default.';
     await expect.poll(() => at.button('Scale').getAttribute('title'), PATIENCE).toBe(reason);
     expect(await at.button('Scale').isDisabled()).toBe(true);
     await at.button('Scale').focus();
@@ -224,7 +224,7 @@ describeUnless(noBrowser ?? noKubectl, 'the page', () => {
     const at = await TestPage.open(browser, toProcess.url.href);
     await at.sees('web default');
     for (const [relay, name, text] of [
-      [toCluster, 'first', 'The cluster does not answer'],
+      [toCluster, 'first', 'The cluster is unreachable'],
       [toProcess, 'second', 'The connection to Ordinal is lost'],
     ] as const) {
       relay.cut();

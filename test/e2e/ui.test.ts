@@ -103,14 +103,14 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
   const uidOf = (object: string) => server.field(object, '{.metadata.uid}', '--ignore-not-found');
   const settled = async () => {
     await server.kubectl('rollout', 'status', 'sts/db');
-    await at.sees('Nothing waits');
+    await at.sees('Nothing is pending');
   };
 
   test('a manifest in UTF-16 with CRLF is planned, changes nothing, and is applied', async () => {
     await at.go('plan');
     const buffer = Buffer.from(`\uFEFF${manifest('blue').replaceAll('\n', '\r\n')}`, 'utf16le');
     await at.page.getByLabel('Open files').setInputFiles({ name: 'db.yaml', mimeType: '', buffer });
-    await at.sees(/is new 1\. db-0 starts 2\. db-1 starts .*New claims: data-db-0, data-db-1/);
+    await at.sees(/will be created 1\. db-0 starts 2\. db-1 starts .*New PVCs: data-db-0, data-db-1/);
     expect(await uidOf('sts/db')).toBe('');
     await at.isAccessible();
     await at.act(at.button('Apply'), /^kubectl --context ordinal apply -f - <<'EOF' apiVersion/);
@@ -131,12 +131,12 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
 
   test('the first page has what is wrong first, with its reason, and is used by keys', async () => {
     await at.page.keyboard.press('a');
-    await at.sees(/One needs you.* sick .*sick-0: .*no such database.* db .*2 of 2 ready.* api /);
+    await at.sees(/1 workload needs attention.* sick .*sick-0: .*no such database.* db .*2 of 2 ready.* api /);
     await at.sees(/CPU of pods \S+ of \S+ cores/);
     await at.isAccessible();
     await at.fitsSmallWindow();
     await at.page.keyboard.press('?');
-    await at.sees('Dark or light', at.page.getByRole('dialog'));
+    await at.sees('dark and light themes', at.page.getByRole('dialog'));
     await at.isAccessible();
     for (const key of ['Escape', '/', ...'sick-1'.split(''), 'Enter'])
       await at.page.keyboard.press(key);
@@ -144,17 +144,17 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
   });
 
   test('a set draws who waits for whom, and has the log of a crashed container', async () => {
-    await at.sees(/^1 waits sick-1 waits for sick-0/, at.mailbox('sick-1'));
+    await at.sees(/^1 waiting sick-1 waits for sick-0/, at.mailbox('sick-1'));
     expect(await at.page.locator('.arrows path').getAttribute('d')).toMatch(/^M/);
     await at.sees(
       /no such database.* For \d+ (s|min).*kubectl --context ordinal /,
       at.page.locator('.verdict'),
     );
     await at.page.getByRole('link', { name: 'Logs' }).click();
-    await at.page.getByLabel('Of the previous containers').check();
+    await at.page.getByLabel('Previous containers').check();
     await at.sees('sick-0 no such database', at.page.getByRole('log'));
     await server.kubectl('delete', 'sts/sick', '--wait=false');
-    await at.sees('It is not there');
+    await at.sees('This workload does not exist');
   });
 
   test('mailboxes tell of their members; logs of all are one stream, and stay text', async () => {
@@ -181,7 +181,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
   });
 
   test('figures stand beside their limits', async () => {
-    await at.page.getByRole('link', { name: 'Figures' }).click();
+    await at.page.getByRole('link', { name: 'Metrics' }).click();
     await at.sees(/Memory limit 256 Mi db-0 \S+ [KM]i \d+ % db-1 .*Disk limit 64 Mi data-db-0/);
     await at.isAccessible();
     await at.fitsSmallWindow();
@@ -199,7 +199,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     };
     await at.sees(/^apiVersion: apps\/v1 kind: StatefulSet metadata:/, editor);
     await append('\n  labels: { tier: not valid }');
-    await at.sees(/is refused .*metadata\.labels: Invalid value/);
+    await at.sees(/would be rejected .*metadata\.labels: Invalid value/);
     expect(await at.button('Save').count()).toBe(0);
     await editor.press('Control+z');
     await append('\n  labels: { tier: gold }');
@@ -214,12 +214,12 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.page.getByRole('link', { name: 'Rollout' }).click();
     await server.apply(manifest('green'));
     await settled();
-    const film = at.page.getByRole('region', { name: 'Film of the rollout' });
+    const film = at.page.getByRole('region', { name: 'Rollout timeline' });
     await at.sees(/db-1 ready #2 db-0 ready #2/, film);
     await at.sees(/- .* is blue .* \+ .* is green/, at.page.locator('pre.diff'));
     await at.sees(
       /db-1 is ready.*db-0 is ready/,
-      at.page.getByRole('region', { name: 'What happens' }),
+      at.page.getByRole('region', { name: 'Activity' }),
     );
     await at.isAccessible();
     await at.fitsSmallWindow();
@@ -243,13 +243,13 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await settled();
     await at.act(at.button('Freeze'), / break pod\/db-0 -n default --freeze --context ordinal$/);
     await at.sees(/db-0: .*frozen/, at.page.locator('.verdict'));
-    await at.act(at.button('Run', at.page.locator('.verdict')).first(), / mend pod\/db-0/);
-    await at.sees('Nothing waits');
+    await at.act(at.button('Run', at.page.locator('.verdict')).first(), / heal pod\/db-0/);
+    await at.sees('Nothing is pending');
     await at.act(at.button('Snapshot', group('data-db-0')), /kind: VolumeSnapshot/, {
       Name: 'one',
     });
     await server.untilField('volumesnapshot/one', '{.status.readyToUse}', { is: 'true' });
-    await at.act(at.button('Grow', group('data-db-0')), /"storage":"80Mi"/, { size: '80Mi' });
+    await at.act(at.button('Expand', group('data-db-0')), /"storage":"80Mi"/, { size: '80Mi' });
     expect(await server.field('pvc/data-db-0', '{.spec.resources.requests.storage}')).toBe('80Mi');
   });
 
@@ -261,7 +261,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await expect.poll(() => uidOf('pvc/data-db-0'), PATIENCE).not.toBeOneOf(['', before]);
     await settled();
     await at.act(at.button(/^Cut/), / break node\/ordinal-0 --cut/);
-    await at.act(at.button('Mend'), / mend node\/ordinal-0/);
+    await at.act(at.button('Heal'), / heal node\/ordinal-0/);
     await settled();
   });
 
@@ -274,7 +274,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     const hers = await startPage(['ui', '--kubeconfig', file]);
     onTestFinished(async () => void (await hers.stop()));
     const there = await TestPage.open(browser, hers.link);
-    await there.go('StatefulSet/default/db/figures');
+    await there.go('StatefulSet/default/db/metrics');
     await there.sees(/Memory limit 256 Mi db-0 \S+ [KM]i \d+ %/);
     await there.page.close();
   });
@@ -302,7 +302,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
   test('a set is backed up and restored beside itself, with its data', async () => {
     await at.act(at.button('Back up'), / backup backups\/ statefulset\/db -n default/);
     await at.act(
-      at.button('Restore beside'),
+      at.button('Restore as a copy'),
       / restore backups\/ statefulset\/db .*--new-name db-copy/,
     );
     await server.kubectl('rollout', 'status', 'sts/db-copy');
@@ -311,21 +311,21 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
 
   test('who is scaled away rests, and its volume is left behind until it is deleted', async () => {
     await at.act(at.button('Scale'), /scale statefulset\/db -n default --replicas=1$/, {
-      Members: '1',
+      Replicas: '1',
     });
-    await at.sees(/^1 rests db-1 data-db-1/, at.mailbox('db-1'));
+    await at.sees(/^1 scaled down db-1 data-db-1/, at.mailbox('db-1'));
     await at.page.getByRole('link', { name: 'Events' }).click();
-    await at.sees(/statefulset db is scaled from 2 to 1.*SuccessfulDelete delete Pod db-1/i);
+    await at.sees(/statefulset db was scaled from 2 to 1.*SuccessfulDelete delete Pod db-1/i);
     await at.isAccessible();
     await at.go('volumes');
     await at.sees(
-      /1 volume left behind, 64 Mi .* data-db-1 default of db-1, which was scaled away/,
+      /1 volume unused, 64 Mi .* data-db-1 default retained from db-1, which was scaled down/,
     );
     await at.isAccessible();
     await at.act(at.button('Delete'), /delete persistentvolumeclaim\/data-db-1/, {
       confirm: 'data-db-1',
     });
-    await at.sees('No volume is left behind');
+    await at.sees('There are no unused volumes');
   });
 
   test("Services say who is behind them; a forwarded port doesn't get the page's cookie", async () => {

@@ -63,7 +63,7 @@ test('the command names each member, what it waits for and since when', async ()
     'statefulset/web in default: 0 of 3 ready',
     '  web-0    pending for N s',
     '           no nodes available to schedule pods',
-    '           → a node that is ready',
+    '           → make sure that at least one node is ready:',
     '             kubectl get nodes',
     '  web-1…2  missing',
     '           web-0 must be ready first: the set starts its pods in order',
@@ -104,7 +104,7 @@ test('a reader learns what may not be read, and the rest', async () => {
   writeFileSync(path, plane.kubeconfig.replace(/^( +)client-certificate-data:/m, '$1as: jane\n$&'));
   const { stdout } = await ordinal(['why', 'web', '--kubeconfig', path], {});
   expect(stdout).toContain('says the scheduler: no nodes available to schedule pods');
-  expect(stdout).toMatch(/^You may not read .*nodes.*: reasons that lie there are missing\.$/m);
+  expect(stdout).toMatch(/^You have no permission to read .*nodes.*, so the explanation may be incomplete\.$/m);
 });
 
 test('what can not be explained is an error', async () => {

@@ -114,7 +114,7 @@ export async function tidyUp(cluster: Cluster): Promise<void> {
   // A leader that is broken and to go stays, and the set says why: it is mended first.
   const needed = broken.find((pod) => leads(set, pod) && !isWanted(pod));
   const held = findCondition(set.status?.conditions, 'Progressing')?.message ?? '';
-  if (needed && held.includes('is to go, but stays')) {
+  if (needed && /the removal of \S+ is blocked/.test(held)) {
     await patch(cluster, { replicas: 1 + ordinalOf(nameOf(needed)), ordinals: NO_HOLES });
     return;
   }

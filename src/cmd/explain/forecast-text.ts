@@ -1,5 +1,6 @@
 // Forecasts for a terminal: what changes, then the pods in the order in which they are touched.
 import type { Json } from '../../api/meta/object.ts';
+import { terminalLine } from '../../base/terminal-text.ts';
 import type { Forecast } from '../../explain/forecast.ts';
 import type { FieldChange } from '../../explain/plan/changed-fields.ts';
 import type { Rollout } from '../../explain/plan/forecast-set.ts';
@@ -11,10 +12,10 @@ export function forecastText(forecasts: readonly Forecast[]): string {
 }
 
 const CHANGES: Readonly<Record<Forecast['change'], string>> = {
-  none: 'stays as it is',
-  create: 'is new',
-  update: 'changes',
-  refused: 'is refused',
+  none: 'is unchanged',
+  create: 'will be created',
+  update: 'will be changed',
+  refused: 'would be rejected',
 };
 
 function textOf(forecast: Forecast): string {
@@ -22,18 +23,18 @@ function textOf(forecast: Forecast): string {
   const place = namespace === undefined ? '' : ` in ${namespace}`;
   const lines = [`${object.toLowerCase()}${place} ${CHANGES[change]}`];
   lines.push(...fields.slice(0, FIELDS_MAX).map((field) => `  ${fieldText(field, immutable)}`));
-  if (fields.length > FIELDS_MAX) lines.push(`  and ${fields.length - FIELDS_MAX} fields more`);
+  if (fields.length > FIELDS_MAX) lines.push(`  and ${fields.length - FIELDS_MAX} more fields`);
   // An immutable field is marked, which says more than the server does; of several causes it has a
   // list.
   const isTold = immutable.length > 0 && refusal?.includes('[') !== true;
   if (refusal !== undefined && !isTold) lines.push(`  ${refusal}`);
-  if (forecast.untried !== undefined) lines.push(`  not tried on the server: ${forecast.untried}`);
+  if (forecast.untried !== undefined) lines.push(`  not validated by the API server: ${forecast.untried}`);
   for (const { how, commands } of forecast.wayAround ?? []) {
     lines.push(`  → ${how}`, ...commands.map((command) => `      ${command}`));
   }
   if (rollout) lines.push(...rolloutLines(rollout, immutable.length > 0));
   lines.push(...(forecast.notes ?? []).map((note) => `  ${note}`));
-  return `${lines.join('\n')}\n`;
+  return `${lines.map(terminalLine).join('\n')}\n`;
 }
 
 /** More is for `kubectl diff`. */
@@ -56,29 +57,29 @@ function valueText(value: Json | undefined): string {
 function rolloutLines(rollout: Rollout<string>, isAround: boolean): string[] {
   const { steps, replicas, leastAvailable, takesMs, isMeasured, stuck } = rollout;
   const { newClaims, grownClaims, migratedClaims, runsHooks } = rollout;
-  const end = rollout.reachesEnd ? `done in ${aboutText(takesMs)}` : 'it does not get to its end';
-  const lines = steps.length === 0 ? ['  no pod is touched'] : stepLines(steps);
-  if (isAround) lines.unshift('  that way:');
-  if (newClaims.length > 0) lines.push(`  new claims: ${listText(newClaims)}`);
-  if (grownClaims.length > 0) lines.push(`  claims that grow: ${listText(grownClaims)}`);
+  const end = rollout.reachesEnd ? `done in ${aboutText(takesMs)}` : 'the rollout will not complete';
+  const lines = steps.length === 0 ? ['  no pod is affected'] : stepLines(steps);
+  if (isAround) lines.unshift('  with these steps:');
+  if (newClaims.length > 0) lines.push(`  new PVCs: ${listText(newClaims)}`);
+  if (grownClaims.length > 0) lines.push(`  PVCs to expand: ${listText(grownClaims)}`);
   if (migratedClaims.length > 0) {
-    lines.push(`  data are copied to another storage class: ${listText(migratedClaims)}`);
+    lines.push(`  PVCs to migrate to another storage class: ${listText(migratedClaims)}`);
   }
   if (steps.length > 0) {
     const time = isMeasured.start || !rollout.reachesEnd ? `${end}; ` : '';
     const isNew = leastAvailable === 0 && steps.every(({ does }) => does === 'start') && !isAround;
     if (!isNew) {
-      lines.push(`  ${time}at the worst moment ${leastAvailable} of ${replicas} are available`);
+      lines.push(`  ${time}at least ${leastAvailable} of ${replicas} pods stay available`);
     } else if (!rollout.reachesEnd) lines.push(`  ${end}`);
   }
   const starts = steps.some(({ does }) => does === 'start' || does === 'restart');
   const stops = steps.some(({ does }) => does === 'restart' || does === 'end');
   if (!isMeasured.start && starts) {
-    lines.push('  how long a start takes is not known: no pod of it was ever ready');
+    lines.push('  the startup time is unknown, because none of its pods has been ready yet');
   } else if (!isMeasured.stop && stops) {
-    lines.push('  nobody saw a pod of it stop yet: each is counted with its whole grace period');
+    lines.push('  no pod shutdown has been observed yet, so the estimate uses the full grace period');
   }
-  if (runsHooks) lines.push('  its hooks run in pods before they end: their time is not counted');
+  if (runsHooks) lines.push('  the estimate excludes the hooks that run before a pod is deleted');
   for (const { how, commands } of stuck) {
     lines.push(`  → ${how}`, ...commands.map((command) => `      ${command}`));
   }
@@ -95,8 +96,8 @@ const aboutText = (ms: number) => (ms < 1000 ? 'less than 1s' : `about ${duratio
 const VERBS: Readonly<Record<ForecastStep['does'], string>> = {
   start: 'starts, ready after',
   restart: 'restarts, down for',
-  resize: 'gets other resources while it runs',
-  end: 'ends, gone after',
+  resize: 'is resized in place',
+  end: 'is deleted, gone after',
 };
 
 /** The first and the last of many. */

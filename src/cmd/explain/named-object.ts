@@ -25,8 +25,8 @@ export function objectOf(words: readonly string[]): WhyOptions['object'] | strin
   const kind = kindNamed(type ?? '');
   if (isName && kind) return { kind, name };
   const types = KINDS.map((one) => EXPLAINED_KINDS[one].shortNames[0] ?? one.toLowerCase());
-  throw new OrdinalError('ORD_WHY_WHAT', `"${words.join(' ')}" is nothing that can be explained`, {
-    action: `name one object as TYPE/NAME, such as sts/web; types are ${types.join(', ')}`,
+  throw new OrdinalError('ORD_WHY_WHAT', `"${words.join(' ')}" does not name an object that Ordinal can explain`, {
+    action: `name one object as TYPE/NAME, such as sts/web; the types are ${types.join(', ')}`,
   });
 }
 

@@ -30,8 +30,8 @@ const foresee: NonNullable<Foresight['foresee']> = (wanted, live) => {
 export async function plan(options: PlanCommandOptions): Promise<number> {
   const manifests = readManifests(options.filename, options.recursive);
   if (manifests.length === 0) {
-    const action = 'name files, folders or - with -f';
-    throw new OrdinalError('ORD_MANIFEST', 'there are no manifests', { action });
+    const action = 'pass files, directories or - (standard input) with -f';
+    throw new OrdinalError('ORD_MANIFEST', 'no manifests were found', { action });
   }
   const { client, namespace } = openCluster(options);
   const forecasts = await forecast(client, manifests, {

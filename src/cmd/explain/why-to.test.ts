@@ -14,5 +14,5 @@ test.each([
 
 test.each(['', 'db:5432', 'sts/db:80', 'svc/db:0', 'svc/db:65536', 'svc/db:80/icmp', 'svc/..'])(
   '--to "%s" is refused',
-  (text) => expect(() => destinationOf(text)).toThrow('is nothing that a pod connects to'),
+  (text) => expect(() => destinationOf(text)).toThrow('is not a valid destination'),
 );

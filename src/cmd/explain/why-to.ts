@@ -17,8 +17,8 @@ export function destinationOf(text: string): Destination {
   const port = word !== undefined && /^\d+$/.test(word) ? Number(word) : word;
   const isPort = typeof port !== 'number' || (port >= 1 && port <= PORT_MAX);
   if (kind && isPort) return { kind, name, port, protocol: protocol?.toUpperCase() };
-  throw new OrdinalError('ORD_WHY_WHAT', `"${text}" is nothing that a pod connects to`, {
-    action: 'give --to svc/NAME:PORT, pod/NAME:PORT or ADDRESS:PORT, with /udp behind it for UDP',
+  throw new OrdinalError('ORD_WHY_WHAT', `"${text}" is not a valid destination`, {
+    action: 'use --to svc/NAME:PORT, pod/NAME:PORT or ADDRESS:PORT, and append /udp for UDP',
   });
 }
 
@@ -29,14 +29,14 @@ function kindOf(type: string | undefined, name: string): Destination['kind'] | u
 }
 
 const VERDICTS: Readonly<Record<ConnectionReport['verdict'], string>> = {
-  allowed: 'policies let it through',
-  stopped: 'policies stop it',
-  partly: 'policies stop it at some of the pods',
-  nobody: 'nobody is behind the Service',
+  allowed: 'NetworkPolicies allow the connection',
+  stopped: 'NetworkPolicies block the connection',
+  partly: 'NetworkPolicies block the connection to some of the pods',
+  nobody: 'the Service has no endpoints',
 };
 
 export function connectionText(title: string, report: ConnectionReport): string {
-  const but = report.isEnforced ? '' : ' (on paper: they are not enforced)';
+  const but = report.isEnforced ? '' : ' (but this cluster does not enforce them)';
   const lines = [
     `${title}: ${VERDICTS[report.verdict]}${but}`,
     ...report.servers.flatMap(({ server, port, egress, ingress }) => [

@@ -55,7 +55,7 @@ async function whyTo(
 ): Promise<void> {
   const { kind, name } = typeof named === 'string' ? { kind: 'Pod', name: named } : (named ?? {});
   if (kind !== 'Pod' || name === undefined || options.to === undefined) {
-    throw new OrdinalError('ORD_WHY_WHAT', 'a connection goes from one pod to a server', {
+    throw new OrdinalError('ORD_WHY_WHAT', 'checking a connection requires a source pod and a destination', {
       action: 'name both: ordinal why pod/web-0 --to svc/db:5432',
     });
   }
@@ -96,8 +96,8 @@ function textOf(
   kind: ResourceDefinition | undefined,
 ): string {
   if (explanations.length > 0) return explanationText(explanations, systemClock.now());
-  if (kind) return `there are no ${kind.resource} here\n`;
-  return 'there are no sets here, and nothing else needs help\n';
+  if (kind) return `no ${kind.resource} were found\n`;
+  return 'no StatefulSets or OrdinalSets were found, and nothing else needs attention\n';
 }
 
 /** Two looks are at least so far apart, however much happens. */

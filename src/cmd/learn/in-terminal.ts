@@ -38,7 +38,7 @@ export async function learnInTerminal({ step, runtime }: LearnOptions): Promise<
   let isWhole = false;
   try {
     write(
-      `\n${paragraph('Lines with $ are commands. To try them again, type this in a second terminal:')}`,
+      `\n${paragraph('Lines that start with $ are commands. To try them ' + 'yourself, first run this in a second terminal:')}`,
     );
     write(
       `  cd ${shellWord(running.folder)} && export KUBECONFIG=${shellWord(running.kubeconfigPath)}\n`,
@@ -50,12 +50,12 @@ export async function learnInTerminal({ step, runtime }: LearnOptions): Promise<
     await running.stop();
   }
   const next = isWhole
-    ? `A cluster that stays: ${ordinalCommand('up', '--detach')}`
-    : `To go on from here: ${ordinalCommand('learn', '--terminal', '--step', String(progress.step))}`;
-  write(`\nThe cluster of the lesson is thrown away. ${next}\n`);
+    ? `To start a cluster that you can keep, run: ${ordinalCommand('up', '--detach')}`
+    : 'To resume the lesson, run: ' + `${ordinalCommand('learn', '--terminal', '--step', String(progress.step))}`;
+  write(`\nThe cluster of the lesson has been deleted. ${next}\n`);
   if (progress.untrue.length === 0) return signal.aborted ? INTERRUPTED : 0;
-  throw new OrdinalError('ORD_LESSON_UNTRUE', `not so this time: ${progress.untrue.join(' ')}`, {
-    action: 'unless you changed the cluster while an experiment ran, this is a bug of Ordinal',
+  throw new OrdinalError('ORD_LESSON_UNTRUE', `these expected results were not observed: ${progress.untrue.join(' ')}`, {
+    action: 'unless you changed the cluster during an experiment, this is a bug in Ordinal',
   });
 }
 
@@ -84,7 +84,7 @@ async function teach(lesson: Lesson, progress: Progress, signal: AbortSignal): P
     }
     progress.step++;
   }
-  say(`${heading('That is all')}\n${paragraph(FAREWELL)}`);
+  say(`${heading('Summary')}\n${paragraph(FAREWELL)}`);
   if (progress.guesses > 0) say(`\nYou guessed ${progress.right} of ${progress.guesses} right.\n`);
   return true;
 }

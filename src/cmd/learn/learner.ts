@@ -45,7 +45,7 @@ export function createLearner({ input, write, clock }: LearnerOptions): Learner 
   return {
     async guess(choices) {
       for (;;) {
-        write(`Your guess (1-${choices}; Enter: none, q: quit): `);
+        write(`Your guess (1-${choices}; Enter to skip, q to quit): `);
         const line = await nextLine();
         const number = /^[0-9]$/.test(line ?? '') ? Number(line) : 0;
         const isChoice = number >= 1 && number <= choices;
@@ -57,7 +57,7 @@ export function createLearner({ input, write, clock }: LearnerOptions): Learner 
     },
     async pause() {
       if (!isPerson) return undefined;
-      write('Enter goes on: ');
+      write('Press Enter to continue: ');
       return isQuit(await nextLine()) ? 'quit' : undefined;
     },
   };

@@ -56,12 +56,12 @@ export function answerText(
 ): string {
   const verdict =
     guess === undefined ? 'The answer' : guess === answer ? 'Right' : `Not ${guess + 1}, but`;
-  const kinds = { belief: 'A belief that is wrong', habit: 'A habit that hurts' };
+  const kinds = { belief: 'A common misconception', habit: 'A common mistake' };
   return [
     '\n',
     paragraph(`${verdict}: ${answer + 1}) ${choices[answer]}`),
     ...findings.map(({ claim, holds }) =>
-      paragraph(claim, holds ? '  ✓ ' : '  ✗ Not so this time: '),
+      paragraph(claim, holds ? '  ✓ ' : '  ✗ Not observed: '),
     ),
     '\n',
     mistake ? paragraph(`${kinds[mistake.kind]}: ${mistake.text}.`) : '',

@@ -57,8 +57,8 @@ export function createBreakageController(
 function whyNotFilled(volume: PersistentVolume | undefined): string {
   if (!volume) return 'it has no volume yet';
   return isBlock(volume)
-    ? 'its volume is a block device, which only its own programs can fill'
-    : 'its volume is a directory, which has no size of its own';
+    ? 'its volume is a block device, which only the application can fill'
+    : 'its volume is a directory without a size limit';
 }
 
 /** Wakes only for objects that are broken, or were until now. */

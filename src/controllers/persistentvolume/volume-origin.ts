@@ -31,7 +31,7 @@ export async function originOf(
   try {
     if (kind === 'VolumeSnapshot') return await fromSnapshot(claim, name, store);
     if (kind === 'PersistentVolumeClaim') return await fromClaim(claim, name, store);
-    throw new OriginError('volumes of this class cannot be made from it');
+    throw new OriginError('volumes of this class cannot be created from it');
   } catch (error) {
     if (!(error instanceof OriginError) && !isNotFound(error)) throw error;
     const what = `error getting handle for DataSource Type ${kind} by Name ${name}`;

@@ -51,7 +51,7 @@ export async function checkSuccessor(client: Client, successor: Pod, old: Pod): 
   }
   const added = guardIn(old) ? {} : usageOf(guard?.resources);
   const full = limits.quotas.find((quota) => exceeds(withUsage(quota, added), Object.keys(added)));
-  if (full) throw refuse(`ResourceQuota ${nameOf(full)} has no room for the guard container`);
+  if (full) throw refuse(`the guard container would exceed ResourceQuota ${nameOf(full)}`);
   const account = pod.spec?.serviceAccountName || 'default';
   if (!(await mayHoldLease(client, { namespace, name: nameOf(pod), account }))) {
     throw refuse(`ServiceAccount ${account} may not get, create and update Leases`);

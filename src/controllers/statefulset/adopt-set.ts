@@ -118,7 +118,7 @@ async function createAdopter(
     const there = await api.get({ namespace, name });
     if (there.metadata.annotations?.[ADOPTS] === uid) return there;
     throw new OrdinalError('ORD_ADOPT', `there is another ${resource.kind} called ${name}`, {
-      action: `delete one of the two with --cascade=orphan; its pods go to the other one`,
+      action: 'delete one of the two with --cascade=orphan; the other one adopts its pods',
     });
   }
 }
@@ -158,8 +158,8 @@ function refuseWhatIsLost(set: AnySet): void {
   const divided = isDivided(set) ? ['spec.clusters'] : [];
   const fields = [...new Set([...ownFieldsInUse(set.spec), ...divided])];
   if (fields.length === 0) return;
-  throw new OrdinalError('ORD_ADOPT', `a StatefulSet can't do what ${nameOf(set)} asks for`, {
-    action: `take out ${fields.join(', ')} first`,
+  throw new OrdinalError('ORD_ADOPT', `a StatefulSet does not support all fields that ${nameOf(set)} uses`, {
+    action: `remove ${fields.join(', ')} first`,
   });
 }
 

@@ -154,7 +154,7 @@ async function writeBudget(
     return;
   }
   if (!isOwn(set, cached) && !isLeft(set, cached)) {
-    throw new Error(`delete the one called ${name} first, which is not of the set`);
+    throw new Error(`first delete the PodDisruptionBudget ${name}, which does not belong to the set`);
   }
   const isReady = isOwn(set, cached) && isMarked(set, cached);
   if (isReady && semanticEqual(cached.spec, spec)) return;

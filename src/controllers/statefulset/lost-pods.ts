@@ -94,7 +94,7 @@ export class LostPods {
       throw error;
     }
     const node = pod.spec?.nodeName ?? '';
-    const message = `Pod ${name.name} on ${node} has not renewed its lease: it is replaced`;
+    const message = `Pod ${name.name} on ${node} has not renewed its Lease and is being replaced`;
     recorder.event(set, 'Warning', { reason: 'MemberFenced', message });
   }
 }

@@ -78,7 +78,7 @@ it('OS-409: a set whose claims have the names of an older one is refused until t
   await kit.create({ volumeClaimTemplates: [claimTemplate('a-b'), claimTemplate('a-c')] });
   expect(progress()).toMatchObject({ status: 'False', reason: 'InvalidSpec' });
   expect(progress()?.message).toBe(
-    'spec.volumeClaimTemplates: the StatefulSet b-web has claims of the same names (a-b-web-0): ' +
+    'spec.volumeClaimTemplates: the StatefulSet b-web has PVCs with the same names (a-b-web-0): ' +
       'rename the template a-b',
   );
   expect(kit.podNames()).toEqual([]);
@@ -119,7 +119,7 @@ it('OS-305: an update that fails is undone, until the template changes again', a
   expect(kit.set().status).toMatchObject({ currentRevision: good, updatedReplicas: 2 });
   expect(progress()).toMatchObject({ status: 'False', reason: 'UpdateUndone' });
   expect(await kit.eventTexts()).toContainEqual(
-    expect.stringMatching(/^ProgressDeadlineExceeded: the update to web-\w+ has come no further/),
+    expect.stringMatching(/^ProgressDeadlineExceeded: the update to web-\w+ has made no progress/),
   );
   await kit.change(({ spec }) => void (spec && (spec.template.spec = containersOf('fixed'))));
   expect(imageOf('web-1')).toBe('fixed');

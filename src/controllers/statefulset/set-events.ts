@@ -58,7 +58,7 @@ export function createSetEvents(recorder: EventRecorder, set: AnySet): SetEvents
     },
     failed: ({ reason = '', message = '' }) => record(reason, message),
     growthFailed: (claimName, error) =>
-      record('FailedResize', `Claim ${claimName} can't grow: ${errorMessage(error)}`),
+      record('FailedResize', `PVC ${claimName} cannot be expanded: ${errorMessage(error)}`),
     claimReplaced: (claimName) =>
       record(
         'SuccessfulDelete',
@@ -67,14 +67,14 @@ export function createSetEvents(recorder: EventRecorder, set: AnySet): SetEvents
     resizeRefused: (podName, error) =>
       record(
         'FailedResize',
-        `Pod ${podName} is replaced, as it can't get its resources: ${errorMessage(error)}`,
+        `Pod ${podName} is being replaced, because it cannot be ` + `resized in place: ${errorMessage(error)}`,
       ),
     budgetFailed: (name, error) =>
       record('FailedBudget', `The set has no PodDisruptionBudget ${name}: ${errorMessage(error)}`),
     migration(claimName, error) {
-      const what = `Claim ${claimName}`;
-      if (error === undefined) record('SuccessfulMigration', `${what} has its new storage class`);
-      else record('FailedMigration', `${what} can't change its class: ${errorMessage(error)}`);
+      const what = `PVC ${claimName}`;
+      if (error === undefined) record('SuccessfulMigration', `${what} was migrated to its new storage class`);
+      else record('FailedMigration', `${what} cannot be migrated to its new storage class: ${errorMessage(error)}`);
     },
     ownersChanged: (claimName, files) =>
       record(

@@ -91,7 +91,7 @@ export class VolumeWatcher {
           // Looked at again soon.
           const isExpected = isConflict(error) || !isRunningReady(pod);
           if (this.#abort.signal.aborted || isExpected) continue;
-          const message = `Claim ${name}, in Pod ${nameOf(pod)}: ${errorMessage(error)}`;
+          const message = `PVC ${name}, in Pod ${nameOf(pod)}: ${errorMessage(error)}`;
           this.#say(set, 'Warning', 'FailedResize', message);
         }
       }
@@ -117,13 +117,13 @@ export class VolumeWatcher {
     const size = sizeWhenFull(claim, level, growth);
     if (size === undefined) return;
     const before = sizeOf(claim);
-    const what = `Claim ${name.name} of ${before} is ${percentOf(level)} % full`;
+    const what = `PVC ${name.name} of ${before} is ${percentOf(level)} % full`;
     if (size === before) {
       this.#say(set, 'Warning', 'VolumeAtLimit', `${what}, and has reached its limit`);
       return;
     }
     onGrown(set, await client.resource(persistentVolumeClaims).update(ofSize(claim, size)));
-    this.#say(set, 'Normal', 'VolumeGrows', `${what}: it gets ${size}`);
+    this.#say(set, 'Normal', 'VolumeGrows', `${what}: expanding it to ${size}`);
   }
 
   #say(set: AnySet, type: 'Normal' | 'Warning', reason: string, message: string): void {

@@ -142,7 +142,7 @@ async function begin<T extends AnySnapshot, C extends AnyContent>(
   if (!volumes.every(isOurs)) return await fail(look, 'its volumes belong to several drivers');
   const classes = await store.list(kind.classes);
   const snapshotClass = classOf(kind.namesOf(snapshot).className, classes);
-  if (!snapshotClass) return await fail(look, `its ${kind.classes.kind} is not there`);
+  if (!snapshotClass) return await fail(look, `its ${kind.classes.kind} does not exist`);
   if (snapshotClass.driver !== LOCAL_PROVISIONER) return {};
   for (const claim of claims) await holdClaim(claim, store);
   // By its class other controllers know that it is none of theirs.

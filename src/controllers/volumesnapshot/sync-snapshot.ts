@@ -76,9 +76,9 @@ const singleSnapshots: SnapshotKind<VolumeSnapshot, VolumeSnapshotContent> = {
 async function sourcesOf(snapshot: VolumeSnapshot, store: SnapshotStore): Promise<Sources> {
   const name = snapshot.spec.source.persistentVolumeClaimName ?? '';
   const claim = await store.claim({ namespace: namespaceOf(snapshot), name });
-  if (!claim) return { missing: `there is no claim ${name}` };
+  if (!claim) return { missing: `there is no PVC ${name}` };
   const volume = await store.volumeOf(claim);
-  if (!volume) return { missing: `the claim ${name} is not bound` };
+  if (!volume) return { missing: `the PVC ${name} is not bound` };
   return { claims: [claim], volumes: [volume] };
 }
 

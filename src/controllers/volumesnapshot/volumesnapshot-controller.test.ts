@@ -139,7 +139,7 @@ it('what the controller of other drivers says or has taken is left to it', async
     spec: { source: { persistentVolumeClaimName: 'none' }, volumeSnapshotClassName: 'theirs' },
   });
   await world.converge();
-  expect(snapshot()?.status?.error?.message).toBe('No snapshot yet: there is no claim none');
+  expect(snapshot()?.status?.error?.message).toBe('No snapshot yet: there is no PVC none');
   const status = { readyToUse: false, error: { message: 'failed to get PVC' } };
   await snapshots.updateStatus({ ...(snapshot() ?? created), status });
   await world.converge();

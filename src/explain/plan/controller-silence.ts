@@ -15,10 +15,10 @@ export function explainSilence(snapshot: Snapshot): Reason | undefined {
   const controller = `${snapshot.set.kind} controller`;
   return makeReason('ControllerSilent', {
     message: isObserved(snapshot.set)
-      ? `the ${controller} has something to do here, and does nothing`
-      : `no ${controller} has seen the newest spec`,
+      ? `the ${controller} has pending work for this set but is not acting on it`
+      : `no ${controller} has observed the latest spec`,
     since: formatTime(changedMs),
-    opens: 'a controller that runs; the last sign of life of each:',
+    opens: 'check that the controller is running; its Lease shows when it was last active:',
     commands: [kubectlWords('get', 'leases', '--all-namespaces')],
   });
 }

@@ -19,7 +19,7 @@ describe('a pod', () => {
         events: [warningAbout(pod, 'Unhealthy', `Readiness probe failed: ${said}`)],
       });
     expect(text('connection refused')).toContain(
-      'it asks at port 80, but the container names 8080 (web)',
+      'it checks port 80, but the container declares 8080 (web)',
     );
     expect(text('HTTP probe failed with statuscode: 500')).not.toContain('8080');
   });
@@ -32,7 +32,7 @@ describe('a pod', () => {
       warningAbout(pod, 'Killing', 'Container c failed liveness probe, will be restarted'),
     ];
     expect(textAbout(pod, { events })).toContain(
-      'was stopped because its liveness probe fails: it asks at port 80',
+      'was killed because its liveness probe failed: it asks at port 80',
     );
   });
 
@@ -66,7 +66,7 @@ describe('a pod', () => {
     expect(textAbout(running, { claims, fills })).toMatch(/claim wal is full[^]*"storage":"2Gi"/);
     const logs = new Map([['shop/a/c', '/wal/7: No space left on device']]);
     const crashed = podNamed('a', { spec, container, status: CRASHED });
-    expect(textAbout(crashed, { claims, logs })).toContain('the volume of its claim wal is full');
+    expect(textAbout(crashed, { claims, logs })).toContain('the volume of its PVC wal is full');
   });
 });
 

@@ -11,10 +11,10 @@ export function explainBreakage(object: KubernetesObject, what: string): Reason[
   const place = namespaceOf(object) === '' ? [] : ['-n', namespaceOf(object)];
   return breakagesOf(object).map(({ breakage, since }) =>
     makeReason('BrokenOnPurpose', {
-      message: `${what} ${BROKEN_TEXT[breakage]}, on purpose`,
+      message: `${what} ${BROKEN_TEXT[breakage]} (an injected fault)`,
       since,
-      opens: 'mend it:',
-      commands: [{ program: 'ordinal', args: ['mend', `${type}/${nameOf(object)}`, ...place] }],
+      opens: 'undo the fault:',
+      commands: [{ program: 'ordinal', args: ['heal', `${type}/${nameOf(object)}`, ...place] }],
     }),
   );
 }

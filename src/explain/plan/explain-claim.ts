@@ -23,9 +23,9 @@ export function explainClaim(claim: PersistentVolumeClaim, facts: Facts): Reason
   const volume = claim.spec?.volumeName ?? '';
   if (phase === 'Lost') {
     return makeReason('VolumeLost', {
-      message: `the volume ${volume} of claim ${nameOf(claim)} is gone, and its data with it`,
+      message: `the volume ${volume} of PVC ${nameOf(claim)} no longer exists, and its data is lost`,
       since,
-      opens: 'a new claim, empty or from a backup: delete this one and its pod',
+      opens: 'delete this PVC and its pod to get an empty PVC, or restore one from a backup:',
       commands: [kubectl('delete', claim, '--wait=false')],
     });
   }
@@ -39,9 +39,9 @@ function explainUnbound(claim: PersistentVolumeClaim, facts: Facts): Reason | un
   const volume = claim.spec?.volumeName ?? '';
   if (volume !== '') {
     return makeReason('VolumeNotBound', {
-      message: `claim ${nameOf(claim)} names the volume ${volume}, which is not bound to it${said}`,
+      message: `PVC ${nameOf(claim)} refers to the volume ${volume}, which is not bound to it${said}`,
       since,
-      opens: 'a volume of this name that is free and suits it',
+      opens: 'check that this volume exists, is available and matches the PVC:',
       commands: [kubectlWords('describe', 'pv', volume)],
     });
   }
@@ -54,9 +54,9 @@ function explainUnbound(claim: PersistentVolumeClaim, facts: Facts): Reason | un
   const provisioner = storageClass?.provisioner ?? 'its provisioner';
   if (provisioner === 'kubernetes.io/no-provisioner') return explainByHand(claim, className);
   return makeReason('VolumeNotProvisioned', {
-    message: `claim ${nameOf(claim)} waits for a volume from ${provisioner}${said}`,
+    message: `PVC ${nameOf(claim)} is waiting for a volume from ${provisioner}${said}`,
     since,
-    opens: said === '' ? `${provisioner}, if it runs here` : `${provisioner} tries again`,
+    opens: said === '' ? `wait for ${provisioner}, and check that it is running:` : `${provisioner} will retry; see the events of the PVC:`,
     byItself: warning === undefined,
     commands: [kubectl('describe', claim)],
   });
@@ -65,9 +65,9 @@ function explainUnbound(claim: PersistentVolumeClaim, facts: Facts): Reason | un
 /** A class that waits for a consumer binds when the pod has a node; so does one without volumes. */
 function explainByHand(claim: PersistentVolumeClaim, className: string): Reason {
   return makeReason('NoVolume', {
-    message: `no volume of class ${className} suits claim ${nameOf(claim)}, and nobody makes them`,
+    message: `no volume of class ${className} matches PVC ` + `${nameOf(claim)}, and the class has no provisioner`,
     since: claim.metadata.creationTimestamp,
-    opens: `make a PersistentVolume of class ${className} that is as large as the claim`,
+    opens: `create a PersistentVolume of class ${className} that is at least as large as the PVC`,
     commands: [kubectlWords('get', 'pv')],
   });
 }
@@ -81,17 +81,17 @@ function explainNoClass(claim: PersistentVolumeClaim, facts: Facts): Reason {
   if (usual || !first) {
     return makeReason(usual ? 'ClassComing' : 'NoDefaultClass', {
       message: usual
-        ? `claim ${nameOf(claim)} is about to get the default class ${nameOf(usual)}`
-        : `claim ${nameOf(claim)} names no storage class, and there is no default one`,
+        ? `PVC ${nameOf(claim)} is about to get the default StorageClass ${nameOf(usual)}`
+        : `PVC ${nameOf(claim)} specifies no StorageClass, and the cluster has none`,
       since,
-      opens: usual ? 'the volume controller' : 'install a provisioner of volumes with its class',
+      opens: usual ? 'wait for the volume controller' : 'install a volume provisioner and its StorageClass',
       byItself: usual !== undefined,
     });
   }
   return makeReason('NoDefaultClass', {
-    message: `claim ${nameOf(claim)} names no storage class, and none is the default`,
+    message: `PVC ${nameOf(claim)} specifies no StorageClass, and none is the default`,
     since,
-    opens: `make one the default (there ${namesOf(classes)}); the claim takes it by itself`,
+    opens: `mark one as the default (there ${namesOf(classes)}); the PVC then uses it automatically:`,
     commands: [
       patchCommand(first, {
         metadata: { annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
@@ -109,11 +109,10 @@ function explainUnknownClass(claim: PersistentVolumeClaim, facts: Facts): Reason
   const classes = facts.storageClasses ?? [];
   const known = classes.length === 0 ? 'there is none' : `there ${namesOf(classes)}`;
   return makeReason('NoSuchClass', {
-    message: `claim ${nameOf(claim)} wants the storage class ${classOf(claim)}, which is not there`,
+    message: `PVC ${nameOf(claim)} requests the StorageClass ${classOf(claim)}, which does not exist`,
     since: claim.metadata.creationTimestamp,
     opens:
-      `make a class of this name, or name another one in the manifest (${known}); a set and its ` +
-      'claim have to be made anew for that, pods stay:',
+      'create this StorageClass, or specify another one in the manifest ' + `(${known}) and recreate the set and its PVC, which keeps the pods:`,
     commands: [
       ...(ownerSet(claim, facts) ?? []),
       kubectl('delete', claim, '--wait=false'),
@@ -138,11 +137,11 @@ function explainDeletion(claim: PersistentVolumeClaim, { pods }: Facts): Reason 
   const [finalizer = ''] = claim.metadata.finalizers ?? [];
   if (users.length > 0) return explainUse(claim, users);
   return makeReason('Finalizer', {
-    message: `claim ${nameOf(claim)} is being deleted${finalizer && `; the finalizer ${finalizer} holds it`}`,
+    message: `PVC ${nameOf(claim)} is being ` + `deleted${finalizer && `; the finalizer ${finalizer} blocks the deletion`}`,
     since,
     opens: finalizer
-      ? `who has set ${finalizer}. Only if that is gone for good, take it off:`
-      : 'the garbage collector',
+      ? `wait for the controller that added ${finalizer}. Remove the ` + 'finalizer only if that controller is permanently gone:'
+      : 'wait for the garbage collector',
     byItself: finalizer === '' || finalizer.startsWith('kubernetes.io/'),
     commands:
       finalizer && !finalizer.startsWith('kubernetes.io/') ? [unfinalizeCommand(claim)] : [],
@@ -154,9 +153,9 @@ function explainUse(claim: PersistentVolumeClaim, users: readonly Pod[]): Reason
   const name = claim.spec?.volumeName ?? '';
   const volume = { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name } };
   return makeReason('ClaimInUse', {
-    message: `claim ${nameOf(claim)} is being deleted, and goes as soon as ${users.map(nameOf).join(', ')} does`,
+    message: `PVC ${nameOf(claim)} is being deleted, but is still in ` + `use by ${users.map(nameOf).join(', ')}`,
     since: claim.metadata.deletionTimestamp,
-    opens: 'with it goes the data, unless its volume is kept:',
+    opens: 'its data is deleted with it, unless you retain the volume:',
     commands:
       name === ''
         ? []
@@ -180,11 +179,11 @@ function explainGrowth(claim: PersistentVolumeClaim, facts: Facts): Reason | und
   const warning = newestWarning(facts, claim);
   const said = warning?.message ?? (needsPod ? undefined : condition.message);
   return makeReason('VolumeGrows', {
-    message: `the volume of claim ${nameOf(claim)} is to grow to ${wanted}${said ? `: ${said}` : ''}`,
+    message: `the volume of PVC ${nameOf(claim)} is being expanded ` + `to ${wanted}${said ? `: ${said}` : ''}`,
     since: condition.lastTransitionTime,
     opens: needsPod
-      ? 'the node of its pod; some volumes need the pod to start anew'
-      : 'the provisioner',
+      ? 'wait for the node to resize the file system; some volumes require a restart of the pod'
+      : 'wait for the provisioner',
     byItself: warning === undefined,
   });
 }
@@ -197,9 +196,9 @@ function explainRefusedGrowth(
   const wanted = claim.spec?.resources?.requests?.['storage'];
   const storage = claim.status?.capacity?.['storage'] ?? '';
   return makeReason('VolumeCannotGrow', {
-    message: `the volume of claim ${nameOf(claim)} stays at ${storage}, not ${wanted}: ${message}`,
+    message: `the volume of PVC ${nameOf(claim)} cannot be expanded ` + `from ${storage} to ${wanted}: ${message}`,
     since: lastTransitionTime,
-    opens: 'a claim that asks for less; for what it has:',
+    opens: 'request a smaller size, such as the current one:',
     commands: [patchCommand(claim, { spec: { resources: { requests: { storage } } } })],
   });
 }

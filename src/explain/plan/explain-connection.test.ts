@@ -19,7 +19,7 @@ test('names the policy that allows, or all that isolate', () => {
     ['no policy isolates a', 'allowed by the NetworkPolicy x/door'],
     [
       'no policy isolates a',
-      'stopped: c is isolated by the NetworkPolicy x/wall, and no rule there allows it',
+      'blocked: c is isolated by the NetworkPolicy x/wall, and no rule allows this connection',
     ],
   ]);
 });
@@ -36,6 +36,6 @@ test('tells of a cluster that does not enforce, and of a Service with nobody beh
     { ...wall, metadata: { ...wall.metadata, annotations } },
   ]);
   expect([verdict, isEnforced]).toEqual(['stopped', false]);
-  expect(notes).toEqual(['this cluster does not enforce policies: there is no nft']);
+  expect(notes).toEqual(['this cluster does not enforce NetworkPolicies: there is no nft']);
   expect(explain([wall], []).verdict).toBe('nobody');
 });

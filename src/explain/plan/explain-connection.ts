@@ -48,8 +48,7 @@ export interface ConnectionReport {
 }
 
 const NO_NAMES =
-  'it may not ask the DNS, so it finds nobody by name: allow egress to port 53 (UDP and TCP) of ' +
-  'the pods with k8s-app=kube-dns in kube-system';
+  'the pod cannot resolve names, because DNS is blocked: allow egress to port 53 ' + '(UDP and TCP) of the pods with k8s-app=kube-dns in kube-system';
 
 export function explainConnection(facts: ConnectionFacts): ConnectionReport {
   const { from, protocol, policies, dns } = facts;
@@ -83,13 +82,13 @@ function endReport(
   const [own, other] = direction === 'Egress' ? [from, to] : [to, from];
   const name = own.pod && nameOf(own.pod);
   const message = () => {
-    if (name === undefined) return `${own.address} is no pod, and has no policies`;
-    if (ownAddresses(own).includes(other.address)) return 'a pod and its node are never kept apart';
+    if (name === undefined) return `${own.address} is not a pod, so no policies apply to it`;
+    if (ownAddresses(own).includes(other.address)) return 'traffic between a pod and its own node is always allowed';
     if (policies.length === 0) return `no policy isolates ${name}`;
     const named = `the NetworkPolicy ${listed(policies)}`;
     return isAllowed
       ? `allowed by ${named}`
-      : `stopped: ${name} is isolated by ${named}, and no rule there allows it`;
+      : `blocked: ${name} is isolated by ${named}, and no rule allows this connection`;
   };
   return { isAllowed, policies, message: message() };
 }

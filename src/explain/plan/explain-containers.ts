@@ -40,9 +40,9 @@ function isInitDone(
 function explainInit(pod: Pod, status: ContainerStatus, facts: Facts): Reason {
   if (!status.state?.running) return explainContainer(pod, status, facts);
   return makeReason('InitContainerRuns', {
-    message: `init container ${status.name} is not done; the others start after it`,
+    message: `init container ${status.name} has not finished; the other containers start after it`,
     since: status.state.running.startedAt,
-    opens: 'it ends; what it says:',
+    opens: 'wait for it to finish, or see its logs:',
     byItself: true,
     commands: [logsCommand(pod, status.name)],
   });
@@ -74,8 +74,8 @@ function explainWaiting(pod: Pod, status: ContainerStatus, facts: Facts): Reason
   const missing = /(configmap|secret) "([a-z0-9.-]+)" not found/i.exec(message);
   if (missing) return missingConfig(pod, { kind: missing[1] ?? '', name: missing[2] ?? '' });
   return makeReason('ContainerRefused', {
-    message: `container ${status.name} can't be made: ${message || reason}`,
-    opens: 'correct what it names',
+    message: `container ${status.name} cannot be created: ${message || reason}`,
+    opens: 'fix the cause named in the message; the events have more details:',
     commands: [kubectl('describe', pod)],
     ofTemplate: true,
   });
@@ -87,8 +87,8 @@ function missingConfig(pod: Pod, { kind, name }: { kind: string; name: string })
   const namespace = pod.metadata.namespace ?? '';
   const how = type === 'secret' ? ['secret', 'generic'] : [type];
   return makeReason('ConfigMissing', {
-    message: `the ${type} ${name} is not there`,
-    opens: 'make it; the pod goes on by itself',
+    message: `the ${type} ${name} does not exist`,
+    opens: 'create it; the pod then starts automatically:',
     commands: [kubectlWords('create', ...how, name, '-n', namespace, '--from-literal=KEY=VALUE')],
   });
 }
@@ -102,8 +102,8 @@ function explainImage(pod: Pod, { name, image, state }: ContainerStatus, facts: 
   const told = /^Back-off pulling image "[^"]*"$/.test(said) || said === '';
   const cause = told ? newestEvent(facts, pod, isTold)?.message : said;
   return makeReason('ImageNotPulled', {
-    message: `image ${wanted} can't be pulled${cause ? `: ${shortened(cause)}` : ''}`,
-    opens: 'name an image that is there, or give the pod a login to its registry',
+    message: `image ${wanted} cannot be pulled${cause ? `: ${shortened(cause)}` : ''}`,
+    opens: 'correct the image name, or add imagePullSecrets for its registry',
     ofTemplate: true,
   });
 }
@@ -113,9 +113,9 @@ function explainPreparation(pod: Pod, { name }: ContainerStatus, facts: Facts): 
   const warning = newestWarning(facts, pod, PREPARATION_FAULTS);
   if (warning) {
     return makeReason('PreparationFails', {
-      message: `container ${name} can't start: ${shortened(warning.message ?? '')}`,
+      message: `container ${name} cannot start: ${shortened(warning.message ?? '')}`,
       since: warning.firstTimestamp,
-      opens: 'the node tries again until it works',
+      opens: 'the node keeps retrying; see the events of the pod:',
       commands: [kubectl('describe', pod)],
     });
   }
@@ -127,10 +127,10 @@ function explainPreparation(pod: Pod, { name }: ContainerStatus, facts: Facts): 
   const isPulling = pulls?.reason === 'Pulling';
   return makeReason(isPulling ? 'ImagePulling' : 'ContainerStarting', {
     message: isPulling
-      ? `the image of container ${name} is pulled`
-      : `container ${name} is started`,
+      ? `the image of container ${name} is being pulled`
+      : `container ${name} is starting`,
     since: isPulling ? pulls.lastTimestamp : undefined,
-    opens: 'the node does it',
+    opens: 'wait for the node',
     byItself: true,
   });
 }
@@ -151,9 +151,9 @@ function explainProbe(pod: Pod, { name, state, started }: ContainerStatus, facts
   const port = said === undefined ? undefined : otherPort(pod, name, { probe, said });
   const cause = probeCause(shortened(said ?? ''), port);
   return makeReason('ProbeFails', {
-    message: `the ${probe} probe of container ${name} does not succeed${cause && `: ${cause}`}`,
+    message: `the ${probe} probe of container ${name} has not succeeded${cause && `: ${cause}`}`,
     since: state?.running?.startedAt,
-    opens: `${port ? `${port.remedy}, or ` : ''}its program has to answer; what it says:`,
+    opens: `${port ? `${port.remedy}, or ` : ''}check why the ` + 'application does not respond; see its logs:',
     // Without a failure so far it may only need some time.
     byItself: said === undefined,
     commands: [logsCommand(pod, name)],
@@ -170,15 +170,15 @@ function explainConditions(pod: Pod, facts: Facts): Reason {
   if (gate) {
     return makeReason('ReadinessGate', {
       message: `its readiness gate ${gate.conditionType} is not True`,
-      opens: `whoever sets the condition ${gate.conditionType} of the pod`,
+      opens: `wait for the controller that sets the pod condition ${gate.conditionType}`,
     });
   }
   const warning = newestWarning(facts, pod);
   const node = pod.spec?.nodeName ?? '';
   const said = warning?.message ? `: ${shortened(warning.message)}` : '';
   return makeReason(warning ? 'NodeRefuses' : 'PodStarting', {
-    message: `node ${node} has not started it${said}`,
-    opens: `the node does it`,
+    message: `node ${node} has not started the pod${said}`,
+    opens: 'wait for the node',
     byItself: warning === undefined,
     commands: warning ? [kubectl('describe', pod)] : [],
   });

@@ -17,7 +17,7 @@ export function explainCrash(pod: Pod, status: ContainerStatus, facts: Facts): R
   const { name, state, lastState, restartCount } = status;
   const ended = state?.terminated ?? lastState?.terminated;
   const often = restartCount === 1 ? 'once' : `${restartCount} times`;
-  const times = restartCount > 0 ? `, started again ${often}` : '';
+  const times = restartCount > 0 ? `, restarted ${often}` : '';
   const isNeverRan = NEVER_RAN.includes(ended?.reason ?? '');
   const logs = [logsCommand(pod, name, state?.terminated === undefined)];
   return makeReason(isNeverRan ? 'ContainerRefused' : 'ContainerCrashes', {
@@ -43,7 +43,7 @@ export function explainCrashLoops(pod: Pod, facts: Facts): Reason[] {
     if (!isFresh || !ended || ended.reason?.endsWith('Unknown')) return [];
     if (ended.exitCode === 0 && !deadlyProbe(pod, status, facts)) return [];
     return makeReason('ContainerRestarts', {
-      message: `container ${name} ${howItEnded(pod, status, facts)}; it runs again, after ${restartCount} restarts`,
+      message: `container ${name} ${howItEnded(pod, status, facts)}; it is ` + `running again after ${restartCount} restarts`,
       since: ended.finishedAt,
       ...remedyOf(pod, status, facts),
       ...lastLinesOf(pod, status, facts),
@@ -56,7 +56,7 @@ export function explainCrashLoops(pod: Pod, facts: Facts): Reason[] {
 export function howItEnded(pod: Pod, status: ContainerStatus, facts: Facts): string {
   const ended = status.state?.terminated ?? status.lastState?.terminated;
   const { reason = '', exitCode, message = '' } = ended ?? {};
-  if (NEVER_RAN.includes(reason)) return `can't be started: ${shortened(message)}`;
+  if (NEVER_RAN.includes(reason)) return `cannot be started: ${shortened(message)}`;
   if (reason === 'OOMKilled') {
     const limit = containerOf(pod, status.name)?.resources?.limits?.['memory'];
     return `was killed because it used more memory than its limit${limit ? ` of ${limit}` : ''}`;
@@ -64,10 +64,10 @@ export function howItEnded(pod: Pod, status: ContainerStatus, facts: Facts): str
   const deadly = deadlyProbe(pod, status, facts);
   if (deadly) {
     const cause = probeCause(shortened(deadly.said), otherPort(pod, status.name, deadly));
-    return `was stopped because its ${deadly.probe} probe fails${cause && `: ${cause}`}`;
+    return `was killed because its ${deadly.probe} probe failed${cause && `: ${cause}`}`;
   }
   const said = message.trim() || (lastLinesOf(pod, status, facts).lastLines?.at(-1) ?? '');
-  return `ended with exit code ${exitCode ?? '?'}${said && `: ${shortened(said)}`}`;
+  return `exited with code ${exitCode ?? '?'}${said && `: ${shortened(said)}`}`;
 }
 
 /** The cause mostly stands a few lines above the end. */
@@ -92,45 +92,43 @@ const OUTSIDE: readonly [RegExp, (suspects: () => string[]) => string][] = [
     // Few say what they wanted to open; pods may have a million files, but few watchers of files.
     /inotify|too many open files|EMFILE|file watchers reached/i,
     () =>
-      'the machine of its node lets a user watch too few files: there, `sudo sysctl ' +
-      'fs.inotify.max_user_instances=8192 fs.inotify.max_user_watches=524288`; what it said last:',
+      'the inotify limits of its node are too low: run `sudo sysctl ' + 'fs.inotify.max_user_instances=8192 fs.inotify.max_user_watches=524288` on the ' + 'node; see the logs:',
   ],
   [
     /no space left on device|ENOSPC|disk full|disk is full/i,
     (suspects) => {
       const claims = suspects();
       const where =
-        claims.length > 0 ? `the volume of its claim ${claims.join(' or ')}` : 'its disk';
-      return `${where} is full: make room there, or let it grow (\`kubectl edit pvc\`); what it said last:`;
+        claims.length > 0 ? `the volume of its PVC ${claims.join(' or ')}` : 'its disk';
+      return `${where} is full: free up space, or expand it (\`kubectl edit pvc\`); see the logs:`;
     },
   ],
   [
     /Permissions should be u=rwx/,
     () =>
-      'fsGroup lets its group write to the volume, which PostgreSQL refuses: set ' +
-      '`fsGroupChangePolicy: OnRootMismatch` beside it; what it said last:',
+      'fsGroup makes the volume group-writable, which PostgreSQL rejects: also ' + 'set `fsGroupChangePolicy: OnRootMismatch`; see the logs:',
   ],
 ];
 
 function remedyOf(pod: Pod, status: ContainerStatus, facts: Facts): { opens: string } {
   const ended = status.state?.terminated ?? status.lastState?.terminated;
-  if (NEVER_RAN.includes(ended?.reason ?? '')) return { opens: 'a command that its image has' };
+  if (NEVER_RAN.includes(ended?.reason ?? '')) return { opens: 'specify a command that exists in the image; see the events of the pod:' };
   if (ended?.reason === 'OOMKilled') {
-    const how = 'a higher limit (resources.limits.memory), or a program that needs less';
-    return { opens: `${how}; what it said last:` };
+    const how = 'raise resources.limits.memory, or reduce the memory that the application uses';
+    return { opens: `${how}; see the logs:` };
   }
   const said = `${facts.logs?.get(logKey(pod, status.name)) ?? ''}\n${ended?.message ?? ''}`;
   const outside = OUTSIDE.find(([pattern]) => pattern.test(said));
   if (outside) return { opens: outside[1](() => suspectedClaims(pod, said, facts)) };
   const deadly = deadlyProbe(pod, status, facts);
   if (deadly) {
-    const remedy = otherPort(pod, status.name, deadly)?.remedy ?? 'a probe that waits longer';
-    return { opens: `${remedy}, or its program has to answer; what it said last:` };
+    const remedy = otherPort(pod, status.name, deadly)?.remedy ?? 'give the probe more time';
+    return { opens: `${remedy}, or check why the application does not respond; see the logs:` };
   }
   if (ended?.exitCode === 0) {
-    return { opens: 'its program has to keep running; what it said last:' };
+    return { opens: 'the main process of the container must keep running; see the logs:' };
   }
-  return { opens: 'its program has to start without a fault; what it said last:' };
+  return { opens: 'fix the error that makes the application exit; see the logs:' };
 }
 
 /** When the back-off is over. */

@@ -28,8 +28,8 @@ export function explainCreation(snapshot: Snapshot, creation: Creation, facts: F
   if (owner) return explainRival(set, owner);
   if (other) {
     return makeReason('NameTaken', {
-      message: 'there is a pod of its name that does not belong to the set',
-      opens: 'delete that one:',
+      message: 'a pod with this name already exists and does not belong to the set',
+      opens: 'delete that pod:',
       commands: [kubectl('delete', other)],
     });
   }
@@ -48,8 +48,8 @@ export function explainCreation(snapshot: Snapshot, creation: Creation, facts: F
 /** Deleting the pod would not help, and harm the other: it would make it again. */
 function explainRival(set: AnySet, { kind, name }: OwnerReference): Reason {
   return makeReason('NameTaken', {
-    message: `the pod of its name belongs to ${kind.toLowerCase()}/${name}, which keeps it`,
-    opens: 'one of the two has to go. Without this one all pods and claims stay as they are:',
+    message: `the pod with this name belongs to ${kind.toLowerCase()}/${name}`,
+    opens: 'delete one of the two owners. This command deletes the set and keeps all pods and PVCs:',
     commands: [kubectl('delete', set, '--cascade=orphan')],
   });
 }
@@ -69,8 +69,8 @@ function explainQuota({ pod, claims }: Creation, facts: Facts): Reason | undefin
       if (!('refusal' in result) || !result.refusal.startsWith('exceeded')) continue;
       const typed = { apiVersion: 'v1', kind: 'ResourceQuota', metadata: quota.metadata };
       return makeReason('QuotaExceeded', {
-        message: `the quota ${nameOf(quota)} has no room: ${result.refusal.replace(/^[^,]*, /, '')}`,
-        opens: 'a larger quota, or less in the namespace',
+        message: `the ResourceQuota ${nameOf(quota)} would be exceeded: ` + `${result.refusal.replace(/^[^,]*, /, '')}`,
+        opens: 'raise the quota, or use fewer resources in the namespace:',
         commands: [kubectl('edit', typed)],
       });
     }
@@ -88,9 +88,9 @@ export function explainRefusal(
   const [, quota, lack] = /exceeded quota: ([a-z0-9.-]+), (.*)/s.exec(cause) ?? [];
   if (quota !== undefined) {
     return makeReason('QuotaExceeded', {
-      message: `the quota ${quota} has no room: ${lack}`,
+      message: `the ResourceQuota ${quota} would be exceeded: ${lack}`,
       since,
-      opens: 'a larger quota, or less in the namespace',
+      opens: 'raise the quota, or use fewer resources in the namespace:',
       commands: [kubectlWords('edit', `resourcequota/${quota}`, '-n', namespaceOf(set))],
     });
   }
@@ -99,10 +99,10 @@ export function explainRefusal(
     const isAnswer = cause.includes('denied the request');
     return makeReason(isAnswer ? 'WebhookDenies' : 'WebhookFails', {
       message: isAnswer
-        ? `the webhook ${webhook} denies it: ${cause.replace(/^.*denied the request: ?/s, '')}`
-        : `the webhook ${webhook} must be asked and does not answer: ${cause.replace(/^.*?": ?/s, '')}`,
+        ? `the admission webhook ${webhook} denied the request: ` + `${cause.replace(/^.*denied the request: ?/s, '')}`
+        : `the required admission webhook ${webhook} does not ` + `respond: ${cause.replace(/^.*?": ?/s, '')}`,
       since,
-      opens: isAnswer ? 'a template that it admits, or its owner' : 'its owner gets it to run',
+      opens: isAnswer ? 'change the template so that the webhook accepts it, or ask the owner of the webhook:' : 'ask the owner of the webhook to get it running:',
       commands: [
         kubectlWords('get', 'validatingwebhookconfigurations,mutatingwebhookconfigurations'),
       ],
@@ -111,16 +111,16 @@ export function explainRefusal(
   const account = /serviceaccount "([a-z0-9.-]+)" not found/.exec(cause)?.[1];
   if (account !== undefined) {
     return makeReason('NoServiceAccount', {
-      message: `its service account ${account} is not there`,
+      message: `its ServiceAccount ${account} does not exist`,
       since,
-      opens: 'make it; the set tries again by itself',
+      opens: 'create it; the controller retries automatically:',
       commands: [kubectlWords('create', 'serviceaccount', account, '-n', namespaceOf(set))],
     });
   }
   return makeReason('CreationRefused', {
-    message: `the API server refuses it: ${cause}`,
+    message: `the API server rejected the request: ${cause}`,
     since,
-    opens: 'a template that it admits',
+    opens: 'change the template so that the API server accepts it; see the events:',
     commands: [kubectl('describe', set)],
     ofTemplate: true,
   });
@@ -128,7 +128,7 @@ export function explainRefusal(
 
 const aboutToCome = ({ kind }: AnySet) =>
   makeReason('AboutToBeCreated', {
-    message: 'it is about to be made',
-    opens: `the ${kind} controller`,
+    message: 'the pod is about to be created',
+    opens: `wait for the ${kind} controller`,
     byItself: true,
   });

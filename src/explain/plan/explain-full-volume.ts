@@ -31,7 +31,7 @@ export function explainFullClaim(
   return [
     makeReason('VolumeFull', {
       message: `${what} is full: all of its ${size} are used`,
-      opens: 'make room there, or let it grow:',
+      opens: 'free up space, or expand the volume:',
       commands: [patchCommand(claim, { spec: { resources: { requests: { storage } } } })],
     }),
   ];
@@ -41,7 +41,7 @@ export function explainFullClaims(pod: Pod, facts: Facts): Reason[] {
   const names = claimNames(pod);
   return (names.length === 0 ? [] : (facts.claims ?? []))
     .filter((claim) => names.includes(nameOf(claim)))
-    .flatMap((claim) => explainFullClaim(claim, `the volume of its claim ${nameOf(claim)}`, facts));
+    .flatMap((claim) => explainFullClaim(claim, `the volume of its PVC ${nameOf(claim)}`, facts));
 }
 
 /** Of a program that `said` it has no room: the claims that are full, or whose paths it names. */

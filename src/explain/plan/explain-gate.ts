@@ -69,38 +69,38 @@ function tell(snapshot: Snapshot, wait: Wait, name: string): Told {
     case 'EarlierSlot':
       return {
         message: `${name} must be ready first: the set starts its pods in order`,
-        opens: name,
+        opens: `wait for ${name}`,
       };
     case 'PodNotAvailable':
       return {
         message: `it must stay ready for ${set.spec?.minReadySeconds} s (minReadySeconds)`,
-        opens: 'time',
+        opens: 'no action is needed',
       };
     case 'ClaimStale':
     case 'ClaimTerminating':
       return {
-        message: `its claim ${name} is being deleted, and must be gone before a new one is made`,
+        message: `its PVC ${name} is being deleted, and must be gone before a new one is created`,
         opens: `ordinal why pvc/${name}`,
       };
     case 'SlotsFirst':
     case 'HigherCondemned':
       return {
-        message: `it goes, as the set has ${placesOf(set).count} replicas, after ${name}`,
-        opens: name,
+        message: `it will be removed after ${name}, because the set ` + `has ${placesOf(set).count} replicas`,
+        opens: `wait for ${name}`,
       };
     case 'NotFirstUnavailable':
       return {
-        message: 'it goes, but while it is not ready all members below it must be ready first',
-        opens: 'the members below',
+        message: 'it will be removed, but because it is not ready, all ' + 'lower ordinals must be ready first',
+        opens: 'wait for the pods with lower ordinals',
       };
     case 'ScalingFirst':
     case 'UpdateOrder':
     case 'UpdateBudget':
-      return { message: `it gets the new template after ${name}, ${turnOf(wait)}`, opens: name };
+      return { message: `it will be updated after ${name}, ${turnOf(wait)}`, opens: `wait for ${name}` };
     case 'Partition':
       return {
-        message: `the partition ${partitionOf(set)} keeps it at the old template`,
-        opens: 'a smaller partition',
+        message: `partition ${partitionOf(set)} keeps it on the old template`,
+        opens: 'lower the partition:',
         byItself: false,
         commands: [
           patchCommand(set, { spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } }),
@@ -108,8 +108,8 @@ function tell(snapshot: Snapshot, wait: Wait, name: string): Told {
       };
     case 'Paused':
       return {
-        message: 'the set is paused: it keeps the old template',
-        opens: 'go on with the update:',
+        message: 'the set is paused, so the pod keeps the old template',
+        opens: 'resume the rollout:',
         byItself: false,
         commands: [patchCommand(set, { spec: { paused: false } })],
       };
@@ -117,25 +117,25 @@ function tell(snapshot: Snapshot, wait: Wait, name: string): Told {
       const { first, last } = ordinals ?? { first: 0, last: 0 };
       const metadata = { ...set.metadata, name: podNameOf(set, last) };
       return {
-        message: 'it keeps the old template until somebody deletes it (OnDelete)',
-        opens: last > first ? 'delete them one by one, such as' : 'delete it:',
+        message: 'it keeps the old template until you delete it (update strategy OnDelete)',
+        opens: last > first ? 'delete the pods one at a time, for example:' : 'delete it:',
         byItself: false,
         commands: [kubectl('delete', { apiVersion: 'v1', kind: 'Pod', metadata })],
       };
     }
     case 'RecreateOldPods':
-      return { message: `it is made when the old pods are gone, such as ${name}`, opens: name };
+      return { message: `it will be created after the old pods, such as ${name}, are gone`, opens: `wait for ${name}` };
     default:
       return (
         tellHook(snapshot, gate, name) ??
-        tellOrdinal(snapshot, gate, name) ?? { message: GATES[gate].why, opens: object }
+        tellOrdinal(snapshot, gate, name) ?? { message: GATES[gate].why, opens: `wait for ${object}` }
       );
   }
 }
 
 function turnOf({ waitsFor: { field } }: Wait): string {
   if (field === GATES.MemberVerifies.field) return 'in which hooks.verify must succeed';
-  if (field === GATES.MemberResizes.field) return 'which gets other CPU and memory';
+  if (field === GATES.MemberResizes.field) return 'which is being resized in place';
   return 'which must be ready';
 }
 
@@ -143,38 +143,38 @@ function turnOf({ waitsFor: { field } }: Wait): string {
 function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Told | undefined {
   const pod = pods.find((one) => nameOf(one) === name);
   const hookEvents = {
-    opens: 'its command succeeds; how it goes is in the events:',
+    opens: 'wait for the hook to succeed; the events show its progress:',
     commands: [kubectl('describe', set)],
   };
   switch (gate) {
     case 'MemberJoins':
-      return { message: 'it joins its cluster by the hook of the set', ...hookEvents };
+      return { message: 'it is joining the application\'s cluster (hooks.join)', ...hookEvents };
     case 'MemberLeaves': {
       const isWanted = placesOf(set).indexOf(parsePodName(name).ordinal) >= 0;
-      const then = isWanted ? 'comes back as new' : 'goes';
+      const then = isWanted ? 'is recreated as a new member' : 'is deleted';
       return {
-        message: `it leaves its cluster by the hook of the set, then ${then}`,
+        message: `it is leaving the application's cluster (hooks.leave), and then ${then}`,
         ...hookEvents,
       };
     }
     case 'LeaderHandsOver':
-      return { message: 'it hands over by the hook of the set, then its pod goes', ...hookEvents };
+      return { message: 'it is handing over leadership, and then its pod is deleted', ...hookEvents };
     case 'LeaderCordoned':
       return {
-        message: 'its node is cordoned: it hands over before it may be evicted',
+        message: 'its node is cordoned, so it hands over leadership before it can be evicted',
         ...hookEvents,
       };
     case 'MemberVerifies': {
       const failure = pod && failureIn(pod);
       if (!failure)
         return { message: 'hooks.verify checks it before the update continues', ...hookEvents };
-      const opens = 'a template that passes; the hook is also repeated every 10 s:';
+      const opens = 'fix the template so that the check passes; the hook is also retried every 10 s:';
       return { message: failure, opens, byItself: false, commands: [kubectl('edit', set)] };
     }
     case 'HookRefused':
       return {
-        message: 'a hook is due in it, but it was not built from a revision of the set',
-        opens: 'do by hand what the hook would do, then delete it:',
+        message: 'a hook must run in this pod, but the pod was not created from a revision of the set',
+        opens: 'perform the work of the hook manually, then delete the pod:',
         byItself: false,
         commands: pod ? [kubectl('delete', pod)] : [],
       };
@@ -187,50 +187,50 @@ function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Told |
 function tellOrdinal({ set, pods }: Snapshot, gate: GateName, name: string): Told | undefined {
   switch (gate) {
     case 'HeirMissing':
-      return { message: `it leads, and goes when ${name} is ready to take over`, opens: name };
+      return { message: `it is the leader, and will be deleted when ${name} is ready to take over`, opens: `wait for ${name}` };
     case 'LeaderBroken':
       if (!pods.some((pod) => leads(set, pod))) {
         return {
-          message: `no member has led since ${name}, and this one may be needed for the election`,
-          opens: 'another member leads, or 30 s pass',
+          message: `the set has had no leader since ${name}, and this ` + 'member may be needed for the election',
+          opens: 'wait until another member is the leader, or for 30 s',
         };
       }
       return {
-        message: `the leader ${name} does not work, and may be the only one with all data`,
-        opens: `another member leads, or ${name} works again`,
+        message: `the leader ${name} is unhealthy, and may be the only member with all the data`,
+        opens: `wait until another member is the leader, or ${name} recovers`,
       };
     case 'MemberResizes': {
       const conditions = pods.find((pod) => nameOf(pod) === name)?.status?.conditions;
       const pending = findCondition(conditions, 'PodResizePending');
       return pending
-        ? { message: `it runs on with what it has: ${pending.message}`, opens: 'room on its node' }
-        : { message: 'it gets its new CPU and memory while it runs', opens: 'its node' };
+        ? { message: `it keeps running with its current resources: ${pending.message}`, opens: 'free up resources on its node' }
+        : { message: 'its CPU and memory are being resized in place', opens: 'wait for its node' };
     }
     case 'QuorumNeeded':
       return {
-        message: 'without it fewer than minAvailable would be ready',
-        opens: 'another member gets ready',
+        message: 'deleting it would leave fewer than minAvailable members ready',
+        opens: 'wait for another member to become ready',
       };
     case 'QuorumOfAll': {
       const wake = { ordinals: { ...set.spec?.ordinals, offline: null } };
       const rests = (set.spec?.ordinals?.offline ?? []).length > 0;
       return {
         message: neededByAll(set) ?? GATES[gate].why,
-        opens: rests ? 'wake up who rests, or ask for fewer:' : 'ask for fewer:',
+        opens: rests ? 'bring the offline members back, or lower minAvailable:' : 'lower minAvailable:',
         byItself: false,
         commands: [patchCommand(set, { spec: rests ? wake : { minAvailable: 1 } })],
       };
     }
     case 'GroupTurn':
       return {
-        message: `it gets the new template after the set ${name} of its rollout group`,
+        message: `it will be updated after the set ${name} of its rollout group`,
         opens: `ordinal why oset/${name}`,
       };
     case 'VolumeMigrates': {
       const copier = { apiVersion: 'v1', kind: 'Pod', metadata: { ...set.metadata, name } };
       return {
         message: `the pod ${name} checks its volume and copies it to another storage class`,
-        opens: 'that pod finishes; see its log and the events of the set:',
+        opens: 'wait for that pod to finish; see its logs and the events of the set:',
         commands: [kubectl('logs', copier), kubectl('describe', set)],
       };
     }

@@ -21,8 +21,8 @@ export function explainLostNode(pod: Pod, facts: Facts): Reason | undefined {
   const node = nodeOf(pod, facts);
   if (!node) {
     return makeReason('NodeGone', {
-      message: `its node ${name} is not in the cluster any more`,
-      opens: 'the garbage collector of pods removes it within a minute',
+      message: `its node ${name} is no longer in the cluster`,
+      opens: 'the pod garbage collector removes the pod within a minute',
       byItself: true,
     });
   }
@@ -32,20 +32,20 @@ export function explainLostNode(pod: Pod, facts: Facts): Reason | undefined {
   const leaseSeconds = isSilent ? fencedSecondsOf(pod) : undefined;
   if (leaseSeconds !== undefined) {
     return makeReason('NodeLost', {
-      message: `its node ${name} does not answer; the member is fenced, so the set replaces it`,
+      message: `its node ${name} is unreachable; the member is fenced, so the set will replace it`,
       since: ready?.lastTransitionTime,
-      opens: `its pod is evicted, and its lease of ${leaseSeconds} s runs out`,
+      opens: `wait until the pod is evicted and its Lease of ${leaseSeconds} s expires`,
       byItself: true,
     });
   }
   return makeReason('NodeLost', {
     message: isSilent
-      ? `its node ${name} does not answer; ${noSecond(pod)}`
+      ? `its node ${name} is unreachable; ${noSecond(pod)}`
       : `its node ${name} is not ready${ready?.message ? `: ${ready.message}` : ''}`,
     since: ready?.lastTransitionTime,
     opens: isSilent
-      ? 'the node comes back. Only if its machine is off for good, free the pod and its volumes:'
-      : 'the node has to get ready',
+      ? 'wait for the node to return. Only if its machine is ' + 'permanently off, release the pod and its volumes:'
+      : 'find out why the node is not ready:',
     commands: isSilent
       ? [kubectlWords('taint', 'node', name, OUT_OF_SERVICE)]
       : [kubectl('describe', node)],
@@ -59,15 +59,15 @@ export const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service=nodeshutdown:No
 function noSecond(pod: Pod): string {
   const isMember = ['StatefulSet', 'OrdinalSet'].includes(controllerOf(pod)?.kind ?? '');
   const name = nameOf(pod);
-  if (!isMember) return 'the pod may still run there';
-  return `no second ${name} is started while this one may still run there`;
+  if (!isMember) return 'the pod may still be running there';
+  return `no second ${name} is started while this one may still be running there`;
 }
 
 /** The same where the node is broken on purpose: nobody needs to take it for dead. */
 export function explainSilentNode(pod: Pod, facts: Facts): Reason | undefined {
   const lost = explainLostNode(pod, facts);
   if (lost?.reason !== 'NodeLost') return undefined;
-  return { ...lost, opens: [{ how: 'the node comes back', commands: [] }], byItself: true };
+  return { ...lost, opens: [{ how: 'wait for the node to return', commands: [] }], byItself: true };
 }
 
 /** A drain waits here: the node is cordoned, and a budget keeps the pod. */
@@ -87,13 +87,12 @@ export function explainEviction(pod: Pod, facts: Facts): Reason | undefined {
   const counts = `${counted(currentHealthy, 'pod')} healthy, ${desiredHealthy} needed`;
   return makeReason('BudgetSpent', {
     message:
-      `its node ${pod.spec?.nodeName} is cordoned, but the disruption budget ${nameOf(budget)} ` +
-      `lets nobody evict the pod: ${counts}`,
+      `its node ${pod.spec?.nodeName} is cordoned, but the ` + `PodDisruptionBudget ${nameOf(budget)} blocks the eviction: ${counts}`,
     // Deleting a member of such a set would take its quorum.
     ...(isOfSet
-      ? { opens: 'another member becomes ready' }
+      ? { opens: 'wait for another member to become ready' }
       : {
-          opens: 'more healthy pods, or a smaller budget. Deleting asks no budget:',
+          opens: 'make more pods healthy, or relax the PDB. Deleting the pod bypasses the PDB:',
           commands: [kubectl('delete', pod)],
         }),
   });

@@ -42,12 +42,12 @@ export function explainClaimObject(claim: PersistentVolumeClaim, facts: Facts): 
   const users = facts.pods.filter((pod) => claimNames(pod).includes(nameOf(claim)));
   // A claim that waits for its consumer waits for what that waits for.
   const ofUsers = own || isBound ? [] : users.flatMap((pod) => explainPod(pod, facts));
-  const nobody = `not bound, and no pod uses it: its class binds when one does`;
+  const nobody = 'not bound; its StorageClass binds it when the first pod uses it';
   return explained(claim, {
     summary: isBound
       ? `bound to ${claim.spec?.volumeName}, ${claim.status?.capacity?.['storage'] ?? ''}`
       : own || users.length > 0
-        ? `${phase.toLowerCase()}${own ? '' : `; it gets a volume with the node of ${users.map(nameOf).join(', ')}`}`
+        ? `${phase.toLowerCase()}${own ? '' : `; it gets a volume when ${users.map(nameOf).join(', ')} is scheduled`}`
         : nobody,
     waits: [
       ...explainFullClaim(claim, 'its volume', users.length > 0 ? facts : {}),

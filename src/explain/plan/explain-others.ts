@@ -28,7 +28,7 @@ export function explainOthers(facts: Facts): Explained[] {
     const [owner] = group.map(controllerOf);
     const others = told.length - 1;
     const more =
-      others > 0 ? `, as ${others} more of ${owner?.kind.toLowerCase()}/${owner?.name}` : '';
+      others > 0 ? `, like ${others} more of ${owner?.kind.toLowerCase()}/${owner?.name}` : '';
     return [{ ...first, summary: `${first.summary}${more}` }];
   });
 }

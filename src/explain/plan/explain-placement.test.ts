@@ -63,7 +63,7 @@ describe('nodes', () => {
     const conditions = [{ type: 'PodScheduled', status: 'False', message }];
     const facts = buildFacts({ nodes: undefined });
     expect(explainPlacement({ ...pod, status: { conditions } }, facts)).toMatchObject([
-      { reason: 'Unschedulable', message: `no node fits, says the scheduler: ${message}` },
+      { reason: 'Unschedulable', message: `the scheduler reports that no node fits: ${message}` },
     ]);
   });
 });

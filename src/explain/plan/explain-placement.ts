@@ -26,7 +26,7 @@ export function explainPlacement(pod: Pod, facts: Facts): Reason[] {
     const names = gates.map(({ name }) => name).join(', ');
     return [
       makeReason('SchedulingGated', {
-        message: `the pod may not be placed before its scheduling gates are gone: ${names}`,
+        message: `the pod cannot be scheduled until its scheduling gates are removed: ${names}`,
         since: pod.metadata.creationTimestamp,
         opens: gates.some(({ name }) => name === MOVED_GATE)
           ? 'do not remove the gate: this member has moved to another cluster'
@@ -45,9 +45,9 @@ function explainClaims(pod: Pod, facts: Facts): Reason[] {
     const claim = facts.claims?.find((candidate) => nameOf(candidate) === name);
     if (claim) return claim.status?.phase === 'Bound' ? [] : (explainClaim(claim, facts) ?? []);
     return makeReason('ClaimMissing', {
-      message: `claim ${name} is not there`,
+      message: `PVC ${name} does not exist`,
       since: pod.metadata.creationTimestamp,
-      opens: 'the set makes those of its templates; others you make',
+      opens: 'create the PVC; a set creates only the PVCs of its volumeClaimTemplates',
     });
   });
 }
@@ -64,17 +64,17 @@ function explainNodes(pod: Pod, facts: Facts): Reason {
     return makeReason('NoNodeFits', {
       message: decision.message.replace(/\.$/, ''),
       since,
-      opens: 'a node that is ready',
+      opens: 'make sure that at least one node is ready:',
       commands: [kubectlWords('get', 'nodes')],
     });
   }
   const scheduler = pod.spec?.schedulerName ?? SCHEDULER_NAME;
   return makeReason(said ? 'Unschedulable' : 'NotScheduled', {
     message: said
-      ? `no node fits, says the scheduler: ${said}`
-      : `${scheduler} has not placed the pod`,
+      ? `the scheduler reports that no node fits: ${said}`
+      : `${scheduler} has not scheduled the pod`,
     since,
-    opens: said ? 'what it names has to change' : `${scheduler}, if it runs`,
+    opens: said ? 'fix the cause named in the message; the events have more details:' : `wait for ${scheduler}, and check that it is running`,
     byItself: said === '',
     commands: said ? [kubectl('describe', pod)] : [],
   });

@@ -28,7 +28,7 @@ describe('containers', () => {
   it.each([
     [
       { reason: 'ImagePullBackOff', message: 'Back-off pulling image "nginx": ErrImagePull: gone' },
-      ['ImageNotPulled', "image nginx can't be pulled: gone"],
+      ['ImageNotPulled', "image nginx cannot be pulled: gone"],
     ],
     [
       { reason: 'CreateContainerConfigError', message: 'secret "login" not found' },
@@ -66,7 +66,7 @@ describe('containers', () => {
     const failed = 'Failed to pull image "nginx": manifest unknown';
     const events = [warningAbout(pod, 'Failed', failed), warningAbout(pod, 'Failed', 'Error: x')];
     expect(explain(pod, { events })[0]?.message).toBe(
-      "image nginx can't be pulled: manifest unknown",
+      "image nginx cannot be pulled: manifest unknown",
     );
   });
 
@@ -84,7 +84,7 @@ describe('containers', () => {
     [
       { reason: 'StartError', exitCode: 128, message: 'exec: "nod": executable file not found' },
       undefined,
-      ['can\'t be started: exec: "nod": executable file not found', 'a command that its image has'],
+      ['can\'t be started: exec: "nod": executable file not found', 'specify a command that exists in the image; see the events of the pod:'],
     ],
     [
       { exitCode: 7 },
@@ -137,7 +137,7 @@ describe('containers', () => {
     const running = podWith({ started: true, state: { running: {} } });
     const probe = warningAbout(running, 'Unhealthy', 'Readiness probe failed: not yet');
     expect(explain(running, { events: [probe] })).toMatchObject([
-      { message: 'the readiness probe of container c does not succeed: not yet', byItself: false },
+      { message: 'the readiness probe of container c has not succeeded: not yet', byItself: false },
     ]);
   });
 });
@@ -207,7 +207,7 @@ describe('what is broken on purpose', () => {
       status: { phase: 'Bound' },
     };
     expect(explain(pod, { claims: [claim] })).toMatchObject([
-      { message: 'the volume of its claim data is full, on purpose' },
+      { message: 'the volume of its PVC data is full, on purpose' },
     ]);
   });
 });
@@ -215,7 +215,7 @@ describe('what is broken on purpose', () => {
 describe('pods that have ended', () => {
   it.each([
     ['Job', 'its Job starts another pod'],
-    ['ReplicaSet', 'the set replaces it'],
+    ['ReplicaSet', 'its controller will replace it'],
     [undefined, 'nobody replaces it'],
   ])('of a %s say how, and who goes on', (kind, how) => {
     const pod = podWith({ state: { terminated: { exitCode: 7 } } });

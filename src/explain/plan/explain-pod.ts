@@ -70,9 +70,9 @@ function explainTermination(pod: Pod, facts: Facts): Reason {
   const [finalizer] = finalizers;
   if (finalizer !== undefined && (hasStopped || isOver)) {
     return makeReason('Finalizer', {
-      message: `the finalizer ${finalizer} holds the pod; its containers have ended`,
+      message: 'its containers have stopped, but the finalizer ' + `${finalizer} blocks the deletion of the pod`,
       since,
-      opens: `who has set ${finalizer}. Only if that is gone for good, take it off:`,
+      opens: `wait for the controller that added ${finalizer}. Remove the ` + 'finalizer only if that controller is permanently gone:',
       commands: [unfinalizeCommand(pod)],
     });
   }
@@ -80,15 +80,15 @@ function explainTermination(pod: Pod, facts: Facts): Reason {
     return makeReason('PodStops', {
       message: 'its containers are stopping',
       since,
-      opens: 'they end, or are killed when their time is up',
+      opens: 'wait for them to exit; they are killed when the grace period ends',
       opensAt: deletionTimestamp,
       byItself: true,
     });
   }
   return makeReason('PodNotGone', {
-    message: `its time to stop is over, but node ${pod.spec?.nodeName} has not said that it is gone`,
+    message: `its grace period is over, but node ${pod.spec?.nodeName} ` + 'has not confirmed that it has stopped',
     since,
-    opens: 'the node does, unless it hangs; what it says:',
+    opens: 'wait for the node, and check that it is healthy; see the events of the pod:',
     commands: [kubectl('describe', pod)],
   });
 }
@@ -110,9 +110,9 @@ function successorOf(pod: Pod, isFailed: boolean) {
   const commands = isFailed ? [kubectl('logs', pod)] : [];
   if (owner?.kind === 'Job') {
     const retry =
-      'its Job starts another pod, unless its backoffLimit is reached; what this one said:';
-    return { opens: isFailed ? retry : 'nothing: its work is done', byItself: !isFailed, commands };
+      'its Job starts another pod, unless the backoffLimit is reached; see the logs:';
+    return { opens: isFailed ? retry : 'no action is needed: the pod has completed', byItself: !isFailed, commands };
   }
-  if (owner) return { opens: `the set replaces it`, byItself: true };
-  return { opens: 'nobody replaces it, as it belongs to no set', byItself: !isFailed, commands };
+  if (owner) return { opens: 'its controller will replace it', byItself: true };
+  return { opens: 'the pod will not be replaced, because it has no controller', byItself: !isFailed, commands };
 }

@@ -33,7 +33,7 @@ export function whyNotEnforced(policies: readonly NetworkPolicy[]): string | und
   const reason = policies
     .map(({ metadata }) => metadata.annotations?.[NOT_ENFORCED_ANNOTATION])
     .find((note) => note !== undefined);
-  return reason && `this cluster does not enforce policies: ${reason}`;
+  return reason && `this cluster does not enforce NetworkPolicies: ${reason}`;
 }
 
 /** `pods`: those behind the Service. */
@@ -45,7 +45,7 @@ export function explainPolicies(
   const { networkPolicies = [] } = facts;
   const notEnforced = whyNotEnforced(networkPolicies);
   const ports = networkPolicies.length === 0 ? [] : (service.spec?.ports ?? []);
-  const verb = notEnforced ? 'would stop' : 'stops';
+  const verb = notEnforced ? 'would block' : 'blocks';
   const here = notEnforced ? `; ${notEnforced}` : '';
   const waits: Reason[] = [];
   const notes: string[] = [];
@@ -55,21 +55,21 @@ export function explainPolicies(
     const stop = `the NetworkPolicy ${listed(policies.map(nameOf))} ${verb}`;
     const from = listed([...new Set(peers?.map(peerText))]);
     if (first && peers?.every((peer) => isNobody(peer, facts.pods))) {
-      const but = peers.length > 0 ? `: it admits only ${from}, and there are none` : '';
+      const but = peers.length > 0 ? `: it allows only ${from}, and there are none` : '';
       waits.push(
         makeReason('PolicyStops', {
           message: `${stop} all connections to its port ${port.port}${but}${here}`,
-          opens: 'a rule that admits its clients at the port of the pods:',
+          opens: 'add an ingress rule that allows its clients to reach the port of the pods:',
           commands: [kubectl('edit', first)],
         }),
       );
     } else if (first && peers) {
-      notes.push(`${stop} connections to its port ${port.port} from all but ${from}${here}`);
+      notes.push(`${stop} connections to its port ${port.port} except from ${from}${here}`);
     }
     const held = heldClients(port, pods, facts).map(nameOf);
     if (held.length > 0) {
       notes.push(
-        `an egress NetworkPolicy ${verb} connections of ${listed(held)} to its port ${port.port}${here}`,
+        `an egress NetworkPolicy ${verb} connections from ` + `${listed(held)} to its port ${port.port}${here}`,
       );
     }
   }
@@ -148,5 +148,5 @@ function peerText({ ipBlock, podSelector, namespaceSelector }: NetworkPolicyPeer
       : places
         ? `namespaces with ${places}`
         : 'any namespace';
-  return `pods ${labels && `with ${labels} `}of ${where}`;
+  return `pods ${labels && `with ${labels} `}in ${where}`;
 }

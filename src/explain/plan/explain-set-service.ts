@@ -19,12 +19,10 @@ export function explainSetService(set: AnySet, facts: Facts, isQuiet: boolean): 
   const isFixed = set.kind === 'StatefulSet';
   return makeReason('ServiceMissing', {
     message:
-      `there is no Service ${wanted}, so its pods have no names in DNS` +
-      (own ? `; its serviceName may mean ${nameOf(own)}, which selects them` : ''),
+      `the Service ${wanted} does not exist, so the pods have no DNS ` + `names${own ? `; perhaps serviceName should be ${nameOf(own)}, which selects them` : ''}`,
     opens: isFixed
-      ? `make a headless Service ${wanted}. Or correct serviceName, which can't be changed in place: ` +
-        'delete the set without its pods, then apply it corrected:'
-      : `make a headless Service ${wanted}, or correct serviceName:`,
+      ? `create the headless Service ${wanted}, or correct serviceName. That field is ` + 'immutable, so delete the set without its pods and apply it again:'
+      : `create the headless Service ${wanted}, or correct serviceName:`,
     commands: [isFixed ? kubectl('delete', set, '--cascade=orphan') : kubectl('edit', set)],
   });
 }

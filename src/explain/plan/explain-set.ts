@@ -100,8 +100,8 @@ function explainInvalid(set: AnySet, faults: readonly string[], facts: Facts) {
   });
   const ready = reports.filter(({ state }) => state === 'ready').length;
   const reason = makeReason('InvalidSpec', {
-    message: `its spec is not valid, and nothing is done for it: ${faults.join('; ')}`,
-    opens: 'correct it:',
+    message: `its spec is invalid, so the controller does not reconcile it: ${faults.join('; ')}`,
+    opens: 'correct the spec:',
     commands: [kubectl('edit', set)],
   });
   return {
@@ -150,7 +150,7 @@ function troubleOfHelper({ gate, waitsFor }: Wait, facts: Facts): Reason | undef
   const trouble = pod && explainPod(pod, facts).find(({ byItself }) => !byItself);
   if (!trouble) return undefined;
   const helper = `the pod ${nameOf(pod)}, which copies its volume to another storage class`;
-  return { ...trouble, message: `it waits for ${helper}: ${trouble.message}` };
+  return { ...trouble, message: `it is waiting for ${helper}: ${trouble.message}` };
 }
 
 function rangeOf({ object, ordinals }: Wait): { first: number; last: number } {

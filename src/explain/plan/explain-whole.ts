@@ -17,11 +17,11 @@ export function explainWhole(snapshot: Snapshot, { refusal, stages }: Plan): Rea
     const isOurs = ['foregroundDeletion', 'orphan'].includes(finalizer);
     return [
       makeReason('SetTerminating', {
-        message: `the set is being deleted${finalizer && `; the finalizer ${finalizer} holds it`}`,
+        message: `the set is being deleted${finalizer && `; the finalizer ${finalizer} blocks the deletion`}`,
         since: deletionTimestamp,
         opens: isOurs
-          ? 'the garbage collector, when its pods are gone'
-          : `who has set ${finalizer}. Only if that is gone for good, take it off:`,
+          ? 'wait for the garbage collector to finish with its pods'
+          : `wait for the controller that added ${finalizer}. Remove the ` + 'finalizer only if that controller is permanently gone:',
         byItself: isOurs,
         commands: isOurs ? [] : [unfinalizeCommand(set)],
       }),
@@ -31,7 +31,7 @@ export function explainWhole(snapshot: Snapshot, { refusal, stages }: Plan): Rea
     return [
       makeReason('RecreateGateOff', {
         message: refusal,
-        opens: 'another update strategy, or the feature gate',
+        opens: 'choose another update strategy, or enable the feature gate',
       }),
     ];
   }
@@ -64,7 +64,7 @@ function explainFailedSync(set: AnySet, { message, lastTransitionTime }: AnySetC
   return makeReason(SYNC_FAILED, {
     message: `the controller keeps failing to reconcile the set: ${message}`,
     since: lastTransitionTime,
-    opens: 'remove the cause; the controller tries again by itself. The events show more:',
+    opens: 'fix the cause; the controller retries automatically. The events have more details:',
     commands: [kubectl('describe', set)],
   });
 }
@@ -72,11 +72,11 @@ function explainFailedSync(set: AnySet, { message, lastTransitionTime }: AnySetC
 /** OS-305: nothing more happens, though the members have another template than the spec. */
 function explainUndone(set: AnySet, { lastTransitionTime, message = '' }: AnySetCondition): Reason {
   const cause = /hooks\.verify.*/s.exec(message)?.[0];
-  const what = cause ? `was undone (${cause})` : 'made no progress and was undone';
+  const what = cause ? `was rolled back (${cause})` : 'made no progress and was rolled back';
   return makeReason('UpdateUndone', {
-    message: `its last update ${what}; that template is not tried again`,
+    message: `its last update ${what}; that template will not be tried again`,
     since: lastTransitionTime,
-    opens: 'a template that works:',
+    opens: 'fix the template:',
     commands: [kubectl('edit', set)],
   });
 }

@@ -59,7 +59,7 @@ describe('a DaemonSet', () => {
 
   test('names the label or the taint that keeps it off nodes', () => {
     expect(textAbout(daemons(0, { nodeSelector: { gpu: 'yes' } }))).toContain(
-      'no node is to have a pod of it: the label gpu=yes of its nodeSelector is missing (a, b)',
+      'no node is eligible to run its pods: the label gpu=yes of its nodeSelector is missing (a, b)',
     );
     const nodes = [
       buildNode('a'),
@@ -68,7 +68,7 @@ describe('a DaemonSet', () => {
     const set = daemons(1);
     expect(textAbout(set, { nodes, pods: [podNamed('p', { owner: set })] })).toBe(
       'daemonset/agent in shop: 1 of 1 ready; nothing waits\n' +
-        '  note: it has no pod where it does not tolerate the taint db (b)\n',
+        '  note: it has no pod on nodes where it does not tolerate the taint db (b)\n',
     );
   });
 

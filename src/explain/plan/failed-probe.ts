@@ -71,8 +71,8 @@ export function otherPort(
   if (asked === undefined || isNamed || ports.length === 0) return undefined;
   const named = listed(ports.map(portText));
   return {
-    text: `it asks at port ${asked}, but the container names ${named}`,
-    remedy: `let the probe ask at ${ports.length > 1 ? 'one of ' : ''}${named}`,
+    text: `it checks port ${asked}, but the container declares ${named}`,
+    remedy: `point the probe at ${ports.length > 1 ? 'one of ' : ''}${named}`,
   };
 }
 

@@ -94,7 +94,7 @@ describe('steps', () => {
     expect(up.rollout.newClaims).toContain('data-web-3');
     const down = forecast(set, { replicas: 2 });
     expect(down.rollout.steps).toMatchObject([{ pod: 'web-2', does: 'end' }]);
-    expect(down.notes).toEqual(['The claims of the pods that end stay, with their data.']);
+    expect(down.notes).toEqual(['The PVCs of the removed pods are retained, with their data.']);
   });
 
   it('have a member more where that is asked for, so that all are available', () => {
@@ -119,7 +119,7 @@ describe('steps', () => {
     const volumes = volumesWithClaims(other, 0, []);
     const pod = memberOf(other, 0, { spec: { containers: [], volumes } });
     const { notes } = forecast(observed(set), {}, { pods: [pod] });
-    expect(notes[0]).toContain('The pods of a-web have claims of the same names');
+    expect(notes[0]).toContain('The pods of a-web use PVCs with the same names');
   });
 
   it('end at a partition, under OnDelete and at a pod that is broken', () => {
@@ -164,7 +164,7 @@ it('a pod that no node can hold ends the update, and says why', () => {
   expect(rollout.steps).toEqual([{ pod: 'web-2', does: 'restart', atMs: 0 }]);
   expect(rollout).toMatchObject({ reachesEnd: false, leastAvailable: 2 });
   expect(rollout.stuck[0]?.how).toContain(
-    'web-2 finds no room, none of 2 nodes fits: a, b lack cpu',
+    'web-2 cannot be scheduled: none of 2 nodes fits: a, b lack cpu',
   );
 });
 
@@ -198,14 +198,14 @@ describe('fields that can not change', () => {
     expect(wayTo('2Gi').wayAround[0]?.commands[0]).toContain(
       'for i in $(seq 0 2); do kubectl patch pvc',
     );
-    expect(wayTo('1Mi').wayAround[0]?.how).toContain('never shrink');
+    expect(wayTo('1Mi').wayAround[0]?.how).toContain('cannot shrink');
   });
 });
 
-it('a restart for labels or annotations only is told of', () => {
+it('a restart for only because their labels or annotations change is told of', () => {
   const metadata = { labels: { app: 'web' }, annotations: { checksum: 'x' } };
   const template = { ...web.spec?.template, metadata };
-  expect(forecast(web, { template }).notes[0]).toContain('labels or annotations only');
+  expect(forecast(web, { template }).notes[0]).toContain('only because their labels or annotations change');
 });
 
 describe('of an OrdinalSet', () => {
@@ -269,7 +269,7 @@ describe('of an OrdinalSet', () => {
     const tooLarge = forecast(live, specOf('100'), { pods }).rollout;
     expect(tooLarge.steps).toMatchObject([{ pod: 'web-2', does: 'restart' }]);
     expect(tooLarge).toMatchObject({ leastAvailable: 2, reachesEnd: false });
-    expect(tooLarge.stuck[0]?.how).toContain('web-2 finds no room');
+    expect(tooLarge.stuck[0]?.how).toContain('web-2 cannot be scheduled');
   });
 
   it('members restart to get volumes of another class', () => {
@@ -278,7 +278,10 @@ describe('of an OrdinalSet', () => {
       spec: { ...template.spec, storageClassName: 'fast' },
     }));
     const change = { volumeMigration: {}, volumeClaimTemplates: templates };
-    const { rollout } = forecast(set, change, { claims });
+    const unmigrated = forecast(set, { volumeClaimTemplates: templates }, { claims });
+    expect(unmigrated.notes).toEqual([expect.stringContaining('PVCs of data keep their storage class')]);
+    const { rollout, notes } = forecast(set, change, { claims });
+    expect(notes).toEqual([]);
     expect(rollout.migratedClaims).toEqual(['data-web-2', 'data-web-1', 'data-web-0']);
     expect(rollout).toMatchObject({ leastAvailable: 2, reachesEnd: true });
   });
@@ -289,8 +292,8 @@ describe('of an OrdinalSet', () => {
     ];
     const grown = forecast(set, withSize(set, '2Gi'), { claims, storageClasses });
     expect(grown.rollout.grownClaims).toEqual([]);
-    expect(grown.notes[0]).toContain("the storage class local can't let volumes grow");
-    expect(forecast(set, withSize(set, '1Mi'), { claims }).notes[0]).toContain('never shrink');
+    expect(grown.notes[0]).toContain("the StorageClass local does not allow volume expansion");
+    expect(forecast(set, withSize(set, '1Mi'), { claims }).notes[0]).toContain('cannot shrink');
   });
 
   it('hooks come before the end of a pod, and hold nothing up', () => {

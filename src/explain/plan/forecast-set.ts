@@ -92,7 +92,7 @@ function unforeseen(set: AnySet): Rollout | undefined {
   if (faults.length === 0 && replicas <= FORESEEN_MEMBERS_MAX) return undefined;
   const how =
     faults.length > 0
-      ? `Ordinal's controller does nothing for this set: ${faults.join('; ')}`
+      ? `Ordinal's controller will not reconcile this set: ${faults.join('; ')}`
       : `there is no forecast for a set of more than ${FORESEEN_MEMBERS_MAX} members`;
   return {
     steps: [],
@@ -184,7 +184,7 @@ function deletionOf(pod: Pod): Step {
 function homeless([podName, { message, opens }]: [string, Reason]): Step {
   const remedies = opens.map(({ how }) => how).join('; ');
   const commands = opens.flatMap((step) => step.commands);
-  return { how: `${podName} finds no room, ${message}. What helps: ${remedies}`, commands };
+  return { how: `${podName} cannot be scheduled: ${message}. To fix this: ${remedies}`, commands };
 }
 
 const HOLDS: readonly Wait['gate'][] = ['OnDelete', 'Partition', 'QuorumOfAll', 'HookRefused'];
@@ -210,13 +210,22 @@ const mountsOurs = ({ set, template }: Rival, pod: Pod) =>
   parsePodName(nameOf(pod)).parent === set &&
   mountedClaim(pod, template) === `${template}-${nameOf(pod)}`;
 
+const STORAGE_CLASS = /^spec\.volumeClaimTemplates\[([^\]]+)\]\.spec\.storageClassName$/;
+
+function storageClassNote({ field }: FieldChange, { kind }: AnySet): string | undefined {
+const template = STORAGE_CLASS.exec(field)?.[1];
+if (template === undefined) return undefined;
+const remedy = kind === 'OrdinalSet' ? 'Set spec.volumeMigration to migrate them.' : 'An OrdinalSet with spec.volumeMigration can migrate them.';
+return `The existing PVCs of ${template} keep their storage class and their data stays where it is; ` + `only new PVCs get the new class. ${remedy}`;
+}
+
 /** What users are surprised by. */
 function notesOn({ live, wanted, fields, facts }: Change): string[] {
   const ofTemplate = fields.filter(({ field }) => field.startsWith('spec.template'));
   const isMetadata = ({ field }: FieldChange) => field.startsWith('spec.template.metadata');
   const notes: string[] = [];
   if (ofTemplate.length > 0 && ofTemplate.every(isMetadata) && !losesPods(fields)) {
-    notes.push('The pods restart for labels or annotations only: their containers stay the same.');
+    notes.push('The pods restart only because their labels or annotations ' + 'change; their containers stay the same.');
   }
   if (live && wanted.spec?.hooks?.verify && ofTemplate.length > 0) {
     notes.push(
@@ -234,12 +243,14 @@ function notesOn({ live, wanted, fields, facts }: Change): string[] {
   if (live?.kind === 'OrdinalSet') {
     notes.push(...fields.flatMap((change) => growthObstacle(live, change, facts) ?? []));
   }
+  if (live && !wanted.spec?.volumeMigration) {
+    notes.push(...fields.flatMap((change) => storageClassNote(change, live) ?? []));
+  }
   const rival = rivalsOf(wanted).find((one) => facts.pods.some((pod) => mountsOurs(one, pod)));
   if (rival) {
     const { set, ofOurs } = rival;
     notes.push(
-      `The pods of ${set} have claims of the same names, so both sets would write to one volume. ` +
-        `Rename the claim template ${ofOurs}.`,
+      `The pods of ${set} use PVCs with the same names, so both sets would write ` + `to one volume. Rename the volume claim template ${ofOurs}.`,
     );
   }
   const hasClaims = (wanted.spec?.volumeClaimTemplates ?? []).length > 0;
@@ -247,8 +258,8 @@ function notesOn({ live, wanted, fields, facts }: Change): string[] {
     const isKept = retentionPolicy(wanted).whenScaled === 'Retain';
     notes.push(
       isKept
-        ? 'The claims of the pods that end stay, with their data.'
-        : 'The claims of the pods that end are deleted, with their data (whenScaled: Delete).',
+        ? 'The PVCs of the removed pods are retained, with their data.'
+        : 'The PVCs of the removed pods are deleted, with their data (whenScaled: Delete).',
     );
   }
   return notes;

@@ -34,7 +34,7 @@ export interface Happening {
 export function subjectOf(object: string): string {
   const [kind = '', name = ''] = object.split('/');
   if (kind === 'Pod') return name;
-  return `${kind === 'PersistentVolumeClaim' ? 'claim' : kind.toLowerCase()} ${name}`;
+  return `${kind === 'PersistentVolumeClaim' ? 'PVC' : kind.toLowerCase()} ${name}`;
 }
 
 export function ownersOf(object: KubernetesObject, { sets = [], jobs = [] }: Facts): string[] {

@@ -17,7 +17,6 @@ export function suspectMachine(reason: Reason, pod: Pod, { nodes }: Facts): Reas
   if (!node || sandbox?.status !== 'False' || !CAUSED_BY_MACHINE.includes(reason.reason))
     return reason;
   const how =
-    `another machine: that of ${nameOf(node)} runs pods as plain processes, without images and ` +
-    'mounts; what would change that is said there by';
+    `the machine may be the cause: ${nameOf(node)} runs pods as plain ` + 'processes, without images and mounts. To find out how to enable ' + 'containers, run this on that machine:';
   return { ...reason, opens: [...reason.opens, { how, commands: [doctor] }] };
 }

@@ -24,11 +24,11 @@ export function explainReplacement(
     if (!holdsItself(pod, snapshot)) return [...reasons];
     const stuck = makeReason(STUCK, {
       message:
-        'it is of an old template, and the set waits for it to be ready before it gives it the new one',
-      opens: 'delete it: it comes back with the new template',
+        'it has an old template, and the set waits for it to become ready before updating it',
+      opens: 'delete the pod; it is recreated with the new template:',
       commands: [kubectl('delete', pod)],
     });
-    const opens = [{ how: 'the new template, if that has it right', commands: [] }];
+    const opens = [{ how: 'the new template may already fix this', commands: [] }];
     return [stuck, ...reasons.map((reason) => (reason === broken ? { ...reason, opens } : reason))];
   }
   const steps = stepsAfter(pod, snapshot);
@@ -49,11 +49,11 @@ function stepsAfter(pod: Pod, snapshot: Snapshot): Step[] {
     nameOf(current) !== nameOf(update) &&
     revisionOf(pod) === nameOf(update);
   const undo = {
-    how: 'or go back to the template before:',
+    how: 'or roll back to the previous template:',
     commands: [kubectlWords('rollout', 'undo', ...wordsFor(set))],
   };
   const deletion = {
-    how: 'with another template the set does not replace this pod, as it waits for it; delete it then:',
+    how: 'after you fix the template, delete this pod, because the set ' + 'does not replace a pod that is not ready:',
     commands: [kubectl('delete', pod)],
   };
   const needsHand = holdsItself(pod, withNextTemplate(snapshot));

@@ -35,10 +35,10 @@ test('the life of a pod, each thing once', () => {
   ];
   expect(story(states, { logs: new Map([['shop/a/c', 'oops\n']]) })).toEqual([
     'a is made',
-    'a is placed on node a',
+    'a was scheduled to node a',
     'a is ready',
     '! a has crashed: container c ended with exit code 7: oops',
-    'a has started container c again',
+    'a has restarted container c',
     'a is told to stop',
     'a is gone',
   ]);
@@ -57,7 +57,7 @@ test('the pod of a Job may end', () => {
     phase: 'Succeeded',
     status: { state: { terminated: { exitCode: 0 } } },
   });
-  expect(story([podNamed('a', { spec }), done])).toEqual(['a has done its work']);
+  expect(story([podNamed('a', { spec }), done])).toEqual(['a has completed']);
 });
 
 test('a workload is scaled, changed and settled', () => {
@@ -67,7 +67,7 @@ test('a workload is scaled, changed and settled', () => {
       status: { replicas: count, readyReplicas: count, updatedReplicas: count },
     });
   expect(story([api(1, 'a', 1), api(2, 'b', 1), api(2, 'b', 2), api(2, 'b', 2)])).toEqual([
-    'deployment api is scaled from 1 to 2',
+    'deployment api was scaled from 1 to 2',
     'deployment api has a new template',
     'deployment api has 2 pods ready and up to date',
   ]);
@@ -94,11 +94,11 @@ test('of a set it is told who is next, and for whom it waits', () => {
   const all = [0, 1, 2].map((ordinal) => memberOf(set, ordinal));
   expect(turns(all)).toEqual([]);
   expect(turns(all, observed(buildSet({ replicas: 1 })))).toEqual([
-    'web-1 waits to go until web-2 is gone',
+    'web-1 will not be removed until web-2 is gone',
   ]);
   const old = [0, 1, 2].map((ordinal) => memberOf(set, ordinal, { revision: 'web-old' }));
   expect(turns(old, observed(buildSet(), 'web-old'))).toEqual([
-    'web-1 waits for the new template until web-2 is ready with it',
+    'web-1 will not be updated until web-2 is updated and ready',
   ]);
 });
 
@@ -110,7 +110,7 @@ test('a wait stays the same, whichever and however many pods have it', () => {
     return tellWaits(explainDeployment(owner, buildFacts({ pods })));
   };
   expect([...waits('a').values()]).toMatchObject([
-    { message: "deployment api: pod a: image app can't be pulled", isTrouble: true },
+    { message: "deployment api: pod a: image app cannot be pulled", isTrouble: true },
   ]);
   expect([...waits('b', 'c').keys()]).toEqual([...waits('a').keys()]);
 });

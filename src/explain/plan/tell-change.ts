@@ -40,11 +40,11 @@ export function tellChange<T extends KubernetesObject>(
   const name = `${object.kind}/${nameOf(object)}`;
   const told: Told[] = after
     ? [
-        ...(before ? [] : [{ reason: 'Made', text: 'is made' }]),
+        ...(before ? [] : [{ reason: 'Made', text: 'was created' }]),
         ...tellDeletion(before, after),
         ...teller(before, after, facts),
       ]
-    : [{ reason: 'Gone', text: 'is gone' }];
+    : [{ reason: 'Gone', text: 'was deleted' }];
   return told.map(({ text, isTrouble = false, ...rest }) => ({
     object: name,
     uid: uidOf(object),
@@ -61,7 +61,7 @@ const when = (isSo: boolean, reason: string, text: string, isTrouble = false): T
 
 function tellDeletion(before: KubernetesObject | undefined, after: KubernetesObject): Told[] {
   const begins = isTerminating(after) && !(before && isTerminating(before));
-  return when(begins, 'Stopping', after.kind === 'Pod' ? 'is told to stop' : 'is being deleted');
+  return when(begins, 'Stopping', after.kind === 'Pod' ? 'is terminating' : 'is being deleted');
 }
 
 function tellPod(before: types.Pod | undefined, pod: types.Pod, facts: Facts): Told[] {
@@ -86,20 +86,20 @@ function tellPod(before: types.Pod | undefined, pod: types.Pod, facts: Facts): T
     );
   });
   return [
-    ...when(node !== '' && !before?.spec?.nodeName, 'Placed', `is placed on node ${node}`),
+    ...when(node !== '' && !before?.spec?.nodeName, 'Placed', `was scheduled to node ${node}`),
     ...crashes,
     ...restarted.map(({ name }) => ({
       reason: 'Restarted',
-      text: `has started container ${name} again`,
+      text: `has restarted container ${name}`,
     })),
     ...when(is && !was, 'Ready', `is ready${podIP ? `, at ${podIP}` : ''}`),
     ...when(
       was && !is && !isTerminal(pod) && crashes.length === 0,
       'NotReady',
-      'is not ready any more',
+      'is no longer ready',
       true,
     ),
-    ...when(isNew && phase === 'Succeeded', 'Succeeded', 'has done its work'),
+    ...when(isNew && phase === 'Succeeded', 'Succeeded', 'has completed'),
     ...when(
       isNew && phase === 'Failed',
       'Failed',
@@ -140,11 +140,11 @@ function tellClaim(
   const [had, has] = [before, claim].map((one) => one?.status?.capacity?.['storage']);
   const isBound = claim.status?.phase === 'Bound' && before?.status?.phase !== 'Bound';
   return [
-    ...when(isBound, 'Bound', `has its volume${has ? `, of ${has}` : ''}`),
+    ...when(isBound, 'Bound', `is bound to a volume${has ? ` of ${has}` : ''}`),
     ...when(
       !isBound && had !== undefined && has !== undefined && had !== has,
       'Grown',
-      `has grown to ${has}`,
+      `was expanded to ${has}`,
     ),
   ];
 }
@@ -162,7 +162,7 @@ function tellWorkload(before: Workload | undefined, workload: Workload): Told[] 
   const count = doneWith(workload);
   const isDone = count !== undefined && count > 0 && count !== (before && doneWith(before));
   return [
-    ...when(before !== undefined && had !== has, 'Scaled', `is scaled from ${had} to ${has}`),
+    ...when(before !== undefined && had !== has, 'Scaled', `was scaled from ${had} to ${has}`),
     ...when(isChanged, 'NewTemplate', 'has a new template'),
     ...when(isDone, 'Settled', `has ${counted(count ?? 0, 'pod')} ready and up to date`),
   ];
@@ -184,7 +184,7 @@ function tellJob(before: types.Job | undefined, job: types.Job): Told[] {
   const end = before && endOf(before) ? undefined : endOf(job);
   return [
     ...when(end?.type === 'Complete', 'Complete', 'is complete'),
-    ...when(end?.type === 'Failed', 'Failed', `has given up: ${end?.message}`, true),
+    ...when(end?.type === 'Failed', 'Failed', `has failed: ${end?.message}`, true),
   ];
 }
 
@@ -195,9 +195,9 @@ function tellNode(before: types.Node | undefined, node: types.Node): Told[] {
   return [
     ...when(state === 'True', 'Ready', 'is ready'),
     ...when(state === 'False', 'NotReady', `is not ready: ${is?.message}`, true),
-    ...when(state === 'Unknown', 'NodeLost', 'does not answer', true),
-    ...when(!wasClosed && isClosed === true, 'Cordoned', 'is cordoned: it takes no new pods'),
-    ...when(wasClosed === true && !isClosed, 'Uncordoned', 'takes pods again'),
+    ...when(state === 'Unknown', 'NodeLost', 'is unreachable', true),
+    ...when(!wasClosed && isClosed === true, 'Cordoned', 'is cordoned, so it accepts no new pods'),
+    ...when(wasClosed === true && !isClosed, 'Uncordoned', 'is schedulable again'),
   ];
 }
 

@@ -14,12 +14,12 @@ import type { Explained, Reason } from './reason.ts';
 
 /** Of the gates that make the order: which end of a range is next, and what is awaited. */
 const TURNS: Partial<Record<GateName, { next: 'first' | 'last'; what: string; until: string }>> = {
-  EarlierSlot: { next: 'first', what: 'waits', until: 'is ready' },
-  SlotsFirst: { next: 'last', what: 'waits to go', until: 'is ready' },
-  HigherCondemned: { next: 'last', what: 'waits to go', until: 'is gone' },
-  UpdateOrder: { next: 'last', what: 'waits for the new template', until: 'is ready with it' },
-  UpdateBudget: { next: 'last', what: 'waits for the new template', until: 'is ready' },
-  RecreateOldPods: { next: 'first', what: 'waits', until: 'is gone' },
+  EarlierSlot: { next: 'first', what: 'will not be created', until: 'is ready' },
+  SlotsFirst: { next: 'last', what: 'will not be removed', until: 'is ready' },
+  HigherCondemned: { next: 'last', what: 'will not be removed', until: 'is gone' },
+  UpdateOrder: { next: 'last', what: 'will not be updated', until: 'is updated and ready' },
+  UpdateBudget: { next: 'last', what: 'will not be updated', until: 'is ready' },
+  RecreateOldPods: { next: 'first', what: 'will not be created', until: 'is gone' },
 };
 
 /** Who is next in a set, and for whom it waits. It needs only the set's pods and revisions. */

@@ -40,35 +40,35 @@ function explainGroup(pod: PodFacts, reason: string, nodes: readonly NodeFacts[]
     case 'node(s) were unschedulable':
       return {
         text: `${names} ${isOne ? 'is' : 'are'} cordoned`,
-        remedy: 'let pods onto the node again',
+        remedy: 'uncordon the node',
         command: kubectlWords('uncordon', nodes[0]?.name ?? ''),
       };
     case 'node(s) had untolerated taint(s)':
       return explainTaint(pod, nodes);
     case "node(s) didn't match Pod's node affinity/selector":
       return {
-        text: `${names} ${isOne ? 'lacks' : 'lack'} the labels that the pod asks for${wishesOf(pod, nodes)}`,
-        remedy: 'label a node, or ask for less',
+        text: `${names} ${isOne ? 'lacks' : 'lack'} the labels that ` + `the pod requires${wishesOf(pod, nodes)}`,
+        remedy: 'label a node, or relax the node selector or affinity',
         ...labelCommand(pod, nodes),
       };
     case ANTI_AFFINITY_MISMATCH:
     case EXISTING_ANTI_AFFINITY:
       return {
-        text: `on ${names} is a pod that this one must not be beside`,
-        remedy: `one more node${optionFor(nodes)}, or a preferred anti-affinity instead of a required one`,
+        text: `a pod on ${names} conflicts with the pod anti-affinity`,
+        remedy: `add a node${optionFor(nodes)}, or use a preferred ` + 'anti-affinity instead of a required one',
       };
     case AFFINITY_MISMATCH:
       return {
-        text: `on ${names} is none of the pods that this one must be beside`,
-        remedy: 'start those first',
+        text: `no pod on ${names} satisfies the pod affinity`,
+        remedy: 'start the pods that the affinity requires first',
       };
     case UNREACHABLE:
       return {
-        text: `${names} ${isOne ? "doesn't" : "don't"} reach its volume, which is elsewhere`,
-        remedy: 'room on the node that has the volume; if that is gone for good, so are the data',
+        text: `${names} cannot access its volume, which is on another node`,
+        remedy: 'make the node that has the volume available; if that ' + 'node is permanently gone, the data is lost',
       };
     default:
-      return { text: `${names}: ${reason}`, remedy: 'a node without that' };
+      return { text: `${names}: ${reason}`, remedy: 'provide a node without this restriction' };
   }
 }
 
@@ -133,8 +133,8 @@ function explainShortage(
   const most = Math.max(...free, 0);
   const wanted = amountText(resource, requests.get(resource) ?? 0);
   return {
-    text: `${namesOf(nodes)} ${nodes.length === 1 ? 'lacks' : 'lack'} ${resource} (${wanted} wanted, ${amountText(resource, most)} free${nodes.length === 1 ? '' : ' at most'})`,
-    remedy: `smaller requests for ${resource}, or a larger node`,
+    text: `${namesOf(nodes)} ${nodes.length === 1 ? 'lacks' : 'lack'} ` + `${resource} (${wanted} requested, ${amountText(resource, most)} ` + `free${nodes.length === 1 ? '' : ' at most'})`,
+    remedy: `lower the requests for ${resource}, or add a larger node`,
   };
 }
 
@@ -164,13 +164,13 @@ function explainTaint({ pod }: PodFacts, nodes: readonly NodeFacts[]): UnfitPart
   if (!first || first.key.startsWith('node.kubernetes.io/')) {
     return {
       text,
-      remedy: 'the node has to get well',
+      remedy: 'fix the condition that causes the taint',
       command: kubectlWords('describe', 'node', nodes[0]?.name ?? ''),
     };
   }
   return {
     text,
-    remedy: 'a toleration in the template, or no taint',
+    remedy: 'add a toleration to the template, or remove the taint',
     command: kubectlWords('taint', 'node', nodes[0]?.name ?? '', `${first.key}:${first.effect}-`),
   };
 }

@@ -35,8 +35,8 @@ export function wayAround(
   const isLost = losesPods(changes);
   const recreation: Step = {
     how: isLost
-      ? 'the selector does not fit the running pods: set and pods go, and come back; claims stay:'
-      : 'make the set anew; its pods run on, but nobody replaces one that fails meanwhile:',
+      ? 'the selector does not match the running pods, so recreate ' + 'the set and its pods; the PVCs are retained:'
+      : 'recreate the set; its pods keep running, but a pod that ' + 'fails in the meantime is not replaced:',
     commands: [
       kubectl('delete', live, ...(isLost ? [] : ['--cascade=orphan'])),
       kubectlWords('apply', '-f', 'MANIFEST'),
@@ -60,7 +60,7 @@ function growthSteps(live: AnySet, { field, from, to }: FieldChange, facts: Fact
   const claim = ['pvc', name, '-n', namespaceOf(live)];
   return [
     {
-      how: `the volumes of ${template} grow from ${from} to ${to}, without a restart with most provisioners:`,
+      how: `expand the PVCs of ${template} from ${from} to ${to}; ` + 'most provisioners need no restart for this:',
       commands: [
         {
           ...kubectlWords('patch', ...claim, '--type=merge', '-p', change),
@@ -81,7 +81,7 @@ export function growthObstacle(
   if (template === undefined || typeof from !== 'string' || typeof to !== 'string')
     return undefined;
   if (compareQuantities(parseQuantity(to), parseQuantity(from)) <= 0) {
-    return `volumes never shrink: ${template} stays ${from} where it is there`;
+    return `volumes cannot shrink: the existing PVCs of ${template} stay at ${from}`;
   }
   const { indexOf } = placesOf(live);
   const claim = facts.claims?.find((candidate) => {
@@ -89,7 +89,7 @@ export function growthObstacle(
     return indexOf(ordinal) >= 0 && claimName(template, live, ordinal) === nameOf(candidate);
   });
   if (!claim || canGrow(claim, facts)) return undefined;
-  return `the storage class ${classOf(claim)} can't let volumes grow: ${template} stays ${from}`;
+  return `the StorageClass ${classOf(claim)} does not allow volume ` + `expansion: ${template} stays at ${from}`;
 }
 
 /** True as well where nothing is known of the class. */

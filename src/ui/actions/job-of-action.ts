@@ -38,7 +38,7 @@ type Maker = (situation: Situation, value: string, other: string) => Job;
 /** Throws with a sentence for the user when what was typed will not do. */
 export function jobOfAction({ type, value = '', other = '' }: Action, situation: Situation): Job {
   const make = Object.hasOwn(MAKERS, type) ? MAKERS[type] : undefined;
-  if (!make) throw new Error(`${type} is nothing that can be run.`);
+  if (!make) throw new Error(`${type} is not an action that can be run.`);
   return make(situation, type === 'edit' ? value : value.trim(), other);
 }
 
@@ -47,26 +47,26 @@ function demand(holds: unknown, sentence: string): asserts holds {
 }
 
 const NAME = /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/;
-const NAME_RULE = 'A name has lower-case letters, digits and dashes.';
+const NAME_RULE = 'A name may contain only lower-case letters, digits and dashes.';
 const ordinal = (...args: string[]): Command => ({ program: 'ordinal', args });
 const patch = (object: KubernetesObject, type: string, body: unknown) =>
   kubectl('patch', object, `--type=${type}`, '-p', jsonText(body));
 const patchSet = (object: KubernetesObject, { type, body }: SetPatch) => patch(object, type, body);
 
 const scale: Maker = ({ object, workload }, value) => {
-  demand(/^\d{1,9}$/.test(value), 'The number of members is a whole number, 0 or more.');
+  demand(/^\d{1,9}$/.test(value), 'The number of replicas must be a whole number, 0 or more.');
   const commands = [kubectl('scale', object, `--replicas=${value}`)];
   const spec = workload?.set?.spec;
   if (!spec || Number(value) === spec.replicas) return { commands, note: '' };
   if (Number(value) > (spec.replicas ?? 1)) {
-    return { commands, note: 'New members get the next numbers, and claims that were kept.' };
+    return { commands, note: 'New pods get the next ordinals, and reuse any retained PVCs.' };
   }
   const fate =
     spec.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete'
-      ? ' Their claims are deleted, with the data.'
-      : ' Their claims stay.';
+      ? ' Their PVCs are deleted, with the data.'
+      : ' Their PVCs are retained.';
   const hasClaims = (spec.volumeClaimTemplates?.length ?? 0) > 0;
-  return { commands, note: `The members with the highest numbers go.${hasClaims ? fate : ''}` };
+  return { commands, note: `The pods with the highest ordinals are removed.${hasClaims ? fate : ''}` };
 };
 
 /** `kubectl rollout` knows built-in kinds only. `value` is the time. */
@@ -80,13 +80,13 @@ const restart: Maker = ({ object, workload }, value) => {
     ],
     note: isByHand
       ? 'Its strategy is OnDelete: a member restarts only when you delete its pod.'
-      : 'The pods are replaced as in an update. Their volumes stay.',
+      : 'The pods are replaced as in an update. Their volumes are retained.',
   };
 };
 
 /** `value` is the number of a revision; without it, the one before. */
 const undo: Maker = ({ object, workload }, value) => {
-  const note = 'The pods get the earlier template, as in an update. Data are not turned back.';
+  const note = 'The pods get the earlier template, as in an update. The data is not rolled back.';
   const words = ['rollout', 'undo', ...wordsFor(object)];
   if (!workload?.set) return { commands: [kubectlWords(...words)], note };
   const revisions = revisionsOf(workload.set, workload.facts);
@@ -105,10 +105,10 @@ const undo: Maker = ({ object, workload }, value) => {
 const replace: Maker = ({ object, workload }) => ({
   commands: [kubectl('delete', object, '--wait=false')],
   note: workload?.set
-    ? 'It comes back with the same name and the same volumes.'
+    ? 'The pod is recreated with the same name and the same volumes.'
     : workload?.ref.kind === 'Pod'
-      ? 'No set, Deployment, DaemonSet or Job owns it: it may not come back.'
-      : 'Its owner makes another one, with another name.',
+      ? 'No set, Deployment, DaemonSet or Job owns this pod, so it may not be recreated.'
+      : 'Its controller creates a new pod with a different name.',
 });
 
 const renew: Maker = ({ object, workload }) => {
@@ -120,17 +120,17 @@ const renew: Maker = ({ object, workload }) => {
       kubectlWords('delete', ...words, '--wait=false'),
       kubectl('delete', object, '--wait=false'),
     ],
-    note: `The data on ${claims.join(', ')} are lost. It comes back with empty volumes.`,
+    note: `The data on ${claims.join(', ')} is permanently lost. ` + 'The pod is recreated with empty volumes.',
   };
 };
 
 const grow: Maker = ({ object }, value) => {
-  demand(/^\d+(\.\d+)?([KMGTP]i|[kMGTP])$/.test(value), 'A size is written as 20Gi or 500Mi.');
+  demand(/^\d+(\.\d+)?([KMGTP]i|[kMGTP])$/.test(value), 'Enter a size such as 20Gi or 500Mi.');
   const now = (object as PersistentVolumeClaim).status?.capacity?.['storage'];
-  demand(amountOf(value) > amountOf(now), `It has ${now}, and volumes do not shrink.`);
+  demand(amountOf(value) > amountOf(now), `The current size is ${now}, and volumes cannot shrink.`);
   return {
     commands: [patch(object, 'merge', { spec: { resources: { requests: { storage: value } } } })],
-    note: 'Its storage class has to allow it. Some volumes grow only when their pod starts again.',
+    note: 'The StorageClass must allow volume expansion. Some volumes ' + 'are expanded only when their pod restarts.',
   };
 };
 
@@ -142,36 +142,36 @@ const snapshot: Maker = ({ object }, value) => {
     metadata: { name: value, namespace: namespaceOf(object) },
     spec: { source: { persistentVolumeClaimName: nameOf(object) } },
   });
-  const note = 'It has what is on the volume at this moment, and stays in the cluster.';
+  const note = 'The snapshot captures the current contents of the volume, and is stored in the cluster.';
   return { commands: [{ ...kubectlWords('create', '-f', '-'), stdin }], note };
 };
 
 function placeOf(value: string): string {
-  demand(value !== '', 'Name a file, a folder, or s3://bucket/prefix.');
-  demand(!value.startsWith('~'), 'Write the path out: no shell is there to read the ~.');
+  demand(value !== '', 'Enter a file, a directory, or s3://bucket/prefix.');
+  demand(!value.startsWith('~'), 'Enter the full path, because ~ is not expanded here.');
   return value.startsWith('-') ? `./${value}` : value;
 }
 
 const backup: Maker = ({ object }, value) => ({
   commands: [ordinal('backup', placeOf(value), ...wordsFor(object))],
-  note: 'The set with all that belongs to it and the data of its claims. A relative path starts where this page was started.',
+  note: 'The backup contains the set, its related objects and the data of its PVCs. A ' + 'relative path starts in the directory where the dashboard was started.',
 });
 
 const restore: Maker = ({ object }, value, other) => {
   demand(NAME.test(other), NAME_RULE);
-  demand(other !== nameOf(object), 'The copy needs another name than the set has.');
+  demand(other !== nameOf(object), 'The copy needs a different name from the set.');
   return {
     commands: [ordinal('restore', placeOf(value), ...wordsFor(object), '--new-name', other)],
-    note: `A second set with the data of the last backup. ${nameOf(object)} stays as it is.`,
+    note: 'This creates a second set with the data of the latest ' + `backup. ${nameOf(object)} is not changed.`,
   };
 };
 
 const breakIt: Maker = ({ object }, value) => {
   const how = breakageNames.find((name) => name === value && BREAKAGES[name] === object.kind);
-  demand(how, `A ${object.kind} can't be broken so.`);
+  demand(how, `This fault cannot be injected into a ${object.kind}.`);
   return {
     commands: [ordinal('break', ...wordsFor(object), `--${how}`)],
-    note: `${nameOf(object)} ${BROKEN_TEXT[how]} until you mend it.`,
+    note: `${nameOf(object)} ${BROKEN_TEXT[how]} until you heal it.`,
   };
 };
 
@@ -186,13 +186,13 @@ export function editedFields(
   texts: { readonly before: string; readonly after: string },
 ): JsonObject {
   const [before, after] = [parseYaml(texts.before).value, parseYaml(texts.after).value];
-  demand(isJsonObject(before) && isJsonObject(after), 'The text is no object.');
+  demand(isJsonObject(before) && isJsonObject(after), 'The text is not a YAML object.');
   // Lists are sent whole: they would undo what somebody else has changed in them.
   const { generation, uid } = (before as unknown as AnySet).metadata;
   const isSame = generation === object.metadata.generation && uid === object.metadata.uid;
-  demand(isSame, 'Somebody has changed it meanwhile: load it again.');
+  demand(isSame, 'The object has changed in the meantime. Reload it.');
   const { status: _, ...changes } = createMergePatch(before, after);
-  demand(Object.keys(changes).length > 0, 'Nothing is changed.');
+  demand(Object.keys(changes).length > 0, 'Nothing has changed.');
   return changes;
 }
 
@@ -201,15 +201,15 @@ const advice: Maker = ({ reasons, textOf }, value) => {
   const steps = reasons().flatMap(({ opens }) => opens);
   const isMeant = (command: Command) => canRun(command) && textOf(command) === value;
   const step = steps.find(({ commands }) => commands.some(isMeant));
-  demand(step, 'That is not advised any more.');
+  demand(step, 'This command is no longer recommended.');
   return { commands: step.commands.filter(isMeant), note: step.how.replace(/:$/, '') };
 };
 
 const forward: Maker = ({ object }, value) => {
-  demand(/^[1-9]\d{0,4}$/.test(value) && Number(value) < 65_536, 'A port is from 1 to 65535.');
+  demand(/^[1-9]\d{0,4}$/.test(value) && Number(value) < 65_536, 'A port must be between 1 and 65535.');
   return {
     commands: [kubectl('port-forward', object, `:${value}`, '--address=127.0.0.1')],
-    note: 'Every program of this machine reaches the port, until you stop it or this page ends.',
+    note: 'Any program on this machine can reach the port until you ' + 'stop the forwarding or the dashboard.',
   };
 };
 
@@ -227,12 +227,12 @@ const MAKERS: Partial<Record<ActionType, Maker>> = {
   advice,
   forward,
   break: breakIt,
-  mend: ({ object }) => ({ commands: [ordinal('mend', ...wordsFor(object))], note: '' }),
+  mend: ({ object }) => ({ commands: [ordinal('heal', ...wordsFor(object))], note: '' }),
   discard: ({ object }) => ({
     commands: [kubectl('delete', object, '--wait=false')],
     note:
       object.kind === 'PersistentVolume'
-        ? 'The cluster forgets the volume. Its storage may have to be removed where it lies.'
-        : 'Unless its volume is to be retained, the data are lost for good.',
+        ? 'The PersistentVolume is deleted. You may have to ' + 'remove its underlying storage yourself.'
+        : 'Unless the reclaim policy of its volume is Retain, the data is permanently lost.',
   }),
 };

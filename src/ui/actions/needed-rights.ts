@@ -60,7 +60,7 @@ const ADVISED: Readonly<Record<string, Action['type']>> = {
   logs: 'logs',
   patch: 'edit',
   rollout: 'undo',
-  mend: 'mend',
+  heal: 'mend',
 };
 
 /** Of a command as explanations write it: `VERB KIND/NAME -n NAMESPACE`. */
@@ -117,6 +117,6 @@ export class Rights {
     if (!review || review.status?.allowed) return undefined;
     const { verb, resource, subresource, namespace } = need;
     const what = subresource ? `${resource}/${subresource}` : resource;
-    return `You may not ${verb} ${what}${namespace ? ` in ${namespace}` : ''}.`;
+    return `You have no permission to ${verb} ${what}${namespace ? ` in ${namespace}` : ''}.`;
   }
 }

@@ -38,7 +38,7 @@ export class PortForwards {
       const onEnd = () => {
         if (forward) this.#open.delete(forward);
         this.#onChange();
-        reject(new Error(said.trim() || 'kubectl has ended'));
+        reject(new Error(said.trim() || 'kubectl has exited'));
       };
       this.#programs.run(command, { onOutput, signal }).then(onEnd, onEnd);
     });

@@ -107,7 +107,7 @@ export class ClusterCache {
     const { pods } = this.kinds;
     await Promise.all([this.#ping(), pods.connect(this.#options, () => this.changed())]);
     if (pods.access !== 'watched') {
-      const action = 'name a namespace whose pods you may list, with -n';
+      const action = 'use -n to choose a namespace in which you can list pods';
       throw new OrdinalError('ORD_UI_RIGHTS', errorMessage(pods.refusal), { action });
     }
     void this.#keepConnected();

@@ -88,7 +88,7 @@ export class UsageHistory implements Usage {
       this.missing = undefined;
     } catch (error) {
       const why = isNotFound(error) ? 'install metrics-server' : errorMessage(error);
-      this.missing = `No node tells its figures, nor does the metrics API: ${why}`;
+      this.missing = `Metrics are not available from the nodes or from the metrics API: ${why}`;
     }
   }
 

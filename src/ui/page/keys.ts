@@ -19,8 +19,8 @@ export const KEYS: readonly (readonly [key: string, does: string, act: () => voi
   ['v', 'Volumes', () => go('volumes')],
   ['s', 'Services', () => go('services')],
   ['p', 'Plan a manifest', () => go('plan')],
-  ['t', 'Dark or light', switchTheme],
-  ['?', 'This help', () => (showsHelp.value = true)],
+  ['t', 'Switch between the dark and light themes', switchTheme],
+  ['?', 'Show this help', () => (showsHelp.value = true)],
 ];
 
 export function onKey(event: KeyboardEvent): void {

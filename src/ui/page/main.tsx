@@ -116,40 +116,39 @@ function Header({ cluster }: { cluster: ClusterView | undefined }) {
         {theme.value === 'dark' ? 'Light' : 'Dark'}
       </button>
       <button class="quiet" onClick={() => (showsHelp.value = true)}>
-        Keys
+        Shortcuts
       </button>
     </header>
   );
 }
 
 function Troubles({ cluster }: { cluster: ClusterView | undefined }) {
-  const again = 'What you see may be old. The page tries again by itself.';
+  const again = 'What you see may be out of date. The dashboard reconnects automatically.';
   if (!isConnected.value) {
     return (
       <p class="banner bad" role="alert">
-        <b>The connection to Ordinal is lost.</b> {again} If you have ended it, start it again and
-        open its new link.
+        <b>The connection to Ordinal is lost.</b> {again} If you have stopped Ordinal, start it again and open the new link.
       </p>
     );
   }
   if (cluster?.lost !== undefined) {
     return (
       <p class="banner bad" role="alert">
-        <b>The cluster does not answer:</b> {cluster.lost}. {again}
+        <b>The cluster is unreachable:</b> {cluster.lost}. {again}
       </p>
     );
   }
   if (!cluster || cluster.unread.length === 0) return null;
   return (
     <p class="soft">
-      The cluster does not let you list {cluster.unread.join(', ')}: what lies there is missing.
+      You have no permission to list {cluster.unread.join(', ')}, so some information is missing.
     </p>
   );
 }
 
 function Help() {
   return (
-    <Modal title="Keys" onClose={() => (showsHelp.value = false)}>
+    <Modal title="Keyboard shortcuts" onClose={() => (showsHelp.value = false)}>
       <dl class="keys">
         {[...KEYS, ['Esc', 'Close a dialog, leave the search'], ['F2', 'Leave a shell']].map(
           ([key, does]) => (

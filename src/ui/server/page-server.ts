@@ -66,8 +66,8 @@ export async function startPageServer(options: PageServerOptions): Promise<PageS
   try {
     await once(server.listen(options.port, '127.0.0.1'), 'listening');
   } catch (cause) {
-    const why = systemErrorCode(cause) === 'EADDRINUSE' ? 'is taken' : "can't be used";
-    const action = 'choose another one with --port, or any with --port 0';
+    const why = systemErrorCode(cause) === 'EADDRINUSE' ? 'is already in use' : 'cannot be used';
+    const action = 'choose another port with --port, or a free one with --port 0';
     throw new OrdinalError('ORD_UI_PORT', `port ${options.port} ${why}`, { action, cause });
   }
   const { port } = server.address() as AddressInfo;
@@ -91,13 +91,13 @@ function answer(
   const refuse = (code: number, text: string) => {
     response.writeHead(code, { ...HEADERS, 'content-type': 'text/plain' }).end(`${text}\n`);
   };
-  if (!isOwnAddress(headers)) return refuse(403, 'This page is for its own address only.');
+  if (!isOwnAddress(headers)) return refuse(403, 'The dashboard accepts requests only at its own address.');
   if (method !== 'GET') return refuse(405, 'Only GET is served.');
   const [path = '', query] = url.split('?');
   const token = new URLSearchParams(query).get('token');
   const cookie = token === null ? undefined : gate.redeem(token);
   if (cookie === undefined && !gate.knows(headers)) {
-    const again = 'A link opens once: press Enter there for another one.';
+    const again = 'Each link works once; press Enter in the terminal to get a new one.';
     return refuse(401, `Open the link that Ordinal has printed in your terminal. ${again}`);
   }
   if (token !== null || !path.startsWith(gate.path)) {

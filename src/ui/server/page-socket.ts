@@ -55,7 +55,7 @@ function servePage(socket: WebSocket, handlers: Handlers): void {
       else if ('input' in message) topics.get(message.id)?.onInput?.(message.input);
       else topics.get(message.id)?.closing.abort();
     } catch {
-      socket.close(1008, 'no message of the page');
+      socket.close(1008, 'invalid message');
     }
   });
   // It is closed after an error, too.

@@ -79,7 +79,7 @@ export function actionTopics(tools: ActionTools): Handlers<Names> {
   };
 }
 
-const NOT_OURS = 'Only clusters of ordinal up can be broken on purpose.';
+const NOT_OURS = 'Faults can be injected only into clusters started with ordinal up.';
 
 /** What needs no kubectl. */
 const BY_OURSELVES = ['backup', 'restore', 'break', 'mend', 'shell', 'logs'];
@@ -94,7 +94,7 @@ function needsOf(action: Action, tools: ActionTools): Need[] {
 
 function objectOf({ cache }: ClusterState, ref: Ref): KubernetesObject {
   const object = cache.find(ref);
-  if (!object) throw new Error(`${ref.kind} ${ref.name} is not there any more.`);
+  if (!object) throw new Error(`${ref.kind} ${ref.name} no longer exists.`);
   return object;
 }
 

@@ -21,7 +21,7 @@ export function lessonTopics(
 ): Handlers<'lesson' | 'prepare' | 'experiment'> {
   if (!own) {
     const none = () =>
-      Promise.reject(new Error('The lesson has a cluster of its own: ordinal learn opens it.'));
+      Promise.reject(new Error('The lesson runs on its own cluster. Start it with ordinal learn.'));
     return { lesson: none, prepare: none, experiment: none };
   }
   const { lesson, entrance, typed } = own;

@@ -39,7 +39,7 @@ export async function streamLogs(sources: LogSources, channel: Channel<LogBatch>
   const onLine = (line: LogLine) => {
     if (lines.push(line) < 2 * LINES_MAX) return;
     lines = lines.slice(-LINES_MAX);
-    notes.set('', 'Lines came faster than they can be shown: some are left out.');
+    notes.set('', 'Some lines were dropped, because they arrived faster than they can be shown.');
   };
   const following = repeat(sources, signal, async () => {
     const runs = runsOf(sources.pods(), sources.previous);

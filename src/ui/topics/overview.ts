@@ -155,7 +155,7 @@ export class Overview {
       return workload && overviewRow(workload, this.#state.usage);
     } catch (error) {
       // One odd object must not take the page from all others.
-      const line = `it can't be explained: ${errorMessage(error)}`;
+      const line = `its state cannot be explained: ${errorMessage(error)}`;
       const nothing = { sinceMs: undefined, ready: 0, wanted: 0, minis: [], more: 0 };
       return { ...ref, ...nothing, tone: 'wait', line };
     }

@@ -127,7 +127,7 @@ const RUNNABLE = [
   'describe',
   'get',
   'logs',
-  'mend',
+  'heal',
 ];
 
 /**

@@ -54,9 +54,9 @@ export function mailboxesOf(set: AnySet, workload: Workload, { reports }: Diagno
       const waits = reasons.get(ordinal) ?? [];
       const box = { name: podNameOf(set, ordinal), ordinal, pod, claims: own, reasons: waits };
       if (places.indexOf(ordinal) >= 0) return { ...box, ...lookOf(pod, waits) };
-      if (pod) return { ...box, tone: waits.some(needsHand) ? 'bad' : 'wait', state: 'leaves' };
-      const rests = places.isMember(ordinal) || own.length > 0;
-      return { ...box, tone: 'rest', state: rests ? 'rests' : 'gap' };
+      if (pod) return { ...box, tone: waits.some(needsHand) ? 'bad' : 'wait', state: 'leaving' };
+      if (places.isMember(ordinal)) return { ...box, tone: 'rest', state: 'offline' };
+      return { ...box, tone: 'rest', state: own.length > 0 ? 'scaled down' : 'removed' };
     });
 }
 
@@ -75,7 +75,7 @@ export function boxOfPod(pod: Pod, { claims, facts }: Workload): Mailbox {
   };
 }
 
-const WORDS = { pending: 'starts', missing: 'waits', terminating: 'ends' } as const;
+const WORDS = { missing: 'waiting' } as const;
 
 function lookOf(pod: Pod | undefined, reasons: readonly Reason[]): Pick<Mailbox, 'tone' | 'state'> {
   const state = stateOf(pod);

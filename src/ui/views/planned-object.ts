@@ -23,7 +23,7 @@ export function plannedObject(forecast: Forecast): PlannedObject {
     })),
     steps: rollout?.steps ?? [],
     notes: [
-      ...(untried === undefined ? [] : [`not tried on the server: ${untried}`]),
+      ...(untried === undefined ? [] : [`not validated by the API server: ${untried}`]),
       ...(rollout ? rolloutNotes(rollout, change === 'create') : []),
       ...(forecast.notes ?? []),
     ],
@@ -48,17 +48,17 @@ function rolloutNotes(rollout: Rollout<string>, isNew: boolean): string[] {
   const stops = steps.some(({ does }) => does === 'restart' || does === 'end');
   const time = takesMs < 1000 ? 'less than 1s' : `about ${durationText(takesMs)}`;
   return [
-    !moves && 'no pod is touched',
-    moves && !isNew && `at the worst moment ${leastAvailable} of ${replicas} are available`,
+    !moves && 'no pod is affected',
+    moves && !isNew && `at least ${leastAvailable} of ${replicas} pods stay available`,
     moves && reachesEnd && isMeasured.start && `done in ${time}`,
-    !reachesEnd && 'it does not get to its end',
+    !reachesEnd && 'the rollout will not complete',
     moves &&
       !isMeasured.start &&
-      'how long a start takes is not known: no pod of it was ever ready',
-    stops && !isMeasured.stop && 'each pod that stops is counted with its whole grace period',
-    rollout.runsHooks && 'its hooks run in pods before they end: their time is not counted',
-    listed('new claims', rollout.newClaims),
-    listed('claims that grow', rollout.grownClaims),
-    listed('data are copied to another storage class', rollout.migratedClaims),
+      'the startup time is unknown, because none of its pods has been ready yet',
+    stops && !isMeasured.stop && 'the estimate uses the full grace period for each pod that stops',
+    rollout.runsHooks && 'the estimate excludes the hooks that run before a pod is deleted',
+    listed('new PVCs', rollout.newClaims),
+    listed('PVCs to expand', rollout.grownClaims),
+    listed('PVCs to migrate to another storage class', rollout.migratedClaims),
   ].filter((note) => note !== false);
 }

@@ -19,8 +19,8 @@ test('a volume is left behind when no pod uses it and no member is to get it', (
     volumeRows(facts, noUsage).map(({ name, isLeft, whose }) => [name, isLeft, whose]),
   ).toEqual([
     ['data-db-2', true, expect.stringContaining('of db-2, which was scaled away')],
-    ['my-data-old-queue-0', true, 'by its name of old-queue-0, whose set is gone'],
-    ['pv-1', true, 'of the claim shop/old, which is gone'],
+    ['my-data-old-queue-0', true, 'probably left by old-queue-0, whose set no longer exists'],
+    ['pv-1', true, 'released by the deleted PVC shop/old'],
     ['scratch', true, 'no pod uses it'],
     ['data-db-0', false, 'used by db-0'],
     ['data-db-1', false, 'kept for db-1'],

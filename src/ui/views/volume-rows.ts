@@ -63,7 +63,7 @@ function ownership(
       ? { isLeft: false, whose: `kept for ${member}` }
       : {
           isLeft: true,
-          whose: `of ${member}, which was scaled away; it gets it back if it returns`,
+          whose: `retained from ${member}, which was scaled down; reused if the set scales up`,
         };
   }
   if (ordinal < 0 || !parent.includes('-')) return { isLeft: true, whose: 'no pod uses it' };
@@ -72,7 +72,7 @@ function ownership(
     parent.endsWith(`-${value}`),
   );
   const name = labelled ?? parent.slice(parent.indexOf('-') + 1);
-  return { isLeft: true, whose: `by its name of ${name}-${ordinal}, whose set is gone` };
+  return { isLeft: true, whose: `probably left by ${name}-${ordinal}, whose set no longer exists` };
 }
 
 function releasedRow(volume: PersistentVolume): VolumeRow {
@@ -86,7 +86,7 @@ function releasedRow(volume: PersistentVolume): VolumeRow {
     fullInMs: undefined,
     isBroken: false,
     isLeft: true,
-    whose: `of the claim ${namespace}/${name}, which is gone`,
+    whose: `released by the deleted PVC ${namespace}/${name}`,
     set: undefined,
     createdMs: parseTime(volume.metadata.creationTimestamp),
   };

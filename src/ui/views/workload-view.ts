@@ -141,8 +141,8 @@ function turnsOf(set: AnySet, workload: Workload): (box: Mailbox) => string | un
   const steps = rolloutAhead(set, workload)?.steps ?? [];
   const coming = steps.filter(({ does }) => does === 'restart' || does === 'resize');
   return ({ name, pod, tone, state }) => {
-    if (tone === 'rest' || state === 'leaves') return 'not part of it';
-    if (!pod || state === 'ends') return 'now';
+    if (tone === 'rest' || state === 'leaving') return 'not part of the rollout';
+    if (!pod || state === 'terminating') return 'now';
     if (revisionOf(pod) === updateRevisionOf(set)) return tone === 'ok' ? 'done' : 'now';
     const at = coming.findIndex((step) => step.pod === name);
     if (at < 0) return 'not yet updated';

@@ -115,7 +115,7 @@ test('OS-700: a context without a link, and another set of the name, are refused
   await until(message, 'spec.clusters[2].context: there is no link to "d": see ordinal link');
   await sites.apply('b', { replicas: 1 });
   await sites.edit('a', () => ({ clusters: CLUSTERS }));
-  await until(message, 'spec.clusters[1].context: b has another OrdinalSet db, without clusters');
+  await until(message, 'spec.clusters[1].context: b already has another OrdinalSet db, without spec.clusters');
   await untilRunning(['b/db-0']);
 });
 
@@ -263,7 +263,7 @@ test('OS-702, OS-710: a set of one cluster is divided and united; no claim is de
   const live = readIn('a');
   const back = { ...(live.spec as AnySetSpec), clusters: [{ context: 'a', ordinals: '0-2' }] };
   expect(notesOnDivided(live, { ...live, spec: back })).toContain(
-    'db-2: from b to a, without the data; the old claims stay.',
+    'db-2: from b to a, without the data; the old PVCs are retained.',
   );
   await sites.edit('a', () => ({ clusters: undefined }));
   await until(() => sites.at('a').set?.status?.division, undefined);

@@ -30,7 +30,7 @@ test('an object that is gone is to be whole', () => {
 test.each([
   ['asked', { isBroken: true }, '2030-01-01T00:00:00.000000Z'],
   ['asked', { isBroken: false, failure: 'no way' }, 'refused: no way'],
-  ['asked', { isBroken: false }, 'refused: nothing of it runs'],
+  ['asked', { isBroken: false }, 'refused: none of its containers is running'],
   [EARLIER, { isBroken: true }, undefined],
   [EARLIER, { isBroken: false }, null],
   ['mending', { isBroken: false }, null],

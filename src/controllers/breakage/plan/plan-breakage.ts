@@ -43,5 +43,5 @@ export function annotationAfter(
   if (failure !== undefined) return refusal(failure);
   if (isBroken) return state.phase === 'asked' ? formatMicroTime(sinceMs) : undefined;
   // What stood still has been started anew.
-  return state.phase === 'asked' ? refusal('nothing of it runs') : null;
+  return state.phase === 'asked' ? refusal('none of its containers is running') : null;
 }

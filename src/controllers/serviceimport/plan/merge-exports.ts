@@ -47,8 +47,8 @@ export function mergeExports(sources: readonly Source[]): Merged | undefined {
     const others = ordered.filter(({ service }) => !jsonEqual(read(service), read(oldest.service)));
     if (others.length === 0) return [];
     const who = others.map(({ cluster }) => cluster).join(', ');
-    const rule = what === 'ports' ? 'they add up, and where they collide ' : '';
-    const winner = `${rule}the oldest export, that of ${oldest.cluster}, decides`;
+    const rule = what === 'ports' ? 'they are merged, and where they conflict ' : '';
+    const winner = `${rule}the oldest export, from ${oldest.cluster}, takes precedence`;
     return [{ reason, message: `${what} of ${who} and ${oldest.cluster} differ: ${winner}` }];
   });
   const { spec, labels, annotations } = oldest.service;

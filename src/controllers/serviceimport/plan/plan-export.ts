@@ -20,7 +20,7 @@ export function planExport(
   if (!service) return { reason: 'NoService', message: 'there is no Service of this name' };
   const { type, clusterIP, ports = [], sessionAffinity = 'None' } = service.spec ?? {};
   if (type === 'ExternalName') {
-    return { reason: 'InvalidServiceType', message: 'an ExternalName can not be exported' };
+    return { reason: 'InvalidServiceType', message: 'an ExternalName Service cannot be exported' };
   }
   const config = service.spec?.sessionAffinityConfig;
   return {

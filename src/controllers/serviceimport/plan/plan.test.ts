@@ -67,7 +67,7 @@ test('the oldest export decides, in every cluster alike, and the conflict names 
   expect(merged(...sources.toReversed())).toEqual(merged(...sources));
   expect(spec).toMatchObject({ type: 'Headless', sessionAffinity: 'None' });
   expect(said(conflicts).at(-1)).toBe('Conflict True TypeConflict,SessionAffinityConflict');
-  expect(conflicts[0]?.message).toContain('the oldest export, that of b, decides');
+  expect(conflicts[0]?.message).toContain('the oldest export, from b, takes precedence');
   expect(merged(sourceOf('a', 1), sourceOf('b', 2)).conflicts).toEqual([]);
 });
 

@@ -78,11 +78,11 @@ async function writeCopy({ sight, memory }: Turn, context: string, division: Div
     const { apiVersion, kind } = own;
     copy = await api.create({ apiVersion, kind, metadata: splitKey(keyOf(own)), spec });
   } else if (!isDivided(copy)) {
-    throw new Error(`it has another OrdinalSet ${nameOf(own)}, without clusters`);
+    throw new Error(`it already has another OrdinalSet ${nameOf(own)}, without spec.clusters`);
   } else if (!jsonEqual(copy.spec, spec)) {
     copy = await api.update({ ...copy, spec });
     if (!jsonEqual(copy.spec, spec))
-      throw new Error('it changes the spec: is Ordinal older there?');
+      throw new Error('it altered the spec; check whether it runs an older version of Ordinal');
   }
   if (jsonEqual(copy.status?.division, division)) return;
   const status = { replicas: 0, ...copy.status, cluster: context, division };

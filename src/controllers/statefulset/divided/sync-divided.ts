@@ -51,7 +51,7 @@ async function decide(turn: Turn, division: Division): Promise<void> {
     // The word is passed on, or was given to a copy; one of them takes over.
     const isOwnWord = entryOf(set, self)?.fenced === true;
     const troubles = isOwnWord ? await keepCopies(turn, division) : new Map<string, string>();
-    troubles.set(self, 'it is said to be fenced, and waits for another cluster to take over');
+    troubles.set(self, 'this cluster is marked as fenced, and is waiting for another cluster to take over');
     return await tellStatus(turn, set.status, troubles);
   }
   const next = nextDivision(sight, division);
@@ -88,12 +88,12 @@ async function divide(turn: Turn, division: Division): Promise<void> {
   const warn = (reason: string, message: string) =>
     engine.recorder.event(set, 'Warning', { reason, message });
   if (before && before.home !== division.home) {
-    warn('HomeTakenOver', `${division.home} decides in the place of ${before.home}`);
+    warn('HomeTakenOver', `${division.home} has taken over from ${before.home} as the home cluster`);
   }
   for (const { ordinal, from, to } of moved) {
-    const what = `Pod ${podNameOf(set, ordinal)} goes from ${from} to ${to}`;
+    const what = `Pod ${podNameOf(set, ordinal)} moves from ${from} to ${to}`;
     const reason = isFenced(division, from) ? 'MemberTakenOver' : 'MemberMoves';
-    warn(reason, `${what}, without its data: its claims stay in ${from}`);
+    warn(reason, `${what}, without its data: its PVCs stay in ${from}`);
   }
 }
 
@@ -137,7 +137,7 @@ async function follow(turn: Turn, division: Division): Promise<void> {
   const { observedGeneration } = isCurrent
     ? { observedGeneration: set.metadata.generation }
     : (set.status ?? {});
-  const lacks = home && !home.set ? [[division.home, 'the home has no such set'] as const] : [];
+  const lacks = home && !home.set ? [[division.home, 'the home cluster has no such set'] as const] : [];
   await tellStatus(turn, { replicas: 0, ...told, observedGeneration, division }, new Map(lacks));
 }
 

@@ -21,7 +21,7 @@ export function dividedWhenNeeded(engine: Engine, load: LoadDivided | undefined)
   };
   return {
     take: async (set: AnySet): Promise<void> => {
-      const fault = 'spec.clusters: Forbidden: this controller reaches no other cluster';
+      const fault = 'spec.clusters: Forbidden: this controller cannot reach other clusters';
       if (!load) return await refuseSet(set, [fault], engine);
       loading ??= load(engine).then(start);
       (await loading).enqueue(keyOf(set));

@@ -135,7 +135,7 @@ export function heldLeader(
   for (const pod of [...condemned, ...leaving]) {
     // An election ends by itself.
     const wait = heirWait({ ...snapshot, lostLeader: undefined }, slots, pod);
-    if (wait) return `${nameOf(pod)} is to go, but stays: ${GATES[wait.gate].why}`;
+    if (wait) return `the removal of ${nameOf(pod)} is blocked: ${GATES[wait.gate].why}`;
   }
   return undefined;
 }

@@ -44,7 +44,7 @@ export function withSuccessors(snapshot: Snapshot, decided: Plan): Plan {
 /** Why a set can't be fenced here; none: it can, or is not to be. */
 export function guardFaults(set: AnySet, { guard }: EngineOptions): string[] {
   if (!isFenced(set) || guard !== undefined) return [];
-  return ['spec.fencing: Forbidden: this controller has no guard to run (--guard-image)'];
+  return ['spec.fencing: Forbidden: this controller has no guard image (--guard-image)'];
 }
 
 /**

@@ -30,8 +30,8 @@ export function neededByAll(set: AnySet): string | undefined {
   const least = quorumSize(minAvailable, replicas);
   if (least < count || least === 0) return undefined;
   const resting = replicas - count;
-  const rest = resting > 0 ? `, and ${resting} of ${replicas} at rest` : '';
-  return `minAvailable (${minAvailable}) asks for ${least} ready members${rest}: nobody may go`;
+  const rest = resting > 0 ? `, and ${resting} of ${replicas} are offline` : '';
+  return `minAvailable (${minAvailable}) requires ${least} ready ` + `members${rest}: no member can be disrupted`;
 }
 
 /** A member that is not ready for so long is broken; before that it may just start. */

@@ -354,7 +354,7 @@ describe('hooks', () => {
       expect(actionsOf(decided)).toEqual([]);
       expect(decided.waits.map(({ gate }) => gate)).toContain('LeaderBroken');
       expect(decided.status.conditions).toMatchObject([
-        { reason: 'Held', message: expect.stringMatching(/^web-1 is to go, but stays: /) },
+        { reason: 'Held', message: expect.stringMatching(/^the removal of web-1 is blocked: /) },
       ]);
       expect(texts(set, [primary(first), second], owned([]))).toEqual([
         'update-claims web-1',

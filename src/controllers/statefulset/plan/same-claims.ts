@@ -28,7 +28,7 @@ export function sharedClaims(set: AnySet, rival: Rival, other: AnySet): string |
   if (!templates.some((template) => nameOf(template) === rival.template)) return undefined;
   const age = ({ metadata }: AnySet) => `${metadata.creationTimestamp ?? ''} ${metadata.uid ?? ''}`;
   if (age(other) > age(set)) return undefined;
-  const whose = `the ${other.kind} ${rival.set} has claims of the same names`;
+  const whose = `the ${other.kind} ${rival.set} has PVCs with the same names`;
   const example = `${rival.ofOurs}-${nameOf(set)}-0`;
   return `spec.volumeClaimTemplates: ${whose} (${example}): rename the template ${rival.ofOurs}`;
 }

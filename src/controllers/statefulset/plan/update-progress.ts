@@ -102,8 +102,8 @@ function undone({ status }: AnySet, revision: string): Told {
   const { reason, message: before } = findCondition(status?.conditions, 'Progressing') ?? {};
   const message =
     reason === 'VerifyFailed'
-      ? `the update to ${revision} was undone: ${before}`
-      : `the update to ${revision} made no progress and was undone`;
+      ? `the update to ${revision} was rolled back: ${before}`
+      : `the update to ${revision} made no progress and was rolled back`;
   return {
     status: 'False',
     reason: 'UpdateUndone',
@@ -147,7 +147,7 @@ function followDeadline(
       dueAtMs,
     };
   }
-  const message = `the update to ${told.updateRevision} has come no further for ${seconds} s`;
+  const message = `the update to ${told.updateRevision} has made no progress for ${seconds} s`;
   const failed = { status: 'False', reason: 'ProgressDeadlineExceeded', message, lastUpdateTime };
   return { status: withUndo(set, withCondition(failed)) };
 }

@@ -33,10 +33,10 @@ function explainFault(scaler: HorizontalPodAutoscaler): Reason | undefined {
     const isMissing = /not found|could not find|no matches/.test(able.message ?? '');
     return makeReason(isMissing ? 'TargetMissing' : 'CannotScale', {
       message: isMissing
-        ? `it is to scale ${targetText(scaler)}, which is not there`
-        : `it can't scale ${targetText(scaler)}: ${able.message}`,
+        ? `its scale target ${targetText(scaler)} does not exist`
+        : `it cannot scale ${targetText(scaler)}: ${able.message}`,
       since: able.lastTransitionTime,
-      opens: 'a scaleTargetRef that names what is there, and has replicas:',
+      opens: 'set scaleTargetRef to an existing object that can be scaled:',
       commands: [kubectl('edit', scaler)],
     });
   }
@@ -45,9 +45,9 @@ function explainFault(scaler: HorizontalPodAutoscaler): Reason | undefined {
   if (active.reason !== 'ScalingDisabled')
     return explainMetrics(scaler, active.message ?? '', since);
   return makeReason('ScalingDisabled', {
-    message: `${targetText(scaler)} is scaled to 0, and from there it does not scale`,
+    message: `${targetText(scaler)} is scaled to 0, which disables autoscaling`,
     since,
-    opens: 'give it a pod:',
+    opens: 'scale it up:',
     commands: [kubectl('scale', targetOf(scaler), '--replicas=1')],
   });
 }
@@ -63,9 +63,9 @@ function explainMetrics(
   if (resource !== undefined) {
     const request = `--requests=${resource}=${resource === 'cpu' ? '100m' : '128Mi'}`;
     return makeReason('NoRequest', {
-      message: `it measures ${resource} as a share of what is requested, and ${container ? `container ${container}` : 'a container'} of ${targetText(scaler)} requests none`,
+      message: `it measures ${resource} as a percentage of the request, but ` + `${container ? `container ${container}` : 'a container'} of ${targetText(scaler)} ` + 'has no such request',
       since,
-      opens: 'a request, such as:',
+      opens: 'add a resource request, for example:',
       commands: [
         kubectlWords(
           'set',
@@ -80,11 +80,11 @@ function explainMetrics(
   const cause = said.replace(/^the HPA was unable to compute the replica count: /, '');
   const isOfPods = /no metrics returned|did not receive metrics|no pods returned/.test(cause);
   return makeReason('NoMetrics', {
-    message: `it has no figures to scale by: ${cause}`,
+    message: `it has no metrics to scale on: ${cause}`,
     since,
     opens: isOfPods
-      ? 'pods that are ready, and have run for a minute:'
-      : 'a server of these metrics (metrics-server for CPU and memory); those that there are:',
+      ? 'the pods must be ready and have run for a minute; check them:'
+      : 'install a provider of these metrics (metrics-server for ' + 'CPU and memory); list the installed ones:',
     commands: [isOfPods ? whyCommand(target) : kubectlWords('get', 'apiservices')],
   });
 }
@@ -95,9 +95,9 @@ function explainLimit(scaler: HorizontalPodAutoscaler): Reason[] {
   if (limited?.status === 'True' && limited.reason === 'TooManyReplicas') {
     return [
       makeReason('AtMaximum', {
-        message: `the load asks for more than its maxReplicas of ${scaler.spec?.maxReplicas}`,
+        message: `the load requires more than its maxReplicas of ${scaler.spec?.maxReplicas}`,
         since: limited.lastTransitionTime,
-        opens: 'a higher maximum, or less load:',
+        opens: 'raise maxReplicas, or reduce the load:',
         commands: [kubectl('edit', scaler)],
       }),
     ];
@@ -108,9 +108,9 @@ function explainLimit(scaler: HorizontalPodAutoscaler): Reason[] {
   return [
     makeReason(isHeld ? 'ScaleDownStabilized' : 'Scaling', {
       message: isHeld
-        ? `fewer would do; it scales down when that has been so for ${seconds} s`
-        : `it scales from ${currentReplicas} to ${desiredReplicas}`,
-      opens: 'time',
+        ? 'fewer replicas would be enough; it scales down after a ' + `stabilization window of ${seconds} s`
+        : `it is scaling from ${currentReplicas} to ${desiredReplicas}`,
+      opens: 'no action is needed',
       byItself: true,
     }),
   ];

@@ -18,11 +18,11 @@ export function explainDeletion(object: KubernetesObject): Reason[] {
   const holder = foreign ?? finalizers[0];
   return [
     makeReason('BeingDeleted', {
-      message: `${nameOf(object)} is being deleted${holder ? `; the finalizer ${holder} holds it` : ''}`,
+      message: `${nameOf(object)} is being deleted${holder ? `; the finalizer ${holder} blocks the deletion` : ''}`,
       since: deletionTimestamp,
       opens: foreign
-        ? `who has set ${foreign}. Only if that is gone for good, take it off:`
-        : 'it goes when what belongs to it is gone',
+        ? `wait for the controller that added ${foreign}. Remove the ` + 'finalizer only if that controller is permanently gone:'
+        : 'wait until its dependents are deleted',
       byItself: foreign === undefined,
       commands: foreign ? [unfinalizeCommand(object)] : [],
     }),
@@ -37,10 +37,10 @@ export function explainUnseen(object: KubernetesObject, { nowMs }: Facts): Reaso
   const isLate = nowMs - changedMs > PATIENCE_MS;
   return makeReason(isLate ? 'ControllerSilent' : 'NotSeenYet', {
     message: isLate
-      ? `no ${object.kind} controller has seen the newest spec`
-      : `the ${object.kind} controller is about to see the newest spec`,
+      ? `no ${object.kind} controller has observed the latest spec`
+      : `the ${object.kind} controller has not observed the latest spec yet`,
     since: formatTime(changedMs),
-    opens: isLate ? 'a controller that runs; the last sign of life of each:' : 'a moment',
+    opens: isLate ? 'check that the controller is running; its Lease shows when it was last active:' : 'no action is needed',
     byItself: !isLate,
     commands: isLate ? [kubectlWords('get', 'leases', '-n', 'kube-system')] : [],
   });
@@ -58,8 +58,8 @@ export function explainFailedCreate(workload: KubernetesObject, facts: Facts): R
 
 export function podsToCome({ kind }: KubernetesObject, count: number): Reason {
   return makeReason('AboutToBeCreated', {
-    message: `${counted(count, 'pod')} ${count === 1 ? 'is' : 'are'} about to be made`,
-    opens: `the ${kind} controller`,
+    message: `${counted(count, 'pod')} ${count === 1 ? 'is' : 'are'} about to be created`,
+    opens: `wait for the ${kind} controller`,
     byItself: true,
   });
 }

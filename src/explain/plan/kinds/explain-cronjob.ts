@@ -27,7 +27,7 @@ export function explainCronJob(cronJob: CronJob, facts: Facts): Explained {
   ];
   const last = lastEnded
     ? `its last Job ${hasFailed ? 'failed' : 'succeeded'}`
-    : 'no Job has ended';
+    : 'no Job has finished';
   const nextMs = cronJob.spec?.suspend === true ? undefined : due?.nextInMs;
   const next =
     nextMs === undefined ? '' : `, the next is due at ${formatTime(facts.nowMs + nextMs)}`;
@@ -53,7 +53,7 @@ function dueOf(cronJob: CronJob, nowMs: number): DueTime | undefined {
 function explainRun(cronJob: CronJob, job: Job, facts: Facts): Reason[] {
   const name = nameOf(cronJob);
   const again = ['job', `${name}-again`, `--from=cronjob/${name}`, '-n', namespaceOf(cronJob)];
-  const how = 'correct the CronJob; to try it before its time:';
+  const how = 'correct the CronJob; to test it before the next scheduled time, run:';
   const opens = [{ how, commands: [kubectlWords('create', ...again)] }];
   return explainJob(job, facts).waits.map((reason) => {
     const own = reason.reason === 'JobFailed' ? { ...reason, opens } : reason;
@@ -69,13 +69,13 @@ function explainSchedule(
   const { suspend, schedule, concurrencyPolicy } = cronJob.spec ?? {};
   if (suspend === true) {
     const commands = [patchCommand(cronJob, { spec: { suspend: false } })];
-    const message = 'it is suspended: it starts no Jobs';
-    return [makeReason('Suspended', { message, opens: 'let it go on:', commands })];
+    const message = 'it is suspended, so it starts no Jobs';
+    return [makeReason('Suspended', { message, opens: 'resume it:', commands })];
   }
   if (due && due.nextInMs === undefined) {
-    const message = `its schedule "${schedule}" names a day that never comes`;
+    const message = `its schedule "${schedule}" never matches a date`;
     const commands = [kubectl('edit', cronJob)];
-    return [makeReason('NeverDue', { message, opens: 'another schedule:', commands })];
+    return [makeReason('NeverDue', { message, opens: 'correct the schedule:', commands })];
   }
   if (due?.dueMs === undefined) return [];
   const since = formatTime(due.dueMs);
@@ -83,9 +83,9 @@ function explainSchedule(
   if (concurrencyPolicy === 'Forbid' && running) {
     return [
       makeReason('JobStillRuns', {
-        message: `a start is due, but the job ${nameOf(running)} has not ended (concurrencyPolicy: Forbid)`,
+        message: `a run is due, but the job ${nameOf(running)} has not ` + 'finished (concurrencyPolicy: Forbid)',
         since,
-        opens: 'that one ends, or is deleted:',
+        opens: 'wait for that Job to finish, or delete it:',
         commands: [kubectl('delete', running)],
       }),
     ];
@@ -96,7 +96,7 @@ function explainSchedule(
     makeReason('StartMissed', {
       message: `the Job that was due at ${since} was not started${said ? `: ${said}` : ''}`,
       since,
-      opens: said ? 'what it names has to change' : 'a CronJob controller that runs',
+      opens: said ? 'fix the cause named in the message; the events have more details:' : 'check that the CronJob controller is running',
       commands: [kubectl('describe', cronJob)],
     }),
   ];

@@ -26,7 +26,7 @@ export function explainCustom(object: KubernetesObject, facts: Facts): Explained
   const isReady = main?.status === 'True';
   return explained(object, {
     summary: !main
-      ? 'its status has no condition Ready'
+      ? 'its status has no Ready condition'
       : isReady
         ? main.message || 'ready'
         : 'not ready',
@@ -44,8 +44,8 @@ export function explainCustom(object: KubernetesObject, facts: Facts): Explained
 
 function unseen(object: KubernetesObject): Reason {
   return makeReason('NotObserved', {
-    message: 'no operator has said anything of it as it is now',
-    opens: 'its operator, if one runs:',
+    message: 'no operator has observed the latest spec',
+    opens: 'check that its operator is running; see the events:',
     commands: [kubectl('describe', object)],
   });
 }
@@ -62,13 +62,13 @@ function notReady(object: KubernetesObject, condition: Partial<Condition>, facts
   const { conditions = [] } = (object as { status?: Status }).status ?? {};
   const isStalled = conditions.some(({ type, status }) => type === 'Stalled' && status === 'True');
   const byItself = !isStalled && !isWarnedOf && !/Invalid|Fail|Error/.test(reason);
+  // The message has the operator's own remedy, which is rarely an edit of this object.
+  const isInvalid = reason.includes('Invalid');
   return makeReason(reason, {
     message: message || reason,
     since,
     byItself,
-    opens: byItself
-      ? 'its operator goes on by itself'
-      : 'its operator goes on when that is mended:',
-    commands: byItself ? [] : [kubectl('edit', object)],
+    opens: byItself ? 'wait for its operator, which continues automatically' : `resolve what the operator reports; ${isInvalid ? 'edit the spec' : 'the status and events have more details'}:`,
+    commands: byItself ? [] : [kubectl(isInvalid ? 'edit' : 'describe', object)],
   });
 }

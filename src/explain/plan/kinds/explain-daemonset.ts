@@ -35,7 +35,7 @@ export function explainDaemonSet(set: DaemonSet, facts: Facts): Explained {
     summary: `${ready} of ${wanted} ready`,
     waits,
     works: ready > 0,
-    notes: wanted === 0 ? [] : leftOut.map((text) => `it has no pod where ${text}`),
+    notes: wanted === 0 ? [] : leftOut.map((text) => `it has no pod on nodes where ${text}`),
   });
 }
 
@@ -66,8 +66,8 @@ function causeOf(set: DaemonSet, node: Node): string {
 
 function explainNoNode(set: DaemonSet, leftOut: readonly string[]): Reason {
   return makeReason('NoNodeFits', {
-    message: `no node is to have a pod of it${leftOut.length > 0 ? `: ${leftOut.join('; ')}` : ''}`,
-    opens: 'a node with the labels that it asks for, or a template that suits the nodes:',
+    message: 'no node is eligible to run its ' + `pods${leftOut.length > 0 ? `: ${leftOut.join('; ')}` : ''}`,
+    opens: 'label a node, or change the template to match the nodes:',
     commands: [kubectlWords('get', 'nodes', '--show-labels'), kubectl('edit', set)],
     ofTemplate: true,
   });
@@ -80,7 +80,7 @@ function explainUpdate({ spec, status }: DaemonSet): Reason[] {
   return [
     makeReason(byItself ? 'RollingOut' : 'OnDelete', {
       message: `the old template is still on ${counted(old, 'node')}${byItself ? '' : ' (OnDelete)'}`,
-      opens: byItself ? 'each gets the new one when the others are ready' : 'delete its old pods',
+      opens: byItself ? 'each node is updated when the other pods are ready' : 'delete its old pods',
       byItself,
     }),
   ];

@@ -32,7 +32,7 @@ export function explainDefinition(definition: CustomResourceDefinition, facts: F
       ...explainWebhook(definition, facts),
     ],
     works: isServed,
-    notes: older.map((name) => `objects may still be stored as ${name}: that version has to stay`),
+    notes: older.map((name) => `objects may still be stored as ${name}, so do not remove that version`),
   });
 }
 
@@ -43,9 +43,9 @@ function explainEnd(definition: CustomResourceDefinition): Reason[] {
     'NAMESPACE:.metadata.namespace,NAME:.metadata.name,FINALIZERS:.metadata.finalizers';
   return [
     makeReason('ObjectsRemain', {
-      message: 'it is being deleted, and goes when all objects of its kind are gone',
+      message: 'it is being deleted, but custom resources of its kind still exist',
       since: deletion.since,
-      opens: 'whoever has set their finalizers; those that are left:',
+      opens: 'wait for the controllers that added their finalizers; list the remaining objects:',
       commands: [kubectlWords('get', nameOf(definition), '-A', '-o', `custom-columns=${columns}`)],
     }),
   ];
@@ -56,24 +56,24 @@ function explainServing(definition: CustomResourceDefinition, served: readonly s
   const commands = [kubectl('edit', definition)];
   const names = findCondition(conditions, 'NamesAccepted');
   if (names?.status === 'False') {
-    const message = `another definition of the group ${definition.spec.group} has one of its names: ${names.message}`;
-    const opens = 'other names, or the end of the other definition:';
+    const message = `another CRD of the group ${definition.spec.group} ` + `uses one of its names: ${names.message}`;
+    const opens = 'choose other names, or delete the other CRD:';
     return [makeReason('NameTaken', { message, since: names.lastTransitionTime, opens, commands })];
   }
   if (served.length === 0) {
     const message = 'none of its versions has served: true';
-    return [makeReason('NoVersionServed', { message, opens: 'serve one:', commands })];
+    return [makeReason('NoVersionServed', { message, opens: 'set served: true on a version:', commands })];
   }
   const schema = findCondition(conditions, 'NonStructuralSchema');
   if (schema?.status === 'True') {
     const message = `its schema is not structural: ${schema.message}`;
     return [
-      makeReason('NonStructuralSchema', { message, opens: 'a type for each field:', commands }),
+      makeReason('NonStructuralSchema', { message, opens: 'specify a type for each field:', commands }),
     ];
   }
   if (isConditionTrue(conditions, 'Established')) return [];
   const message = 'the API server is about to serve it';
-  return [makeReason('NotEstablished', { message, opens: 'a moment', byItself: true })];
+  return [makeReason('NotEstablished', { message, opens: 'no action is needed', byItself: true })];
 }
 
 function explainWebhook(definition: CustomResourceDefinition, facts: Facts): Reason[] {
@@ -89,7 +89,7 @@ function explainWebhook(definition: CustomResourceDefinition, facts: Facts): Rea
   }
   return [
     makeReason('WebhookFails', {
-      message: `the Service ${name} of its conversion webhook is not there: objects can't be read in other versions than they are stored in`,
+      message: `the Service ${name} of its conversion webhook does not exist, so ` + 'objects can be read only in their storage version',
       opens: 'install the operator that it belongs to, or correct spec.conversion:',
       commands: [kubectl('edit', definition)],
     }),

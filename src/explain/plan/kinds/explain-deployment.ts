@@ -47,8 +47,8 @@ function explainRollout(deployment: Deployment, causes: readonly Reason[]): Reas
   const old = replicas - updatedReplicas;
   const rollout = (verb: string) => [kubectlWords('rollout', verb, ...wordsFor(deployment))];
   if (spec?.paused === true && (old > 0 || replicas < (spec.replicas ?? 1))) {
-    const message = 'it is paused: no pod gets the new template';
-    return [makeReason('Paused', { message, opens: 'go on:', commands: rollout('resume') })];
+    const message = 'the rollout is paused, so no pod gets the new template';
+    return [makeReason('Paused', { message, opens: 'resume the rollout:', commands: rollout('resume') })];
   }
   if (old <= 0) return [];
   const progress = findCondition(conditions, 'Progressing');
@@ -56,14 +56,14 @@ function explainRollout(deployment: Deployment, causes: readonly Reason[]): Reas
   const left = `${counted(old, 'pod')} of an old template ${old === 1 ? 'stays' : 'stay'}`;
   if (!isOverdue && causes.every(({ byItself }) => byItself)) {
     const message = `${left} until new ones are ready`;
-    return [makeReason('RollingOut', { message, opens: 'the rollout goes on', byItself: true })];
+    return [makeReason('RollingOut', { message, opens: 'wait for the rollout to continue', byItself: true })];
   }
   const overdue = isOverdue ? ` for more than ${spec?.progressDeadlineSeconds} s` : '';
   return [
     makeReason('RolloutStuck', {
-      message: `the rollout stands still${overdue}: ${left} until new ones are ready`,
+      message: `the rollout has made no progress${overdue}: ${left} until new ones are ready`,
       since: progress?.lastUpdateTime,
-      opens: 'a template that works, such as the one before:',
+      opens: 'fix the template, or roll back:',
       commands: rollout('undo'),
     }),
   ];

@@ -49,7 +49,7 @@ export function explainDivided(set: AnySet, facts: Facts): Explained & { isSettl
     ({ context, ordinals: held, fencedBy }) =>
       `${context}${context === cluster ? ' (here)' : ''} ${fencedBy ? 'is fenced' : `has ${held || 'none'}`}`,
   );
-  const edits = cluster === division?.home ? '' : ', and the set is changed there';
+  const edits = cluster === division?.home ? '' : ', so change the set there';
   return {
     object: `${set.kind}/${nameOf(set)}`,
     namespace: namespaceOf(set),
@@ -57,7 +57,7 @@ export function explainDivided(set: AnySet, facts: Facts): Explained & { isSettl
     summary: `${ready} of ${count} ready`,
     waits,
     members: mergeMembers(reports),
-    ...(division && { notes: [`${shares.join(', ')}; ${division.home} decides${edits}.`] }),
+    ...(division && { notes: [`${shares.join(', ')}; ${division.home} is the home cluster${edits}.`] }),
     isSettled: all.length === 0,
   };
 }
@@ -72,8 +72,8 @@ function withoutPod(set: AnySet, ordinal: number): Pick<MemberReport, 'state' | 
   const reason = makeReason('InAnotherCluster', {
     message: isSeen
       ? `it is not ready in ${holder}${report.message ? `: ${report.message}` : ''}`
-      : `nobody sees how it is in ${holder}`,
-    opens: isSeen ? `ordinal why tells more in ${holder}` : `an answer of ${holder}, or its fence`,
+      : `its state in ${holder} is unknown`,
+    opens: isSeen ? `run \`ordinal why\` in ${holder} for details` : `wait for ${holder} to respond, or fence that cluster`,
     byItself: isSeen && !report.message,
   });
   return { state: 'not ready', waits: [reason] };
@@ -83,9 +83,9 @@ function forHome(set: AnySet): Reason {
   const isWhole = findCondition(set.status?.conditions, 'ClustersReady')?.status === 'True';
   return makeReason('HomeDecides', {
     message: isWhole
-      ? `it is started by ${set.status?.division?.home}, in its turn`
-      : 'it is started when it surely runs in no other cluster',
-    opens: 'the engine of the home; its events tell what fails',
+      ? `the home cluster ${set.status?.division?.home} will start it in order`
+      : 'it will be started when it is certain not to be running in another cluster',
+    opens: 'wait for the controller in the home cluster; its events show any failures',
     byItself: isWhole,
   });
 }
@@ -98,13 +98,13 @@ function ofWhole(set: AnySet): Reason[] {
   const lost = clusters.filter(({ state }) => state === 'Lost');
   const waits = lost.map((report) => explainLost(set, report, since));
   if (lost.length === 0 && whole?.status !== 'True' && progress?.reason !== 'InvalidSpec') {
-    const { reason = 'NoHome', message = 'no engine has looked at it yet' } = whole ?? {};
-    const opens = 'a link, a namespace and an engine in each of its clusters';
+    const { reason = 'NoHome', message = 'no controller has reconciled it yet' } = whole ?? {};
+    const opens = 'check that each of its clusters has a link, the namespace and a running controller';
     waits.push(makeReason(reason, { message, since, opens }));
   }
   if (isTerminating(set)) {
-    const message = 'the set is being deleted, its copies in the other clusters first';
-    const opens = 'an answer of each, or its fence';
+    const message = 'the set is being deleted, starting with its copies in the other clusters';
+    const opens = 'wait for each cluster to respond, or fence those that are lost';
     return [...waits, makeReason('SetTerminating', { message, opens, byItself: true })];
   }
   if (!progress || progress.reason === 'Complete') return waits;
@@ -113,7 +113,7 @@ function ofWhole(set: AnySet): Reason[] {
   const byItself = status === 'True' && reason !== 'Held';
   const told = makeReason(reason, {
     message: message ?? `${updated} members are up to date and available`,
-    opens: byItself ? 'the rollout over all clusters' : 'a change of the set in its home',
+    opens: byItself ? 'wait for the rollout to continue across the clusters' : 'change the set in its home cluster',
     byItself,
   });
   return [...waits, told];
@@ -129,11 +129,11 @@ function explainLost(set: AnySet, report: ClusterReport, since: string | undefin
     { op: 'add', path: `/spec/clusters/${at}/fenced`, value: true },
   ];
   const isHere = at >= 0 && (isHome || cluster === division?.home);
-  const word = `Only when you have seen to it that no member runs there, say so`;
+  const word = 'Only after you have made sure that no member is running there, mark it as fenced';
   return makeReason(isHome ? 'HomeLost' : 'ClusterLost', {
-    message: `${context}${isHome ? ', which decides,' : ''} does not answer: ${message}`,
+    message: `${context}${isHome ? ', the home cluster,' : ''} is unreachable: ${message}`,
     since,
-    opens: `its return. ${word}${isHere ? ':' : ` in the home: { context: ${context}, fenced: true }`}`,
+    opens: 'wait for the cluster to return. ' + `${word}${isHere ? ':' : ` in the home cluster: { context: ${context}, fenced: true }`}`,
     commands: isHere ? [kubectl('patch', set, '--type=json', '-p', JSON.stringify(patch))] : [],
   });
 }
@@ -141,19 +141,19 @@ function explainLost(set: AnySet, report: ClusterReport, since: string | undefin
 /** For `ordinal plan`, which can't see the pods of other clusters. */
 export function notesOnDivided(live: AnySet | undefined, wanted: AnySet): string[] {
   const { division, cluster } = live?.status ?? {};
-  const notes = ['The set is over several clusters: steps and times are not foreseen for it.'];
+  const notes = ['The set spans several clusters, so its steps and times cannot be forecast.'];
   if (!live) return notes;
   if (division && division.home !== cluster) {
     const isTaken = wanted.spec?.clusters?.some(
       (one) => one.context === division.home && one.fenced,
     );
-    if (!isTaken) return [`This is a copy: ${division.home} decides, and undoes the change.`];
-    return [...notes, `This cluster takes over from ${division.home}, where no member may run.`];
+    if (!isTaken) return [`This is a copy: the home cluster ${division.home} will revert the change.`];
+    return [...notes, `This cluster takes over from ${division.home}, where no member may be running.`];
   }
   if (!division) {
     return [
       ...notes,
-      'Members whose ordinals go to other clusters start there without their data.',
+      'Members whose ordinals are assigned to other clusters start there without their data.',
     ];
   }
   const moves = new Map<string, string[]>();
@@ -164,7 +164,7 @@ export function notesOnDivided(live: AnySet | undefined, wanted: AnySet): string
     moves.set(way, [...(moves.get(way) ?? []), podNameOf(wanted, ordinal)]);
   }
   const told = [...moves].map(
-    ([way, names]) => `${listed(names)}: ${way}, without the data; the old claims stay.`,
+    ([way, names]) => `${listed(names)}: ${way}, without the data; the old PVCs are retained.`,
   );
   return [...notes, ...told];
 }

@@ -54,12 +54,12 @@ function explainBackend(
   const service = facts.services.find((one) => nameOf(one) === name);
   if (!service) {
     const others = facts.services.map(nameOf).filter((other) => other !== 'kubernetes');
-    const known = others.length > 0 ? ` (there is ${listed(others)})` : '';
-    const message = `it leads to the Service ${name}, which is not there`;
+    const known = others.length > 0 ? ` (available: ${listed(others)})` : '';
+    const message = `it routes to the Service ${name}, which does not exist`;
     return [
       makeReason('ServiceMissing', {
         message,
-        opens: `make it, or name another${known}:`,
+        opens: `create it, or specify another Service${known}:`,
         commands,
       }),
     ];
@@ -70,8 +70,8 @@ function explainBackend(
   );
   if (!isThere && service.spec?.type !== 'ExternalName') {
     const has = listed(ports.map((one) => `${one.port}${one.name ? ` (${one.name})` : ''}`));
-    const message = `it leads to port ${port?.name || port?.number} of the Service ${name}, which has ${has || 'none'}`;
-    return [makeReason('NoSuchPort', { message, opens: 'name a port of the Service:', commands })];
+    const message = `it routes to port ${port?.name || port?.number} of the ` + `Service ${name}, which has ${has || 'none'}`;
+    return [makeReason('NoSuchPort', { message, opens: 'specify a port of the Service:', commands })];
   }
   const { severity, waits } = explainService(service, facts);
   if (severity === 'well') return [];
@@ -88,8 +88,8 @@ function explainTls(ingress: Ingress, { unfitSecrets }: Facts): Reason[] {
     const files = ['--cert=tls.crt', '--key=tls.key', `--namespace=${namespace}`];
     const remove = kubectlWords('delete', 'secret', name, `--namespace=${namespace}`);
     return makeReason(unfit.reason, {
-      message: `${unfit.message}; clients are shown another certificate`,
-      opens: 'make it of a certificate and its key, or have an issuer do so:',
+      message: `${unfit.message}; clients receive a different certificate`,
+      opens: 'create the Secret from a certificate and its key, or let an issuer create it:',
       commands: [
         ...(unfit.reason === 'SecretNotFound' ? [] : [remove]),
         kubectlWords('create', 'secret', 'tls', name, ...files),
@@ -104,27 +104,27 @@ function explainController(ingress: Ingress, { ingressClasses: classes }: Facts)
   const own = classOf(ingress, classes ?? []);
   if (!classes || own) {
     return makeReason('NoAddress', {
-      message: `its controller${own ? ` ${own.spec?.controller}` : ''} has given it no address`,
+      message: `its controller${own ? ` ${own.spec?.controller}` : ''} has not assigned an address`,
       since,
-      opens: 'that controller, if it runs; what it says:',
+      opens: 'check that the controller is running; see the events:',
       commands: [kubectl('describe', ingress)],
     });
   }
   const [first] = classes;
   if (!first) {
     return makeReason('NoIngressController', {
-      message: 'there is no Ingress controller (no IngressClass), so nothing leads to it',
+      message: 'there is no Ingress controller (no IngressClass), so it receives no traffic',
       since,
-      opens: 'install one; until then `kubectl port-forward` reaches its Services',
+      opens: 'install one; until then, use `kubectl port-forward` to reach its Services',
       commands: [kubectlWords('get', 'ingressclasses')],
     });
   }
   return makeReason('NoSuchClass', {
     message: wanted
-      ? `it wants the IngressClass ${wanted}, which is not there`
-      : 'it names no IngressClass, and none is the default',
+      ? `it requests the IngressClass ${wanted}, which does not exist`
+      : 'it specifies no IngressClass, and none is the default',
     since,
-    opens: `name one that is there (${listed(classes.map(nameOf))}):`,
+    opens: `specify an existing class (${listed(classes.map(nameOf))}):`,
     commands: [patchCommand(ingress, { spec: { ingressClassName: nameOf(first) } })],
   });
 }

@@ -27,7 +27,7 @@ export function explainJob(job: Job, facts: Facts): Explained {
     // What they say of further pods is true no more.
     const causes = failures.map((reason) => ({
       ...reason,
-      opens: reason.opens.map((step) => ({ ...step, how: 'all that it said:' })),
+      opens: reason.opens.map((step) => ({ ...step, how: 'see the logs:' })),
     }));
     const waits = [...deletion, ...causes, explainFailure(job, end, pods)];
     return explained(job, { summary: `failed, ${counts}`, waits, works: false });
@@ -47,8 +47,8 @@ function explainStart(job: Job, living: readonly Pod[], facts: Facts): Reason[] 
   if (job.spec?.suspend === true) {
     return [
       makeReason('Suspended', {
-        message: 'it is suspended: it has no pods',
-        opens: 'let it run, unless a queue does that:',
+        message: 'it is suspended, so it has no pods',
+        opens: 'resume it, unless a job queue manages it:',
         commands: [patchCommand(job, { spec: { suspend: false } })],
       }),
     ];
@@ -62,26 +62,26 @@ function explainStart(job: Job, living: readonly Pod[], facts: Facts): Reason[] 
 function goesOn(job: Job, living: readonly Pod[]): Reason {
   if (living.length > 0) {
     return makeReason('JobRuns', {
-      message: `${counted(living.length, 'pod')} at work`,
+      message: `${counted(living.length, 'pod')} running`,
       since: job.status?.startTime,
-      opens: 'its program ends; what it says:',
+      opens: 'wait for the Job to finish, or see its logs:',
       byItself: true,
       commands: [kubectl('logs', job)],
     });
   }
   if (job.spec?.parallelism === 0) {
     return makeReason('NoParallelism', {
-      message: 'its parallelism is 0: it may have no pod',
-      opens: 'let it have one:',
+      message: 'its parallelism is 0, so it cannot run any pod',
+      opens: 'raise the parallelism:',
       commands: [patchCommand(job, { spec: { parallelism: 1 } })],
     });
   }
   const hasFailed = (job.status?.failed ?? 0) > 0;
   return makeReason(hasFailed ? 'JobBacksOff' : 'AboutToBeCreated', {
     message: hasFailed
-      ? `it tries again after a pause that doubles each time, ${job.spec?.backoffLimit ?? 6} times at most`
-      : 'its next pod is about to be made',
-    opens: 'the Job controller',
+      ? `it retries with exponential back-off, at most ${job.spec?.backoffLimit ?? 6} times`
+      : 'its next pod is about to be created',
+    opens: 'wait for the Job controller',
     byItself: true,
   });
 }
@@ -93,11 +93,11 @@ function explainFailure(job: Job, end: JobCondition, pods: readonly Pod[]): Reas
     DeadlineExceeded: `it took longer than its activeDeadlineSeconds of ${activeDeadlineSeconds}`,
   };
   const isWiped = pods.length === 0 && template?.spec?.restartPolicy === 'OnFailure';
-  const logs = isWiped ? '; its pod went with its log, which restartPolicy: Never would keep' : '';
+  const logs = isWiped ? '; its pod and logs were deleted, which restartPolicy: Never would prevent' : '';
   return makeReason('JobFailed', {
-    message: `the Job has given up: ${causes[end.reason ?? ''] ?? end.message ?? end.reason}${logs}`,
+    message: `the Job has failed: ${causes[end.reason ?? ''] ?? end.message ?? end.reason}${logs}`,
     since: end.lastTransitionTime,
-    opens: 'a Job does not start again: correct it, and make it anew',
+    opens: 'a failed Job is not retried: correct it and recreate it:',
     commands: [kubectl('delete', job), kubectlWords('apply', '-f', 'MANIFEST')],
   });
 }

@@ -22,7 +22,7 @@ export function explainNodeObject(node: Node, facts: Facts): Explained {
   const isOn = (pod: Pod) => pod.spec?.nodeName === nameOf(node) && !isTerminal(pod);
   const pods = (facts.allPods ?? facts.pods).filter(isOn);
   const ready = findCondition(node.status?.conditions, 'Ready')?.status;
-  const state = ready === 'True' ? 'ready' : ready === 'Unknown' ? 'does not answer' : 'not ready';
+  const state = ready === 'True' ? 'ready' : ready === 'Unknown' ? 'unreachable' : 'not ready';
   const broken = explainBreakage(node, 'it');
   return explained(node, {
     summary: `${state}, ${counted(pods.length, 'pod')}`,
@@ -45,30 +45,30 @@ function explainUnready(node: Node, pods: readonly Pod[], isOnPurpose: boolean):
   if (ready?.status !== 'Unknown') {
     return makeReason('NodeNotReady', {
       message: ready
-        ? `it says that it is not ready: ${ready.message ?? ready.reason}`
-        : 'its agent has never reported',
+        ? `it reports that it is not ready: ${ready.message ?? ready.reason}`
+        : 'its kubelet has never reported a status',
       since,
-      opens: 'its agent, on its machine; all that it has said:',
+      opens: 'check the kubelet on that machine; see its conditions and events:',
       commands: [kubectl('describe', node)],
     });
   }
   const held =
-    pods.length > 0 ? `; nobody knows whether its pods still run: ${listed(pods.map(keyOf))}` : '';
+    pods.length > 0 ? `; it is unknown whether its pods are still running: ${listed(pods.map(keyOf))}` : '';
   return makeReason('NodeLost', {
-    message: `its agent does not report any more${held}`,
+    message: `its kubelet has stopped reporting${held}`,
     since,
     opens: isOnPurpose
-      ? 'it comes back'
-      : 'it comes back. Only if its machine is off for good, free its pods and their volumes:',
+      ? 'wait for the node to return'
+      : 'wait for the node to return. Only if its machine is ' + 'permanently off, release its pods and their volumes:',
     byItself: isOnPurpose,
     commands: isOnPurpose ? [] : [kubectlWords('taint', 'node', nameOf(node), OUT_OF_SERVICE)],
   });
 }
 
 const PRESSURES: Readonly<Record<string, string>> = {
-  MemoryPressure: 'it is short of memory, and may evict pods',
-  DiskPressure: 'it is short of disk, takes no new pods and may evict some',
-  PIDPressure: 'it has too many processes, and takes no new pods',
+  MemoryPressure: 'it is low on memory, and may evict pods',
+  DiskPressure: 'it is low on disk space, accepts no new pods and may evict some',
+  PIDPressure: 'it has too many processes, and accepts no new pods',
   NetworkUnavailable: 'its network is not set up',
 };
 
@@ -79,7 +79,7 @@ function explainPressure(node: Node): Reason[] {
       makeReason(type, {
         message: `${PRESSURES[type]}${message ? `: ${message}` : ''}`,
         since: lastTransitionTime,
-        opens: 'its machine; what runs there:',
+        opens: 'check its machine and the pods that run there:',
         commands: [kubectl('describe', node)],
       }),
     );
@@ -94,8 +94,8 @@ function explainCordon(node: Node, pods: readonly Pod[], facts: Facts): Reason[]
     return reason ? [reasonAbout(pod, `pod ${keyOf(pod)}`, reason)] : [];
   });
   const cordon = makeReason('Cordoned', {
-    message: 'it is cordoned: it takes no new pods',
-    opens: 'when the work on it is done:',
+    message: 'it is cordoned, so it accepts no new pods',
+    opens: 'uncordon it when the maintenance is finished:',
     commands: [kubectlWords('uncordon', nameOf(node))],
   });
   return [cordon, ...kept];
@@ -111,8 +111,8 @@ function notesOf({ spec, status }: Node, pods: readonly Pod[]): string[] {
   const isPlain =
     findCondition(status?.conditions, 'ordinal.dev/SandboxAvailable')?.status === 'False';
   return [
-    ...taints.map((taint) => `it takes only pods that tolerate its taint ${taint}`),
-    ...(pods.length >= places ? [`it has all the ${places} pods that it may have`] : []),
+    ...taints.map((taint) => `it accepts only pods that tolerate its taint ${taint}`),
+    ...(pods.length >= places ? [`it has reached its limit of ${places} pods`] : []),
     ...(isPlain ? ['it runs pods as plain processes, without images and mounts'] : []),
   ];
 }

@@ -20,15 +20,15 @@ export function explainService(service: Service, facts: Facts): Explained {
   const own = [...explainDeletion(service), ...explainAddress(service)];
   if (type === 'ExternalName' || Object.keys(selector).length === 0) {
     const summary = externalName
-      ? `another name for ${externalName}`
-      : 'no selector: it leads to the endpoints that somebody else writes';
+      ? `an alias for ${externalName}`
+      : 'no selector, so its endpoints are managed externally';
     return explained(service, { summary, waits: own, works: true });
   }
   const wanted = selectorFromMap(selector);
   const pods = facts.pods.filter((pod) => !isTerminal(pod) && matches(wanted, pod.metadata.labels));
   if (pods.length === 0) {
     const waits = [explainNoPod(service, facts), ...own];
-    return explained(service, { summary: 'no pod is behind it', waits, works: false });
+    return explained(service, { summary: 'it selects no pods', waits, works: false });
   }
   const ready = pods.filter((pod) => isRunningReady(pod) && !isTerminating(pod));
   const isServed = ready.length > 0 || service.spec?.publishNotReadyAddresses === true;
@@ -58,8 +58,8 @@ function unreadyNote(pods: readonly Pod[], ready: readonly Pod[]): string[] {
 function explainUnready(pods: readonly Pod[], facts: Facts): Reason[] {
   const causes = explainPods(pods, facts);
   const reason = makeReason('NoPodReady', {
-    message: `no pod behind it is ready, so it leads nowhere: ${listed(pods.map(nameOf))}`,
-    opens: 'one of them gets ready',
+    message: `none of its pods is ready, so it has no endpoints: ${listed(pods.map(nameOf))}`,
+    opens: 'wait for one of them to become ready',
     byItself: causes.every(({ byItself }) => byItself),
     ...(causes[0]?.about === undefined ? {} : { waitsFor: causes[0].about }),
   });
@@ -89,7 +89,7 @@ function explainNoPod(service: Service, facts: Facts): Reason {
     const name = `${maker.kind.toLowerCase()}/${nameOf(maker)}`;
     return makeReason('NoPodYet', {
       message: `${nothing}: ${name}, whose pods it would match, ${isAtRest ? 'is scaled to 0' : 'has none'}`,
-      opens: isAtRest ? 'give it a pod:' : 'what that waits for:',
+      opens: isAtRest ? 'scale it up:' : 'find out why:',
       commands: [isAtRest ? kubectl('scale', maker, '--replicas=1') : whyCommand(maker)],
     });
   }
@@ -100,7 +100,7 @@ function explainNoPod(service: Service, facts: Facts): Reason {
   if (leaderless) {
     const message = `${nothing}: ordinalset/${nameOf(leaderless)} has no leader`;
     const commands = [whyCommand(leaderless)];
-    return makeReason('NoPodYet', { message, opens: 'what that waits for:', commands });
+    return makeReason('NoPodYet', { message, opens: 'find out why:', commands });
   }
   const near = nearestPod(service, facts.pods);
   const labels = near?.metadata.labels ?? {};
@@ -109,9 +109,9 @@ function explainNoPod(service: Service, facts: Facts): Reason {
   const corrected = Object.fromEntries(differing.map((key) => [key, labels[key] ?? null]));
   return makeReason('SelectorMatchesNothing', {
     message: near
-      ? `${nothing}; the nearest is ${nameOf(near)}, which has ${has.join(', ')}`
+      ? `${nothing}; the closest match is ${nameOf(near)}, which has ${has.join(', ')}`
       : nothing,
-    opens: near ? 'if that one is meant:' : 'a selector with the labels that its pods have:',
+    opens: near ? 'if you meant that pod, correct the selector:' : 'set the selector to the labels of its pods; list them:',
     commands: [
       near
         ? patchCommand(service, { spec: { selector: corrected } })
@@ -168,12 +168,11 @@ function explainPort(service: Service, port: ServicePort, pods: readonly Pod[]):
     texts.length === 1 && (named[0]?.protocol ?? 'TCP') === protocol ? named[0] : undefined;
   const path = `/spec/ports/${service.spec?.ports?.indexOf(port)}/targetPort`;
   const change = JSON.stringify([{ op: 'replace', path, value: only?.containerPort }]);
-  const unless = isNumber ? `unless a program listens at ${target} all the same, ` : '';
+  const unless = isNumber ? `unless the application does listen on ${target}, ` : '';
   return [
     makeReason('NoSuchPort', {
       message:
-        `its port ${port.port} leads to port ${target}${protocol === 'TCP' ? '' : `/${protocol}`}, ` +
-        `and no pod has that port: they name ${texts.length > 0 ? listed(texts) : 'none'}`,
+        `its port ${port.port} targets port ` + `${target}${protocol === 'TCP' ? '' : `/${protocol}`}, but no pod ` + 'declares that port: they declare ' + `${texts.length > 0 ? listed(texts) : 'none'}`,
       opens: `${unless}correct its targetPort:`,
       commands: [
         only ? kubectl('patch', service, '--type=json', '-p', change) : kubectl('edit', service),
@@ -188,9 +187,9 @@ function explainAddress(service: Service): Reason[] {
   return [
     makeReason('NoLoadBalancer', {
       message:
-        'no load balancer has given it an address; it is reached from inside, and at its node ports',
+        'no load balancer has assigned an address; it is reachable ' + 'inside the cluster and on its node ports',
       since: metadata.creationTimestamp,
-      opens: 'a controller of load balancers; what it says, if there is one:',
+      opens: 'check that a load balancer controller is running; see the events:',
       commands: [kubectl('describe', service)],
     }),
   ];

@@ -134,7 +134,7 @@ function Experiment(props: { experiment: ExperimentView; lesson: LessonView; nex
   );
 }
 
-const MISTAKES = { belief: 'A belief that is wrong', habit: 'A habit that hurts' };
+const MISTAKES = { belief: 'A common misconception', habit: 'A common mistake' };
 
 function Outcome(props: { experiment: ExperimentView; attempt: Attempt; next: string }) {
   const { id, choices, answer, mistake, moral } = props.experiment;
@@ -143,7 +143,7 @@ function Outcome(props: { experiment: ExperimentView; attempt: Attempt; next: st
   useEffect(() => {
     card.current?.scrollIntoView({ block: 'nearest' });
   }, [findings]);
-  if (!findings && error === undefined) return <p class="soft">It is being done, for real…</p>;
+  if (!findings && error === undefined) return <p class="soft">The experiment is running…</p>;
   return (
     <div ref={card} class={`verdict ${guess === answer ? 'ok' : 'wait'}`}>
       <Failure error={error} />
@@ -154,7 +154,7 @@ function Outcome(props: { experiment: ExperimentView; attempt: Attempt; next: st
       )}
       {findings?.map(({ claim, holds }) => (
         <p key={claim}>
-          <State tone={holds ? 'ok' : 'bad'}>{holds ? 'seen' : 'not so this time'}</State> {claim}
+          <State tone={holds ? 'ok' : 'bad'}>{holds ? 'seen' : 'not observed'}</State> {claim}
         </p>
       ))}
       {findings && mistake && (
@@ -164,7 +164,7 @@ function Outcome(props: { experiment: ExperimentView; attempt: Attempt; next: st
       )}
       {findings && <p>{moral}</p>}
       <p class="buttons">
-        <button onClick={() => run(id, guess)}>Show it again</button>
+        <button onClick={() => run(id, guess)}>Run it again</button>
         <a class="button main" href={linkTo('learn', props.next)} data-stop>
           Next
         </a>
@@ -180,8 +180,8 @@ function Transcript({ attempt, entrance }: { attempt: Attempt | undefined; entra
   }, [attempt?.lines]);
   if (!attempt) return null;
   return (
-    <section class="card stack" aria-label="What was done">
-      <h2>What was done, and what happened</h2>
+    <section class="card stack" aria-label="Transcript">
+      <h2>Commands and events</h2>
       <div
         ref={box}
         class="transcript"
@@ -198,7 +198,7 @@ function Transcript({ attempt, entrance }: { attempt: Attempt | undefined; entra
       </div>
       <details>
         <summary>Try these commands yourself</summary>
-        <p class="soft">Type this in a terminal first; it needs kubectl.</p>
+        <p class="soft">Run this in a terminal first. You need kubectl.</p>
         <CommandLine text={entrance} />
       </details>
     </section>
@@ -210,7 +210,7 @@ function Farewell({ lesson }: { lesson: LessonView }) {
   const right = guessed.filter(({ id, answer }) => attempts.value[id]?.guess === answer);
   return (
     <>
-      <h1>That is all</h1>
+      <h1>Summary</h1>
       <p>{lesson.farewell}</p>
       {guessed.length > 0 && (
         <p>
@@ -218,8 +218,7 @@ function Farewell({ lesson }: { lesson: LessonView }) {
         </p>
       )}
       <p>
-        This cluster is yours to <a href={linkTo('')}>play with</a>, until Ctrl-C in the terminal
-        throws it away.
+        You can <a href={linkTo('')}>explore this cluster</a>. It is deleted when you press Ctrl-C in the terminal.
       </p>
     </>
   );

@@ -13,12 +13,12 @@ export function LiveCluster() {
   return (
     <section class="stack live" aria-label="Your cluster">
       <h2>Your cluster, live</h2>
-      {rows.length === 0 && <p class="card soft">Nothing runs in it.</p>}
+      {rows.length === 0 && <p class="card soft">Nothing is running.</p>}
       {rows.map((row) => (
         <Workload key={wordsOf(row).join('/')} target={refOf(row)} />
       ))}
       {left.length > 0 && (
-        <p class="card">Claims without a pod: {left.map(({ name }) => name).join(', ')}</p>
+        <p class="card">PVCs without a pod: {left.map(({ name }) => name).join(', ')}</p>
       )}
     </section>
   );

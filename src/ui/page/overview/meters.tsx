@@ -11,7 +11,7 @@ export function Meters() {
   const forecast =
     fullest?.fullInMs === undefined ? '' : `, full in ${durationText(fullest.fullInMs)}`;
   return (
-    <section class="meters" aria-label="Figures of the cluster">
+    <section class="meters" aria-label="Cluster metrics">
       <Trend title="CPU of pods" meter={cpu} text={coresText} unit=" cores" />
       <Trend title="Memory of pods" meter={memory} text={bytesText} unit="" />
       <a class="card" href={linkTo('volumes')}>
@@ -27,10 +27,10 @@ export function Meters() {
         )}
       </a>
       <a class="card" href={linkTo('volumes')}>
-        <span class="soft">Left behind</span>
+        <span class="soft">Unused volumes</span>
         <b>
           {left.count === 0
-            ? 'nothing'
+            ? 'none'
             : `${counted(left.count, 'volume')}, ${bytesText(left.bytes)}`}
         </b>
         {left.count > 0 && <span class="soft">no pod uses them</span>}
@@ -56,7 +56,7 @@ function Trend({ title, meter: { values, capacity }, text, unit }: TrendProps) {
   return (
     <div class="card">
       <span class="soft">{title}</span>
-      <b>{last === undefined ? 'not told' : `${text(last)}${of}`}</b>
+      <b>{last === undefined ? 'not available' : `${text(last)}${of}`}</b>
       <svg viewBox="0 0 100 30" preserveAspectRatio="none" aria-hidden="true">
         <polyline points={points.join(' ')} />
       </svg>

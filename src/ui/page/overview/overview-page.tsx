@@ -29,7 +29,7 @@ export function OverviewPage() {
     items.length > 0 && (
       <LongList key={label} {...{ label, items, keyOf }} draw={(row) => <SetRow row={row} />} />
     );
-  const parts = [list('Sets that are well', well), isComplete && <Meters key="meters" />];
+  const parts = [list('Healthy workloads', well), isComplete && <Meters key="meters" />];
   const pods = all.reduce((sum, { ready }) => sum + ready, 0);
   return (
     <>
@@ -43,8 +43,8 @@ export function OverviewPage() {
         )}
       </h1>
       {isComplete && all.length === 0 && <Beginning />}
-      {all.length > 0 && rows.length === 0 && <p class="soft">Nothing has that name.</p>}
-      {list('Sets that wait', troubled)}
+      {all.length > 0 && rows.length === 0 && <p class="soft">No workload matches the search.</p>}
+      {list('Workloads with pending work or problems', troubled)}
       {well.length > SHORT_LIST_MAX ? parts.toReversed() : parts}
     </>
   );
@@ -54,24 +54,23 @@ function headline(rows: readonly Row[], isComplete: boolean): string {
   const count = (tone: string) => rows.filter((row) => row.tone === tone).length;
   const [bad, waiting] = [count('bad'), count('wait')];
   if (!isComplete) return 'Reading the cluster…';
-  if (bad > 0) return bad === 1 ? 'One needs you' : `${bad} need you`;
-  if (waiting > 0) return waiting === 1 ? 'One is on its way' : `${waiting} are on their way`;
-  return rows.length === 0 ? 'Nothing runs here yet' : 'All is well';
+  if (bad > 0) return bad === 1 ? '1 workload needs attention' : `${bad} workloads need attention`;
+  if (waiting > 0) return waiting === 1 ? '1 workload is in progress' : `${waiting} workloads are in progress`;
+  return rows.length === 0 ? 'There are no workloads yet' : 'All workloads are healthy';
 }
 
 function Beginning() {
   return (
     <section class="card stack">
       <p>
-        <a href={linkTo('plan')}>Drop a manifest</a> to see what it would do, and apply it. This
-        writes one with three members:
+        <a href={linkTo('plan')}>Drop a manifest</a> to preview and apply it. This command writes an example with three replicas:
       </p>
       <CommandLine text="ordinal example web >web.yaml" />
     </section>
   );
 }
 
-const WORDS = { bad: 'needs you', wait: 'on its way', ok: 'well', rest: 'at rest' };
+const WORDS = { bad: 'needs attention', wait: 'in progress', ok: 'healthy', rest: 'inactive' };
 
 function SetRow({ row }: { row: Row }) {
   const { name, namespace, kind, tone, line, sinceMs, minis, more, ready, wanted } = row;

@@ -14,12 +14,12 @@ export function ServicesPage() {
   return (
     <>
       <h1>
-        {bad === 0 ? 'Services' : `${counted(bad, 'Service')} ${bad === 1 ? 'needs' : 'need'} you`}
+        {bad === 0 ? 'Services' : `${counted(bad, 'Service')} ${bad === 1 ? 'needs' : 'need'} attention`}
         <small>
           {' '}
           {total > rows.length
-            ? `the first ${rows.length} of ${total}: search finds the others`
-            : `${total} in all`}
+            ? `the first ${rows.length} of ${total}; search to find the others`
+            : `${total} in total`}
         </small>
       </h1>
       <Failure error={error} />

@@ -12,20 +12,20 @@ export function VolumesPage() {
   const { rows = [], total = 0 } = data ?? {};
   const left = rows.filter(({ isLeft }) => isLeft);
   const bytes = left.reduce((sum, { capacityBytes }) => sum + capacityBytes, 0);
-  const verdict = `${counted(left.length, 'volume')} left behind, ${bytesText(bytes)}`;
+  const verdict = `${counted(left.length, 'volume')} unused, ${bytesText(bytes)}`;
   return (
     <>
       <h1>
-        {!data ? 'Volumes' : left.length === 0 ? 'No volume is left behind' : verdict}
+        {!data ? 'Volumes' : left.length === 0 ? 'There are no unused volumes' : verdict}
         <small>
           {' '}
           {total > rows.length
-            ? `the first ${rows.length} of ${total}: search finds the others`
-            : `${total} in all`}
+            ? `the first ${rows.length} of ${total}; search to find the others`
+            : `${total} in total`}
         </small>
       </h1>
       <Failure error={error} />
-      <Table title="Left behind" rows={left} />
+      <Table title="Unused" rows={left} />
       <Table title="In use" rows={rows.slice(left.length)} />
     </>
   );
@@ -39,7 +39,7 @@ function Table({ title, rows }: { title: string; rows: readonly VolumeRow[] }) {
       <table class="volumes">
         <thead>
           <tr>
-            {['Volume', 'Whose', 'Age', 'Size', 'Actions'].map((head) => (
+            {['Volume', 'Usage', 'Age', 'Size', 'Actions'].map((head) => (
               <th key={head}>{head}</th>
             ))}
           </tr>

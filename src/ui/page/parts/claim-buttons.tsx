@@ -12,8 +12,8 @@ export function ClaimButtons({ claim, namespace }: { claim: ClaimView; namespace
     <>
       <ActionButton
         action={{ type: 'grow', target, value: largerSize(capacityBytes) }}
-        title={`Grow ${name}`}
-        verb="Grow"
+        title={`Expand ${name}`}
+        verb="Expand"
         fields={{ value: 'New size' }}
       />
       <ActionButton

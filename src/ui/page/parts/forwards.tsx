@@ -12,7 +12,7 @@ export function Forwards() {
     <>
       {forwards.map(({ name, port, url }) => (
         <p key={url} class="banner">
-          Port {port} of <b>{name}</b> is at{' '}
+          Port {port} of <b>{name}</b> is forwarded to{' '}
           <a href={url} target="_blank" rel="noreferrer">
             {url}
           </a>
@@ -29,7 +29,7 @@ export function ForwardButton({ target, port }: { target: Ref; port: number | un
   return (
     <ActionButton
       action={{ type: 'forward', target, value: `${port ?? 80}` }}
-      title={`Reach a port of ${target.name}`}
+      title={`Forward a port of ${target.name}`}
       verb="Forward"
       label="Forward a port"
       fields={{ value: 'Port' }}

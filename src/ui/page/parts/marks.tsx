@@ -30,7 +30,7 @@ export function Fill({ claim }: { claim: ClaimView }) {
         <i class={isHigh ? 'high' : undefined} style={{ width: `${full ?? 0}%` }} />
       </span>
       {fullInMs !== undefined && (
-        <span class="soft">full in {durationText(fullInMs)} at this pace</span>
+        <span class="soft">full in {durationText(fullInMs)} at this rate</span>
       )}
     </span>
   );

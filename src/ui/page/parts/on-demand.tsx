@@ -12,7 +12,7 @@ export function onDemand<Props extends object>(load: () => Promise<ComponentType
     useEffect(() => {
       load().then(
         (loaded) => set({ Component: loaded }),
-        () => set({ error: "This part can't be loaded: reload the page." }),
+        () => set({ error: 'This part of the dashboard could not be loaded. Reload the page.' }),
       );
     }, []);
     return Component ? <Component {...props} /> : <Failure error={error} />;

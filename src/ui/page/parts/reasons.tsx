@@ -12,8 +12,8 @@ export function Reason({ wait, target }: { wait: WaitView; target?: Ref }) {
   const when = [
     sinceMs !== undefined && `For ${durationText(nowMs - sinceMs)}.`,
     opensAtMs !== undefined && opensAtMs > nowMs
-      ? `It ${byItself ? 'goes on' : 'is tried again'} in ${durationText(opensAtMs - nowMs)}.`
-      : byItself && waitsFor === undefined && 'It goes on by itself.',
+      ? `It ${byItself ? 'continues' : 'is retried'} in ${durationText(opensAtMs - nowMs)}.`
+      : byItself && waitsFor === undefined && 'It continues automatically.',
   ].filter(Boolean);
   return (
     <div class="reason">

@@ -35,7 +35,7 @@ export function PlanPage() {
     <div class="stack wide-gaps" onDragOver={(event) => event.preventDefault()} onDrop={onDrop}>
       <div class="heading">
         <h1>
-          Plan before apply <small>nothing changes until you say so</small>
+          Plan before apply <small>nothing changes until you apply it</small>
         </h1>
         <label class="button">
           Open files
@@ -55,7 +55,7 @@ export function PlanPage() {
           actionOf={(value) =>
             value.trim() === '' ? undefined : { type: 'apply', target: NO_TARGET, value }
           }
-          hint="Drop manifests here, or paste one: you see the steps, who is down when, and what remains."
+          hint="Drop or paste manifests here to see the rollout steps, the downtime of each pod and what is retained."
           verb="Apply"
           onDone={showResult}
         />
@@ -72,7 +72,7 @@ async function textOf(file: File): Promise<string> {
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes).replaceAll('\r\n', '\n');
   } catch {
-    throw new Error(`${file.name} is no text in UTF-8 or UTF-16.`);
+    throw new Error(`${file.name} is not UTF-8 or UTF-16 text.`);
   }
 }
 

@@ -45,7 +45,7 @@ export function Workbench({ initial, actionOf, hint, verb, onDone }: Props) {
           <p>
             <ActionButton
               {...{ action, verb }}
-              title={`${verb} it`}
+              title={`${verb} the changes`}
               onDone={() => onDone(planned)}
               isMain
             />
@@ -57,10 +57,10 @@ export function Workbench({ initial, actionOf, hint, verb, onDone }: Props) {
 }
 
 const CHANGES: Readonly<Record<PlannedObject['change'], readonly [Tone, string]>> = {
-  none: ['rest', 'stays as it is'],
-  create: ['ok', 'is new'],
-  update: ['wait', 'changes'],
-  refused: ['bad', 'is refused'],
+  none: ['rest', 'is unchanged'],
+  create: ['ok', 'will be created'],
+  update: ['wait', 'will be changed'],
+  refused: ['bad', 'would be rejected'],
 };
 
 function Planned({ planned }: { planned: PlannedObject }) {
@@ -92,7 +92,7 @@ function Planned({ planned }: { planned: PlannedObject }) {
 }
 
 const STEPS_MAX = 20;
-const VERBS = { start: 'starts', restart: 'restarts', resize: 'is resized', end: 'ends' };
+const VERBS = { start: 'starts', restart: 'restarts', resize: 'is resized', end: 'is deleted' };
 
 function Order({ steps: all }: { steps: readonly StepView[] }) {
   const steps = all.slice(0, STEPS_MAX);
@@ -116,7 +116,7 @@ function Order({ steps: all }: { steps: readonly StepView[] }) {
           </span>,
         ])}
       </div>
-      {all.length > steps.length && <p class="soft">And {all.length - steps.length} steps more.</p>}
+      {all.length > steps.length && <p class="soft">And {all.length - steps.length} more steps.</p>}
     </>
   );
 }

@@ -9,10 +9,10 @@ export function Events({ target }: { target: Ref }) {
   const { data: events, error } = useTopic('events', target);
   return (
     <section class="card">
-      <h2>Events, the newest first</h2>
+      <h2>Events, newest first</h2>
       <Failure error={error} />
       {events?.length === 0 && (
-        <p class="soft">There are none: a cluster keeps them for an hour.</p>
+        <p class="soft">There are no events. A cluster keeps them for an hour.</p>
       )}
       <table class="events">
         <tbody>
@@ -40,15 +40,15 @@ export function Happenings({ target, count }: { target: Ref; count: number }) {
     box.current?.scrollTo({ top: box.current.scrollHeight });
   }, [happenings]);
   return (
-    <section class="card stack" aria-label="What happens">
-      <h2>What happens</h2>
-      {happenings?.length === 0 && <p class="soft">Nothing, since Ordinal began to look.</p>}
-      <div ref={box} class="log" role="log" tabIndex={0} aria-label="Sentences" aria-live="off">
+    <section class="card stack" aria-label="Activity">
+      <h2>Activity</h2>
+      {happenings?.length === 0 && <p class="soft">Nothing has happened since the dashboard started.</p>}
+      <div ref={box} class="log" role="log" tabIndex={0} aria-label="Activity log" aria-live="off">
         {happenings?.slice(-count).map(({ atMs, message, isTrouble }, at) => (
           <div key={at}>
             <span class="soft">{clockText(atMs)}</span>
             <span class="told">
-              {isTrouble && <State tone="bad">trouble</State>} {message}
+              {isTrouble && <State tone="bad">problem</State>} {message}
             </span>
           </div>
         ))}

@@ -20,7 +20,7 @@ export function Figures({ target }: { target: Ref }) {
     return error ? (
       <Failure error={error} />
     ) : (
-      <p class="card">{data?.missing ?? 'Nothing is measured yet.'}</p>
+      <p class="card">{data?.missing ?? 'No metrics have been collected yet.'}</p>
     );
   }
   return (

@@ -43,9 +43,9 @@ function Projector({ film }: { film: FilmView }) {
   const share = planned.length > 0 ? PAST_SHARE : 100;
   const places = placesOf(moments, share);
   return (
-    <section class="card stack" aria-label="Film of the rollout">
+    <section class="card stack" aria-label="Rollout timeline">
       <div class="heading">
-        <h2>The rollout, step by step</h2>
+        <h2>Rollout timeline</h2>
         <Controls at={at} last={past.length} goTo={(to) => setHeld(past[Math.max(to, 0)])} />
       </div>
       <div class="film" style={{ '--head': `${places.get(atMs)}%` }}>
@@ -70,18 +70,17 @@ function Projector({ film }: { film: FilmView }) {
       </div>
       <input
         type="range"
-        aria-label="Moment"
+        aria-label="Point in time"
         aria-valuetext={momentText(film, atMs)}
         {...{ min: 0, max: past.length, value: at }}
         onInput={({ currentTarget }) => setHeld(past[currentTarget.valueAsNumber])}
       />
       <p>{momentText(film, atMs)}</p>
       <p class="soft key">
-        <i class="new" /> new revision <i class="old" /> earlier <i class="down" /> not ready. Long
-        pauses are drawn shorter. Of the time before Ordinal looked, only today's pods tell.
+        <i class="new" /> new revision <i class="old" /> earlier revision <i class="down" /> not ready. Long pauses are shortened. For the time before the dashboard started, only current pods are shown.
         {leastAvailable !== undefined &&
-          ` Pale: still to come, if all get ready; at the worst moment ${leastAvailable} are available.`}
-        {more > 0 && ` ${more} members are left out.`}
+          ' Pale bars are the forecast, assuming that all pods become ' + `ready; at least ${leastAvailable} stay available.`}
+        {more > 0 && ` ${more} members are not shown.`}
       </p>
     </section>
   );
@@ -101,7 +100,7 @@ function Controls({ at, last, goTo }: { at: number; last: number; goTo: (at: num
     <span class="tools">
       <button onClick={() => goTo(at - 1)}>Back</button>
       <button onClick={play}>{isPlaying ? 'Pause' : 'Play'}</button>
-      <button onClick={() => goTo(at + 1)}>Forth</button>
+      <button onClick={() => goTo(at + 1)}>Forward</button>
     </span>
   );
 }
@@ -116,16 +115,16 @@ function lookOf(scene: Scene, film: FilmView): string {
 }
 
 function sceneText(scene: Scene | undefined, film: FilmView): string {
-  if (!scene || scene.phase === 'absent') return 'not there';
+  if (!scene || scene.phase === 'absent') return 'absent';
   return `${scene.phase} ${revisionOf(scene, film)?.label ?? ''}`;
 }
 
 const VERBS: Readonly<Record<Phase, string>> = {
-  absent: 'is gone',
+  absent: 'was deleted',
   starting: 'starts',
   ready: 'is ready',
   'not ready': 'is not ready',
-  ending: 'is told to end',
+  ending: 'is terminating',
   ended: 'has ended',
 };
 

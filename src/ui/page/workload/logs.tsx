@@ -36,11 +36,11 @@ export function Logs({ target, isShort = false }: { target: Ref; isShort?: boole
   const { lines, notes } = useLogs(target, previous);
   const wanted = text.toLowerCase();
   const found = lines.filter((line) => `${line.pod} ${line.text}`.toLowerCase().includes(wanted));
-  const nothing = previous ? 'No container has started again.' : 'Nothing has been said yet.';
+  const nothing = previous ? 'No container has restarted.' : 'There are no log lines yet.';
   return (
     <section class="card stack">
       <div class="heading">
-        <h2>All members' logs</h2>
+        <h2>Logs of all pods</h2>
         {!isShort && (
           <span class="tools">
             <input
@@ -54,7 +54,7 @@ export function Logs({ target, isShort = false }: { target: Ref; isShort?: boole
                 type="checkbox"
                 onChange={({ currentTarget }) => setPrevious(currentTarget.checked)}
               />{' '}
-              Of the previous containers
+              Previous containers
             </label>
           </span>
         )}
@@ -65,13 +65,13 @@ export function Logs({ target, isShort = false }: { target: Ref; isShort?: boole
         </p>
       ))}
       {found.length === 0 ? (
-        <p class="soft">{lines.length === 0 ? nothing : 'No line has that.'}</p>
+        <p class="soft">{lines.length === 0 ? nothing : 'No line matches the search.'}</p>
       ) : (
         <Lines lines={found.slice(isShort ? -SHORT_DRAWN_MAX : -DRAWN_MAX)} wanted={wanted} />
       )}
       {!isShort && found.length > DRAWN_MAX && (
         <p class="soft">
-          The last {DRAWN_MAX} of {found.length} lines: search finds the others.
+          The last {DRAWN_MAX} of {found.length} lines are shown; search to find the others.
         </p>
       )}
     </section>

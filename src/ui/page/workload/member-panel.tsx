@@ -79,14 +79,14 @@ function BreakButton(props: { target: Ref; how: string; verb: string; member: Me
   return member.broken.some(({ kind, name }) => kind === target.kind && name === target.name) ? (
     <ActionButton
       action={{ type: 'mend', target }}
-      title={`Mend ${target.name}`}
-      verb="Mend"
+      title={`Heal ${target.name}`}
+      verb="Heal"
       isMain
     />
   ) : (
     <ActionButton
       action={{ type: 'break', target, value: how }}
-      title={`Break ${target.name} on purpose`}
+      title={`Inject a fault into ${target.name}`}
       verb={verb}
     />
   );

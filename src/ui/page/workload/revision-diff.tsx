@@ -37,7 +37,7 @@ export function RevisionDiff(props: { target: Ref; revisions: readonly RevisionV
         </span>
       </div>
       <pre class="diff" tabIndex={0}>
-        {lines.length === 0 && 'The pods of both are the same.'}
+        {lines.length === 0 && 'Both revisions have the same pod template.'}
         {lines.map((line, at) => (
           <div key={at} class={{ '+': 'added', '-': 'removed' }[line.charAt(0)]}>
             {line}
@@ -48,8 +48,8 @@ export function RevisionDiff(props: { target: Ref; revisions: readonly RevisionV
         <p>
           <ActionButton
             action={{ type: 'undo', target, value: `${from.number}` }}
-            title={`Take ${target.name} back to ${from.label}`}
-            verb={`Go back to ${from.label}`}
+            title={`Roll ${target.name} back to ${from.label}`}
+            verb={`Roll back to ${from.label}`}
           />
         </p>
       )}

@@ -15,7 +15,7 @@ export function SetButtons({ view }: { view: WorkloadView }) {
           action={{ type: 'scale', target, value: `${wanted}` }}
           title={`Scale ${name}`}
           verb="Scale"
-          fields={{ value: 'Members' }}
+          fields={{ value: 'Replicas' }}
         />
       )}
       <ActionButton
@@ -33,14 +33,14 @@ export function SetButtons({ view }: { view: WorkloadView }) {
           action={{ type: 'backup', target, value: 'backups/' }}
           title={`Back up ${name}`}
           verb="Back up"
-          fields={{ value: 'To a file, a folder or s3://bucket/prefix' }}
+          fields={{ value: 'Destination (a file, a directory or s3://bucket/prefix)' }}
         />
       )}
       {isSet && (
         <ActionButton
           action={{ type: 'restore', target, value: 'backups/', other: `${name}-copy` }}
-          title={`Restore a backup beside ${name}`}
-          verb="Restore beside"
+          title={`Restore a backup as a copy of ${name}`}
+          verb="Restore as a copy"
           fields={{ value: 'From', other: 'Name of the copy' }}
         />
       )}

@@ -22,7 +22,7 @@ export function Shell({ view, first }: { view: WorkloadView; first: string | und
     <section class="card stack">
       <div class="heading">
         <h2>
-          Shell <span class="soft">F2 leaves it</span>
+          Shell <span class="soft">press F2 to leave it</span>
         </h2>
         <span class="tools">
           <select
@@ -38,7 +38,7 @@ export function Shell({ view, first }: { view: WorkloadView; first: string | und
           <button onClick={() => setRound(round + 1)}>New shell</button>
         </span>
       </div>
-      <Failure error={chosen === '' ? 'It has no pod.' : (refusal ?? undefined)} />
+      <Failure error={chosen === '' ? 'There is no pod to open a shell in.' : (refusal ?? undefined)} />
       {chosen !== '' && refusal === null && !isStale && (
         <Screen key={`${chosen} ${round}`} target={{ ...target, container }} />
       )}

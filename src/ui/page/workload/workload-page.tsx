@@ -45,7 +45,7 @@ export function WorkloadPage({ target, tab }: { target: Ref; tab: string | undef
       <Failure error={error} />
       {view === null && (
         <p class="card">
-          It is not there. What it has left is among the <a href={linkTo('volumes')}>volumes</a>.
+          This workload does not exist. Any PVCs that it left are listed under <a href={linkTo('volumes')}>Volumes</a>.
         </p>
       )}
       {view && (
@@ -65,15 +65,15 @@ export function WorkloadPage({ target, tab }: { target: Ref; tab: string | undef
 function Verdict({ view }: { view: WorkloadView }) {
   const [worst, ...others] = view.waits;
   const target = refOf(view);
-  const quiet = view.tone === 'wait' ? 'It is on its way' : 'Nothing waits';
+  const quiet = view.tone === 'wait' ? 'In progress' : 'Nothing is pending';
   return (
-    <section class={`verdict ${view.tone}`} aria-label="What it waits for">
+    <section class={`verdict ${view.tone}`} aria-label="Status">
       {worst ? (
         <Reason wait={worst} target={target} />
       ) : (
         <p class="says">
           {quiet}: {view.summary}.{' '}
-          <span class="soft">Choose a member to see what you can do to it.</span>
+          <span class="soft">Select a pod to see its actions.</span>
         </p>
       )}
       {others.length > 0 && (
@@ -110,7 +110,7 @@ function Pager({ page, onTurn }: { page: WorkloadView['page']; onTurn: (from: nu
   );
 }
 
-const TABS = ['Rollout', 'Logs', 'Shell', 'Events', 'Figures', 'YAML'];
+const TABS = ['Rollout', 'Logs', 'Shell', 'Events', 'Metrics', 'YAML'];
 
 /** Below many mailboxes, a tab would open out of sight. */
 function bringUp(tabs: HTMLElement): void {
@@ -133,7 +133,7 @@ function Tabs(props: {
       <nav
         class="tabs"
         onClick={({ currentTarget }) => bringUp(currentTarget)}
-        aria-label={`More of ${view.name}`}
+        aria-label={`Details of ${view.name}`}
       >
         {tabs.map((name) => (
           <a
@@ -157,7 +157,7 @@ function Tabs(props: {
         {tab === 'Shell' && <Shell view={view} first={member?.name} />}
         {tab === 'Events' && <Happenings target={target} count={Infinity} />}
         {tab === 'Events' && <Events target={target} />}
-        {tab === 'Figures' && <Figures target={target} />}
+        {tab === 'Metrics' && <Figures target={target} />}
         {tab === 'YAML' && <YamlTab view={view} />}
       </div>
     </>

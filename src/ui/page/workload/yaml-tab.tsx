@@ -29,7 +29,7 @@ export function YamlTab({ view }: { view: WorkloadView }) {
             <option key={choice}>{choice}</option>
           ))}
         </select>
-        <button onClick={again}>Load again</button>
+        <button onClick={again}>Reload</button>
       </span>
       <Edit key={`${chosen} ${round}`} target={refOf({ kind, namespace, name })} onSaved={again} />
     </>
@@ -45,7 +45,7 @@ function Edit({ target, onSaved }: { target: Ref; onSaved: () => void }) {
       actionOf={(value) =>
         value === before ? undefined : { type: 'edit', target, value, other: before }
       }
-      hint="Edit it: the server checks your change, and you see what it would do before you save."
+      hint="Edit the YAML. The API server validates your change, and you see its effect before you save."
       verb="Save"
       onDone={onSaved}
     />

@@ -25,7 +25,7 @@ export function linkFaults({ self, set, seen, silent }: Sight): string[] {
     const path = `spec.clusters[${at}].context`;
     const other = seen.get(context)?.set;
     if (other && !isDivided(other)) {
-      return [`${path}: ${context} has another OrdinalSet ${nameOf(set)}, without clusters`];
+      return [`${path}: ${context} already has another OrdinalSet ` + `${nameOf(set)}, without spec.clusters`];
     }
     const isUnknown = silent.get(context)?.cause === 'NotLinked' && !shareOf(division, context);
     if (!isUnknown || fenced || context === self) return [];
@@ -67,7 +67,7 @@ function reportOf(
   const { context, status, trouble } = of;
   if (shareOf(status.division, context)?.fencedBy) {
     const left = membersIn(sight, context).map(nameOf).join(', ');
-    const message = left === '' ? 'it answers again' : `it still has ${left}`;
+    const message = left === '' ? 'it is reachable again' : `it still has ${left}`;
     return { context, state: 'Fenced', ...(sight.seen.has(context) && { message }) };
   }
   const silence = sight.silent.get(context);
@@ -89,7 +89,7 @@ function reportOf(
 function strangerIn(sight: Sight, context: string): string | undefined {
   const members = membersIn(sight, context);
   const stranger = sight.seen.get(context)?.pods.find((pod) => !members.includes(pod));
-  return stranger && `${nameOf(stranger)} is not of this set, which waits for it to go`;
+  return stranger && `${nameOf(stranger)} does not belong to this set, which is waiting for its deletion`;
 }
 
 /** What its own cluster says of a pod that does not start. */
@@ -112,7 +112,7 @@ function verdictOf(
   const [lost, refusing, fenced] = [named('Lost'), named('Refuses'), named('Fenced')];
   if (lost.length > 0) {
     const reason = division && lost.includes(division.home) ? 'HomeLost' : 'ClusterLost';
-    const then = division ? 'its members wait for it, or for its fence' : 'the set waits for it';
+    const then = division ? 'its members wait until it responds or is fenced' : 'the set waits for it';
     return { status: 'False', reason, message: `no answer from ${lost.join(', ')}: ${then}` };
   }
   const troubled = clusters.find(
@@ -122,8 +122,8 @@ function verdictOf(
     const message = `${troubled.context}: ${troubled.message ?? troubles.get(troubled.context)}`;
     return { status: 'False', reason: 'ClusterRefuses', message };
   }
-  if (!division) return { status: 'False', reason: 'NoHome', message: 'no cluster decides yet' };
-  const message = `${division.home} decides`;
+  if (!division) return { status: 'False', reason: 'NoHome', message: 'there is no home cluster yet' };
+  const message = `${division.home} is the home cluster`;
   if (fenced.length === 0) return { status: 'True', reason: 'AllAnswer', message };
   return { status: 'True', reason: 'Fenced', message: `${message}; fenced: ${fenced.join(', ')}` };
 }
