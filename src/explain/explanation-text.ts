@@ -8,7 +8,10 @@ export function explanationText(explanations: readonly Explanation[], nowMs: num
   const parts = explanations.map((explanation) => textOf(explanation, nowMs));
   const unread = new Set(explanations.flatMap((explanation) => explanation.unread));
   if (unread.size > 0) {
-    parts.push(`You have no permission to read ${[...unread].join(', ')}, ` + 'so the explanation may be incomplete.\n');
+    parts.push(
+      `You have no permission to read ${[...unread].join(', ')}, ` +
+        'so the explanation may be incomplete.\n',
+    );
   }
   return parts.join('\n');
 }

@@ -67,7 +67,8 @@ export async function whyConnection(
     policies: lists.flatMap(({ items }) => items),
     dns: to.kind === 'Service' ? dns : undefined,
   });
-  const unknown = 'you have no permission to read namespaces, so only their name labels were considered';
+  const unknown =
+    'you have no permission to read namespaces, so only their name labels were considered';
   const cuts = await cutsBetween(client, pod, found);
   return { ...report, notes: [...report.notes, ...cuts, ...(unread.length > 0 ? [unknown] : [])] };
 }
@@ -86,7 +87,9 @@ async function cutsBetween(client: Client, from: Pod, { servers }: Found): Promi
     .filter((node) => breakagesOf(node).some(({ breakage }) => breakage === 'cut'))
     .map(nameOf)
     .map(
-      (name) => `node ${name} is partitioned, so no traffic passes until ` + `you run \`ordinal heal node/${name}\``,
+      (name) =>
+        `node ${name} is partitioned, so no traffic passes until ` +
+        `you run \`ordinal heal node/${name}\``,
     );
 }
 

@@ -98,7 +98,10 @@ export class Bench {
     this.#kubectl('delete', 'pod', name, '--wait=false');
     const { metadata } = (await this.#pods.delete({ name, namespace })) as Pod;
     const endMs = (parseTime(metadata.deletionTimestamp) ?? 0) + OUTWAIT_MS;
-    await this.#stage.until(`the grace period of ${name} is over`, () => this.#stage.clock.now() > endMs);
+    await this.#stage.until(
+      `the grace period of ${name} is over`,
+      () => this.#stage.clock.now() > endMs,
+    );
     await this.catchUp();
   }
 

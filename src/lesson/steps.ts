@@ -2,42 +2,56 @@
 import type { Experiment, LessonStep } from './experiment.ts';
 
 export const WELCOME =
-  'Some applications, such as databases and queues, must keep their data. This ' + 'lesson shows how Kubernetes runs them, in seven steps and about fifteen minutes. ' + 'In each experiment you guess first, and then it runs for real on a small, ' + 'temporary Kubernetes of your own. You cannot break anything.';
+  'Some applications, such as databases and queues, must keep their data. This ' +
+  'lesson shows how Kubernetes runs them, in seven steps and about fifteen minutes. ' +
+  'In each experiment you guess first, and then it runs for real on a small, ' +
+  'temporary Kubernetes of your own. You cannot break anything.';
 
 export const FAREWELL =
-  'A StatefulSet gives each of its pods a stable name and its own ' + 'volume, and it starts, stops and updates them in order. The data ' + 'in the volumes remains your responsibility.';
+  'A StatefulSet gives each of its pods a stable name and its own ' +
+  'volume, and it starts, stops and updates them in order. The data ' +
+  'in the volumes remains your responsibility.';
 
 const podsComeAndGo = {
   id: 'pods-come-and-go',
   words: [
-    { word: 'cluster', meaning: 'A group of computers on which Kubernetes runs applications. Yours has one computer.' },
+    {
+      word: 'cluster',
+      meaning:
+        'A group of computers on which Kubernetes runs applications. Yours has one computer.',
+    },
     { word: 'node', meaning: 'One computer of a cluster.' },
     { word: 'container', meaning: 'A running program that is isolated from other programs.' },
     {
       word: 'pod',
       meaning:
-        'One or more containers with a name and an IP address. A ' + 'pod is "ready" when it can do its work.',
+        'One or more containers with a name and an IP address. A ' +
+        'pod is "ready" when it can do its work.',
     },
     {
       word: 'Deployment',
       meaning:
-        'A request for a number of identical pods ("replicas"), ' + 'created from one description (the "template").',
+        'A request for a number of identical pods ("replicas"), ' +
+        'created from one description (the "template").',
     },
     {
       word: 'controller',
       meaning:
-        'A part of Kubernetes that compares what you requested with ' + 'what exists, and corrects the difference.',
+        'A part of Kubernetes that compares what you requested with ' +
+        'what exists, and corrects the difference.',
     },
     { word: 'volume', meaning: 'A directory or disk in which a pod stores files.' },
     { word: 'manifest', meaning: 'A YAML file that describes what you want to run.' },
     {
       word: 'kubectl',
       meaning:
-        'The command-line client for a cluster: "apply" submits a manifest, ' + '"get" lists objects, and "exec" runs a command in a pod.',
+        'The command-line client for a cluster: "apply" submits a manifest, ' +
+        '"get" lists objects, and "exec" runs a command in a pod.',
     },
   ],
   intro:
-    'The Deployment shop has one pod. We write a note into its ' + 'directory /data, and then delete the pod.',
+    'The Deployment shop has one pod. We write a note into its ' +
+    'directory /data, and then delete the pod.',
   manifests: ['shop.yaml'],
   question: 'What exists afterwards?',
   choices: [
@@ -50,7 +64,9 @@ const podsComeAndGo = {
     replaced: 'The controller created a new pod with a different name.',
     forgotten: 'The note was deleted with the old pod.',
   },
-  moral: 'Pods are replaced, not repaired. That suits stateless ' + 'applications, which have no data to keep.',
+  moral:
+    'Pods are replaced, not repaired. That suits stateless ' +
+    'applications, which have no data to keep.',
 } as const satisfies Experiment;
 
 const claimsStay = {
@@ -59,11 +75,13 @@ const claimsStay = {
     {
       word: 'PVC',
       meaning:
-        'A PersistentVolumeClaim: a request for a volume ' + 'that exists independently of any pod.',
+        'A PersistentVolumeClaim: a request for a volume ' +
+        'that exists independently of any pod.',
     },
   ],
   intro:
-    'The Deployment notes mounts a PVC at /data. Again we ' + 'write a note, and then delete the pod.',
+    'The Deployment notes mounts a PVC at /data. Again we ' +
+    'write a note, and then delete the pod.',
   manifests: ['notes.yaml'],
   question: 'Does the new pod have the note?',
   choices: ['Yes.', 'No.'],
@@ -76,7 +94,8 @@ const deploymentForDatabase = {
   id: 'deployment-for-database',
   words: [{ word: 'scale', meaning: 'To change the number of replicas.' }],
   intro:
-    'Is a Deployment with a PVC enough for a database? We scale notes to ' + 'two pods, and each writes its own name into /data/note.',
+    'Is a Deployment with a PVC enough for a database? We scale notes to ' +
+    'two pods, and each writes its own name into /data/note.',
   manifests: [],
   question: 'What does the first pod read from that file afterwards?',
   choices: [
@@ -91,7 +110,9 @@ const deploymentForDatabase = {
   },
   mistake: { kind: 'habit', text: 'using a Deployment for a database' },
   moral:
-    'All pods of a Deployment use the same PVC. Two databases that ' + 'write to the same files corrupt them. Each needs its own volume, ' + 'and must get the same one after a restart.',
+    'All pods of a Deployment use the same PVC. Two databases that ' +
+    'write to the same files corrupt them. Each needs its own volume, ' +
+    'and must get the same one after a restart.',
 } as const satisfies Experiment;
 
 const namesStay = {
@@ -99,13 +120,16 @@ const namesStay = {
   words: [
     {
       word: 'StatefulSet',
-      meaning: 'Like a Deployment, but its pods (the "members") are ' + 'numbered. This lesson also calls it a set.',
+      meaning:
+        'Like a Deployment, but its pods (the "members") are ' +
+        'numbered. This lesson also calls it a set.',
     },
     { word: 'ordinal', meaning: 'The number of a member: 0, 1, 2.' },
     {
       word: 'Service',
       meaning:
-        'A stable name for reaching pods. A "headless" Service gives each member its own ' + 'hostname, such as db-1.db, which the command "getent hosts" looks up.',
+        'A stable name for reaching pods. A "headless" Service gives each member its own ' +
+        'hostname, such as db-1.db, which the command "getent hosts" looks up.',
     },
   ],
   intro: 'The StatefulSet db has three members. We delete db-1.',
@@ -119,13 +143,16 @@ const namesStay = {
   },
   mistake: { kind: 'belief', text: 'members get new names after a restart' },
   moral:
-    'A member keeps its name when its pod is replaced. Its IP address may ' + 'change, so members should reach each other by name.',
+    'A member keeps its name when its pod is replaced. Its IP address may ' +
+    'change, so members should reach each other by name.',
 } as const satisfies Experiment;
 
 const volumeEach = {
   id: 'volume-each',
   words: [],
-  intro: 'The manifest of db has one template for PVCs ' + '(volumeClaimTemplates). We write a note in db-0.',
+  intro:
+    'The manifest of db has one template for PVCs ' +
+    '(volumeClaimTemplates). We write a note in db-0.',
   manifests: [],
   question: 'Can db-1 read it?',
   choices: ['Yes, at once: they share the volume.', 'Yes, a little later: it is copied.', 'No.'],
@@ -136,7 +163,8 @@ const volumeEach = {
   },
   mistake: { kind: 'belief', text: 'all members share one volume' },
   moral:
-    'Each member has its own volume. If members need the same ' + 'data, the application has to replicate it.',
+    'Each member has its own volume. If members need the same ' +
+    'data, the application has to replicate it.',
 } as const satisfies Experiment;
 
 const volumeWaits = {
@@ -152,7 +180,8 @@ const volumeWaits = {
     kept: 'The new db-2 read the note.',
   },
   moral:
-    'A volume belongs to the ordinal, not to the pod. The next ' + 'pod with that ordinal gets the same volume.',
+    'A volume belongs to the ordinal, not to the pod. The next ' +
+    'pod with that ordinal gets the same volume.',
 } as const satisfies Experiment;
 
 const inOrder = {
@@ -173,7 +202,8 @@ const inOrder = {
   },
   mistake: { kind: 'belief', text: 'members start and stop in any order' },
   moral:
-    'An application can rely on this order: the first member ' + 'initializes the group, and the others join one at a time.',
+    'An application can rely on this order: the first member ' +
+    'initializes the group, and the others join one at a time.',
 } as const satisfies Experiment;
 
 const oneByOne = {
@@ -182,7 +212,8 @@ const oneByOne = {
     {
       word: 'rolling update',
       meaning:
-        'Replacing pods one after another when the template changes, for ' + 'example for a new version of the application.',
+        'Replacing pods one after another when the template changes, for ' +
+        'example for a new version of the application.',
     },
   ],
   intro: 'We change the template of db by adding the environment variable VERSION.',
@@ -190,7 +221,9 @@ const oneByOne = {
   question: 'Which member is replaced first?',
   choices: ['db-0', 'db-2', 'All at once.'],
   answer: 1,
-  claims: { order: 'They were replaced in the order 2, 1, 0, each after the previous one was ready again.' },
+  claims: {
+    order: 'They were replaced in the order 2, 1, 0, each after the previous one was ready again.',
+  },
   moral: 'During a rolling update, only one member is down at a time, and the others keep working.',
 } as const satisfies Experiment;
 
@@ -201,25 +234,29 @@ const allAtOnce = {
     { word: 'ordinal why', meaning: 'A command that explains what an object is waiting for.' },
   ],
   intro:
-    'The members of the set peers depend on each other: the probe of each ' + 'succeeds only when it can find the last member, peers-2.',
+    'The members of the set peers depend on each other: the probe of each ' +
+    'succeeds only when it can find the last member, peers-2.',
   manifests: ['peers.yaml'],
   question: 'How many of the three become ready?',
   choices: ['All three.', 'Only peers-2.', 'None.'],
   answer: 2,
   claims: {
     stuck: 'Only peers-0 was created: it waited for peers-2, and peers-2 waited for it.',
-    parallel: 'After the set was recreated with podManagementPolicy: Parallel, all three became ready.',
+    parallel:
+      'After the set was recreated with podManagementPolicy: Parallel, all three became ready.',
   },
   mistake: { kind: 'habit', text: 'expecting all members to start at once' },
   moral:
-    'A member that is not ready blocks all higher ordinals. If members need ' + 'each other to become ready, start them in parallel.',
+    'A member that is not ready blocks all higher ordinals. If members need ' +
+    'each other to become ready, start them in parallel.',
 } as const satisfies Experiment;
 
 const dataIsYours = {
   id: 'data-is-yours',
   words: [],
   intro:
-    'All members of db have the same note. We ruin the note of ' + 'db-1, and then delete its pod to get a new one.',
+    'All members of db have the same note. We ruin the note of ' +
+    'db-1, and then delete its pod to get a new one.',
   manifests: [],
   question: 'What does the new db-1 read?',
   choices: [
@@ -231,7 +268,8 @@ const dataIsYours = {
   claims: { ruined: 'The new db-1 has the ruined note, though db-0 has the good one.' },
   mistake: { kind: 'belief', text: 'the controller repairs the data' },
   moral:
-    'The controller replaces pods, but never looks inside a volume. ' + 'Repairs and backups are up to you or the application.',
+    'The controller replaces pods, but never looks inside a volume. ' +
+    'Repairs and backups are up to you or the application.',
 } as const satisfies Experiment;
 
 const neverTwice = {
@@ -241,10 +279,14 @@ const neverTwice = {
       word: 'ordinal break',
       meaning: 'A command that injects a fault, which lasts until "ordinal heal" undoes it.',
     },
-    { word: 'Terminating', meaning: 'The state of a pod that has been asked to stop but still exists.' },
+    {
+      word: 'Terminating',
+      meaning: 'The state of a pod that has been asked to stop but still exists.',
+    },
   ],
   intro:
-    'We turn the node off and delete db-1. The controller only sees that the node does ' + 'not respond: the network might be down, with db-1 still running.',
+    'We turn the node off and delete db-1. The controller only sees that the node does ' +
+    'not respond: the network might be down, with db-1 still running.',
   manifests: [],
   question: 'When is a new db-1 created?',
   choices: [
@@ -258,14 +300,17 @@ const neverTwice = {
     replaced: 'When the node returned, the new db-1 was created.',
   },
   moral:
-    'Two pods that both act as db-1 could corrupt its data, so a set ' + 'runs at most one pod for each ordinal. The other members lost ' + 'power with the node and were restarted.',
+    'Two pods that both act as db-1 could corrupt its data, so a set ' +
+    'runs at most one pod for each ordinal. The other members lost ' +
+    'power with the node and were restarted.',
 } as const satisfies Experiment;
 
 const fixedFields = {
   id: 'fixed-fields',
   words: [{ word: 'patch', meaning: 'A change to individual fields of an object.' }],
   intro:
-    'The volumes of db are getting too small. We patch the size in its ' + 'volumeClaimTemplates from 16Mi to 32Mi (mebibytes).',
+    'The volumes of db are getting too small. We patch the size in its ' +
+    'volumeClaimTemplates from 16Mi to 32Mi (mebibytes).',
   manifests: [],
   question: 'What happens?',
   choices: [
@@ -297,7 +342,8 @@ const claimsRemain = {
   },
   mistake: { kind: 'habit', text: 'expecting that deleting a set also deletes its data' },
   moral:
-    'This protects your data from accidental deletion. But unused volumes take up space, ' + 'and a new set with the same name gets the old data unless you delete the PVCs.',
+    'This protects your data from accidental deletion. But unused volumes take up space, ' +
+    'and a new set with the same name gets the old data unless you delete the PVCs.',
 } as const satisfies Experiment;
 
 const OUTLINE = [

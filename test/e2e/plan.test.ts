@@ -118,7 +118,9 @@ describe.skipIf(kubectlPath === undefined)('after kubectl apply', () => {
     const stdin = `${secret('hunter3')}---${manifest(['B', 'C'])}`;
     const { code, stdout } = await ordinal(['plan', '--kubeconfig', path, '-f', '-'], { stdin });
     expect(code).toBe(2);
-    expect(stdout).toContain('not validated by the API server: you have no permission to change it');
+    expect(stdout).toContain(
+      'not validated by the API server: you have no permission to change it',
+    );
     expect(stdout).toContain('statefulset/web in default is unchanged');
     expect(stdout).not.toContain('hunter');
   });

@@ -136,12 +136,15 @@ describeUnless(noPods ?? noNft, 'NetworkPolicies', () => {
         const { stdout, stderr } = await pods.machine.run([...ordinalWords, ...argv]);
         return stdout + stderr;
       };
-      expect(await why('web')).toBe(`pod/web in default → svc/db:5432: NetworkPolicies allow the connection
+      expect(await why('web'))
+        .toBe(`pod/web in default → svc/db:5432: NetworkPolicies allow the connection
   to pod/db at port 8080
     egress   no policy isolates web
     ingress  allowed by the NetworkPolicy default/web-to-db
 `);
-      expect(await why('out')).toMatch(/NetworkPolicies block the connection[^]*db is isolated by .* default\/wall/);
+      expect(await why('out')).toMatch(
+        /NetworkPolicies block the connection[^]*db is isolated by .* default\/wall/,
+      );
     });
 
     test('open nothing that `break` has cut, and hold when it is mended', async () => {

@@ -148,7 +148,10 @@ describe('the server', () => {
   test('a port that is taken is said so', async () => {
     const words = ['ui', '--no-open', '--kubeconfig', kubeconfig, '--port', new URL(page).port];
     const { code, stderr } = await ordinal(words);
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/is already in use .*\[ORD_UI_PORT\]\n$/)]);
+    expect([code, stderr]).toEqual([
+      1,
+      expect.stringMatching(/is already in use .*\[ORD_UI_PORT\]\n$/),
+    ]);
   });
 
   test('Ctrl-C ends it', async () => {

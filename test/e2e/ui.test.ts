@@ -110,7 +110,9 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.go('plan');
     const buffer = Buffer.from(`\uFEFF${manifest('blue').replaceAll('\n', '\r\n')}`, 'utf16le');
     await at.page.getByLabel('Open files').setInputFiles({ name: 'db.yaml', mimeType: '', buffer });
-    await at.sees(/will be created 1\. db-0 starts 2\. db-1 starts .*New PVCs: data-db-0, data-db-1/);
+    await at.sees(
+      /will be created 1\. db-0 starts 2\. db-1 starts .*New PVCs: data-db-0, data-db-1/,
+    );
     expect(await uidOf('sts/db')).toBe('');
     await at.isAccessible();
     await at.act(at.button('Apply'), /^kubectl --context ordinal apply -f - <<'EOF' apiVersion/);
@@ -131,7 +133,9 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
 
   test('the first page has what is wrong first, with its reason, and is used by keys', async () => {
     await at.page.keyboard.press('a');
-    await at.sees(/1 workload needs attention.* sick .*sick-0: .*no such database.* db .*2 of 2 ready.* api /);
+    await at.sees(
+      /1 workload needs attention.* sick .*sick-0: .*no such database.* db .*2 of 2 ready.* api /,
+    );
     await at.sees(/CPU of pods \S+ of \S+ cores/);
     await at.isAccessible();
     await at.fitsSmallWindow();

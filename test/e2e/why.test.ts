@@ -104,7 +104,9 @@ test('a reader learns what may not be read, and the rest', async () => {
   writeFileSync(path, plane.kubeconfig.replace(/^( +)client-certificate-data:/m, '$1as: jane\n$&'));
   const { stdout } = await ordinal(['why', 'web', '--kubeconfig', path], {});
   expect(stdout).toContain('says the scheduler: no nodes available to schedule pods');
-  expect(stdout).toMatch(/^You have no permission to read .*nodes.*, so the explanation may be incomplete\.$/m);
+  expect(stdout).toMatch(
+    /^You have no permission to read .*nodes.*, so the explanation may be incomplete\.$/m,
+  );
 });
 
 test('what can not be explained is an error', async () => {

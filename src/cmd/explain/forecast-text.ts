@@ -28,7 +28,8 @@ function textOf(forecast: Forecast): string {
   // list.
   const isTold = immutable.length > 0 && refusal?.includes('[') !== true;
   if (refusal !== undefined && !isTold) lines.push(`  ${refusal}`);
-  if (forecast.untried !== undefined) lines.push(`  not validated by the API server: ${forecast.untried}`);
+  if (forecast.untried !== undefined)
+    lines.push(`  not validated by the API server: ${forecast.untried}`);
   for (const { how, commands } of forecast.wayAround ?? []) {
     lines.push(`  → ${how}`, ...commands.map((command) => `      ${command}`));
   }
@@ -57,7 +58,9 @@ function valueText(value: Json | undefined): string {
 function rolloutLines(rollout: Rollout<string>, isAround: boolean): string[] {
   const { steps, replicas, leastAvailable, takesMs, isMeasured, stuck } = rollout;
   const { newClaims, grownClaims, migratedClaims, runsHooks } = rollout;
-  const end = rollout.reachesEnd ? `done in ${aboutText(takesMs)}` : 'the rollout will not complete';
+  const end = rollout.reachesEnd
+    ? `done in ${aboutText(takesMs)}`
+    : 'the rollout will not complete';
   const lines = steps.length === 0 ? ['  no pod is affected'] : stepLines(steps);
   if (isAround) lines.unshift('  with these steps:');
   if (newClaims.length > 0) lines.push(`  new PVCs: ${listText(newClaims)}`);
@@ -77,7 +80,9 @@ function rolloutLines(rollout: Rollout<string>, isAround: boolean): string[] {
   if (!isMeasured.start && starts) {
     lines.push('  the startup time is unknown, because none of its pods has been ready yet');
   } else if (!isMeasured.stop && stops) {
-    lines.push('  no pod shutdown has been observed yet, so the estimate uses the full grace period');
+    lines.push(
+      '  no pod shutdown has been observed yet, so the estimate uses the full grace period',
+    );
   }
   if (runsHooks) lines.push('  the estimate excludes the hooks that run before a pod is deleted');
   for (const { how, commands } of stuck) {

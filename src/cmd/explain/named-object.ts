@@ -25,9 +25,13 @@ export function objectOf(words: readonly string[]): WhyOptions['object'] | strin
   const kind = kindNamed(type ?? '');
   if (isName && kind) return { kind, name };
   const types = KINDS.map((one) => EXPLAINED_KINDS[one].shortNames[0] ?? one.toLowerCase());
-  throw new OrdinalError('ORD_WHY_WHAT', `"${words.join(' ')}" does not name an object that Ordinal can explain`, {
-    action: `name one object as TYPE/NAME, such as sts/web; the types are ${types.join(', ')}`,
-  });
+  throw new OrdinalError(
+    'ORD_WHY_WHAT',
+    `"${words.join(' ')}" does not name an object that Ordinal can explain`,
+    {
+      action: `name one object as TYPE/NAME, such as sts/web; the types are ${types.join(', ')}`,
+    },
+  );
 }
 
 /** `cassandra/shop`, `cassandra shop`, `cassandras`; undefined: no custom kind is named. */

@@ -31,7 +31,8 @@ export async function watch(words: readonly string[], options: WatchCommandOptio
     signal: untilInterrupted(),
     ...(allNamespaces ? {} : { namespace }),
     begun(unread) {
-      const blind = unread.length > 0 ? `; you have no permission to read ${unread.join(', ')}` : '';
+      const blind =
+        unread.length > 0 ? `; you have no permission to read ${unread.join(', ')}` : '';
       process.stderr.write(
         `${terminalLine(`watching ${what} in ${where}, until Ctrl-C${blind}`)}\n`,
       );

@@ -55,9 +55,13 @@ async function whyTo(
 ): Promise<void> {
   const { kind, name } = typeof named === 'string' ? { kind: 'Pod', name: named } : (named ?? {});
   if (kind !== 'Pod' || name === undefined || options.to === undefined) {
-    throw new OrdinalError('ORD_WHY_WHAT', 'checking a connection requires a source pod and a destination', {
-      action: 'name both: ordinal why pod/web-0 --to svc/db:5432',
-    });
+    throw new OrdinalError(
+      'ORD_WHY_WHAT',
+      'checking a connection requires a source pod and a destination',
+      {
+        action: 'name both: ordinal why pod/web-0 --to svc/db:5432',
+      },
+    );
   }
   const destination = destinationOf(options.to);
   const { client, namespace } = openCluster(options);

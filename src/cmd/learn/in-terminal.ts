@@ -51,12 +51,17 @@ export async function learnInTerminal({ step, runtime }: LearnOptions): Promise<
   }
   const next = isWhole
     ? `To start a cluster that you can keep, run: ${ordinalCommand('up', '--detach')}`
-    : 'To resume the lesson, run: ' + `${ordinalCommand('learn', '--terminal', '--step', String(progress.step))}`;
+    : 'To resume the lesson, run: ' +
+      `${ordinalCommand('learn', '--terminal', '--step', String(progress.step))}`;
   write(`\nThe cluster of the lesson has been deleted. ${next}\n`);
   if (progress.untrue.length === 0) return signal.aborted ? INTERRUPTED : 0;
-  throw new OrdinalError('ORD_LESSON_UNTRUE', `these expected results were not observed: ${progress.untrue.join(' ')}`, {
-    action: 'unless you changed the cluster during an experiment, this is a bug in Ordinal',
-  });
+  throw new OrdinalError(
+    'ORD_LESSON_UNTRUE',
+    `these expected results were not observed: ${progress.untrue.join(' ')}`,
+    {
+      action: 'unless you changed the cluster during an experiment, this is a bug in Ordinal',
+    },
+  );
 }
 
 /** What shells report of a program that Ctrl-C has ended. */

@@ -60,9 +60,7 @@ export function answerText(
   return [
     '\n',
     paragraph(`${verdict}: ${answer + 1}) ${choices[answer]}`),
-    ...findings.map(({ claim, holds }) =>
-      paragraph(claim, holds ? '  ✓ ' : '  ✗ Not observed: '),
-    ),
+    ...findings.map(({ claim, holds }) => paragraph(claim, holds ? '  ✓ ' : '  ✗ Not observed: ')),
     '\n',
     mistake ? paragraph(`${kinds[mistake.kind]}: ${mistake.text}.`) : '',
     paragraph(moral),

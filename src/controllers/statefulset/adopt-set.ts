@@ -158,9 +158,13 @@ function refuseWhatIsLost(set: AnySet): void {
   const divided = isDivided(set) ? ['spec.clusters'] : [];
   const fields = [...new Set([...ownFieldsInUse(set.spec), ...divided])];
   if (fields.length === 0) return;
-  throw new OrdinalError('ORD_ADOPT', `a StatefulSet does not support all fields that ${nameOf(set)} uses`, {
-    action: `remove ${fields.join(', ')} first`,
-  });
+  throw new OrdinalError(
+    'ORD_ADOPT',
+    `a StatefulSet does not support all fields that ${nameOf(set)} uses`,
+    {
+      action: `remove ${fields.join(', ')} first`,
+    },
+  );
 }
 
 async function untilGone(

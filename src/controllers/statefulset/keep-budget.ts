@@ -154,7 +154,9 @@ async function writeBudget(
     return;
   }
   if (!isOwn(set, cached) && !isLeft(set, cached)) {
-    throw new Error(`first delete the PodDisruptionBudget ${name}, which does not belong to the set`);
+    throw new Error(
+      `first delete the PodDisruptionBudget ${name}, which does not belong to the set`,
+    );
   }
   const isReady = isOwn(set, cached) && isMarked(set, cached);
   if (isReady && semanticEqual(cached.spec, spec)) return;

@@ -67,14 +67,20 @@ export function createSetEvents(recorder: EventRecorder, set: AnySet): SetEvents
     resizeRefused: (podName, error) =>
       record(
         'FailedResize',
-        `Pod ${podName} is being replaced, because it cannot be ` + `resized in place: ${errorMessage(error)}`,
+        `Pod ${podName} is being replaced, because it cannot be ` +
+          `resized in place: ${errorMessage(error)}`,
       ),
     budgetFailed: (name, error) =>
       record('FailedBudget', `The set has no PodDisruptionBudget ${name}: ${errorMessage(error)}`),
     migration(claimName, error) {
       const what = `PVC ${claimName}`;
-      if (error === undefined) record('SuccessfulMigration', `${what} was migrated to its new storage class`);
-      else record('FailedMigration', `${what} cannot be migrated to its new storage class: ${errorMessage(error)}`);
+      if (error === undefined)
+        record('SuccessfulMigration', `${what} was migrated to its new storage class`);
+      else
+        record(
+          'FailedMigration',
+          `${what} cannot be migrated to its new storage class: ${errorMessage(error)}`,
+        );
     },
     ownersChanged: (claimName, files) =>
       record(

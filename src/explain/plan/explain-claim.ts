@@ -56,7 +56,10 @@ function explainUnbound(claim: PersistentVolumeClaim, facts: Facts): Reason | un
   return makeReason('VolumeNotProvisioned', {
     message: `PVC ${nameOf(claim)} is waiting for a volume from ${provisioner}${said}`,
     since,
-    opens: said === '' ? `wait for ${provisioner}, and check that it is running:` : `${provisioner} will retry; see the events of the PVC:`,
+    opens:
+      said === ''
+        ? `wait for ${provisioner}, and check that it is running:`
+        : `${provisioner} will retry; see the events of the PVC:`,
     byItself: warning === undefined,
     commands: [kubectl('describe', claim)],
   });
@@ -65,7 +68,9 @@ function explainUnbound(claim: PersistentVolumeClaim, facts: Facts): Reason | un
 /** A class that waits for a consumer binds when the pod has a node; so does one without volumes. */
 function explainByHand(claim: PersistentVolumeClaim, className: string): Reason {
   return makeReason('NoVolume', {
-    message: `no volume of class ${className} matches PVC ` + `${nameOf(claim)}, and the class has no provisioner`,
+    message:
+      `no volume of class ${className} matches PVC ` +
+      `${nameOf(claim)}, and the class has no provisioner`,
     since: claim.metadata.creationTimestamp,
     opens: `create a PersistentVolume of class ${className} that is at least as large as the PVC`,
     commands: [kubectlWords('get', 'pv')],
@@ -84,7 +89,9 @@ function explainNoClass(claim: PersistentVolumeClaim, facts: Facts): Reason {
         ? `PVC ${nameOf(claim)} is about to get the default StorageClass ${nameOf(usual)}`
         : `PVC ${nameOf(claim)} specifies no StorageClass, and the cluster has none`,
       since,
-      opens: usual ? 'wait for the volume controller' : 'install a volume provisioner and its StorageClass',
+      opens: usual
+        ? 'wait for the volume controller'
+        : 'install a volume provisioner and its StorageClass',
       byItself: usual !== undefined,
     });
   }
@@ -112,7 +119,8 @@ function explainUnknownClass(claim: PersistentVolumeClaim, facts: Facts): Reason
     message: `PVC ${nameOf(claim)} requests the StorageClass ${classOf(claim)}, which does not exist`,
     since: claim.metadata.creationTimestamp,
     opens:
-      'create this StorageClass, or specify another one in the manifest ' + `(${known}) and recreate the set and its PVC, which keeps the pods:`,
+      'create this StorageClass, or specify another one in the manifest ' +
+      `(${known}) and recreate the set and its PVC, which keeps the pods:`,
     commands: [
       ...(ownerSet(claim, facts) ?? []),
       kubectl('delete', claim, '--wait=false'),
@@ -137,10 +145,13 @@ function explainDeletion(claim: PersistentVolumeClaim, { pods }: Facts): Reason 
   const [finalizer = ''] = claim.metadata.finalizers ?? [];
   if (users.length > 0) return explainUse(claim, users);
   return makeReason('Finalizer', {
-    message: `PVC ${nameOf(claim)} is being ` + `deleted${finalizer && `; the finalizer ${finalizer} blocks the deletion`}`,
+    message:
+      `PVC ${nameOf(claim)} is being ` +
+      `deleted${finalizer && `; the finalizer ${finalizer} blocks the deletion`}`,
     since,
     opens: finalizer
-      ? `wait for the controller that added ${finalizer}. Remove the ` + 'finalizer only if that controller is permanently gone:'
+      ? `wait for the controller that added ${finalizer}. Remove the ` +
+        'finalizer only if that controller is permanently gone:'
       : 'wait for the garbage collector',
     byItself: finalizer === '' || finalizer.startsWith('kubernetes.io/'),
     commands:
@@ -153,7 +164,9 @@ function explainUse(claim: PersistentVolumeClaim, users: readonly Pod[]): Reason
   const name = claim.spec?.volumeName ?? '';
   const volume = { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name } };
   return makeReason('ClaimInUse', {
-    message: `PVC ${nameOf(claim)} is being deleted, but is still in ` + `use by ${users.map(nameOf).join(', ')}`,
+    message:
+      `PVC ${nameOf(claim)} is being deleted, but is still in ` +
+      `use by ${users.map(nameOf).join(', ')}`,
     since: claim.metadata.deletionTimestamp,
     opens: 'its data is deleted with it, unless you retain the volume:',
     commands:
@@ -179,7 +192,9 @@ function explainGrowth(claim: PersistentVolumeClaim, facts: Facts): Reason | und
   const warning = newestWarning(facts, claim);
   const said = warning?.message ?? (needsPod ? undefined : condition.message);
   return makeReason('VolumeGrows', {
-    message: `the volume of PVC ${nameOf(claim)} is being expanded ` + `to ${wanted}${said ? `: ${said}` : ''}`,
+    message:
+      `the volume of PVC ${nameOf(claim)} is being expanded ` +
+      `to ${wanted}${said ? `: ${said}` : ''}`,
     since: condition.lastTransitionTime,
     opens: needsPod
       ? 'wait for the node to resize the file system; some volumes require a restart of the pod'
@@ -196,7 +211,9 @@ function explainRefusedGrowth(
   const wanted = claim.spec?.resources?.requests?.['storage'];
   const storage = claim.status?.capacity?.['storage'] ?? '';
   return makeReason('VolumeCannotGrow', {
-    message: `the volume of PVC ${nameOf(claim)} cannot be expanded ` + `from ${storage} to ${wanted}: ${message}`,
+    message:
+      `the volume of PVC ${nameOf(claim)} cannot be expanded ` +
+      `from ${storage} to ${wanted}: ${message}`,
     since: lastTransitionTime,
     opens: 'request a smaller size, such as the current one:',
     commands: [patchCommand(claim, { spec: { resources: { requests: { storage } } } })],

@@ -48,7 +48,8 @@ export interface ConnectionReport {
 }
 
 const NO_NAMES =
-  'the pod cannot resolve names, because DNS is blocked: allow egress to port 53 ' + '(UDP and TCP) of the pods with k8s-app=kube-dns in kube-system';
+  'the pod cannot resolve names, because DNS is blocked: allow egress to port 53 ' +
+  '(UDP and TCP) of the pods with k8s-app=kube-dns in kube-system';
 
 export function explainConnection(facts: ConnectionFacts): ConnectionReport {
   const { from, protocol, policies, dns } = facts;
@@ -83,7 +84,8 @@ function endReport(
   const name = own.pod && nameOf(own.pod);
   const message = () => {
     if (name === undefined) return `${own.address} is not a pod, so no policies apply to it`;
-    if (ownAddresses(own).includes(other.address)) return 'traffic between a pod and its own node is always allowed';
+    if (ownAddresses(own).includes(other.address))
+      return 'traffic between a pod and its own node is always allowed';
     if (policies.length === 0) return `no policy isolates ${name}`;
     const named = `the NetworkPolicy ${listed(policies)}`;
     return isAllowed

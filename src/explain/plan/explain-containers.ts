@@ -153,7 +153,9 @@ function explainProbe(pod: Pod, { name, state, started }: ContainerStatus, facts
   return makeReason('ProbeFails', {
     message: `the ${probe} probe of container ${name} has not succeeded${cause && `: ${cause}`}`,
     since: state?.running?.startedAt,
-    opens: `${port ? `${port.remedy}, or ` : ''}check why the ` + 'application does not respond; see its logs:',
+    opens:
+      `${port ? `${port.remedy}, or ` : ''}check why the ` +
+      'application does not respond; see its logs:',
     // Without a failure so far it may only need some time.
     byItself: said === undefined,
     commands: [logsCommand(pod, name)],

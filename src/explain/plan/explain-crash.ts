@@ -43,7 +43,9 @@ export function explainCrashLoops(pod: Pod, facts: Facts): Reason[] {
     if (!isFresh || !ended || ended.reason?.endsWith('Unknown')) return [];
     if (ended.exitCode === 0 && !deadlyProbe(pod, status, facts)) return [];
     return makeReason('ContainerRestarts', {
-      message: `container ${name} ${howItEnded(pod, status, facts)}; it is ` + `running again after ${restartCount} restarts`,
+      message:
+        `container ${name} ${howItEnded(pod, status, facts)}; it is ` +
+        `running again after ${restartCount} restarts`,
       since: ended.finishedAt,
       ...remedyOf(pod, status, facts),
       ...lastLinesOf(pod, status, facts),
@@ -92,27 +94,30 @@ const OUTSIDE: readonly [RegExp, (suspects: () => string[]) => string][] = [
     // Few say what they wanted to open; pods may have a million files, but few watchers of files.
     /inotify|too many open files|EMFILE|file watchers reached/i,
     () =>
-      'the inotify limits of its node are too low: run `sudo sysctl ' + 'fs.inotify.max_user_instances=8192 fs.inotify.max_user_watches=524288` on the ' + 'node; see the logs:',
+      'the inotify limits of its node are too low: run `sudo sysctl ' +
+      'fs.inotify.max_user_instances=8192 fs.inotify.max_user_watches=524288` on the ' +
+      'node; see the logs:',
   ],
   [
     /no space left on device|ENOSPC|disk full|disk is full/i,
     (suspects) => {
       const claims = suspects();
-      const where =
-        claims.length > 0 ? `the volume of its PVC ${claims.join(' or ')}` : 'its disk';
+      const where = claims.length > 0 ? `the volume of its PVC ${claims.join(' or ')}` : 'its disk';
       return `${where} is full: free up space, or expand it (\`kubectl edit pvc\`); see the logs:`;
     },
   ],
   [
     /Permissions should be u=rwx/,
     () =>
-      'fsGroup makes the volume group-writable, which PostgreSQL rejects: also ' + 'set `fsGroupChangePolicy: OnRootMismatch`; see the logs:',
+      'fsGroup makes the volume group-writable, which PostgreSQL rejects: also ' +
+      'set `fsGroupChangePolicy: OnRootMismatch`; see the logs:',
   ],
 ];
 
 function remedyOf(pod: Pod, status: ContainerStatus, facts: Facts): { opens: string } {
   const ended = status.state?.terminated ?? status.lastState?.terminated;
-  if (NEVER_RAN.includes(ended?.reason ?? '')) return { opens: 'specify a command that exists in the image; see the events of the pod:' };
+  if (NEVER_RAN.includes(ended?.reason ?? ''))
+    return { opens: 'specify a command that exists in the image; see the events of the pod:' };
   if (ended?.reason === 'OOMKilled') {
     const how = 'raise resources.limits.memory, or reduce the memory that the application uses';
     return { opens: `${how}; see the logs:` };

@@ -49,7 +49,8 @@ export function explainCreation(snapshot: Snapshot, creation: Creation, facts: F
 function explainRival(set: AnySet, { kind, name }: OwnerReference): Reason {
   return makeReason('NameTaken', {
     message: `the pod with this name belongs to ${kind.toLowerCase()}/${name}`,
-    opens: 'delete one of the two owners. This command deletes the set and keeps all pods and PVCs:',
+    opens:
+      'delete one of the two owners. This command deletes the set and keeps all pods and PVCs:',
     commands: [kubectl('delete', set, '--cascade=orphan')],
   });
 }
@@ -69,7 +70,9 @@ function explainQuota({ pod, claims }: Creation, facts: Facts): Reason | undefin
       if (!('refusal' in result) || !result.refusal.startsWith('exceeded')) continue;
       const typed = { apiVersion: 'v1', kind: 'ResourceQuota', metadata: quota.metadata };
       return makeReason('QuotaExceeded', {
-        message: `the ResourceQuota ${nameOf(quota)} would be exceeded: ` + `${result.refusal.replace(/^[^,]*, /, '')}`,
+        message:
+          `the ResourceQuota ${nameOf(quota)} would be exceeded: ` +
+          `${result.refusal.replace(/^[^,]*, /, '')}`,
         opens: 'raise the quota, or use fewer resources in the namespace:',
         commands: [kubectl('edit', typed)],
       });
@@ -99,10 +102,14 @@ export function explainRefusal(
     const isAnswer = cause.includes('denied the request');
     return makeReason(isAnswer ? 'WebhookDenies' : 'WebhookFails', {
       message: isAnswer
-        ? `the admission webhook ${webhook} denied the request: ` + `${cause.replace(/^.*denied the request: ?/s, '')}`
-        : `the required admission webhook ${webhook} does not ` + `respond: ${cause.replace(/^.*?": ?/s, '')}`,
+        ? `the admission webhook ${webhook} denied the request: ` +
+          `${cause.replace(/^.*denied the request: ?/s, '')}`
+        : `the required admission webhook ${webhook} does not ` +
+          `respond: ${cause.replace(/^.*?": ?/s, '')}`,
       since,
-      opens: isAnswer ? 'change the template so that the webhook accepts it, or ask the owner of the webhook:' : 'ask the owner of the webhook to get it running:',
+      opens: isAnswer
+        ? 'change the template so that the webhook accepts it, or ask the owner of the webhook:'
+        : 'ask the owner of the webhook to get it running:',
       commands: [
         kubectlWords('get', 'validatingwebhookconfigurations,mutatingwebhookconfigurations'),
       ],

@@ -85,18 +85,25 @@ function tell(snapshot: Snapshot, wait: Wait, name: string): Told {
     case 'SlotsFirst':
     case 'HigherCondemned':
       return {
-        message: `it will be removed after ${name}, because the set ` + `has ${placesOf(set).count} replicas`,
+        message:
+          `it will be removed after ${name}, because the set ` +
+          `has ${placesOf(set).count} replicas`,
         opens: `wait for ${name}`,
       };
     case 'NotFirstUnavailable':
       return {
-        message: 'it will be removed, but because it is not ready, all ' + 'lower ordinals must be ready first',
+        message:
+          'it will be removed, but because it is not ready, all ' +
+          'lower ordinals must be ready first',
         opens: 'wait for the pods with lower ordinals',
       };
     case 'ScalingFirst':
     case 'UpdateOrder':
     case 'UpdateBudget':
-      return { message: `it will be updated after ${name}, ${turnOf(wait)}`, opens: `wait for ${name}` };
+      return {
+        message: `it will be updated after ${name}, ${turnOf(wait)}`,
+        opens: `wait for ${name}`,
+      };
     case 'Partition':
       return {
         message: `partition ${partitionOf(set)} keeps it on the old template`,
@@ -124,11 +131,17 @@ function tell(snapshot: Snapshot, wait: Wait, name: string): Told {
       };
     }
     case 'RecreateOldPods':
-      return { message: `it will be created after the old pods, such as ${name}, are gone`, opens: `wait for ${name}` };
+      return {
+        message: `it will be created after the old pods, such as ${name}, are gone`,
+        opens: `wait for ${name}`,
+      };
     default:
       return (
         tellHook(snapshot, gate, name) ??
-        tellOrdinal(snapshot, gate, name) ?? { message: GATES[gate].why, opens: `wait for ${object}` }
+        tellOrdinal(snapshot, gate, name) ?? {
+          message: GATES[gate].why,
+          opens: `wait for ${object}`,
+        }
       );
   }
 }
@@ -148,7 +161,7 @@ function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Told |
   };
   switch (gate) {
     case 'MemberJoins':
-      return { message: 'it is joining the application\'s cluster (hooks.join)', ...hookEvents };
+      return { message: "it is joining the application's cluster (hooks.join)", ...hookEvents };
     case 'MemberLeaves': {
       const isWanted = placesOf(set).indexOf(parsePodName(name).ordinal) >= 0;
       const then = isWanted ? 'is recreated as a new member' : 'is deleted';
@@ -158,7 +171,10 @@ function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Told |
       };
     }
     case 'LeaderHandsOver':
-      return { message: 'it is handing over leadership, and then its pod is deleted', ...hookEvents };
+      return {
+        message: 'it is handing over leadership, and then its pod is deleted',
+        ...hookEvents,
+      };
     case 'LeaderCordoned':
       return {
         message: 'its node is cordoned, so it hands over leadership before it can be evicted',
@@ -168,12 +184,14 @@ function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Told |
       const failure = pod && failureIn(pod);
       if (!failure)
         return { message: 'hooks.verify checks it before the update continues', ...hookEvents };
-      const opens = 'fix the template so that the check passes; the hook is also retried every 10 s:';
+      const opens =
+        'fix the template so that the check passes; the hook is also retried every 10 s:';
       return { message: failure, opens, byItself: false, commands: [kubectl('edit', set)] };
     }
     case 'HookRefused':
       return {
-        message: 'a hook must run in this pod, but the pod was not created from a revision of the set',
+        message:
+          'a hook must run in this pod, but the pod was not created from a revision of the set',
         opens: 'perform the work of the hook manually, then delete the pod:',
         byItself: false,
         commands: pod ? [kubectl('delete', pod)] : [],
@@ -187,11 +205,16 @@ function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Told |
 function tellOrdinal({ set, pods }: Snapshot, gate: GateName, name: string): Told | undefined {
   switch (gate) {
     case 'HeirMissing':
-      return { message: `it is the leader, and will be deleted when ${name} is ready to take over`, opens: `wait for ${name}` };
+      return {
+        message: `it is the leader, and will be deleted when ${name} is ready to take over`,
+        opens: `wait for ${name}`,
+      };
     case 'LeaderBroken':
       if (!pods.some((pod) => leads(set, pod))) {
         return {
-          message: `the set has had no leader since ${name}, and this ` + 'member may be needed for the election',
+          message:
+            `the set has had no leader since ${name}, and this ` +
+            'member may be needed for the election',
           opens: 'wait until another member is the leader, or for 30 s',
         };
       }
@@ -203,7 +226,10 @@ function tellOrdinal({ set, pods }: Snapshot, gate: GateName, name: string): Tol
       const conditions = pods.find((pod) => nameOf(pod) === name)?.status?.conditions;
       const pending = findCondition(conditions, 'PodResizePending');
       return pending
-        ? { message: `it keeps running with its current resources: ${pending.message}`, opens: 'free up resources on its node' }
+        ? {
+            message: `it keeps running with its current resources: ${pending.message}`,
+            opens: 'free up resources on its node',
+          }
         : { message: 'its CPU and memory are being resized in place', opens: 'wait for its node' };
     }
     case 'QuorumNeeded':
@@ -216,7 +242,9 @@ function tellOrdinal({ set, pods }: Snapshot, gate: GateName, name: string): Tol
       const rests = (set.spec?.ordinals?.offline ?? []).length > 0;
       return {
         message: neededByAll(set) ?? GATES[gate].why,
-        opens: rests ? 'bring the offline members back, or lower minAvailable:' : 'lower minAvailable:',
+        opens: rests
+          ? 'bring the offline members back, or lower minAvailable:'
+          : 'lower minAvailable:',
         byItself: false,
         commands: [patchCommand(set, { spec: rests ? wake : { minAvailable: 1 } })],
       };

@@ -44,7 +44,8 @@ export function explainLostNode(pod: Pod, facts: Facts): Reason | undefined {
       : `its node ${name} is not ready${ready?.message ? `: ${ready.message}` : ''}`,
     since: ready?.lastTransitionTime,
     opens: isSilent
-      ? 'wait for the node to return. Only if its machine is ' + 'permanently off, release the pod and its volumes:'
+      ? 'wait for the node to return. Only if its machine is ' +
+        'permanently off, release the pod and its volumes:'
       : 'find out why the node is not ready:',
     commands: isSilent
       ? [kubectlWords('taint', 'node', name, OUT_OF_SERVICE)]
@@ -87,7 +88,8 @@ export function explainEviction(pod: Pod, facts: Facts): Reason | undefined {
   const counts = `${counted(currentHealthy, 'pod')} healthy, ${desiredHealthy} needed`;
   return makeReason('BudgetSpent', {
     message:
-      `its node ${pod.spec?.nodeName} is cordoned, but the ` + `PodDisruptionBudget ${nameOf(budget)} blocks the eviction: ${counts}`,
+      `its node ${pod.spec?.nodeName} is cordoned, but the ` +
+      `PodDisruptionBudget ${nameOf(budget)} blocks the eviction: ${counts}`,
     // Deleting a member of such a set would take its quorum.
     ...(isOfSet
       ? { opens: 'wait for another member to become ready' }

@@ -74,7 +74,9 @@ function explainNodes(pod: Pod, facts: Facts): Reason {
       ? `the scheduler reports that no node fits: ${said}`
       : `${scheduler} has not scheduled the pod`,
     since,
-    opens: said ? 'fix the cause named in the message; the events have more details:' : `wait for ${scheduler}, and check that it is running`,
+    opens: said
+      ? 'fix the cause named in the message; the events have more details:'
+      : `wait for ${scheduler}, and check that it is running`,
     byItself: said === '',
     commands: said ? [kubectl('describe', pod)] : [],
   });

@@ -28,7 +28,7 @@ describe('containers', () => {
   it.each([
     [
       { reason: 'ImagePullBackOff', message: 'Back-off pulling image "nginx": ErrImagePull: gone' },
-      ['ImageNotPulled', "image nginx cannot be pulled: gone"],
+      ['ImageNotPulled', 'image nginx cannot be pulled: gone'],
     ],
     [
       { reason: 'CreateContainerConfigError', message: 'secret "login" not found' },
@@ -66,7 +66,7 @@ describe('containers', () => {
     const failed = 'Failed to pull image "nginx": manifest unknown';
     const events = [warningAbout(pod, 'Failed', failed), warningAbout(pod, 'Failed', 'Error: x')];
     expect(explain(pod, { events })[0]?.message).toBe(
-      "image nginx cannot be pulled: manifest unknown",
+      'image nginx cannot be pulled: manifest unknown',
     );
   });
 
@@ -84,7 +84,10 @@ describe('containers', () => {
     [
       { reason: 'StartError', exitCode: 128, message: 'exec: "nod": executable file not found' },
       undefined,
-      ['can\'t be started: exec: "nod": executable file not found', 'specify a command that exists in the image; see the events of the pod:'],
+      [
+        'can\'t be started: exec: "nod": executable file not found',
+        'specify a command that exists in the image; see the events of the pod:',
+      ],
     ],
     [
       { exitCode: 7 },

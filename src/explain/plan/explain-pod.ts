@@ -70,9 +70,13 @@ function explainTermination(pod: Pod, facts: Facts): Reason {
   const [finalizer] = finalizers;
   if (finalizer !== undefined && (hasStopped || isOver)) {
     return makeReason('Finalizer', {
-      message: 'its containers have stopped, but the finalizer ' + `${finalizer} blocks the deletion of the pod`,
+      message:
+        'its containers have stopped, but the finalizer ' +
+        `${finalizer} blocks the deletion of the pod`,
       since,
-      opens: `wait for the controller that added ${finalizer}. Remove the ` + 'finalizer only if that controller is permanently gone:',
+      opens:
+        `wait for the controller that added ${finalizer}. Remove the ` +
+        'finalizer only if that controller is permanently gone:',
       commands: [unfinalizeCommand(pod)],
     });
   }
@@ -86,7 +90,9 @@ function explainTermination(pod: Pod, facts: Facts): Reason {
     });
   }
   return makeReason('PodNotGone', {
-    message: `its grace period is over, but node ${pod.spec?.nodeName} ` + 'has not confirmed that it has stopped',
+    message:
+      `its grace period is over, but node ${pod.spec?.nodeName} ` +
+      'has not confirmed that it has stopped',
     since,
     opens: 'wait for the node, and check that it is healthy; see the events of the pod:',
     commands: [kubectl('describe', pod)],
@@ -109,10 +115,17 @@ function successorOf(pod: Pod, isFailed: boolean) {
   const owner = controllerOf(pod);
   const commands = isFailed ? [kubectl('logs', pod)] : [];
   if (owner?.kind === 'Job') {
-    const retry =
-      'its Job starts another pod, unless the backoffLimit is reached; see the logs:';
-    return { opens: isFailed ? retry : 'no action is needed: the pod has completed', byItself: !isFailed, commands };
+    const retry = 'its Job starts another pod, unless the backoffLimit is reached; see the logs:';
+    return {
+      opens: isFailed ? retry : 'no action is needed: the pod has completed',
+      byItself: !isFailed,
+      commands,
+    };
   }
   if (owner) return { opens: 'its controller will replace it', byItself: true };
-  return { opens: 'the pod will not be replaced, because it has no controller', byItself: !isFailed, commands };
+  return {
+    opens: 'the pod will not be replaced, because it has no controller',
+    byItself: !isFailed,
+    commands,
+  };
 }

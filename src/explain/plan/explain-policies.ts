@@ -69,7 +69,8 @@ export function explainPolicies(
     const held = heldClients(port, pods, facts).map(nameOf);
     if (held.length > 0) {
       notes.push(
-        `an egress NetworkPolicy ${verb} connections from ` + `${listed(held)} to its port ${port.port}${here}`,
+        `an egress NetworkPolicy ${verb} connections from ` +
+          `${listed(held)} to its port ${port.port}${here}`,
       );
     }
   }

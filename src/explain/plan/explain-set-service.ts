@@ -19,9 +19,11 @@ export function explainSetService(set: AnySet, facts: Facts, isQuiet: boolean): 
   const isFixed = set.kind === 'StatefulSet';
   return makeReason('ServiceMissing', {
     message:
-      `the Service ${wanted} does not exist, so the pods have no DNS ` + `names${own ? `; perhaps serviceName should be ${nameOf(own)}, which selects them` : ''}`,
+      `the Service ${wanted} does not exist, so the pods have no DNS ` +
+      `names${own ? `; perhaps serviceName should be ${nameOf(own)}, which selects them` : ''}`,
     opens: isFixed
-      ? `create the headless Service ${wanted}, or correct serviceName. That field is ` + 'immutable, so delete the set without its pods and apply it again:'
+      ? `create the headless Service ${wanted}, or correct serviceName. That field is ` +
+        'immutable, so delete the set without its pods and apply it again:'
       : `create the headless Service ${wanted}, or correct serviceName:`,
     commands: [isFixed ? kubectl('delete', set, '--cascade=orphan') : kubectl('edit', set)],
   });

@@ -217,7 +217,7 @@ it('OS-307, OS-308: a member that leaves its cluster says so, wanted again or no
     );
     return told.at(-1)?.waits.map(({ message }) => message);
   };
-  const message = 'it is leaving the application\'s cluster (hooks.leave), and then ';
+  const message = "it is leaving the application's cluster (hooks.leave), and then ";
   expect(leaves(2)).toEqual([`${message}goes`]);
   expect(leaves(3)).toEqual([`${message}is recreated as a new member`]);
 });

@@ -21,7 +21,8 @@ export function explainWhole(snapshot: Snapshot, { refusal, stages }: Plan): Rea
         since: deletionTimestamp,
         opens: isOurs
           ? 'wait for the garbage collector to finish with its pods'
-          : `wait for the controller that added ${finalizer}. Remove the ` + 'finalizer only if that controller is permanently gone:',
+          : `wait for the controller that added ${finalizer}. Remove the ` +
+            'finalizer only if that controller is permanently gone:',
         byItself: isOurs,
         commands: isOurs ? [] : [unfinalizeCommand(set)],
       }),

@@ -205,7 +205,9 @@ describe('fields that can not change', () => {
 it('a restart for only because their labels or annotations change is told of', () => {
   const metadata = { labels: { app: 'web' }, annotations: { checksum: 'x' } };
   const template = { ...web.spec?.template, metadata };
-  expect(forecast(web, { template }).notes[0]).toContain('only because their labels or annotations change');
+  expect(forecast(web, { template }).notes[0]).toContain(
+    'only because their labels or annotations change',
+  );
 });
 
 describe('of an OrdinalSet', () => {
@@ -279,7 +281,9 @@ describe('of an OrdinalSet', () => {
     }));
     const change = { volumeMigration: {}, volumeClaimTemplates: templates };
     const unmigrated = forecast(set, { volumeClaimTemplates: templates }, { claims });
-    expect(unmigrated.notes).toEqual([expect.stringContaining('PVCs of data keep their storage class')]);
+    expect(unmigrated.notes).toEqual([
+      expect.stringContaining('PVCs of data keep their storage class'),
+    ]);
     const { rollout, notes } = forecast(set, change, { claims });
     expect(notes).toEqual([]);
     expect(rollout.migratedClaims).toEqual(['data-web-2', 'data-web-1', 'data-web-0']);
@@ -292,7 +296,7 @@ describe('of an OrdinalSet', () => {
     ];
     const grown = forecast(set, withSize(set, '2Gi'), { claims, storageClasses });
     expect(grown.rollout.grownClaims).toEqual([]);
-    expect(grown.notes[0]).toContain("the StorageClass local does not allow volume expansion");
+    expect(grown.notes[0]).toContain('the StorageClass local does not allow volume expansion');
     expect(forecast(set, withSize(set, '1Mi'), { claims }).notes[0]).toContain('cannot shrink');
   });
 

@@ -213,10 +213,16 @@ const mountsOurs = ({ set, template }: Rival, pod: Pod) =>
 const STORAGE_CLASS = /^spec\.volumeClaimTemplates\[([^\]]+)\]\.spec\.storageClassName$/;
 
 function storageClassNote({ field }: FieldChange, { kind }: AnySet): string | undefined {
-const template = STORAGE_CLASS.exec(field)?.[1];
-if (template === undefined) return undefined;
-const remedy = kind === 'OrdinalSet' ? 'Set spec.volumeMigration to migrate them.' : 'An OrdinalSet with spec.volumeMigration can migrate them.';
-return `The existing PVCs of ${template} keep their storage class and their data stays where it is; ` + `only new PVCs get the new class. ${remedy}`;
+  const template = STORAGE_CLASS.exec(field)?.[1];
+  if (template === undefined) return undefined;
+  const remedy =
+    kind === 'OrdinalSet'
+      ? 'Set spec.volumeMigration to migrate them.'
+      : 'An OrdinalSet with spec.volumeMigration can migrate them.';
+  return (
+    `The existing PVCs of ${template} keep their storage class and their data stays where it is; ` +
+    `only new PVCs get the new class. ${remedy}`
+  );
 }
 
 /** What users are surprised by. */
@@ -225,7 +231,10 @@ function notesOn({ live, wanted, fields, facts }: Change): string[] {
   const isMetadata = ({ field }: FieldChange) => field.startsWith('spec.template.metadata');
   const notes: string[] = [];
   if (ofTemplate.length > 0 && ofTemplate.every(isMetadata) && !losesPods(fields)) {
-    notes.push('The pods restart only because their labels or annotations ' + 'change; their containers stay the same.');
+    notes.push(
+      'The pods restart only because their labels or annotations ' +
+        'change; their containers stay the same.',
+    );
   }
   if (live && wanted.spec?.hooks?.verify && ofTemplate.length > 0) {
     notes.push(
@@ -250,7 +259,8 @@ function notesOn({ live, wanted, fields, facts }: Change): string[] {
   if (rival) {
     const { set, ofOurs } = rival;
     notes.push(
-      `The pods of ${set} use PVCs with the same names, so both sets would write ` + `to one volume. Rename the volume claim template ${ofOurs}.`,
+      `The pods of ${set} use PVCs with the same names, so both sets would write ` +
+        `to one volume. Rename the volume claim template ${ofOurs}.`,
     );
   }
   const hasClaims = (wanted.spec?.volumeClaimTemplates ?? []).length > 0;

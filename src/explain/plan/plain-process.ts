@@ -17,6 +17,8 @@ export function suspectMachine(reason: Reason, pod: Pod, { nodes }: Facts): Reas
   if (!node || sandbox?.status !== 'False' || !CAUSED_BY_MACHINE.includes(reason.reason))
     return reason;
   const how =
-    `the machine may be the cause: ${nameOf(node)} runs pods as plain ` + 'processes, without images and mounts. To find out how to enable ' + 'containers, run this on that machine:';
+    `the machine may be the cause: ${nameOf(node)} runs pods as plain ` +
+    'processes, without images and mounts. To find out how to enable ' +
+    'containers, run this on that machine:';
   return { ...reason, opens: [...reason.opens, { how, commands: [doctor] }] };
 }

@@ -53,7 +53,9 @@ function stepsAfter(pod: Pod, snapshot: Snapshot): Step[] {
     commands: [kubectlWords('rollout', 'undo', ...wordsFor(set))],
   };
   const deletion = {
-    how: 'after you fix the template, delete this pod, because the set ' + 'does not replace a pod that is not ready:',
+    how:
+      'after you fix the template, delete this pod, because the set ' +
+      'does not replace a pod that is not ready:',
     commands: [kubectl('delete', pod)],
   };
   const needsHand = holdsItself(pod, withNextTemplate(snapshot));

@@ -110,7 +110,7 @@ test('a wait stays the same, whichever and however many pods have it', () => {
     return tellWaits(explainDeployment(owner, buildFacts({ pods })));
   };
   expect([...waits('a').values()]).toMatchObject([
-    { message: "deployment api: pod a: image app cannot be pulled", isTrouble: true },
+    { message: 'deployment api: pod a: image app cannot be pulled', isTrouble: true },
   ]);
   expect([...waits('b', 'c').keys()]).toEqual([...waits('a').keys()]);
 });

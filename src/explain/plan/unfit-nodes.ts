@@ -47,7 +47,9 @@ function explainGroup(pod: PodFacts, reason: string, nodes: readonly NodeFacts[]
       return explainTaint(pod, nodes);
     case "node(s) didn't match Pod's node affinity/selector":
       return {
-        text: `${names} ${isOne ? 'lacks' : 'lack'} the labels that ` + `the pod requires${wishesOf(pod, nodes)}`,
+        text:
+          `${names} ${isOne ? 'lacks' : 'lack'} the labels that ` +
+          `the pod requires${wishesOf(pod, nodes)}`,
         remedy: 'label a node, or relax the node selector or affinity',
         ...labelCommand(pod, nodes),
       };
@@ -55,7 +57,9 @@ function explainGroup(pod: PodFacts, reason: string, nodes: readonly NodeFacts[]
     case EXISTING_ANTI_AFFINITY:
       return {
         text: `a pod on ${names} conflicts with the pod anti-affinity`,
-        remedy: `add a node${optionFor(nodes)}, or use a preferred ` + 'anti-affinity instead of a required one',
+        remedy:
+          `add a node${optionFor(nodes)}, or use a preferred ` +
+          'anti-affinity instead of a required one',
       };
     case AFFINITY_MISMATCH:
       return {
@@ -65,7 +69,9 @@ function explainGroup(pod: PodFacts, reason: string, nodes: readonly NodeFacts[]
     case UNREACHABLE:
       return {
         text: `${names} cannot access its volume, which is on another node`,
-        remedy: 'make the node that has the volume available; if that ' + 'node is permanently gone, the data is lost',
+        remedy:
+          'make the node that has the volume available; if that ' +
+          'node is permanently gone, the data is lost',
       };
     default:
       return { text: `${names}: ${reason}`, remedy: 'provide a node without this restriction' };
@@ -133,7 +139,10 @@ function explainShortage(
   const most = Math.max(...free, 0);
   const wanted = amountText(resource, requests.get(resource) ?? 0);
   return {
-    text: `${namesOf(nodes)} ${nodes.length === 1 ? 'lacks' : 'lack'} ` + `${resource} (${wanted} requested, ${amountText(resource, most)} ` + `free${nodes.length === 1 ? '' : ' at most'})`,
+    text:
+      `${namesOf(nodes)} ${nodes.length === 1 ? 'lacks' : 'lack'} ` +
+      `${resource} (${wanted} requested, ${amountText(resource, most)} ` +
+      `free${nodes.length === 1 ? '' : ' at most'})`,
     remedy: `lower the requests for ${resource}, or add a larger node`,
   };
 }

@@ -35,8 +35,10 @@ export function wayAround(
   const isLost = losesPods(changes);
   const recreation: Step = {
     how: isLost
-      ? 'the selector does not match the running pods, so recreate ' + 'the set and its pods; the PVCs are retained:'
-      : 'recreate the set; its pods keep running, but a pod that ' + 'fails in the meantime is not replaced:',
+      ? 'the selector does not match the running pods, so recreate ' +
+        'the set and its pods; the PVCs are retained:'
+      : 'recreate the set; its pods keep running, but a pod that ' +
+        'fails in the meantime is not replaced:',
     commands: [
       kubectl('delete', live, ...(isLost ? [] : ['--cascade=orphan'])),
       kubectlWords('apply', '-f', 'MANIFEST'),
@@ -60,7 +62,9 @@ function growthSteps(live: AnySet, { field, from, to }: FieldChange, facts: Fact
   const claim = ['pvc', name, '-n', namespaceOf(live)];
   return [
     {
-      how: `expand the PVCs of ${template} from ${from} to ${to}; ` + 'most provisioners need no restart for this:',
+      how:
+        `expand the PVCs of ${template} from ${from} to ${to}; ` +
+        'most provisioners need no restart for this:',
       commands: [
         {
           ...kubectlWords('patch', ...claim, '--type=merge', '-p', change),
@@ -89,7 +93,10 @@ export function growthObstacle(
     return indexOf(ordinal) >= 0 && claimName(template, live, ordinal) === nameOf(candidate);
   });
   if (!claim || canGrow(claim, facts)) return undefined;
-  return `the StorageClass ${classOf(claim)} does not allow volume ` + `expansion: ${template} stays at ${from}`;
+  return (
+    `the StorageClass ${classOf(claim)} does not allow volume ` +
+    `expansion: ${template} stays at ${from}`
+  );
 }
 
 /** True as well where nothing is known of the class. */

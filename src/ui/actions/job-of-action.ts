@@ -66,7 +66,10 @@ const scale: Maker = ({ object, workload }, value) => {
       ? ' Their PVCs are deleted, with the data.'
       : ' Their PVCs are retained.';
   const hasClaims = (spec.volumeClaimTemplates?.length ?? 0) > 0;
-  return { commands, note: `The pods with the highest ordinals are removed.${hasClaims ? fate : ''}` };
+  return {
+    commands,
+    note: `The pods with the highest ordinals are removed.${hasClaims ? fate : ''}`,
+  };
 };
 
 /** `kubectl rollout` knows built-in kinds only. `value` is the time. */
@@ -120,7 +123,9 @@ const renew: Maker = ({ object, workload }) => {
       kubectlWords('delete', ...words, '--wait=false'),
       kubectl('delete', object, '--wait=false'),
     ],
-    note: `The data on ${claims.join(', ')} is permanently lost. ` + 'The pod is recreated with empty volumes.',
+    note:
+      `The data on ${claims.join(', ')} is permanently lost. ` +
+      'The pod is recreated with empty volumes.',
   };
 };
 
@@ -130,7 +135,9 @@ const grow: Maker = ({ object }, value) => {
   demand(amountOf(value) > amountOf(now), `The current size is ${now}, and volumes cannot shrink.`);
   return {
     commands: [patch(object, 'merge', { spec: { resources: { requests: { storage: value } } } })],
-    note: 'The StorageClass must allow volume expansion. Some volumes ' + 'are expanded only when their pod restarts.',
+    note:
+      'The StorageClass must allow volume expansion. Some volumes ' +
+      'are expanded only when their pod restarts.',
   };
 };
 
@@ -142,7 +149,8 @@ const snapshot: Maker = ({ object }, value) => {
     metadata: { name: value, namespace: namespaceOf(object) },
     spec: { source: { persistentVolumeClaimName: nameOf(object) } },
   });
-  const note = 'The snapshot captures the current contents of the volume, and is stored in the cluster.';
+  const note =
+    'The snapshot captures the current contents of the volume, and is stored in the cluster.';
   return { commands: [{ ...kubectlWords('create', '-f', '-'), stdin }], note };
 };
 
@@ -154,7 +162,9 @@ function placeOf(value: string): string {
 
 const backup: Maker = ({ object }, value) => ({
   commands: [ordinal('backup', placeOf(value), ...wordsFor(object))],
-  note: 'The backup contains the set, its related objects and the data of its PVCs. A ' + 'relative path starts in the directory where the dashboard was started.',
+  note:
+    'The backup contains the set, its related objects and the data of its PVCs. A ' +
+    'relative path starts in the directory where the dashboard was started.',
 });
 
 const restore: Maker = ({ object }, value, other) => {
@@ -162,7 +172,9 @@ const restore: Maker = ({ object }, value, other) => {
   demand(other !== nameOf(object), 'The copy needs a different name from the set.');
   return {
     commands: [ordinal('restore', placeOf(value), ...wordsFor(object), '--new-name', other)],
-    note: 'This creates a second set with the data of the latest ' + `backup. ${nameOf(object)} is not changed.`,
+    note:
+      'This creates a second set with the data of the latest ' +
+      `backup. ${nameOf(object)} is not changed.`,
   };
 };
 
@@ -206,10 +218,15 @@ const advice: Maker = ({ reasons, textOf }, value) => {
 };
 
 const forward: Maker = ({ object }, value) => {
-  demand(/^[1-9]\d{0,4}$/.test(value) && Number(value) < 65_536, 'A port must be between 1 and 65535.');
+  demand(
+    /^[1-9]\d{0,4}$/.test(value) && Number(value) < 65_536,
+    'A port must be between 1 and 65535.',
+  );
   return {
     commands: [kubectl('port-forward', object, `:${value}`, '--address=127.0.0.1')],
-    note: 'Any program on this machine can reach the port until you ' + 'stop the forwarding or the dashboard.',
+    note:
+      'Any program on this machine can reach the port until you ' +
+      'stop the forwarding or the dashboard.',
   };
 };
 
@@ -232,7 +249,8 @@ const MAKERS: Partial<Record<ActionType, Maker>> = {
     commands: [kubectl('delete', object, '--wait=false')],
     note:
       object.kind === 'PersistentVolume'
-        ? 'The PersistentVolume is deleted. You may have to ' + 'remove its underlying storage yourself.'
+        ? 'The PersistentVolume is deleted. You may have to ' +
+          'remove its underlying storage yourself.'
         : 'Unless the reclaim policy of its volume is Retain, the data is permanently lost.',
   }),
 };

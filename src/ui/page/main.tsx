@@ -127,7 +127,8 @@ function Troubles({ cluster }: { cluster: ClusterView | undefined }) {
   if (!isConnected.value) {
     return (
       <p class="banner bad" role="alert">
-        <b>The connection to Ordinal is lost.</b> {again} If you have stopped Ordinal, start it again and open the new link.
+        <b>The connection to Ordinal is lost.</b> {again} If you have stopped Ordinal, start it
+        again and open the new link.
       </p>
     );
   }

@@ -91,7 +91,8 @@ function answer(
   const refuse = (code: number, text: string) => {
     response.writeHead(code, { ...HEADERS, 'content-type': 'text/plain' }).end(`${text}\n`);
   };
-  if (!isOwnAddress(headers)) return refuse(403, 'The dashboard accepts requests only at its own address.');
+  if (!isOwnAddress(headers))
+    return refuse(403, 'The dashboard accepts requests only at its own address.');
   if (method !== 'GET') return refuse(405, 'Only GET is served.');
   const [path = '', query] = url.split('?');
   const token = new URLSearchParams(query).get('token');

@@ -115,7 +115,10 @@ test('OS-700: a context without a link, and another set of the name, are refused
   await until(message, 'spec.clusters[2].context: there is no link to "d": see ordinal link');
   await sites.apply('b', { replicas: 1 });
   await sites.edit('a', () => ({ clusters: CLUSTERS }));
-  await until(message, 'spec.clusters[1].context: b already has another OrdinalSet db, without spec.clusters');
+  await until(
+    message,
+    'spec.clusters[1].context: b already has another OrdinalSet db, without spec.clusters',
+  );
   await untilRunning(['b/db-0']);
 });
 

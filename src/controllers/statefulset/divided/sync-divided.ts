@@ -51,7 +51,10 @@ async function decide(turn: Turn, division: Division): Promise<void> {
     // The word is passed on, or was given to a copy; one of them takes over.
     const isOwnWord = entryOf(set, self)?.fenced === true;
     const troubles = isOwnWord ? await keepCopies(turn, division) : new Map<string, string>();
-    troubles.set(self, 'this cluster is marked as fenced, and is waiting for another cluster to take over');
+    troubles.set(
+      self,
+      'this cluster is marked as fenced, and is waiting for another cluster to take over',
+    );
     return await tellStatus(turn, set.status, troubles);
   }
   const next = nextDivision(sight, division);
@@ -88,7 +91,10 @@ async function divide(turn: Turn, division: Division): Promise<void> {
   const warn = (reason: string, message: string) =>
     engine.recorder.event(set, 'Warning', { reason, message });
   if (before && before.home !== division.home) {
-    warn('HomeTakenOver', `${division.home} has taken over from ${before.home} as the home cluster`);
+    warn(
+      'HomeTakenOver',
+      `${division.home} has taken over from ${before.home} as the home cluster`,
+    );
   }
   for (const { ordinal, from, to } of moved) {
     const what = `Pod ${podNameOf(set, ordinal)} moves from ${from} to ${to}`;
@@ -137,7 +143,8 @@ async function follow(turn: Turn, division: Division): Promise<void> {
   const { observedGeneration } = isCurrent
     ? { observedGeneration: set.metadata.generation }
     : (set.status ?? {});
-  const lacks = home && !home.set ? [[division.home, 'the home cluster has no such set'] as const] : [];
+  const lacks =
+    home && !home.set ? [[division.home, 'the home cluster has no such set'] as const] : [];
   await tellStatus(turn, { replicas: 0, ...told, observedGeneration, division }, new Map(lacks));
 }
 

@@ -41,12 +41,14 @@ export const GATES = {
     rule: 'OS-313',
     field: 'metadata.annotations[apps.ordinal.dev/hook-done]',
     wanted: 'join',
-    why: 'The new member is joining the application\'s cluster (hooks.join).',
+    why: "The new member is joining the application's cluster (hooks.join).",
   },
   MemberLeaves: {
     rule: 'OS-307',
     ...GONE,
-    why: 'The member is leaving the application\'s cluster ' + '(hooks.leave); its pod is deleted afterwards.',
+    why:
+      "The member is leaving the application's cluster " +
+      '(hooks.leave); its pod is deleted afterwards.',
   },
   LeaderHandsOver: {
     rule: 'OS-309',
@@ -58,7 +60,9 @@ export const GATES = {
     rule: 'OS-329',
     field: 'metadata.annotations[apps.ordinal.dev/handed-over]',
     wanted: 'a recent time',
-    why: 'The node of the leader is cordoned, so another member ' + 'takes over before the leader can be evicted.',
+    why:
+      'The node of the leader is cordoned, so another member ' +
+      'takes over before the leader can be evicted.',
   },
   HookRefused: {
     rule: 'OS-327',
@@ -79,7 +83,9 @@ export const GATES = {
   LeaderBroken: {
     rule: 'OS-321',
     ...READY,
-    why: 'The leader is unhealthy and may be the only member with all the ' + 'data, so another member must become the leader first.',
+    why:
+      'The leader is unhealthy and may be the only member with all the ' +
+      'data, so another member must become the leader first.',
   },
   MemberResizes: {
     rule: 'OS-316',
@@ -97,9 +103,13 @@ export const GATES = {
     rule: 'OS-404',
     field: 'status.phase',
     wanted: 'Succeeded',
-    why: 'The member\'s data is being copied to a volume of another storage class.',
+    why: "The member's data is being copied to a volume of another storage class.",
   },
-  PodTerminal: { rule: 'SS-306', ...GONE, why: 'The finished pod is deleted before its replacement is created.' },
+  PodTerminal: {
+    rule: 'SS-306',
+    ...GONE,
+    why: 'The finished pod is deleted before its replacement is created.',
+  },
   PodTerminating: {
     rule: 'SS-310',
     field: 'metadata.deletionTimestamp',
@@ -195,7 +205,9 @@ export const GATES = {
   UpdateOrder: {
     rule: 'SS-432',
     ...READY,
-    why: 'Pods are updated one at a time, from the highest ' + 'ordinal; the previous one must be available.',
+    why:
+      'Pods are updated one at a time, from the highest ' +
+      'ordinal; the previous one must be available.',
   },
   UpdateBudget: {
     rule: 'SS-453',

@@ -121,7 +121,9 @@ describe('OS-323: an update that the quorum never lets come on', () => {
     const decided = decide(set, left, { nowMs: NOW_MS + 60_000 });
     const { conditions, failedRevision } = decided.status;
     expect(failedRevision).toBeUndefined();
-    expect(conditions).toMatchObject([{ reason: 'Held', message: `${message}: no member can be disrupted` }]);
+    expect(conditions).toMatchObject([
+      { reason: 'Held', message: `${message}: no member can be disrupted` },
+    ]);
     expect(decided.waits[0]).toMatchObject({
       gate: 'QuorumOfAll',
       waitsFor: { object: 'OrdinalSet/web', field: 'spec.minAvailable' },

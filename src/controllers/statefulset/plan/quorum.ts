@@ -31,7 +31,10 @@ export function neededByAll(set: AnySet): string | undefined {
   if (least < count || least === 0) return undefined;
   const resting = replicas - count;
   const rest = resting > 0 ? `, and ${resting} of ${replicas} are offline` : '';
-  return `minAvailable (${minAvailable}) requires ${least} ready ` + `members${rest}: no member can be disrupted`;
+  return (
+    `minAvailable (${minAvailable}) requires ${least} ready ` +
+    `members${rest}: no member can be disrupted`
+  );
 }
 
 /** A member that is not ready for so long is broken; before that it may just start. */

@@ -63,7 +63,10 @@ function explainMetrics(
   if (resource !== undefined) {
     const request = `--requests=${resource}=${resource === 'cpu' ? '100m' : '128Mi'}`;
     return makeReason('NoRequest', {
-      message: `it measures ${resource} as a percentage of the request, but ` + `${container ? `container ${container}` : 'a container'} of ${targetText(scaler)} ` + 'has no such request',
+      message:
+        `it measures ${resource} as a percentage of the request, but ` +
+        `${container ? `container ${container}` : 'a container'} of ${targetText(scaler)} ` +
+        'has no such request',
       since,
       opens: 'add a resource request, for example:',
       commands: [
@@ -84,7 +87,8 @@ function explainMetrics(
     since,
     opens: isOfPods
       ? 'the pods must be ready and have run for a minute; check them:'
-      : 'install a provider of these metrics (metrics-server for ' + 'CPU and memory); list the installed ones:',
+      : 'install a provider of these metrics (metrics-server for ' +
+        'CPU and memory); list the installed ones:',
     commands: [isOfPods ? whyCommand(target) : kubectlWords('get', 'apiservices')],
   });
 }
@@ -108,7 +112,8 @@ function explainLimit(scaler: HorizontalPodAutoscaler): Reason[] {
   return [
     makeReason(isHeld ? 'ScaleDownStabilized' : 'Scaling', {
       message: isHeld
-        ? 'fewer replicas would be enough; it scales down after a ' + `stabilization window of ${seconds} s`
+        ? 'fewer replicas would be enough; it scales down after a ' +
+          `stabilization window of ${seconds} s`
         : `it is scaling from ${currentReplicas} to ${desiredReplicas}`,
       opens: 'no action is needed',
       byItself: true,

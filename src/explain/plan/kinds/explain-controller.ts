@@ -21,7 +21,8 @@ export function explainDeletion(object: KubernetesObject): Reason[] {
       message: `${nameOf(object)} is being deleted${holder ? `; the finalizer ${holder} blocks the deletion` : ''}`,
       since: deletionTimestamp,
       opens: foreign
-        ? `wait for the controller that added ${foreign}. Remove the ` + 'finalizer only if that controller is permanently gone:'
+        ? `wait for the controller that added ${foreign}. Remove the ` +
+          'finalizer only if that controller is permanently gone:'
         : 'wait until its dependents are deleted',
       byItself: foreign === undefined,
       commands: foreign ? [unfinalizeCommand(object)] : [],
@@ -40,7 +41,9 @@ export function explainUnseen(object: KubernetesObject, { nowMs }: Facts): Reaso
       ? `no ${object.kind} controller has observed the latest spec`
       : `the ${object.kind} controller has not observed the latest spec yet`,
     since: formatTime(changedMs),
-    opens: isLate ? 'check that the controller is running; its Lease shows when it was last active:' : 'no action is needed',
+    opens: isLate
+      ? 'check that the controller is running; its Lease shows when it was last active:'
+      : 'no action is needed',
     byItself: !isLate,
     commands: isLate ? [kubectlWords('get', 'leases', '-n', 'kube-system')] : [],
   });

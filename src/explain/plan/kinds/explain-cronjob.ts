@@ -83,7 +83,9 @@ function explainSchedule(
   if (concurrencyPolicy === 'Forbid' && running) {
     return [
       makeReason('JobStillRuns', {
-        message: `a run is due, but the job ${nameOf(running)} has not ` + 'finished (concurrencyPolicy: Forbid)',
+        message:
+          `a run is due, but the job ${nameOf(running)} has not ` +
+          'finished (concurrencyPolicy: Forbid)',
         since,
         opens: 'wait for that Job to finish, or delete it:',
         commands: [kubectl('delete', running)],
@@ -96,7 +98,9 @@ function explainSchedule(
     makeReason('StartMissed', {
       message: `the Job that was due at ${since} was not started${said ? `: ${said}` : ''}`,
       since,
-      opens: said ? 'fix the cause named in the message; the events have more details:' : 'check that the CronJob controller is running',
+      opens: said
+        ? 'fix the cause named in the message; the events have more details:'
+        : 'check that the CronJob controller is running',
       commands: [kubectl('describe', cronJob)],
     }),
   ];

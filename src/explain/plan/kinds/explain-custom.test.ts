@@ -25,13 +25,21 @@ test('a stalled object needs attention, also after the warning event has expired
 });
 
 test.each([
-['MemberLost', 'describe'],
-['InvalidSpec', 'edit'],
+  ['MemberLost', 'describe'],
+  ['InvalidSpec', 'edit'],
 ])('a stalled object with the reason %s gets the advice to %s it', (reason, verb) => {
-const conditions = [{ ...joining, reason }, { type: 'Stalled', status: 'True' }];
-const object = { apiVersion: 'example.com/v1', kind: 'Db', metadata: { name: 'shop' }, status: { conditions } };
-const { waits } = explainCustom(object, { pods: [] } as unknown as Facts);
-expect(waits[0]?.opens[0]?.commands.map(({ args }) => args[0])).toEqual([verb]);
+  const conditions = [
+    { ...joining, reason },
+    { type: 'Stalled', status: 'True' },
+  ];
+  const object = {
+    apiVersion: 'example.com/v1',
+    kind: 'Db',
+    metadata: { name: 'shop' },
+    status: { conditions },
+  };
+  const { waits } = explainCustom(object, { pods: [] } as unknown as Facts);
+  expect(waits[0]?.opens[0]?.commands.map(({ args }) => args[0])).toEqual([verb]);
 });
 
 test('other conditions are notes, unless false is good', () => {

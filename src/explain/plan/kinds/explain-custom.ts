@@ -68,7 +68,9 @@ function notReady(object: KubernetesObject, condition: Partial<Condition>, facts
     message: message || reason,
     since,
     byItself,
-    opens: byItself ? 'wait for its operator, which continues automatically' : `resolve what the operator reports; ${isInvalid ? 'edit the spec' : 'the status and events have more details'}:`,
+    opens: byItself
+      ? 'wait for its operator, which continues automatically'
+      : `resolve what the operator reports; ${isInvalid ? 'edit the spec' : 'the status and events have more details'}:`,
     commands: byItself ? [] : [kubectl(isInvalid ? 'edit' : 'describe', object)],
   });
 }

@@ -66,7 +66,9 @@ function causeOf(set: DaemonSet, node: Node): string {
 
 function explainNoNode(set: DaemonSet, leftOut: readonly string[]): Reason {
   return makeReason('NoNodeFits', {
-    message: 'no node is eligible to run its ' + `pods${leftOut.length > 0 ? `: ${leftOut.join('; ')}` : ''}`,
+    message:
+      'no node is eligible to run its ' +
+      `pods${leftOut.length > 0 ? `: ${leftOut.join('; ')}` : ''}`,
     opens: 'label a node, or change the template to match the nodes:',
     commands: [kubectlWords('get', 'nodes', '--show-labels'), kubectl('edit', set)],
     ofTemplate: true,
@@ -80,7 +82,9 @@ function explainUpdate({ spec, status }: DaemonSet): Reason[] {
   return [
     makeReason(byItself ? 'RollingOut' : 'OnDelete', {
       message: `the old template is still on ${counted(old, 'node')}${byItself ? '' : ' (OnDelete)'}`,
-      opens: byItself ? 'each node is updated when the other pods are ready' : 'delete its old pods',
+      opens: byItself
+        ? 'each node is updated when the other pods are ready'
+        : 'delete its old pods',
       byItself,
     }),
   ];

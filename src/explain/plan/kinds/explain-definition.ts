@@ -32,7 +32,9 @@ export function explainDefinition(definition: CustomResourceDefinition, facts: F
       ...explainWebhook(definition, facts),
     ],
     works: isServed,
-    notes: older.map((name) => `objects may still be stored as ${name}, so do not remove that version`),
+    notes: older.map(
+      (name) => `objects may still be stored as ${name}, so do not remove that version`,
+    ),
   });
 }
 
@@ -56,19 +58,27 @@ function explainServing(definition: CustomResourceDefinition, served: readonly s
   const commands = [kubectl('edit', definition)];
   const names = findCondition(conditions, 'NamesAccepted');
   if (names?.status === 'False') {
-    const message = `another CRD of the group ${definition.spec.group} ` + `uses one of its names: ${names.message}`;
+    const message =
+      `another CRD of the group ${definition.spec.group} ` +
+      `uses one of its names: ${names.message}`;
     const opens = 'choose other names, or delete the other CRD:';
     return [makeReason('NameTaken', { message, since: names.lastTransitionTime, opens, commands })];
   }
   if (served.length === 0) {
     const message = 'none of its versions has served: true';
-    return [makeReason('NoVersionServed', { message, opens: 'set served: true on a version:', commands })];
+    return [
+      makeReason('NoVersionServed', { message, opens: 'set served: true on a version:', commands }),
+    ];
   }
   const schema = findCondition(conditions, 'NonStructuralSchema');
   if (schema?.status === 'True') {
     const message = `its schema is not structural: ${schema.message}`;
     return [
-      makeReason('NonStructuralSchema', { message, opens: 'specify a type for each field:', commands }),
+      makeReason('NonStructuralSchema', {
+        message,
+        opens: 'specify a type for each field:',
+        commands,
+      }),
     ];
   }
   if (isConditionTrue(conditions, 'Established')) return [];
@@ -89,7 +99,9 @@ function explainWebhook(definition: CustomResourceDefinition, facts: Facts): Rea
   }
   return [
     makeReason('WebhookFails', {
-      message: `the Service ${name} of its conversion webhook does not exist, so ` + 'objects can be read only in their storage version',
+      message:
+        `the Service ${name} of its conversion webhook does not exist, so ` +
+        'objects can be read only in their storage version',
       opens: 'install the operator that it belongs to, or correct spec.conversion:',
       commands: [kubectl('edit', definition)],
     }),

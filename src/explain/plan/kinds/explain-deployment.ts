@@ -48,7 +48,9 @@ function explainRollout(deployment: Deployment, causes: readonly Reason[]): Reas
   const rollout = (verb: string) => [kubectlWords('rollout', verb, ...wordsFor(deployment))];
   if (spec?.paused === true && (old > 0 || replicas < (spec.replicas ?? 1))) {
     const message = 'the rollout is paused, so no pod gets the new template';
-    return [makeReason('Paused', { message, opens: 'resume the rollout:', commands: rollout('resume') })];
+    return [
+      makeReason('Paused', { message, opens: 'resume the rollout:', commands: rollout('resume') }),
+    ];
   }
   if (old <= 0) return [];
   const progress = findCondition(conditions, 'Progressing');
@@ -56,7 +58,13 @@ function explainRollout(deployment: Deployment, causes: readonly Reason[]): Reas
   const left = `${counted(old, 'pod')} of an old template ${old === 1 ? 'stays' : 'stay'}`;
   if (!isOverdue && causes.every(({ byItself }) => byItself)) {
     const message = `${left} until new ones are ready`;
-    return [makeReason('RollingOut', { message, opens: 'wait for the rollout to continue', byItself: true })];
+    return [
+      makeReason('RollingOut', {
+        message,
+        opens: 'wait for the rollout to continue',
+        byItself: true,
+      }),
+    ];
   }
   const overdue = isOverdue ? ` for more than ${spec?.progressDeadlineSeconds} s` : '';
   return [

@@ -57,7 +57,9 @@ export function explainDivided(set: AnySet, facts: Facts): Explained & { isSettl
     summary: `${ready} of ${count} ready`,
     waits,
     members: mergeMembers(reports),
-    ...(division && { notes: [`${shares.join(', ')}; ${division.home} is the home cluster${edits}.`] }),
+    ...(division && {
+      notes: [`${shares.join(', ')}; ${division.home} is the home cluster${edits}.`],
+    }),
     isSettled: all.length === 0,
   };
 }
@@ -73,7 +75,9 @@ function withoutPod(set: AnySet, ordinal: number): Pick<MemberReport, 'state' | 
     message: isSeen
       ? `it is not ready in ${holder}${report.message ? `: ${report.message}` : ''}`
       : `its state in ${holder} is unknown`,
-    opens: isSeen ? `run \`ordinal why\` in ${holder} for details` : `wait for ${holder} to respond, or fence that cluster`,
+    opens: isSeen
+      ? `run \`ordinal why\` in ${holder} for details`
+      : `wait for ${holder} to respond, or fence that cluster`,
     byItself: isSeen && !report.message,
   });
   return { state: 'not ready', waits: [reason] };
@@ -99,7 +103,8 @@ function ofWhole(set: AnySet): Reason[] {
   const waits = lost.map((report) => explainLost(set, report, since));
   if (lost.length === 0 && whole?.status !== 'True' && progress?.reason !== 'InvalidSpec') {
     const { reason = 'NoHome', message = 'no controller has reconciled it yet' } = whole ?? {};
-    const opens = 'check that each of its clusters has a link, the namespace and a running controller';
+    const opens =
+      'check that each of its clusters has a link, the namespace and a running controller';
     waits.push(makeReason(reason, { message, since, opens }));
   }
   if (isTerminating(set)) {
@@ -113,7 +118,9 @@ function ofWhole(set: AnySet): Reason[] {
   const byItself = status === 'True' && reason !== 'Held';
   const told = makeReason(reason, {
     message: message ?? `${updated} members are up to date and available`,
-    opens: byItself ? 'wait for the rollout to continue across the clusters' : 'change the set in its home cluster',
+    opens: byItself
+      ? 'wait for the rollout to continue across the clusters'
+      : 'change the set in its home cluster',
     byItself,
   });
   return [...waits, told];
@@ -133,7 +140,9 @@ function explainLost(set: AnySet, report: ClusterReport, since: string | undefin
   return makeReason(isHome ? 'HomeLost' : 'ClusterLost', {
     message: `${context}${isHome ? ', the home cluster,' : ''} is unreachable: ${message}`,
     since,
-    opens: 'wait for the cluster to return. ' + `${word}${isHere ? ':' : ` in the home cluster: { context: ${context}, fenced: true }`}`,
+    opens:
+      'wait for the cluster to return. ' +
+      `${word}${isHere ? ':' : ` in the home cluster: { context: ${context}, fenced: true }`}`,
     commands: isHere ? [kubectl('patch', set, '--type=json', '-p', JSON.stringify(patch))] : [],
   });
 }
@@ -147,8 +156,12 @@ export function notesOnDivided(live: AnySet | undefined, wanted: AnySet): string
     const isTaken = wanted.spec?.clusters?.some(
       (one) => one.context === division.home && one.fenced,
     );
-    if (!isTaken) return [`This is a copy: the home cluster ${division.home} will revert the change.`];
-    return [...notes, `This cluster takes over from ${division.home}, where no member may be running.`];
+    if (!isTaken)
+      return [`This is a copy: the home cluster ${division.home} will revert the change.`];
+    return [
+      ...notes,
+      `This cluster takes over from ${division.home}, where no member may be running.`,
+    ];
   }
   if (!division) {
     return [

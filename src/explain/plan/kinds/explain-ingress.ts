@@ -70,8 +70,12 @@ function explainBackend(
   );
   if (!isThere && service.spec?.type !== 'ExternalName') {
     const has = listed(ports.map((one) => `${one.port}${one.name ? ` (${one.name})` : ''}`));
-    const message = `it routes to port ${port?.name || port?.number} of the ` + `Service ${name}, which has ${has || 'none'}`;
-    return [makeReason('NoSuchPort', { message, opens: 'specify a port of the Service:', commands })];
+    const message =
+      `it routes to port ${port?.name || port?.number} of the ` +
+      `Service ${name}, which has ${has || 'none'}`;
+    return [
+      makeReason('NoSuchPort', { message, opens: 'specify a port of the Service:', commands }),
+    ];
   }
   const { severity, waits } = explainService(service, facts);
   if (severity === 'well') return [];

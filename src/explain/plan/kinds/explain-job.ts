@@ -93,7 +93,9 @@ function explainFailure(job: Job, end: JobCondition, pods: readonly Pod[]): Reas
     DeadlineExceeded: `it took longer than its activeDeadlineSeconds of ${activeDeadlineSeconds}`,
   };
   const isWiped = pods.length === 0 && template?.spec?.restartPolicy === 'OnFailure';
-  const logs = isWiped ? '; its pod and logs were deleted, which restartPolicy: Never would prevent' : '';
+  const logs = isWiped
+    ? '; its pod and logs were deleted, which restartPolicy: Never would prevent'
+    : '';
   return makeReason('JobFailed', {
     message: `the Job has failed: ${causes[end.reason ?? ''] ?? end.message ?? end.reason}${logs}`,
     since: end.lastTransitionTime,

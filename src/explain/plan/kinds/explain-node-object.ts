@@ -53,13 +53,16 @@ function explainUnready(node: Node, pods: readonly Pod[], isOnPurpose: boolean):
     });
   }
   const held =
-    pods.length > 0 ? `; it is unknown whether its pods are still running: ${listed(pods.map(keyOf))}` : '';
+    pods.length > 0
+      ? `; it is unknown whether its pods are still running: ${listed(pods.map(keyOf))}`
+      : '';
   return makeReason('NodeLost', {
     message: `its kubelet has stopped reporting${held}`,
     since,
     opens: isOnPurpose
       ? 'wait for the node to return'
-      : 'wait for the node to return. Only if its machine is ' + 'permanently off, release its pods and their volumes:',
+      : 'wait for the node to return. Only if its machine is ' +
+        'permanently off, release its pods and their volumes:',
     byItself: isOnPurpose,
     commands: isOnPurpose ? [] : [kubectlWords('taint', 'node', nameOf(node), OUT_OF_SERVICE)],
   });

@@ -35,7 +35,9 @@ describe('a Service', () => {
 
   test('whose selector matches nothing names the nearest pod, if one is near', () => {
     const text = textAbout(service({ selector: { app: 'apii' } }), { pods });
-    expect(text).toContain('app=apii matches no pod; the closest match is api-1, which has app=api');
+    expect(text).toContain(
+      'app=apii matches no pod; the closest match is api-1, which has app=api',
+    );
     expect(text).toContain('{"spec":{"selector":{"app":"api"}}}');
     expect(textAbout(service({ selector: { app: 'db' } }), { pods })).not.toContain('nearest');
   });

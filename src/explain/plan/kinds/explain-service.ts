@@ -111,7 +111,9 @@ function explainNoPod(service: Service, facts: Facts): Reason {
     message: near
       ? `${nothing}; the closest match is ${nameOf(near)}, which has ${has.join(', ')}`
       : nothing,
-    opens: near ? 'if you meant that pod, correct the selector:' : 'set the selector to the labels of its pods; list them:',
+    opens: near
+      ? 'if you meant that pod, correct the selector:'
+      : 'set the selector to the labels of its pods; list them:',
     commands: [
       near
         ? patchCommand(service, { spec: { selector: corrected } })
@@ -172,7 +174,10 @@ function explainPort(service: Service, port: ServicePort, pods: readonly Pod[]):
   return [
     makeReason('NoSuchPort', {
       message:
-        `its port ${port.port} targets port ` + `${target}${protocol === 'TCP' ? '' : `/${protocol}`}, but no pod ` + 'declares that port: they declare ' + `${texts.length > 0 ? listed(texts) : 'none'}`,
+        `its port ${port.port} targets port ` +
+        `${target}${protocol === 'TCP' ? '' : `/${protocol}`}, but no pod ` +
+        'declares that port: they declare ' +
+        `${texts.length > 0 ? listed(texts) : 'none'}`,
       opens: `${unless}correct its targetPort:`,
       commands: [
         only ? kubectl('patch', service, '--type=json', '-p', change) : kubectl('edit', service),
@@ -187,7 +192,8 @@ function explainAddress(service: Service): Reason[] {
   return [
     makeReason('NoLoadBalancer', {
       message:
-        'no load balancer has assigned an address; it is reachable ' + 'inside the cluster and on its node ports',
+        'no load balancer has assigned an address; it is reachable ' +
+        'inside the cluster and on its node ports',
       since: metadata.creationTimestamp,
       opens: 'check that a load balancer controller is running; see the events:',
       commands: [kubectl('describe', service)],

@@ -218,7 +218,8 @@ function Farewell({ lesson }: { lesson: LessonView }) {
         </p>
       )}
       <p>
-        You can <a href={linkTo('')}>explore this cluster</a>. It is deleted when you press Ctrl-C in the terminal.
+        You can <a href={linkTo('')}>explore this cluster</a>. It is deleted when you press Ctrl-C
+        in the terminal.
       </p>
     </>
   );

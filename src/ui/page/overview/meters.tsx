@@ -29,9 +29,7 @@ export function Meters() {
       <a class="card" href={linkTo('volumes')}>
         <span class="soft">Unused volumes</span>
         <b>
-          {left.count === 0
-            ? 'none'
-            : `${counted(left.count, 'volume')}, ${bytesText(left.bytes)}`}
+          {left.count === 0 ? 'none' : `${counted(left.count, 'volume')}, ${bytesText(left.bytes)}`}
         </b>
         {left.count > 0 && <span class="soft">no pod uses them</span>}
       </a>

@@ -55,7 +55,8 @@ function headline(rows: readonly Row[], isComplete: boolean): string {
   const [bad, waiting] = [count('bad'), count('wait')];
   if (!isComplete) return 'Reading the cluster…';
   if (bad > 0) return bad === 1 ? '1 workload needs attention' : `${bad} workloads need attention`;
-  if (waiting > 0) return waiting === 1 ? '1 workload is in progress' : `${waiting} workloads are in progress`;
+  if (waiting > 0)
+    return waiting === 1 ? '1 workload is in progress' : `${waiting} workloads are in progress`;
   return rows.length === 0 ? 'There are no workloads yet' : 'All workloads are healthy';
 }
 
@@ -63,7 +64,8 @@ function Beginning() {
   return (
     <section class="card stack">
       <p>
-        <a href={linkTo('plan')}>Drop a manifest</a> to preview and apply it. This command writes an example with three replicas:
+        <a href={linkTo('plan')}>Drop a manifest</a> to preview and apply it. This command writes an
+        example with three replicas:
       </p>
       <CommandLine text="ordinal example web >web.yaml" />
     </section>

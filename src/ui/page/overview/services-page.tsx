@@ -14,7 +14,9 @@ export function ServicesPage() {
   return (
     <>
       <h1>
-        {bad === 0 ? 'Services' : `${counted(bad, 'Service')} ${bad === 1 ? 'needs' : 'need'} attention`}
+        {bad === 0
+          ? 'Services'
+          : `${counted(bad, 'Service')} ${bad === 1 ? 'needs' : 'need'} attention`}
         <small>
           {' '}
           {total > rows.length

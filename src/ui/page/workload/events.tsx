@@ -42,7 +42,9 @@ export function Happenings({ target, count }: { target: Ref; count: number }) {
   return (
     <section class="card stack" aria-label="Activity">
       <h2>Activity</h2>
-      {happenings?.length === 0 && <p class="soft">Nothing has happened since the dashboard started.</p>}
+      {happenings?.length === 0 && (
+        <p class="soft">Nothing has happened since the dashboard started.</p>
+      )}
       <div ref={box} class="log" role="log" tabIndex={0} aria-label="Activity log" aria-live="off">
         {happenings?.slice(-count).map(({ atMs, message, isTrouble }, at) => (
           <div key={at}>

@@ -77,9 +77,12 @@ function Projector({ film }: { film: FilmView }) {
       />
       <p>{momentText(film, atMs)}</p>
       <p class="soft key">
-        <i class="new" /> new revision <i class="old" /> earlier revision <i class="down" /> not ready. Long pauses are shortened. For the time before the dashboard started, only current pods are shown.
+        <i class="new" /> new revision <i class="old" /> earlier revision <i class="down" /> not
+        ready. Long pauses are shortened. For the time before the dashboard started, only current
+        pods are shown.
         {leastAvailable !== undefined &&
-          ' Pale bars are the forecast, assuming that all pods become ' + `ready; at least ${leastAvailable} stay available.`}
+          ' Pale bars are the forecast, assuming that all pods become ' +
+            `ready; at least ${leastAvailable} stay available.`}
         {more > 0 && ` ${more} members are not shown.`}
       </p>
     </section>

@@ -38,7 +38,9 @@ export function Shell({ view, first }: { view: WorkloadView; first: string | und
           <button onClick={() => setRound(round + 1)}>New shell</button>
         </span>
       </div>
-      <Failure error={chosen === '' ? 'There is no pod to open a shell in.' : (refusal ?? undefined)} />
+      <Failure
+        error={chosen === '' ? 'There is no pod to open a shell in.' : (refusal ?? undefined)}
+      />
       {chosen !== '' && refusal === null && !isStale && (
         <Screen key={`${chosen} ${round}`} target={{ ...target, container }} />
       )}

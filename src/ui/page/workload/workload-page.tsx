@@ -45,7 +45,8 @@ export function WorkloadPage({ target, tab }: { target: Ref; tab: string | undef
       <Failure error={error} />
       {view === null && (
         <p class="card">
-          This workload does not exist. Any PVCs that it left are listed under <a href={linkTo('volumes')}>Volumes</a>.
+          This workload does not exist. Any PVCs that it left are listed under{' '}
+          <a href={linkTo('volumes')}>Volumes</a>.
         </p>
       )}
       {view && (
@@ -72,8 +73,7 @@ function Verdict({ view }: { view: WorkloadView }) {
         <Reason wait={worst} target={target} />
       ) : (
         <p class="says">
-          {quiet}: {view.summary}.{' '}
-          <span class="soft">Select a pod to see its actions.</span>
+          {quiet}: {view.summary}. <span class="soft">Select a pod to see its actions.</span>
         </p>
       )}
       {others.length > 0 && (

@@ -25,7 +25,10 @@ export function linkFaults({ self, set, seen, silent }: Sight): string[] {
     const path = `spec.clusters[${at}].context`;
     const other = seen.get(context)?.set;
     if (other && !isDivided(other)) {
-      return [`${path}: ${context} already has another OrdinalSet ` + `${nameOf(set)}, without spec.clusters`];
+      return [
+        `${path}: ${context} already has another OrdinalSet ` +
+          `${nameOf(set)}, without spec.clusters`,
+      ];
     }
     const isUnknown = silent.get(context)?.cause === 'NotLinked' && !shareOf(division, context);
     if (!isUnknown || fenced || context === self) return [];
@@ -89,7 +92,9 @@ function reportOf(
 function strangerIn(sight: Sight, context: string): string | undefined {
   const members = membersIn(sight, context);
   const stranger = sight.seen.get(context)?.pods.find((pod) => !members.includes(pod));
-  return stranger && `${nameOf(stranger)} does not belong to this set, which is waiting for its deletion`;
+  return (
+    stranger && `${nameOf(stranger)} does not belong to this set, which is waiting for its deletion`
+  );
 }
 
 /** What its own cluster says of a pod that does not start. */
@@ -112,7 +117,9 @@ function verdictOf(
   const [lost, refusing, fenced] = [named('Lost'), named('Refuses'), named('Fenced')];
   if (lost.length > 0) {
     const reason = division && lost.includes(division.home) ? 'HomeLost' : 'ClusterLost';
-    const then = division ? 'its members wait until it responds or is fenced' : 'the set waits for it';
+    const then = division
+      ? 'its members wait until it responds or is fenced'
+      : 'the set waits for it';
     return { status: 'False', reason, message: `no answer from ${lost.join(', ')}: ${then}` };
   }
   const troubled = clusters.find(
@@ -122,7 +129,8 @@ function verdictOf(
     const message = `${troubled.context}: ${troubled.message ?? troubles.get(troubled.context)}`;
     return { status: 'False', reason: 'ClusterRefuses', message };
   }
-  if (!division) return { status: 'False', reason: 'NoHome', message: 'there is no home cluster yet' };
+  if (!division)
+    return { status: 'False', reason: 'NoHome', message: 'there is no home cluster yet' };
   const message = `${division.home} is the home cluster`;
   if (fenced.length === 0) return { status: 'True', reason: 'AllAnswer', message };
   return { status: 'True', reason: 'Fenced', message: `${message}; fenced: ${fenced.join(', ')}` };
