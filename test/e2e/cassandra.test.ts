@@ -227,7 +227,7 @@ describeWithPods('a Cassandra, with the rights that `ordinal install` gives', ()
       await server.kubectl('delete', 'secret', name);
       await server.kubectl('annotate', 'cassandra/shop', `without-${name}=true`);
       await untilSays(`SecretMissing .*Secret ${name} is missing`);
-      expect((await command('why', 'cassandra/shop')).stdout).not.toContain('by itself');
+      expect((await command('why', 'cassandra/shop')).stdout).not.toContain('continues automatically');
       await server.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name }, data });
     }
     await untilSays('Ready Maintained');

@@ -153,7 +153,7 @@ describeUnless(noPods ?? noNft, 'NetworkPolicies', () => {
       await ordinal('break', 'node/ordinal-1', '--cut');
       await untilOnly('web', [`${OUTSIDE}:80`], [`${db}:8080`]);
       const { stdout } = await ordinal('why', 'pod/web', '--to', 'pod/db:8080');
-      expect(stdout).toContain('node ordinal-1 is cut off');
+      expect(stdout).toContain('node ordinal-1 is partitioned');
       await ordinal('mend', 'node/ordinal-1');
       await untilOnly('web', [`${db}:8080`, 'db:5432'], [`${db}:8081`]);
     });

@@ -81,16 +81,16 @@ const report = (name: string, status: object) =>
 test('it tells the order of a set and what is wrong, outlasts a lost connection, and ends with Ctrl-C', async () => {
   const { following, says } = await watching();
   await createSet('web');
-  await says('web-1 waits until web-0 is ready');
-  await says('web-0 is made');
+  await says('web-1 will not be created until web-0 is ready');
+  await says('web-0 was created');
 
   cut();
-  await says('! the connection to the cluster is lost');
+  await says('! the connection to the cluster was lost');
   await report('web-0', { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] });
   isCut = false;
-  await says('the cluster answers again');
-  await says('web-2 waits until web-1 is ready');
-  await says('web-1 is made');
+  await says('the cluster is reachable again');
+  await says('web-2 will not be created until web-1 is ready');
+  await says('web-1 was created');
 
   await plane.client.resource(services).create({
     apiVersion: 'v1',
@@ -112,7 +112,7 @@ test('of one object it tells that and its pods; for programs as JSON', async () 
   const { following, says } = await watching('sts/db', '-o', 'json');
   await createSet('other');
   await createSet('db');
-  await says('db-0 is made');
+  await says('db-0 was created');
   const lines = following.output().split('\n').slice(0, -1);
   expect(lines.filter((one) => one.startsWith('{')).map((one) => JSON.parse(one))).toContainEqual(
     expect.objectContaining({ object: 'Pod/db-0', reason: 'Made', owners: ['StatefulSet/db'] }),
@@ -129,7 +129,7 @@ test('what was wrong before is told, too', async () => {
   });
   const { following, says } = await watching('svc/early');
   await says('! service early: its selector app=late matches no pod');
-  expect(following.output()).not.toContain('is made');
+  expect(following.output()).not.toContain('was created');
 }, 120_000);
 
 test('a cluster that does not answer at the start is an error', async () => {

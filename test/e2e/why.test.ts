@@ -103,7 +103,7 @@ test('a reader learns what may not be read, and the rest', async () => {
   const path = join(folder, 'jane');
   writeFileSync(path, plane.kubeconfig.replace(/^( +)client-certificate-data:/m, '$1as: jane\n$&'));
   const { stdout } = await ordinal(['why', 'web', '--kubeconfig', path], {});
-  expect(stdout).toContain('says the scheduler: no nodes available to schedule pods');
+  expect(stdout).toContain('the scheduler reports that no node fits: no nodes available to schedule pods');
   expect(stdout).toMatch(
     /^You have no permission to read .*nodes.*, so the explanation may be incomplete\.$/m,
   );
@@ -121,7 +121,7 @@ test.each([
   ['kubernetes', 'service/kubernetes in default'],
   ['statefulsets.v1.apps/web', 'statefulset/web in default'],
   ['crd/ordinalsets.apps.ordinal.dev', 'OrdinalSet is served'],
-  ['hpa', 'there are no horizontalpodautoscalers here'],
+  ['hpa', 'no horizontalpodautoscalers were found'],
 ])('why %s finds it', async (words, said) => {
   const { stdout } = await ordinal(['why', ...words.split(' ')], { env: environment });
   expect(stdout).toContain(said);

@@ -61,7 +61,7 @@ async function create(
     const collisionCount = (set.status?.collisionCount ?? 0) + 1;
     const status = { ...NO_STATUS, ...set.status, collisionCount };
     writes.record(set, await client.resource(daemonSets).updateStatus({ ...set, status }));
-    throw new TransientError(`the name ${nameOf(revision)} is taken, trying another one`);
+    throw new TransientError(`the name ${nameOf(revision)} is already in use, trying another one`);
   }
 }
 

@@ -99,7 +99,7 @@ async function resolveCollision(
     deployment,
     await client.resource(deployments).updateStatus({ ...deployment, status }),
   );
-  throw new TransientError(`the name ${nameOf(set)} is taken, trying another one`);
+  throw new TransientError(`the name ${nameOf(set)} is already in use, trying another one`);
 }
 
 async function tellFailure(

@@ -76,8 +76,8 @@ it('OS-408: a volume that is nearly full grows, up to the limit', async () => {
   expect(size()).toBe('1400Mi');
   expect(await kit.eventTexts()).toEqual(
     expect.arrayContaining([
-      'VolumeGrows: Claim data-web-0 of 1Gi is 80 % full: it gets 1280Mi',
-      'VolumeAtLimit: Claim data-web-0 of 1400Mi is 80 % full, and has reached its limit',
+      'VolumeGrows: PVC data-web-0 of 1Gi is 80 % full: expanding it to 1280Mi',
+      'VolumeAtLimit: PVC data-web-0 of 1400Mi is 80 % full, and has reached its limit',
     ]),
   );
 });
@@ -93,7 +93,7 @@ it('OS-408: a member that can not tell is named', async () => {
   await create({ limit: '10Gi' });
   expect(size()).toBe('1Gi');
   expect(await kit.eventTexts()).toContain(
-    'FailedResize: Claim data-web-0, in Pod web-0: df: not found',
+    'FailedResize: PVC data-web-0, in Pod web-0: df: not found',
   );
 });
 

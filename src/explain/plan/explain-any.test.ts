@@ -32,7 +32,7 @@ describe('a pod', () => {
       warningAbout(pod, 'Killing', 'Container c failed liveness probe, will be restarted'),
     ];
     expect(textAbout(pod, { events })).toContain(
-      'was killed because its liveness probe failed: it asks at port 80',
+      'was killed because its liveness probe failed: it checks port 80',
     );
   });
 
@@ -63,7 +63,7 @@ describe('a pod', () => {
     ]);
     const running = podNamed('a', { spec });
     expect(verdictOn(running, { claims, fills })).toBe('degraded: VolumeFull');
-    expect(textAbout(running, { claims, fills })).toMatch(/claim wal is full[^]*"storage":"2Gi"/);
+    expect(textAbout(running, { claims, fills })).toMatch(/PVC wal is full[^]*"storage":"2Gi"/);
     const logs = new Map([['shop/a/c', '/wal/7: No space left on device']]);
     const crashed = podNamed('a', { spec, container, status: CRASHED });
     expect(textAbout(crashed, { claims, logs })).toContain('the volume of its PVC wal is full');

@@ -48,7 +48,7 @@ it('OS-327: offers to delete an adopted pod in which a hook is due, and plan sto
   expect(said(set, { pods })).toEqual(['web-0 ready: HookRefused']);
   expect(commandsFor(set, 0, { pods })).toEqual(['kubectl delete pod/web-0 -n shop']);
   const { stuck } = forecastSet({ live: set, wanted: set }, buildFacts({ pods })).rollout;
-  expect(stuck).toMatchObject([{ how: expect.stringContaining('not built from a revision') }]);
+  expect(stuck).toMatchObject([{ how: expect.stringContaining('not created from a revision') }]);
 });
 
 it('OS-329: names the hand-over of a leader on a cordoned node', () => {

@@ -23,7 +23,7 @@ const told = (pods: readonly Pod[]) =>
 
 test('a Deployment that crashes is told of by one of its pods', () => {
   const pods = ['a', 'b', 'c'].map((name) => podOf('ReplicaSet', name, 'Running', 1));
-  expect(told(pods)).toEqual([['Pod/a', 'not ready, as 2 more of replicaset/api']]);
+  expect(told(pods)).toEqual([['Pod/a', 'not ready, like 2 more of replicaset/api']]);
 });
 
 test('members of sets, pods that only start, and Jobs that did it at last are not', () => {

@@ -19,7 +19,7 @@ describe('nodes', () => {
     const nodes = [buildNode('a'), buildNode('b', { allocatable: { cpu: '2' } })];
     const [reason] = explain({ ...spec }, { nodes, allPods: [busy] });
     expect(reason?.message).toBe(
-      'none of 2 nodes fits: a, b lack cpu (3500m wanted, 2 free at most)',
+      'none of 2 nodes fits: a, b lack cpu (3500m requested, 2 free at most)',
     );
   });
 
@@ -47,13 +47,13 @@ describe('nodes', () => {
     const labels = { ...node.metadata.labels, disk: 'hdd', os: 'linux' };
     const nodes = [{ ...node, metadata: { ...node.metadata, labels } }];
     const [selected] = explain({ nodeSelector: { os: 'linux', disk: 'ssd' } }, { nodes });
-    expect(selected?.message).toMatch(/asks for: disk=ssd$/);
+    expect(selected?.message).toMatch(/requires: disk=ssd$/);
     expect(selected?.opens[0]?.commands).toEqual(['kubectl label node --overwrite a disk=ssd']);
     const matchExpressions = [{ key: 'zone', operator: 'In', values: ['b', 'c'] }];
     const terms = { nodeSelectorTerms: [{ matchExpressions }] };
     const nodeAffinity = { requiredDuringSchedulingIgnoredDuringExecution: terms };
     const [attracted] = explain({ affinity: { nodeAffinity } }, { nodes });
-    expect(attracted?.message).toMatch(/asks for: zone In b,c$/);
+    expect(attracted?.message).toMatch(/requires: zone In b,c$/);
     expect(attracted?.opens[0]?.commands).toEqual(['kubectl label node a zone=b']);
   });
 

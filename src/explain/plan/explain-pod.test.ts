@@ -32,13 +32,13 @@ describe('containers', () => {
     ],
     [
       { reason: 'CreateContainerConfigError', message: 'secret "login" not found' },
-      ['ConfigMissing', 'the secret login is not there'],
+      ['ConfigMissing', 'the secret login does not exist'],
     ],
     [
       { reason: 'CreateContainerError', message: 'no such user' },
-      ['ContainerRefused', "container c can't be made: no such user"],
+      ['ContainerRefused', "container c cannot be created: no such user"],
     ],
-    [{ reason: 'ContainerCreating' }, ['ContainerStarting', 'container c is started']],
+    [{ reason: 'ContainerCreating' }, ['ContainerStarting', 'container c is starting']],
   ])('that wait: %s', (waiting, [reason, message]) => {
     expect(explain(podWith({}, waiting))).toMatchObject([{ reason, message }]);
   });
@@ -85,32 +85,32 @@ describe('containers', () => {
       { reason: 'StartError', exitCode: 128, message: 'exec: "nod": executable file not found' },
       undefined,
       [
-        'can\'t be started: exec: "nod": executable file not found',
+        'cannot be started: exec: "nod": executable file not found',
         'specify a command that exists in the image; see the events of the pod:',
       ],
     ],
     [
       { exitCode: 7 },
       'connecting\nno such table\n',
-      ['ended with exit code 7: no such table', 'its program has to start without a fault'],
+      ['exited with code 7: no such table', 'fix the error that makes the application exit'],
     ],
     [
       { exitCode: 1 },
       'could not write: No space left on device',
-      ['exit code 1: could not write', 'is full: make room there, or let it grow'],
+      ['exited with code 1: could not write', 'is full: free up space, or expand it'],
     ],
     [
       { exitCode: 1 },
       'failed to create fsnotify watcher: too many open files',
-      ['exit code 1', 'sysctl fs.inotify.max_user_instances=8192'],
+      ['exited with code 1', 'sysctl fs.inotify.max_user_instances=8192'],
     ],
     [
       { exitCode: 1 },
       'DETAIL:  Permissions should be u=rwx (0700).',
-      ['exit code 1', 'fsGroupChangePolicy: OnRootMismatch'],
+      ['exited with code 1', 'fsGroupChangePolicy: OnRootMismatch'],
     ],
-    [{ exitCode: 137, reason: 'OOMKilled' }, undefined, ['its limit', 'a higher limit']],
-    [{ exitCode: 0 }, undefined, ['exit code 0', 'its program has to keep running']],
+    [{ exitCode: 137, reason: 'OOMKilled' }, undefined, ['its limit', 'raise resources.limits.memory']],
+    [{ exitCode: 0 }, undefined, ['exited with code 0', 'the main process of the container must keep running']],
   ])('that crash say why, and what helps: %j %j', (terminated, log, [message = '', how = '']) => {
     const pod = podWith({ lastState: { terminated } }, { reason: 'CrashLoopBackOff' });
     const logs = new Map(log === undefined ? [] : [[logKey(pod, 'c'), log]]);
@@ -157,7 +157,7 @@ describe('nodes', () => {
       { reason: 'NodeLost', byItself: false },
     ]);
     expect(explain(pod, { nodes: [withReady('Unknown')] })[0]?.message).toContain(
-      'no second web-0 is started while this one may still run',
+      'no second web-0 is started while this one may still be running',
     );
     expect(explain(pod, { nodes: [] })).toMatchObject([{ reason: 'NodeGone', byItself: true }]);
   });
@@ -190,13 +190,13 @@ describe('what is broken on purpose', () => {
     const { namespace } = pod.metadata;
     expect(explain(pod, { nodes: [cut] })).toMatchObject([
       {
-        message: 'its node a is cut off, on purpose',
+        message: 'its node a is cut off (an injected fault)',
         since,
-        opens: [{ commands: ['ordinal mend node/a'] }],
+        opens: [{ commands: ['ordinal heal node/a'] }],
       },
     ]);
     expect(explain(frozen)).toMatchObject([
-      { opens: [{ commands: [`ordinal mend pod/web-0 -n ${namespace}`] }] },
+      { opens: [{ commands: [`ordinal heal pod/web-0 -n ${namespace}`] }] },
     ]);
   });
 
@@ -210,7 +210,7 @@ describe('what is broken on purpose', () => {
       status: { phase: 'Bound' },
     };
     expect(explain(pod, { claims: [claim] })).toMatchObject([
-      { message: 'the volume of its PVC data is full, on purpose' },
+      { message: 'the volume of its PVC data is full (an injected fault)' },
     ]);
   });
 });
@@ -219,7 +219,7 @@ describe('pods that have ended', () => {
   it.each([
     ['Job', 'its Job starts another pod'],
     ['ReplicaSet', 'its controller will replace it'],
-    [undefined, 'nobody replaces it'],
+    [undefined, 'will not be replaced'],
   ])('of a %s say how, and who goes on', (kind, how) => {
     const pod = podWith({ state: { terminated: { exitCode: 7 } } });
     const owner = { apiVersion: 'v1', kind: kind ?? '', name: 'a', uid: 'a', controller: true };
@@ -229,7 +229,7 @@ describe('pods that have ended', () => {
       status: { ...pod.status, phase: 'Failed' },
     };
     const [end] = explain(ended);
-    expect(end?.message).toBe('it has failed: container c ended with exit code 7');
+    expect(end?.message).toBe('it has failed: container c exited with code 7');
     expect(end?.opens[0]?.how).toContain(how);
   });
 });

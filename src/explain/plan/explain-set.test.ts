@@ -50,8 +50,8 @@ describe('the Service of a set', () => {
   it('that is misspelt is named, with the one that was probably meant', () => {
     const unready = members('unready');
     const services = [service('nginx', 'web'), service('api', 'api')];
-    expect(waits({ pods: unready, services })[0]).toContain('no Service ngins');
-    expect(waits({ pods: unready, services })[0]).toContain('may mean nginx');
+    expect(waits({ pods: unready, services })[0]).toContain('Service ngins does not exist');
+    expect(waits({ pods: unready, services })[0]).toContain('serviceName should be nginx');
     expect(waits({ pods, services: [service('ngins', 'web')] })).toEqual([]);
   });
 
@@ -218,7 +218,7 @@ it('OS-307, OS-308: a member that leaves its cluster says so, wanted again or no
     return told.at(-1)?.waits.map(({ message }) => message);
   };
   const message = "it is leaving the application's cluster (hooks.leave), and then ";
-  expect(leaves(2)).toEqual([`${message}goes`]);
+  expect(leaves(2)).toEqual([`${message}is deleted`]);
   expect(leaves(3)).toEqual([`${message}is recreated as a new member`]);
 });
 

@@ -17,7 +17,7 @@ describe('a Deployment', () => {
     const logs = new Map([['shop/b/c', 'opening\n\n\u001B[2Jno such table\n']]);
     expect(textAbout(owner, { pods, logs }).split('\n').slice(0, 4)).toEqual([
       'deployment/api in shop: 0 of 2 ready',
-      '  pod b and 1 more: container c ended with exit code 7: \\x1b[2Jno such table',
+      '  pod b and 1 more: container c exited with code 7: \\x1b[2Jno such table',
       '  │ opening',
       '  │ \\x1b[2Jno such table',
     ]);
@@ -44,7 +44,7 @@ describe('a Deployment', () => {
     const refused = deployment({
       conditions: [{ type: 'ReplicaFailure', status: 'True', message }],
     });
-    expect(textAbout(refused)).toContain('the quota few has no room: requested: pods=1');
+    expect(textAbout(refused)).toContain('the ResourceQuota few would be exceeded: requested: pods=1');
     const unseen = { ...owner, metadata: { ...owner.metadata, generation: 1 } };
     expect(verdictOn(unseen)).toBe('down: ControllerSilent');
   });
@@ -67,7 +67,7 @@ describe('a DaemonSet', () => {
     ];
     const set = daemons(1);
     expect(textAbout(set, { nodes, pods: [podNamed('p', { owner: set })] })).toBe(
-      'daemonset/agent in shop: 1 of 1 ready; nothing waits\n' +
+      'daemonset/agent in shop: 1 of 1 ready; nothing is pending\n' +
         '  note: it has no pod on nodes where it does not tolerate the taint db (b)\n',
     );
   });

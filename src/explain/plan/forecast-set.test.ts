@@ -126,7 +126,7 @@ describe('steps', () => {
     const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition: 2 } };
     const parted = forecast(observed(buildSet({ updateStrategy })), { template: NEXT });
     expect(parted.rollout.steps.map(({ pod }) => pod)).toEqual(['web-2']);
-    expect(parted.rollout.stuck[0]?.how).toContain('web-0…1: the partition 2');
+    expect(parted.rollout.stuck[0]?.how).toContain('web-0…1: partition 2');
 
     const byHand = observed(buildSet({ updateStrategy: { type: 'OnDelete' } }));
     expect(forecast(byHand, { template: NEXT }).rollout).toMatchObject({

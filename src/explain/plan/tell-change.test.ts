@@ -34,20 +34,20 @@ test('the life of a pod, each thing once', () => {
     undefined,
   ];
   expect(story(states, { logs: new Map([['shop/a/c', 'oops\n']]) })).toEqual([
-    'a is made',
+    'a was created',
     'a was scheduled to node a',
     'a is ready',
-    '! a has crashed: container c ended with exit code 7: oops',
+    '! a has crashed: container c exited with code 7: oops',
     'a has restarted container c',
-    'a is told to stop',
-    'a is gone',
+    'a is terminating',
+    'a was deleted',
   ]);
 });
 
 test('a pod that was replaced unseen is gone and made', () => {
   const old = podNamed('a');
   const successor = { ...old, metadata: { ...old.metadata, uid: 'new' } };
-  expect(story([old, successor]).slice(0, 2)).toEqual(['a is gone', 'a is made']);
+  expect(story([old, successor]).slice(0, 2)).toEqual(['a was deleted', 'a was created']);
 });
 
 test('the pod of a Job may end', () => {
@@ -77,7 +77,7 @@ test('a node falls silent; of other kinds nothing is told', () => {
   const node = (status: string) =>
     build('Node', 'a', { status: { conditions: [{ type: 'Ready', status }] } });
   expect(story([node('True'), node('Unknown'), node('True')])).toEqual([
-    '! node a does not answer',
+    '! node a is unreachable',
     'node a is ready',
   ]);
   expect(story([undefined, build('Lease', 'a')])).toEqual([]);
@@ -89,7 +89,7 @@ const turns = (pods: readonly Pod[], of = set) =>
 
 test('of a set it is told who is next, and for whom it waits', () => {
   expect(turns([memberOf(set, 0, { state: 'unready' })])).toEqual([
-    'web-1 waits until web-0 is ready',
+    'web-1 will not be created until web-0 is ready',
   ]);
   const all = [0, 1, 2].map((ordinal) => memberOf(set, ordinal));
   expect(turns(all)).toEqual([]);

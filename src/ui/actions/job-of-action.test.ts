@@ -29,7 +29,7 @@ function jobOf(object: KubernetesObject, action: Omit<Action, 'target'>) {
 test('scaling down says when claims go with their members', () => {
   expect(jobOf(set, { type: 'scale', value: ' 1 ' })).toEqual({
     lines: ['kubectl scale ordinalset/db -n shop --replicas=1'],
-    note: expect.stringContaining('claims are deleted'),
+    note: expect.stringContaining('PVCs are deleted'),
   });
 });
 
@@ -57,7 +57,7 @@ test('only advice that is given now, needs no terminal and loses no data is run'
   const [safe = '', ...others] = advised.map(commandText);
   expect(run(safe)()).toEqual([safe]);
   for (const text of [...others, 'kubectl delete pod/db-0 -n shop']) {
-    expect(run(text)).toThrow('not advised');
+    expect(run(text)).toThrow('no longer recommended');
   }
 });
 
@@ -67,12 +67,12 @@ const older = before.replace('generation: 1', 'generation: 0');
 test.each<[KubernetesObject, Omit<Action, 'target'>, string]>([
   [set, { type: 'scale', value: '-1' }, 'whole number'],
   [set, { type: 'undo' }, 'no earlier revision'],
-  [set, { type: 'restore', value: 'b/', other: 'db' }, 'another name'],
-  [set, { type: 'edit', value: before, other: before }, 'Nothing is changed'],
-  [set, { type: 'edit', value: `${older}x: 1`, other: older }, 'changed it meanwhile'],
-  [claim, { type: 'grow', value: '1000Mi' }, 'do not shrink'],
-  [claim, { type: 'grow', value: '2 GB' }, 'written as 20Gi'],
-  [pod, { type: 'break', value: 'cut' }, "can't be broken so"],
+  [set, { type: 'restore', value: 'b/', other: 'db' }, 'a different name'],
+  [set, { type: 'edit', value: before, other: before }, 'Nothing has changed'],
+  [set, { type: 'edit', value: `${older}x: 1`, other: older }, 'changed in the meantime'],
+  [claim, { type: 'grow', value: '1000Mi' }, 'cannot shrink'],
+  [claim, { type: 'grow', value: '2 GB' }, 'such as 20Gi'],
+  [pod, { type: 'break', value: 'cut' }, "cannot be injected into a Pod"],
   [pod, { type: 'forward', value: '70000' }, '65535'],
 ])('what will not do is refused with a sentence: %#', (object, action, sentence) => {
   expect(() => jobOf(object, action)).toThrow(sentence);

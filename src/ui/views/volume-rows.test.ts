@@ -18,7 +18,7 @@ test('a volume is left behind when no pod uses it and no member is to get it', (
   expect(
     volumeRows(facts, noUsage).map(({ name, isLeft, whose }) => [name, isLeft, whose]),
   ).toEqual([
-    ['data-db-2', true, expect.stringContaining('of db-2, which was scaled away')],
+    ['data-db-2', true, expect.stringContaining('from db-2, which was scaled down')],
     ['my-data-old-queue-0', true, 'probably left by old-queue-0, whose set no longer exists'],
     ['pv-1', true, 'released by the deleted PVC shop/old'],
     ['scratch', true, 'no pod uses it'],

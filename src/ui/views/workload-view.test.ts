@@ -13,11 +13,11 @@ test('mailboxes show gaps, members at rest, those that leave and what others hav
   const { members } = workloadView(workload, tools);
   expect(members.map(({ name, state }) => `${name} ${state}`)).toEqual([
     'db-0 ready',
-    'db-1 gap',
-    'db-2 rests',
+    'db-1 removed',
+    'db-2 offline',
     'db-3 ready',
-    'db-4 leaves',
-    'db-7 rests',
+    'db-4 leaving',
+    'db-7 scaled down',
   ]);
 });
 

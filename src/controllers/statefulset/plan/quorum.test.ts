@@ -109,9 +109,9 @@ describe('OS-323: an update that the quorum never lets come on', () => {
   it.each([
     [
       { ordinals: { offline: [1] } },
-      'minAvailable (Majority) asks for 2 ready members, and 1 of 3 at rest',
+      'minAvailable (Majority) requires 2 ready members, and 1 of 3 are offline',
     ],
-    [{ minAvailable: 3 }, 'minAvailable (3) asks for 3 ready members'],
+    [{ minAvailable: 3 }, 'minAvailable (3) requires 3 ready members'],
   ])('is held, and says why (%j)', (spec, message) => {
     const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { onFailure: 'Undo' } };
     const set = buildOrdinalSet({ ...spec, updateStrategy, progressDeadlineSeconds: 1 });

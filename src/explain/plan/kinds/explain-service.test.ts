@@ -39,7 +39,7 @@ describe('a Service', () => {
       'app=apii matches no pod; the closest match is api-1, which has app=api',
     );
     expect(text).toContain('{"spec":{"selector":{"app":"api"}}}');
-    expect(textAbout(service({ selector: { app: 'db' } }), { pods })).not.toContain('nearest');
+    expect(textAbout(service({ selector: { app: 'db' } }), { pods })).not.toContain('closest match');
   });
 
   test('names the workload that would make its pods', () => {
@@ -102,9 +102,9 @@ describe('NetworkPolicies', () => {
 
   test('that admit some, or keep clients in, are noted', () => {
     const text = (spec: object) => textAbout(service(), { pods, networkPolicies: [policy(spec)] });
-    expect(text(from('shop'))).toContain('from all but pods with app=shop of this namespace');
+    expect(text(from('shop'))).toContain('except from pods with app=shop in this namespace');
     expect(text({ policyTypes: ['Egress'] })).toContain(
-      'stops connections of shop-1 to its port 80',
+      'blocks connections from shop-1 to its port 80',
     );
     expect(text({ policyTypes: ['Egress'], egress: [{}] })).not.toContain('note');
   });
@@ -115,7 +115,7 @@ describe('NetworkPolicies', () => {
     const noted = { ...wall, metadata: { ...wall.metadata, annotations } };
     const facts = { pods, networkPolicies: [noted] };
     expect(verdictOn(service(), facts)).toBe('degraded: PolicyStops');
-    expect(textAbout(service(), facts)).toMatch(/wall would stop .*does not enforce policies/);
+    expect(textAbout(service(), facts)).toMatch(/wall would block .*does not enforce NetworkPolicies/);
   });
 });
 
