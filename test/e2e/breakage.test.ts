@@ -48,7 +48,9 @@ describeWithPods('things broken on purpose', () => {
     await isReady('node ordinal-1', 'Unknown');
     await isReady('pod b', 'False');
     expect((await run('break')).text).toMatch(/node\/ordinal-1 +cut /);
-    expect((await run('why', 'pod/b')).text).toMatch(/cut off \(an injected fault\)[^]*heal node\/ordinal-1/);
+    expect((await run('why', 'pod/b')).text).toMatch(
+      /cut off \(an injected fault\)[^]*heal node\/ordinal-1/,
+    );
     expect((await run('status', '--data-dir', server.dataDir)).text).toMatch(
       /broken +node\/ordinal-1/,
     );

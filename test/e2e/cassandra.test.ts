@@ -146,7 +146,7 @@ describeWithPods('a Cassandra, with the rights that `ordinal install` gives', ()
     expect(await plan({})).toMatchObject({ code: 0 });
     const { stdout } = await plan({ nodes: 3, config: { concurrent_reads: 16 } });
     expect(stdout).toContain('nodes that join one after the other: shop-a-1');
-    expect(stdout).toMatch(/ordinalset\/shop-b in default changes[^]*shop-b-0 restarts/);
+    expect(stdout).toMatch(/ordinalset\/shop-b in default will be changed[^]*shop-b-0 restarts/);
     const refused = await plan({ config: { seed_provider: [] } });
     expect(refused).toMatchObject({
       code: 1,
@@ -227,7 +227,9 @@ describeWithPods('a Cassandra, with the rights that `ordinal install` gives', ()
       await server.kubectl('delete', 'secret', name);
       await server.kubectl('annotate', 'cassandra/shop', `without-${name}=true`);
       await untilSays(`SecretMissing .*Secret ${name} is missing`);
-      expect((await command('why', 'cassandra/shop')).stdout).not.toContain('continues automatically');
+      expect((await command('why', 'cassandra/shop')).stdout).not.toContain(
+        'continues automatically',
+      );
       await server.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name }, data });
     }
     await untilSays('Ready Maintained');

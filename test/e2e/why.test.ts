@@ -103,7 +103,9 @@ test('a reader learns what may not be read, and the rest', async () => {
   const path = join(folder, 'jane');
   writeFileSync(path, plane.kubeconfig.replace(/^( +)client-certificate-data:/m, '$1as: jane\n$&'));
   const { stdout } = await ordinal(['why', 'web', '--kubeconfig', path], {});
-  expect(stdout).toContain('the scheduler reports that no node fits: no nodes available to schedule pods');
+  expect(stdout).toContain(
+    'the scheduler reports that no node fits: no nodes available to schedule pods',
+  );
   expect(stdout).toMatch(
     /^You have no permission to read .*nodes.*, so the explanation may be incomplete\.$/m,
   );

@@ -37,9 +37,10 @@ export async function learnInTerminal({ step, runtime }: LearnOptions): Promise<
   const progress: Progress = { step, guesses: 0, right: 0, untrue: [] };
   let isWhole = false;
   try {
-    write(
-      `\n${paragraph('Lines that start with $ are commands. To try them ' + 'yourself, first run this in a second terminal:')}`,
-    );
+    const hint =
+      'Lines that start with $ are commands. To try them yourself, ' +
+      'first run this in a second terminal:';
+    write(`\n${paragraph(hint)}`);
     write(
       `  cd ${shellWord(running.folder)} && export KUBECONFIG=${shellWord(running.kubeconfigPath)}\n`,
     );

@@ -84,7 +84,7 @@ const gauge = (name: string, help: string): Metric => ({
   help,
 });
 
-const DESIRED = gauge('replicas', 'Pods that the set is to have, without offline members');
+const DESIRED = gauge('replicas', 'Desired number of pods, without offline members');
 const CONDITION = gauge('status_condition', '1 if the condition is true, else 0');
 const GAUGES: readonly (readonly [
   Metric,

@@ -26,7 +26,10 @@ test('names the policy that allows, or all that isolate', () => {
 
 test('tells of a client that may connect, but not ask for the name', () => {
   const { verdict, notes } = explain([testPolicy('x/a', { egress: [{ ports: [{ port: 80 }] }] })]);
-  expect([verdict, notes]).toEqual(['allowed', [expect.stringContaining('because DNS is blocked')]]);
+  expect([verdict, notes]).toEqual([
+    'allowed',
+    [expect.stringContaining('because DNS is blocked')],
+  ]);
 });
 
 test('tells of a cluster that does not enforce, and of a Service with nobody behind it', () => {

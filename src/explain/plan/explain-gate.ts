@@ -64,8 +64,7 @@ interface Told {
 
 function tell(snapshot: Snapshot, wait: Wait, name: string): Told {
   const { set } = snapshot;
-  const { gate, object, ordinals } = wait;
-  switch (gate) {
+  switch (wait.gate) {
     case 'EarlierSlot':
       return {
         message: `${name} must be ready first: the set starts its pods in order`,
@@ -80,7 +79,7 @@ function tell(snapshot: Snapshot, wait: Wait, name: string): Told {
     case 'ClaimTerminating':
       return {
         message: `its PVC ${name} is being deleted, and must be gone before a new one is created`,
-        opens: `ordinal why pvc/${name}`,
+        opens: `run \`ordinal why pvc/${name}\` for details`,
       };
     case 'SlotsFirst':
     case 'HigherCondemned':
@@ -97,6 +96,15 @@ function tell(snapshot: Snapshot, wait: Wait, name: string): Told {
           'lower ordinals must be ready first',
         opens: 'wait for the pods with lower ordinals',
       };
+    default:
+      return tellUpdate(snapshot, wait, name);
+  }
+}
+
+function tellUpdate(snapshot: Snapshot, wait: Wait, name: string): Told {
+  const { set } = snapshot;
+  const { gate, object, ordinals } = wait;
+  switch (gate) {
     case 'ScalingFirst':
     case 'UpdateOrder':
     case 'UpdateBudget':
@@ -252,7 +260,7 @@ function tellOrdinal({ set, pods }: Snapshot, gate: GateName, name: string): Tol
     case 'GroupTurn':
       return {
         message: `it will be updated after the set ${name} of its rollout group`,
-        opens: `ordinal why oset/${name}`,
+        opens: `run \`ordinal why oset/${name}\` for details`,
       };
     case 'VolumeMigrates': {
       const copier = { apiVersion: 'v1', kind: 'Pod', metadata: { ...set.metadata, name } };

@@ -36,7 +36,7 @@ describe('containers', () => {
     ],
     [
       { reason: 'CreateContainerError', message: 'no such user' },
-      ['ContainerRefused', "container c cannot be created: no such user"],
+      ['ContainerRefused', 'container c cannot be created: no such user'],
     ],
     [{ reason: 'ContainerCreating' }, ['ContainerStarting', 'container c is starting']],
   ])('that wait: %s', (waiting, [reason, message]) => {
@@ -109,8 +109,16 @@ describe('containers', () => {
       'DETAIL:  Permissions should be u=rwx (0700).',
       ['exited with code 1', 'fsGroupChangePolicy: OnRootMismatch'],
     ],
-    [{ exitCode: 137, reason: 'OOMKilled' }, undefined, ['its limit', 'raise resources.limits.memory']],
-    [{ exitCode: 0 }, undefined, ['exited with code 0', 'the main process of the container must keep running']],
+    [
+      { exitCode: 137, reason: 'OOMKilled' },
+      undefined,
+      ['its limit', 'raise resources.limits.memory'],
+    ],
+    [
+      { exitCode: 0 },
+      undefined,
+      ['exited with code 0', 'the main process of the container must keep running'],
+    ],
   ])('that crash say why, and what helps: %j %j', (terminated, log, [message = '', how = '']) => {
     const pod = podWith({ lastState: { terminated } }, { reason: 'CrashLoopBackOff' });
     const logs = new Map(log === undefined ? [] : [[logKey(pod, 'c'), log]]);

@@ -44,7 +44,9 @@ describe('a Deployment', () => {
     const refused = deployment({
       conditions: [{ type: 'ReplicaFailure', status: 'True', message }],
     });
-    expect(textAbout(refused)).toContain('the ResourceQuota few would be exceeded: requested: pods=1');
+    expect(textAbout(refused)).toContain(
+      'the ResourceQuota few would be exceeded: requested: pods=1',
+    );
     const unseen = { ...owner, metadata: { ...owner.metadata, generation: 1 } };
     expect(verdictOn(unseen)).toBe('down: ControllerSilent');
   });

@@ -72,7 +72,7 @@ test.each<[KubernetesObject, Omit<Action, 'target'>, string]>([
   [set, { type: 'edit', value: `${older}x: 1`, other: older }, 'changed in the meantime'],
   [claim, { type: 'grow', value: '1000Mi' }, 'cannot shrink'],
   [claim, { type: 'grow', value: '2 GB' }, 'such as 20Gi'],
-  [pod, { type: 'break', value: 'cut' }, "cannot be injected into a Pod"],
+  [pod, { type: 'break', value: 'cut' }, 'cannot be injected into a Pod'],
   [pod, { type: 'forward', value: '70000' }, '65535'],
 ])('what will not do is refused with a sentence: %#', (object, action, sentence) => {
   expect(() => jobOf(object, action)).toThrow(sentence);

@@ -39,7 +39,9 @@ describe('a Service', () => {
       'app=apii matches no pod; the closest match is api-1, which has app=api',
     );
     expect(text).toContain('{"spec":{"selector":{"app":"api"}}}');
-    expect(textAbout(service({ selector: { app: 'db' } }), { pods })).not.toContain('closest match');
+    expect(textAbout(service({ selector: { app: 'db' } }), { pods })).not.toContain(
+      'closest match',
+    );
   });
 
   test('names the workload that would make its pods', () => {
@@ -115,7 +117,9 @@ describe('NetworkPolicies', () => {
     const noted = { ...wall, metadata: { ...wall.metadata, annotations } };
     const facts = { pods, networkPolicies: [noted] };
     expect(verdictOn(service(), facts)).toBe('degraded: PolicyStops');
-    expect(textAbout(service(), facts)).toMatch(/wall would block .*does not enforce NetworkPolicies/);
+    expect(textAbout(service(), facts)).toMatch(
+      /wall would block .*does not enforce NetworkPolicies/,
+    );
   });
 });
 
