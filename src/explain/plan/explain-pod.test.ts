@@ -237,7 +237,7 @@ describe('pods that have ended', () => {
       status: { ...pod.status, phase: 'Failed' },
     };
     const [end] = explain(ended);
-    expect(end?.message).toBe('it has failed: container c exited with code 7');
+    expect(end?.message).toBe('it has failed because container c exited with code 7');
     expect(end?.opens[0]?.how).toContain(how);
   });
 });

@@ -102,9 +102,10 @@ function explainTermination(pod: Pod, facts: Facts): Reason {
 function explainEnd(pod: Pod, facts: Facts): Reason {
   const { reason: why = '', message, phase } = pod.status ?? {};
   const isFailed = phase === 'Failed';
-  const said = message ?? explainEndOf(pod, facts);
+  const end = explainEndOf(pod, facts);
+  const cause = message ? `: ${message}` : end && ` because ${end}`;
   return makeReason(why === 'Evicted' ? 'PodEvicted' : 'PodEnded', {
-    message: `it has ${isFailed ? 'failed' : 'ended'}${why && ` (${why})`}${said ? `: ${said}` : ''}`,
+    message: `it has ${isFailed ? 'failed' : 'ended'}${why && ` (${why})`}${cause ?? ''}`,
     ...lastLinesOfEnd(pod, facts),
     ...successorOf(pod, isFailed),
   });

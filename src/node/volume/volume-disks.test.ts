@@ -127,7 +127,7 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
   });
 
   test.for(['ext4', ...(hasXfs ? ['xfs'] : [])])(
-    '%s: who only reads has the disk of the copy, which is unchanged',
+    '%s: who only reads has the disk of the copy, which stays as it is',
     async (format) => {
       const [path, copy, reader] = [join(root, 'i'), join(root, 'j'), join(root, 'k')];
       const own = createVolumeDisks({ runner, growsMountedExt4: format === 'ext4', hasXfs });
