@@ -91,12 +91,7 @@ const SHARED_CLAIMS_MS = 30_000;
 /** Reconciles the set of `key`. Throws to be called again with back-off. */
 export async function syncSet(key: string, context: SyncContext): Promise<ReconcileResult | void> {
   const { caches, writes, logger } = context;
-  const { waitsForOwnWrites = true } = context.options;
-  const stale = waitsForOwnWrites ? writes.staleCache(key, caches.versions()) : undefined;
-  if (stale) {
-    context.onStale(stale);
-    throw new TransientError(`the cache of ${stale} is older than the last write for ${key}`);
-  }
+  requireOwnWrites(key, caches.versions(), context);
   const set = caches.sets.get(splitKey(key));
   if (!set) {
     context.onGone(key);
@@ -120,6 +115,19 @@ export async function syncSet(key: string, context: SyncContext): Promise<Reconc
   return await syncSelected(set, selector, context);
 }
 
+/** SS-801: throws if these versions of the caches lack a write that was made for the set. */
+function requireOwnWrites(
+  key: string,
+  versions: Readonly<Record<TrackedCache, string>>,
+  { options, writes, onStale }: SyncContext,
+): void {
+  const { waitsForOwnWrites = true } = options;
+  const stale = waitsForOwnWrites ? writes.staleCache(key, versions) : undefined;
+  if (!stale) return;
+  onStale(stale);
+  throw new TransientError(`the cache of ${stale} is older than the last write for ${key}`);
+}
+
 async function syncSelected(
   set: AnySet,
   selector: Selector,
@@ -135,7 +143,9 @@ async function syncSelected(
     if (failure !== undefined) await reportFailedSync(set, failure, context).catch(() => {});
     throw error;
   }
-  const { snapshot, history } = observed;
+  const { snapshot, history, podsVersion } = observed;
+  // A hook that has ended since the pods were read has marked its pod.
+  requireOwnWrites(keyOf(set), { ...caches.versions(), pods: podsVersion }, context);
   const { pods, budget } = snapshot;
   const decided = plan(snapshot);
   context.onPlan(snapshot, decided);
@@ -173,13 +183,18 @@ async function observe(set: AnySet, selector: Selector, context: SyncContext) {
   const cached = caches.revisions(set).filter((revision) => belongsTo(set, selector, revision));
   const listed = await patchableRevisions(set, cached, client);
   const adopted = await adoptOrphans(listed, { ...ownership, resource: controllerRevisions });
+  let podsVersion = caches.versions().pods;
   const pods = await claimDependents(caches.candidatePods(set), {
     ...ownership,
     resource: podResource,
     selector,
     accepts: (pod) => isMemberOf(set, pod),
     keepsItsOwn: keepsItsOwn(set),
-    onAdopted: (pod) => writes.record({ key: keyOf(set), uid: uidOf(set) }, 'pods', pod),
+    onAdopted(pod) {
+      writes.record({ key: keyOf(set), uid: uidOf(set) }, 'pods', pod);
+      const { resourceVersion = '' } = pod.metadata;
+      if (Number(resourceVersion) > Number(podsVersion)) podsVersion = resourceVersion;
+    },
   });
   context.volumes.look(set, pods);
   const { revisions, ...history } = await settleRevisions(set, adopted, { client, decide });
@@ -205,7 +220,7 @@ async function observe(set: AnySet, selector: Selector, context: SyncContext) {
     options,
     ...(budget ? { budget } : {}),
   };
-  return { snapshot, history };
+  return { snapshot, history, podsVersion };
 }
 
 /** The revisions of a snapshot, and what `truncate` needs of them; `own`: all that the set has. */

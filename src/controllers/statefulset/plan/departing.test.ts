@@ -53,6 +53,13 @@ describe('OS-321: the PVCs of a member that is removed', () => {
     const set = buildDatabase([]);
     const decided = led(set, [leading(buildMember(set, 0)), buildMember(set, 3)]);
     expect(actionTexts(decided)).toEqual(['delete web-3 (condemned)']);
+    expect(decided.status.leader?.departing).toEqual([WEB_3]);
+  });
+
+  it('are not used to recall a member that was removed while no member led', () => {
+    const set = buildDatabase([]);
+    const decided = leaderless(set, [buildMember(set, 0), buildMember(set, 3)]);
+    expect(actionTexts(decided)).toEqual(['delete web-3 (condemned)']);
     expect(decided.status.leader?.departing).toEqual([{ ...WEB_3, dismissed: true }]);
   });
 

@@ -106,11 +106,12 @@ export function departingMembers(
   const before = new Map(recorded(asked).map((member) => [member.uid, member]));
 
   const memberOf = (pod: Pod): Departing => {
-    const isDeletedByUs = isTerminating(pod)
+    // One that is deleted while a leader works can still be its synchronous replica until it ends.
+    const isGivenUp = isTerminating(pod)
       ? before.get(uidOf(pod))?.dismissed === true
-      : deleted.has(nameOf(pod));
+      : deleted.has(nameOf(pod)) && !hasWorkingLeader(asked);
     // The user did not ask for the end of an extra member, and would not think of bringing it back.
-    const dismissed = !needsHeir(set, pod) || (isDeletedByUs && !isExtra(pod));
+    const dismissed = !needsHeir(set, pod) || (isGivenUp && !isExtra(pod));
     const goesForGood = isLeaving(set, pod) || !placesOf(surged).isMember(ordinalOf(pod));
     return {
       name: nameOf(pod),
