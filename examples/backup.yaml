@@ -86,7 +86,8 @@ spec:
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
-      backoffLimit: 1
+      # A retry would take another backup, which counts towards --keep.
+      backoffLimit: 0
       template:
         spec:
           serviceAccountName: backup
@@ -110,6 +111,8 @@ spec:
                 capabilities: { drop: [ALL] }
               volumeMounts: [{ name: backups, mountPath: /backups }]
           containers:
+            # This needs a cluster that enforces NetworkPolicies. Elsewhere, add --without-isolation,
+            # but only if a copy of the application cannot contact the original.
             - name: verify
               image: localhost/ordinal:backup
               args:

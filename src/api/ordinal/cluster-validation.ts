@@ -62,7 +62,7 @@ function firstWithoutCluster(spec: AnySetSpec, clusters: readonly SetCluster[]) 
 function localFields({ fencing, volumeMigration, updateStrategy }: AnySetSpec): string[] {
   const surge = updateStrategy?.rollingUpdate?.maxSurge ?? 0;
   const used = {
-    fencing: fencing && 'its leases say nothing of a lost cluster, for which there is hooks.fence',
+    fencing: fencing && 'its Leases cannot fence a lost cluster; use hooks.fence',
     volumeMigration: volumeMigration && 'volumes are copied in one cluster only',
     'updateStrategy.rollingUpdate.maxSurge':
       surge !== 0 && surge !== '0%' && 'an extra member has no cluster',

@@ -248,7 +248,7 @@ export const ownStatus = {
   updatedAvailableReplicas: count('Members that are updated and available.'),
   members: text('The members that have joined by hooks.join, such as 0-2,4.'),
   unverifiedMembers: text('The updated members in which hooks.verify has yet to succeed.'),
-  failedRevision: text('The revision of an update that was undone.'),
+  failedRevision: text('The revision of an update that was rolled back.'),
   selector: text('The selector of the pods as text, for autoscalers.'),
   leader: object(
     {

@@ -220,6 +220,7 @@ const failed = ({ name }: ReadBackup, reason: string) =>
 
 function notIsolated(reason: string): OrdinalError {
   const message = `the copy would not be isolated from the original: ${reason}`;
-  const action = 'verify in a cluster that cannot reach the original, and add --without-isolation';
+  const action =
+    'add --without-isolation if the application never contacts its peers, or in a cluster that cannot reach the original';
   return new OrdinalError('ORD_VERIFY_ISOLATION', message, { action });
 }
