@@ -92,7 +92,7 @@ export { silentLogger } from './base/logger.ts';
 export type { Logger } from './base/logger.ts';
 export { systemRandom } from './base/random.ts';
 export type { Random } from './base/random.ts';
-export { OrdinalError } from './base/errors.ts';
+export { OrdinalError } from './base/public-error.ts';
 export type { Runnable } from './base/runnable.ts';
 
 // Earlier names of the above, which programs may still use.

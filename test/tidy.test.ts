@@ -14,7 +14,9 @@ const FUNCTION_LINES_MAX = 70;
 const LINE_LENGTH_MAX = 100;
 
 /** Files that may be longer, with the reason. */
-const longFiles: Readonly<Record<string, string>> = {};
+const longFiles: Readonly<Record<string, string>> = {
+  'src/base/error-codes.ts': 'it is one table of all error codes, without logic',
+};
 
 /** Where programs start: nothing imports them. */
 const entryPoints = [

@@ -1,14 +1,15 @@
 // Local faults (disk, ports, kernel): a stable code, a sentence, the cause and what to do.
 // Faults of API requests are StatusError (api/meta/status-error.ts) instead.
+import type { ErrorCode } from './error-codes.ts';
 
 export class OrdinalError extends Error {
   override name = 'OrdinalError';
   /** Stable, `ORD_*`. */
-  readonly code: string;
+  readonly code: ErrorCode;
   /** What the user can do about it, one sentence. */
   readonly action: string | undefined;
 
-  constructor(code: string, message: string, options: { action?: string; cause?: unknown } = {}) {
+  constructor(code: ErrorCode, message: string, options: { action?: string; cause?: unknown } = {}) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
     this.code = code;
     this.action = options.action;

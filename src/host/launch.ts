@@ -7,6 +7,7 @@ import { closeSync, openSync } from 'node:fs';
 import { Server, Socket, createServer } from 'node:net';
 import { parse } from 'node:path';
 import type { Readable } from 'node:stream';
+import type { ErrorCode } from '../base/error-codes.ts';
 import { OrdinalError, errorMessage, systemErrorCode } from '../base/errors.ts';
 import { listenOnBoth } from '../dns/listen-on-both.ts';
 import { withToolPath } from '../node/runtime/command-runner.ts';
@@ -296,7 +297,7 @@ function bindUdp(host: string, port: number): Promise<UdpSocket> {
 /** What the inner server says on its last descriptor: a ReadyMessage, or why it could not start. */
 export type ServerReport =
   | { readonly ready: ReadyMessage }
-  | { readonly error: { code: string; message: string; action: string | undefined } };
+  | { readonly error: { code: ErrorCode; message: string; action: string | undefined } };
 
 function readyMessage(child: ChildProcess): Promise<ReadyMessage> {
   const pipe = (child.stdio as readonly unknown[])[INHERITED.ready] as Readable;

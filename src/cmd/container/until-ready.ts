@@ -2,6 +2,7 @@
 // publishes a port a while after the container has opened it.
 import { get } from 'node:http';
 import { sleep, steadyMs, systemClock } from '../../base/clock.ts';
+import type { ErrorCode } from '../../base/error-codes.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import type { ContainerRecord } from '../../host/container/container-record.ts';
 import { containerState } from '../../host/container/container-state.ts';
@@ -26,7 +27,7 @@ export async function untilReady(engine: Engine, { name, port }: ContainerRecord
         const { stdout, stderr } = await askEngine(engine, ['logs', '--tail=1', name]);
         const said = `${stdout}${stderr}`.trim().replace(/^ordinal: /, '');
         const [, message = '', code] = /^(.*) \[(ORD_\w+)\]$/.exec(said) ?? [];
-        if (code !== undefined) throw new OrdinalError(code, message);
+        if (code !== undefined) throw new OrdinalError(code as ErrorCode, message);
         throw new OrdinalError('ORD_CONTAINER', `its container ended before it was ready: ${said}`);
       }
     }

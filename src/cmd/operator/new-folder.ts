@@ -1,18 +1,19 @@
 // Writes files into a folder that has nothing to lose.
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { ErrorCode } from '../../base/error-codes.ts';
 import { OrdinalError, systemErrorCode } from '../../base/errors.ts';
 
 export const CHART_FOLDER = {
   code: 'ORD_CHART',
   action: 'name a new folder; values that you have changed belong in a file of your own',
-};
+} as const;
 
 /** Throws OrdinalError with the given code and advice where something is there. */
 export function writeNewFolder(
   folder: string,
   files: Readonly<Record<string, string>>,
-  { code, action }: { code: string; action: string },
+  { code, action }: { code: ErrorCode; action: string },
 ): void {
   let names: string[] = [];
   try {

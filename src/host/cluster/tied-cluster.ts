@@ -9,6 +9,7 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { systemClock } from '../../base/clock.ts';
+import type { ErrorCode } from '../../base/error-codes.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import type { LogFields, Logger } from '../../base/logger.ts';
 import type { Client } from '../../client/client.ts';
@@ -137,5 +138,5 @@ type LogLine = LogFields & {
 /** As commands say it: `ordinal: what is wrong (what to do) [ORD_CODE]`, `error: option …`. */
 function complaint(said: string, otherwise: string): OrdinalError {
   const [, message, code] = /^[a-z]+: (.*?)(?: \[(ORD_[A-Z_]+)\])?$/.exec(said) ?? [];
-  return new OrdinalError(code ?? 'ORD_LAUNCH', message ?? otherwise);
+  return new OrdinalError((code as ErrorCode | undefined) ?? 'ORD_LAUNCH', message ?? otherwise);
 }

@@ -32,7 +32,7 @@ const NETWORK = {
   services: SERVICE_NETWORK,
   served: [DNS_SERVICE_ADDRESS, WAY_OUT_ADDRESS],
 };
-const FAILURE = { code: 'ORD_NFT', what: 'the kernel does not take the rules' };
+const FAILURE = { code: 'ORD_NFT', what: 'the kernel does not take the rules' } as const;
 const RETRY_MS = 5000;
 /** `nft` repeats the rule that it minds, with all its addresses. */
 const REASON_LENGTH_MAX = 200;

@@ -28,7 +28,7 @@ export interface KernelTrafficOptions {
 const TABLE = 'ip ordinal';
 /** Also for programs of the nodes that ask at loopback; pods are kept from there by the rules. */
 const LEAD_FROM_LOOPBACK = `echo 1 >/proc/sys/net/ipv4/conf/${BRIDGE_NAME}/route_localnet`;
-const FAILURE = { code: 'ORD_NFT', what: "nft can't lead to Services" };
+const FAILURE = { code: 'ORD_NFT', what: "nft can't lead to Services" } as const;
 
 export function createKernelTraffic(options: KernelTrafficOptions): KernelTraffic {
   const { runner, dir, logger, onCarrier } = options;

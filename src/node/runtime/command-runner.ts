@@ -3,6 +3,7 @@
 import { spawn, type ChildProcess, type StdioOptions } from 'node:child_process';
 import { accessSync, constants, realpathSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
+import type { ErrorCode } from '../../base/error-codes.ts';
 import { OrdinalError, systemErrorCode } from '../../base/errors.ts';
 import { leakingDescriptors, openNothing } from './leaking-descriptors.ts';
 
@@ -107,7 +108,7 @@ function withoutLeaks(stdio: Stdio): Stdio {
 export async function runOrThrow(
   runner: CommandRunner,
   argv: readonly string[],
-  failure: { code: string; what: string; input?: string },
+  failure: { code: ErrorCode; what: string; input?: string },
 ): Promise<string> {
   const result = await runner.run(argv, failure.input);
   if (result.exitCode === 0) return result.stdout;

@@ -1,7 +1,7 @@
 // Files as block devices: raw block volumes, which containers get without a file system.
 import { runOrThrow, type CommandRunner } from '../runtime/command-runner.ts';
 
-const failure = (what: string) => ({ code: 'ORD_VOLUME_DISK', what });
+const failure = (what: string) => ({ code: 'ORD_VOLUME_DISK', what } as const);
 
 interface LoopDevice {
   readonly name: string;

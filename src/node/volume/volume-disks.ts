@@ -198,7 +198,7 @@ class Disks implements VolumeDisks {
   }
 
   async #run(what: string, argv: readonly string[]): Promise<string> {
-    const failure = { code: 'ORD_VOLUME_DISK', what: `the disk of the volume is ${what}` };
+    const failure = { code: 'ORD_VOLUME_DISK', what: `the disk of the volume is ${what}` } as const;
     return await runOrThrow(this.#options.runner, argv, failure);
   }
 

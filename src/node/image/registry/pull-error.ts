@@ -1,10 +1,11 @@
 // What a pull ends with when it fails: one error made of all that went wrong at several endpoints.
+import type { ErrorCode } from '../../../base/error-codes.ts';
 import { OrdinalError } from '../../../base/errors.ts';
 import { formatReference, type ImageReference } from '../reference.ts';
 import { DOCKER_HUB_HOST, type Endpoint } from './endpoints.ts';
 import type { FailureKind, RegistryFailure } from './registry-failure.ts';
 
-const CODES: Readonly<Record<FailureKind, string>> = {
+const CODES: Readonly<Record<FailureKind, ErrorCode>> = {
   missing: 'ORD_IMAGE_MISSING',
   unreachable: 'ORD_REGISTRY_UNREACHABLE',
   failing: 'ORD_REGISTRY_FAILING',
