@@ -63,7 +63,7 @@ export function defineResource<T extends KubernetesObject>(
 ): ResourceDefinition<T> {
   const { group, version, kind, plural, scope } = names;
   if (!/^[a-z]([-a-z0-9]*[a-z0-9])?$/.test(plural)) {
-    throw new TypeError(`${JSON.stringify(plural)} is no plural as in paths, such as "pods"`);
+    throw new TypeError(`${JSON.stringify(plural)} is not a plural resource name such as "pods"`);
   }
   const subresources = ['status', 'scale'];
   const extra = { cluster: scope === 'Cluster', subresources };

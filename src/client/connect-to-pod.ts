@@ -40,7 +40,7 @@ export async function connectToPod(connection: HttpConnection, target: PodPort):
     socket.once('open', resolve);
     // It stays: an error may come before the caller listens, who then finds it in the stream.
     stream.on('error', (cause) => {
-      reject(new Error(`no connection to ${namespace}/${pod}: ${cause.message}`, { cause }));
+      reject(new Error(`cannot connect to pod ${namespace}/${pod}: ${cause.message}`, { cause }));
     });
   });
   return stream;

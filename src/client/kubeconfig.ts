@@ -61,7 +61,7 @@ export function loadKubeconfig({
   const paths = typeof path === 'string' ? [path] : present(path);
   const config = readFiles(paths);
   const name = context ?? config.currentContext;
-  if (name === '') throw problem(`${paths.map(nameOf).join(', ')} names no current context`);
+  if (name === '') throw problem(`${paths.map(nameOf).join(', ')} has no current context`);
   const chosen = entryOf(config.contexts, 'context', name);
   const cluster = entryOf(config.clusters, 'cluster', text(chosen, 'cluster') ?? '');
   const user = text(chosen, 'user');
@@ -169,7 +169,7 @@ function clusterConnection(cluster: Entry): HttpConnection {
   const tlsServerName = text(cluster, 'tls-server-name');
   const proxyUrl = text(cluster, 'proxy-url');
   if (proxyUrl !== undefined && !/^https?:\/\/[^/]/.test(proxyUrl)) {
-    throw problem('the proxy-url of the cluster is no http or https URL');
+    throw problem("the proxy-url of the cluster is not an http or https URL");
   }
   return {
     server,
@@ -295,6 +295,6 @@ function unreadable(path: string, cause: unknown): OrdinalError {
 
 function problem(message: string, cause?: unknown): OrdinalError {
   const action =
-    'Name a kubeconfig file with --kubeconfig that has a server and a certificate or token.';
+    "Use --kubeconfig to specify a kubeconfig file with a server and a certificate or token.";
   return new OrdinalError('ORD_KUBECONFIG', message, { action, cause });
 }

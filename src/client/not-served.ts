@@ -27,7 +27,7 @@ function explained(error: unknown, resource: ResourceDefinition, path: string): 
   if (!isKind) return error;
   const subresource = subresourceOf(path);
   const what = [resource.resource, ...(subresource === '' ? [] : [subresource])].join('/');
-  const message = `the server has no ${what} in ${groupVersion(resource)}`;
+  const message = `the server does not serve ${what} in ${groupVersion(resource)}`;
   const advice = resource.group.includes('.') ? adviceFor(subresource) : '';
   return new StatusError({ ...error.status, message: `${message}${advice}` });
 }

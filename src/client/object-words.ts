@@ -30,8 +30,8 @@ function unknown(text: string, resources: readonly ResourceDefinition[]): Ordina
   const types = resources.map(({ kind, shortNames: [short] }) =>
     short === 'pvc' ? `${short}/NAME` : `${kind.toLowerCase()}/NAME`,
   );
-  return new OrdinalError('ORD_OBJECT', `"${text}" names nothing that this command knows`, {
-    action: `name it as ${types.join(', ')}`,
+  return new OrdinalError('ORD_OBJECT', `"${text}" is not an object that this command supports`, {
+    action: `specify it as ${types.join(', ')}`,
   });
 }
 

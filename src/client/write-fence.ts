@@ -61,5 +61,5 @@ export function createWriteFence(transport: Transport, clock: Clock): WriteFence
 }
 
 function lost(): OrdinalError {
-  return new OrdinalError('ORD_LEADERSHIP_LOST', 'nothing is written without the lease');
+  return new OrdinalError('ORD_LEADERSHIP_LOST', "cannot write without holding the leader election Lease");
 }

@@ -14,12 +14,12 @@ export async function adopt(set: string, options: ClusterOptions): Promise<void>
   const from = kindOf(type.toLowerCase());
   if (!from || name === '' || more.length > 0) {
     throw new OrdinalError('ORD_ADOPT', `"${set}" is neither a StatefulSet nor an OrdinalSet`, {
-      action: 'name one as sts/web or oset/web',
+      action: "specify the set as sts/web or oset/web",
     });
   }
   const { client, namespace } = openCluster(options);
   const adopted = await adoptSet({ client, clock: systemClock, namespace, name, from });
-  process.stdout.write(`${name} is now of the kind ${adopted.kind}; its pods go on\n`);
+  process.stdout.write(`${name} is now of kind ${adopted.kind}; its pods keep running\n`);
   const warning = helmWarning(adopted, from);
   if (warning !== undefined) process.stderr.write(`ordinal: ${warning}\n`);
 }
@@ -32,10 +32,10 @@ export function helmWarning(
   const release = metadata.annotations?.['meta.helm.sh/release-name'];
   const isHelms = metadata.labels?.['app.kubernetes.io/managed-by'] === 'Helm';
   if (release === undefined && !isHelms) return undefined;
-  const whose = release === undefined ? 'helm manages it' : `it is of the helm release ${release}`;
+  const whose = release === undefined ? "the set is managed by Helm" : `the set belongs to the Helm release ${release}`;
   const wanted = `apiVersion: ${apiVersion} and kind: ${kind}`;
   const another = from === 'OrdinalSet' ? 'an OrdinalSet' : 'a StatefulSet';
-  const upgrade = `whose next upgrade makes ${another} beside it unless the chart has ${wanted}`;
+  const upgrade = `and the next upgrade will create ${another} beside it unless the chart has ${wanted}`;
   const warning = `${whose}, ${upgrade}`;
   if (from === 'OrdinalSet') return warning;
   return `${warning}; for a chart that you cannot change, see \`ordinal post-render --help\``;

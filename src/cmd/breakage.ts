@@ -33,7 +33,7 @@ export async function breakObjects(words: readonly string[], options: BreakOptio
   await breakTargets(client, targets, wanted);
   const what = wanted.map((breakage) => BROKEN_TEXT[breakage]).join(' and ');
   for (const target of targets) {
-    say(`${textOf(target)} ${what}; to mend it: ${mendCommandOf(target, options)}`);
+    say(`${textOf(target)} ${what}; to heal it, run: ${mendCommandOf(target, options)}`);
     const isNode = target.resource.kind === 'Node';
     if (isNode) (await foretellLoss(client, target.name)).forEach(say);
   }
@@ -49,10 +49,10 @@ export async function mendObjects(
     words.length === 0
       ? (await findBroken(client)).map(({ target }) => target)
       : targetsOf(words, namespace);
-  if (targets.length === 0) say('nothing is broken');
+  if (targets.length === 0) say("no faults are injected");
   for (const target of targets) {
     const wasBroken = await mendTarget(client, target);
-    say(`${textOf(target)} ${wasBroken ? 'is mended' : 'was not broken'}`);
+    say(`${textOf(target)} ${wasBroken ? "is healed" : "had no injected fault"}`);
   }
 }
 
@@ -66,7 +66,7 @@ function printBroken(found: readonly BrokenObject[], { output }: BreakOptions): 
     })),
   );
   if (output === 'json') return say(JSON.stringify(all, null, 2));
-  if (all.length === 0) return say('nothing is broken');
+  if (all.length === 0) return say("no faults are injected");
   const age = (since?: string) =>
     since === undefined
       ? 'now'
@@ -83,7 +83,7 @@ function printBroken(found: readonly BrokenObject[], { output }: BreakOptions): 
 function mendCommandOf(target: Target, { namespace, context, kubeconfig }: ClusterOptions): string {
   const option = (name: string, value?: string) => (value === undefined ? [] : [name, value]);
   return ordinalCommand(
-    'mend',
+    'heal',
     textOf(target),
     ...(target.namespace === undefined ? [] : option('-n', namespace)),
     ...option('--context', context),

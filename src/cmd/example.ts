@@ -21,8 +21,8 @@ export function example(name: string | undefined, folder = FOLDER): void {
   }
   const wanted = files.find((file) => file === name || nameOf(file) === name);
   if (wanted !== undefined) return void process.stdout.write(text(wanted));
-  throw new OrdinalError('ORD_NO_EXAMPLE', `there is no example ${name}`, {
-    action: `there are ${files.map(nameOf).join(', ')}`,
+  throw new OrdinalError('ORD_NO_EXAMPLE', `there is no example named ${name}`, {
+    action: `the examples are ${files.map(nameOf).join(', ')}`,
   });
 }
 

@@ -26,6 +26,6 @@ export function assertGatesExist(
   const unknown = Object.keys(gates).find((gate) => !known.includes(gate));
   if (unknown === undefined) return;
   throw new OrdinalError('ORD_FEATURE_GATE', `${version} has no feature gate "${unknown}"`, {
-    action: `choose among ${known.join(', ')}`,
+    action: `the known feature gates are ${known.join(', ')}`,
   });
 }

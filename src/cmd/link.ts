@@ -30,8 +30,8 @@ export interface LinkOptions {
 export async function link(name: string | undefined, options: LinkOptions): Promise<string> {
   const { kubeconfig, context, output, ...forOne } = options;
   if (name === undefined && Object.keys(forOne).length > 0) {
-    throw new OrdinalError('ORD_LINK', 'the other cluster is not named', {
-      action: `give its context: ${ordinalCommand('link', 'CONTEXT')}`,
+    throw new OrdinalError('ORD_LINK', "the other cluster was not specified", {
+      action: `specify its context: ${ordinalCommand('link', 'CONTEXT')}`,
     });
   }
   const cluster = openCluster({ ...(kubeconfig && { kubeconfig }), ...(context && { context }) });
@@ -43,7 +43,7 @@ export async function link(name: string | undefined, options: LinkOptions): Prom
     const start = ordinalCommand('up', '--detach', '--name', 'two');
     const rename = ordinalCommand('link', 'two', '--other-kubeconfig', 'FILE');
     throw new OrdinalError('ORD_LINK', `"${name}" is the name of this cluster`, {
-      action: `start another one: ${start}; or give that of another machine a name: ${rename}`,
+      action: `start another cluster: ${start}; or rename the context of a cluster on another machine: ${rename}`,
     });
   }
   const { address, server } = options;
@@ -91,17 +91,17 @@ async function remove(own: LinkEnd, name: string, options: LinkOptions): Promise
   const ownName = known?.ownName ?? own.name;
   try {
     const wasThere = await removeLink(openOther(name, options).client, ownName);
-    if (wasHere || wasThere) return `${ownName} and ${name} are not linked any more\n`;
+    if (wasHere || wasThere) return `${ownName} and ${name} are no longer linked\n`;
   } catch (error) {
     const lines = [
-      `the link is removed from ${ownName}`,
-      `${name} still has its half, which opens nothing here: ${errorMessage(error)}`,
-      `to remove that, there: ${ordinalCommand('link', ownName, '--remove')}`,
+      `the link was removed from ${ownName}`,
+      `${name} still has its side of the link, which no longer grants access to this ` + `cluster: ${errorMessage(error)}`,
+      `to remove it, run this against that cluster: ${ordinalCommand('link', ownName, '--remove')}`,
     ];
     if (wasHere) return `${lines.join('\n')}\n`;
   }
   throw new OrdinalError('ORD_LINK', `there is no link to "${name}"`, {
-    action: `list them: ${ordinalCommand('link')}`,
+    action: `list the links with ${ordinalCommand('link')}`,
   });
 }
 
@@ -110,7 +110,7 @@ function madeText(own: LinkEnd, other: LinkEnd, made: ListedLink | undefined): s
   if (made && made.state !== 'accounts') {
     if (made.message !== undefined) return `${linked}, ${made.message}\n`;
     const name = 'SERVICE.NAMESPACE.svc.clusterset.local';
-    const shared = `${linked}; a Service with a ServiceExport is in both as ${name}\n`;
+    const shared = `${linked}; a Service with a ServiceExport is reachable in both as ${name}\n`;
     const { network, knownAs } = made.pods ?? {};
     return network === knownAs ? shared : `${shared}${standInNote(other.name, network)}\n`;
   }
@@ -120,8 +120,8 @@ function madeText(own: LinkEnd, other: LinkEnd, made: ListedLink | undefined): s
     return [`the API of ${name} is at ${connection.server}: pods need another address (${option})`];
   });
   const lines = [
-    `${linked}: each has an account at the other's API`,
-    'their networks are yours to join, by a flat network or the Multi-Cluster Services API',
+    `${linked}: each has a ServiceAccount in the other cluster`,
+    "you must connect their networks yourself, with a flat network or the Multi-Cluster Services API",
     ...warnings,
   ];
   return `${lines.join('\n')}\n`;
@@ -130,14 +130,13 @@ function madeText(own: LinkEnd, other: LinkEnd, made: ListedLink | undefined): s
 function standInNote(name: string, network = ''): string {
   const free = network === '10.245.0.0/16' ? '10.246.0.0/16' : '10.245.0.0/16';
   return (
-    `the addresses of its pods, ${network}, are taken here, so members must know each other by name; ` +
-    `for Cassandra or ZooKeeper stop ${name} and start it again with --pod-network ${free}`
+    `its pod network ${network} is also used in this cluster, so members must address each ` + `other by name; for Cassandra or ZooKeeper, stop ${name} and start it again with ` + `--pod-network ${free}`
   );
 }
 
 function listText(links: readonly ListedLink[], output: LinkOptions['output']): string {
   if (output === 'json') return `${JSON.stringify(links)}\n`;
-  if (links.length === 0) return `no links; to make one: ${ordinalCommand('link', 'CONTEXT')}\n`;
+  if (links.length === 0) return `no links found; to create one, run: ${ordinalCommand('link', 'CONTEXT')}\n`;
   const rows = links.map(({ name, state, reachedAt, listensAt, pods, message }) =>
     [name, state, reachedAt ?? '-', listensAt ?? '-', pods?.knownAs ?? '-', message ?? ''].map(
       terminalLine,

@@ -45,7 +45,7 @@ function explainTerminal(directory: DataDirectory): void {
   const found = readServerRecord(directory);
   if (!found?.alive || found.record.options?.['detach'] !== false) return;
   process.stderr.write(
-    'ordinal: the server of now logs to its terminal; this is of earlier ones\n',
+    "ordinal: the running server logs to its terminal; this log is from earlier runs\n",
   );
 }
 

@@ -17,17 +17,17 @@ const SETS = ['StatefulSet', 'OrdinalSet'];
 export async function foretellLoss(client: Client, node: string): Promise<string[]> {
   const { items } = await client.resource(pods).list({ fieldSelector: `spec.nodeName=${node}` });
   const all = items.filter((pod) => controllerOf(pod)?.kind !== 'DaemonSet');
-  if (all.length === 0) return ['  no pod was there'];
+  if (all.length === 0) return ["  no pods were running on the node"];
   const members = all.filter((pod) => SETS.includes(controllerOf(pod)?.kind ?? ''));
   return [
-    `  after --node-monitor-grace-period (${SILENCE_S} s by default) the node counts as lost, and its pods as not ready: ${listed(all)}`,
-    `  ${toleration(all)} s later: they are deleted, and Deployments start others elsewhere`,
+    `  after --node-monitor-grace-period (${SILENCE_S} s by default), the node and these ` + `pods become not ready: ${listed(all)}`,
+    `  ${toleration(all)} s later, the pods are evicted, and Deployments create replacements on other nodes`,
     ...(members.length > 0 ? [`  ${keptText(members)}`] : []),
   ];
 }
 
 const keptText = (members: readonly Pod[]) =>
-  `members of sets are not started a second time while the first may still run: ${listed(members)}`;
+  "pods of StatefulSets and OrdinalSets are not replaced while they may still be " + `running: ${listed(members)}`;
 
 function listed(all: readonly Pod[]): string {
   const names = all.slice(0, NAMED_MAX).map(nameOf).join(', ');

@@ -33,14 +33,14 @@ function linkText({ name, state, message }: ListedLink): string {
 
 /** What is broken on purpose is easily forgotten. */
 function brokenText(broken: readonly string[], { kubeconfig }: DataDirectory): string {
-  const command = ordinalCommand('mend', '--kubeconfig', kubeconfig);
-  return `broken      ${broken.join(', ')}; to mend all: ${command}`;
+  const command = ordinalCommand('heal', '--kubeconfig', kubeconfig);
+  return `broken      ${broken.join(', ')}; to heal all, run: ${command}`;
 }
 
 function sizeText(isEnforced: boolean, directory: DataDirectory): string {
-  if (isEnforced) return 'have the size of their claims';
+  if (isEnforced) return "are limited to the size of their PVCs";
   const why = isInContainer(directory)
-    ? 'the container has no disks'
+    ? "the container has no loop devices"
     : `see ${ordinalCommand('doctor')}`;
-  return `may outgrow their claims (${why})`;
+  return `can exceed the size of their PVCs (${why})`;
 }

@@ -86,7 +86,7 @@ function reportStopping(
   output: 'text' | 'json',
 ): void {
   if (output === 'json') return void printJson({ running: true, dataDir: root, stopping: left });
-  const waits = left.length === 0 ? '' : `: it ${describeWaiting(left)}`;
+  const waits = left.length === 0 ? '' : `: ${describeWaiting(left)}`;
   process.stdout.write(`ordinal is stopping in ${word(root)}${waits}\n`);
 }
 
@@ -103,9 +103,9 @@ function reportNone(
   const ofRoot = readServerRecord(directory)?.record.ofRoot;
   const up = ofRoot ? asRoot(ofRoot, 'up') : ordinalCommand('up', ...placeArguments(root));
   const left = isElsewhere(owner)
-    ? ` here (a server on ${owner?.host}, in another container or machine, has it or had it last)`
+    ? ` here (it is or was last used by a server on ${owner?.host}, in another container or machine)`
     : wasKilled
-      ? ` (the last one was killed: \`${up}\` goes on where it was)`
+      ? ` (the last server was killed; run \`${up}\` to resume)`
       : '';
   process.stdout.write(`ordinal is not running in ${word(root)}${left}\n`);
 }

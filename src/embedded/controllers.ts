@@ -238,8 +238,8 @@ export function selectControllers(
   for (const entry of entries) {
     const name = entry.replace(/^-/, '');
     if (name === '*' || controllerNames.includes(name)) continue;
-    throw new OrdinalError('ORD_CONTROLLERS', `there is no controller "${name}"`, {
-      action: `choose among *, ${controllerNames.join(', ')}`,
+    throw new OrdinalError('ORD_CONTROLLERS', `there is no controller named "${name}"`, {
+      action: `the known controllers are *, ${controllerNames.join(', ')}`,
     });
   }
   const everything = controllerNames.filter((name) => hasNodes || !FOR_NODES.has(name));
@@ -257,7 +257,7 @@ export function createControllers(
   const own = [...selected].filter((name) => !OF_OTHERS.includes(name));
   return own.map((name) => {
     const factory = FACTORIES[name];
-    if (!factory) throw new OrdinalError('ORD_CONTROLLERS', `there is no controller "${name}"`);
+    if (!factory) throw new OrdinalError('ORD_CONTROLLERS', `there is no controller named "${name}"`);
     return factory({ ...context, logger: context.logger.child({ controller: name }) }, settings);
   });
 }

@@ -319,7 +319,7 @@ function createApi(
       if (connection) return connection;
       // In the reference's words, which speak of pods here, too.
       if (!getObject(store, { resource: nodes, namespace: '', name })) throw notFound(pods, name);
-      throw statusError('ServiceUnavailable', `no agent of node "${name}" is connected`);
+      throw statusError('ServiceUnavailable', `the agent of node "${name}" is not connected`);
     },
   };
   const { frontProxyCertificate, frontProxyKey } = certificates;

@@ -9,7 +9,7 @@ import type { MeasureVolumes } from '../controllers/statefulset/volume-watcher.t
 export function runThroughNodes(connections: ReadonlyMap<string, NodeConnection>): RunInPod {
   return async (pod, { command, container = pod.spec?.containers[0]?.name ?? '' }, signal) => {
     const connection = connections.get(pod.spec?.nodeName ?? '');
-    if (!connection) throw new Error(`no agent of node "${pod.spec?.nodeName}" is connected`);
+    if (!connection) throw new Error(`the agent of node "${pod.spec?.nodeName}" is not connected`);
     const address = { namespace: namespaceOf(pod), pod: nameOf(pod), container };
     const process = await connection.exec(address, { command, stdin: false, tty: false });
     const kill = () => process.kill();

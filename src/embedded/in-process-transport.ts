@@ -37,7 +37,7 @@ export function createInProcessTransport(options: InProcessTransportOptions): Tr
       const response = await handler(toApiRequest(request, options));
       refuse(response);
       if (response.kind !== 'watch') {
-        throw new OrdinalError('ORD_NOT_A_WATCH', `${request.path} did not answer with a watch`);
+        throw new OrdinalError('ORD_NOT_A_WATCH', `${request.path} did not respond with a watch`);
       }
       request.signal?.throwIfAborted();
       return openWatch(response, watchHandler, request.signal);
@@ -87,7 +87,7 @@ function bodyOf(response: ApiResponse): Json {
     case 'plain':
       return String(response.body);
     default:
-      throw new OrdinalError('ORD_NOT_AN_OBJECT', `a ${response.kind} needs a connection`);
+      throw new OrdinalError('ORD_NOT_AN_OBJECT', `a ${response.kind} response requires a network connection`);
   }
 }
 

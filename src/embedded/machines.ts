@@ -216,7 +216,7 @@ export class Machine implements Runnable {
   }
 }
 
-const PLAIN_PROCESSES = "its pods are plain processes in the machine's own network";
+const PLAIN_PROCESSES = "its pods run as plain processes in the host network";
 
 export interface MachineParts {
   readonly handler: ApiHandler;
@@ -278,7 +278,7 @@ export function breakMachines(
   const machineOf = (name: string) => {
     const machine = machines.get(name);
     if (machine) return machine;
-    throw new Error(`no node ${name} runs here`);
+    throw new Error(`node ${name} does not run on this server`);
   };
   return {
     async breakNode(name, breakage, isBroken) {
@@ -290,7 +290,7 @@ export function breakMachines(
       return await machineOf(name).freeze(pod, sinceMs);
     },
     async fillVolume({ spec }, isFull) {
-      if (!disks) throw new Error('the disks of volumes are not mounted here');
+      if (!disks) throw new Error("volumes on this machine are directories without a size limit");
       const { path = '', fsType = '' } = spec?.local ?? {};
       await disks.fill(path, fsType, isFull);
     },

@@ -244,7 +244,7 @@ function descriptorOf(socket: Server | Socket | UdpSocket): number {
     isStream ? '_handle' : 'handle'
   ]?.fd;
   if (fd === undefined || fd < 0) {
-    throw new OrdinalError('ORD_DESCRIPTOR', 'this Node.js hides the descriptors of its sockets', {
+    throw new OrdinalError('ORD_DESCRIPTOR', "this version of Node.js does not expose the file descriptors of sockets", {
       action: 'use --runtime process, or a supported version of Node.js',
     });
   }
@@ -267,9 +267,9 @@ function portError(flag: string, address: string, cause: unknown): OrdinalError 
   const busy = systemErrorCode(cause) === 'EADDRINUSE';
   const message = busy
     ? `${address} is in use`
-    : `can't listen on ${address}: ${errorMessage(cause)}`;
+    : `cannot listen on ${address}: ${errorMessage(cause)}`;
   return new OrdinalError('ORD_LISTEN', message, {
-    action: `stop what listens there, or choose another ${flag} (0: any free one)`,
+    action: `stop the program that listens there, or choose another ${flag}; 0 picks a free port`,
     cause,
   });
 }
@@ -304,7 +304,7 @@ function readyMessage(child: ChildProcess): Promise<ReadyMessage> {
   return new Promise((resolve, reject) => {
     let text = '';
     child.once('error', (cause) =>
-      reject(new OrdinalError('ORD_LAUNCH', `can't start the server: ${cause.message}`, { cause })),
+      reject(new OrdinalError('ORD_LAUNCH', `cannot start the server: ${cause.message}`, { cause })),
     );
     pipe.setEncoding('utf8');
     pipe.on('data', (chunk: string) => (text += chunk));
@@ -312,7 +312,7 @@ function readyMessage(child: ChildProcess): Promise<ReadyMessage> {
     pipe.on('end', () => {
       const report = parseReport(text);
       if (!report) {
-        reject(new OrdinalError('ORD_LAUNCH', 'the server ended before it was ready; see its log'));
+        reject(new OrdinalError('ORD_LAUNCH', "the server exited before it was ready; see its log"));
       } else if ('error' in report) {
         const { code, message, action } = report.error;
         reject(new OrdinalError(code, message, action === undefined ? {} : { action }));

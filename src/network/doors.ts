@@ -77,7 +77,7 @@ export class Doors {
     if (known && known.owner !== owner) {
       // Pods on several nodes may have the same port of theirs; the machine has it once.
       const arePods = [known.owner, owner].every((one) => one.startsWith('Pod '));
-      return arePods ? undefined : `${at.address}:${at.port} is that of ${known.owner}`;
+      return arePods ? undefined : `${at.address}:${at.port} is already used by ${known.owner}`;
     }
     const door = known ?? this.#openDoor(owner, port, at);
     door.port = port;
@@ -141,7 +141,7 @@ export class Doors {
 
 function whyClosed(error: unknown): string {
   const code = systemErrorCode(error);
-  if (code === 'EADDRINUSE') return 'is in use by another program of the machine';
-  if (code === 'EACCES') return 'may only be opened by root';
-  return `can't be opened: ${errorMessage(error)}`;
+  if (code === 'EADDRINUSE') return "is in use by another program on this machine";
+  if (code === 'EACCES') return "can only be opened by root";
+  return `cannot be opened: ${errorMessage(error)}`;
 }

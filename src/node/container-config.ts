@@ -66,8 +66,8 @@ function argumentVector(input: ContainerConfigInput): string[] {
   if (all.length > 0) return all;
   throw configError(
     image === undefined
-      ? `container ${name} has no image, so it needs \`command\`: which program of this machine to run`
-      : `no command specified: neither container ${name} nor its image says what to run`,
+      ? `container ${name} has no image, so \`command\` must specify a program on this machine`
+      : `no command specified: neither container ${name} nor its image has a command`,
   );
 }
 

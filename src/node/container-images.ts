@@ -157,10 +157,10 @@ async function volumeLayers(
   { reference = '', pullPolicy }: ImageVolumeSource,
 ): Promise<readonly string[]> {
   const { service, noImages } = options;
-  if (!service || noImages !== undefined) throw new Error('this node has no images');
+  if (!service || noImages !== undefined) throw new Error("this node does not support images");
   const found = pullPolicy === 'Always' ? undefined : service.find(reference);
   if (found) return layersOf(service, found);
-  if (pullPolicy === 'Never') throw new Error(`image "${reference}" is not here`);
+  if (pullPolicy === 'Never') throw new Error(`image "${reference}" is not present`);
   const secrets = await pullSecrets(options, pod);
   const request = { image: reference, secrets, onProgress: () => {} };
   return layersOf(service, await service.pull(request));
@@ -202,7 +202,7 @@ function chooseNow(
 
 function withoutStandIn(failure: unknown): unknown {
   if (!(failure instanceof ImageFailure)) return failure;
-  const text = "This machine can't stand in for it: the container's program is not found there";
+  const text = "The host file system cannot be used instead, because the container's program is not found there";
   return new ImageFailure(failure.kind, `${failure.message.replace(/\.$/, '')}. ${text}.`);
 }
 
@@ -230,7 +230,7 @@ function refusal(
   const message =
     reason === 'ErrImageNeverPull'
       ? never
-      : errorMessage(failure ?? `there is no image "${image}"`);
+      : errorMessage(failure ?? `image "${image}" was not found`);
   return new ContainerStartError(reason, message);
 }
 
@@ -242,7 +242,7 @@ async function fetchImage(
   const { service, clock } = options;
   const { image = '' } = container;
   const events = options.events.about(pod, container.name);
-  if (!service) throw new ImageFailure('failing', 'this node has no images');
+  if (!service) throw new ImageFailure('failing', "this node does not support images");
   const startMs = steadyMs(clock);
   let toldMs = startMs;
   const onProgress = ({ doneBytes, totalBytes }: PullProgress) => {
@@ -270,7 +270,7 @@ async function fetchImage(
 function withWayAround(error: unknown, { command = [] }: Container): unknown {
   if (!(error instanceof ImageFailure) || command.length > 0) return error;
   if (error.kind !== 'unreachable' && error.kind !== 'missing') return error;
-  const text = 'With a `command` the container would run that program of this machine instead';
+  const text = "If the container had a `command`, it would run that program from this machine instead";
   return new ImageFailure(error.kind, `${error.message.replace(/\.$/, '')}. ${text}.`);
 }
 

@@ -133,7 +133,7 @@ function tellStandIn(
     return;
   }
   const cure =
-    'Write `image: host` to mean that, or see `ordinal image` for ways to have the image';
+    "Specify `image: host` if you intend this, or see `ordinal image` to load or pull the image";
   const runs = command.length > 0 ? ' The command runs with the programs of this machine.' : '';
   events.warning('ImageNotUsed', `"${image}" is not used: ${because}.${runs} ${cure}.`);
 }
@@ -266,7 +266,7 @@ async function fileOf(volumes: MountedVolumes, name: string): Promise<string | u
   try {
     return await readVolumeFile(hostPath, path.join('/'));
   } catch (error) {
-    throw new ConfigError(`can't read ${name}: ${errorMessage(error)}`);
+    throw new ConfigError(`cannot read ${name}: ${errorMessage(error)}`);
   }
 }
 

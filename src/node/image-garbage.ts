@@ -46,13 +46,13 @@ export class ImageGarbage implements Runnable {
     try {
       const made = await service.makeRoom();
       const { wantedBytes, freedBytes, names } = made;
-      if (freedBytes > 0) logger.info('images have made room on the disk', { freedBytes, names });
+      if (freedBytes > 0) logger.info("unused images were removed to free disk space", { freedBytes, names });
       if (names.length > 0) this.#tell('Normal', 'ImagesRemoved', removal(names));
       const isShort = freedBytes < wantedBytes;
       if (isShort && !this.#isShort) this.#complain(made);
       this.#isShort = isShort;
     } catch (error) {
-      logger.warn('images could not make room on the disk', { error: errorMessage(error) });
+      logger.warn("cannot remove unused images to free disk space", { error: errorMessage(error) });
     }
   }
 
@@ -70,7 +70,7 @@ export class ImageGarbage implements Runnable {
     const message = `Failed to garbage collect required amount of images. ${found} eligible to free.`;
     this.#tell('Warning', 'FreeDiskSpaceFailed', `${message}${kept.length > 0 ? stay(kept) : ''}`);
     const facts = { wantedBytes, freedBytes, kept };
-    this.#options.logger.warn('the disk is nearly full, and no more images can go', facts);
+    this.#options.logger.warn("the disk is nearly full, and no more images can be removed", facts);
   }
 
   #tell(type: 'Normal' | 'Warning', reason: string, message: string): void {
@@ -83,11 +83,10 @@ export class ImageGarbage implements Runnable {
 }
 
 const removal = (names: readonly string[]) =>
-  `The disk is nearly full, and no container used ${some(names)}: removed, to be pulled again.`;
+  "The disk is nearly full, so these unused images were removed and will be pulled again " + `when needed: ${some(names)}.`;
 
 const stay = (names: readonly string[]) =>
-  ` Unused, but loaded by hand, so that nobody could pull them again: ${some(names)}. ` +
-  'To remove one: `ordinal image rm NAME`.';
+  " These unused images were kept because they were loaded and cannot be pulled again: " + `${some(names)}. To remove one, run \`ordinal image rm NAME\`.`;
 
 function some(names: readonly string[]): string {
   const rest = names.length - NAMES_MAX;

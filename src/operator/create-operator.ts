@@ -68,7 +68,7 @@ export interface Operator extends Runnable {
 const LEADS: Metric = {
   name: 'leader_election_master_status',
   type: 'gauge',
-  help: '1 while this one has the lease',
+  help: "1 if this replica is the leader, otherwise 0",
 };
 
 /**
@@ -109,7 +109,7 @@ export function createOperator(options: OperatorOptions): Operator {
       } finally {
         await whole.stop();
       }
-      throw new OrdinalError('ORD_LEADERSHIP_LOST', `${name} has lost its lease`);
+      throw new OrdinalError('ORD_LEADERSHIP_LOST', `${name} has lost its leader election Lease`);
     },
   };
 }
@@ -189,8 +189,8 @@ function checkDurations(times: Pick<LeaderElectionOptions, Durations>): void {
   const { leaseDurationMs = 15_000, renewDeadlineMs = 10_000, retryPeriodMs = 2_000 } = times;
   if (durationsFit({ leaseDurationMs, renewDeadlineMs, retryPeriodMs })) return;
   const given = `lease ${leaseDurationMs}, renewal ${renewDeadlineMs}, retry ${retryPeriodMs} ms`;
-  throw new OrdinalError('ORD_OPERATOR', `the durations of the lease don't fit: ${given}`, {
-    action: 'the lease must be longer than the renewal, and that longer than 1.2 retries',
+  throw new OrdinalError('ORD_OPERATOR', `the leader election durations are inconsistent: ${given}`, {
+    action: "make the lease duration longer than the renew deadline, and that longer than 1.2 " + "times the retry period",
   });
 }
 

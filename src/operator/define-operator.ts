@@ -34,8 +34,8 @@ const NAME = /^[a-z]([-a-z0-9]{0,48}[a-z0-9])?$/;
 /** Throws TypeError for a name that a Service can't have. */
 export function defineOperator(definition: OperatorDefinition): OperatorDefinition {
   if (NAME.test(definition.name)) return definition;
-  const rule = 'up to 50 small letters, digits and dashes, beginning with a letter';
-  throw new TypeError(`${JSON.stringify(definition.name)} is no name of an operator: ${rule}`);
+  const rule = "use up to 50 lower-case letters, digits and dashes, beginning with a letter";
+  throw new TypeError(`${JSON.stringify(definition.name)} is not a valid operator name: ${rule}`);
 }
 
 export function definitionsOf(operator: OperatorDefinition): CustomResourceDefinition[] {

@@ -9,5 +9,5 @@ export async function outputInPod(connection: HttpConnection, exec: ExecCommand)
   if (exitCode === 0) return stdout.toString();
   const [said] = `${stderr.toString()}${stdout.toString()}`.trim().split('\n');
   const what = `${exec.command.join(' ')} in ${exec.pod}`;
-  throw new OrdinalError('ORD_EXEC', `${what} has ended with ${exitCode}: ${said}`);
+  throw new OrdinalError('ORD_EXEC', `${what} exited with code ${exitCode}: ${said}`);
 }

@@ -53,7 +53,7 @@ interface Call<T extends KubernetesObject> {
 const NO_CONNECTION: HttpConnection = {
   server: 'https://no-connection.invalid',
   identity() {
-    const action = 'give createOperator the `connection` of openCluster() or of the control plane';
+    const action = "pass the `connection` of openCluster() or of the control plane to createOperator";
     throw new OrdinalError('ORD_OPERATOR', 'this operator has no connection', { action });
   },
 };
@@ -98,6 +98,6 @@ function isSame(a: ResourceDefinition, b: ResourceDefinition): boolean {
 }
 
 function undeclared({ resource }: ResourceDefinition, where: string): OrdinalError {
-  const action = `name them in ${where} of controllerFor`;
+  const action = `list the resource in ${where} of controllerFor`;
   return new OrdinalError('ORD_OPERATOR', `the controller does not watch ${resource}`, { action });
 }

@@ -174,7 +174,7 @@ function readSegment(path: string): Buffer {
     return readFileSync(path);
   } catch (error) {
     if (systemErrorCode(error) === 'EIO') {
-      throw new StoreCorruptError(`${path} can't be read: the disk failed`, error);
+      throw new StoreCorruptError(`cannot read ${path}: the disk reported an error`, error);
     }
     throw error;
   }

@@ -5,8 +5,8 @@ import { errorMessage, OrdinalError } from '../base/errors.ts';
 export class StoreWriteError extends OrdinalError {
   override name = 'StoreWriteError';
   constructor(cause: unknown) {
-    super('ORD_STORE_WRITE', `the store could not write: ${errorMessage(cause)}`, {
-      action: 'Check free space and health of the disk with the data directory, then try again.',
+    super('ORD_STORE_WRITE', `cannot write to the store: ${errorMessage(cause)}`, {
+      action: "Check the free space and health of the disk that holds the data directory, then try again.",
       cause,
     });
   }
@@ -47,7 +47,7 @@ export class StoreLockedError extends OrdinalError {
 export class StoreOpenError extends OrdinalError {
   override name = 'StoreOpenError';
   constructor(directory: string, cause: unknown) {
-    super('ORD_STORE_OPEN', `the store in ${directory} can't be opened: ${errorMessage(cause)}`, {
+    super('ORD_STORE_OPEN', `cannot open the store in ${directory}: ${errorMessage(cause)}`, {
       action: 'Check that the data directory is writable and its disk has space.',
       cause,
     });
@@ -66,6 +66,6 @@ export class StoreStoppedError extends OrdinalError {
 export class StoreKeyError extends OrdinalError {
   override name = 'StoreKeyError';
   constructor(problem: string) {
-    super('ORD_STORE_KEY', `the key can't be stored: ${problem}`, { action: 'Use another key.' });
+    super('ORD_STORE_KEY', `the key cannot be stored: ${problem}`, { action: 'Use another key.' });
   }
 }

@@ -15,7 +15,7 @@ export interface UnfitSecret {
 
 /** `name` is for the message. */
 export function readKeyPair(name: string, secret: Secret | undefined): KeyPair | UnfitSecret {
-  if (!secret) return { reason: 'SecretNotFound', message: `there is no Secret ${name}` };
+  if (!secret) return { reason: 'SecretNotFound', message: `the Secret ${name} does not exist` };
   const fault = keyPairFault(secret);
   if (fault !== undefined) {
     const message = `tls.crt and tls.key of the Secret ${name} are of no use: ${fault}`;

@@ -16,12 +16,12 @@ import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import { listObjects } from '../registry/object-store.ts';
 import type { HandlerContext } from './handler-context.ts';
 
-const NO_POLICIES = 'nothing enforces NetworkPolicies here';
-const NO_DEVICES = 'nothing allocates devices here: pods run without them';
-const NO_QUEUES = 'requests are not queued by priority here: this has no effect';
+const NO_POLICIES = "NetworkPolicies are not enforced in this cluster";
+const NO_DEVICES = "this cluster does not allocate devices, so pods run without them";
+const NO_QUEUES = "this cluster does not implement API Priority and Fairness, so this object has no effect";
 
 const UNATTENDED: ReadonlyMap<ResourceDefinition, string> = new Map<ResourceDefinition, string>([
-  [runtimeClasses, 'all pods run in the same runtime here, whatever their RuntimeClass is'],
+  [runtimeClasses, "all pods in this cluster use the same runtime, regardless of their RuntimeClass"],
   [resourceClaims, NO_DEVICES],
   [resourceClaimTemplates, NO_DEVICES],
   [flowSchemas, NO_QUEUES],
@@ -63,10 +63,9 @@ function missingClass(
   if (wanted === undefined || names.includes(wanted)) return [];
   const others = names.length > 0 ? `, or name one that is there (${names.join(', ')})` : '';
   return [
-    `there is no ${kind} ${wanted}: nothing leads here until you install its controller${others}`,
+    `there is no ${kind} ${wanted}, so no traffic is routed until you install its controller${others}`,
   ];
 }
 
 const NO_INGRESS =
-  'there is no Ingress controller (no IngressClass): nothing leads to this Ingress until you ' +
-  'install one';
+  "there is no Ingress controller (no IngressClass), so this Ingress receives no traffic " + "until you install one";

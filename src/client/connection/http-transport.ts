@@ -281,7 +281,7 @@ async function failureOf(response: Response): Promise<StatusError> {
       return new StatusError({ ...(status as unknown as Status), code: statusCode });
     }
   }
-  const message = text.trim().slice(0, 1000) || `the server answered ${statusCode}`;
+  const message = text.trim().slice(0, 1000) || `the server responded with status ${statusCode}`;
   return statusError(REASONS[statusCode] ?? '', message, { code: statusCode });
 }
 

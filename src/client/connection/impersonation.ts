@@ -10,13 +10,13 @@ export function impersonationHeaders(
 ): RequestHeaders | undefined {
   const { as, 'as-uid': uid, 'as-groups': groups, 'as-user-extra': extra } = user;
   if ([as, uid, groups, extra].every((field) => field === undefined)) return undefined;
-  if (typeof as !== 'string' || as === '') throw new TypeError('"as" names no user');
+  if (typeof as !== 'string' || as === '') throw new TypeError("\"as\" does not specify a user");
   const headers: Record<string, string | string[]> = { 'impersonate-user': as };
-  if (uid !== undefined && typeof uid !== 'string') throw new TypeError('"as-uid" is no text');
+  if (uid !== undefined && typeof uid !== 'string') throw new TypeError("\"as-uid\" is not a string");
   if (uid !== undefined) headers['impersonate-uid'] = uid;
   if (groups !== undefined) headers['impersonate-group'] = texts('as-groups', groups);
   if (extra === undefined) return headers;
-  if (!isJsonObject(extra)) throw new TypeError('"as-user-extra" is no mapping');
+  if (!isJsonObject(extra)) throw new TypeError("\"as-user-extra\" is not a mapping");
   for (const [key, values] of Object.entries(extra)) {
     headers[`impersonate-extra-${encodeURIComponent(key)}`] = texts('as-user-extra', values);
   }
@@ -25,6 +25,6 @@ export function impersonationHeaders(
 
 function texts(name: string, values: unknown): string[] {
   const isList = Array.isArray(values) && values.every((value) => typeof value === 'string');
-  if (!isList) throw new TypeError(`"${name}" is no list of texts`);
+  if (!isList) throw new TypeError(`"${name}" is not a list of strings`);
   return values;
 }

@@ -65,7 +65,7 @@ function openTunnel(proxy: URL, target: string): Promise<Duplex> {
     request.once('connect', ({ statusCode }, socket) => {
       if (statusCode === OK) return resolve(socket);
       socket.destroy();
-      reject(new Error(`the proxy ${proxy.host} refuses a connection: status ${statusCode}`));
+      reject(new Error(`the proxy ${proxy.host} refused the connection with status ${statusCode}`));
     });
     request.once('error', reject);
     request.end();

@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http';
 export async function refusalOf(response: IncomingMessage): Promise<Error> {
   let text = '';
   for await (const piece of response.setEncoding('utf8')) text += piece as string;
-  return new Error(messageOf(text) ?? `the server answered ${response.statusCode}`);
+  return new Error(messageOf(text) ?? `the server responded with status ${response.statusCode}`);
 }
 
 /** Of a Status that tells of a failure. */

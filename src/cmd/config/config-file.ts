@@ -19,7 +19,7 @@ export function optionsOfFile(path: string, given: Set<string>): Partial<UpOptio
   );
   const absent = [...mounted]
     .filter((one) => !existsSync(one))
-    .map((one) => `there is no ${one} to mount yet`);
+    .map((one) => `the directory ${one} to mount does not exist yet`);
   for (const note of [...notes, ...absent]) process.stderr.write(`ordinal: ${note}\n`);
   const taken = Object.entries(options).filter(
     ([name, value]) => !given.has(name) && (value !== undefined || OF_THE_FILE.includes(name)),
@@ -32,7 +32,7 @@ function readText(path: string): string {
   try {
     return decodeText(readFileSync(path === '-' ? 0 : path));
   } catch (cause) {
-    const message = `the configuration ${path} can't be read: ${errorMessage(cause)}`;
+    const message = `cannot read the configuration file ${path}: ${errorMessage(cause)}`;
     throw new OrdinalError('ORD_CONFIG', message, { cause });
   }
 }

@@ -78,7 +78,7 @@ export class Field {
   /** Of a map that has no others. */
   members<Name extends string>(...names: Name[]): Record<Name, Field> {
     const unknown = this.entries().find(([name]) => !names.includes(name as Name));
-    if (unknown) throw unknown[1].error(`is not known; there are ${names.join(', ')}`);
+    if (unknown) throw unknown[1].error(`is an unknown field (known fields: ${names.join(', ')})`);
     return Object.fromEntries(names.map((name) => [name, this.at(name)])) as Record<Name, Field>;
   }
 
@@ -90,7 +90,7 @@ export class Field {
 
   /** Numbers and `true` are texts too, as values of labels are. */
   text(): string | undefined {
-    if (typeof this.value === 'object') throw this.error('must be a text');
+    if (typeof this.value === 'object') throw this.error("must be a string");
     return (this.value as string | number | boolean | undefined)?.toString();
   }
 
@@ -117,7 +117,7 @@ export class Field {
     const text = this.text();
     if (text === undefined) return undefined;
     if (/^\d+$/.test(text) && Number(text) <= max) return Number(text);
-    throw this.error(`must be a whole number from 0 to ${max}`);
+    throw this.error(`must be an integer from 0 to ${max}`);
   }
 
   port(): number | undefined {

@@ -52,7 +52,7 @@ function configureServer(server: Field, plugins: Record<string, boolean>): void 
     const left = (verb ? wordsOf(value) : []).filter(
       (name) => !switchPlugin(plugins, name, verb === 'enable'),
     );
-    if (left.length > 0) value.noEffect(`${left.join(', ')} can't be switched`);
+    if (left.length > 0) value.noEffect(`${left.join(', ')} cannot be enabled or disabled`);
   }
 }
 

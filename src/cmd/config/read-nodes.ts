@@ -24,7 +24,7 @@ export const newNode = (isControlPlane: boolean): NodeDraft => ({
 export function addLabel(node: NodeDraft, name: string, field: Field): void {
   const value = field.text() ?? '';
   const [fault] = [...validateQualifiedName(name), ...validateLabelValue(value)];
-  if (fault !== undefined) throw field.error(`is no label: ${fault}`);
+  if (fault !== undefined) throw field.error(`is not a valid label: ${fault}`);
   node.labels[name] = value;
 }
 
@@ -38,7 +38,7 @@ export function addTaint(node: NodeDraft, field: Field): void {
       : field.members('key', 'value', 'effect');
   const [key, value = ''] = [parts.key.required(), parts.value.text()];
   const [fault] = [...validateQualifiedName(key), ...validateLabelValue(value)];
-  if (fault !== undefined) throw field.error(`is no taint: ${fault}`);
+  if (fault !== undefined) throw field.error(`is not a valid taint: ${fault}`);
   const effect = parts.effect.text() ?? '';
   if (!EFFECTS.includes(effect)) throw field.error(`needs an effect: ${EFFECTS.join(', ')}`);
   const others = (node.taints ?? []).filter((one) => one.key !== key || one.effect !== effect);
@@ -52,7 +52,7 @@ export function readMount(field: Field): NodeMount {
   const short = typeof field.value === 'string' ? field : field.at('volume');
   if (short.isThere) {
     if (short !== field)
-      field.members('volume', 'nodeFilters').nodeFilters.noEffect('all nodes have it');
+      field.members('volume', 'nodeFilters').nodeFilters.noEffect("the volume is mounted on all nodes");
     const [host, node = host, mode] = short.required().split(/(?<!^[a-z]):/i);
     return mountOf(short.part(host), short.part(node), mode === 'ro');
   }
@@ -75,12 +75,12 @@ function mountOf(host: Field, node: Field, readOnly: boolean): NodeMount {
 export function readPort(field: Field): PortMapping[] {
   const { containerPort, hostPort, listenAddress, protocol } = portFields(field);
   const nodePort = containerPort.port();
-  if (!nodePort) throw containerPort.error('must be a port');
+  if (!nodePort) throw containerPort.error("must be a port number");
   const word = protocol.part(protocol.text()?.toUpperCase()).oneOf('TCP', 'UDP', 'SCTP');
   const address = listenAddress.text() ?? '127.0.0.1';
   const isLoopback = /^127(\.\d{1,3}){3}$/.test(address);
-  if (!isLoopback) listenAddress.noEffect("ports are on the machine's loopback only");
-  if (word === 'SCTP') protocol.noEffect('nothing carries SCTP');
+  if (!isLoopback) listenAddress.noEffect("ports are published only on the loopback address of this machine");
+  if (word === 'SCTP') protocol.noEffect("SCTP is not supported");
   // kind takes 0 and -1 for any port.
   const port = hostPort.value === -1 ? 0 : hostPort.port();
   if (!port || word === 'SCTP') return [];

@@ -75,7 +75,7 @@ export async function serveInContainer(
 }
 
 function cannotListen(cause: unknown): never {
-  throw new OrdinalError('ORD_LISTEN', `can't open port ${GATE_PORT}: ${errorMessage(cause)}`, {
+  throw new OrdinalError('ORD_LISTEN', `cannot listen on port ${GATE_PORT}: ${errorMessage(cause)}`, {
     cause,
   });
 }

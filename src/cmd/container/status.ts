@@ -22,7 +22,7 @@ export async function innerStatus(engine: Engine, record: ContainerRecord): Prom
     execArguments(record, ['status', '--output=json']),
   );
   if (stdout.startsWith('{')) return JSON.parse(stdout) as InnerStatus;
-  throw new OrdinalError('ORD_CONTAINER', `its container does not answer: ${stderr.trim()}`);
+  throw new OrdinalError('ORD_CONTAINER', `the container of the cluster does not respond: ${stderr.trim()}`);
 }
 
 /** As `status` of ../status.ts. */
@@ -39,7 +39,7 @@ export async function statusInContainer(
   const up = ordinalCommand('up', '--detach', ...placeArguments(directory.root));
   const { inner, why } = await look(record);
   if (!inner?.running) {
-    const left = record.isStopped ? '' : ` (${why}: \`${up}\` goes on where it was)`;
+    const left = record.isStopped ? '' : ` (${why}; run \`${up}\` to resume)`;
     const json = { running: false, killed: !record.isStopped };
     print(json, `ordinal is not running in ${word(directory.root)}${left}`);
     return 3;
@@ -56,9 +56,9 @@ export async function statusInContainer(
     { ...known, server, kubeconfig, dnsPort: undefined, mounts: record.mounts, ports },
     `server      ${server} (version ${inner.version})`,
     `kubeconfig  ${kubeconfig}`,
-    `container   ${record.name} in ${record.engine}; its volume of that name has the data`,
+    `container   ${record.name} in ${record.engine}; the data is in the volume of the same name`,
     ...record.mounts.map((path) => `mounted     ${path}`),
-    `ports       ${carried ? portsText(carried) : `are not carried to this machine: ${up}`}`,
+    `ports       ${carried ? portsText(carried) : `are not forwarded to this machine; to retry, run: ${up}`}`,
     `runtime     ${inner.runtime}`,
     ...countLines(inner as Counts, directory),
   );
@@ -69,7 +69,7 @@ async function look(record: ContainerRecord): Promise<{ inner?: InnerStatus; why
   try {
     const { engine, status } = await lookAt(record);
     if (status !== 'running') return { why: `its container is ${status}` };
-    return { inner: await innerStatus(engine, record), why: 'its server is away' };
+    return { inner: await innerStatus(engine, record), why: "its server is down" };
   } catch (error) {
     if (error instanceof OrdinalError && error.code === 'ORD_NO_ENGINE')
       return { why: error.message };
@@ -78,6 +78,6 @@ async function look(record: ContainerRecord): Promise<{ inner?: InnerStatus; why
 }
 
 function portsText({ open, closed }: CarriedPorts): string {
-  const others = Object.entries(closed).map(([address, code]) => `not ${address} (${code})`);
+  const others = Object.entries(closed).map(([address, code]) => `${address} is not forwarded (${code})`);
   return [...open, ...others].join(', ') || 'none';
 }

@@ -72,5 +72,5 @@ export async function stopPods(
 export async function removeVolume(engine: Engine, { name }: ContainerRecord): Promise<void> {
   const { isDone, stderr } = await askEngine(engine, ['volume', 'rm', name]);
   if (isDone || /no such/i.test(stderr)) return;
-  throw new OrdinalError('ORD_ENGINE', `the volume ${name} is not removed: ${stderr.trim()}`);
+  throw new OrdinalError('ORD_ENGINE', `cannot remove the volume ${name}: ${stderr.trim()}`);
 }

@@ -89,8 +89,8 @@ const ofTheMachine = (directory: DataDirectory) => otherPlace(directory, 'withou
 
 function otherPlace({ root }: DataDirectory, where: string): OrdinalError {
   const wipe = ordinalCommand('down', '--wipe', ...placeArguments(root));
-  return new OrdinalError('ORD_OTHER_PLACE', `${root} is of a cluster that runs ${where}`, {
-    action: `choose another --name, or remove that one with its data: ${wipe}`,
+  return new OrdinalError('ORD_OTHER_PLACE', `${root} belongs to a cluster that runs ${where}`, {
+    action: `choose another --name, or delete that cluster and its data: ${wipe}`,
   });
 }
 
@@ -132,9 +132,9 @@ async function assertVolume({ engine, directory }: Start, { name }: ContainerRec
   const wipe = ordinalCommand('down', '--wipe', ...placeArguments(directory.root));
   throw new OrdinalError(
     'ORD_NO_VOLUME',
-    `${engine.command} has no volume ${name}, the data of this cluster`,
+    `${engine.command} does not have the volume ${name}, which holds the data of this cluster`,
     {
-      action: `go back to the engine or context that has it, or begin anew: ${wipe}`,
+      action: `switch to the engine or context that has the volume, or start over: ${wipe}`,
     },
   );
 }
@@ -181,7 +181,7 @@ async function connect(
   notePlace(directory.root);
   if (runtime === 'process' && options.runtime !== 'process') {
     const logs = ordinalCommand('logs', ...placeArguments(directory.root));
-    process.stderr.write(`ordinal: pods run as plain processes, without images; why: ${logs}\n`);
+    process.stderr.write(`ordinal: pods run as plain processes, without images; for the reason, run: ${logs}\n`);
   }
   const where = { engine: engine.command, container: record.name };
   const ready = { server, kubeconfig: directory.kubeconfig, runtime, nodes, ...where };
@@ -207,7 +207,7 @@ async function ensureCarrier(directory: DataDirectory): Promise<void> {
     if (readCarriedPorts(directory)) return;
     await sleep(systemClock, LOOK_MS);
   }
-  process.stderr.write('ordinal: node ports are not carried to this machine; `up` tries again\n');
+  process.stderr.write("ordinal: node ports are not forwarded to this machine; run `ordinal up` again to retry\n");
 }
 
 /** In the foreground: shows the log until Ctrl-C, or until somebody else stops the container. */

@@ -51,7 +51,7 @@ export async function controller(
     const action = 'choose another --metrics-address';
     throw new OrdinalError('ORD_METRICS', cause.message, { cause, action });
   });
-  process.stdout.write(`ordinal controller runs against ${connection.server}\n`);
+  process.stdout.write(`ordinal controller is running against ${connection.server}\n`);
   return await untilStopped(running);
 }
 
@@ -89,7 +89,7 @@ function leaseOf(options: ControllerCommandOptions) {
     retryPeriodMs: options.leaderElectRetryPeriod,
   };
   if (durationsFit(lease)) return lease;
-  throw new OrdinalError('ORD_LEADER_ELECTION', 'the durations of the lease do not fit together', {
+  throw new OrdinalError('ORD_LEADER_ELECTION', "the leader election durations are inconsistent", {
     action:
       'make --leader-elect-lease-duration longer than --leader-elect-renew-deadline, and that ' +
       `longer than ${RETRY_JITTER} times --leader-elect-retry-period`,

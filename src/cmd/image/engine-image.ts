@@ -28,7 +28,7 @@ export interface SaveOptions<T> {
 /** Throws OrdinalError `ORD_IMAGE_ARCHIVE` for what is no file, and was meant as one. */
 export function assertNoFileName(source: string): void {
   if (!/^\.{0,2}\/|\\|\.(tar|tgz|tar\.\w+)$/.test(source)) return;
-  throw new OrdinalError('ORD_IMAGE_ARCHIVE', `there is no file ${source}`);
+  throw new OrdinalError('ORD_IMAGE_ARCHIVE', `the file ${source} does not exist`);
 }
 
 /** The first engine that has the image gives it. Throws OrdinalError `ORD_IMAGE_LOAD`. */
@@ -47,10 +47,10 @@ export async function saveFromEngine<T>(
     if ('value' in saved) return saved.value;
     if (saved.complaint !== undefined) complaints.push(`${engine}: ${saved.complaint}`);
   }
-  const why = complaints.length > 0 ? complaints.join('; ') : 'neither docker nor podman is here';
-  throw new OrdinalError('ORD_IMAGE_LOAD', `there is no file ${name}, and no such image: ${why}`, {
+  const why = complaints.length > 0 ? complaints.join('; ') : "neither docker nor podman is installed";
+  throw new OrdinalError('ORD_IMAGE_LOAD', `${name} is neither a file nor a local image: ${why}`, {
     action:
-      'name an archive or an image of the local Docker or Podman; `image pull` asks registries',
+      "specify an archive or an image in the local Docker or Podman; use `ordinal image pull` for a registry",
   });
 }
 
@@ -89,6 +89,6 @@ async function save<T>(
     if (systemErrorCode(end) === 'ENOENT') return { complaint: undefined };
     // An archive that ends too soon is the engine's fault if it says so.
     if (end === 0) throw error;
-    return { complaint: complaint.trim() || 'it failed' };
+    return { complaint: complaint.trim() || "the command failed" };
   }
 }

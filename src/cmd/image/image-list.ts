@@ -21,7 +21,7 @@ export async function listImages(dataDir: string, output: 'text' | 'json'): Prom
   if (output === 'json') {
     const entries = sorted.map((image) => describe(image, podsOf(image, users)));
     process.stdout.write(`${JSON.stringify(entries)}\n`);
-  } else if (images.length === 0) process.stdout.write('there are no images\n');
+  } else if (images.length === 0) process.stdout.write("no images found\n");
   else process.stdout.write(textTable([HEAD, ...sorted.flatMap((image) => rows(image, users))]));
 }
 
@@ -78,6 +78,6 @@ export function findImage(images: readonly StoredImage[], text: string): FoundIm
   if (named && reference !== undefined) return { image: named, reference };
   const [image, ...others] = byId;
   if (image && others.length === 0) return { image, reference: image.id };
-  const what = image ? `several images have ids that begin with ${text}` : `no such image: ${text}`;
+  const what = image ? `several images have IDs that begin with ${text}` : `no such image: ${text}`;
   throw new OrdinalError('ORD_NO_IMAGE', what, { action: 'see `ordinal image ls`' });
 }

@@ -132,8 +132,8 @@ function report({ image, names, isOld }: Loaded): void {
   const known = names.map((name) => familiarReference(parseImageReference(name)));
   const what = known.join(', ') || 'an image without a name';
   process.stdout.write(
-    isOld ? `${what} is here already (${about})\n` : `loaded ${what} (${about})\n`,
+    isOld ? `${what} is already present (${about})\n` : `loaded ${what} (${about})\n`,
   );
   if (image.references.length > 0) return;
-  process.stderr.write('ordinal: no pod can name it: load it again with --tag NAME\n');
+  process.stderr.write("ordinal: pods cannot refer to an image without a name; load it again with --tag NAME\n");
 }

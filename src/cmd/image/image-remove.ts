@@ -48,7 +48,7 @@ export function podInNeed(
 export async function pruneImages(dataDir: string, all: boolean): Promise<void> {
   const directory = dataDirectory(dataDir);
   const present = await openPresentImages(directory);
-  if (!present) return void process.stdout.write('there are no images\n');
+  if (!present) return void process.stdout.write("no images found\n");
   // Also what was used this very moment.
   const garbage = all ? { unusedMs: -1 } : {};
   const { images, freedBytes } = await present.store.collectGarbage(garbage);
@@ -59,7 +59,7 @@ export async function pruneImages(dataDir: string, all: boolean): Promise<void> 
     existsSync(directory.images) ? directory : { images: sharedImages(process.env) },
   );
   const pushedBytes = await prunePushed(pushed, { used, all, nowMs: Date.now() });
-  const more = pushedBytes > 0 ? `; of the registry ${formatBytes(pushedBytes)}` : '';
+  const more = pushedBytes > 0 ? `, and ${formatBytes(pushedBytes)} from the local registry` : '';
   const count = `${images.length} ${images.length === 1 ? 'image' : 'images'}`;
   process.stdout.write(`removed ${count}, ${formatBytes(freedBytes)}${more}\n`);
 }

@@ -36,7 +36,7 @@ export function createProgressLine(
     const line = text.slice(0, (output.columns ?? COLUMNS) - 1);
     output.write(isTerminal ? `${TO_LINE_START}${line}` : `${text}\n`);
   };
-  if (isTerminal) tell(`${what}: asks the registry`);
+  if (isTerminal) tell(`${what}: contacting the registry`);
   return {
     update({ doneBytes, totalBytes }) {
       const isWhole = doneBytes >= totalBytes;

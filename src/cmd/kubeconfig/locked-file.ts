@@ -49,7 +49,7 @@ export async function changeLocked(
     }
   } catch (cause) {
     if (cause instanceof OrdinalError || systemErrorCode(cause) === undefined) throw cause;
-    throw new OrdinalError('ORD_KUBECONFIG', `can't change ${path}: ${errorMessage(cause)}`, {
+    throw new OrdinalError('ORD_KUBECONFIG', `cannot update ${path}: ${errorMessage(cause)}`, {
       cause,
     });
   }
@@ -66,8 +66,8 @@ async function takeLock(path: string): Promise<string> {
     }
     await sleep(systemClock, LOOK_MS);
   }
-  throw new OrdinalError('ORD_KUBECONFIG', `${path} says that another program is at work there`, {
-    action: 'if there is none, it was left by one that was killed: remove it',
+  throw new OrdinalError('ORD_KUBECONFIG', `the lock file ${path} shows that another program is editing the kubeconfig`, {
+    action: "if no such program is running, delete the lock file",
   });
 }
 

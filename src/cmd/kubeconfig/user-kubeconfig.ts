@@ -104,8 +104,8 @@ function addEntries(
 /** Throws OrdinalError `ORD_KUBECONFIG` if a context could not be added to the file. */
 export function assertMayAdd(file: string, name: string): void {
   if (!existsSync(dirname(file))) {
-    const message = `there is no folder ${dirname(file)} for the kubeconfig`;
-    throw new OrdinalError('ORD_KUBECONFIG', message, { action: 'make it, or choose another' });
+    const message = `the directory ${dirname(file)} for the kubeconfig does not exist`;
+    throw new OrdinalError('ORD_KUBECONFIG', message, { action: "create it, or choose another path" });
   }
   const { text } = decode(read(file), file);
   if (text.trim() === '') return;
@@ -162,13 +162,13 @@ function decode(bytes: Buffer | undefined, path: string): EncodedText {
   } catch {
     // Told below, as for files that are no text at all.
   }
-  throw new OrdinalError('ORD_KUBECONFIG', `${path} is neither in UTF-8 nor in UTF-16`, {
-    action: 'it is left as it is: save it in UTF-8, or name another file with --kubeconfig',
+  throw new OrdinalError('ORD_KUBECONFIG', `${path} is not encoded in UTF-8 or UTF-16`, {
+    action: "the file was not changed; save it in UTF-8, or specify another file with --kubeconfig",
   });
 }
 
 function nameTaken(file: string, name: string): OrdinalError {
-  const message = `${file} has a context "${name}" of another cluster`;
+  const message = `${file} already has a context "${name}" for another cluster`;
   return new OrdinalError('ORD_KUBECONFIG', message, { action: 'choose another name with --name' });
 }
 

@@ -32,14 +32,14 @@ export async function chooseRuntime(
   }
   const { why, remedy } = explain(abilities, abilities.refusal);
   if (runtime === 'sandbox') {
-    throw new OrdinalError('ORD_NO_SANDBOX', `pods can't be sandboxed: ${why}`, {
+    throw new OrdinalError('ORD_NO_SANDBOX', `pods cannot be sandboxed: ${why}`, {
       action: `${remedy}; or use --runtime process`,
     });
   }
   if (output === 'json') logger.warn('pods run as plain processes', { reason: why, remedy });
   else if (logLevel !== 'error' && logLevel !== 'silent') {
     const what = 'pods run as plain processes of this machine, without images';
-    process.stderr.write(`ordinal: ${what}: ${why}\nto change that: ${remedy}\n`);
+    process.stderr.write(`ordinal: ${what}: ${why}\nto fix this: ${remedy}\n`);
   }
   return { name: 'process' };
 }
@@ -47,7 +47,7 @@ export async function chooseRuntime(
 function explain(sandbox: SandboxAbilities, refusal: string) {
   const finding = mainFinding(readMachineFacts(sandbox));
   return {
-    why: finding?.problem.replace(", so pods can't be sandboxed", '') ?? refusal,
+    why: finding?.problem.replace(", so pods cannot be sandboxed", '') ?? refusal,
     remedy: finding?.remedies[0] ?? `see ${ordinalCommand('doctor')}`,
   };
 }
@@ -55,7 +55,7 @@ function explain(sandbox: SandboxAbilities, refusal: string) {
 /** The cluster namespace has a /run of its own. */
 function assertSeenBySandbox({ root }: DataDirectory): void {
   if (!`${realpathSync(root)}/`.startsWith('/run/')) return;
-  throw new OrdinalError('ORD_DATA_DIR', `${root} is in /run, which sandboxed pods can't use`, {
-    action: 'choose another folder with --data-dir, or use --runtime process',
+  throw new OrdinalError('ORD_DATA_DIR', `${root} is under /run, which sandboxed pods cannot use`, {
+    action: "choose another directory with --data-dir, or use --runtime process",
   });
 }

@@ -15,7 +15,7 @@ const refusedByAppArmor: Look = ({ sandbox, isRoot, settings }) => {
   const isOn = settings['kernel.apparmor_restrict_unprivileged_userns'] === '1';
   if (sandbox.refusal === undefined || isRoot || !isOn) return undefined;
   return {
-    problem: "AppArmor refuses user namespaces to ordinary users, so pods can't be sandboxed",
+    problem: "AppArmor denies user namespaces to non-root users, so pods cannot be sandboxed",
     // For our programs and this user alone (apparmor-profile.ts).
     remedies: [`${ordinalCommand('doctor', '--apparmor')} | sudo sh`],
   };
@@ -37,7 +37,7 @@ const refusedNamespaces: Look = ({ sandbox, isRoot, isContainer, settings }) => 
   const file = '/etc/sysctl.d/60-ordinal.conf';
   const where = isContainer ? ' (on the machine that runs this container)' : '';
   return {
-    problem: `the kernel refuses user namespaces to ordinary users, so pods can't be sandboxed${where}`,
+    problem: `the kernel denies user namespaces to non-root users, so pods cannot be sandboxed${where}`,
     remedies: [`echo ${name}=${allow} | sudo tee ${file} && sudo sysctl -p ${file}`],
   };
 };
@@ -53,7 +53,7 @@ const refusedInContainer: Look = ({ sandbox, isContainer, isFiltered }) => {
   const isTried = sandbox.missingTools.length === 0 || isFiltered;
   if (sandbox.refusal === undefined || !isContainer || !isTried) return undefined;
   return {
-    problem: "this container may not make namespaces, so pods can't be sandboxed",
+    problem: "this container is not allowed to create namespaces, so pods cannot be sandboxed",
     remedies: [`docker run ${DOCKER_OPTIONS} …   # or --privileged`],
   };
 };
@@ -89,7 +89,7 @@ function install(
 const missingPrograms: Look = ({ sandbox: { missingTools }, ...facts }) => {
   if (missingTools.length === 0) return undefined;
   return {
-    problem: `programs are missing: ${missingTools.join(', ')}`,
+    problem: `required programs are missing: ${missingTools.join(', ')}`,
     remedies: [
       install(
         facts,
@@ -101,7 +101,7 @@ const missingPrograms: Look = ({ sandbox: { missingTools }, ...facts }) => {
 
 const missingControlGroups: Look = ({ sandbox: { cgroups }, isRoot, hasUnifiedCgroups }) => {
   if (cgroups.memory !== undefined || !hasUnifiedCgroups) return undefined;
-  const problem = 'limits of memory and CPU are not enforced: no control group is ours to divide';
+  const problem = "memory and CPU limits are not enforced because no cgroup is delegated to Ordinal";
   if (isRoot) return { problem, remedies: ['mount /sys/fs/cgroup writable'] };
   const up = ordinalCommand('up');
   return { problem, remedies: [`systemd-run --user --scope -p Delegate=yes ${up}`] };
@@ -117,7 +117,7 @@ const singleUserId: Look = ({ sandbox, userName, ...ids }) => {
   const range = `${freeId}-${freeId + ID_COUNT - 1}`;
   const ranges = `--add-subuids ${range} --add-subgids ${range}`;
   return {
-    problem: `${userName} has no further user ids to give to containers`,
+    problem: `${userName} has no subordinate user IDs for containers`,
     remedies: [
       ...(missingIdTools.length > 0 ? [install(ids, ['uidmap'])] : []),
       ...(hasIdRange ? [] : [`sudo usermod ${ranges} ${word(userName)}`]),
@@ -129,7 +129,7 @@ const missingNft: Look = ({ sandbox, hasNft, ...facts }) => {
   if (hasNft || sandbox.refusal !== undefined) return undefined;
   return {
     problem:
-      'Services are slower than they could be, and NetworkPolicies not enforced: there is no nft',
+      "Services are slower and NetworkPolicies are not enforced because nft is not installed",
     remedies: [install(facts, ['nftables'])],
   };
 };
@@ -141,11 +141,11 @@ const fewWatches: Look = ({ watches: { instancesMax, areUsedUp }, isContainer })
   if (!areUsedUp && instancesMax > USUAL_INSTANCES) return undefined;
   const enough = Math.max(1024, 4 * (Number.isFinite(instancesMax) ? instancesMax : 0));
   const file = '/etc/sysctl.d/61-ordinal.conf';
-  const where = isContainer ? ' (to be raised on the machine that runs this container)' : '';
+  const where = isContainer ? " (raise it on the machine that runs this container)" : '';
   return {
     problem:
-      `programs ${areUsedUp ? '' : 'of many pods '}that watch files fail with "too many open files": ` +
-      `fs.inotify.max_user_instances is ${instancesMax}${areUsedUp ? ', and used up' : ''}${where}`,
+      `programs ${areUsedUp ? '' : "in clusters with many pods "}that watch files fail with "too many open files": ` +
+      `fs.inotify.max_user_instances is ${instancesMax}${areUsedUp ? ", and all instances are in use" : ''}${where}`,
     remedies: [
       `echo fs.inotify.max_user_instances=${enough} | sudo tee ${file} && sudo sysctl -p ${file}`,
     ],

@@ -6,7 +6,7 @@ import { OrdinalError, systemErrorCode } from '../../base/errors.ts';
 
 export const CHART_FOLDER = {
   code: 'ORD_CHART',
-  action: 'name a new folder; values that you have changed belong in a file of your own',
+  action: "specify a new directory, and keep the values that you changed in a separate file",
 } as const;
 
 /** Throws OrdinalError with the given code and advice where something is there. */
@@ -20,7 +20,7 @@ export function writeNewFolder(
     names = readdirSync(folder);
   } catch (cause) {
     if (systemErrorCode(cause) !== 'ENOENT') {
-      throw new OrdinalError(code, `${folder} is no folder that can be read`, { cause });
+      throw new OrdinalError(code, `${folder} is not a readable directory`, { cause });
     }
   }
   if (names.length > 0) throw new OrdinalError(code, `${folder} is not empty`, { action });

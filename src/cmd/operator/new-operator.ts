@@ -26,7 +26,7 @@ const json = (value: object) => `${JSON.stringify(value, undefined, 2)}\n`;
 export function newOperator(given: string, { group, dir }: NewOperatorOptions): string {
   const names = namesOf(given);
   if (!/^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)+$/.test(group)) {
-    throw new OrdinalError(code, `${group} is no group`, { action: 'name a domain of yours' });
+    throw new OrdinalError(code, `${group} is not a valid API group`, { action: "use a domain that you own" });
   }
   const words = { ...names, 'example.com': group };
   const renamed = (text: string) =>
@@ -39,7 +39,7 @@ export function newOperator(given: string, { group, dir }: NewOperatorOptions): 
   );
   const folder = dir ?? names['sample-operator'];
   const files = { ...Object.fromEntries(copies), ...settings(names['sample-operator']) };
-  writeNewFolder(folder, files, { code, action: 'name another folder with --dir' });
+  writeNewFolder(folder, files, { code, action: "specify another directory with --dir" });
   mkdirSync(join(folder, 'vendor'));
   writeFileSync(join(folder, ARCHIVE), packed());
   return `cd ${word(folder)} && npm install && npm test\n`;
@@ -61,8 +61,8 @@ function namesOf(given: string) {
   const dashed = given.replaceAll(/(?<=[a-z0-9])(?=[A-Z])/g, '-').toLowerCase();
   const base = dashed.replace(/-operator$/, '');
   if (!/^[a-z][a-z0-9]*(-[a-z0-9]+)*$/.test(base) || base.length > 40) {
-    throw new OrdinalError(code, `${JSON.stringify(given)} can't be the name of a kind`, {
-      action: 'take up to 40 letters, digits and dashes, such as message-queue',
+    throw new OrdinalError(code, `${JSON.stringify(given)} is not a valid name for a kind`, {
+      action: "use up to 40 letters, digits and dashes, such as message-queue",
     });
   }
   const capital = base.replaceAll(/(?:^|-)(.)/g, (_, letter: string) => letter.toUpperCase());

@@ -39,7 +39,7 @@ export function announce(announcement: Announcement): void {
     return;
   }
   const state = isOld
-    ? `runs already${pid === undefined ? '' : ` (pid ${pid})`}`
+    ? `is already running${pid === undefined ? '' : ` (pid ${pid})`}`
     : `is ready after ${readyMs} ms`;
   process.stdout.write(`ordinal ${state}: ${describe(announcement)}`);
   process.stdout.write(`; ${shell.setVariable('KUBECONFIG', kubeconfig)}\n`);
@@ -56,8 +56,8 @@ function describe({ ready, context, version }: Announcement): string {
   ];
   if (context) {
     const use = context.isCurrent ? 'kubectl' : `kubectl --context ${context.name}`;
-    parts.push(`\`${use}\` works now`);
+    parts.push(`\`${use}\` is configured`);
   }
   const other = context && !context.isCurrent ? ['--context', context.name] : [];
-  return [...parts, `\`${ordinalCommand('ui', ...other)}\` shows it`].join(', ');
+  return [...parts, `\`${ordinalCommand('ui', ...other)}\` opens the dashboard`].join(', ');
 }

@@ -15,19 +15,19 @@ import { isOfCaller, rootsHome } from '../../host/directory/sudo-caller.ts';
 /** Throws OrdinalError `ORD_AT_LOGIN` where nothing can be started at login. */
 export function assertStartsAtLogin(): void {
   if (process.env['SUDO_UID'] !== undefined && process.geteuid?.() === 0) {
-    throw new OrdinalError('ORD_AT_LOGIN', 'a cluster of root does not start at your login', {
-      action: 'leave sudo out',
+    throw new OrdinalError('ORD_AT_LOGIN', "a cluster that belongs to root cannot start at login", {
+      action: "run the command without sudo",
     });
   }
   if (process.platform === 'win32') {
-    throw new OrdinalError('ORD_AT_LOGIN', 'on Windows it does not start at login by itself', {
-      action: `have the Task Scheduler call ${ordinalCommand('up', '--detach')}`,
+    throw new OrdinalError('ORD_AT_LOGIN', "starting at login is not supported on Windows", {
+      action: `let the Task Scheduler run ${ordinalCommand('up', '--detach')}`,
     });
   }
   const isMac = process.platform === 'darwin';
   if (isMac || !spawnSync('systemctl', ['--version'], { stdio: 'ignore' }).error) return;
-  throw new OrdinalError('ORD_AT_LOGIN', 'this machine has no systemd to start it at login', {
-    action: `have ${ordinalCommand('up', '--detach')} called by what starts programs here`,
+  throw new OrdinalError('ORD_AT_LOGIN', "starting at login requires systemd, which this machine does not have", {
+    action: `let the service manager of this machine run ${ordinalCommand('up', '--detach')}`,
   });
 }
 
@@ -40,10 +40,10 @@ export function applyAtLogin(directory: DataDirectory, isWanted: boolean | undef
   if (isWanted !== true) return;
   try {
     if (!startAtLogin(directory)) return;
-    const when = isSystemdHere() ? '' : ', once systemd runs here';
-    say(`starts at login from now on${when}, until \`ordinal down\``);
+    const when = isSystemdHere() ? '' : ", once systemd is running";
+    say(`the cluster will start at login${when}, until you run \`ordinal down\``);
   } catch (error) {
-    say(`does not start at login: ${errorMessage(error)}`);
+    say(`the cluster will not start at login: ${errorMessage(error)}`);
   }
 }
 

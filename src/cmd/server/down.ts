@@ -73,7 +73,7 @@ export async function down({ dataDir, wipe, now }: DownOptions): Promise<void> {
   await takeContextsOut(directory);
   hideFromCaller(directory);
   if (endAtLogin(directory) && !wipe) {
-    process.stderr.write('ordinal: does not start at login any more, until the next `up`\n');
+    process.stderr.write("ordinal: the cluster will not start at login until you run `ordinal up` again\n");
   }
   if (wipe) {
     await announceVolumes(directory);
@@ -93,18 +93,18 @@ export async function down({ dataDir, wipe, now }: DownOptions): Promise<void> {
 async function announceVolumes(directory: DataDirectory): Promise<void> {
   const { describeVolumes } = await import('./kept-volumes.ts');
   const volumes = await describeVolumes(directory);
-  if (volumes !== undefined) process.stderr.write(`ordinal: removes ${volumes}\n`);
+  if (volumes !== undefined) process.stderr.write(`ordinal: deleting ${volumes}\n`);
 }
 
 function say({ wasThere, wipe }: { wasThere: boolean; wipe: boolean }): void {
   const state = wasThere ? 'stopped' : 'was not running';
-  process.stdout.write(`ordinal ${state}${wipe ? '; its data is removed' : ''}\n`);
+  process.stdout.write(`ordinal ${state}${wipe ? "; its data was deleted" : ''}\n`);
 }
 
 /** Throws OrdinalError `ORD_DATA_DIR_FOREIGN` if there is something that could be meant. */
 function leaveAlone(directory: DataDirectory, wipe: boolean): void {
   const names = wipe ? namesInUse(directory) : [];
-  if (names.length > 0) throw foreign(directory, names, 'nothing is removed: see --data-dir');
+  if (names.length > 0) throw foreign(directory, names, "nothing was deleted; check --data-dir");
   say({ wasThere: false, wipe });
 }
 
@@ -124,7 +124,7 @@ async function stopServer(
   else if (!stopping) signalProcess(server, 'SIGTERM');
   const place = placeArguments(directory.root);
   process.once('SIGINT', () => {
-    process.stderr.write(`ordinal: goes on stopping; see ${ordinalCommand('status', ...place)}\n`);
+    process.stderr.write(`ordinal: the cluster continues to stop in the background; see ${ordinalCommand('status', ...place)}\n`);
     process.exit(130);
   });
   let deadlineMs = steadyMs(systemClock) + STOP_MS_MAX;
@@ -136,12 +136,12 @@ async function stopServer(
       deadlineMs = Math.max(deadlineMs, steadyMs(systemClock) + leftMs + STOP_MS_MAX);
       const hurry = ordinalCommand('down', '--now', ...place);
       if (!isSaid)
-        process.stderr.write(`ordinal: ${describeWaiting(pods)}; to end them now: ${hurry}\n`);
+        process.stderr.write(`ordinal: ${describeWaiting(pods)}; to kill them now, run: ${hurry}\n`);
       isSaid = true;
     }
     if (steadyMs(systemClock) > deadlineMs) {
-      throw new OrdinalError('ORD_STOP', `process ${server.pid} does not end`, {
-        action: `look at its log, or end it with ${shell.kill(server.pid)} and run down again`,
+      throw new OrdinalError('ORD_STOP', `the server process ${server.pid} did not exit`, {
+        action: `check its log, or kill it with ${shell.kill(server.pid)} and run \`ordinal down\` again`,
       });
     }
     await sleep(systemClock, POLL_MS);

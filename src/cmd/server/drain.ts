@@ -53,7 +53,7 @@ export async function drainLeftPods(
   const child = spawn(command, args, { stdio: 'inherit', env });
   const code = await new Promise((resolve) => child.once('exit', resolve));
   if (code !== 0)
-    throw new OrdinalError('ORD_DRAIN', 'the pods that were left could not be stopped');
+    throw new OrdinalError('ORD_DRAIN', "the remaining pods could not be stopped");
 }
 
 /** `ordinal drain`, inside the namespace. */

@@ -35,7 +35,7 @@ export async function main(host: ProgramHost): Promise<void> {
 async function run({ keepCompiledCode }: ProgramHost): Promise<number> {
   const text = process.env[LAUNCH_ENVIRONMENT];
   if (text === undefined) {
-    process.stderr.write('ordinal: this program is started by `ordinal up` only\n');
+    process.stderr.write("ordinal: this program can only be started by `ordinal up`\n");
     return 1;
   }
   // Not for the programs that the server starts.
@@ -67,7 +67,7 @@ async function run({ keepCompiledCode }: ProgramHost): Promise<number> {
       stoppable(running, { ...options, logger: log.json ? logger : undefined }),
     );
   } catch (error) {
-    logger.error('the server ended before it had put all in order', { error: errorMessage(error) });
+    logger.error("the server exited before its shutdown was complete", { error: errorMessage(error) });
     return 1;
   }
 }
@@ -77,7 +77,7 @@ function complaint(error: unknown, dataDir: string) {
     return {
       code: 'ORD_DISK_FULL',
       message: `the disk of ${dataDir} is full`,
-      action: 'make room',
+      action: "free some disk space",
     };
   }
   const { code, action } =

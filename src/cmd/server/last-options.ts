@@ -73,7 +73,7 @@ export function rememberStart(
   try {
     writeRecord(directory.lastFile, { options: Object.fromEntries(kept), ...ports, seen });
   } catch (error) {
-    process.stderr.write(`ordinal: the options are not remembered: ${errorMessage(error)}\n`);
+    process.stderr.write(`ordinal: cannot save the options for the next start: ${errorMessage(error)}\n`);
   }
 }
 

@@ -53,8 +53,8 @@ export async function takenPortWords(options: PortOptions): Promise<string[]> {
   for (const name of ['http', 'https', 'registry'] as const) {
     const port = options[`${name}Port`];
     if (!port || port === 'none' || (await isFree(LOOPBACK, port))) continue;
-    throw new OrdinalError('ORD_LISTEN', `${LOOPBACK}:${port} is in use, or only for root`, {
-      action: `choose another --${name}-port (0: any free one)`,
+    throw new OrdinalError('ORD_LISTEN', `${LOOPBACK}:${port} is in use or requires root`, {
+      action: `choose another --${name}-port; 0 picks a free port`,
     });
   }
   const usual = SCHEMES.flatMap((scheme) => usualPorts(scheme, options.layout?.ports));
@@ -82,6 +82,6 @@ export function httpLine({
   httpOpen,
 }: Awaited<ReturnType<typeof httpStatus>>): string {
   const at = (scheme: Scheme, port: number) => `${scheme}://localhost:${port || '(any port)'}`;
-  const when = httpOpen ? '' : ', with the first Ingress or Gateway';
+  const when = httpOpen ? '' : ", once an Ingress or Gateway exists";
   return `ingress     ${at('http', httpPort)} and ${at('https', httpsPort)}${when}`;
 }

@@ -115,10 +115,10 @@ function textOf(name: string, value: unknown): string {
 export function assertFits(record: ServerRecord, call: Call, place: readonly string[]): void {
   const others = differences(record, call);
   if (others.length === 0) return;
-  const message = `a server runs already (pid ${record.process.pid}), with ${others.join(', ')}`;
+  const message = `the cluster is already running (pid ${record.process.pid}) with ${others.join(', ')}`;
   const down = ordinalCommand('down', ...place);
   throw new OrdinalError('ORD_RUNNING', message, {
-    action: `leave these options out, or end it first: ${down}`,
+    action: `omit these options, or stop the cluster first: ${down}`,
   });
 }
 

@@ -67,7 +67,7 @@ export async function showToCaller(
     return seen;
   } catch (error) {
     const why = errorMessage(error);
-    process.stderr.write(`ordinal: the user who called sudo can't use the cluster: ${why}\n`);
+    process.stderr.write(`ordinal: the user who ran sudo cannot use the cluster: ${why}\n`);
     return undefined;
   }
 }

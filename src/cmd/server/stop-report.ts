@@ -16,7 +16,7 @@ export function describeWaiting(pods: readonly WaitingPod[], nowMs = Date.now())
   const day = latest.toDateString();
   const isToday = day === new Date(nowMs).toDateString();
   const until = `${isToday ? '' : `${day}, `}${latest.toTimeString().slice(0, 8)}`;
-  return `waits for ${listNames(pods)} to end, until ${until} at most`;
+  return `waiting for ${listNames(pods)} to terminate, until ${until} at the latest`;
 }
 
 function listNames(pods: readonly WaitingPod[]): string {
@@ -50,7 +50,7 @@ export function stoppable(
         if (isSaid || pods.length === 0) return;
         isSaid = true;
         say(
-          `${describeWaiting(pods)}; to end them now: ${ordinalCommand('down', '--now', ...place)}`,
+          `${describeWaiting(pods)}; to kill them now, run: ${ordinalCommand('down', '--now', ...place)}`,
         );
       };
       return server.stop({ hurry, onWaiting });
@@ -58,7 +58,7 @@ export function stoppable(
     onAbandon() {
       const pods = left.length === 0 ? 'its pods' : listNames(left);
       say(
-        `ends without waiting: ${pods} may run on; ${ordinalCommand('down', ...place)} ends them`,
+        `exiting without waiting: ${pods} may keep running; run ` + `${ordinalCommand('down', ...place)} to stop them`,
       );
     },
   };

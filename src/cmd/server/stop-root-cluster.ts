@@ -41,8 +41,8 @@ async function endServer(
   const endMs = steadyMs(systemClock) + graceMs + STOP_MS_MAX;
   while (isAlive(server)) {
     if (steadyMs(systemClock) > endMs) {
-      const action = `end it with sudo kill -9 ${server.pid}`;
-      throw new OrdinalError('ORD_STOP', `process ${server.pid} does not end`, { action });
+      const action = `kill it with sudo kill -9 ${server.pid}`;
+      throw new OrdinalError('ORD_STOP', `the server process ${server.pid} did not exit`, { action });
     }
     await sleep(systemClock, LOOK_MS);
   }

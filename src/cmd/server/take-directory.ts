@@ -41,14 +41,14 @@ export async function takeDirectory(
     }
     if (look === QUIET_LOOKS) {
       say(
-        `waits for another one that ${isStopping ? 'stops' : 'starts or stops'} on ${directory.root}`,
+        `waiting for another command that ${isStopping ? 'stops' : 'starts or stops'} the ` + `cluster in ${directory.root}`,
       );
     }
     await sleep(systemClock, LOOK_MS);
   }
   const force = ordinalCommand('up', '--take-over', ...placeArguments(directory.root));
   throw new OrdinalError('ORD_DATA_DIR_IN_USE', `${directory.root} is in use by another command`, {
-    action: `wait for its end, or end it: ${force}`,
+    action: `wait for it to finish, or stop it: ${force}`,
   });
 }
 
@@ -60,8 +60,8 @@ async function acquire(
     return await acquireDirectory(directory, options);
   } catch (cause) {
     if (cause instanceof OrdinalError || systemErrorCode(cause) === undefined) throw cause;
-    const message = `can't use the data directory ${directory.root}: ${errorMessage(cause)}`;
-    const action = 'see that it is writable and its disk has room, or choose another --data-dir';
+    const message = `cannot use the data directory ${directory.root}: ${errorMessage(cause)}`;
+    const action = "check that it is writable and that its disk has free space, or choose another --data-dir";
     throw new OrdinalError('ORD_DATA_DIR', message, { action, cause });
   }
 }

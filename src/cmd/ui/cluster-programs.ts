@@ -23,7 +23,7 @@ export function clusterPrograms(cluster: ClusterOptions): ClusterPrograms {
     missing: (program) =>
       program === 'ordinal' || isInPath(program)
         ? undefined
-        : `There is no ${program} in the PATH.`,
+        : `${program} was not found in the PATH.`,
     run(command, options) {
       const run = runToEnd(argvOf(command, cluster), { ...options, stdin: command.stdin });
       running.add(run);
@@ -73,7 +73,7 @@ function runToEnd(
     child.on('close', (code, killedBy) => {
       signal.removeEventListener('abort', stop);
       if (code === 0) resolve();
-      else reject(new Error(`It has failed, with ${killedBy ?? `the exit code ${code}`}.`));
+      else reject(new Error(`The command failed with ${killedBy ?? `exit code ${code}`}.`));
     });
   });
 }

@@ -62,8 +62,8 @@ export async function servePage(
   link ??= printLink(invite);
   // A job in the background would be stopped for reading its terminal.
   const takesEnter = process.stdin.isTTY && isInForeground();
-  const again = takesEnter ? ' Enter prints another one.' : '';
-  process.stderr.write(`The link opens once.${again} Ctrl-C ends the page.\n`);
+  const again = takesEnter ? " Press Enter for a new link." : '';
+  process.stderr.write(`The link works only once.${again} Press Ctrl-C to stop the dashboard.\n`);
   if (takesEnter) {
     createInterface({ input: process.stdin, terminal: false }).on('line', () => printLink(invite));
   }
@@ -121,7 +121,7 @@ function openBrowser(link: string): void {
   if (opener === undefined) return;
   spawn(opener, [...args, link], { detached: true, stdio: 'ignore' })
     .on('error', () =>
-      process.stderr.write(`${opener} can't be started: open the link yourself.\n`),
+      process.stderr.write(`Cannot start ${opener}. Open the link in your browser.\n`),
     )
     .unref();
 }

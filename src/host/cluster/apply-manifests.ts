@@ -37,8 +37,8 @@ function resourceOf(
   const { apiVersion, kind } = object;
   const found = served.find((one) => one.kind === kind && groupVersion(one) === apiVersion);
   if (found) return found;
-  const message = `${kind} ${keyOf(object)}: there is no such kind in ${apiVersion}`;
-  throw new OrdinalError('ORD_MANIFEST', message, { action: 'name its definition before it' });
+  const message = `${kind} ${keyOf(object)}: the cluster does not serve this kind in ${apiVersion}`;
+  throw new OrdinalError('ORD_MANIFEST', message, { action: "list its CustomResourceDefinition before it" });
 }
 
 async function established(client: Client, name: string): Promise<CustomResourceDefinition> {

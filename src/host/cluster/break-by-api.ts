@@ -56,8 +56,8 @@ async function breakTarget(client: Client, target: Target, breakage: Breakage): 
   const state = await settled(client, target, breakage);
   if (state?.phase === 'broken') return;
   await write(client, target, { [breakageAnnotation(breakage)]: null });
-  const why = state?.refusal ?? 'it has ended meanwhile';
-  throw new OrdinalError('ORD_BREAK', `${textOf(target)} can't be broken so: ${why}`);
+  const why = state?.refusal ?? "the fault was removed in the meantime";
+  throw new OrdinalError('ORD_BREAK', `cannot inject the fault into ${textOf(target)}: ${why}`);
 }
 
 /** Returns whether anything was broken. */
@@ -94,7 +94,7 @@ function assertFits({ resource, name }: Target, wanted: readonly Breakage[]): vo
   const possible = breakageNames.filter((breakage) => BREAKAGES[breakage] === resource.kind);
   if (wanted.length > 0 && wanted.every((breakage) => possible.includes(breakage))) return;
   const ways = possible.map((breakage) => `--${breakage}`).join(' or ');
-  const message = `say how ${textOf({ resource, name })} is to be broken: by ${ways}`;
+  const message = `specify the fault to inject into ${textOf({ resource, name })}: ${ways}`;
   throw new OrdinalError('ORD_BREAK', message);
 }
 
@@ -110,13 +110,13 @@ async function assertRunsHere(client: Client, target: Target): Promise<void> {
   };
   const isPod = target.resource.kind === 'Pod';
   if (isPod && status?.phase !== 'Running') {
-    const message = `${textOf(target)} does not run: it is ${status?.phase ?? 'Pending'}`;
+    const message = `${textOf(target)} is not running: its phase is ${status?.phase ?? 'Pending'}`;
     throw new OrdinalError('ORD_BREAK', message);
   }
   const name = isPod ? (spec?.nodeName ?? '') : target.name;
   const node = await client.resource(nodes).get({ name });
   if (OUR_VERSION.test(node.status?.nodeInfo?.kubeletVersion ?? '')) return;
-  throw new OrdinalError('ORD_BREAK', `node/${name} is none of Ordinal's, and can't be broken`);
+  throw new OrdinalError('ORD_BREAK', `cannot inject a fault into node/${name}: it is not a node of an embedded cluster`);
 }
 
 /** How it is when the server has dealt with it; undefined: whole. */
@@ -131,8 +131,8 @@ async function settled(
     const state = object && breakageState(object, breakage);
     if (state?.phase !== 'asked' && state?.phase !== 'mending') return state;
     if (steadyMs(systemClock) > endMs) {
-      const action = 'is the controller `breakage` running? `ordinal up` starts it';
-      throw new OrdinalError('ORD_BREAK', `nobody deals with ${textOf(target)}`, { action });
+      const action = "check that the controller `breakage` is running; `ordinal up` starts it by default";
+      throw new OrdinalError('ORD_BREAK', `no controller handled the request for ${textOf(target)}`, { action });
     }
     // Whoever waits for us must not end meanwhile, as with a timer of the clock.
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));

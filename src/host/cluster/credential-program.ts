@@ -26,9 +26,9 @@ export async function runCredentialProgram(program: CredentialProgram): Promise<
     child.on('close', resolve);
   });
   if (exitCode === 0) return output;
-  const why = exitCode === null ? 'was ended by a signal' : `exited with ${exitCode}`;
-  throw new OrdinalError('ORD_CREDENTIALS', `${command}, which gives credentials, ${why}`, {
-    action: 'Run it by hand; you may have to log in again.',
+  const why = exitCode === null ? "was killed by a signal" : `exited with code ${exitCode}`;
+  throw new OrdinalError('ORD_CREDENTIALS', `the credential plugin ${command} ${why}`, {
+    action: "Run the command yourself; you may have to log in again.",
   });
 }
 
@@ -36,8 +36,8 @@ function notStarted(command: string, installHint: string, error: Error): Ordinal
   const code = systemErrorCode(error);
   const why = isNotInstalled(command, error)
     ? 'is not installed'
-    : `can't be started: ${code ?? error.message}`;
-  return new OrdinalError('ORD_CREDENTIALS', `${command}, which gives credentials, ${why}`, {
-    action: installHint.trim() || 'Install it, or name another kubeconfig.',
+    : `cannot be started: ${code ?? error.message}`;
+  return new OrdinalError('ORD_CREDENTIALS', `the credential plugin ${command} ${why}`, {
+    action: installHint.trim() || "Install it, or specify another kubeconfig.",
   });
 }

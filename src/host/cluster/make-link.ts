@@ -123,7 +123,7 @@ function assertLinkable(own: Seen, other: Seen, hasTunnel: boolean): void {
     throw new OrdinalError('ORD_LINK', message, { action });
   };
   if (own.uid === other.uid) {
-    refuse(`${own.name} and ${other.name} are one cluster, or copies of one`, 'name another one');
+    refuse(`${own.name} and ${other.name} are the same cluster, or copies of the same cluster`, "specify another cluster");
   }
   for (const [end, peer] of [
     [own, other],
@@ -132,13 +132,13 @@ function assertLinkable(own: Seen, other: Seen, hasTunnel: boolean): void {
     const known = end.links.find(({ name, ownName }) => name !== peer.name && ownName !== end.name);
     if (known) {
       const message = `${end.name} is called "${known.ownName}" in its link to ${known.name}`;
-      refuse(message, 'a cluster has one name: use that one, or remove that link');
+      refuse(message, "a cluster must have the same name in all links; use that name, or remove that link");
     }
     if (end.address && !hasTunnel) {
-      refuse('only two Ordinal clusters with nodes have a tunnel', 'leave the addresses out');
+      refuse("a tunnel requires two Ordinal clusters with nodes", "omit the addresses");
     }
     if (end.server && hasTunnel) {
-      refuse('two Ordinal clusters reach the APIs through their tunnel', 'use --address');
+      refuse("two Ordinal clusters reach each other's API server through their tunnel", 'use --address');
     }
   }
 }
@@ -188,7 +188,7 @@ function numberOf({ name, links }: Seen, peer: Seen): number {
   let number = before === undefined || taken.has(before) ? 1 : before;
   while (taken.has(number)) number++;
   if (number <= LINK_NUMBER_MAX) return number;
-  throw new OrdinalError('ORD_LINK', `${name} has ${LINK_NUMBER_MAX} links, and no room for more`);
+  throw new OrdinalError('ORD_LINK', `${name} already has the maximum of ${LINK_NUMBER_MAX} links`);
 }
 
 /** In the place of what was there, and of what was said of its state. */
@@ -209,10 +209,9 @@ async function untilState(
   const secret = await untilSecret(end.client, linkObjectName(peer.name), { is, ms: UP_MS_MAX });
   const state = stateOf(secret);
   if (fits(state)) return state;
-  const why = state.message ?? 'its server does not take it up';
+  const why = state.message ?? "its server has not opened the tunnel";
   throw new OrdinalError('ORD_LINK', `the link of ${end.name} to ${peer.name} is down: ${why}`, {
     action:
-      'it goes on trying; between two machines link again with --address HOST:PORT of the other ' +
-      'or --own-address of this one, or give it up with --remove',
+      "the server keeps retrying; for clusters on two machines, link again with --address " + "HOST:PORT of the other or --own-address of this one, or delete the link with --remove",
   });
 }

@@ -40,7 +40,7 @@ export function askEngine(
   return new Promise((resolve) => {
     execFile(command, args, { ...settings(), ...limits }, (error, stdout, stderr) => {
       const isInstalled = systemErrorCode(error) !== 'ENOENT';
-      const complaint = error?.killed ? `no answer within ${timeoutMs / 1000} s` : stderr;
+      const complaint = error?.killed ? `no response within ${timeoutMs / 1000} s` : stderr;
       resolve({ isDone: !error, isInstalled, stdout, stderr: complaint });
     });
   });
@@ -68,7 +68,7 @@ export function exitCodeOf(child: ChildProcess): Promise<number> {
   });
 }
 
-const WITHOUT_ENGINE = '`ordinal up --nodes 0`, an API without pods, needs none';
+const WITHOUT_ENGINE = "`ordinal up --nodes 0` starts an API server without pods and needs no engine";
 
 /** What to tell a user who has no container engine. */
 interface EngineNeed {
@@ -77,7 +77,7 @@ interface EngineNeed {
 }
 
 const FOR_PODS: EngineNeed = {
-  reason: 'pods need a container engine here',
+  reason: "pods need a container engine on this machine",
   action: `${howToInstall(process.platform)}; ${WITHOUT_ENGINE}`,
 };
 
@@ -93,7 +93,7 @@ export async function findEngine(
     else if (found) return found;
   }
   if (problems[0]) throw problems[0];
-  const message = `${reason}, and there is no ${commands.join(' or ')}`;
+  const message = `${reason}, but ${commands.join(' or ')} was not found`;
   throw new OrdinalError('ORD_NO_ENGINE', message, { action });
 }
 
@@ -105,8 +105,8 @@ async function greet(command: EngineCommand): Promise<Engine | OrdinalError | un
   const { isDone, stderr } = await askEngine(engine, ['ps', '--quiet'], GREETING_MS);
   if (isDone) return (await runsWindows(engine)) ? forWindows(command) : engine;
   const isMachine = engine.isPodman && process.platform !== 'linux';
-  const message = `${command} does not answer: ${oneLine(stderr)}`;
-  const action = isMachine ? 'start it: podman machine start' : 'start its engine';
+  const message = `${command} does not respond: ${oneLine(stderr)}`;
+  const action = isMachine ? 'start it: podman machine start' : "start the container engine";
   return new OrdinalError('ORD_NO_ENGINE', message, { action });
 }
 
@@ -124,7 +124,7 @@ function forWindows(command: EngineCommand): OrdinalError {
 function howToInstall(platform: NodeJS.Platform): string {
   if (platform === 'darwin') return 'install one: brew install colima docker && colima start';
   if (platform === 'win32') return 'install one: winget install Docker.DockerDesktop';
-  return 'install one, or leave --in out';
+  return "install one, or omit --in";
 }
 
 const oneLine = (text: string) =>

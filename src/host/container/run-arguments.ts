@@ -59,9 +59,9 @@ const OF_IMAGE =
 export function assertMountable(path: string): void {
   const inside = pathInContainer(path);
   const why = /[,"\n]/.test(path)
-    ? 'engines take no commas and quotes in such a path'
+    ? "container engines do not accept commas or quotes in a mount path"
     : !inside.startsWith('/')
-      ? 'it is on no drive of this machine'
-      : OF_IMAGE.test(inside) && 'the container needs that place itself';
-  if (why) throw new OrdinalError('ORD_MOUNT', `${path} can't be mounted: ${why}`);
+      ? "it is not on a drive of this machine"
+      : OF_IMAGE.test(inside) && "the container uses that path itself";
+  if (why) throw new OrdinalError('ORD_MOUNT', `cannot mount ${path}: ${why}`);
 }

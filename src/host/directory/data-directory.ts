@@ -117,8 +117,8 @@ export function createDataDirectory(directory: DataDirectory): void {
   } catch (cause) {
     throw new OrdinalError(
       'ORD_DATA_DIR',
-      `can't make the data directory ${directory.root}: ${errorMessage(cause)}`,
-      { action: 'choose another one with --data-dir', cause },
+      `cannot create the data directory ${directory.root}: ${errorMessage(cause)}`,
+      { action: "choose another directory with --data-dir", cause },
     );
   }
 }

@@ -37,7 +37,7 @@ export function namesInUse(directory: DataDirectory): string[] {
 export function assertUsable(directory: DataDirectory): void {
   const names = namesInUse(directory);
   if (names.length === 0 || isOurs(directory)) return;
-  throw foreign(directory, names, 'choose another folder with --data-dir');
+  throw foreign(directory, names, "choose another directory with --data-dir");
 }
 
 export function foreign(
@@ -45,7 +45,7 @@ export function foreign(
   names: readonly string[],
   action: string,
 ): OrdinalError {
-  const message = `${root} was never used by Ordinal, and has its own ${names.join(', ')}`;
+  const message = `${root} is not an Ordinal data directory and already contains ${names.join(', ')}`;
   return new OrdinalError('ORD_DATA_DIR_FOREIGN', message, { action });
 }
 

@@ -44,7 +44,7 @@ async function baseLayer(
   if (fits && options.baseImage === undefined && options.in === undefined) return undefined;
   const image = options.baseImage ?? DEFAULT_BASE_IMAGE;
   const engine = await findEngine(options.in && [options.in], {
-    reason: `a container engine has to fetch ${image} for ${platform}`,
+    reason: `a container engine is needed to fetch ${image} for ${platform}`,
     action: 'install Docker or Podman',
   });
   return await exportNodeLayer(engine, { image, platform });

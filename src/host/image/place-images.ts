@@ -76,7 +76,7 @@ export async function openPresentImages(
 async function openThere(directory: DataDirectory): Promise<MachineImages> {
   const abilities = await sandboxAbilities(directory);
   if (abilities.refusal !== undefined) {
-    const message = `pods have no images on this machine: ${abilities.refusal}`;
+    const message = `pods cannot use images on this machine: ${abilities.refusal}`;
     throw new OrdinalError('ORD_NO_IMAGES', message, { action: 'see `ordinal doctor`' });
   }
   // The server asks us only where images are: it must not load a registry client to start.

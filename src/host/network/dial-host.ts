@@ -127,5 +127,5 @@ function send(message: DialRequest | object): void {
 }
 
 function ended(): Error {
-  return new Error("the process that connects in the host's network has ended");
+  return new Error("the process that opens connections in the host network has exited");
 }

@@ -40,7 +40,7 @@ const json = (status: number, value: object): Reply => ({
 const failure = (status: number, code: string, message: string) =>
   json(status, { errors: [{ code, message }] });
 const noDigest = (text: string) =>
-  failure(400, 'DIGEST_INVALID', `${JSON.stringify(text)} is no digest`);
+  failure(400, 'DIGEST_INVALID', `${JSON.stringify(text)} is not a valid digest`);
 
 export function createRegistryApi(images: PushedImages): RequestListener {
   return (request, response) => {
@@ -60,17 +60,17 @@ export function createRegistryApi(images: PushedImages): RequestListener {
 
 async function answer(images: PushedImages, request: IncomingMessage): Promise<Reply> {
   if (isOfWebPage(request))
-    return failure(403, 'DENIED', 'this registry answers programs, at localhost');
+    return failure(403, 'DENIED', "this registry accepts only requests to localhost that do not come from a web page");
   const { pathname, searchParams: query } = new URL(`http://registry${request.url}`);
   if (pathname === '/v2/' || pathname === '/v2') return json(200, {});
   if (pathname === '/v2/_catalog') return json(200, { repositories: await images.repositories() });
   const [, name, part, last = ''] = PATH.exec(pathname) ?? [];
   if (name === undefined)
-    return failure(404, 'UNSUPPORTED', 'this is a registry of images: see /v2/_catalog');
-  if (!NAME.test(name)) return failure(400, 'NAME_INVALID', `${name} is no name of a repository`);
+    return failure(404, 'UNSUPPORTED', "this is an image registry; see /v2/_catalog");
+  if (!NAME.test(name)) return failure(400, 'NAME_INVALID', `${name} is not a valid repository name`);
   const method = request.method === 'HEAD' ? 'GET' : request.method;
   const handler = HANDLERS.get(`${method} ${part}`);
-  if (!handler) return failure(405, 'UNSUPPORTED', `there is no ${method} of ${part}`);
+  if (!handler) return failure(405, 'UNSUPPORTED', `${method} is not supported for ${part}`);
   return await handler({ images, request, query, name, reference: last.replace(/%3a/i, ':') });
 }
 
@@ -84,7 +84,7 @@ function isOfWebPage({ headers: { origin, host = '' } }: IncomingMessage): boole
 const getBlob: Handler = async ({ images, request, reference: digest }) => {
   if (!isDigest(digest)) return noDigest(digest);
   const size = await images.blobSize(digest);
-  if (size === undefined) return failure(404, 'BLOB_UNKNOWN', `there is no blob ${digest}`);
+  if (size === undefined) return failure(404, 'BLOB_UNKNOWN', `blob ${digest} was not found`);
   const headers = { [DIGEST]: digest, 'content-type': 'application/octet-stream' };
   const path = images.blobPath(digest);
   const [, from, to] = /^bytes=(\d+)-(\d*)$/.exec(request.headers.range ?? '') ?? [];
@@ -121,7 +121,7 @@ const ofUpload =
   async (call) => {
     const { images, request, reference: id } = call;
     const size = /^[0-9a-f-]{36}$/.test(id) ? await images.uploadSize(id) : undefined;
-    if (size === undefined) return failure(404, 'BLOB_UPLOAD_UNKNOWN', `there is no upload ${id}`);
+    if (size === undefined) return failure(404, 'BLOB_UPLOAD_UNKNOWN', `upload ${id} was not found`);
     const [start = size] = /\d+/.exec(request.headers['content-range'] ?? '') ?? [];
     return await (Number(start) === size ? handler(call) : progress(416, call));
   };
@@ -131,7 +131,7 @@ const finishUpload: Handler = async ({ images, request, query, name, reference: 
   if (!isDigest(digest)) return noDigest(digest);
   await images.append(id, request);
   if (await images.finishUpload(id, digest)) return created(name, 'blobs', digest);
-  return failure(400, 'DIGEST_INVALID', `what was sent does not have the digest ${digest}`);
+  return failure(400, 'DIGEST_INVALID', `the uploaded data does not match the digest ${digest}`);
 };
 
 /** For a manifest that is there. */
@@ -141,16 +141,16 @@ const ofManifest =
     const { images, name, reference } = call;
     const isReference = isDigest(reference) || TAG.test(reference);
     const found = isReference ? await images.manifest(name, reference) : undefined;
-    if (!found) return failure(404, 'MANIFEST_UNKNOWN', `nobody has pushed ${name}:${reference}`);
+    if (!found) return failure(404, 'MANIFEST_UNKNOWN', `${name}:${reference} has not been pushed`);
     const headers = { 'content-type': found.mediaType, [DIGEST]: found.digest };
     return await handler(call, { status: 200, headers, body: found.content });
   };
 
 const putManifest: Handler = async ({ images, request, name, reference }) => {
   const tag = isDigest(reference) ? undefined : reference;
-  if (tag !== undefined && !TAG.test(tag)) return failure(400, 'TAG_INVALID', `${tag} is no tag`);
+  if (tag !== undefined && !TAG.test(tag)) return failure(400, 'TAG_INVALID', `${tag} is not a valid tag`);
   const content = await readUpTo(request, MANIFEST_BYTES_MAX);
-  if (!content) return failure(413, 'MANIFEST_INVALID', 'a manifest has at most 4 MiB');
+  if (!content) return failure(413, 'MANIFEST_INVALID', "a manifest must not be larger than 4 MiB");
   const digest = digestOf(content, tag === undefined ? reference.split(':')[0] : undefined);
   if (tag === undefined && digest !== reference) {
     return failure(400, 'DIGEST_INVALID', `the manifest has the digest ${digest}`);
@@ -159,7 +159,7 @@ const putManifest: Handler = async ({ images, request, name, reference }) => {
   try {
     parts = partsOf(content);
   } catch {
-    return failure(400, 'MANIFEST_INVALID', 'this is no manifest of OCI or of Docker (schema 2)');
+    return failure(400, 'MANIFEST_INVALID', "the body is not an OCI manifest or a Docker schema 2 manifest");
   }
   for (const part of parts) {
     if ((await images.blobSize(part)) !== undefined) continue;
@@ -183,7 +183,7 @@ async function readUpTo(request: IncomingMessage, bytesMax: number): Promise<Buf
 const listTags: Handler = async ({ images, name, query }) => {
   const all = await images.tags(name);
   if (all.length === 0 && (await images.digests(name)).length === 0) {
-    return failure(404, 'NAME_UNKNOWN', `nobody has pushed ${name}`);
+    return failure(404, 'NAME_UNKNOWN', `${name} has not been pushed`);
   }
   const rest = all.filter((tag) => tag > (query.get('last') ?? ''));
   const tags = rest.slice(0, Number(query.get('n') ?? Infinity));

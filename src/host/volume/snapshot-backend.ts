@@ -21,7 +21,7 @@ export interface SnapshotBackendOptions {
 /** Throws OrdinalError for a handle that is no plain name. */
 export function snapshotPath(directory: string, handle: string): string {
   if (/^[a-z0-9][a-z0-9.-]*$/.test(handle)) return join(directory, 'snapshots', handle);
-  throw new OrdinalError('ORD_SNAPSHOT', `there can be no snapshot with the handle "${handle}"`);
+  throw new OrdinalError('ORD_SNAPSHOT', `"${handle}" is not a valid snapshot handle`);
 }
 
 export function createSnapshotBackend({
@@ -56,7 +56,7 @@ export async function provideVolume(volume: PersistentVolume): Promise<void> {
 }
 
 const NO_SNAPSHOTS =
-  'plain processes write on while their volume is copied: snapshots need pods in sandboxes';
+  "snapshots require sandboxed pods, because plain processes keep writing while their volume is copied";
 
 async function madeAtMs(path: string): Promise<number | undefined> {
   for (const one of [diskFile(path), path]) {

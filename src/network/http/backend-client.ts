@@ -136,7 +136,7 @@ export class BackendClient {
         ...(isName && { servername: address }),
       };
       const made = (socket = isTls ? connectTls({ ...at, ...tls }) : connect(at));
-      const giveUp = () => made.destroy(new Error(`${address}:${port} does not answer`));
+      const giveUp = () => made.destroy(new Error(`${address}:${port} does not respond`));
       made.setNoDelay().setTimeout(CONNECT_MS).once('timeout', giveUp);
       await once(made, isTls ? 'secureConnect' : 'connect');
       return made

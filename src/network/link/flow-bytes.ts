@@ -26,7 +26,7 @@ export async function askForFlow(stream: Duplex, flow: Flow): Promise<void> {
   const [answer = -1] = (await readBytes(stream, 1)) ?? [];
   if (answer === 0) return;
   stream.end().resume();
-  throw failure(CODES[answer] ?? 'EHOSTUNREACH', `${flow.address}:${flow.port} is not reached`);
+  throw failure(CODES[answer] ?? 'EHOSTUNREACH', `${flow.address}:${flow.port} is unreachable`);
 }
 
 /** The other side of that: `open` gives what the stream is then joined to, or throws. */
@@ -103,5 +103,5 @@ function abort(stream: Duplex): void {
   if (breakOff) breakOff();
   else if ('resetAndDestroy' in stream && !stream.writableEnded)
     (stream as Socket).resetAndDestroy();
-  else stream.destroy(new Error('the other side broke off'));
+  else stream.destroy(new Error("the peer closed the connection"));
 }

@@ -70,7 +70,7 @@ export function createStoredImages(options: StoredImagesOptions): ImageService {
     images.forget();
     const found = images.find(canonical(image));
     if (found) return found;
-    throw new ImageFailure('failing', `${image} was removed as soon as it was here`);
+    throw new ImageFailure('failing', `${image} was removed immediately after it was pulled`);
   };
 
   let makingRoom: Promise<RoomMade> | undefined;
@@ -176,7 +176,7 @@ function requester({ machine, channel, logger }: StoredImagesOptions) {
   channel.listen((reply) => {
     if (reply) return settle(waiting, reply, logger);
     isOpen = false;
-    const ended = new ImageFailure('failing', 'the process that pulls images has ended');
+    const ended = new ImageFailure('failing', "the process that pulls images has exited");
     for (const { reject } of waiting.values()) reject(ended);
     waiting.clear();
   });

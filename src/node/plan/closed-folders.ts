@@ -30,5 +30,4 @@ export function mayWrite({ uid, gid, mode }: Access, user: ContainerUser): boole
 
 /** What its event says; only root of the cluster has the rights of who started it. */
 export const closedFolder = (path: string, { uid }: ContainerUser): string =>
-  `user ${uid} can't write ${path}: it belongs to whoever started the server, who is root in ` +
-  'containers. With `runAsUser: 0` the container may write there, and no more than you may.';
+  `user ${uid} cannot write to ${path}: it belongs to the user who started the server, ` + "who is mapped to root in containers. With `runAsUser: 0`, the container can write " + "there with the permissions of that user.";

@@ -301,7 +301,7 @@ export class PodRuntime implements ContainerRuntime {
     const { argv, stdin, tty } = options;
     const { init, record, dir } = container;
     if (record.frozen) {
-      const message = `all processes of container ${record.config.name} stand still`;
+      const message = `the processes of container ${record.config.name} are frozen`;
       throw new OrdinalError('ORD_CONTAINER_FROZEN', message);
     }
     if (argv.length === 0) throw new OrdinalError('ORD_EXEC', 'exec needs a command');
@@ -466,13 +466,13 @@ export class PodRuntime implements ContainerRuntime {
   #pod(id: string): PodRecord {
     const pod = this.#pods.get(id);
     if (pod) return pod;
-    throw new OrdinalError('ORD_RUNTIME_NOT_FOUND', `there is no pod sandbox ${id}`);
+    throw new OrdinalError('ORD_RUNTIME_NOT_FOUND', `pod sandbox ${id} does not exist`);
   }
 
   #container(id: string): Container {
     const container = this.#containers.get(id);
     if (container) return container;
-    throw new OrdinalError('ORD_RUNTIME_NOT_FOUND', `there is no container ${id}`);
+    throw new OrdinalError('ORD_RUNTIME_NOT_FOUND', `container ${id} does not exist`);
   }
 
   #containersOf(sandboxId: string): Container[] {

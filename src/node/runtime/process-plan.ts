@@ -93,6 +93,6 @@ function forkInto(
 /** `path` is a file of /proc/PID/ns, or one that a namespace is mounted on. */
 export function joinNamespace(list: CallList, path: string): void {
   const namespace = open(list, path, OPEN.RDONLY);
-  list.call('setns', [namespace, 0], { failure: `can't join ${path}` });
+  list.call('setns', [namespace, 0], { failure: `cannot join ${path}` });
   close(list, namespace);
 }

@@ -74,7 +74,7 @@ export class RootView {
   ensureMountPoint(path: string, kind: 'directory' | 'file'): void {
     const stat = this.#stat(path);
     if (stat && stat.isDirectory() === (kind === 'directory')) return;
-    if (stat) throw failure(`can't mount a ${kind} on ${path}, which is something else`);
+    if (stat) throw failure(`cannot mount a ${kind} on ${path}, which is another type of file`);
     if (kind === 'directory') return this.ensureDirectory(path);
     this.ensureDirectory(dirname(path));
     this.#copyUp(dirname(path));
@@ -131,7 +131,7 @@ export class RootView {
 
   #writablePath(path: string): string {
     const { at, writable } = this.#layer(path);
-    if (writable === undefined) throw failure(`can't create ${path}: ${at} is read-only`);
+    if (writable === undefined) throw failure(`cannot create ${path}: ${at} is read-only`);
     return join(writable, path.slice(at.length));
   }
 

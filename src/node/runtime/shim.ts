@@ -200,7 +200,7 @@ function relayTerminal(list: CallList, stdin: StdinMode): Word | undefined {
 /** For every user: programs open their own streams by name (`> /dev/stderr`). */
 function makeFifo(list: CallList, name: string): void {
   list.call('umask', [0]);
-  const failure = `can't make ${name}`;
+  const failure = `cannot create ${name}`;
   list.call('mknodat', [AT_FDCWD, list.text(name), S_IFIFO | 0o666, 0], { failure });
   list.call('umask', [0o022]);
 }
@@ -221,8 +221,8 @@ function noteIdentity(list: CallList, file: string): void {
   list.call('read', [stat, text, STAT_BYTES_MAX], { result: length });
   const output = open(list, file, OPEN.WRONLY | OPEN.CREAT);
   const boot = Buffer.from(`${bootId()} `);
-  list.call('write', [output, list.bytes(boot), boot.length], { failure: `can't write ${file}` });
-  list.call('write', [output, text, length], { failure: `can't write ${file}` });
+  list.call('write', [output, list.bytes(boot), boot.length], { failure: `cannot write ${file}` });
+  list.call('write', [output, text, length], { failure: `cannot write ${file}` });
   close(list, stat, output);
 }
 

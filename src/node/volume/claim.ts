@@ -27,7 +27,7 @@ export interface ClaimSources {
   readonly mounts?: readonly NodeMount[] | undefined;
 }
 
-export const NO_CSI = 'volumes of CSI drivers need pods in sandboxes (see `ordinal doctor`)';
+export const NO_CSI = "CSI volumes require sandboxed pods (see `ordinal doctor`)";
 
 export interface ClaimedDirectory {
   readonly path: string;
@@ -55,7 +55,7 @@ async function boundVolume(
   if (volume === undefined) throw new VolumeError(`persistentvolume "${volumeName}" not found`);
   const owner = volume.spec?.claimRef?.uid;
   if (owner !== undefined && owner !== claim.metadata.uid) {
-    throw new VolumeError(`volume ${volumeName} is bound to another claim than ${name}`);
+    throw new VolumeError(`volume ${volumeName} is bound to a PVC other than ${name}`);
   }
   return { claim, volume };
 }
@@ -69,7 +69,7 @@ async function requireAccess(
   const { nodeAffinity, accessModes = [], local } = volume.spec ?? {};
   const node = nodeAffinity?.required && (await reader.node(nodeName));
   if (nodeAffinity?.required && !(node && matchesNodeSelector(nodeAffinity.required, node))) {
-    throw new VolumeError(`volume ${nameOf(volume)} is elsewhere: no matching NodeSelectorTerms`);
+    throw new VolumeError(`volume ${nameOf(volume)} is not available on this node: no matching NodeSelectorTerms`);
   }
   const alone = accessModes.length === 1 && accessModes[0] === 'ReadWriteOncePod';
   if (local && !(await users.add(local.path, { podUid, link, alone }))) {
@@ -134,7 +134,7 @@ export async function claimedDirectory(
     await csi.grow(pod, ofDriver, { claim, storage: volume.spec?.capacity?.['storage'] ?? '0' });
     return published;
   }
-  throw new VolumeError(`volume ${nameOf(volume)} is neither local, nor hostPath, nor csi`);
+  throw new VolumeError(`volume ${nameOf(volume)} is not a local, hostPath or csi volume`);
 }
 
 /** Of a raw volume: that of its disk, or the one that its `local.path` names. */
@@ -161,6 +161,6 @@ function notMarked(volume: PersistentVolume): VolumeError {
 }
 
 function noDisks(volume: PersistentVolume): VolumeError {
-  const why = "has a disk of its own, which can't be mounted here (see `ordinal doctor`)";
+  const why = "is a disk image, which cannot be mounted on this machine (see `ordinal doctor`)";
   return new VolumeError(`volume ${nameOf(volume)} ${why}`);
 }

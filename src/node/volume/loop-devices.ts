@@ -11,7 +11,7 @@ interface LoopDevice {
 
 async function loopDevices(runner: CommandRunner): Promise<LoopDevice[]> {
   const list = ['losetup', '--noheadings', '--raw', '--output', 'NAME,RO,BACK-FILE'];
-  const lines = await runOrThrow(runner, list, failure("loop devices can't be listed"));
+  const lines = await runOrThrow(runner, list, failure("cannot list the loop devices"));
   return lines.split('\n').flatMap((line) => {
     const [name = '', readOnly, file] = line.split(' ').map(unescaped);
     return file === undefined ? [] : [{ name, readOnly: readOnly === '1', file }];
@@ -43,7 +43,7 @@ const NO_DEVICE = 'the volume has no loop device';
 /** After the file has grown: programs that have it open see the new size. Throws OrdinalError. */
 export async function growDevices(runner: CommandRunner, file: string): Promise<void> {
   for (const { name } of (await loopDevices(runner)).filter((one) => one.file === file)) {
-    await runOrThrow(runner, ['losetup', '--set-capacity', name], failure('it is not grown'));
+    await runOrThrow(runner, ['losetup', '--set-capacity', name], failure("cannot expand the loop device"));
   }
 }
 
@@ -56,7 +56,7 @@ export async function detachDevices(runner: CommandRunner, path: string): Promis
   };
   for (const { name } of await attached()) {
     try {
-      await runOrThrow(runner, ['losetup', '--detach', name], failure(`${name} is not detached`));
+      await runOrThrow(runner, ['losetup', '--detach', name], failure(`cannot detach ${name}`));
     } catch (error) {
       // That of a mount goes by itself, maybe just now.
       if ((await attached()).some((one) => one.name === name)) throw error;

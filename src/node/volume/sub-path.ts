@@ -23,7 +23,7 @@ async function enter(root: string, parent: string, name: string): Promise<string
   }
   const target = await realpath(path).catch(() => undefined);
   if (target === undefined || !isInside(root, target)) {
-    throw new VolumeError(`subPath ${name} leads out of the volume`);
+    throw new VolumeError(`subPath ${name} points outside the volume`);
   }
   return target;
 }

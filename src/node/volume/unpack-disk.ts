@@ -52,5 +52,5 @@ async function extract(
 }
 
 function notUnpacked(disk: string, why: string): OrdinalError {
-  return new OrdinalError('ORD_VOLUME_DISK', `${disk} can't be unpacked: ${why.trim()}`);
+  return new OrdinalError('ORD_VOLUME_DISK', `cannot unpack ${disk}: ${why.trim()}`);
 }

@@ -116,7 +116,7 @@ export function volumeCopier(runner: CommandRunner): CopyVolumes {
     const locks = sources.flatMap((source) => ['flock', source]);
     const argv = [...locks, 'sh', '-c', COPY_SCRIPT, 'copy', ...words.flat()];
     try {
-      const what = 'the volume is not copied';
+      const what = "cannot copy the volume";
       const report = await runOrThrow(runner, argv, { code: 'ORD_VOLUME_COPY', what });
       return { frozenMs: Number(report) };
     } catch (error) {
@@ -129,7 +129,7 @@ export function volumeCopier(runner: CommandRunner): CopyVolumes {
 async function wordsOf({ from, to }: VolumeCopy): Promise<string[]> {
   if (await exists(diskFile(from))) return ['disk', from, diskFile(from), diskFile(to)];
   if (await exists(from)) return ['directory', from, from, to];
-  throw new OrdinalError('ORD_VOLUME_COPY', `there is no volume or copy at ${from}`);
+  throw new OrdinalError('ORD_VOLUME_COPY', `no volume or snapshot exists at ${from}`);
 }
 
 /** Removes a copy that nobody has mounted. */

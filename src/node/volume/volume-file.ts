@@ -25,7 +25,7 @@ export async function readVolumeFile(
   try {
     const opened = await readlink(`/proc/self/fd/${file.fd}`);
     if (!isInside(await realpath(volumePath), opened)) {
-      throw new VolumeError(`${path} leads out of the volume`);
+      throw new VolumeError(`${path} points outside the volume`);
     }
     const stats = await file.stat();
     if (!stats.isFile()) throw new VolumeError(`${path} is not a file`);

@@ -66,8 +66,8 @@ export async function startWithItsRights(
   const stop = async () => {
     await stopAll([running, { stop: () => transport.close() }]);
     if (record.missing.length === 0) return;
-    const message = `${name} needs more rights than it has: ${record.missing.join(', ')}`;
-    throw new OrdinalError('ORD_RIGHTS', message, { action: 'add that to its `uses`' });
+    const message = `${name} lacks RBAC permissions: ${record.missing.join(', ')}`;
+    throw new OrdinalError('ORD_RIGHTS', message, { action: "add them to its `uses`" });
   };
   // An informer that is refused would wait for ever.
   const started = running.start().then(() => true);

@@ -61,7 +61,7 @@ export function answerConversion(
       const isIt = ({ group, kind }: DefinedKind) =>
         kind === object.kind && object.apiVersion.startsWith(`${group}/`);
       const kind = kinds.find(isIt);
-      if (!kind) throw new Error(`${object.kind} is no kind of this operator`);
+      if (!kind) throw new Error(`${object.kind} is not a kind of this operator`);
       return convert(kind, object, request.desiredAPIVersion.split('/')[1] ?? '');
     });
     return { result: { status: 'Success' }, convertedObjects };

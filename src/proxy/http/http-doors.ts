@@ -64,7 +64,7 @@ export class HttpDoors {
       if (!ports) continue;
       await this.#openFirst(scheme, ports).catch((cause: unknown) => {
         throw new OrdinalError('ORD_LISTEN', `${LOOPBACK}:${ports.at(-1)} ${whyClosed(cause)}`, {
-          action: `choose another --${scheme}-port (0: any free one)`,
+          action: `choose another --${scheme}-port; 0 picks a free port`,
           cause,
         });
       });
@@ -115,7 +115,7 @@ export class HttpDoors {
   /** Of a port at a Gateway's own address; undefined: it is open. */
   whyClosed(address: string, port: number): string | undefined {
     const claim = this.#claimOn(port);
-    return claim ? `is left to ${claim}` : this.#closed.get(`${address}:${port}`);
+    return claim ? `is reserved for ${claim}` : this.#closed.get(`${address}:${port}`);
   }
 
   stop(): void {
@@ -139,6 +139,6 @@ function whyClosed(error: unknown): string {
   const code = systemErrorCode(error);
   if (code === 'EADDRINUSE') return 'is in use';
   return code === 'EACCES'
-    ? 'may only be opened by root'
-    : `can't be opened: ${errorMessage(error)}`;
+    ? "can only be opened by root"
+    : `cannot be opened: ${errorMessage(error)}`;
 }

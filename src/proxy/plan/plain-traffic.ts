@@ -26,4 +26,4 @@ export function plainTraffic(owner: string, { ports }: Traffic): PlainTraffic {
 }
 
 const CLOSED =
-  'is not opened where pods are plain processes (see `ordinal doctor`); node ports are, for TCP';
+  "is not opened because pods run as plain processes (see `ordinal doctor`); only TCP " + "node ports are available";

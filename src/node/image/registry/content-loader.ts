@@ -68,7 +68,7 @@ export function createContentLoader(
     const own = await fromHere(digest);
     if (own) return { digest, bytes: own, contentType: undefined };
     const { bytes, headers } = await load(`${path}/${digest}`);
-    if (!isContentOf(bytes, digest)) throw invalid(`${host} sent something else than ${digest}`);
+    if (!isContentOf(bytes, digest)) throw invalid(`${host} sent content that does not match ${digest}`);
     return { digest, bytes, contentType: text(headers['content-type']) };
   };
 
@@ -90,7 +90,7 @@ export function createContentLoader(
       const { bytes, headers } = await load(`manifests/${name}`);
       const declared = headers['docker-content-digest'];
       if (isDigest(declared) && !isContentOf(bytes, declared)) {
-        throw invalid(`the manifest from ${host} was changed on the way`);
+        throw invalid(`the manifest from ${host} was modified in transit`);
       }
       return { digest: digestOf(bytes), bytes, contentType: text(headers['content-type']) };
     },

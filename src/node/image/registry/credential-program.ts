@@ -29,7 +29,7 @@ export async function askHelper(
   { clock, env, timeoutMs = TIMEOUT_MS }: HelperOptions,
 ): Promise<HelperAnswer> {
   const program = `docker-credential-${name}`;
-  if (!/^[\w.-]+$/.test(name)) return { fault: `${JSON.stringify(program)} is no program's name` };
+  if (!/^[\w.-]+$/.test(name)) return { fault: `${JSON.stringify(program)} is not a valid program name` };
   // A group of its own, so that what it starts ends with it.
   const child = spawn(program, ['get'], {
     env: { ...env },
@@ -42,13 +42,13 @@ export async function askHelper(
     const result = await Promise.race([outputOf(child, server), late]);
     if (!result) {
       stop(child);
-      return { fault: `${program} does not answer within ${timeoutMs / 1000} s` };
+      return { fault: `${program} did not respond within ${timeoutMs / 1000} s` };
     }
     const { exitCode, output } = result;
     return exitCode === 0 ? readAnswer(program, output) : readRefusal(program, output);
   } catch (error) {
     const isMissing = isNotInstalled(program, error);
-    return { fault: `${program} ${isMissing ? 'is not installed' : `can't be started`}` };
+    return { fault: `${program} ${isMissing ? 'is not installed' : "cannot be started"}` };
   } finally {
     abort.abort();
   }
@@ -85,7 +85,7 @@ function readAnswer(program: string, output: string): HelperAnswer {
     if (username === '<token>') return { login: { identityToken: secret } };
     return { login: { username: String(username ?? ''), password: secret } };
   } catch {
-    return { fault: `${program} answers with what is not JSON` };
+    return { fault: `${program} did not return valid JSON` };
   }
 }
 
@@ -95,5 +95,5 @@ function readRefusal(program: string, output: string): HelperAnswer {
   const line = output.trim().split('\n', 1)[0] ?? '';
   // What looks like an answer may hold a secret.
   const reason = line === '' || /[{}"]/.test(line) ? 'no reason given' : line.slice(0, 200);
-  return { fault: `${program} fails: ${reason}` };
+  return { fault: `${program} failed: ${reason}` };
 }

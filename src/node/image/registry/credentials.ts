@@ -141,7 +141,7 @@ async function readConfig(path: string, notes: string[]): Promise<SourcedConfig 
     content = await readFile(path);
   } catch (error) {
     const code = systemErrorCode(error);
-    if (code !== 'ENOENT' && code !== 'ENOTDIR') notes.push(`${path} can't be read: ${code}`);
+    if (code !== 'ENOENT' && code !== 'ENOTDIR') notes.push(`cannot read ${path}: ${code}`);
     return undefined;
   }
   return parse(content, { source: path, notes });
@@ -156,6 +156,6 @@ async function fromHelper(
   const server = host === 'docker.io' ? 'https://index.docker.io/v1/' : host;
   const timeoutMs = options.helperTimeoutMs;
   const { login, fault } = await askHelper(helper, server, { ...options, timeoutMs });
-  if (fault !== undefined) notes.push(`${fault} (${source} names it)`);
+  if (fault !== undefined) notes.push(`${fault} (configured in ${source})`);
   return login ? [{ ...login, source }] : [];
 }

@@ -46,7 +46,7 @@ export function parseDockerConfig(
     if (login) logins.push({ key: keyOf(name), login });
     // Docker leaves an empty entry where a helper has the login.
     else if (!isJsonObject(value) || value['auth'])
-      faults.push(`the login of ${name} is malformed`);
+      faults.push(`the credentials for ${name} are malformed`);
   }
   const helpers = Object.entries(member(document, 'credHelpers')).filter(
     (entry): entry is [string, string] => typeof entry[1] === 'string',

@@ -87,7 +87,7 @@ export function createHttp({ connections, userAgent, stallMs, plainHosts }: Http
         await discard(reply);
         next = followed(next, location, plainHosts);
       }
-      throw new RegistryFailure('failing', `${request.url.host} redirects without end`);
+      throw new RegistryFailure('failing', `${request.url.host} sent too many redirects`);
     },
   };
 }
@@ -105,7 +105,7 @@ function followed(
 ): HttpRequest {
   const from = request.url;
   if (!URL.canParse(location, from.href)) {
-    throw new RegistryFailure('failing', `${from.host} redirects to what is no address`);
+    throw new RegistryFailure('failing', `${from.host} redirected to an invalid URL`);
   }
   const url = new URL(location, from);
   requireSafe(url, { from, plainHosts });
@@ -127,8 +127,8 @@ export function requireSafe(
   if (url.protocol === 'https:') return;
   const isAllowed = from.protocol === 'http:' || plainHosts.has(url.host);
   if (url.protocol === 'http:' && isAllowed) return;
-  throw new RegistryFailure('failing', `${from.host} leads to ${url.protocol}//${url.host}`, {
+  throw new RegistryFailure('failing', `${from.host} refers to ${url.protocol}//${url.host}`, {
     advice:
-      'Only https is followed; a host that is to be trusted without it goes into registries.yaml.',
+      "Only HTTPS URLs are followed; to trust a host without HTTPS, list it in registries.yaml.",
   });
 }

@@ -16,7 +16,7 @@ export async function loadRegistries(path: string): Promise<RegistriesFile> {
     const file = readRegistriesFile(await readFile(path), { folder });
     const hasLogin = [...file.configs.values()].some(({ login }) => login !== undefined);
     if (!hasLogin || !(await isOpen(path, folder))) return file;
-    const note = `other users can read its logins: chmod 600 ${path}`;
+    const note = `other users can read the credentials in this file; run: chmod 600 ${path}`;
     return { ...file, notes: [...file.notes, note] };
   } catch (error) {
     if (systemErrorCode(error) === 'ENOENT') return { ...noRegistries, notes: [] };

@@ -45,7 +45,7 @@ export function describePullLimit({ limit, remaining, windowSeconds }: PullLimit
 
 export function limitAdvice(host: string): string {
   const login = host === 'docker.io' ? 'docker login' : `docker login ${host}`;
-  return `Log in for more (${login}, or an imagePullSecret), or name a mirror in registries.yaml.`;
+  return `Log in to raise the limit (${login}, or an imagePullSecret), or configure a mirror in registries.yaml.`;
 }
 
 const TEXT_LENGTH_MAX = 500;

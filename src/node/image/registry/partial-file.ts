@@ -94,7 +94,7 @@ function fileError(file: string, cause: unknown): unknown {
   // Aborted: not the file's fault.
   if (code === undefined || !/^E[A-Z]+$/.test(code)) return cause;
   const isFull = code === 'ENOSPC' || code === 'EDQUOT';
-  const message = `can't write ${file}: ${isFull ? 'the disk is full' : errorMessage(cause)}`;
+  const message = `cannot write ${file}: ${isFull ? 'the disk is full' : errorMessage(cause)}`;
   const action = isFull ? 'Free some space, or remove images that are not needed.' : undefined;
   return new OrdinalError('ORD_IMAGE_FILE', message, { ...(action ? { action } : {}), cause });
 }

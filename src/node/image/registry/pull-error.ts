@@ -58,7 +58,7 @@ export function pullError(
   const sources = new Set(tries.flatMap(({ source }) => source ?? []));
   const remarks = [
     ...others.map(({ endpoint, failure }) => `${endpoint.host}: ${failure.message}`),
-    ...(denied && sources.size > 0 ? [`tried the login of ${[...sources].join(', ')}`] : []),
+    ...(denied && sources.size > 0 ? [`tried the credentials of ${[...sources].join(', ')}`] : []),
     ...(denied ? notes : []),
   ];
   const message = [`${formatReference(reference)}: ${main.message}`, ...remarks].join('; ');

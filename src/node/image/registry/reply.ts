@@ -54,8 +54,8 @@ export async function failureOf(
   }
   if (statusCode === 401 || statusCode === 403) return deniedFailure(host, said);
   if (statusCode === 407) {
-    const advice = 'Put the login into HTTP_PROXY or HTTPS_PROXY: http://USER:PASSWORD@HOST:PORT.';
-    return new RegistryFailure('unreachable', 'the proxy wants a login', { advice });
+    const advice = "Add the credentials to HTTP_PROXY or HTTPS_PROXY: http://USER:PASSWORD@HOST:PORT.";
+    return new RegistryFailure('unreachable', "the proxy requires credentials", { advice });
   }
   if (statusCode === 429) return tooMany(reply, { host, said, nowMs });
   const isPassing = statusCode === 408 || (statusCode >= 500 && statusCode !== 501);
@@ -64,9 +64,9 @@ export async function failureOf(
     : {};
   const status = text === '' ? '' : ` (status ${statusCode})`;
   const advice = /HTTPS server/i.test(text)
-    ? `It speaks https: give it a tls entry in registries.yaml (configs, "${host}").`
+    ? `The registry uses HTTPS; add a tls entry for it in registries.yaml (configs, "${host}").`
     : undefined;
-  return new RegistryFailure('failing', `the registry fails: ${said}${status}`, {
+  return new RegistryFailure('failing', `the registry returned an error: ${said}${status}`, {
     advice,
     ...details,
   });
@@ -78,7 +78,7 @@ function deniedFailure(host: string, said: string): RegistryFailure {
   const rule = 'pull access denied, repository does not exist or may require authorization';
   return new RegistryFailure('missing', `${rule} (${said})`, {
     denied: true,
-    advice: `Check the name; for a private image log in (${login}) or name an imagePullSecret.`,
+    advice: `Check the name; for a private image, log in (${login}) or specify an imagePullSecret.`,
   });
 }
 
@@ -91,7 +91,7 @@ function tooMany(
   // A limit by the hour does not pass while somebody waits for a pod.
   const isUsedUp = limit?.remaining === 0;
   const left = limit === undefined ? '' : `; ${describePullLimit(limit)}`;
-  const later = wait ? `; it asks to wait ${Math.ceil(wait / 1000)} s` : '';
+  const later = wait ? `; retry after ${Math.ceil(wait / 1000)} s` : '';
   return new RegistryFailure('failing', `too many requests (${said}${left}${later})`, {
     advice: limitAdvice(host),
     ...(isUsedUp && wait === undefined ? {} : { retryAfterMs: wait ?? 0 }),

@@ -43,7 +43,7 @@ export async function createTlsContext(
     return createSecureContext(options);
   } catch (cause) {
     const names = [caFile, certFile, keyFile].filter((name) => name !== undefined).join(', ');
-    throw fileFault(`can't use the certificates of ${names}: ${errorMessage(cause)}`, cause);
+    throw fileFault(`cannot use the certificates of ${names}: ${errorMessage(cause)}`, cause);
   }
 }
 
@@ -67,7 +67,7 @@ async function readPem(field: string, file: string): Promise<string> {
     return await readFile(file, 'utf8');
   } catch (cause) {
     const reason = systemErrorCode(cause) ?? errorMessage(cause);
-    throw fileFault(`can't read the ${field} ${file}: ${reason}`, cause);
+    throw fileFault(`cannot read the ${field} ${file}: ${reason}`, cause);
   }
 }
 

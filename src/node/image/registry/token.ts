@@ -56,7 +56,7 @@ export async function requestToken(
   const { token, access_token: accessToken, expires_in: seconds } = parseObject(bytes, 'the token');
   const value = accessToken || token;
   if (typeof value !== 'string' || !/^[\x21-\x7e]+$/.test(value)) {
-    throw invalid(`the token server of ${host} gives no token`);
+    throw invalid(`the token server of ${host} returned no token`);
   }
   const isKnown = typeof seconds === 'number' && seconds > 0;
   return { value, lifetimeMs: (isKnown ? seconds : LIFETIME_SECONDS) * 1000 };
@@ -71,7 +71,7 @@ function requestOf({
   scope: usualScope,
 }: TokenRequest): Omit<HttpRequest, 'signal'> {
   const realm = parameters.get('realm') ?? '';
-  if (!URL.canParse(realm, from.href)) throw invalid(`${from.host} names no token server`);
+  if (!URL.canParse(realm, from.href)) throw invalid(`${from.host} did not specify a token server`);
   const url = new URL(realm, from);
   const service = parameters.get('service') ?? '';
   const scope = parameters.get('scope') || usualScope;

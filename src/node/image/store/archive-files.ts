@@ -97,7 +97,7 @@ function openTar(path: string): ArchiveFiles {
     },
     open(name) {
       const file = find(name);
-      if (!file) throw damaged(`the archive lacks a file that it names: ${name}`);
+      if (!file) throw damaged(`the archive refers to a missing file: ${name}`);
       return open(file);
     },
   };

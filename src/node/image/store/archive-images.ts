@@ -81,7 +81,7 @@ async function dockerImage(
   const { Config, Layers, RepoTags } = isObject(entry) ? entry : {};
   const config = typeof Config === 'string' ? await files.read(Config) : undefined;
   if (!config || !Array.isArray(Layers))
-    throw damaged('manifest.json names files that are missing');
+    throw damaged("manifest.json refers to missing files");
   const names = Array.isArray(RepoTags) ? RepoTags.map(String) : [];
   const manifestDigest = digests.get(sha256(config));
   return { config, layers: Layers.map(String), names, manifestDigest };
@@ -112,7 +112,7 @@ async function ociImage(
   { platform, depth }: { platform: Platform; depth: number },
 ): Promise<ArchivedImage> {
   const manifest = JSON.parse((await readBlob(files, descriptor.digest)).toString()) as unknown;
-  if (!isObject(manifest)) throw damaged(`the manifest ${descriptor.digest} is no JSON object`);
+  if (!isObject(manifest)) throw damaged(`the manifest ${descriptor.digest} is not a JSON object`);
   const { manifests, layers, config } = manifest;
   // CVE-2021-41190: what is a list for one reader and an image for the next can't be trusted.
   if (manifests !== undefined && layers !== undefined) {
@@ -124,7 +124,7 @@ async function ociImage(
     return { ...image, names: namesOf(descriptor), manifestDigest: descriptor.digest };
   }
   const [configDescriptor] = descriptorsOf([config]);
-  if (!configDescriptor) throw damaged(`the manifest ${descriptor.digest} names no configuration`);
+  if (!configDescriptor) throw damaged(`the manifest ${descriptor.digest} does not specify a configuration`);
   return {
     config: await readBlob(files, configDescriptor.digest),
     layers: descriptorsOf(layers).map(({ digest }) => blobPath(digest)),
@@ -167,7 +167,7 @@ function blobPath(digest: string): string {
 
 async function readBlob(files: ArchiveFiles, digest: string): Promise<Buffer> {
   const content = await files.read(blobPath(digest));
-  if (!content) throw damaged(`the archive lacks a file that it names: ${digest}`);
+  if (!content) throw damaged(`the archive refers to a missing file: ${digest}`);
   if (!digest.startsWith('sha256:') || sha256(content) === digest) return content;
   throw damaged(`a file in the archive is damaged: ${digest}`);
 }
@@ -178,6 +178,6 @@ async function readJson(files: ArchiveFiles, name: string): Promise<unknown> {
   try {
     return JSON.parse(content.toString());
   } catch {
-    throw damaged(`${name} in the archive is no JSON`);
+    throw damaged(`${name} in the archive is not valid JSON`);
   }
 }

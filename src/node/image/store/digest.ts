@@ -12,8 +12,8 @@ export function isDigest(text: string): boolean {
 /** The name of a file or directory for what has this digest. */
 export function digestName(digest: string): string {
   if (isDigest(digest)) return digest.replace(':', '-');
-  throw new OrdinalError('ORD_IMAGE_DIGEST', `${JSON.stringify(digest)} is no digest`, {
-    action: 'The image is damaged, or of a form that is not known: pull it again.',
+  throw new OrdinalError('ORD_IMAGE_DIGEST', `${JSON.stringify(digest)} is not a valid digest`, {
+    action: "The image is damaged or has an unknown format; pull it again.",
   });
 }
 

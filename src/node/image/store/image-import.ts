@@ -135,7 +135,7 @@ export class ImageImport {
     }
     const stored = readImage(this.#context, id);
     if (stored) return stored;
-    throw new OrdinalError('ORD_IMAGE_STORE', `the record of the image ${id} can't be read back`);
+    throw new OrdinalError('ORD_IMAGE_STORE', `cannot read back the record of the image ${id}`);
   }
 
   /** Brings everything to disk and gives up the claims. Partial downloads stay for the next one. */

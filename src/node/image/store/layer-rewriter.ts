@@ -153,7 +153,7 @@ export class LayerRewriter implements TarHandler {
     else if (type === 'link') this.#addLink(target, linkName);
     else if (type === 'symlink') {
       if (linkName === '' || linkName.length > TARGET_BYTES_MAX) {
-        throw damaged(`the archive has a link without a good target: ${path}`);
+        throw damaged(`the archive has a link with an invalid target: ${path}`);
       }
       this.#replace(target, new SymlinkNode(linkName, this.#options.layer));
       this.#emit({ name: path, type, attributes, linkName });

@@ -32,7 +32,7 @@ export function partsOf(name: string): string[] {
     if (part === '' || part === '.') continue;
     if (part !== '..') parts.push(part);
     else if (parts.pop() === undefined) {
-      throw damaged(`the archive has a name that leads out of the image: ${name.slice(0, 200)}`);
+      throw damaged(`the archive has a path that points outside the image: ${name.slice(0, 200)}`);
     }
   }
   if (name.length > PATH_BYTES_MAX) {
@@ -72,7 +72,7 @@ export function resolveDirectory(root: Place, parts: readonly string[]): Place {
       place = step(place, name);
       continue;
     }
-    if (++links > LINKS_MAX) throw damaged(`the archive has a name in a circle of links: ${name}`);
+    if (++links > LINKS_MAX) throw damaged(`the archive has a path with a symbolic link loop: ${name}`);
     if (node.target.startsWith('/')) place = root;
     pending.push(...node.target.split('/').reverse());
   }
@@ -83,7 +83,7 @@ export function resolveDirectory(root: Place, parts: readonly string[]): Place {
 export function pathOf({ path: directory }: Place, name = ''): string {
   const path = directory === '' || name === '' ? directory + name : `${directory}/${name}`;
   if (path.length <= PATH_BYTES_MAX) return path;
-  throw damaged(`the archive has a name that leads to ${path.length} bytes`);
+  throw damaged(`the archive has a path that resolves to ${path.length} bytes`);
 }
 
 function step(parent: Place, name: string): Place {

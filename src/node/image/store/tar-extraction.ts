@@ -82,7 +82,7 @@ export class TarExtraction implements RewriterOutput {
     const { runner, directory } = this.#options;
     await runOrThrow(runner, ['rm', '-rf', '--', `${directory}/${path}`], {
       code: 'ORD_IMAGE_STORE',
-      what: "can't unpack the layer",
+      what: "cannot unpack the layer",
     });
   }
 
@@ -148,13 +148,13 @@ function startTar({ runner, directory, ids }: ExtractionOptions): RunningTar {
 
 function tarFailure(errors: string, exitCode: number | null): OrdinalError {
   const lines = errors.trim().split('\n').slice(0, 3).join('; ');
-  const detail = lines || `tar ended with exit code ${exitCode}`;
+  const detail = lines || `tar exited with code ${exitCode}`;
   if (DISK_FULL.test(errors)) {
-    return new OrdinalError('ORD_IMAGE_STORE_FULL', `can't unpack the layer: ${detail}`, {
+    return new OrdinalError('ORD_IMAGE_STORE_FULL', `cannot unpack the layer: ${detail}`, {
       action: 'Free space on the disk of the data directory.',
     });
   }
   const isForeign = /not found|No such file or directory$|ENOENT|unrecognized option/.test(errors);
   const hint = isForeign ? { action: 'Install GNU tar (Debian: tar).' } : {};
-  return new OrdinalError('ORD_IMAGE_STORE', `can't unpack the layer: ${detail}`, hint);
+  return new OrdinalError('ORD_IMAGE_STORE', `cannot unpack the layer: ${detail}`, hint);
 }

@@ -74,5 +74,5 @@ function addSparse(extras: EntryExtras, key: string, value: string): void {
 function wholeNumber(value: string): number {
   const number = Number(value);
   if (/^\d+$/.test(value) && Number.isSafeInteger(number)) return number;
-  throw damaged(`the archive is damaged: ${JSON.stringify(value.slice(0, 50))} is no number`);
+  throw damaged(`the archive is damaged: ${JSON.stringify(value.slice(0, 50))} is not a number`);
 }

@@ -96,7 +96,7 @@ async function transfer(stream: Readable, options: Transfer): Promise<number> {
     }
     if (reader.ended) afterEnd += chunk.length;
     if (afterEnd > AFTER_END_BYTES_MAX)
-      throw damaged('the layer goes on after its archive has ended');
+      throw damaged("the layer has data after the end of its archive");
     // What follows the end counts too.
     hash.update(chunk);
     reader.write(chunk);
@@ -106,7 +106,7 @@ async function transfer(stream: Readable, options: Transfer): Promise<number> {
   reader.end();
   const found = `${algorithm}:${hash.digest('hex')}`;
   if (found === diffId) return bytes;
-  throw new OrdinalError('ORD_IMAGE_DIGEST', `a layer is not what it should be: ${found}`, {
+  throw new OrdinalError('ORD_IMAGE_DIGEST', `a layer has an unexpected digest: ${found}`, {
     action: `Pull the image again; the layer with the diff id ${diffId} was expected.`,
   });
 }

@@ -165,7 +165,7 @@ export function callerProgram(architecture: NodeJS.Architecture = process.arch):
   const code = MACHINE_CODE[architecture];
   const machine = ELF_MACHINE[architecture];
   if (code === undefined || machine === undefined) {
-    const message = `pods can't run on a processor of type ${architecture}`;
+    const message = `pods cannot run on the CPU architecture ${architecture}`;
     throw new OrdinalError('ORD_ARCHITECTURE', message, {
       action: 'use an x64 or arm64 machine, or --nodes 0',
     });

@@ -31,7 +31,7 @@ export function open(list: CallList, path: string, flags: number): Word {
   const result = list.word();
   list.call('openat', [AT_FDCWD, list.text(path), flags, 0o600], {
     result,
-    failure: `can't open ${path}`,
+    failure: `cannot open ${path}`,
   });
   return result;
 }
@@ -83,7 +83,7 @@ export function writeText(
 ): void {
   const done = list.label();
   const [file, bytes] = [list.word(), Buffer.from(text)];
-  const failure = `can't write ${path}`;
+  const failure = `cannot write ${path}`;
   const onError = optional ? { onError: done } : { failure };
   list.call('openat', [AT_FDCWD, list.text(path), OPEN.WRONLY], { result: file, ...onError });
   const written = optional ? ({ onError: 'continue' } as const) : { failure };
@@ -96,7 +96,7 @@ export function writeText(
 export function setStandardStreams(list: CallList, streams: readonly Argument[]): void {
   streams.forEach((stream, number) => {
     if (stream === number) return;
-    list.call('dup3', [stream, number, 0], { failure: "can't set the standard streams" });
+    list.call('dup3', [stream, number, 0], { failure: "cannot set the standard streams" });
   });
 }
 
@@ -145,7 +145,7 @@ export function setIdentity(list: CallList, { uid, gid, supplementalGroups }: Id
   const groups = [...new Set(supplementalGroups)];
   const numbers = Buffer.alloc(groups.length * 4);
   groups.forEach((group, index) => numbers.writeUInt32LE(group, index * 4));
-  list.call('setgroups', [groups.length, list.bytes(numbers)], { failure: "can't set the groups" });
-  list.call('setresgid', [gid, gid, gid], { failure: `can't become group ${gid}` });
-  list.call('setresuid', [uid, uid, uid], { failure: `can't become user ${uid}` });
+  list.call('setgroups', [groups.length, list.bytes(numbers)], { failure: "cannot set the groups" });
+  list.call('setresgid', [gid, gid, gid], { failure: `cannot become group ${gid}` });
+  list.call('setresuid', [uid, uid, uid], { failure: `cannot become user ${uid}` });
 }

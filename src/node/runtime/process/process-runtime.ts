@@ -67,14 +67,11 @@ export function processAbilities(): RuntimeAbilities {
     cpuLimit: false,
     terminal: true,
     notes: [
-      'Pods are plain processes: their addresses are loopback addresses of this machine, and a ' +
-        'program that binds 0.0.0.0 takes the port for all pods.',
-      'Pods have the host name and the DNS of this machine; only the commands `hostname` and ' +
-        '`getent hosts` answer as in a pod.',
-      'Volumes are not at their mount paths but below $ORDINAL_ROOT, and may outgrow their size. ' +
-        'Commands, arguments and variables are told so, files are not.',
-      'Processes of all pods see each other, and no limits are enforced.',
-      ...(runAsUser ? [] : ['Not run as root: runAsUser and runAsGroup have no effect.']),
+      "Pods run as plain processes: their IP addresses are loopback addresses of this " + "machine, and a program that binds to 0.0.0.0 occupies the port for all pods.",
+      "Pods use the hostname and DNS of this machine; only the commands `hostname` and " + "`getent hosts` behave as in a pod.",
+      "Volumes are located under $ORDINAL_ROOT instead of at their mount paths, and their " + "size is not enforced. Paths in commands, arguments and environment variables are " + "rewritten, but paths in files are not.",
+      "The processes of all pods can see each other, and resource limits are not enforced.",
+      ...(runAsUser ? [] : ["Ordinal does not run as root, so runAsUser and runAsGroup have no effect."]),
     ],
   };
 }
@@ -133,7 +130,7 @@ function prepare(
     try {
       symlinkSync(hostPath, link);
     } catch (cause) {
-      const message = `volume for ${containerPath} lies in or over another one`;
+      const message = `the volume mount at ${containerPath} overlaps another one`;
       throw new OrdinalError('ORD_CONTAINER_START', message, { cause });
     }
   }

@@ -168,7 +168,7 @@ function addVolume(draft: Draft, mount: ContainerMount): void {
   const kind = layers || isDirectory(hostPath) ? 'directory' : 'file';
   const target = draft.view.resolve(containerPath);
   if (target === '/') {
-    throw new OrdinalError('ORD_CONTAINER_START', `can't mount over ${containerPath}`);
+    throw new OrdinalError('ORD_CONTAINER_START', `cannot mount over ${containerPath}`);
   }
   draft.view.ensureMountPoint(target, kind);
   if (layers) addLayersVolume(draft, target, layers);

@@ -67,7 +67,7 @@ export async function ensureNodeNetwork(
   address: string,
 ): Promise<string> {
   const argv = ['sh', '-c', script(nodeIndex, address), 'ordinal', inside(address)];
-  const what = `can't give node ${nodeIndex} a network of its own`;
+  const what = `cannot create the network namespace of node ${nodeIndex}`;
   await runOrThrow(runner, argv, { code: 'ORD_POD_NETWORK', what });
   return fileOf(nodeIndex);
 }

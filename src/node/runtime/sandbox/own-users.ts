@@ -88,7 +88,7 @@ export function openTranslated(
   { source, users, isDeep = false }: { source: string; users: Word; isDeep?: boolean },
 ): Word {
   const tree = list.word();
-  const failure = `can't show ${source} under other user ids`;
+  const failure = `cannot create an ID-mapped mount of ${source}`;
   const deep = isDeep ? OPEN_TREE.RECURSIVE : 0;
   const flags = OPEN_TREE.CLONE | deep;
   list.call('open_tree', [AT_FDCWD, list.text(source), flags], { result: tree, failure });
@@ -105,7 +105,7 @@ export function openTranslated(
 
 /** From now on this process is root of the pod only. */
 export function becomePodRoot(list: CallList, users: Word): void {
-  list.call('setns', [users, 0], { failure: "can't join the users of the pod" });
+  list.call('setns', [users, 0], { failure: "cannot join the user namespace of the pod" });
   list.call('setresgid', [0, 0, 0]);
   list.call('setresuid', [0, 0, 0]);
 }

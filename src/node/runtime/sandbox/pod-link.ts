@@ -73,7 +73,7 @@ export function connectPod(
       attribute(LINK.master, 0),
     ],
     device: { index: deviceIndex(list, outside, BRIDGE_NAME) },
-    failure: `can't make the link ${name}`,
+    failure: `cannot create the link ${name}`,
   });
 }
 
@@ -85,7 +85,7 @@ export function addressPod(list: CallList, { ip }: PodLink): void {
       type: ROUTE_MESSAGE.newLink,
       header: linkHeader(),
       attributes: [attribute(LINK.name, name)],
-      failure: `can't start the device ${name}`,
+      failure: `cannot start the device ${name}`,
     });
   start('lo');
   const index = deviceIndex(list, inside, DEVICE_NAME);
@@ -96,7 +96,7 @@ export function addressPod(list: CallList, { ip }: PodLink): void {
     header: Buffer.from([IPV4, POD_NETWORK_PREFIX_LENGTH, 0, 0, 0, 0, 0, 0]),
     attributes: [flags, attribute(ADDRESS.local, ipBytes(ip))],
     device: { index, at: 4 },
-    failure: `can't set the address ${ip}`,
+    failure: `cannot set the address ${ip}`,
   });
   start(DEVICE_NAME);
   const gateway = ipBytes(gatewayOf(ip));
@@ -108,14 +108,14 @@ export function addressPod(list: CallList, { ip }: PodLink): void {
     header: route(32, SCOPE.link),
     attributes: [attribute(ROUTE.to, gateway), attribute(ROUTE.device, 0)],
     device: { index },
-    failure: "can't set the route to the gateway",
+    failure: "cannot set the route to the gateway",
   });
   sendMessage(list, inside, {
     type: ROUTE_MESSAGE.newRoute,
     isNew: true,
     header: route(0, SCOPE.everywhere),
     attributes: [attribute(ROUTE.gateway, gateway)],
-    failure: "can't set the default route",
+    failure: "cannot set the default route",
   });
 }
 

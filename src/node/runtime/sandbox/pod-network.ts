@@ -42,7 +42,7 @@ export interface PodTools {
 /** Makes them; throws OrdinalError `ORD_POD_NETWORK`. */
 export async function createPodNamespaces(tools: PodTools, pod: PodRecord): Promise<void> {
   const { namespace, name } = pod.config;
-  const failure = { code: 'ORD_POD_NETWORK', what: `can't set up pod ${namespace}/${name}` } as const;
+  const failure = { code: 'ORD_POD_NETWORK', what: `cannot set up pod ${namespace}/${name}` } as const;
   await withCalls(tools, creation(pod), (argv) => runOrThrow(tools.runner, argv, failure));
 }
 
@@ -74,7 +74,7 @@ function creation(pod: PodRecord): CallList {
   const list = new CallList({ errors: 2 });
   list.call('umask', [0]);
   for (const dir of [podDir(pod), podSharedMemory(pod)]) {
-    list.call('mkdirat', [AT_FDCWD, list.text(dir), 0o1777], { failure: `can't make ${dir}` });
+    list.call('mkdirat', [AT_FDCWD, list.text(dir), 0o1777], { failure: `cannot create ${dir}` });
   }
   mountSharedMemory(list, pod);
   const outside = openNetlink(list, PROTOCOL.route);
@@ -83,7 +83,7 @@ function creation(pod: PodRecord): CallList {
   for (const [kind, file] of files) {
     close(list, open(list, file, OPEN.RDONLY | OPEN.CREAT));
     const own = list.text(`/proc/self/ns/${kind}`);
-    const failure = `can't mount ${file}`;
+    const failure = `cannot mount ${file}`;
     list.call('mount', [own, list.text(file), 0, MOUNT.BIND, 0], { failure });
   }
   const hostname = Buffer.from(config.hostname);
@@ -113,7 +113,7 @@ function creation(pod: PodRecord): CallList {
 function mountSharedMemory(list: CallList, pod: PodRecord): void {
   const [type, place] = [list.text('tmpfs'), list.text(podSharedMemory(pod))];
   const flags = MOUNT.NOSUID | MOUNT.NODEV | MOUNT.NOEXEC;
-  const failure = "can't mount the pod's shared memory";
+  const failure = "cannot mount the pod's shared memory";
   list.call('mount', [type, place, type, flags, list.text('mode=1777,size=64m')], { failure });
 }
 

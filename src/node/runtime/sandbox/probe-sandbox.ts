@@ -49,15 +49,15 @@ const TRIM_TOOL = 'fallocate';
 
 /** Without one of these nothing works; each name is a step of the probe. */
 const REQUIRED_STEPS: Readonly<Record<string, string>> = {
-  tmpfs: 'mounting is refused',
-  bridge: 'network bridges are refused',
-  netns: 'network namespaces are refused',
-  veth: 'virtual network cables are refused',
-  hostname: 'setting a host name is refused',
-  proc: 'mounting /proc is refused',
-  sysfs: 'mounting /sys is refused',
-  devpts: 'mounting /dev/pts is refused',
-  device: 'binding devices is refused',
+  tmpfs: "mounting is not permitted",
+  bridge: "network bridges are not permitted",
+  netns: "network namespaces are not permitted",
+  veth: "veth devices are not permitted",
+  hostname: "setting a hostname is not permitted",
+  proc: "mounting /proc is not permitted",
+  sysfs: "mounting /sys is not permitted",
+  devpts: "mounting /dev/pts is not permitted",
+  device: "bind-mounting devices is not permitted",
 };
 
 /** $1 is a scratch directory. Prints one line "<step> ok" or "<step> <error>" per step. */
@@ -167,7 +167,7 @@ async function runProbe(
 
 function refusalOf(steps: ReadonlyMap<string, string>): string | undefined {
   const refused = steps.get('unshare');
-  if (refused !== undefined) return `the kernel refuses namespaces (${refused})`;
+  if (refused !== undefined) return `the kernel does not permit namespaces (${refused})`;
   for (const [step, meaning] of Object.entries(REQUIRED_STEPS)) {
     const result = steps.get(step) ?? 'not reached';
     if (result !== 'ok') return `${meaning} (${result})`;
@@ -219,18 +219,12 @@ function rootLevelOf(rootless: boolean, works: (step: string) => boolean): RootL
 }
 
 const ONE_USER_ONLY =
-  'Not run as root and without further user ids: a container has a single user and group id ' +
-  '(runAsUser works; supplementary groups and changing the owner of files do not), and images that ' +
-  'start as root and then become another user fail. To get more ids: install newuidmap (package ' +
-  'uidmap or shadow-utils) and util-linux 2.38, and let root run `usermod --add-subuids ' +
-  '100000-165535 --add-subgids 100000-165535 NAME`.';
+  "Ordinal runs as a non-root user without subordinate IDs, so a container has a single " + "user and group ID. runAsUser works, but supplementary groups, changing the owner of " + "files, and images that switch from root to another user do not. To get subordinate " + "IDs, install newuidmap (package uidmap or shadow-utils) and util-linux 2.38, and run " + "`usermod --add-subuids 100000-165535 --add-subgids 100000-165535 NAME` as root.";
 const NO_WAY_OUT =
-  'Pods reach nothing outside the cluster: that needs vxlan in the kernel, and tc (of iproute2) or ' +
-  'nft.';
+  "Pods cannot reach addresses outside the cluster: egress requires vxlan in the kernel, " + "and tc (from iproute2) or nft.";
 /** What follows from a false `volumeSizes`. */
 export const NO_VOLUME_SIZES =
-  'Volumes may outgrow the size of their claims: enforcing it needs root, loop devices and ' +
-  'mkfs.ext4 (of e2fsprogs).';
+  "Volumes can exceed the size of their PVCs: enforcing it requires root, loop devices " + "and mkfs.ext4 (from e2fsprogs).";
 
 function notes(facts: Omit<SandboxAbilities, 'runtime'>): string[] {
   const { rootLevel, changes, userIds, ids, cgroups, missingTools: missing } = facts;
@@ -239,26 +233,24 @@ function notes(facts: Omit<SandboxAbilities, 'runtime'>): string[] {
     [ids === 'single', ONE_USER_ONLY],
     [
       userIds === 'none',
-      'Nested user namespaces are refused: every container runs as user 0 of the sandbox, which ' +
-        'is the user who started the server.',
+      "Nested user namespaces are not permitted: every container runs as user 0 of the " + "sandbox, which is the user who started the server.",
     ],
     [
       rootLevel === 'read-only',
-      "Overlay file systems are refused: containers see the host's programs read-only.",
+      "Overlay file systems are not permitted: containers see the host's programs read-only.",
     ],
     [
       changes === 'memory',
-      'The data directory is on an overlay, as the disk of a container is: what pods write beside ' +
-        'their volumes takes memory. To change that, keep it on a volume of the container engine.',
+      "The data directory is on an overlay file system, such as the root of a container, so " + "files that pods write outside their volumes use memory. To avoid this, put it on a " + "volume of the container engine.",
     ],
     [
       cgroups.memory === undefined,
-      'No memory control group can be made: memory limits are not enforced.',
+      "No memory cgroup can be created, so memory limits are not enforced.",
     ],
-    [cgroups.cpu === undefined, 'No CPU control group can be made: CPU limits are not enforced.'],
+    [cgroups.cpu === undefined, "No CPU cgroup can be created, so CPU limits are not enforced."],
     [
       lacking([TRIM_TOOL]),
-      'fallocate is missing: the raw output of a container takes disk space until it ends.',
+      "fallocate is missing, so the raw output of a container uses disk space until the container exits.",
     ],
   ];
   return all.filter(([applies]) => applies).map(([, sentence]) => sentence);

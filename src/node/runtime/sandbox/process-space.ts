@@ -38,7 +38,7 @@ export async function startPause(
   ].join('\n');
   await runOrThrow(runner, ['unshare', '--pid', 'sh', '-c', script], {
     code: 'ORD_POD_PROCESSES',
-    what: `can't start the processes of pod ${pod.config.namespace}/${pod.config.name}`,
+    what: `cannot start the processes of pod ${pod.config.namespace}/${pod.config.name}`,
   });
 }
 

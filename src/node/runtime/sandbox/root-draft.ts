@@ -131,7 +131,7 @@ export function isDirectory(path: string): boolean {
   try {
     return statSync(path).isDirectory();
   } catch (cause) {
-    throw new OrdinalError('ORD_CONTAINER_START', `can't mount ${path}: it does not exist`, {
+    throw new OrdinalError('ORD_CONTAINER_START', `cannot mount ${path}: it does not exist`, {
       cause,
     });
   }

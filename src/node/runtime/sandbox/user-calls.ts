@@ -54,7 +54,7 @@ export function becomeUser(list: CallList, options: UserCallsOptions): void {
 
 /** In a user namespace of its own the one id that there is has any number. */
 function mapOnlyUser(list: CallList, { uid, gid }: ContainerConfig['user']): void {
-  list.call('unshare', [CLONE.NEWUSER], { failure: 'user namespaces are refused' });
+  list.call('unshare', [CLONE.NEWUSER], { failure: "user namespaces are not permitted" });
   writeText(list, '/proc/self/setgroups', { text: 'deny' });
   writeText(list, '/proc/self/uid_map', { text: `${uid} 0 1` });
   writeText(list, '/proc/self/gid_map', { text: `${gid} 0 1` });
@@ -79,7 +79,7 @@ function dropCapabilities(list: CallList, kept: readonly string[]): void {
   CAPABILITY_NAMES.slice(0, last + 1).forEach((name, number) => {
     if (kept.includes(name)) return;
     list.call('prctl', [PRCTL.CAPBSET_DROP, number, 0, 0, 0], {
-      failure: `can't drop the capability ${name}`,
+      failure: `cannot drop the capability ${name}`,
     });
   });
 }

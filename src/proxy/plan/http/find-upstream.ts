@@ -24,7 +24,7 @@ export function findUpstream(wanted: ServicePortName, facts: Facts): Upstream | 
   const key = `${wanted.namespace}/${wanted.name}`;
   const missing = (message: string) => ({ reason: 'BackendNotFound', message });
   const service = facts.service(wanted);
-  if (!service) return missing(`there is no Service ${key}`);
+  if (!service) return missing(`the Service ${key} does not exist`);
   const { ports = [], type, externalName = '' } = service.spec ?? {};
   const port = ports.find(
     (one) => (one.protocol ?? 'TCP') === 'TCP' && [one.port, one.name].includes(wanted.port),

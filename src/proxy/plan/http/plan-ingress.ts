@@ -71,7 +71,7 @@ function certificatesOf(ingress: Ingress, facts: Facts) {
     if (!name) continue;
     const pair = facts.keyPair({ namespace: namespaceOf(ingress), name });
     if ('reason' in pair) {
-      const message = `${pair.message}; a certificate of the cluster's authority stands in`;
+      const message = `${pair.message}; a certificate from the cluster CA is used instead`;
       tlsProblems.push({ reason: pair.reason, message });
       continue;
     }
@@ -86,6 +86,6 @@ function ignoredAnnotations({ metadata }: Ingress): Problem[] {
   const names = Object.keys(metadata.annotations ?? {}).filter(
     (name) => name.startsWith(OF_NGINX) && name !== BACKEND_PROTOCOL,
   );
-  const message = `only ingress-nginx acts on ${names.join(', ')}; an HTTPRoute rewrites and redirects`;
+  const message = `only ingress-nginx supports ${names.join(', ')}; use an HTTPRoute for rewrites and redirects`;
   return names.length > 0 ? [{ reason: 'AnnotationsIgnored', message }] : [];
 }

@@ -59,7 +59,7 @@ function whyUnaccepted({ spec }: Gateway, { protocol }: Listener): Problem | und
   if (protocol !== 'HTTPS' || !spec.tls?.frontend) return undefined;
   return {
     reason: 'UnsupportedValue',
-    message: 'certificates of clients are not checked (tls.frontend)',
+    message: "client certificate validation (tls.frontend) is not supported",
   };
 }
 
@@ -69,11 +69,11 @@ function conflictOf({ spec }: Gateway, own: Listener): Problem | undefined {
   );
   const other = beside.find(({ protocol }) => protocol !== own.protocol);
   if (other) {
-    const message = `the listener ${other.name} has port ${own.port} for ${other.protocol}`;
+    const message = `the listener ${other.name} already uses port ${own.port} for ${other.protocol}`;
     return { reason: 'ProtocolConflict', message };
   }
   const twin = beside.find(({ hostname }) => hostname === own.hostname);
-  return twin && { reason: 'HostnameConflict', message: `the listener ${twin.name} is the same` };
+  return twin && { reason: 'HostnameConflict', message: `the listener ${twin.name} has the same port, protocol and hostname` };
 }
 
 function kindsOf({ allowedRoutes }: Listener, served: readonly string[]) {
@@ -81,7 +81,7 @@ function kindsOf({ allowedRoutes }: Listener, served: readonly string[]) {
     group === GATEWAY_GROUP ? kind : `${kind}.${group}`,
   );
   const wrong = named.filter((kind) => !served.includes(kind));
-  const message = `routes of the kind ${wrong.join(', ')} are not served`;
+  const message = `routes of kind ${wrong.join(', ')} are not supported`;
   return {
     kinds: named.length === 0 ? served : served.filter((kind) => named.includes(kind)),
     wrongKind: wrong.length > 0 ? { reason: 'InvalidRouteKinds', message } : undefined,
