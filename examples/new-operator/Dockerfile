@@ -1,4 +1,4 @@
-# For whoever has a container engine. `node dist/main.js image` needs none, but Linux.
+# Builds the image with Docker or Podman. On Linux, `node dist/main.js image` needs neither.
 FROM node:22-slim AS build
 WORKDIR /app
 COPY . .

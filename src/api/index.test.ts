@@ -30,7 +30,7 @@ describe('ordinalset/api', () => {
     expect(caches).toMatchObject({ resource: 'caches', singular: 'cache', namespaced: true });
     expect(api.defineResource({ ...names, scope: 'Cluster' }).namespaced).toBe(false);
     expect(() => api.defineResource({ ...names, plural: 'Caches' })).toThrow(
-      '"Caches" is no plural as in paths, such as "pods"',
+      '"Caches" is not a plural resource name such as "pods"',
     );
   });
 

@@ -54,7 +54,7 @@ test('what is asked while it is cut is answered when it is plugged in', async ()
 test('nobody waits longer than a kubelet', async () => {
   const { cable, clock, ask } = setUp();
   cable.cut();
-  const answer = expect(ask('/late')).rejects.toThrow('does not answer');
+  const answer = expect(ask('/late')).rejects.toThrow('does not respond');
   clock.advance(10_000);
   await answer;
   expect(clock.nextDueMs()).toBeUndefined();
@@ -93,8 +93,8 @@ test('who is about to end waits no longer', async () => {
   const watching = expect(watch(stopping.signal)).rejects.toThrow('stopping');
   stopping.abort(new Error('stopping'));
   await watching;
-  const answer = expect(ask('/late')).rejects.toThrow('does not answer');
+  const answer = expect(ask('/late')).rejects.toThrow('does not respond');
   cable.end();
   await answer;
-  await expect(ask('/later')).rejects.toThrow('does not answer');
+  await expect(ask('/later')).rejects.toThrow('does not respond');
 });

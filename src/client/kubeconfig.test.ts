@@ -173,7 +173,7 @@ users:
     ['half a pair', { 'client-key-data': 'eA==' }, 'only one of client certificate'],
     ['missing file', { 'client-key': 'none', 'client-certificate': 'none' }, 'ENOENT'],
     ['wrong type', { token: 5 }, 'field "token" is not a string'],
-    ['groups of nobody', { 'as-groups': ['a'] }, '"as" names no user'],
+    ['groups of nobody', { 'as-groups': ['a'] }, '"as" does not specify a user'],
     ['a text for groups', { as: 'a', 'as-groups': 'b' }, '"as-groups" is no list'],
   ])('a user with %s is refused clearly', (_, user, message) => {
     const load = () => loadKubeconfig({ path: config(user) });
@@ -184,11 +184,11 @@ users:
   test.each([
     ['no file', () => join(folder, 'absent'), 'ENOENT'],
     ['bad YAML', () => write('x', 'a: [b'), 'is not valid YAML'],
-    ['no mapping', () => write('x', '- a'), 'is not a kubeconfig file'],
-    ['nothing', () => write('x', ''), 'names no current context'],
+    ['not a mapping', () => write('x', '- a'), 'is not a kubeconfig file'],
+    ['nothing', () => write('x', ''), 'has no current context'],
     ['no context', () => write('x', 'current-context: c'), 'no context "c" (it has: none)'],
     ['a bad server', () => config({}, { server: 'nonsense' }), 'server "nonsense" is not a URL'],
-    ['a proxy', () => config({}, { 'proxy-url': 'socks5://p' }), 'no http or https URL'],
+    ['a proxy', () => config({}, { 'proxy-url': 'socks5://p' }), 'not an http or https URL'],
   ])('%s is a clear error', (_, path, message) => {
     const load = () => loadKubeconfig({ path: path() });
     expect(load).toThrow(message);

@@ -12,11 +12,11 @@ it('says what the chart needs, with the release if it is known', () => {
   const annotations = { 'meta.helm.sh/release-name': 'shop' };
   const wanted = 'unless the chart has apiVersion: apps.ordinal.dev/v1alpha1 and kind: OrdinalSet';
   expect(helmWarning(set({ annotations }), 'StatefulSet')).toBe(
-    `it is of the helm release shop, whose next upgrade makes a StatefulSet beside it ${wanted}; ` +
+    `the set belongs to the Helm release shop, and the next upgrade will create a StatefulSet beside it ${wanted}; ` +
       'for a chart that you cannot change, see `ordinal post-render --help`',
   );
   const labels = { 'app.kubernetes.io/managed-by': 'Helm' };
-  expect(helmWarning(set({ labels }), 'StatefulSet')).toContain('helm manages it');
+  expect(helmWarning(set({ labels }), 'StatefulSet')).toContain('the set is managed by Helm');
 });
 
 it('is silent about the sets of others', () => {

@@ -43,7 +43,7 @@ export async function link(name: string | undefined, options: LinkOptions): Prom
     const start = ordinalCommand('up', '--detach', '--name', 'two');
     const rename = ordinalCommand('link', 'two', '--other-kubeconfig', 'FILE');
     throw new OrdinalError('ORD_LINK', `"${name}" is the name of this cluster`, {
-      action: `start another cluster: ${start}; or rename the context of a cluster on another machine: ${rename}`,
+      action: `start another cluster: ${start}; or give a name to a cluster on another machine: ${rename}`,
     });
   }
   const { address, server } = options;

@@ -13,7 +13,7 @@ test('* is all of them, and - takes one out wherever it stands', () => {
 
 test('names may be written as in Kubernetes, and what is not there is refused', () => {
   expect([...select('statefulset-controller')]).toEqual(['statefulset']);
-  expect(() => select('*,-statefulsets')).toThrow('there is no controller "statefulsets"');
+  expect(() => select('*,-statefulsets')).toThrow('there is no controller named "statefulsets"');
 });
 
 test('without nodes nobody waits for their pods, unless it is asked for', () => {

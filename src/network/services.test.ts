@@ -121,7 +121,7 @@ test('a port that is taken is told, and opened when it is free', async () => {
   await listening(other);
   const port = portOf(other);
   services.redirect(OWNER, at(port));
-  const problem = `127.0.0.1:${port} is in use by another program of the machine`;
+  const problem = `127.0.0.1:${port} is in use by another program on this machine`;
   await expect.poll(() => reports).toEqual([[problem]]);
   await new Promise((resolve) => other.close(resolve));
   clock.advance(15_000);

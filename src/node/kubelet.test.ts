@@ -265,7 +265,7 @@ describe('pod life', () => {
         one.status?.containerStatuses?.[0]?.state?.waiting?.reason === 'CreateContainerConfigError',
     );
     expect(pod.status?.containerStatuses?.[0]?.state?.waiting?.message).toBe(
-      'container main has no image, so it needs `command`: which program of this machine to run',
+      'container main has no image, so `command` must specify a program on this machine',
     );
     await until('event', () => reasons().includes('Failed'));
   });

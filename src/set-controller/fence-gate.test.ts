@@ -44,5 +44,5 @@ it('OS-602: it can be shut before it was ever open, and when a kubelet has made 
 });
 
 it('OS-602: outside of a pod nothing is ever ended', () => {
-  expect(() => podKiller(folder, 'uid')).toThrow(/not a pod/);
+  expect(() => podKiller(folder, 'uid')).toThrow(/not running in a pod/);
 });

@@ -114,7 +114,7 @@ describe('an engine that refuses', () => {
     order.refuse(new Error('disk full'));
     for (const write of lost) await expect(write).rejects.toMatchObject(refused);
     await expect(compacting).rejects.toMatchObject(refused);
-    await expect(lost[0]).rejects.toThrow('the store could not write: disk full');
+    await expect(lost[0]).rejects.toThrow('cannot write to the store: disk full');
 
     expect(store.getLatest('/a')).toBe(store.get('/a'));
     expect(store.get('/a')?.value.toString()).toBe('kept');

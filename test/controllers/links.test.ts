@@ -74,7 +74,7 @@ test.each([
 
 test('a cluster is not linked to itself, nor under a second name', async () => {
   const [a, b] = await startPair(false);
-  await expect(makeLink(a, { ...a, name: 'again' })).rejects.toThrow('are one cluster');
+  await expect(makeLink(a, { ...a, name: 'again' })).rejects.toThrow('are the same cluster');
   expect(await listLinks(a.client)).toEqual([]);
   await makeLink(a, b);
   await expect(makeLink({ ...a, name: 'x' }, { ...b, name: 'y' })).rejects.toThrow('is called "a"');

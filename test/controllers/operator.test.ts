@@ -137,7 +137,7 @@ test('a kind without a definition is named, with what to do', async () => {
     logger: silentLogger,
   });
   const message =
-    'the server has no caches in example.com/v1: apply its CustomResourceDefinition first';
+    'the server does not serve caches in example.com/v1: apply its CustomResourceDefinition first';
   for (const client of [cluster.client, createClient(transport)]) {
     const caches = client.resource(defineResource(parts));
     await expect(caches.list()).rejects.toMatchObject({ code: 404, message });
@@ -190,7 +190,7 @@ test('manifests of a control plane need a definition before their objects', asyn
     'apiVersion: example.com/v1\nkind: Odd\nmetadata: { name: a }\n',
   );
   await expect(startControlPlane({ manifests: [folder] })).rejects.toThrow(
-    'Odd a: there is no such kind in example.com/v1',
+    'Odd a: the cluster does not serve this kind in example.com/v1',
   );
   rmSync(folder, { recursive: true });
 });

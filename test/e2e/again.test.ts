@@ -58,7 +58,7 @@ test('`ls` knows clusters with a folder of their own, until they are wiped', asy
   await run('down', ...place);
   expect((await run('ls')).stdout).toContain('stopped');
   await run('down', '--wipe', ...place);
-  expect((await run('ls')).stdout).toBe('there are no clusters\n');
+  expect((await run('ls')).stdout).toBe('no clusters found\n');
 });
 
 test('it starts at login until `down`, and again after the next `up`', async () => {
@@ -70,7 +70,7 @@ test('it starts at login until `down`, and again after the next `up`', async () 
   expect(readFileSync(link, 'utf8')).toMatch(/^ExecStart=".*" ".*ordinal\.js" "up"$/m);
   expect(readFileSync(join(home, 'asked'), 'utf8')).toContain('--user enable ordinal.service\n');
 
-  expect((await run('down')).stderr).toContain('does not start at login any more');
+  expect((await run('down')).stderr).toContain('will not start at login until');
   expect([existsSync(unit), existsSync(link)]).toEqual([false, false]);
   await up();
   expect(existsSync(link)).toBe(true);

@@ -44,7 +44,7 @@ describeWithPods('things broken on purpose', () => {
     await until('the log is followed', () => following.output().includes('\n'));
     expect(await run('break', 'no/ordinal-1', '--cut')).toMatchObject({ code: 0 });
     await following.ended;
-    expect((await server.run(['exec', 'b', '--', 'true'])).stderr).toMatch(/no agent of node/);
+    expect((await server.run(['exec', 'b', '--', 'true'])).stderr).toMatch(/the agent of node .* is not connected/);
     await isReady('node ordinal-1', 'Unknown');
     await isReady('pod b', 'False');
     expect((await run('break')).text).toMatch(/node\/ordinal-1 +cut /);
@@ -60,7 +60,7 @@ describeWithPods('things broken on purpose', () => {
     expect(await server.field('node ordinal-1', '{.status.conditions[-1:].status}')).toBe(
       'Unknown',
     );
-    expect((await run('mend', 'node', 'ordinal-1')).text).toBe('node/ordinal-1 is mended\n');
+    expect((await run('mend', 'node', 'ordinal-1')).text).toBe('node/ordinal-1 is healed\n');
     await isReady('node ordinal-1', 'True');
     await isReady('pod b', 'True');
     expect(await startedAt()).toBe(id);
@@ -72,7 +72,7 @@ describeWithPods('things broken on purpose', () => {
     await server.down();
     await server.start();
     expect((await run('break')).text).toMatch(/node\/ordinal-1 +stop /);
-    expect((await run('mend')).text).toBe('node/ordinal-1 is mended\n');
+    expect((await run('mend')).text).toBe('node/ordinal-1 is healed\n');
     await until('the pod has started anew', async () => (await startedAt()) !== id);
     await isReady('pod b', 'True');
   });
@@ -91,7 +91,7 @@ describeWithPods('things broken on purpose', () => {
     await isReady('pod f', 'True');
     await run('break', 'pod/f', '--freeze');
     await server.kubectl('delete', 'pod', 'f', '--timeout=30s');
-    expect((await run('break')).text).toBe('nothing is broken\n');
+    expect((await run('break')).text).toBe('no faults are injected\n');
   });
 
   test.skipIf(!volumeSizes)('a full volume has no room, whatever is deleted', async () => {
@@ -112,7 +112,7 @@ describeWithPods('things broken on purpose', () => {
       ['node/none --cut', /^ordinal: nodes "none" not found/],
       ['node/ordinal-0 --freeze', /by --cut or --stop/],
       ['node/ordinal-0', /by --cut or --stop/],
-      ['sts/web --stop', /names nothing that this command knows/],
+      ['sts/web --stop', /is not an object that this command supports/],
     ];
     for (const [words, complaint] of refusals) {
       const { code, text } = await run('break', ...words.split(' '));

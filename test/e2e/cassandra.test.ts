@@ -211,7 +211,7 @@ describeWithPods('a Cassandra, with the rights that `ordinal install` gives', ()
   test('a broken configuration is told by `why`, and corrected without waiting for the node', async () => {
     const untouched = await server.field('pod shop-b-0', '{.metadata.uid}');
     await change({ config: { broken: 1 } });
-    await untilSays('NodeFails .*shop-a-0 has ended with code 3: .*remove \\[broken\\]');
+    await untilSays('NodeFails .*shop-a-0 exited with code 3: .*remove \\[broken\\]');
     const { stdout } = await command('why', 'cassandra/shop');
     expect(stdout).toMatch(
       /^cassandra\/shop in default: not ready\n {2}shop-a-0 [^]*ordinalset\/shop-b in/,

@@ -65,7 +65,7 @@ describeUnless(noEngine, 'a cluster in a container', () => {
     expect(await engine.sh('ordinal run -- getent hosts web-1.nginx')).toMatch(/^10\.244\./);
     expect(await engine.sh('ordinal backup web.tar sts/web')).toMatch(/objects and [1-9]/);
     expect(await engine.sh('curl -s -X POST http://127.0.0.1:6443/kubeconfig')).toMatch(
-      /hands out no/,
+      /does not serve its kubeconfig/,
     );
   });
 

@@ -141,7 +141,7 @@ describe('ordinal controller', () => {
     await client.resource(statefulSets).create(buildSet('alone', 2));
     const instance = startController('--kubeconfig', server.ready.kubeconfig, '--workers', '2');
     await untilReady('alone', 2);
-    expect(instance.output()).toContain(`runs against ${server.ready.server}`);
+    expect(instance.output()).toContain(`is running against ${server.ready.server}`);
 
     const spec = { template: { spec: { containers: [{ name: 'c', image: 'next' }] } } };
     const target = { namespace: NAMESPACE, name: 'alone' };

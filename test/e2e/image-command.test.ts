@@ -121,7 +121,7 @@ describeUnless(noPods ?? refusal, 'ordinal image', () => {
     const [listed] = JSON.parse((await image('ls', '--output', 'json')).stdout) as Listed[];
     writeFileSync(join(registry.folder, 'id'), `${listed?.id.replace('sha256:', '')}\n`);
     await image('rm', 'app:dev');
-    expect(await load()).toMatch(/^app:dev is here already \(/);
+    expect(await load()).toMatch(/^app:dev is already present \(/);
     expect(readFileSync(saved, 'utf8')).toBe('\n');
     expect(await names()).toEqual(['docker.io/library/app:dev', 'localhost/app:dev']);
     rmSync(podman);

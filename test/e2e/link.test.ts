@@ -124,7 +124,7 @@ describeWithPods('a link on one machine', () => {
 
   test('removed, it leaves no account, no import of the other and no way', async () => {
     const pod = await standInOf('web-1');
-    expect((await linkOf(one, ...toTwo(), '--remove')).stdout).toContain('not linked any more');
+    expect((await linkOf(one, ...toTwo(), '--remove')).stdout).toContain('no longer linked');
     for (const server of [one, two]) {
       const kinds = 'secrets,serviceaccounts,clusterroles,clusterrolebindings';
       expect(await server.kubectl('get', kinds, '-A', '-l', 'ordinal.dev/link')).toBe('');

@@ -86,7 +86,7 @@ describeUnless(missingKubectl ?? refusal, 'a data directory that containers shar
     process.kill(server, 'SIGCONT');
     expect(await late).toMatchObject({ code: 1 });
     await until('the former owner has ended', () => !isRunning(server));
-    expect(output()).toContain('the data directory is no longer ours');
+    expect(output()).toContain('this server no longer owns the data directory');
     const env = { KUBECONFIG: join(data, 'kubeconfig') };
     const { stdout } = await runCommand([kubectlPath ?? '', 'get', 'cm', '-o', 'name'], { env });
     expect(stdout).toContain('configmap/new\n');

@@ -45,8 +45,8 @@ beforeAll(async () => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 test.each([
-  [['9lives'], '"9lives" can\'t be the name of a kind'],
-  [['cache', '--group', 'shop'], 'shop is no group'],
+  [['9lives'], '"9lives" is not a valid name for a kind'],
+  [['cache', '--group', 'shop'], 'shop is not a valid API group'],
   [['cache'], 'is not empty'],
 ])('refuses %j', async (args, words) => {
   const result = await ordinal(['operator', 'new', ...args, '--dir', project]);

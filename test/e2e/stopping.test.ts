@@ -53,7 +53,7 @@ describeWithPods('stopping', () => {
     await terminal.shows('is ready');
     await runStubborn(2);
     terminal.type(CTRL_C);
-    await terminal.shows(/waits for default\/stubborn to end, until \d\d:\d\d:\d\d at most/);
+    await terminal.shows(/waiting for default\/stubborn to terminate, until \d\d:\d\d:\d\d at the latest/);
     expect(await terminal.ended()).toBe(0);
     await expect.poll(() => leftovers(data)).toEqual([]);
   });
@@ -63,13 +63,13 @@ describeWithPods('stopping', () => {
     await terminal.shows('is ready');
     await runStubborn(600);
     terminal.type(CTRL_C);
-    await terminal.shows('waits for default/stubborn');
+    await terminal.shows('waiting for default/stubborn');
     // What comes within a moment of the first one is the same, passed on by npm.
     await until('it ends', () => {
       terminal.type(CTRL_C);
-      return terminal.following.output().includes('ends without waiting');
+      return terminal.following.output().includes('exiting without waiting');
     });
-    await terminal.shows(/default\/stubborn may run on; .* down --data-dir .* ends them/);
+    await terminal.shows(/default\/stubborn may keep running; run .* down --data-dir .* to stop them/);
     expect(await terminal.ended()).toBe(130);
     expect(leftovers(data)).not.toEqual([]);
     const down = await ordinal(['down', '--now', '--data-dir', data]);
@@ -107,7 +107,7 @@ describeWithPods('stopping', () => {
     expect((await ordinal(['status', '--data-dir', data])).stdout).toContain('stopping');
     expect(await ordinal(['down', '--now', '--data-dir', data])).toMatchObject({ code: 0 });
     expect(await ended).toEqual([0, null]);
-    expect(stderr).toMatch(/^ordinal: waits for default\/stubborn to end, until .* down --now /);
+    expect(stderr).toMatch(/^ordinal: waiting for default\/stubborn to terminate, until .* down --now /);
   });
 
   test.each([[], ['--detach']])('Ctrl-C while it starts leaves nothing: up %j', async (...more) => {

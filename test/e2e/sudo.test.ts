@@ -63,7 +63,7 @@ describeUnless(refusal, 'with sudo', () => {
       expect(wipe.stderr).toMatch(/belongs to root \(use sudo .* down --wipe\)/);
       expect(await ann(...ordinalWords, 'down')).toMatchObject({ stdout: 'ordinal stopped\n' });
       expect(await sudo('status')).toMatchObject({ code: 3 });
-      expect((await ann(...ordinalWords, 'ls')).stdout).toBe('there are no clusters\n');
+      expect((await ann(...ordinalWords, 'ls')).stdout).toBe('no clusters found\n');
     },
   );
 
@@ -74,10 +74,10 @@ describeUnless(refusal, 'with sudo', () => {
     await sudo('up', '--detach', '--nodes', '0', '--port', '0', ...place);
     expect(await ann(...ordinalWords, 'status', ...place)).toMatchObject({ code: 0 });
     expect(await sudo('down', ...place)).toMatchObject({ code: 0 });
-    expect((await ann(...ordinalWords, 'ls')).stdout).toBe('there are no clusters\n');
+    expect((await ann(...ordinalWords, 'ls')).stdout).toBe('no clusters found\n');
     const { stderr } = await ann(...ordinalWords, 'status', ...place);
     expect(stderr).toContain(
-      `${data} belongs to another user (if that is root, call ordinal with sudo`,
+      `${data} belongs to another user (if it belongs to root, run ordinal with sudo`,
     );
   });
 });

@@ -177,7 +177,7 @@ describeWithPods('a detached server', () => {
     await until('the pod runs again', () => log() === 'up\nterm\nup\n');
     await server.kubectl('wait', '--for=condition=Ready', 'pod/noting', '--timeout=20s');
     const wiped = await server.down('--wipe');
-    expect(wiped).toMatchObject({ code: 0, stdout: 'ordinal stopped; its data is removed\n' });
+    expect(wiped).toMatchObject({ code: 0, stdout: 'ordinal stopped; its data was deleted\n' });
     expect(existsSync(server.dataDir)).toBe(false);
   });
 
@@ -236,7 +236,7 @@ describeWithPods('a detached server', () => {
     await server.kill();
     expect(isRunning(pid)).toBe(false);
     const { stdout } = await ordinal(['status', '--data-dir', server.dataDir]);
-    expect(stdout).toContain('the last one was killed');
+    expect(stdout).toContain('the last server was killed');
     expect(leftovers(server.dataDir)).not.toEqual([]);
     expect((await server.down()).code).toBe(0);
     expect(log()).toBe('up\nterm\n');

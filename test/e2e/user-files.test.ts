@@ -74,7 +74,7 @@ describeWithKubectl('a plain `ordinal up`', () => {
     const first = await run('up', '--detach');
     const again = await run('up');
     expect(again).toMatchObject({ code: 0, stderr: '' });
-    expect(again.stdout).toMatch(/^ordinal runs already \(pid \d+\)/);
+    expect(again.stdout).toMatch(/^ordinal is already running \(pid \d+\)/);
     for (const { stdout } of [first, again]) {
       const [command = ''] = /export KUBECONFIG=.*/.exec(stdout) ?? [];
       const pasted = `${command}\nkubectl get ns default -o name`;
@@ -86,7 +86,7 @@ describeWithKubectl('a plain `ordinal up`', () => {
     const refused = await run('up', '--nodes', '2');
     expect(refused).toMatchObject({ code: 1, stdout: '' });
     expect(refused.stderr).toContain('with --nodes 0');
-    const [, down = ''] = /end it first: (.*)\) \[/.exec(refused.stderr) ?? [];
+    const [, down = ''] = /stop the cluster first: (.*)\) \[/.exec(refused.stderr) ?? [];
     expect(await runCommand(['sh', '-c', down], { env: environment() })).toMatchObject({
       stdout: 'ordinal stopped\n',
     });
@@ -111,8 +111,8 @@ describeWithKubectl('a plain `ordinal up`', () => {
       write('a'),
       run('up', '--detach', '--kubeconfig', file),
     ]);
-    expect(up.stdout).toContain('`kubectl --context ordinal` works now');
-    expect(up.stdout).toContain(' ui --context ordinal` shows it');
+    expect(up.stdout).toContain('`kubectl --context ordinal` is configured');
+    expect(up.stdout).toContain(' ui --context ordinal` opens the dashboard');
     // Not while kubectl writes: it empties the file first, and reads it so.
     expect(await kubectl('--context', 'ordinal', 'get', 'ns')).toMatchObject({ code: 0 });
     const [second] = await Promise.all([write('b'), run('down')]);
@@ -129,7 +129,7 @@ describeWithKubectl('a plain `ordinal up`', () => {
     const { code, stderr } = await run('up', '--detach');
     expect({ code, stderr }).toMatchObject({
       code: 0,
-      stderr: expect.stringMatching(/^ordinal: kubectl is not set up: .* not valid YAML/) as string,
+      stderr: expect.stringMatching(/^ordinal: kubectl was not configured: .* not valid YAML/) as string,
     });
     expect(readFileSync(file, 'utf8')).toBe('clusters: [');
   });
@@ -145,7 +145,7 @@ test('a folder that Ordinal never used is not touched, whatever it holds', async
   for (const command of [['down'], ['down', '--wipe'], ['up', '--nodes=0', '--port=0']]) {
     const { code, stderr } = await ordinal([...command, '--data-dir', home]);
     expect(code).toBe(command.length === 1 ? 0 : 1);
-    if (code === 1) expect(stderr).toMatch(/^ordinal: .* was never used by Ordinal.*\n$/);
+    if (code === 1) expect(stderr).toMatch(/^ordinal: .* is not an Ordinal data directory.*\n$/);
   }
   expect(readdirSync(home).toSorted()).toEqual(['kubeconfig', ...names].toSorted());
   for (const name of names) {

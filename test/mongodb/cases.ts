@@ -108,7 +108,7 @@ export const cases: Readonly<Record<string, Case>> = {
 
   async 'it is never pending without a reason, and the cure needs no healthy member'(db, { spec }) {
     await db.create({ members: 1, args: ['--wrong'] });
-    await db.says(/shop-0 has ended with code 2: .*unrecognised option '--wrong'/);
+    await db.says(/shop-0 exited with code 2: .*unrecognised option '--wrong'/);
     await db.change({ args: spec.args ?? [] });
     await db.ready();
   },

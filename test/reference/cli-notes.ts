@@ -4,7 +4,7 @@ installed in one project only, type \`npx ordinalset\` instead of \`ordinal\`. E
 available as a kubectl plugin, such as \`kubectl ordinal why\`.
 
 A command that fails exits with 1 and prints one line with the cause, the next step, and a stable
-error code that begins with \`ORD_\`. Durations are written as in Go, such as \`90s\` or \`1h30m\`.`;
+[error code](errors.md) that begins with \`ORD_\`. Durations are written as in Go, such as \`90s\` or \`1h30m\`.`;
 
 const see = (title: string, page: string) => `See [${title}](../guides/${page}).`;
 

@@ -1,4 +1,4 @@
-// The kind: its type, defaults, rules and CustomResourceDefinition are all made of this.
+// The custom resource. Its type, defaults, validation rules and CRD are derived from this.
 import { defineCustomKind, field } from 'ordinalset';
 
 export const kind = defineCustomKind({
@@ -7,11 +7,11 @@ export const kind = defineCustomKind({
   kind: 'SampleKind',
   plural: 'samples',
   spec: field.object({
-    replicas: field.integer({ default: 3, minimum: 0, description: 'How many members it has.' }),
+    replicas: field.integer({ default: 3, minimum: 0, description: 'The number of members.' }),
     image: field.string({ default: 'busybox:1' }),
     storage: field.quantity({
       default: '1Gi',
-      description: 'Of each member.',
+      description: 'The size of the volume of each member.',
       rules: [{ rule: 'self == oldSelf', message: 'a StatefulSet keeps the size of its volumes' }],
     }),
   }),

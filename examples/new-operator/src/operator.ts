@@ -1,4 +1,4 @@
-// The operator: of each object it makes a StatefulSet and a Service, and tells how they are.
+// The operator: it creates a StatefulSet and a Service for each object, and reports their status.
 import {
   controllerFor,
   defineOperator,
@@ -13,7 +13,7 @@ import { kind } from './kind.ts';
 
 const controller = controllerFor(kind, {
   owns: [statefulSets, services],
-  // More rights than for what it owns: `uses: [may(secrets, 'get')]`. Tests tell what is missing.
+  // Add RBAC permissions with `uses: [may(secrets, 'get')]`. The tests report missing ones.
   async reconcile(object, { own, writeStatus }) {
     const spec = setFor(object);
     await own(services, { spec: { clusterIP: 'None', selector: spec.selector.matchLabels } });
@@ -33,7 +33,7 @@ const controller = controllerFor(kind, {
   },
 });
 
-// For what a rule of the kind can't say. Without webhooks an operator needs no certificate.
+// For checks that a CEL rule cannot express. An operator without webhooks needs no certificate.
 const webhook = webhookFor(kind, {
   validate({ spec }, { warn }) {
     if (spec.replicas === 2) warn('two members have no majority when one fails');

@@ -14,7 +14,7 @@ it('what nobody acts on says so, where pods run', async () => {
   const warningsOf = async (path: string, body: object) =>
     (await api.call(`POST ${path}`, { body })).warnings;
   expect(await warningsOf(POLICIES, policy('one'))).toEqual([
-    'nothing enforces NetworkPolicies here: pods reach each other as before',
+    'NetworkPolicies are not enforced in this cluster: all traffic between pods is still allowed',
   ]);
   expect(await warningsOf(INGRESSES, door('one'))).toEqual([
     expect.stringContaining('there is no Ingress controller'),
@@ -27,7 +27,7 @@ it('what nobody acts on says so, where pods run', async () => {
   const { metadata, spec } = door('three');
   const ofOther = { metadata, spec: { ...spec, ingressClassName: 'traefik' } };
   expect(await warningsOf(INGRESSES, ofOther)).toEqual([
-    expect.stringMatching(/^there is no IngressClass traefik: .* \(nginx\)$/),
+    expect.stringMatching(/^there is no IngressClass traefik, .* \(nginx\)$/),
   ]);
 });
 
@@ -37,7 +37,7 @@ it('a policy says nothing where it is enforced, and else why it is not', async (
   expect((await api.call(`POST ${POLICIES}`, { body: policy('one') })).warnings).toEqual([]);
   policies.obstacle = () => 'there is no nft';
   expect((await api.call(`POST ${POLICIES}`, { body: policy('two') })).warnings).toEqual([
-    'nothing enforces NetworkPolicies here: there is no nft',
+    'NetworkPolicies are not enforced in this cluster: there is no nft',
   ]);
 });
 

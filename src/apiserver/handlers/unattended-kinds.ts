@@ -48,7 +48,7 @@ export function unattendedWarnings(
     });
   }
   if (resource === networkPolicies) {
-    const reason = policies ? policies.obstacle() : 'pods reach each other as before';
+    const reason = policies ? policies.obstacle() : 'all traffic between pods is still allowed';
     return reason === undefined ? [] : [`${NO_POLICIES}: ${reason}`];
   }
   const warning = UNATTENDED.get(resource);
@@ -61,7 +61,7 @@ function missingClass(
 ): string[] {
   const names = classes.map(nameOf);
   if (wanted === undefined || names.includes(wanted)) return [];
-  const others = names.length > 0 ? `, or name one that is there (${names.join(', ')})` : '';
+  const others = names.length > 0 ? `, or specify an existing class (${names.join(', ')})` : '';
   return [
     `there is no ${kind} ${wanted}, so no traffic is routed until you install its controller${others}`,
   ];

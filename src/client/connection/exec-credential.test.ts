@@ -61,9 +61,9 @@ test('certificates', async () => {
 });
 
 test.each([
-  [{}, 'has neither token nor certificate'],
-  [{ clientKeyData: 'geheim' }, 'has half of a certificate and key'],
-  [{ token: 'geheim', expirationTimestamp: 'soon' }, 'has an expirationTimestamp that is no time'],
+  [{}, 'has neither a token nor a certificate'],
+  [{ clientKeyData: 'geheim' }, 'has only one of the client certificate and the client key'],
+  [{ token: 'geheim', expirationTimestamp: 'soon' }, 'has an invalid expirationTimestamp'],
 ])('an answer of no use is named without its values: %j', async (status, message) => {
   const { credentials } = setUp(() => status);
   const error = await credentials.identity().catch((reason: unknown) => reason);
@@ -73,9 +73,9 @@ test.each([
 });
 
 test.each([
-  [{ command: 'x' }, 'has an apiVersion that is none of'],
-  [{ apiVersion: V1 }, 'names no command'],
-  [{ apiVersion: V1, command: 'x', interactiveMode: 'Always' }, 'wants a terminal'],
+  [{ command: 'x' }, 'has an unsupported apiVersion'],
+  [{ apiVersion: V1 }, 'does not specify a command'],
+  [{ apiVersion: V1, command: 'x', interactiveMode: 'Always' }, 'requires a terminal'],
 ])('what can not work is told when the kubeconfig is read: %j', (exec, message) => {
   expect(() => readExecConfig(exec, surroundings)).toThrow(message);
 });

@@ -52,6 +52,6 @@ describe('which proxy leads there', () => {
 
   test('a setting that is none is named without its password', () => {
     const attempt = () => proxyFor(new URL('https://x.io'), { HTTPS_PROXY: 'ftp://me:geheim@x' });
-    expect(attempt).toThrow('the environment variable HTTPS_PROXY names no http proxy');
+    expect(attempt).toThrow('the environment variable HTTPS_PROXY is not the URL of an HTTP proxy');
   });
 });

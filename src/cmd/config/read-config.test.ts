@@ -88,14 +88,14 @@ test('the example has an effect in all that it says', () => {
 test.each([
   [
     'nodes:\n- lables: {a: b}',
-    'c.yaml, line 2: nodes[0].lables is not known; there are role, labels',
+    'c.yaml, line 2: nodes[0].lables is an unknown field (known fields: role, labels',
   ],
   ['nodes: [{role: master}]', 'nodes[0].role must be one of control-plane, worker'],
-  ['nodes: [{labels: {a: "b c"}}]', 'nodes[0].labels.a is no label'],
+  ['nodes: [{labels: {a: "b c"}}]', 'nodes[0].labels.a is not a valid label'],
   ['nodes: [{taints: [a=b]}]', 'nodes[0].taints[0] needs an effect'],
   ['nodes: [{extraMounts: [{hostPath: /a}]}]', 'extraMounts[0].containerPath is missing'],
-  ['nodes: 65', 'nodes must be a whole number from 0 to 64'],
-  ['ports: ["99999:80"]', 'ports[0] must be a whole number'],
+  ['nodes: 65', 'nodes must be an integer from 0 to 64'],
+  ['ports: ["99999:80"]', 'ports[0] must be an integer'],
   ['name: ../up', 'name must be lower-case'],
   ['admission: {disable: [ServiceAccount]}', 'admission.disable[0] is ServiceAccount; only these'],
   ['admission: {podSecurity: {defaults: {enforce: strict}}}', 'enforce must be one of'],

@@ -22,7 +22,7 @@ test('a terminal has one line, which is rewritten and gone at the end', () => {
   line.end();
   const start = '\r\u001B[K';
   expect(written).toEqual([
-    `${start}app:1: asks the registry`,
+    `${start}app:1: contacting the registry`,
     `${start}app:1: 1 MB of 2 MB`,
     `${start}app:1: 2 MB of 2 MB, unpacks`,
     start,

@@ -122,8 +122,8 @@ test.each([
   ['clusters:\n- a: b\n c: d', 'is not valid YAML'],
   ['a: 1\na: 2', 'is not valid YAML'],
   ['a: 1\n---\nb: 2', 'is not valid YAML'],
-  ['{clusters: [{name: a, cluster: {}}], users: []}', 'can only be changed by hand'],
-  ['clusters: [{name: a, cluster: {}}]', 'can only be changed by hand'],
+  ['{clusters: [{name: a, cluster: {}}], users: []}', 'that Ordinal cannot edit safely'],
+  ['clusters: [{name: a, cluster: {}}]', 'that Ordinal cannot edit safely'],
 ])('%j is left alone, with a reason', (text, reason) => {
   expect(() => add(text)).toThrow(reason);
   expect(() => add(text)).toThrow(expect.objectContaining({ code: 'ORD_KUBECONFIG' }) as Error);

@@ -178,7 +178,7 @@ test.each([
 });
 
 test.each([
-  ['Latin-1', Buffer.from(`${PROD}# Müller`, 'latin1'), 'neither in UTF-8 nor in UTF-16'],
+  ['Latin-1', Buffer.from(`${PROD}# Müller`, 'latin1'), 'not encoded in UTF-8 or UTF-16'],
   ['broken YAML', Buffer.from('clusters: ['), 'is not valid YAML'],
   ['something else', Buffer.from('hello'), 'is not a kubeconfig'],
 ])('%s is left alone, before and after the start', async (_name, bytes, reason) => {

@@ -81,7 +81,7 @@ function complaint(error: unknown, dataDir: string) {
     };
   }
   const { code, action } =
-    error instanceof OrdinalError ? error : { code: 'ORD_SERVE', action: undefined };
+    error instanceof OrdinalError ? error : { code: 'ORD_SERVE' as const, action: undefined };
   return { code, message: errorMessage(error), action };
 }
 

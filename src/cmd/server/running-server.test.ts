@@ -56,7 +56,7 @@ test('other options are named with what the server has, as they are typed', () =
   expect(differing({ auditLog: '/a' })).toEqual(['--audit-log (none)']);
   const call = { options: { nodes: 2 }, given: new Set(['nodes']) };
   expect(() => assertFits(record, call, [])).toThrow(
-    'a server runs already (pid 17), with --nodes 1',
+    'the cluster is already running (pid 17) with --nodes 1',
   );
 });
 

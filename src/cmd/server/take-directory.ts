@@ -41,7 +41,7 @@ export async function takeDirectory(
     }
     if (look === QUIET_LOOKS) {
       say(
-        `waiting for another command that ${isStopping ? 'stops' : 'starts or stops'} the ` + `cluster in ${directory.root}`,
+        `waiting for another command that ${isStopping ? 'is stopping' : 'is starting or stopping'} the ` + `cluster in ${directory.root}`,
       );
     }
     await sleep(systemClock, LOOK_MS);

@@ -43,11 +43,11 @@ test('missing files of KUBECONFIG are passed over; a program gives the token', a
 test('a program that fails is named with what to do', async () => {
   const failing = findConnection(kubeconfig('a', 'https://a:1', managed('process.exit(3)')), {});
   const ask = failing.token as () => Promise<string>;
-  await expect(ask()).rejects.toThrow('which gives credentials, exited with 3');
+  await expect(ask()).rejects.toThrow(/^the credential plugin .* exited with code 3/);
   const exec = { ...managed('').exec, command: 'no-such-login', installHint: 'Install the tool.' };
   const missing = findConnection(kubeconfig('b', 'https://b:1', { exec }), {});
   await expect((missing.token as () => Promise<string>)()).rejects.toMatchObject({
-    message: 'no-such-login, which gives credentials, is not installed',
+    message: 'the credential plugin no-such-login is not installed',
     action: 'Install the tool.',
   });
 });

@@ -40,7 +40,7 @@ test('lists are their items', () => {
 
 test.each([
   ['a: [', 'x: yaml'],
-  ['just text', 'x: a document is no object'],
+  ['just text', 'x: a document is not an object'],
   ['{apiVersion: v1, kind: Secret}', 'x: a Secret has no name'],
 ])('%j is refused', (text, message) => {
   expect(() => objectsOf(text, 'x')).toThrow(message);

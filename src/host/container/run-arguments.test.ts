@@ -33,5 +33,5 @@ test.each(['/Users/me/app', '/var/folders/a', '/usrs'])('%s is mounted where it 
 
 test.each(['/', '/usr/local', '/var', '/var/lib/ordinal/a', '/a,readonly', '\\\\server\\share'])(
   '%s is not mounted',
-  (path) => expect(() => assertMountable(path)).toThrow("can't be mounted"),
+  (path) => expect(() => assertMountable(path)).toThrow('cannot mount'),
 );

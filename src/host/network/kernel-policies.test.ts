@@ -96,7 +96,7 @@ describe('rules', () => {
     const kernel = createKernel(runner);
     stderr = 'Error: no memory\nadd rule';
     await kernel.enforce(openAt([80]));
-    expect(kernel.obstacle()).toBe('the kernel does not take the rules: Error: no memory');
+    expect(kernel.obstacle()).toBe('the kernel rejected the NetworkPolicy rules: Error: no memory');
     stderr = '';
     clock.advance(5000);
     await expect.poll(() => kernel.obstacle(), { timeout: 30_000 }).toBeUndefined();

@@ -60,7 +60,7 @@ export function createRegistryApi(images: PushedImages): RequestListener {
 
 async function answer(images: PushedImages, request: IncomingMessage): Promise<Reply> {
   if (isOfWebPage(request))
-    return failure(403, 'DENIED', "this registry accepts only requests to localhost that do not come from a web page");
+    return failure(403, 'DENIED', "this registry does not accept requests from web pages");
   const { pathname, searchParams: query } = new URL(`http://registry${request.url}`);
   if (pathname === '/v2/' || pathname === '/v2') return json(200, {});
   if (pathname === '/v2/_catalog') return json(200, { repositories: await images.repositories() });

@@ -43,7 +43,7 @@ describe('SS-869: the data of a released volume', () => {
     await mkdir(join(root, 'other'));
     const local = { path: path.startsWith('/') ? path : join(directory, path) };
     await expect(createVolumeBackend({ directory }).delete(buildVolume({ local }))).rejects.toThrow(
-      /its data stay$/,
+      /its data was not deleted$/,
     );
     expect(await readdir(root)).toEqual(['other', 'volumes']);
   });

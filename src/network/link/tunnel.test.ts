@@ -110,7 +110,7 @@ test('who dials trusts nobody else at the port, and says so', async () => {
   const { dial } = await startListener();
   const ca = makeAuthority(0, 'link').certificate;
   const near = startEnd(['near', 'far'], { dial, ca });
-  await expect.poll(() => near.tunnel.state.message).toMatch(/is not reached: .*certificate/);
+  await expect.poll(() => near.tunnel.state.message).toMatch(/is unreachable: .*certificate/);
   expect(near.heard).toEqual([]);
 });
 

@@ -72,7 +72,7 @@ test('a shell that was killed is followed by another one', async () => {
   started[0]?.kill('SIGSTOP'); // so that it begins nothing
   const waiting = sh('true');
   started[0]?.kill('SIGKILL');
-  await expect(waiting).rejects.toThrow('the shell has ended');
+  await expect(waiting).rejects.toThrow('the shell has exited');
   expect(await sh('echo again')).toMatchObject({ stdout: 'again\n' });
   expect(started.length).toBe(2);
 });

@@ -22,7 +22,7 @@ test.skipIf(missing.length > 0 && process.env['CI'] !== 'true')(
     mkdirSync(join(folder, 'content', 'below'), { recursive: true });
     writeFileSync(join(folder, 'content', 'below', 'file'), 'data');
     const make = ['mkfs.ext4', '-q', '-d', join(folder, 'content'), `${path}.disk`, '8M'];
-    await runOrThrow(runner, make, { code: 'ORD_TEST', what: 'no disk' });
+    await runOrThrow(runner, make, { code: 'ORD_VOLUME_DISK', what: 'no disk' });
     mkdirSync(path); // where it was mounted
     expect(await unpackDisk(runner, path)).toBe(true);
     expect(readFileSync(join(path, 'below', 'file'), 'utf8')).toBe('data');

@@ -40,7 +40,7 @@ test('copies are there together', async () => {
 
 test('one that fails leaves none, and nothing half-made', async () => {
   const gone = pair('two', 'no/such/place');
-  await expect(copy([pair('one'), gone])).rejects.toThrow('the volume is not copied');
+  await expect(copy([pair('one'), gone])).rejects.toThrow('cannot copy the volume');
   expect(readdirSync(root).toSorted()).toEqual(['one', 'two']);
 });
 
@@ -61,7 +61,7 @@ test('none is begun that would fill the disk', async () => {
 });
 
 test('what is gone is an error, not an empty copy', async () => {
-  await expect(copy([pair('three')])).rejects.toThrow('there is no volume');
+  await expect(copy([pair('three')])).rejects.toThrow('no volume or snapshot exists');
   expect(existsSync(join(root, 'three'))).toBe(false);
 });
 

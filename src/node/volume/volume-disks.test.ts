@@ -70,7 +70,7 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
     await disks.release('one');
     expect(await inside(`cat ${path}/file`)).toBe('kept');
     await disks.release('two');
-    expect(await inside(`ls -A ${path}`), 'not mounted').toBe('');
+    expect(await inside(`ls -A ${path}`), 'could not be mounted').toBe('');
     await disks.attach(path, 'ext4', 'three');
     expect(await inside(`cat ${path}/file`)).toBe('kept');
     await disks.remove(path);
@@ -191,7 +191,7 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
     await disks.create(path, 16 * MIB);
     expect(statSync(diskFile(path)).size).toBe(16 * MIB);
     rmSync(diskFile(path));
-    await expect(disks.attach(path, 'ext4', 'one')).rejects.toThrow('is gone');
+    await expect(disks.attach(path, 'ext4', 'one')).rejects.toThrow('is missing');
     expect(existsSync(path)).toBe(false);
   });
 });

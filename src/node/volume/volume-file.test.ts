@@ -17,6 +17,6 @@ test('files of the volume are read, also by links; what is elsewhere is not', as
   expect(await readVolumeFile(volume, 'sub/env')).toBe('text');
   expect(await readVolumeFile(volume, 'inside')).toBe('text');
   expect(await readVolumeFile(volume, 'absent')).toBeUndefined();
-  await expect(readVolumeFile(volume, 'outside')).rejects.toThrow('leads out of the volume');
+  await expect(readVolumeFile(volume, 'outside')).rejects.toThrow('points outside the volume');
   await expect(readVolumeFile(volume, 'sub')).rejects.toThrow('is not a file');
 });

@@ -349,7 +349,7 @@ describe('claims', () => {
   test('a volume bound to another claim is refused', async () => {
     objects.claim = bound;
     objects.volume = { spec: { local: { path: directory }, claimRef: { uid: 'other' } } };
-    await expect(mount(pod())).rejects.toThrow('bound to another claim');
+    await expect(mount(pod())).rejects.toThrow('bound to a PVC other than');
   });
 });
 
@@ -368,7 +368,7 @@ describe('resolveSubPath()', () => {
     symlinkSync('real', join(root, 'link'));
     symlinkSync('/etc', join(root, 'out'));
     await expect(resolveSubPath(root, 'link')).resolves.toBe(join(root, 'real'));
-    await expect(resolveSubPath(root, 'out/passwd')).rejects.toThrow('leads out of the volume');
+    await expect(resolveSubPath(root, 'out/passwd')).rejects.toThrow('points outside the volume');
     await expect(resolveSubPath(root, '../x')).rejects.toThrow('must not contain');
     await expect(resolveSubPath(root, '/etc')).rejects.toThrow('must be relative');
   });

@@ -92,7 +92,7 @@ describe('resolving', () => {
     expect(other.manifest.digest).toBe(arm.manifest.digest);
     const none = resolve('redis:7', { platform: { os: 'linux', architecture: 's390x' } });
     expect((await failure(none)).message).toBe(
-      'docker.io/library/redis:7: no image for linux/s390x; there is one for: linux/arm64, linux/amd64',
+      'docker.io/library/redis:7: the image is not available for linux/s390x, only for: linux/arm64, linux/amd64',
     );
   });
 
@@ -109,10 +109,10 @@ describe('resolving', () => {
     });
     const error = await failure(resolve(`redis@${other}`));
     expect(error).toMatchObject({ kind: 'invalid', code: 'ORD_IMAGE_INVALID' });
-    expect(error.message).toContain(`docker.io sent something else than ${other}`);
+    expect(error.message).toContain(`docker.io sent content that does not match ${other}`);
   });
 
-  test('a manifest that was changed on the way is refused, and one without end', async () => {
+  test('a manifest that was modified in transit is refused, and one without end', async () => {
     addImage(registry, 'library/redis', { tags: ['7'] });
     registry.behave((_, response) => {
       const digest = `sha256:${'0'.repeat(64)}`;
@@ -120,7 +120,7 @@ describe('resolving', () => {
       response.end('{}');
       return true;
     });
-    expect((await failure(resolve('redis:7'))).message).toContain('was changed on the way');
+    expect((await failure(resolve('redis:7'))).message).toContain('was modified in transit');
     registry.behave((_, response) => {
       response.writeHead(200, { 'content-type': OCI_MANIFEST });
       const more = (error?: Error | null) =>
@@ -150,7 +150,7 @@ describe('resolving', () => {
     addImage(registry, 'library/redis', { tags: ['7'], architecture: 'arm64' });
     expect(await failure(resolve('redis:7'))).toMatchObject({
       kind: 'invalid',
-      message: expect.stringContaining('no image for linux/amd64; there is one for: linux/arm64'),
+      message: expect.stringContaining('the image is not available for linux/amd64, only for: linux/arm64'),
     });
   });
 
@@ -167,7 +167,7 @@ describe('resolving', () => {
     index([other, inner], ['7']);
     expect((await resolve('redis:7')).manifest.digest).toBe(manifest.digest);
     index([other], ['7']);
-    expect((await failure(resolve('redis:7'))).message).toContain('there is one for: linux/arm64');
+    expect((await failure(resolve('redis:7'))).message).toContain('only for: linux/arm64');
   });
 
   test('indexes without end, or under a wrong type, are refused', async () => {
@@ -228,7 +228,7 @@ describe('failures that the caller can tell apart', () => {
       'docker.io/acme/app:1: pull access denied, repository does not exist or may require ' +
         `authorization (${HUB}: requested access is denied)`,
     );
-    expect(error.action).toContain('log in (docker login) or name an imagePullSecret');
+    expect(error.action).toContain('log in (docker login) or specify an imagePullSecret');
   });
 
   test("Bitnami's images: where they went, and a file that leads there", async () => {
@@ -244,12 +244,12 @@ describe('failures that the caller can tell apart', () => {
   test('nobody there', async () => {
     const error = await failure(resolve('nowhere.lan/app'));
     expect(error).toMatchObject({ kind: 'unreachable', code: 'ORD_REGISTRY_UNREACHABLE' });
-    expect(error.message).toBe("nowhere.lan/app:latest: can't reach nowhere.lan: no such host");
+    expect(error.message).toBe("nowhere.lan/app:latest: cannot reach nowhere.lan: no such host");
     const { host } = mirror;
     await mirror.close();
     const refused = await failure(resolve(`${host}/app`));
     expect(refused).toMatchObject({ kind: 'unreachable', notFound: false, denied: false });
-    expect(refused.message).toContain(`can't reach ${host}: connection refused`);
+    expect(refused.message).toContain(`cannot reach ${host}: connection refused`);
     mirror = await startMockRegistry();
   });
 
@@ -298,14 +298,14 @@ describe('patience', () => {
     const clock = new HurriedClock();
     const error = await failure(resolve('redis:7', { client: open({ clock }) }));
     expect(error).toMatchObject({ kind: 'failing', code: 'ORD_REGISTRY_FAILING' });
-    expect(error.message).toContain(`the registry fails: ${HUB}: not now (status 503)`);
+    expect(error.message).toContain(`the registry returned an error: ${HUB}: not now (status 503)`);
     expect(clock.waits).toEqual([500, 1_000, 2_000, 4_000]);
   });
 
   test('and not for a minute', async () => {
     failTimes(Infinity, 429, { 'retry-after': '61' });
     const error = await failure(resolve('redis:7'));
-    expect(error.message).toContain('it asks to wait 61 s');
+    expect(error.message).toContain('retry after 61 s');
     expect(registry.requests).toHaveLength(1);
   });
 
@@ -327,7 +327,7 @@ describe('patience', () => {
     registry.behave(() => true);
     const error = await failure(resolve('redis:7', { client: open({ stallMs: 50 }) }));
     expect(error).toMatchObject({ kind: 'failing' });
-    expect(error.message).toContain(`${HUB} does not answer in time`);
+    expect(error.message).toContain(`${HUB} did not respond in time`);
   });
 });
 
@@ -367,7 +367,7 @@ describe('pull limits', () => {
     expect(image.warnings).toEqual([]);
     remaining = 15;
     const [warning, ...more] = (await resolve('redis:7', { client })).warnings;
-    expect(warning).toContain('docker.io: 15 of 100 pulls in 6 hours are left. Log in for more');
+    expect(warning).toContain('docker.io: 15 of 100 pulls in 6 hours are left. Log in to raise the limit');
     expect(more).toEqual([]);
     expect((await resolve('redis:7', { client })).warnings).toEqual([]);
   });
@@ -431,7 +431,7 @@ mirrors:
     expect(error).toMatchObject({ kind: 'missing', notFound: true });
     expect(error.message).toBe(
       `docker.io/library/redis:7: not found (${HUB}: manifest unknown); ` +
-        'mirror.lan: the registry fails: mirror.lan: out of order (status 503)',
+        'mirror.lan: the registry returned an error: mirror.lan: out of order (status 503)',
     );
     expect(mirror.requests).toHaveLength(2);
   });

@@ -70,23 +70,23 @@ describe('certificates', () => {
   test('of nobody that we know: says what to do', async () => {
     const error = await pull(`${secure.host}/app:1`, tls(secure.host, 'ca_file: ""'));
     expect(error).toMatchObject({ kind: 'unreachable', code: 'ORD_REGISTRY_UNREACHABLE' });
-    expect(error?.message).toContain(`can't reach ${secure.host}: its certificate is not accepted`);
+    expect(error?.message).toContain(`cannot reach ${secure.host}: its certificate is not accepted`);
     expect(error?.action).toContain(`(configs, "${secure.host}", tls, ca_file)`);
   });
 
   test('files that are missing or none are named', async () => {
     const missing = await pull(`${secure.host}/app:1`, tls(secure.host, 'ca_file: no.pem'));
-    expect(missing?.message).toContain(`can't read the ca_file ${folder}/no.pem: ENOENT`);
+    expect(missing?.message).toContain(`cannot read the ca_file ${folder}/no.pem: ENOENT`);
     await writeFile(join(folder, 'bad.pem'), 'geheim');
     const file = tls(secure.host, 'cert_file: bad.pem, key_file: bad.pem');
     const bad = await pull(`${secure.host}/app:1`, file);
-    expect(bad?.message).toContain(`can't use the certificates of ${folder}/bad.pem`);
+    expect(bad?.message).toContain(`cannot use the certificates of ${folder}/bad.pem`);
     expect(bad?.message).not.toContain('geheim');
   });
 
   test('none at all, where https is expected', async () => {
     const error = await pull(`${plain.host}/app:1`, tls(plain.host, 'ca_file: ca.pem'));
-    expect(error?.message).toContain(`can't reach ${plain.host}: it does not speak https`);
+    expect(error?.message).toContain(`cannot reach ${plain.host}: it does not support HTTPS`);
     expect(error?.action).toContain(`endpoint, "http://${plain.host}"`);
   });
 });
@@ -160,7 +160,7 @@ configs: {registry.lan: {tls: {ca_file: ca.pem}}}
     for (const name of ['registry.lan/app:1', 'plain.lan/app:1']) {
       const error = await pull(name, file, envOf('me:geheim@'));
       expect(error).toMatchObject({ kind: 'unreachable' });
-      expect(`${error?.message} ${error?.action}`).toMatch(/proxy (refuses|wants a login).*login/i);
+      expect(`${error?.message} ${error?.action}`).toMatch(/proxy (refused the connection|requires credentials).*credentials/i);
       expect(`${error?.stack}${String(error?.cause)}`).not.toContain('geheim');
     }
   });

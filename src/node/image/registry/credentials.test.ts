@@ -122,7 +122,7 @@ describe('logins of the user', () => {
     await mkdir(join(folder, 'run/containers/auth.json'), { recursive: true });
     expect((await lookup(user())).notes).toEqual([
       `${path} is not valid JSON`,
-      `${folder}/run/containers/auth.json can't be read: EISDIR`,
+      `cannot read ${folder}/run/containers/auth.json: EISDIR`,
       `${latin} has characters in line 2 that are not UTF-8; save it as UTF-8`,
     ]);
   });
@@ -149,10 +149,10 @@ describe('programs that keep logins', () => {
 
   test.each([
     ['missing', undefined, 'docker-credential-missing is not installed'],
-    ['../evil', undefined, '"docker-credential-../evil" is no program\'s name'],
+    ['../evil', undefined, '"docker-credential-../evil" is not a valid program name'],
     ['locked', 'echo "store is locked"; exit 1', 'docker-credential-locked fails: store is locked'],
     ['leaky', `${echo}; exit 1`, 'docker-credential-leaky fails: no reason given'],
-    ['odd', 'echo geheim', 'docker-credential-odd answers with what is not JSON'],
+    ['odd', 'echo geheim', 'docker-credential-odd did not return valid JSON'],
   ])('%s: the pull goes on, with a note', async (name, script, fault) => {
     if (script !== undefined) await helper(name, script);
     const login = { auth: base64('me:x') };
@@ -160,7 +160,7 @@ describe('programs that keep logins', () => {
     const path = await write('.docker/config.json', text);
     expect(await lookup(user())).toEqual({
       logins: [`me of ${path}`],
-      notes: [`${fault} (${path} names it)`],
+      notes: [`${fault} (configured in ${path})`],
     });
   });
 
@@ -176,7 +176,7 @@ describe('programs that keep logins', () => {
     await helper('slow', `sleep 1000 & echo $! > ${pidFile}; wait`);
     const path = await write('.docker/config.json', '{"credsStore": "slow"}');
     const { notes } = await lookup(user({}, 1_000));
-    expect(notes).toEqual([`docker-credential-slow does not answer within 1 s (${path} names it)`]);
+    expect(notes).toEqual([`docker-credential-slow did not respond within 1 s (configured in ${path})`]);
     const pid = Number(await readFile(pidFile, 'utf8'));
     // Gone, or dead and not yet buried.
     const state = () => readFile(`/proc/${pid}/stat`, 'utf8').catch(() => 'gone Z');

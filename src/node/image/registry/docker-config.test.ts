@@ -94,7 +94,7 @@ describe('what is written down', () => {
 
   test('what a helper has leaves an empty entry; what is malformed is pointed out', () => {
     expect(read({})).toMatchObject({ logins: [], faults: [] });
-    const faults = ['the login of x.io is malformed'];
+    const faults = ['the credentials for x.io are malformed'];
     expect(read({ auth: 'geheim!' })).toMatchObject({ logins: [], faults });
     expect(read({ auth: auth('geheim') })).toMatchObject({ logins: [], faults });
     expect(read('geheim')).toMatchObject({ logins: [], faults });

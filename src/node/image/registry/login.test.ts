@@ -159,8 +159,8 @@ describe('tokens', () => {
   });
 
   test.each([
-    ['{"token": ""}', 'the token server of docker.io gives no token'],
-    ['{"token": "a\\nb"}', 'the token server of docker.io gives no token'],
+    ['{"token": ""}', 'the token server of docker.io returned no token'],
+    ['{"token": "a\\nb"}', 'the token server of docker.io returned no token'],
     ['<html>', 'the token is not valid JSON'],
   ])('an answer %s is no token', async (body, message) => {
     demand([]);
@@ -184,7 +184,7 @@ describe('plain logins', () => {
     demand([basic], 'Basic realm="registry"');
     const old = { ...me, password: 'old', source: 'secret default/old' };
     const image = await pull([old, { ...old, source: 'a file' }, me]);
-    expect(image.warnings).toEqual(['docker.io: refuses the login of secret default/old']);
+    expect(image.warnings).toEqual(['docker.io: rejected the credentials of secret default/old']);
     // Without, with the first; without, with the second; the configuration.
     expect(registry.requests).toHaveLength(5);
   });
@@ -197,7 +197,7 @@ describe('plain logins', () => {
       return true;
     });
     const image = await pull();
-    expect(image.warnings).toEqual(['docker.io: refuses the login of secret default/regcred']);
+    expect(image.warnings).toEqual(['docker.io: rejected the credentials of secret default/regcred']);
   });
 
   test('a refused one is named, but not shown, even if the server repeats it', async () => {
@@ -211,7 +211,7 @@ describe('plain logins', () => {
     expect(error.message).toBe(
       'docker.io/acme/app:1: pull access denied, repository does not exist or may require ' +
         'authorization (auth.docker.io: no entry for Basic *** (***)); ' +
-        'tried the login of secret default/regcred',
+        'tried the credentials of secret default/regcred',
     );
     const { message, stack, cause } = error;
     expect(`${message}${stack}${String(cause)}${JSON.stringify(error)}`).not.toMatch(
@@ -244,7 +244,7 @@ describe('others are told nothing', () => {
     const image = await pull();
     redirectBlobs(storage.url);
     const error = await failure(download(image));
-    expect(error.message).toContain(`${HUB} leads to ${storage.url}`);
+    expect(error.message).toContain(`${HUB} refers to ${storage.url}`);
     expect(storage.requests).toEqual([]);
   });
 
@@ -274,7 +274,7 @@ describe('others are told nothing', () => {
   test('no login goes through plain http for a registry behind https', async () => {
     demand([], `Bearer realm="${tokens.url}/token"`);
     const error = await failure(pull());
-    expect(error.message).toContain(`${HUB} leads to http://127.0.0.1`);
+    expect(error.message).toContain(`${HUB} refers to http://127.0.0.1`);
     expect(tokens.requests).toEqual([]);
   });
 

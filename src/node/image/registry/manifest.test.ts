@@ -45,9 +45,9 @@ describe('manifests', () => {
   );
 
   test.each<[string, unknown, string | undefined]>([
-    ['says it is application/vnd.docker', { ...image, mediaType: DOCKER_MANIFEST }, OCI_MANIFEST],
-    ['is an index and an image at once', { ...image, manifests: [] }, OCI_MANIFEST],
-    ['is an index and an image at once', { ...image, manifests: [] }, OCI_INDEX],
+    ['declares the type application/vnd.docker', { ...image, mediaType: DOCKER_MANIFEST }, OCI_MANIFEST],
+    ['is both an index and an image', { ...image, manifests: [] }, OCI_MANIFEST],
+    ['is both an index and an image', { ...image, manifests: [] }, OCI_INDEX],
     ['"schema 1", which is not supported', { schemaVersion: 1, fsLayers: [] }, undefined],
     [
       '"schema 1", which is not supported',
@@ -55,7 +55,7 @@ describe('manifests', () => {
       'application/vnd.docker.distribution.manifest.v1+prettyjws',
     ],
     ['of the unknown type application/x', { ...image }, 'application/x'],
-    ['a web page came instead', {}, 'text/html; charset=utf-8'],
+    ['returned a web page instead', {}, 'text/html; charset=utf-8'],
     ['is not a JSON object', [], OCI_MANIFEST],
     ['has no list of layers', { config }, OCI_MANIFEST],
     ["manifest's config is not an object", { layers: [] }, OCI_MANIFEST],
@@ -132,14 +132,14 @@ describe('the manifest of an index', () => {
       entry('c', 'linux/arm/v7'),
     ];
     expect(() => choose(...offered, entry('0', 'unknown/unknown'))).toThrow(
-      'no image for linux/amd64; there is one for: linux/arm/v7, windows/amd64',
+      'the image is not available for linux/amd64, only for: linux/arm/v7, windows/amd64',
     );
-    expect(() => choose()).toThrow('no image for linux/amd64; there is one for: none');
+    expect(() => choose()).toThrow('the image is not available for linux/amd64, only for: none');
   });
 
   test('is no index, whatever machine that is for', () => {
     const inner = entry('a', 'linux/amd64', OCI_INDEX);
-    expect(() => choose(inner)).toThrow('no image for linux/amd64');
+    expect(() => choose(inner)).toThrow('not available for linux/amd64');
     expect(choose(inner, entry('b'))).toBe(digest('b'));
   });
 });

@@ -158,7 +158,7 @@ configs:
     ['mirrors:\n  a: {}\n  a: {}', 'line 3: not valid YAML: Map keys must be unique'],
     ['mirrors:\n- quay.io', 'line 2: mirrors must be a map'],
     ['mirrors:\n  a:\n    endpoint:\n    - ftp://x', 'line 4: mirrors.a.endpoint.0 has "ftp://x"'],
-    ['mirrors:\n  a:\n    endpoint: [{}]', 'line 3: mirrors.a.endpoint must be a text'],
+    ['mirrors:\n  a:\n    endpoint: [{}]', 'line 3: mirrors.a.endpoint must be a string'],
     ['mirrors:\n  a:\n    rewrite: {"(": b}', 'line 3: mirrors.a.rewrite."(" has no valid pattern'],
     ['configs:\n  a:\n    tls: {cert_file: x}', 'has only one of cert_file and key_file'],
     [
@@ -246,8 +246,8 @@ configs:
   test('unknown fields are pointed out, for they have no effect', () => {
     const file = 'mirrors:\n  a:\n    endpoints: [https://m.lan]\nmirror: {}';
     expect(readRegistriesFile(file).notes).toEqual([
-      'line 4: mirror is not known here; mirrors, configs are',
-      'line 3: mirrors.a.endpoints is not known here; endpoint, rewrite are',
+      'line 4: mirror is an unknown field (known fields: mirrors, configs)',
+      'line 3: mirrors.a.endpoints is an unknown field (known fields: endpoint, rewrite)',
     ]);
   });
 });

@@ -70,10 +70,10 @@ test.skipIf(missingTools(['zstd']).length > 0 && process.env['NOTHING_MISSING'] 
 
 test.each([
   ['cut off while packed', packed.subarray(0, packed.length - 20), /gzip data is damaged/],
-  ['cut off in a file', gzipSync(tar.subarray(0, 50_000)), /the archive ends too early/],
-  ['cut off in a header', gzipSync(tar.subarray(0, 1100)), /the archive ends too early/],
-  ['with a wrong header', gzipSync(Buffer.alloc(1024, 'x')), /a header is wrong/],
-  ['of another kind', Buffer.from('BZh91AY&SY…'), /can't be packed with bzip2/],
+  ['cut off in a file', gzipSync(tar.subarray(0, 50_000)), /the archive is truncated/],
+  ['cut off in a header', gzipSync(tar.subarray(0, 1100)), /the archive is truncated/],
+  ['with a wrong header', gzipSync(Buffer.alloc(1024, 'x')), /a header is invalid/],
+  ['of another kind', Buffer.from('BZh91AY&SY…'), /compressed with bzip2 are not supported/],
   ['with names without end', paxBomb(), /more than 1 MiB of names/],
 ])('a layer %s', async (_, bytes, message) => {
   await expect(add({ source: stream(bytes), diffId: sha256('') })).rejects.toThrow(message);
@@ -111,7 +111,7 @@ test('a layer that goes on after its end', async () => {
     diffId: sha256(''),
     parent: undefined,
   });
-  await expect(adding).rejects.toThrow('goes on after its archive has ended');
+  await expect(adding).rejects.toThrow('has data after the end of its archive');
   await into.close();
 });
 

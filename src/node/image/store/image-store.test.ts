@@ -178,7 +178,7 @@ test('a partial download is found again, by one import', async () => {
   const [second, third] = [store.beginImport(), store.beginImport()];
   expect(readFileSync(second.blobFile(digest), 'utf8')).toBe('half');
   expect(existsSync(third.blobFile(digest))).toBe(false);
-  expect(() => second.blobFile('sha256:../../x')).toThrow('is no digest');
+  expect(() => second.blobFile('sha256:../../x')).toThrow('is not a valid digest');
   await Promise.all([second.close(), third.close()]);
 });
 

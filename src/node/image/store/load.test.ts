@@ -193,8 +193,8 @@ test.each([
 });
 
 test.each([
-  ['text', Buffer.from('hello '.repeat(200)), 'it is no tar archive'],
-  ['a zip file', Buffer.from('PK\x03\x04 and more'), "images can't be packed with zip"],
+  ['text', Buffer.from('hello '.repeat(200)), 'it is not a tar archive'],
+  ['a zip file', Buffer.from('PK\x03\x04 and more'), "images compressed with zip are not supported"],
 ])('%s is no archive', async (_, content, message) => {
   await expect(load(Readable.from([content]))).rejects.toThrow(message);
 });

@@ -61,7 +61,7 @@ describe.skipIf(!canTest)('real images', () => {
   test('the same files, owners, modes, times, links and attributes as umoci', async () => {
     const { directory, store } = bench;
     const runner = commandRunner();
-    const failure = { code: 'ORD_TEST', what: 'no image' };
+    const failure = { code: 'ORD_IMAGE_BUILD', what: 'no image' } as const;
     await runOrThrow(runner, ['sh', '-c', BUILD, 'build', directory], failure);
     const platform = { os: 'linux', architecture: 'amd64' };
     const options = { platform, canonicalName: (name: string) => name, repository: 'real' };

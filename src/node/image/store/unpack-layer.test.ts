@@ -34,16 +34,16 @@ const outside = '../'.repeat(30) + victim.slice(1);
 
 /** Each would touch a file outside, or is no archive that means anything. */
 const refused: readonly (readonly [string, Layer, RegExp])[] = [
-  ['a name that leaves the root', [`../${victim}`], /leads out of the image/],
-  ['one that begins at the root', [`/${outside}`], /leads out of the image/],
-  ['a hard link to the outside', [hardLink('a', outside)], /leads out of the image/],
+  ['a name that leaves the root', [`../${victim}`], /points outside the image/],
+  ['one that begins at the root', [`/${outside}`], /points outside the image/],
+  ['a hard link to the outside', [hardLink('a', outside)], /points outside the image/],
   ['a link for the root', [{ name: '/', type: 'symlink', linkname: bench.directory }], /the root/],
   ['a link for the root, CVE-2021-29136', [{ name: '/.', type: 'symlink', linkname: '/' }], /root/],
   ['a file for the root', [{ name: './', type: 'file' }], /the root of the image a file/],
   ['a whiteout without a name', ['d/', 'd/.wh.'], /whiteout without a name: d\/.wh./],
   ['a hard link to nothing', [hardLink('a', 'b')], /hard link, a, to b, which is missing/],
   ['a hard link to a directory', ['d/', hardLink('a', 'd')], /which is a directory/],
-  ['a circle of links', ['a -> b', 'b -> a', 'a/x'], /circle of links/],
+  ['a circle of links', ['a -> b', 'b -> a', 'a/x'], /symbolic link loop/],
 ];
 
 describe('archives that are refused', () => {

@@ -214,7 +214,7 @@ describe('probe', () => {
     };
     const abilities = await probeSandbox({ runner });
     expect(abilities.refusal).toBe(
-      'the kernel refuses namespaces (unshare: unshare failed: Operation not permitted)',
+      'the kernel does not permit namespaces (unshare: unshare failed: Operation not permitted)',
     );
   });
 });

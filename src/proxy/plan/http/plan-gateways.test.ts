@@ -156,7 +156,7 @@ test('a Gateway has an address of its own where its ports can be opened', () => 
   const addresses = (whyClosed: () => string | undefined) =>
     gatewayStatus(own, { ...opened, whyClosed }).addresses?.map(({ value }) => value);
   expect(addresses(() => undefined)).toEqual([own.address, '127.0.0.1']);
-  expect(addresses(() => 'may only be opened by root')).toEqual(['127.0.0.1']);
+  expect(addresses(() => 'can only be opened by root')).toEqual(['127.0.0.1']);
 });
 
 describe('filters', () => {
