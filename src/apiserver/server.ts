@@ -57,7 +57,9 @@ function listenError(address: ListenAddress, cause: Error): OrdinalError {
   const where = 'fd' in address ? `descriptor ${address.fd}` : `${address.host}:${address.port}`;
   const busy = systemErrorCode(cause) === 'EADDRINUSE';
   return new OrdinalError('ORD_LISTEN', `cannot listen on ${where}: ${cause.message}`, {
-    action: busy ? 'Stop what listens there, or choose another --port.' : 'Choose another --port.',
+    action: busy
+      ? 'Stop the program that listens there, or choose another --port.'
+      : 'Choose another --port.',
     cause,
   });
 }

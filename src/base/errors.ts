@@ -9,7 +9,11 @@ export class OrdinalError extends Error {
   /** What the user can do about it, one sentence. */
   readonly action: string | undefined;
 
-  constructor(code: ErrorCode, message: string, options: { action?: string; cause?: unknown } = {}) {
+  constructor(
+    code: ErrorCode,
+    message: string,
+    options: { action?: string; cause?: unknown } = {},
+  ) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
     this.code = code;
     this.action = options.action;

@@ -128,5 +128,5 @@ class CuttableCable implements Cable {
 }
 
 function noAnswer(): Error {
-  return Object.assign(new Error("the API server does not respond"), { code: 'ETIMEDOUT' });
+  return Object.assign(new Error('the API server does not respond'), { code: 'ETIMEDOUT' });
 }

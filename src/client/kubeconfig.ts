@@ -169,7 +169,7 @@ function clusterConnection(cluster: Entry): HttpConnection {
   const tlsServerName = text(cluster, 'tls-server-name');
   const proxyUrl = text(cluster, 'proxy-url');
   if (proxyUrl !== undefined && !/^https?:\/\/[^/]/.test(proxyUrl)) {
-    throw problem("the proxy-url of the cluster is not an http or https URL");
+    throw problem('the proxy-url of the cluster is not an http or https URL');
   }
   return {
     server,
@@ -295,6 +295,6 @@ function unreadable(path: string, cause: unknown): OrdinalError {
 
 function problem(message: string, cause?: unknown): OrdinalError {
   const action =
-    "Use --kubeconfig to specify a kubeconfig file with a server and a certificate or token.";
+    'Use --kubeconfig to specify a kubeconfig file with a server and a certificate or token.';
   return new OrdinalError('ORD_KUBECONFIG', message, { action, cause });
 }

@@ -130,7 +130,9 @@ test('SS-810: nothing of the work is written after the renew deadline', async ()
       kind: 'ConfigMap',
       metadata: { name, namespace: 'default' },
     });
-  await expect(write('early')).rejects.toThrow('cannot write without holding the leader election Lease');
+  await expect(write('early')).rejects.toThrow(
+    'cannot write without holding the leader election Lease',
+  );
   let finish = () => {};
   const a = candidate('a', {
     fence,
@@ -144,12 +146,16 @@ test('SS-810: nothing of the work is written after the renew deadline', async ()
   a.cut();
   api.beforeRequest = () => new Promise(() => {});
   const hanging = write('hanging');
-  const refused = expect(hanging).rejects.toThrow('cannot write without holding the leader election Lease');
+  const refused = expect(hanging).rejects.toThrow(
+    'cannot write without holding the leader election Lease',
+  );
   await run(11_000);
   expect(log).toEqual(['lease lost']);
   await refused;
   api.beforeRequest = async () => {};
-  await expect(write('late')).rejects.toThrow('cannot write without holding the leader election Lease');
+  await expect(write('late')).rejects.toThrow(
+    'cannot write without holding the leader election Lease',
+  );
   finish();
   await settle();
   expect(log).toEqual(['lease lost', 'a lost']);
@@ -166,7 +172,9 @@ test('after a pause of the process the clock shuts before any timer fires', asyn
   const request = { method: 'DELETE', path: '/api/v1/namespaces/default/pods/x' } as const;
   await expect(fence.transport.request(request)).rejects.toThrow('not found');
   offsetMs = 10_000;
-  await expect(fence.transport.request(request)).rejects.toThrow('without holding the leader election Lease');
+  await expect(fence.transport.request(request)).rejects.toThrow(
+    'without holding the leader election Lease',
+  );
 });
 
 test('a jump of the wall clock makes no second leader', async () => {

@@ -17,7 +17,7 @@ export function objectsOf(text: string, file: string): KubernetesObject[] {
 function flatten(value: Json): KubernetesObject[] {
   if (value === null) return [];
   if (!isJsonObject(value) || typeof value['kind'] !== 'string' || !value['apiVersion']) {
-    throw new Error("a document is not an object with apiVersion and kind");
+    throw new Error('a document is not an object with apiVersion and kind');
   }
   const { items } = value;
   if (value['kind'].endsWith('List') && Array.isArray(items)) return items.flatMap(flatten);
@@ -30,6 +30,6 @@ function flatten(value: Json): KubernetesObject[] {
 
 /** `ORD_MANIFEST`. */
 export function manifestError(message: string, cause: unknown): OrdinalError {
-  const action = "specify files, directories or - with -f, as for kubectl apply";
+  const action = 'specify files, directories or - with -f, as for kubectl apply';
   return new OrdinalError('ORD_MANIFEST', message, { action, cause });
 }

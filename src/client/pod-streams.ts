@@ -82,7 +82,7 @@ export async function openTerminal(
   const socket = new WebSocket(url, 'v4.channel.k8s.io', options);
   request.signal.addEventListener('abort', () => socket.terminate(), { once: true });
   const ended = new Promise<void>((resolve, reject) => {
-    let failure: string | undefined = "the connection closed before the command had finished";
+    let failure: string | undefined = 'the connection closed before the command had finished';
     socket.on('message', (frame: Buffer) => {
       if (frame[0] === CHANNEL.status) failure = messageOf(frame.subarray(1).toString());
       if (frame[0] !== CHANNEL.stdout || frame.length === 1) return;

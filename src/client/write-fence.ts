@@ -61,5 +61,8 @@ export function createWriteFence(transport: Transport, clock: Clock): WriteFence
 }
 
 function lost(): OrdinalError {
-  return new OrdinalError('ORD_LEADERSHIP_LOST', "cannot write without holding the leader election Lease");
+  return new OrdinalError(
+    'ORD_LEADERSHIP_LOST',
+    'cannot write without holding the leader election Lease',
+  );
 }

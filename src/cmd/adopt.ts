@@ -14,7 +14,7 @@ export async function adopt(set: string, options: ClusterOptions): Promise<void>
   const from = kindOf(type.toLowerCase());
   if (!from || name === '' || more.length > 0) {
     throw new OrdinalError('ORD_ADOPT', `"${set}" is neither a StatefulSet nor an OrdinalSet`, {
-      action: "specify the set as sts/web or oset/web",
+      action: 'specify the set as sts/web or oset/web',
     });
   }
   const { client, namespace } = openCluster(options);
@@ -32,7 +32,10 @@ export function helmWarning(
   const release = metadata.annotations?.['meta.helm.sh/release-name'];
   const isHelms = metadata.labels?.['app.kubernetes.io/managed-by'] === 'Helm';
   if (release === undefined && !isHelms) return undefined;
-  const whose = release === undefined ? "the set is managed by Helm" : `the set belongs to the Helm release ${release}`;
+  const whose =
+    release === undefined
+      ? 'the set is managed by Helm'
+      : `the set belongs to the Helm release ${release}`;
   const wanted = `apiVersion: ${apiVersion} and kind: ${kind}`;
   const another = from === 'OrdinalSet' ? 'an OrdinalSet' : 'a StatefulSet';
   const upgrade = `and the next upgrade will create ${another} beside it unless the chart has ${wanted}`;

@@ -49,10 +49,10 @@ export async function mendObjects(
     words.length === 0
       ? (await findBroken(client)).map(({ target }) => target)
       : targetsOf(words, namespace);
-  if (targets.length === 0) say("no faults are injected");
+  if (targets.length === 0) say('no faults are injected');
   for (const target of targets) {
     const wasBroken = await mendTarget(client, target);
-    say(`${textOf(target)} ${wasBroken ? "is healed" : "had no injected fault"}`);
+    say(`${textOf(target)} ${wasBroken ? 'is healed' : 'had no injected fault'}`);
   }
 }
 
@@ -66,7 +66,7 @@ function printBroken(found: readonly BrokenObject[], { output }: BreakOptions): 
     })),
   );
   if (output === 'json') return say(JSON.stringify(all, null, 2));
-  if (all.length === 0) return say("no faults are injected");
+  if (all.length === 0) return say('no faults are injected');
   const age = (since?: string) =>
     since === undefined
       ? 'now'

@@ -44,7 +44,8 @@ export async function df(options: DfOptions): Promise<void> {
   const { items: claims } = await client.resource(persistentVolumeClaims).list(place);
   const fills = fillOf(claims, await summaries(client));
   if (options.output === 'json') process.stdout.write(`${JSON.stringify(fills, null, 2)}\n`);
-  else process.stdout.write(fills.length === 0 ? "no PersistentVolumeClaims found\n" : table(fills));
+  else
+    process.stdout.write(fills.length === 0 ? 'no PersistentVolumeClaims found\n' : table(fills));
 }
 
 /** A node that does not answer is told, and takes nothing away from the others. */
@@ -55,7 +56,9 @@ export async function summaries(client: Client): Promise<VolumeSummary[]> {
     try {
       return [(await client.transport.request({ method: 'GET', path })) as VolumeSummary];
     } catch (error) {
-      process.stderr.write(`cannot read the volume usage of node ${nameOf(node)}: ${errorMessage(error)}\n`);
+      process.stderr.write(
+        `cannot read the volume usage of node ${nameOf(node)}: ${errorMessage(error)}\n`,
+      );
       return [];
     }
   });

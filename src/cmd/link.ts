@@ -30,7 +30,7 @@ export interface LinkOptions {
 export async function link(name: string | undefined, options: LinkOptions): Promise<string> {
   const { kubeconfig, context, output, ...forOne } = options;
   if (name === undefined && Object.keys(forOne).length > 0) {
-    throw new OrdinalError('ORD_LINK', "the other cluster was not specified", {
+    throw new OrdinalError('ORD_LINK', 'the other cluster was not specified', {
       action: `specify its context: ${ordinalCommand('link', 'CONTEXT')}`,
     });
   }
@@ -95,7 +95,8 @@ async function remove(own: LinkEnd, name: string, options: LinkOptions): Promise
   } catch (error) {
     const lines = [
       `the link was removed from ${ownName}`,
-      `${name} still has its side of the link, which no longer grants access to this ` + `cluster: ${errorMessage(error)}`,
+      `${name} still has its side of the link, which no longer grants access to this ` +
+        `cluster: ${errorMessage(error)}`,
       `to remove it, run this against that cluster: ${ordinalCommand('link', ownName, '--remove')}`,
     ];
     if (wasHere) return `${lines.join('\n')}\n`;
@@ -121,7 +122,7 @@ function madeText(own: LinkEnd, other: LinkEnd, made: ListedLink | undefined): s
   });
   const lines = [
     `${linked}: each has a ServiceAccount in the other cluster`,
-    "you must connect their networks yourself, with a flat network or the Multi-Cluster Services API",
+    'you must connect their networks yourself, with a flat network or the Multi-Cluster Services API',
     ...warnings,
   ];
   return `${lines.join('\n')}\n`;
@@ -130,13 +131,16 @@ function madeText(own: LinkEnd, other: LinkEnd, made: ListedLink | undefined): s
 function standInNote(name: string, network = ''): string {
   const free = network === '10.245.0.0/16' ? '10.246.0.0/16' : '10.245.0.0/16';
   return (
-    `its pod network ${network} is also used in this cluster, so members must address each ` + `other by name; for Cassandra or ZooKeeper, stop ${name} and start it again with ` + `--pod-network ${free}`
+    `its pod network ${network} is also used in this cluster, so members must address each ` +
+    `other by name; for Cassandra or ZooKeeper, stop ${name} and start it again with ` +
+    `--pod-network ${free}`
   );
 }
 
 function listText(links: readonly ListedLink[], output: LinkOptions['output']): string {
   if (output === 'json') return `${JSON.stringify(links)}\n`;
-  if (links.length === 0) return `no links found; to create one, run: ${ordinalCommand('link', 'CONTEXT')}\n`;
+  if (links.length === 0)
+    return `no links found; to create one, run: ${ordinalCommand('link', 'CONTEXT')}\n`;
   const rows = links.map(({ name, state, reachedAt, listensAt, pods, message }) =>
     [name, state, reachedAt ?? '-', listensAt ?? '-', pods?.knownAs ?? '-', message ?? ''].map(
       terminalLine,

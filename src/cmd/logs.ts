@@ -45,7 +45,7 @@ function explainTerminal(directory: DataDirectory): void {
   const found = readServerRecord(directory);
   if (!found?.alive || found.record.options?.['detach'] !== false) return;
   process.stderr.write(
-    "ordinal: the running server logs to its terminal; this log is from earlier runs\n",
+    'ordinal: the running server logs to its terminal; this log is from earlier runs\n',
   );
 }
 

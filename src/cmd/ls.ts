@@ -23,7 +23,7 @@ interface Cluster {
 export async function ls({ output }: { output: 'text' | 'json' }): Promise<void> {
   const clusters = await listClusters(dataHome(process.env), knownPlaces());
   if (output === 'json') process.stdout.write(`${JSON.stringify(clusters)}\n`);
-  else process.stdout.write(clusters.length === 0 ? "no clusters found\n" : table(clusters));
+  else process.stdout.write(clusters.length === 0 ? 'no clusters found\n' : table(clusters));
 }
 
 /** Sorted by name, the default one first; then those with folders of their own (`others`). */

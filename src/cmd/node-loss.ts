@@ -17,17 +17,19 @@ const SETS = ['StatefulSet', 'OrdinalSet'];
 export async function foretellLoss(client: Client, node: string): Promise<string[]> {
   const { items } = await client.resource(pods).list({ fieldSelector: `spec.nodeName=${node}` });
   const all = items.filter((pod) => controllerOf(pod)?.kind !== 'DaemonSet');
-  if (all.length === 0) return ["  no pods were running on the node"];
+  if (all.length === 0) return ['  no pods were running on the node'];
   const members = all.filter((pod) => SETS.includes(controllerOf(pod)?.kind ?? ''));
   return [
-    `  after --node-monitor-grace-period (${SILENCE_S} s by default), the node and these ` + `pods become not ready: ${listed(all)}`,
+    `  after --node-monitor-grace-period (${SILENCE_S} s by default), the node and these ` +
+      `pods become not ready: ${listed(all)}`,
     `  ${toleration(all)} s later, the pods are evicted, and Deployments create replacements on other nodes`,
     ...(members.length > 0 ? [`  ${keptText(members)}`] : []),
   ];
 }
 
 const keptText = (members: readonly Pod[]) =>
-  "pods of StatefulSets and OrdinalSets are not replaced while they may still be " + `running: ${listed(members)}`;
+  'pods of StatefulSets and OrdinalSets are not replaced while they may still be ' +
+  `running: ${listed(members)}`;
 
 function listed(all: readonly Pod[]): string {
   const names = all.slice(0, NAMED_MAX).map(nameOf).join(', ');

@@ -54,7 +54,7 @@ export async function run({ dataDir, namespace, argv }: RunOptions): Promise<nev
   if (!enter && existsSync(dnsFile(runtime)))
     return await runBesideProcesses({ runtime, namespace, argv });
   if (!enter) {
-    throw new OrdinalError('ORD_NO_NETWORK', "no running cluster has a pod network to join", {
+    throw new OrdinalError('ORD_NO_NETWORK', 'no running cluster has a pod network to join', {
       action: `start one with ${ordinalCommand('up', '--detach', ...placeArguments(dataDir))}`,
     });
   }

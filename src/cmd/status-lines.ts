@@ -38,9 +38,9 @@ function brokenText(broken: readonly string[], { kubeconfig }: DataDirectory): s
 }
 
 function sizeText(isEnforced: boolean, directory: DataDirectory): string {
-  if (isEnforced) return "are limited to the size of their PVCs";
+  if (isEnforced) return 'are limited to the size of their PVCs';
   const why = isInContainer(directory)
-    ? "the container has no loop devices"
+    ? 'the container has no loop devices'
     : `see ${ordinalCommand('doctor')}`;
   return `can exceed the size of their PVCs (${why})`;
 }

@@ -257,7 +257,8 @@ export function createControllers(
   const own = [...selected].filter((name) => !OF_OTHERS.includes(name));
   return own.map((name) => {
     const factory = FACTORIES[name];
-    if (!factory) throw new OrdinalError('ORD_CONTROLLERS', `there is no controller named "${name}"`);
+    if (!factory)
+      throw new OrdinalError('ORD_CONTROLLERS', `there is no controller named "${name}"`);
     return factory({ ...context, logger: context.logger.child({ controller: name }) }, settings);
   });
 }

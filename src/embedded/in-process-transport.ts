@@ -87,7 +87,10 @@ function bodyOf(response: ApiResponse): Json {
     case 'plain':
       return String(response.body);
     default:
-      throw new OrdinalError('ORD_NOT_AN_OBJECT', `a ${response.kind} response requires a network connection`);
+      throw new OrdinalError(
+        'ORD_NOT_AN_OBJECT',
+        `a ${response.kind} response requires a network connection`,
+      );
   }
 }
 

@@ -216,7 +216,7 @@ export class Machine implements Runnable {
   }
 }
 
-const PLAIN_PROCESSES = "its pods run as plain processes in the host network";
+const PLAIN_PROCESSES = 'its pods run as plain processes in the host network';
 
 export interface MachineParts {
   readonly handler: ApiHandler;
@@ -290,7 +290,7 @@ export function breakMachines(
       return await machineOf(name).freeze(pod, sinceMs);
     },
     async fillVolume({ spec }, isFull) {
-      if (!disks) throw new Error("volumes on this machine are directories without a size limit");
+      if (!disks) throw new Error('volumes on this machine are directories without a size limit');
       const { path = '', fsType = '' } = spec?.local ?? {};
       await disks.fill(path, fsType, isFull);
     },

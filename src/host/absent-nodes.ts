@@ -47,6 +47,6 @@ export async function endAbsentNodes(options: AbsentNodesOptions): Promise<void>
     const started = new Set(nodes.map(({ name }) => name));
     await closeAbsentNodes({ client, clock: systemClock, started });
   } catch (error) {
-    logger.error("pods of removed nodes may still be running", { error: errorMessage(error) });
+    logger.error('pods of removed nodes may still be running', { error: errorMessage(error) });
   }
 }

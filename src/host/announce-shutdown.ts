@@ -57,7 +57,7 @@ async function announce(items: readonly Pod[], logger: Logger, write: Write): Pr
         await write(marked, now);
       } catch (error) {
         const name = `${namespaceOf(pod)}/${nameOf(pod)}`;
-        logger.warn("cannot notify a pod that its node is shutting down", {
+        logger.warn('cannot notify a pod that its node is shutting down', {
           pod: name,
           error: errorMessage(error),
         });

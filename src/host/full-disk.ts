@@ -14,7 +14,7 @@ export function isDiskFull(error: unknown): boolean {
 export function surviveFullDisk(logger: Logger): void {
   process.on('uncaughtException', (error) => {
     if (isDiskFull(error)) {
-      logger.error("a write failed because the disk is full", { error: error.message });
+      logger.error('a write failed because the disk is full', { error: error.message });
       return;
     }
     process.stderr.write(`${error.stack ?? String(error)}\n`);

@@ -244,9 +244,13 @@ function descriptorOf(socket: Server | Socket | UdpSocket): number {
     isStream ? '_handle' : 'handle'
   ]?.fd;
   if (fd === undefined || fd < 0) {
-    throw new OrdinalError('ORD_DESCRIPTOR', "this version of Node.js does not expose the file descriptors of sockets", {
-      action: 'use --runtime process, or a supported version of Node.js',
-    });
+    throw new OrdinalError(
+      'ORD_DESCRIPTOR',
+      'this version of Node.js does not expose the file descriptors of sockets',
+      {
+        action: 'use --runtime process, or a supported version of Node.js',
+      },
+    );
   }
   return fd;
 }
@@ -304,7 +308,9 @@ function readyMessage(child: ChildProcess): Promise<ReadyMessage> {
   return new Promise((resolve, reject) => {
     let text = '';
     child.once('error', (cause) =>
-      reject(new OrdinalError('ORD_LAUNCH', `cannot start the server: ${cause.message}`, { cause })),
+      reject(
+        new OrdinalError('ORD_LAUNCH', `cannot start the server: ${cause.message}`, { cause }),
+      ),
     );
     pipe.setEncoding('utf8');
     pipe.on('data', (chunk: string) => (text += chunk));
@@ -312,7 +318,9 @@ function readyMessage(child: ChildProcess): Promise<ReadyMessage> {
     pipe.on('end', () => {
       const report = parseReport(text);
       if (!report) {
-        reject(new OrdinalError('ORD_LAUNCH', "the server exited before it was ready; see its log"));
+        reject(
+          new OrdinalError('ORD_LAUNCH', 'the server exited before it was ready; see its log'),
+        );
       } else if ('error' in report) {
         const { code, message, action } = report.error;
         reject(new OrdinalError(code, message, action === undefined ? {} : { action }));

@@ -147,7 +147,9 @@ export async function serve(
     auditLog: auditLog && { policy, write: (event) => auditLog.write(event) },
   });
   await announceRegistry(embedded.client, registry?.port).catch((error: unknown) => {
-    logger.warn("cannot publish the address of the local registry in the cluster", { error: errorMessage(error) });
+    logger.warn('cannot publish the address of the local registry in the cluster', {
+      error: errorMessage(error),
+    });
   });
   const parts = { embedded, nodes, network, http, registry, auditLog, keeper };
   return watchOver({ ...parts, directory, options, logger });
@@ -224,7 +226,7 @@ function watchOver(watched: WatchedServer): RunningServer {
       })
     : undefined;
   requests?.catch((error: unknown) => {
-    logger.error("the cluster cannot be stopped without sudo", { error: errorMessage(error) });
+    logger.error('the cluster cannot be stopped without sudo', { error: errorMessage(error) });
   });
   const nodesFor = (count: number) => createNodes({ ...options, nodes: count }, directory, logger);
   const settled = endAbsentNodes({ directory, nodes, nodesFor, client: embedded.client, logger });
@@ -285,7 +287,7 @@ function recordWriter(directory: DataDirectory, record: ServerRecord, logger: Lo
     try {
       writeServerRecord(directory, known);
     } catch (error) {
-      logger.error("cannot write the server record", { error: errorMessage(error) });
+      logger.error('cannot write the server record', { error: errorMessage(error) });
     }
   };
 }

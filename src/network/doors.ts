@@ -141,7 +141,7 @@ export class Doors {
 
 function whyClosed(error: unknown): string {
   const code = systemErrorCode(error);
-  if (code === 'EADDRINUSE') return "is in use by another program on this machine";
-  if (code === 'EACCES') return "can only be opened by root";
+  if (code === 'EADDRINUSE') return 'is in use by another program on this machine';
+  if (code === 'EACCES') return 'can only be opened by root';
   return `cannot be opened: ${errorMessage(error)}`;
 }

@@ -128,7 +128,7 @@ class Carrier implements Services {
   async connect(destination: Destination): Promise<Socket> {
     const decision = this.decide(destination, '127.0.0.1') ?? { kind: 'lead', target: destination };
     if (decision.kind === 'lead') return await this.#options.connect(decision.target);
-    throw Object.assign(new Error("the Service has no ready endpoints"), { code: 'ECONNREFUSED' });
+    throw Object.assign(new Error('the Service has no ready endpoints'), { code: 'ECONNREFUSED' });
   }
 
   takes(packet: Packet): boolean {

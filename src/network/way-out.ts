@@ -132,7 +132,7 @@ async function connectOutside(
   const isOwn = socket.remoteAddress === socket.localAddress;
   if (policy().host === 'all' || !isOwn) return socket;
   socket.destroy();
-  throw Object.assign(new Error("pods are not allowed to connect to the host"), { code: 'EACCES' });
+  throw Object.assign(new Error('pods are not allowed to connect to the host'), { code: 'EACCES' });
 }
 
 function remembered({ clock, ownAddresses }: WayOutOptions): () => ReadonlySet<string> {

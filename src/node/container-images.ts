@@ -157,7 +157,7 @@ async function volumeLayers(
   { reference = '', pullPolicy }: ImageVolumeSource,
 ): Promise<readonly string[]> {
   const { service, noImages } = options;
-  if (!service || noImages !== undefined) throw new Error("this node does not support images");
+  if (!service || noImages !== undefined) throw new Error('this node does not support images');
   const found = pullPolicy === 'Always' ? undefined : service.find(reference);
   if (found) return layersOf(service, found);
   if (pullPolicy === 'Never') throw new Error(`image "${reference}" is not present`);
@@ -202,7 +202,8 @@ function chooseNow(
 
 function withoutStandIn(failure: unknown): unknown {
   if (!(failure instanceof ImageFailure)) return failure;
-  const text = "The host file system cannot be used instead, because the container's program is not found there";
+  const text =
+    "The host file system cannot be used instead, because the container's program is not found there";
   return new ImageFailure(failure.kind, `${failure.message.replace(/\.$/, '')}. ${text}.`);
 }
 
@@ -242,7 +243,7 @@ async function fetchImage(
   const { service, clock } = options;
   const { image = '' } = container;
   const events = options.events.about(pod, container.name);
-  if (!service) throw new ImageFailure('failing', "this node does not support images");
+  if (!service) throw new ImageFailure('failing', 'this node does not support images');
   const startMs = steadyMs(clock);
   let toldMs = startMs;
   const onProgress = ({ doneBytes, totalBytes }: PullProgress) => {
@@ -270,7 +271,8 @@ async function fetchImage(
 function withWayAround(error: unknown, { command = [] }: Container): unknown {
   if (!(error instanceof ImageFailure) || command.length > 0) return error;
   if (error.kind !== 'unreachable' && error.kind !== 'missing') return error;
-  const text = "If the container had a `command`, it would run that program from this machine instead";
+  const text =
+    'If the container had a `command`, it would run that program from this machine instead';
   return new ImageFailure(error.kind, `${error.message.replace(/\.$/, '')}. ${text}.`);
 }
 

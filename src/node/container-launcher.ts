@@ -133,7 +133,7 @@ function tellStandIn(
     return;
   }
   const cure =
-    "Specify `image: host` if you intend this, or see `ordinal image` to load or pull the image";
+    'Specify `image: host` if you intend this, or see `ordinal image` to load or pull the image';
   const runs = command.length > 0 ? ' The command runs with the programs of this machine.' : '';
   events.warning('ImageNotUsed', `"${image}" is not used: ${because}.${runs} ${cure}.`);
 }

@@ -75,7 +75,7 @@ export class EvictionGuard implements Runnable {
         if (steadyMs(clock) < this.#restUntilMs) continue;
         if (!(await this.#relieveMemory())) await this.#relieveDisk();
       } catch (error) {
-        logger.warn("cannot check the resource usage of the node", { error: errorMessage(error) });
+        logger.warn('cannot check the resource usage of the node', { error: errorMessage(error) });
       }
     }
   }

@@ -46,13 +46,14 @@ export class ImageGarbage implements Runnable {
     try {
       const made = await service.makeRoom();
       const { wantedBytes, freedBytes, names } = made;
-      if (freedBytes > 0) logger.info("unused images were removed to free disk space", { freedBytes, names });
+      if (freedBytes > 0)
+        logger.info('unused images were removed to free disk space', { freedBytes, names });
       if (names.length > 0) this.#tell('Normal', 'ImagesRemoved', removal(names));
       const isShort = freedBytes < wantedBytes;
       if (isShort && !this.#isShort) this.#complain(made);
       this.#isShort = isShort;
     } catch (error) {
-      logger.warn("cannot remove unused images to free disk space", { error: errorMessage(error) });
+      logger.warn('cannot remove unused images to free disk space', { error: errorMessage(error) });
     }
   }
 
@@ -70,7 +71,7 @@ export class ImageGarbage implements Runnable {
     const message = `Failed to garbage collect required amount of images. ${found} eligible to free.`;
     this.#tell('Warning', 'FreeDiskSpaceFailed', `${message}${kept.length > 0 ? stay(kept) : ''}`);
     const facts = { wantedBytes, freedBytes, kept };
-    this.#options.logger.warn("the disk is nearly full, and no more images can be removed", facts);
+    this.#options.logger.warn('the disk is nearly full, and no more images can be removed', facts);
   }
 
   #tell(type: 'Normal' | 'Warning', reason: string, message: string): void {
@@ -83,10 +84,12 @@ export class ImageGarbage implements Runnable {
 }
 
 const removal = (names: readonly string[]) =>
-  "The disk is nearly full, so these unused images were removed and will be pulled again " + `when needed: ${some(names)}.`;
+  'The disk is nearly full, so these unused images were removed and will be pulled again ' +
+  `when needed: ${some(names)}.`;
 
 const stay = (names: readonly string[]) =>
-  " These unused images were kept because they were loaded and cannot be pulled again: " + `${some(names)}. To remove one, run \`ordinal image rm NAME\`.`;
+  ' These unused images were kept because they were loaded and cannot be pulled again: ' +
+  `${some(names)}. To remove one, run \`ordinal image rm NAME\`.`;
 
 function some(names: readonly string[]): string {
   const rest = names.length - NAMES_MAX;

@@ -279,5 +279,8 @@ function podVolumes(
 function noImages({ runtime, imageMode }: NodeAgentOptions): string | undefined {
   if (imageMode === 'machine') return 'asked';
   if (runtime.abilities.mounts) return undefined;
-  return "pods run as plain processes on this machine and have no root file system of their own " + "(see `ordinal doctor`)";
+  return (
+    'pods run as plain processes on this machine and have no root file system of their own ' +
+    '(see `ordinal doctor`)'
+  );
 }

@@ -63,7 +63,7 @@ export class OrphanCleaner implements Runnable {
     if (!isLeft || this.#isStopped) return;
     this.#timer = clock.schedule(RETRY_MS, () => {
       this.#pass = this.#removeFiles().catch((error: unknown) =>
-        logger.error("cannot clean up after deleted pods", { error: errorMessage(error) }),
+        logger.error('cannot clean up after deleted pods', { error: errorMessage(error) }),
       );
     });
   }

@@ -60,7 +60,9 @@ const SANDBOX_RETRY = { initialMs: 1000, maxMs: 10_000 };
 const CONFIG_RETRY = { initialMs: 1000, maxMs: 10_000 };
 const STOP_RETRY_MS = 1000;
 const HOST_USERS_IGNORED =
-  "`hostUsers: false` has no effect: root in this pod is root on the machine, because " + "the machine does not support ID-mapped mounts. If a non-root user starts the server, " + "root in a pod is never root on the machine.";
+  '`hostUsers: false` has no effect: root in this pod is root on the machine, because ' +
+  'the machine does not support ID-mapped mounts. If a non-root user starts the server, ' +
+  'root in a pod is never root on the machine.';
 /** Volumes made of API objects follow them this quickly. */
 const VOLUME_REFRESH_MS = 60_000;
 /** A postStart hook has no deadline of its own in the API; this one only frees a stuck agent. */

@@ -7,23 +7,32 @@ import { TerminalError, type Controller, type Reconcile } from '../client/contro
 const counter = (name: string, help: string): Metric => ({ name, type: 'counter', help });
 const gauge = (name: string, help: string): Metric => ({ name, type: 'gauge', help });
 
-const ERRORS = counter('controller_runtime_reconcile_errors_total', "Total number of reconciliations that threw an error");
+const ERRORS = counter(
+  'controller_runtime_reconcile_errors_total',
+  'Total number of reconciliations that threw an error',
+);
 const TERMINAL = counter(
   'controller_runtime_terminal_reconcile_errors_total',
-  "Total number of reconciliations that threw a TerminalError",
+  'Total number of reconciliations that threw a TerminalError',
 );
-const RETRIES = counter('workqueue_retries_total', "Total number of keys that were requeued after a failure");
-const ACTIVE = gauge('controller_runtime_active_workers', "Number of reconciliations in progress");
-const WORKERS = gauge('controller_runtime_max_concurrent_reconciles', "Maximum number of concurrent reconciliations");
-const DEPTH = gauge('workqueue_depth', "Number of keys waiting for a worker");
+const RETRIES = counter(
+  'workqueue_retries_total',
+  'Total number of keys that were requeued after a failure',
+);
+const ACTIVE = gauge('controller_runtime_active_workers', 'Number of reconciliations in progress');
+const WORKERS = gauge(
+  'controller_runtime_max_concurrent_reconciles',
+  'Maximum number of concurrent reconciliations',
+);
+const DEPTH = gauge('workqueue_depth', 'Number of keys waiting for a worker');
 const LONGEST = gauge(
   'workqueue_longest_running_processor_seconds',
-  "Seconds for which the oldest reconciliation in progress has been running",
+  'Seconds for which the oldest reconciliation in progress has been running',
 );
 const TIME: Histogram = {
   name: 'controller_runtime_reconcile_time_seconds',
   type: 'histogram',
-  help: "Duration of reconciliations in seconds",
+  help: 'Duration of reconciliations in seconds',
   buckets: [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60],
 };
 

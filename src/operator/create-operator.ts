@@ -68,7 +68,7 @@ export interface Operator extends Runnable {
 const LEADS: Metric = {
   name: 'leader_election_master_status',
   type: 'gauge',
-  help: "1 if this replica is the leader, otherwise 0",
+  help: '1 if this replica is the leader, otherwise 0',
 };
 
 /**
@@ -189,9 +189,15 @@ function checkDurations(times: Pick<LeaderElectionOptions, Durations>): void {
   const { leaseDurationMs = 15_000, renewDeadlineMs = 10_000, retryPeriodMs = 2_000 } = times;
   if (durationsFit({ leaseDurationMs, renewDeadlineMs, retryPeriodMs })) return;
   const given = `lease ${leaseDurationMs}, renewal ${renewDeadlineMs}, retry ${retryPeriodMs} ms`;
-  throw new OrdinalError('ORD_OPERATOR', `the leader election durations are inconsistent: ${given}`, {
-    action: "make the lease duration longer than the renew deadline, and that longer than 1.2 " + "times the retry period",
-  });
+  throw new OrdinalError(
+    'ORD_OPERATOR',
+    `the leader election durations are inconsistent: ${given}`,
+    {
+      action:
+        'make the lease duration longer than the renew deadline, and that longer than 1.2 ' +
+        'times the retry period',
+    },
+  );
 }
 
 /**

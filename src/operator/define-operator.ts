@@ -34,7 +34,7 @@ const NAME = /^[a-z]([-a-z0-9]{0,48}[a-z0-9])?$/;
 /** Throws TypeError for a name that a Service can't have. */
 export function defineOperator(definition: OperatorDefinition): OperatorDefinition {
   if (NAME.test(definition.name)) return definition;
-  const rule = "use up to 50 lower-case letters, digits and dashes, beginning with a letter";
+  const rule = 'use up to 50 lower-case letters, digits and dashes, beginning with a letter';
   throw new TypeError(`${JSON.stringify(definition.name)} is not a valid operator name: ${rule}`);
 }
 

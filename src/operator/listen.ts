@@ -9,7 +9,7 @@ import { OrdinalError } from '../base/errors.ts';
 export async function listen(server: Server, address: string, what: string): Promise<number> {
   const [, host, port] = /^(\[.*\]|[^:]*):(\d{1,5})$/.exec(address) ?? [];
   try {
-    if (host === undefined) throw new Error("the address is not of the form HOST:PORT");
+    if (host === undefined) throw new Error('the address is not of the form HOST:PORT');
     const where = { port: Number(port), ...(host && { host: host.replace(/^\[|\]$/g, '') }) };
     await new Promise<void>((resolve, reject) =>
       server.once('error', reject).listen(where, resolve),

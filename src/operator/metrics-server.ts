@@ -33,7 +33,7 @@ export function createMetricsServer(
 function answerTo(path: string | undefined, { metrics, waitsFor }: Answers): [number, string] {
   if (path === '/metrics') return [200, metrics.render()];
   if (path === '/healthz') return [200, 'ok'];
-  if (path !== '/readyz') return [404, "not found; the paths are /metrics, /healthz and /readyz\n"];
+  if (path !== '/readyz') return [404, 'not found; the paths are /metrics, /healthz and /readyz\n'];
   const missing = [...new Set(waitsFor())];
   return missing.length === 0 ? [200, 'ok'] : [503, `waiting for ${missing.join(', ')}\n`];
 }

@@ -29,7 +29,9 @@ export const chartAction = (expression: string) =>
   `CHART_ACTION_${Buffer.from(expression).toString('hex')}`;
 
 export const CHART_PLACE = {
-  image: chartAction("required \"image: specify the container image of the operator\" .Values.image | quote"),
+  image: chartAction(
+    'required "image: specify the container image of the operator" .Values.image | quote',
+  ),
   namespace: chartAction('.Release.Namespace | quote'),
 };
 

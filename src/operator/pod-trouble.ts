@@ -17,8 +17,7 @@ export function podTrouble(pod: Pod | undefined): string | undefined {
   if (!pod || isTerminating(pod)) return undefined;
   for (const { state, lastState } of pod.status?.containerStatuses ?? []) {
     const end = state?.terminated ?? (state?.waiting && lastState?.terminated);
-    if (end)
-      return `exited with code ${end.exitCode}: ${complaintIn(end.message) ?? end.reason}`;
+    if (end) return `exited with code ${end.exitCode}: ${complaintIn(end.message) ?? end.reason}`;
     if (state?.waiting?.message) return `can't start: ${state.waiting.message}`;
   }
   const placed = findCondition(pod.status?.conditions, 'PodScheduled');

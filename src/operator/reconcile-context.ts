@@ -53,7 +53,8 @@ interface Call<T extends KubernetesObject> {
 const NO_CONNECTION: HttpConnection = {
   server: 'https://no-connection.invalid',
   identity() {
-    const action = "pass the `connection` of openCluster() or of the control plane to createOperator";
+    const action =
+      'pass the `connection` of openCluster() or of the control plane to createOperator';
     throw new OrdinalError('ORD_OPERATOR', 'this operator has no connection', { action });
   },
 };

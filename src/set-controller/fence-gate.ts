@@ -81,9 +81,13 @@ export function podKiller(folder: string, podUid: string): () => void {
   // A kubelet honours shareProcessNamespace, whatever program its sandbox image runs.
   const isOfKubelet = mount?.includes(`/${podUid}/volumes/kubernetes.io~empty-dir/`) === true;
   if (mount === undefined || !(PAUSE.test(first) || (isOfKubelet && process.pid !== 1))) {
-    throw new OrdinalError('ORD_GUARD', "the fencing sidecar is not running in a pod with a shared process namespace", {
-      action: "fencing requires sandboxed pods; see `ordinal doctor`",
-    });
+    throw new OrdinalError(
+      'ORD_GUARD',
+      'the fencing sidecar is not running in a pod with a shared process namespace',
+      {
+        action: 'fencing requires sandboxed pods; see `ordinal doctor`',
+      },
+    );
   }
   return () => {
     try {

@@ -66,7 +66,7 @@ async function namespaceOf({ client, namespace }: Run): Promise<string> {
   if (found === undefined) return namespace ?? 'ordinal-system';
   if (namespace === undefined || namespace === found) return found;
   const message = `the controller is installed in namespace ${found}, not in ${namespace}`;
-  throw new OrdinalError('ORD_UNINSTALL', message, { action: "omit --namespace" });
+  throw new OrdinalError('ORD_UNINSTALL', message, { action: 'omit --namespace' });
 }
 
 /** The objects of the fullest installation that exist in the cluster, as they are stored. */
@@ -117,7 +117,7 @@ async function assertUnused(client: Client, definitions: readonly CustomResource
   }
   if (names.length === 0) return;
   throw new OrdinalError('ORD_UNINSTALL', `the CRDs are still used by ${names.join(', ')}`, {
-    action: "omit --crds, or delete these objects first",
+    action: 'omit --crds, or delete these objects first',
   });
 }
 

@@ -6,7 +6,8 @@ export class StoreWriteError extends OrdinalError {
   override name = 'StoreWriteError';
   constructor(cause: unknown) {
     super('ORD_STORE_WRITE', `cannot write to the store: ${errorMessage(cause)}`, {
-      action: "Check the free space and health of the disk that holds the data directory, then try again.",
+      action:
+        'Check the free space and health of the disk that holds the data directory, then try again.',
       cause,
     });
   }

@@ -286,14 +286,17 @@ describe('figures and health', () => {
     void operator.start();
     await expect.poll(() => operator.metricsUrl).toBeDefined();
     const answer = await fetch(`${operator.metricsUrl}/readyz`);
-    expect([answer.status, await answer.text()]).toEqual([503, 'waiting for the list of absents\n']);
+    expect([answer.status, await answer.text()]).toEqual([
+      503,
+      'waiting for the list of absents\n',
+    ]);
     expect((await fetch(`${operator.metricsUrl}/healthz`)).status).toBe(200);
   });
 
   test('durations that do not fit are named', () => {
     const leaderElection = { namespace: 'default', leaseDurationMs: 5000 };
     expect(() => createOperator({ ...reading, client: plane.client, leaderElection })).toThrow(
-      "the leader election durations are inconsistent: lease 5000, renewal 10000",
+      'the leader election durations are inconsistent: lease 5000, renewal 10000',
     );
   });
 });

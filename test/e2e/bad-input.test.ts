@@ -270,7 +270,9 @@ describeWithKubectl('bad input to the command line', () => {
     await server.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'kept' } });
     const second = await up(server.dataDir, '--controllers', 'namespace');
     expect(second).toMatchObject(complaint);
-    expect(second.stderr).toMatch(/^ordinal: the cluster is already running .* --controllers '\*' .*\n$/);
+    expect(second.stderr).toMatch(
+      /^ordinal: the cluster is already running .* --controllers '\*' .*\n$/,
+    );
     expect(await server.kubectl('get', 'cm', 'kept', '-o', 'name')).toBe('configmap/kept\n');
     await server.down();
 

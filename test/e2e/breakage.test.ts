@@ -44,7 +44,9 @@ describeWithPods('things broken on purpose', () => {
     await until('the log is followed', () => following.output().includes('\n'));
     expect(await run('break', 'no/ordinal-1', '--cut')).toMatchObject({ code: 0 });
     await following.ended;
-    expect((await server.run(['exec', 'b', '--', 'true'])).stderr).toMatch(/the agent of node .* is not connected/);
+    expect((await server.run(['exec', 'b', '--', 'true'])).stderr).toMatch(
+      /the agent of node .* is not connected/,
+    );
     await isReady('node ordinal-1', 'Unknown');
     await isReady('pod b', 'False');
     expect((await run('break')).text).toMatch(/node\/ordinal-1 +cut /);
@@ -110,8 +112,8 @@ describeWithPods('things broken on purpose', () => {
   test('what is not there, or can not be broken so, is told', async () => {
     const refusals: readonly (readonly [string, RegExp])[] = [
       ['node/none --cut', /^ordinal: nodes "none" not found/],
-      ['node/ordinal-0 --freeze', /by --cut or --stop/],
-      ['node/ordinal-0', /by --cut or --stop/],
+      ['node/ordinal-0 --freeze', /inject into node\/ordinal-0: --cut or --stop/],
+      ['node/ordinal-0', /inject into node\/ordinal-0: --cut or --stop/],
       ['sts/web --stop', /is not an object that this command supports/],
     ];
     for (const [words, complaint] of refusals) {

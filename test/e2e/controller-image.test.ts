@@ -11,7 +11,10 @@ const OTHER = OWN_ARCHITECTURE === 'amd64' ? 'arm64' : 'amd64';
 const ON_MACOS = { NODE_OPTIONS: `--import=${new URL('./play-macos.mjs', import.meta.url).href}` };
 
 test.each([
-  [['--platform', `linux/${OTHER}`], /is needed to fetch .*node.* docker or podman was not found.*ORD_NO_ENGINE/],
+  [
+    ['--platform', `linux/${OTHER}`],
+    /is needed to fetch .*node.* docker or podman was not found.*ORD_NO_ENGINE/,
+  ],
   [['--platform', 'windows/amd64'], /linux\/amd64, linux\/arm64/],
   [['--tag', 'Upper:1'], /ORD_IMAGE_NAME/],
   [['--tag', `a@sha256:${'0'.repeat(64)}`], /contains a digest/],

@@ -14,7 +14,8 @@ const rootless = process.geteuid?.() === 0 ? [] : ['--user', '--map-root-user'];
 /** Its own mounts; whatever runs in it ends with it. */
 const SPACE = ['unshare', ...rootless, '--mount', '--pid', '--fork', '--kill-child'];
 const [unshare, ...probe] = [...SPACE, '--mount-proc', 'mount', '-t', 'tmpfs', 'x', '/mnt'];
-const refusal = spawnSync(unshare, probe).status === 0 ? undefined : 'mounting is not permitted here';
+const refusal =
+  spawnSync(unshare, probe).status === 0 ? undefined : 'mounting is not permitted here';
 const missingKubectl = kubectlPath === undefined ? 'there is no kubectl in the PATH' : undefined;
 
 /** $1 is a folder; then the words that `ordinal` stands for. What it prints is looked at. */

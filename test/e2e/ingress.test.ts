@@ -99,7 +99,9 @@ describeWithPods('ways in', () => {
       expect(await ask(`https://web.localhost:${https}/b`)).toBe('web /b');
       const { stdout } = await ordinal('status', '--data-dir', server.dataDir, '--output', 'json');
       expect(JSON.parse(stdout)).toMatchObject({ httpPort: http, httpsPort: https });
-      expect((await ordinal('why', 'ingress/web')).stdout).toContain('the Secret absent does not exist');
+      expect((await ordinal('why', 'ingress/web')).stdout).toContain(
+        'the Secret absent does not exist',
+      );
     });
 
     test('a Gateway answers at its own address and at the common one', async () => {

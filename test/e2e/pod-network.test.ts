@@ -56,7 +56,9 @@ describeWithPods('--pod-network', () => {
     const before = await addressOf('web-0');
     await server.kill();
     const other = ['--detach', '--data-dir', server.dataDir, '--pod-network', '10.251.0.0/16'];
-    expect((await ordinal(['up', ...other])).stderr).toContain('are still running in the pod network 10.250.0.0/16');
+    expect((await ordinal(['up', ...other])).stderr).toContain(
+      'are still running in the pod network 10.250.0.0/16',
+    );
     await server.start();
     expect(await addressOf('web-0')).toBe(before);
     await expect.poll(() => ask('agent'), WAIT).toEqual(['agent-0']);

@@ -38,7 +38,8 @@ check();
 setTimeout(end, 20000);`;
 
 const OUTSIDE = '198.51.100.7';
-const noNft = missingTools(['nft']).length > 0 ? 'nft is not installed (package nftables)' : undefined;
+const noNft =
+  missingTools(['nft']).length > 0 ? 'nft is not installed (package nftables)' : undefined;
 
 const policy = (name: string, spec: object) => ({
   apiVersion: 'networking.k8s.io/v1',
@@ -206,7 +207,9 @@ describeWithKubectl('NetworkPolicies where pods are plain processes', () => {
     try {
       const stdin = JSON.stringify(policy('wall', {}));
       const { stderr } = await server.run(['apply', '-f', '-'], { stdin });
-      expect(stderr).toMatch(/NetworkPolicies are not enforced in this cluster: pods run as plain processes/);
+      expect(stderr).toMatch(
+        /NetworkPolicies are not enforced in this cluster: pods run as plain processes/,
+      );
       await server.untilField('netpol/wall', NOTE, { is: /plain processes/ });
     } finally {
       await server.dispose();

@@ -53,7 +53,9 @@ describeWithPods('stopping', () => {
     await terminal.shows('is ready');
     await runStubborn(2);
     terminal.type(CTRL_C);
-    await terminal.shows(/waiting for default\/stubborn to terminate, until \d\d:\d\d:\d\d at the latest/);
+    await terminal.shows(
+      /waiting for default\/stubborn to terminate, until \d\d:\d\d:\d\d at the latest/,
+    );
     expect(await terminal.ended()).toBe(0);
     await expect.poll(() => leftovers(data)).toEqual([]);
   });
@@ -69,7 +71,9 @@ describeWithPods('stopping', () => {
       terminal.type(CTRL_C);
       return terminal.following.output().includes('exiting without waiting');
     });
-    await terminal.shows(/default\/stubborn may keep running; run .* down --data-dir .* to stop them/);
+    await terminal.shows(
+      /default\/stubborn may keep running; run .* down --data-dir .* to stop them/,
+    );
     expect(await terminal.ended()).toBe(130);
     expect(leftovers(data)).not.toEqual([]);
     const down = await ordinal(['down', '--now', '--data-dir', data]);
@@ -107,7 +111,9 @@ describeWithPods('stopping', () => {
     expect((await ordinal(['status', '--data-dir', data])).stdout).toContain('stopping');
     expect(await ordinal(['down', '--now', '--data-dir', data])).toMatchObject({ code: 0 });
     expect(await ended).toEqual([0, null]);
-    expect(stderr).toMatch(/^ordinal: waiting for default\/stubborn to terminate, until .* down --now /);
+    expect(stderr).toMatch(
+      /^ordinal: waiting for default\/stubborn to terminate, until .* down --now /,
+    );
   });
 
   test.each([[], ['--detach']])('Ctrl-C while it starts leaves nothing: up %j', async (...more) => {

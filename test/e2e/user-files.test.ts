@@ -129,7 +129,9 @@ describeWithKubectl('a plain `ordinal up`', () => {
     const { code, stderr } = await run('up', '--detach');
     expect({ code, stderr }).toMatchObject({
       code: 0,
-      stderr: expect.stringMatching(/^ordinal: kubectl was not configured: .* not valid YAML/) as string,
+      stderr: expect.stringMatching(
+        /^ordinal: kubectl was not configured: .* not valid YAML/,
+      ) as string,
     });
     expect(readFileSync(file, 'utf8')).toBe('clusters: [');
   });

@@ -154,7 +154,7 @@ export function jsonOfCel(value: unknown): Json {
   if (value instanceof CelTimestamp) return timestampText(value);
   if (value instanceof CelDuration) return durationText(value);
   if (value instanceof Uint8Array) return Buffer.from(value).toString('base64');
-  if (!(value instanceof CelMap)) throw new ExpressionError('the result is no JSON value');
+  if (!(value instanceof CelMap)) throw new ExpressionError('the result is not a JSON value');
   // Members of objects are written as expressions have to write them.
   const nameOf = value.celType.kind === 'struct' ? unescapedName : String;
   const members = Array.from(value.keys(), (key) => [

@@ -147,12 +147,12 @@ function checkRule(rule: Readonly<Record<string, unknown>>, path: string): void 
     checkTexts(resource['resources'], `${at}.resources`);
     checkTexts(resource['resourceNames'], `${at}.resourceNames`);
     if (resource['resourceNames'] !== undefined && resource['resources'] === undefined) {
-      throw bad(`${at}.resourceNames needs resources beside it`);
+      throw bad(`${at}.resourceNames requires resources`);
     }
   });
   const isAboutPaths = listAt(rule['nonResourceURLs'], path).length > 0;
   if (isAboutPaths && (rule['resources'] !== undefined || rule['namespaces'] !== undefined)) {
-    throw bad(`${path} cannot be about resources and other paths at once`);
+    throw bad(`${path} cannot apply to both resources and non-resource URLs`);
   }
 }
 
@@ -165,7 +165,7 @@ function checkStages(value: unknown, path: string): void {
 
 function checkTexts(value: unknown, path: string): void {
   if (listAt(value, path).some((item) => typeof item !== 'string')) {
-    throw bad(`${path} is not a list of texts`);
+    throw bad(`${path} is not a list of strings`);
   }
 }
 
@@ -184,6 +184,6 @@ function listAt(value: unknown, path: string): readonly unknown[] {
 
 function bad(why: string): OrdinalError {
   return new OrdinalError('ORD_AUDIT_POLICY', `the audit policy is not valid: ${why}`, {
-    action: 'see audit.k8s.io/v1, kind Policy, in the documents of Kubernetes',
+    action: 'see the Kubernetes documentation of the audit.k8s.io/v1 Policy',
   });
 }

@@ -100,7 +100,7 @@ function checked(
   const complain = (why: string): never => {
     throw new ConversionError(`returned invalid converted object at index ${index}: ${why}`);
   };
-  if (!isJsonObject(answer)) return complain('it is no object');
+  if (!isJsonObject(answer)) return complain('it is not an object');
   const { metadata: own } = answer;
   if (answer['apiVersion'] !== apiVersion) {
     const got = jsonText(answer['apiVersion'] ?? '');

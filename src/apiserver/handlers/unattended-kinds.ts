@@ -16,12 +16,16 @@ import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import { listObjects } from '../registry/object-store.ts';
 import type { HandlerContext } from './handler-context.ts';
 
-const NO_POLICIES = "NetworkPolicies are not enforced in this cluster";
-const NO_DEVICES = "this cluster does not allocate devices, so pods run without them";
-const NO_QUEUES = "this cluster does not implement API Priority and Fairness, so this object has no effect";
+const NO_POLICIES = 'NetworkPolicies are not enforced in this cluster';
+const NO_DEVICES = 'this cluster does not allocate devices, so pods run without them';
+const NO_QUEUES =
+  'this cluster does not implement API Priority and Fairness, so this object has no effect';
 
 const UNATTENDED: ReadonlyMap<ResourceDefinition, string> = new Map<ResourceDefinition, string>([
-  [runtimeClasses, "all pods in this cluster use the same runtime, regardless of their RuntimeClass"],
+  [
+    runtimeClasses,
+    'all pods in this cluster use the same runtime, regardless of their RuntimeClass',
+  ],
   [resourceClaims, NO_DEVICES],
   [resourceClaimTemplates, NO_DEVICES],
   [flowSchemas, NO_QUEUES],
@@ -68,4 +72,5 @@ function missingClass(
 }
 
 const NO_INGRESS =
-  "there is no Ingress controller (no IngressClass), so this Ingress receives no traffic " + "until you install one";
+  'there is no Ingress controller (no IngressClass), so this Ingress receives no traffic ' +
+  'until you install one';

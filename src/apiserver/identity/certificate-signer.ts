@@ -50,7 +50,7 @@ export function createCertificateSigner(ca: KeyedCertificate, clock: Clock): Cer
 }
 
 function validity(nowMs: number, wantedSeconds: number, authorityEndMs: number) {
-  if (nowMs >= authorityEndMs) throw new Error('the certificate of the authority has expired');
+  if (nowMs >= authorityEndMs) throw new Error('the CA certificate has expired');
   const lifeMs = Math.min(Math.max(wantedSeconds, SECONDS_MIN), YEAR_SECONDS) * 1000;
   const endMs = nowMs + lifeMs - (lifeMs < SHORT_MS ? 0 : BACKDATE_MS);
   return { notBeforeMs: nowMs - BACKDATE_MS, notAfterMs: Math.min(endMs, authorityEndMs) };

@@ -25,15 +25,21 @@ export const namespaceParameter = inPath(
 );
 export const pretty = query(
   'pretty',
-  'Whether the reply is indented; browsers and curl get it so.',
+  'If true, the response is indented. This is the default for browsers and curl.',
 );
 
-const dryRun = query('dryRun', 'All: everything is done but storing the result.');
+const dryRun = query(
+  'dryRun',
+  'If set to All, the request is processed but its result is not stored.',
+);
 
 /** Of writes. By `fieldValidation` kubectl knows that the server checks fields itself (API-232). */
 export const writeParameters: readonly Schema[] = [
   dryRun,
-  query('fieldManager', 'Who makes these changes, in at most 128 printable characters.'),
+  query(
+    'fieldManager',
+    'The name of the actor that makes these changes, in at most 128 printable characters.',
+  ),
   query(
     'fieldValidation',
     'What to do with unknown or duplicate fields in the body: Ignore, Warn (default) or Strict.',
@@ -42,13 +48,17 @@ export const writeParameters: readonly Schema[] = [
 
 export const patchParameters: readonly Schema[] = [
   ...writeParameters,
-  query('force', 'For apply: takes fields in conflict from those who own them.', 'boolean'),
+  query(
+    'force',
+    'For server-side apply: takes ownership of conflicting fields from their managers.',
+    'boolean',
+  ),
 ];
 
 const howToDelete: readonly Schema[] = [
   query(
     'gracePeriodSeconds',
-    'Seconds until the object is removed; 0 removes it at once.',
+    'The number of seconds before the object is deleted; 0 deletes it immediately.',
     'integer',
   ),
   query(
@@ -57,56 +67,81 @@ const howToDelete: readonly Schema[] = [
     'boolean',
   ),
   query('orphanDependents', 'Deprecated: use propagationPolicy.', 'boolean'),
-  query('propagationPolicy', 'What becomes of dependents: Orphan, Background or Foreground.'),
+  query(
+    'propagationPolicy',
+    'How dependents are garbage collected: Orphan, Background or Foreground.',
+  ),
 ];
 
 const whichObjects: readonly Schema[] = [
-  query('continue', 'The token of the page before, to get the next one.'),
-  query('fieldSelector', 'Only objects whose fields have these values.'),
-  query('labelSelector', 'Only objects whose labels match.'),
-  query('limit', 'The most objects of one reply; the list then has a token.', 'integer'),
-  query('resourceVersion', 'As of which version: see resourceVersionMatch.'),
-  query('resourceVersionMatch', 'NotOlderThan or Exact.'),
+  query('continue', 'The token from the previous page of the list, to request the next page.'),
+  query('fieldSelector', 'A selector that restricts the list to objects with these field values.'),
+  query('labelSelector', 'A selector that restricts the list to objects with matching labels.'),
+  query(
+    'limit',
+    'The maximum number of objects to return. If there are more, the list has a continue token.',
+    'integer',
+  ),
+  query(
+    'resourceVersion',
+    'The resource version at which the request is served; see resourceVersionMatch.',
+  ),
+  query('resourceVersionMatch', 'How resourceVersion is applied to a list: NotOlderThan or Exact.'),
   query(
     'sendInitialEvents',
-    'A watch begins with all objects there are, and a bookmark after them.',
+    'If true, a watch begins with events for all existing objects, followed by a bookmark.',
     'boolean',
   ),
-  query('timeoutSeconds', 'After how long a list or watch ends.', 'integer'),
+  query('timeoutSeconds', 'The number of seconds after which a list or watch ends.', 'integer'),
 ];
 
 export const deleteParameters: readonly Schema[] = [dryRun, ...howToDelete];
 export const deleteCollectionParameters: readonly Schema[] = [...deleteParameters, ...whichObjects];
 export const listParameters: readonly Schema[] = [
   ...whichObjects,
-  query('allowWatchBookmarks', 'A watch may tell versions without an object.', 'boolean'),
-  query('watch', 'Tells changes as they happen instead of a list.', 'boolean'),
+  query(
+    'allowWatchBookmarks',
+    'If true, a watch may send BOOKMARK events, which carry only a resource version.',
+    'boolean',
+  ),
+  query('watch', 'If true, the server streams changes instead of returning a list.', 'boolean'),
 ];
 
-const container = query('container', 'Which container; not needed where there is one only.');
+const container = query(
+  'container',
+  'The name of the container. It can be omitted if the pod has only one.',
+);
 const streams: readonly Schema[] = [
   container,
   query('stdin', 'Connects the standard input.', 'boolean'),
   query('stdout', 'Connects the standard output.', 'boolean'),
   query('stderr', 'Connects the standard error stream.', 'boolean'),
-  query('tty', 'The streams are those of a terminal.', 'boolean'),
+  query('tty', 'If true, a terminal is allocated.', 'boolean'),
 ];
-const path = query('path', 'The rest of the URL, behind the proxy.');
+const path = query('path', 'The URL path to request through the proxy.');
 
 /** Of connections and logs, by subresource. */
 export const subresourceParameters: Readonly<Record<string, readonly Schema[]>> = {
   attach: streams,
-  exec: [...streams, query('command', 'The command, a parameter for each of its words.')],
+  exec: [...streams, query('command', 'The command to run, with one parameter for each argument.')],
   log: [
     container,
-    query('follow', 'Goes on as the log grows.', 'boolean'),
-    query('insecureSkipTLSVerifyBackend', "Trusts any certificate of the node's.", 'boolean'),
-    query('limitBytes', 'The most bytes of the reply.', 'integer'),
-    query('previous', 'The log of the container before its last start.', 'boolean'),
-    query('sinceSeconds', 'Only lines of so many last seconds.', 'integer'),
-    query('stream', 'All, Stdout or Stderr.'),
-    query('tailLines', 'Only so many last lines.', 'integer'),
-    query('timestamps', 'Each line begins with its time.', 'boolean'),
+    query('follow', 'If true, the server keeps streaming the log as it grows.', 'boolean'),
+    query(
+      'insecureSkipTLSVerifyBackend',
+      'If true, the serving certificate of the node is not verified.',
+      'boolean',
+    ),
+    query('limitBytes', 'The maximum number of bytes to return.', 'integer'),
+    query(
+      'previous',
+      'If true, the log of the previous instance of the container is returned.',
+      'boolean',
+    ),
+    query('sinceSeconds', 'Returns only the lines from this many most recent seconds.', 'integer'),
+    query('stream', 'The stream to return: All, Stdout or Stderr.'),
+    query('tailLines', 'The number of lines to return from the end of the log.', 'integer'),
+    query('timestamps', 'If true, each line begins with a timestamp.', 'boolean'),
   ],
   portforward: [query('ports', 'The ports to connect to.', 'integer')],
   proxy: [path],

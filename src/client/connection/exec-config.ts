@@ -24,13 +24,13 @@ interface Surroundings {
 
 /** Throws OrdinalError `ORD_KUBECONFIG`. */
 export function readExecConfig(exec: unknown, surroundings: Surroundings): ExecConfig {
-  if (!isJsonObject(exec)) throw fault("is not a mapping");
+  if (!isJsonObject(exec)) throw fault('is not a mapping');
   const { apiVersion, command, interactiveMode } = exec;
   if (typeof apiVersion !== 'string' || !VERSIONS.includes(apiVersion)) {
     throw fault(`has an unsupported apiVersion (supported: ${VERSIONS.join(', ')})`);
   }
-  if (typeof command !== 'string' || command === '') throw fault("does not specify a command");
-  if (interactiveMode === 'Always') throw fault("requires a terminal (interactiveMode: Always)");
+  if (typeof command !== 'string' || command === '') throw fault('does not specify a command');
+  if (interactiveMode === 'Always') throw fault('requires a terminal (interactiveMode: Always)');
   const info = { apiVersion, kind: 'ExecCredential', spec: specOf(exec, surroundings) };
   const isRelative = command.includes('/') && !command.startsWith('/');
   return {
@@ -66,6 +66,6 @@ const listOf = (value: Json | undefined): readonly Json[] => (Array.isArray(valu
 
 function fault(what: string): OrdinalError {
   return new OrdinalError('ORD_KUBECONFIG', `user.exec of the kubeconfig ${what}`, {
-    action: "Generate the kubeconfig again with the tool of your cluster provider.",
+    action: 'Generate the kubeconfig again with the tool of your cluster provider.',
   });
 }

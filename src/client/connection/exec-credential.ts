@@ -68,21 +68,24 @@ export function execCredentials(
 function readCredential(output: string, config: ExecConfig, nowMs: number): Credential {
   const { command, apiVersion } = config;
   const answer = parse(output);
-  if (answer?.['kind'] !== 'ExecCredential') throw unusable(command, "is not an ExecCredential");
+  if (answer?.['kind'] !== 'ExecCredential') throw unusable(command, 'is not an ExecCredential');
   if (answer['apiVersion'] !== apiVersion) {
-    throw unusable(command, `does not have the apiVersion ${apiVersion} that the kubeconfig specifies`);
+    throw unusable(
+      command,
+      `does not have the apiVersion ${apiVersion} that the kubeconfig specifies`,
+    );
   }
   const status = isJsonObject(answer['status']) ? answer['status'] : {};
   const text = (name: string) => textOf(status[name]);
   const token = text('token');
   const cert = text('clientCertificateData');
   const key = text('clientKeyData');
-  if ((cert === '') !== (key === '')) throw unusable(command, "has only one of the client certificate and the client key");
-  if (token === '' && cert === '') throw unusable(command, "has neither a token nor a certificate");
+  if ((cert === '') !== (key === ''))
+    throw unusable(command, 'has only one of the client certificate and the client key');
+  if (token === '' && cert === '') throw unusable(command, 'has neither a token nor a certificate');
   const expiry = text('expirationTimestamp');
   const expiresMs = expiry === '' ? Infinity : Date.parse(expiry);
-  if (Number.isNaN(expiresMs))
-    throw unusable(command, "has an invalid expirationTimestamp");
+  if (Number.isNaN(expiresMs)) throw unusable(command, 'has an invalid expirationTimestamp');
   return { token, identity: cert === '' ? undefined : { cert, key }, expiresMs, sinceMs: nowMs };
 }
 
@@ -98,7 +101,11 @@ function parse(text: string): JsonObject | undefined {
 const textOf = (value: Json | undefined) => (typeof value === 'string' ? value : '');
 
 function unusable(command: string, why: string): OrdinalError {
-  return new OrdinalError('ORD_CREDENTIALS', `the output of the credential plugin ${command} ${why}`, {
-    action: "Run the command in user.exec of the kubeconfig yourself, and check its output.",
-  });
+  return new OrdinalError(
+    'ORD_CREDENTIALS',
+    `the output of the credential plugin ${command} ${why}`,
+    {
+      action: 'Run the command in user.exec of the kubeconfig yourself, and check its output.',
+    },
+  );
 }

@@ -22,9 +22,13 @@ export function proxyFor(url: URL, env: Environment): URL | undefined {
   const proxy = URL.canParse(address) ? new URL(address) : undefined;
   if (proxy && PROTOCOLS.includes(proxy.protocol)) return proxy;
   // The value may hold a password.
-  throw new OrdinalError('ORD_PROXY', `the environment variable ${name} is not the URL of an HTTP proxy`, {
-    action: `Set ${name} to http://HOST:PORT.`,
-  });
+  throw new OrdinalError(
+    'ORD_PROXY',
+    `the environment variable ${name} is not the URL of an HTTP proxy`,
+    {
+      action: `Set ${name} to http://HOST:PORT.`,
+    },
+  );
 }
 
 /** The Proxy-Authorization for a proxy whose URL has a user. */

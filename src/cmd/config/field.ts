@@ -90,7 +90,7 @@ export class Field {
 
   /** Numbers and `true` are texts too, as values of labels are. */
   text(): string | undefined {
-    if (typeof this.value === 'object') throw this.error("must be a string");
+    if (typeof this.value === 'object') throw this.error('must be a string');
     return (this.value as string | number | boolean | undefined)?.toString();
   }
 

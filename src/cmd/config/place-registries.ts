@@ -13,8 +13,12 @@ export function placeRegistries({ root }: DataDirectory, text: string): void {
     if (text === '') rmSync(path, { force: true });
     else writeFileSync(path, `${MARK}${text}`, { mode: 0o600 });
   } else if (text !== '') {
-    throw new OrdinalError('ORD_CONFIG', `registries are configured both in the configuration file and in ${path}`, {
-      action: "configure them in only one of the two files",
-    });
+    throw new OrdinalError(
+      'ORD_CONFIG',
+      `registries are configured both in the configuration file and in ${path}`,
+      {
+        action: 'configure them in only one of the two files',
+      },
+    );
   }
 }

@@ -28,7 +28,9 @@ export function readAdmission(field: Field, plugins: Record<string, boolean>): A
       .items()
       .find((item) => !switchPlugin(plugins, item.required(), list === enable));
     if (wrong)
-      throw wrong.error(`is ${wrong.text()}; only these plugins can be enabled or disabled: ${SWITCHES.join(', ')}`);
+      throw wrong.error(
+        `is ${wrong.text()}; only these plugins can be enabled or disabled: ${SWITCHES.join(', ')}`,
+      );
   }
   return { plugins, ...(podSecurity.isThere ? { podSecurity: readPodSecurity(podSecurity) } : {}) };
 }
@@ -40,7 +42,7 @@ function readPodSecurity(field: Field): NonNullable<AdmissionSettings['podSecuri
   const labels = defaults.entries().map(([name, value]) => {
     if (!name.endsWith('-version')) value.oneOf('privileged', 'baseline', 'restricted');
     else if (!/^(latest|v1\.(0|[1-9]\d*))$/.test(value.required()))
-      throw value.error("must be latest or a version such as v1.36");
+      throw value.error('must be latest or a version such as v1.36');
     return [`pod-security.kubernetes.io/${name}`, value.required()] as const;
   });
   const exempt = exemptions.members('namespaces').namespaces.items();

@@ -30,12 +30,12 @@ const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 /** Of kind and k3d, for what is not there here. */
 const IDLE = {
   runtimeConfig: 'the same APIs are always served',
-  kubeadmConfigPatchesJSON6902: "Ordinal does not use kubeadm",
-  containerdConfigPatches: "Ordinal has a built-in registry; configure mirrors in `registries`",
-  containerdConfigPatchesJSON6902: "Ordinal does not use containerd",
-  options: "Ordinal does not use k3s",
-  env: "nodes do not run as containers",
-  network: "nodes do not run as containers",
+  kubeadmConfigPatchesJSON6902: 'Ordinal does not use kubeadm',
+  containerdConfigPatches: 'Ordinal has a built-in registry; configure mirrors in `registries`',
+  containerdConfigPatchesJSON6902: 'Ordinal does not use containerd',
+  options: 'Ordinal does not use k3s',
+  env: 'nodes do not run as containers',
+  network: 'nodes do not run as containers',
 } as const;
 
 // prettier-ignore
@@ -72,13 +72,14 @@ function readName({ name, metadata }: Fields): string | undefined {
   const field = name.isThere ? name : metadata.members('name').name;
   const text = field.text() || undefined;
   if (text === undefined || NAME.test(text)) return text;
-  throw field.error("must consist of lower-case letters, digits and -, and start with a letter");
+  throw field.error('must consist of lower-case letters, digits and -, and start with a letter');
 }
 
 function readLayout(fields: Fields, isOfKind: boolean): { layout: Layout; images: Field[] } {
   const listed = typeof fields.nodes.value === 'number' ? [] : fields.nodes.items().map(readNode);
   const drafts = listed.length > 0 ? listed.map(({ node }) => node) : countedNodes(fields);
-  if (drafts.length > NODES_MAX) throw fields.nodes.error(`must not have more than ${NODES_MAX} entries`);
+  if (drafts.length > NODES_MAX)
+    throw fields.nodes.error(`must not have more than ${NODES_MAX} entries`);
   // The first node is always of the control plane.
   const nodes = drafts.toSorted(
     (one, other) => Number(other.isControlPlane) - Number(one.isControlPlane),
@@ -136,7 +137,8 @@ function countedNodes({ nodes, servers, agents }: Fields): NodeDraft[] {
 function versionOf(images: readonly Field[]): EmulatedVersion | undefined {
   const versions = images.map((image) => {
     const found = EMULATED_VERSIONS.find((version) => image.text()?.includes(`:v${version}.`));
-    if (!found) image.noEffect(`the supported Kubernetes versions are ${EMULATED_VERSIONS.join(' and ')}`);
+    if (!found)
+      image.noEffect(`the supported Kubernetes versions are ${EMULATED_VERSIONS.join(' and ')}`);
     return found;
   });
   return versions.find(Boolean);
@@ -152,8 +154,11 @@ function readGates(
   const gates: Record<string, boolean> = {};
   for (const [name, value] of field.entries()) {
     if (known.includes(name)) gates[name] = value.flag();
-    else if (file.isOfKind) value.noEffect("Ordinal does not have this feature gate");
-    else throw value.error(`is an unknown feature gate (known gates: ${[...new Set(known)].join(', ')})`);
+    else if (file.isOfKind) value.noEffect('Ordinal does not have this feature gate');
+    else
+      throw value.error(
+        `is an unknown feature gate (known gates: ${[...new Set(known)].join(', ')})`,
+      );
   }
   return gates;
 }
@@ -167,7 +172,7 @@ function readNetworking({ networking, kubeAPI }: Fields) {
   const { hostPort, ...place } = kubeAPI.members('hostPort', 'host', 'hostIP');
   const asHere: unknown[] = ['127.0.0.1', 'ipv4', false];
   for (const field of Object.values({ ...others, ...place })) {
-    if (!asHere.includes(field.value)) field.noEffect("this network setting cannot be changed");
+    if (!asHere.includes(field.value)) field.noEffect('this network setting cannot be changed');
   }
   const port = apiServerPort.value === -1 ? 0 : (apiServerPort.port() ?? hostPort.port());
   const podNetwork = isPodNetwork(podSubnet.value) ? podSubnet.value : undefined;
@@ -186,7 +191,7 @@ function registryPortOf(create: Field): UpOptions['registryPort'] {
     'volumes',
   );
   for (const field of Object.values(others))
-    field.noEffect("the built-in registry always listens on localhost");
+    field.noEffect('the built-in registry always listens on localhost');
   return hostPort.value === 'random' ? 0 : hostPort.port();
 }
 

@@ -52,7 +52,9 @@ export function readMount(field: Field): NodeMount {
   const short = typeof field.value === 'string' ? field : field.at('volume');
   if (short.isThere) {
     if (short !== field)
-      field.members('volume', 'nodeFilters').nodeFilters.noEffect("the volume is mounted on all nodes");
+      field
+        .members('volume', 'nodeFilters')
+        .nodeFilters.noEffect('the volume is mounted on all nodes');
     const [host, node = host, mode] = short.required().split(/(?<!^[a-z]):/i);
     return mountOf(short.part(host), short.part(node), mode === 'ro');
   }
@@ -75,12 +77,13 @@ function mountOf(host: Field, node: Field, readOnly: boolean): NodeMount {
 export function readPort(field: Field): PortMapping[] {
   const { containerPort, hostPort, listenAddress, protocol } = portFields(field);
   const nodePort = containerPort.port();
-  if (!nodePort) throw containerPort.error("must be a port number");
+  if (!nodePort) throw containerPort.error('must be a port number');
   const word = protocol.part(protocol.text()?.toUpperCase()).oneOf('TCP', 'UDP', 'SCTP');
   const address = listenAddress.text() ?? '127.0.0.1';
   const isLoopback = /^127(\.\d{1,3}){3}$/.test(address);
-  if (!isLoopback) listenAddress.noEffect("ports are published only on the loopback address of this machine");
-  if (word === 'SCTP') protocol.noEffect("SCTP is not supported");
+  if (!isLoopback)
+    listenAddress.noEffect('ports are published only on the loopback address of this machine');
+  if (word === 'SCTP') protocol.noEffect('SCTP is not supported');
   // kind takes 0 and -1 for any port.
   const port = hostPort.value === -1 ? 0 : hostPort.port();
   if (!port || word === 'SCTP') return [];

@@ -24,8 +24,10 @@ export function mountsOf({ mount }: ContainerOptions, last: ContainerRecord | un
   for (const path of mounts) {
     assertMountable(path);
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory()) continue;
-    const action = "specify another directory with --mount, or use --no-mount";
-    throw new OrdinalError('ORD_MOUNT', `cannot mount ${path}: the directory does not exist`, { action });
+    const action = 'specify another directory with --mount, or use --no-mount';
+    throw new OrdinalError('ORD_MOUNT', `cannot mount ${path}: the directory does not exist`, {
+      action,
+    });
   }
   return mounts;
 }
@@ -41,23 +43,28 @@ export function mountedAt(path: string, mounts: readonly string[]): string | und
 /** For the `up` in the container. Throws OrdinalError `ORD_IN_CONTAINER`. */
 export function innerWords(options: UpOptions, mounts: readonly string[]): string[] {
   if (options.hostAccess === 'none') {
-    const message = "--host-access none is not supported for a cluster in a container";
+    const message = '--host-access none is not supported for a cluster in a container';
     throw new OrdinalError('ORD_IN_CONTAINER', message, { action: 'use --host-access all' });
   }
   const inside = (path: string | undefined) => {
     const found = path === undefined ? undefined : mountedAt(path, mounts);
     if (path === undefined || found !== undefined) return found;
-    const action = "mount its directory with --mount";
-    throw new OrdinalError('ORD_IN_CONTAINER', `${path} is not mounted in the container of the cluster`, { action });
+    const action = 'mount its directory with --mount';
+    throw new OrdinalError(
+      'ORD_IN_CONTAINER',
+      `${path} is not mounted in the container of the cluster`,
+      { action },
+    );
   };
   const files = {
     auditLog: inside(options.auditLog),
     auditPolicyFile: inside(options.auditPolicyFile),
   };
   if (options.registries) {
-    const message = "registries in a configuration file are not supported for a cluster in a container";
+    const message =
+      'registries in a configuration file are not supported for a cluster in a container';
     throw new OrdinalError('ORD_IN_CONTAINER', message, {
-      action: "remove mirrors and configs from the file",
+      action: 'remove mirrors and configs from the file',
     });
   }
   const nodes = options.layout?.nodes.map((node) => ({
@@ -85,7 +92,7 @@ export function assertContainerFits(
   const others = [
     ...differences(running, { options: { ...options }, given }),
     ...(hasMounts ? [] : [mounts]),
-    ...(hasBase ? [] : [`--base-image ${record.baseImage ?? "(the default)"}`]),
+    ...(hasBase ? [] : [`--base-image ${record.baseImage ?? '(the default)'}`]),
   ];
   if (others.length === 0) return;
   const message = `the cluster is already running (in ${record.engine}) with ${others.join(', ')}`;

@@ -34,7 +34,7 @@ async function runningContainer(dataDir: string): Promise<Running | undefined> {
   if (!record) return undefined;
   const { engine, isRunning } = await lookAt(record);
   if (isRunning) return { engine, record };
-  throw new OrdinalError('ORD_NOT_RUNNING', "the container of this cluster is not running", {
+  throw new OrdinalError('ORD_NOT_RUNNING', 'the container of this cluster is not running', {
     action: `start it: ${ordinalCommand('up', '--detach', ...placeArguments(directory.root))}`,
   });
 }

@@ -75,9 +75,13 @@ export async function serveInContainer(
 }
 
 function cannotListen(cause: unknown): never {
-  throw new OrdinalError('ORD_LISTEN', `cannot listen on port ${GATE_PORT}: ${errorMessage(cause)}`, {
-    cause,
-  });
+  throw new OrdinalError(
+    'ORD_LISTEN',
+    `cannot listen on port ${GATE_PORT}: ${errorMessage(cause)}`,
+    {
+      cause,
+    },
+  );
 }
 
 /** To the carrier on the machine, by the standard streams; resolves when that has gone. */

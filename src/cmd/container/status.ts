@@ -22,7 +22,10 @@ export async function innerStatus(engine: Engine, record: ContainerRecord): Prom
     execArguments(record, ['status', '--output=json']),
   );
   if (stdout.startsWith('{')) return JSON.parse(stdout) as InnerStatus;
-  throw new OrdinalError('ORD_CONTAINER', `the container of the cluster does not respond: ${stderr.trim()}`);
+  throw new OrdinalError(
+    'ORD_CONTAINER',
+    `the container of the cluster does not respond: ${stderr.trim()}`,
+  );
 }
 
 /** As `status` of ../status.ts. */
@@ -69,7 +72,7 @@ async function look(record: ContainerRecord): Promise<{ inner?: InnerStatus; why
   try {
     const { engine, status } = await lookAt(record);
     if (status !== 'running') return { why: `its container is ${status}` };
-    return { inner: await innerStatus(engine, record), why: "its server is down" };
+    return { inner: await innerStatus(engine, record), why: 'its server is down' };
   } catch (error) {
     if (error instanceof OrdinalError && error.code === 'ORD_NO_ENGINE')
       return { why: error.message };
@@ -78,6 +81,8 @@ async function look(record: ContainerRecord): Promise<{ inner?: InnerStatus; why
 }
 
 function portsText({ open, closed }: CarriedPorts): string {
-  const others = Object.entries(closed).map(([address, code]) => `${address} is not forwarded (${code})`);
+  const others = Object.entries(closed).map(
+    ([address, code]) => `${address} is not forwarded (${code})`,
+  );
   return [...open, ...others].join(', ') || 'none';
 }

@@ -28,14 +28,21 @@ export async function untilReady(engine: Engine, { name, port }: ContainerRecord
         const said = `${stdout}${stderr}`.trim().replace(/^ordinal: /, '');
         const [, message = '', code] = /^(.*) \[(ORD_\w+)\]$/.exec(said) ?? [];
         if (code !== undefined) throw new OrdinalError(code as ErrorCode, message);
-        throw new OrdinalError('ORD_CONTAINER', `the container of the cluster exited before it was ready: ${said}`);
+        throw new OrdinalError(
+          'ORD_CONTAINER',
+          `the container of the cluster exited before it was ready: ${said}`,
+        );
       }
     }
     await sleep(systemClock, LOOK_MS);
   }
-  throw new OrdinalError('ORD_CONTAINER', `the container of the cluster does not respond at 127.0.0.1:${port}`, {
-    action: `use a local ${engine.command}; a remote engine does not publish ports on this machine`,
-  });
+  throw new OrdinalError(
+    'ORD_CONTAINER',
+    `the container of the cluster does not respond at 127.0.0.1:${port}`,
+    {
+      action: `use a local ${engine.command}; a remote engine does not publish ports on this machine`,
+    },
+  );
 }
 
 function isReady(port: number): Promise<boolean> {

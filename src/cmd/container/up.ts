@@ -181,7 +181,9 @@ async function connect(
   notePlace(directory.root);
   if (runtime === 'process' && options.runtime !== 'process') {
     const logs = ordinalCommand('logs', ...placeArguments(directory.root));
-    process.stderr.write(`ordinal: pods run as plain processes, without images; for the reason, run: ${logs}\n`);
+    process.stderr.write(
+      `ordinal: pods run as plain processes, without images; for the reason, run: ${logs}\n`,
+    );
   }
   const where = { engine: engine.command, container: record.name };
   const ready = { server, kubeconfig: directory.kubeconfig, runtime, nodes, ...where };
@@ -207,7 +209,9 @@ async function ensureCarrier(directory: DataDirectory): Promise<void> {
     if (readCarriedPorts(directory)) return;
     await sleep(systemClock, LOOK_MS);
   }
-  process.stderr.write("ordinal: node ports are not forwarded to this machine; run `ordinal up` again to retry\n");
+  process.stderr.write(
+    'ordinal: node ports are not forwarded to this machine; run `ordinal up` again to retry\n',
+  );
 }
 
 /** In the foreground: shows the log until Ctrl-C, or until somebody else stops the container. */

@@ -89,7 +89,7 @@ function leaseOf(options: ControllerCommandOptions) {
     retryPeriodMs: options.leaderElectRetryPeriod,
   };
   if (durationsFit(lease)) return lease;
-  throw new OrdinalError('ORD_LEADER_ELECTION', "the leader election durations are inconsistent", {
+  throw new OrdinalError('ORD_LEADER_ELECTION', 'the leader election durations are inconsistent', {
     action:
       'make --leader-elect-lease-duration longer than --leader-elect-renew-deadline, and that ' +
       `longer than ${RETRY_JITTER} times --leader-elect-retry-period`,

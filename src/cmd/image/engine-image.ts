@@ -47,10 +47,11 @@ export async function saveFromEngine<T>(
     if ('value' in saved) return saved.value;
     if (saved.complaint !== undefined) complaints.push(`${engine}: ${saved.complaint}`);
   }
-  const why = complaints.length > 0 ? complaints.join('; ') : "neither docker nor podman is installed";
+  const why =
+    complaints.length > 0 ? complaints.join('; ') : 'neither docker nor podman is installed';
   throw new OrdinalError('ORD_IMAGE_LOAD', `${name} is neither a file nor a local image: ${why}`, {
     action:
-      "specify an archive or an image in the local Docker or Podman; use `ordinal image pull` for a registry",
+      'specify an archive or an image in the local Docker or Podman; use `ordinal image pull` for a registry',
   });
 }
 
@@ -89,6 +90,6 @@ async function save<T>(
     if (systemErrorCode(end) === 'ENOENT') return { complaint: undefined };
     // An archive that ends too soon is the engine's fault if it says so.
     if (end === 0) throw error;
-    return { complaint: complaint.trim() || "the command failed" };
+    return { complaint: complaint.trim() || 'the command failed' };
   }
 }

@@ -21,7 +21,7 @@ export async function listImages(dataDir: string, output: 'text' | 'json'): Prom
   if (output === 'json') {
     const entries = sorted.map((image) => describe(image, podsOf(image, users)));
     process.stdout.write(`${JSON.stringify(entries)}\n`);
-  } else if (images.length === 0) process.stdout.write("no images found\n");
+  } else if (images.length === 0) process.stdout.write('no images found\n');
   else process.stdout.write(textTable([HEAD, ...sorted.flatMap((image) => rows(image, users))]));
 }
 

@@ -135,5 +135,7 @@ function report({ image, names, isOld }: Loaded): void {
     isOld ? `${what} is already present (${about})\n` : `loaded ${what} (${about})\n`,
   );
   if (image.references.length > 0) return;
-  process.stderr.write("ordinal: pods cannot refer to an image without a name; load it again with --tag NAME\n");
+  process.stderr.write(
+    'ordinal: pods cannot refer to an image without a name; load it again with --tag NAME\n',
+  );
 }

@@ -48,7 +48,7 @@ export function podInNeed(
 export async function pruneImages(dataDir: string, all: boolean): Promise<void> {
   const directory = dataDirectory(dataDir);
   const present = await openPresentImages(directory);
-  if (!present) return void process.stdout.write("no images found\n");
+  if (!present) return void process.stdout.write('no images found\n');
   // Also what was used this very moment.
   const garbage = all ? { unusedMs: -1 } : {};
   const { images, freedBytes } = await present.store.collectGarbage(garbage);

@@ -43,7 +43,7 @@ function isListOfNames(list: unknown): boolean {
 }
 
 function unusable(path: string, problem: string): OrdinalError {
-  const action = "the file was not changed; repair it, or specify another file with --kubeconfig";
+  const action = 'the file was not changed; repair it, or specify another file with --kubeconfig';
   return new OrdinalError('ORD_KUBECONFIG', `${path} ${problem}`, { action });
 }
 
@@ -90,7 +90,7 @@ function edit(
   const isJson = text.trimStart().startsWith('{');
   const changed = isJson ? asJson(text, wanted) : splice(text, splicesOf(new YamlText(text)));
   if (changed !== undefined && says(changed, wanted)) return changed;
-  throw unusable(path, "uses YAML syntax that Ordinal cannot edit safely");
+  throw unusable(path, 'uses YAML syntax that Ordinal cannot edit safely');
 }
 
 function says(text: string, wanted: Kubeconfig): boolean {

@@ -66,9 +66,13 @@ async function takeLock(path: string): Promise<string> {
     }
     await sleep(systemClock, LOOK_MS);
   }
-  throw new OrdinalError('ORD_KUBECONFIG', `the lock file ${path} shows that another program is editing the kubeconfig`, {
-    action: "if no such program is running, delete the lock file",
-  });
+  throw new OrdinalError(
+    'ORD_KUBECONFIG',
+    `the lock file ${path} shows that another program is editing the kubeconfig`,
+    {
+      action: 'if no such program is running, delete the lock file',
+    },
+  );
 }
 
 export function read(path: string): Buffer | undefined {

@@ -105,7 +105,9 @@ function addEntries(
 export function assertMayAdd(file: string, name: string): void {
   if (!existsSync(dirname(file))) {
     const message = `the directory ${dirname(file)} for the kubeconfig does not exist`;
-    throw new OrdinalError('ORD_KUBECONFIG', message, { action: "create it, or choose another path" });
+    throw new OrdinalError('ORD_KUBECONFIG', message, {
+      action: 'create it, or choose another path',
+    });
   }
   const { text } = decode(read(file), file);
   if (text.trim() === '') return;
@@ -163,7 +165,7 @@ function decode(bytes: Buffer | undefined, path: string): EncodedText {
     // Told below, as for files that are no text at all.
   }
   throw new OrdinalError('ORD_KUBECONFIG', `${path} is not encoded in UTF-8 or UTF-16`, {
-    action: "the file was not changed; save it in UTF-8, or specify another file with --kubeconfig",
+    action: 'the file was not changed; save it in UTF-8, or specify another file with --kubeconfig',
   });
 }
 

@@ -47,7 +47,7 @@ export async function chooseRuntime(
 function explain(sandbox: SandboxAbilities, refusal: string) {
   const finding = mainFinding(readMachineFacts(sandbox));
   return {
-    why: finding?.problem.replace(", so pods cannot be sandboxed", '') ?? refusal,
+    why: finding?.problem.replace(', so pods cannot be sandboxed', '') ?? refusal,
     remedy: finding?.remedies[0] ?? `see ${ordinalCommand('doctor')}`,
   };
 }
@@ -56,6 +56,6 @@ function explain(sandbox: SandboxAbilities, refusal: string) {
 function assertSeenBySandbox({ root }: DataDirectory): void {
   if (!`${realpathSync(root)}/`.startsWith('/run/')) return;
   throw new OrdinalError('ORD_DATA_DIR', `${root} is under /run, which sandboxed pods cannot use`, {
-    action: "choose another directory with --data-dir, or use --runtime process",
+    action: 'choose another directory with --data-dir, or use --runtime process',
   });
 }

@@ -15,7 +15,7 @@ const refusedByAppArmor: Look = ({ sandbox, isRoot, settings }) => {
   const isOn = settings['kernel.apparmor_restrict_unprivileged_userns'] === '1';
   if (sandbox.refusal === undefined || isRoot || !isOn) return undefined;
   return {
-    problem: "AppArmor denies user namespaces to non-root users, so pods cannot be sandboxed",
+    problem: 'AppArmor denies user namespaces to non-root users, so pods cannot be sandboxed',
     // For our programs and this user alone (apparmor-profile.ts).
     remedies: [`${ordinalCommand('doctor', '--apparmor')} | sudo sh`],
   };
@@ -53,7 +53,7 @@ const refusedInContainer: Look = ({ sandbox, isContainer, isFiltered }) => {
   const isTried = sandbox.missingTools.length === 0 || isFiltered;
   if (sandbox.refusal === undefined || !isContainer || !isTried) return undefined;
   return {
-    problem: "this container is not allowed to create namespaces, so pods cannot be sandboxed",
+    problem: 'this container is not allowed to create namespaces, so pods cannot be sandboxed',
     remedies: [`docker run ${DOCKER_OPTIONS} …   # or --privileged`],
   };
 };
@@ -101,7 +101,8 @@ const missingPrograms: Look = ({ sandbox: { missingTools }, ...facts }) => {
 
 const missingControlGroups: Look = ({ sandbox: { cgroups }, isRoot, hasUnifiedCgroups }) => {
   if (cgroups.memory !== undefined || !hasUnifiedCgroups) return undefined;
-  const problem = "memory and CPU limits are not enforced because no cgroup is delegated to Ordinal";
+  const problem =
+    'memory and CPU limits are not enforced because no cgroup is delegated to Ordinal';
   if (isRoot) return { problem, remedies: ['mount /sys/fs/cgroup writable'] };
   const up = ordinalCommand('up');
   return { problem, remedies: [`systemd-run --user --scope -p Delegate=yes ${up}`] };
@@ -129,7 +130,7 @@ const missingNft: Look = ({ sandbox, hasNft, ...facts }) => {
   if (hasNft || sandbox.refusal !== undefined) return undefined;
   return {
     problem:
-      "Services are slower and NetworkPolicies are not enforced because nft is not installed",
+      'Services are slower and NetworkPolicies are not enforced because nft is not installed',
     remedies: [install(facts, ['nftables'])],
   };
 };
@@ -141,11 +142,11 @@ const fewWatches: Look = ({ watches: { instancesMax, areUsedUp }, isContainer })
   if (!areUsedUp && instancesMax > USUAL_INSTANCES) return undefined;
   const enough = Math.max(1024, 4 * (Number.isFinite(instancesMax) ? instancesMax : 0));
   const file = '/etc/sysctl.d/61-ordinal.conf';
-  const where = isContainer ? " (raise it on the machine that runs this container)" : '';
+  const where = isContainer ? ' (raise it on the machine that runs this container)' : '';
   return {
     problem:
-      `programs ${areUsedUp ? '' : "in clusters with many pods "}that watch files fail with "too many open files": ` +
-      `fs.inotify.max_user_instances is ${instancesMax}${areUsedUp ? ", and all instances are in use" : ''}${where}`,
+      `programs ${areUsedUp ? '' : 'in clusters with many pods '}that watch files fail with "too many open files": ` +
+      `fs.inotify.max_user_instances is ${instancesMax}${areUsedUp ? ', and all instances are in use' : ''}${where}`,
     remedies: [
       `echo fs.inotify.max_user_instances=${enough} | sudo tee ${file} && sudo sysctl -p ${file}`,
     ],

@@ -10,11 +10,11 @@ import { findings } from './doctor-findings.ts';
 import { readMachineFacts } from './machine-facts.ts';
 
 const WORDS: readonly [keyof Omit<RuntimeAbilities, 'notes'>, string][] = [
-  ['podAddress', "every pod has its own IP address"],
-  ['hostname', "every pod has its own hostname, /etc/hosts and /etc/resolv.conf"],
-  ['mounts', "volumes are mounted at their mount paths"],
-  ['volumeSizes', "volumes are limited to the size of their PVCs"],
-  ['pidNamespace', "containers have their own PID namespace"],
+  ['podAddress', 'every pod has its own IP address'],
+  ['hostname', 'every pod has its own hostname, /etc/hosts and /etc/resolv.conf'],
+  ['mounts', 'volumes are mounted at their mount paths'],
+  ['volumeSizes', 'volumes are limited to the size of their PVCs'],
+  ['pidNamespace', 'containers have their own PID namespace'],
   ['runAsUser', 'runAsUser and fsGroup'],
   ['memoryLimit', 'memory limits'],
   ['cpuLimit', 'CPU limits'],
@@ -28,7 +28,7 @@ export async function doctor(): Promise<void> {
   const sandbox = await probeSandbox({ scratchDir: tmpdir() });
   const usable = sandbox.refusal === undefined;
   const abilities = usable ? sandbox.runtime : processAbilities();
-  const who = sandbox.rootless ? "as a non-root user" : 'as root';
+  const who = sandbox.rootless ? 'as a non-root user' : 'as root';
   const lines = [
     SYSTEM,
     usable

@@ -6,7 +6,7 @@ import { OrdinalError, systemErrorCode } from '../../base/errors.ts';
 
 export const CHART_FOLDER = {
   code: 'ORD_CHART',
-  action: "specify a new directory, and keep the values that you changed in a separate file",
+  action: 'specify a new directory, and keep the values that you changed in a separate file',
 } as const;
 
 /** Throws OrdinalError with the given code and advice where something is there. */

@@ -26,7 +26,9 @@ const json = (value: object) => `${JSON.stringify(value, undefined, 2)}\n`;
 export function newOperator(given: string, { group, dir }: NewOperatorOptions): string {
   const names = namesOf(given);
   if (!/^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)+$/.test(group)) {
-    throw new OrdinalError(code, `${group} is not a valid API group`, { action: "use a domain that you own" });
+    throw new OrdinalError(code, `${group} is not a valid API group`, {
+      action: 'use a domain that you own',
+    });
   }
   const words = { ...names, 'example.com': group };
   const renamed = (text: string) =>
@@ -39,7 +41,7 @@ export function newOperator(given: string, { group, dir }: NewOperatorOptions): 
   );
   const folder = dir ?? names['sample-operator'];
   const files = { ...Object.fromEntries(copies), ...settings(names['sample-operator']) };
-  writeNewFolder(folder, files, { code, action: "specify another directory with --dir" });
+  writeNewFolder(folder, files, { code, action: 'specify another directory with --dir' });
   mkdirSync(join(folder, 'vendor'));
   writeFileSync(join(folder, ARCHIVE), packed());
   return `cd ${word(folder)} && npm install && npm test\n`;
@@ -62,7 +64,7 @@ function namesOf(given: string) {
   const base = dashed.replace(/-operator$/, '');
   if (!/^[a-z][a-z0-9]*(-[a-z0-9]+)*$/.test(base) || base.length > 40) {
     throw new OrdinalError(code, `${JSON.stringify(given)} is not a valid name for a kind`, {
-      action: "use up to 40 letters, digits and dashes, such as message-queue",
+      action: 'use up to 40 letters, digits and dashes, such as message-queue',
     });
   }
   const capital = base.replaceAll(/(?:^|-)(.)/g, (_, letter: string) => letter.toUpperCase());

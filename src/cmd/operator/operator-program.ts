@@ -43,9 +43,10 @@ function namespaceName(text: string): string {
 }
 
 const namespacesOption = () =>
-  new Option('--namespaces <names>', "comma-separated namespaces to watch (default: all namespaces)").argParser(
-    (text) => text.split(',').map(namespaceName),
-  );
+  new Option(
+    '--namespaces <names>',
+    'comma-separated namespaces to watch (default: all namespaces)',
+  ).argParser((text) => text.split(',').map(namespaceName));
 
 interface RunOptions {
   readonly kubeconfig?: string;
@@ -60,14 +61,34 @@ interface RunOptions {
 
 function runCommand(operator: OperatorDefinition): Command {
   return new Command('run')
-    .description("apply the CRDs and run the operator against the current kubectl context")
-    .option('--kubeconfig <file>', "path of the kubeconfig file (default: the one that kubectl uses)", nonEmpty)
-    .option('--context <name>', "name of the kubeconfig context to use", nonEmpty)
+    .description('apply the CRDs and run the operator against the current kubectl context')
+    .option(
+      '--kubeconfig <file>',
+      'path of the kubeconfig file (default: the one that kubectl uses)',
+      nonEmpty,
+    )
+    .option('--context <name>', 'name of the kubeconfig context to use', nonEmpty)
     .addOption(namespacesOption())
-    .option('--in-cluster', "run in a pod, with leader election and with webhooks behind the operator's Service")
-    .addOption(durationOption('--lease-duration', "how long a standby replica waits before it takes over from a lost leader", '15s'))
-    .option('--metrics-address <host:port>', "address on which to serve /metrics, /healthz and /readyz", nonEmpty)
-    .option('--webhook-url <url>', "URL at which the API server reaches the webhooks on this machine: https://HOST:PORT")
+    .option(
+      '--in-cluster',
+      "run in a pod, with leader election and with webhooks behind the operator's Service",
+    )
+    .addOption(
+      durationOption(
+        '--lease-duration',
+        'how long a standby replica waits before it takes over from a lost leader',
+        '15s',
+      ),
+    )
+    .option(
+      '--metrics-address <host:port>',
+      'address on which to serve /metrics, /healthz and /readyz',
+      nonEmpty,
+    )
+    .option(
+      '--webhook-url <url>',
+      'URL at which the API server reaches the webhooks on this machine: https://HOST:PORT',
+    )
     .addOption(logLevelOption().default('info'))
     .action((options: RunOptions) => run(operator, options));
 }
@@ -99,15 +120,25 @@ async function run(operator: OperatorDefinition, options: RunOptions): Promise<v
 
 function installing(command: Command): Command {
   return command
-    .requiredOption('--image <image>', "container image of the operator", nonEmpty)
+    .requiredOption('--image <image>', 'container image of the operator', nonEmpty)
     .addOption(namespacesOption())
-    .option('--replicas <n>', "number of replicas; one is the leader and the others stand by", wholeNumber(100), 2);
+    .option(
+      '--replicas <n>',
+      'number of replicas; one is the leader and the others stand by',
+      wholeNumber(100),
+      2,
+    );
 }
 
 function manifestsCommand(operator: OperatorDefinition): Command {
   return installing(new Command('manifests'))
-    .description("print the manifests that install the operator, for kubectl apply -f -")
-    .option('-n, --namespace <name>', "namespace in which the operator runs", namespaceName, operator.name)
+    .description('print the manifests that install the operator, for kubectl apply -f -')
+    .option(
+      '-n, --namespace <name>',
+      'namespace in which the operator runs',
+      namespaceName,
+      operator.name,
+    )
     .action((options: ManifestOptions) => {
       const home = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: options.namespace } };
       const objects = [home, ...operatorManifests(operator, options)];
@@ -119,8 +150,8 @@ const project = () => projectFiles(process.argv[1] ?? '');
 
 function chartCommand(operator: OperatorDefinition): Command {
   return installing(new Command('chart'))
-    .description("write a Helm chart that installs the operator")
-    .argument('<dir>', "new or empty directory for the chart", nonEmpty)
+    .description('write a Helm chart that installs the operator')
+    .argument('<dir>', 'new or empty directory for the chart', nonEmpty)
     .action((folder: string, options: ManifestOptions) => {
       const { version = '0.1.0' } = project();
       writeNewFolder(folder, operatorChart(operator, { ...options, version }), CHART_FOLDER);
@@ -129,9 +160,15 @@ function chartCommand(operator: OperatorDefinition): Command {
 
 function imageCommand({ name }: OperatorDefinition): Command {
   return new Command('image')
-    .description("build the operator's image from this machine's Node.js, without a container engine")
-    .option('--tag <name>', `name and tag of the image (default: ${name} with the version in package.json)`, nonEmpty)
-    .option('--output <file>', "path of the image archive to write", nonEmpty, 'image.tar')
+    .description(
+      "build the operator's image from this machine's Node.js, without a container engine",
+    )
+    .option(
+      '--tag <name>',
+      `name and tag of the image (default: ${name} with the version in package.json)`,
+      nonEmpty,
+    )
+    .option('--output <file>', 'path of the image archive to write', nonEmpty, 'image.tar')
     .action((options: { readonly tag?: string; readonly output: string }) => {
       const { version = 'latest', ...program } = project();
       const { output, tag = `${name}:${version}` } = options;

@@ -17,7 +17,10 @@ export function projectFiles(program: string) {
   const main = realpathSync(program);
   const project = foldersAbove(main).find((folder) => existsSync(join(folder, 'package.json')));
   if (project === undefined)
-    throw new OrdinalError('ORD_IMAGE', `no package.json was found in any parent directory of ${main}`);
+    throw new OrdinalError(
+      'ORD_IMAGE',
+      `no package.json was found in any parent directory of ${main}`,
+    );
   const inImage = (path: string) => join(HOME, relative(project, path));
   const own = [join(project, 'package.json'), ...contentOf(dirname(main))];
   return {

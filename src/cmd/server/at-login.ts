@@ -15,20 +15,24 @@ import { isOfCaller, rootsHome } from '../../host/directory/sudo-caller.ts';
 /** Throws OrdinalError `ORD_AT_LOGIN` where nothing can be started at login. */
 export function assertStartsAtLogin(): void {
   if (process.env['SUDO_UID'] !== undefined && process.geteuid?.() === 0) {
-    throw new OrdinalError('ORD_AT_LOGIN', "a cluster that belongs to root cannot start at login", {
-      action: "run the command without sudo",
+    throw new OrdinalError('ORD_AT_LOGIN', 'a cluster that belongs to root cannot start at login', {
+      action: 'run the command without sudo',
     });
   }
   if (process.platform === 'win32') {
-    throw new OrdinalError('ORD_AT_LOGIN', "starting at login is not supported on Windows", {
+    throw new OrdinalError('ORD_AT_LOGIN', 'starting at login is not supported on Windows', {
       action: `let the Task Scheduler run ${ordinalCommand('up', '--detach')}`,
     });
   }
   const isMac = process.platform === 'darwin';
   if (isMac || !spawnSync('systemctl', ['--version'], { stdio: 'ignore' }).error) return;
-  throw new OrdinalError('ORD_AT_LOGIN', "starting at login requires systemd, which this machine does not have", {
-    action: `let the service manager of this machine run ${ordinalCommand('up', '--detach')}`,
-  });
+  throw new OrdinalError(
+    'ORD_AT_LOGIN',
+    'starting at login requires systemd, which this machine does not have',
+    {
+      action: `let the service manager of this machine run ${ordinalCommand('up', '--detach')}`,
+    },
+  );
 }
 
 /**
@@ -40,7 +44,7 @@ export function applyAtLogin(directory: DataDirectory, isWanted: boolean | undef
   if (isWanted !== true) return;
   try {
     if (!startAtLogin(directory)) return;
-    const when = isSystemdHere() ? '' : ", once systemd is running";
+    const when = isSystemdHere() ? '' : ', once systemd is running';
     say(`the cluster will start at login${when}, until you run \`ordinal down\``);
   } catch (error) {
     say(`the cluster will not start at login: ${errorMessage(error)}`);

@@ -73,7 +73,9 @@ export async function down({ dataDir, wipe, now }: DownOptions): Promise<void> {
   await takeContextsOut(directory);
   hideFromCaller(directory);
   if (endAtLogin(directory) && !wipe) {
-    process.stderr.write("ordinal: the cluster will not start at login until you run `ordinal up` again\n");
+    process.stderr.write(
+      'ordinal: the cluster will not start at login until you run `ordinal up` again\n',
+    );
   }
   if (wipe) {
     await announceVolumes(directory);
@@ -98,13 +100,13 @@ async function announceVolumes(directory: DataDirectory): Promise<void> {
 
 function say({ wasThere, wipe }: { wasThere: boolean; wipe: boolean }): void {
   const state = wasThere ? 'stopped' : 'was not running';
-  process.stdout.write(`ordinal ${state}${wipe ? "; its data was deleted" : ''}\n`);
+  process.stdout.write(`ordinal ${state}${wipe ? '; its data was deleted' : ''}\n`);
 }
 
 /** Throws OrdinalError `ORD_DATA_DIR_FOREIGN` if there is something that could be meant. */
 function leaveAlone(directory: DataDirectory, wipe: boolean): void {
   const names = wipe ? namesInUse(directory) : [];
-  if (names.length > 0) throw foreign(directory, names, "nothing was deleted; check --data-dir");
+  if (names.length > 0) throw foreign(directory, names, 'nothing was deleted; check --data-dir');
   say({ wasThere: false, wipe });
 }
 
@@ -124,7 +126,9 @@ async function stopServer(
   else if (!stopping) signalProcess(server, 'SIGTERM');
   const place = placeArguments(directory.root);
   process.once('SIGINT', () => {
-    process.stderr.write(`ordinal: the cluster continues to stop in the background; see ${ordinalCommand('status', ...place)}\n`);
+    process.stderr.write(
+      `ordinal: the cluster continues to stop in the background; see ${ordinalCommand('status', ...place)}\n`,
+    );
     process.exit(130);
   });
   let deadlineMs = steadyMs(systemClock) + STOP_MS_MAX;
@@ -136,7 +140,9 @@ async function stopServer(
       deadlineMs = Math.max(deadlineMs, steadyMs(systemClock) + leftMs + STOP_MS_MAX);
       const hurry = ordinalCommand('down', '--now', ...place);
       if (!isSaid)
-        process.stderr.write(`ordinal: ${describeWaiting(pods)}; to kill them now, run: ${hurry}\n`);
+        process.stderr.write(
+          `ordinal: ${describeWaiting(pods)}; to kill them now, run: ${hurry}\n`,
+        );
       isSaid = true;
     }
     if (steadyMs(systemClock) > deadlineMs) {

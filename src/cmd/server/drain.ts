@@ -52,8 +52,7 @@ export async function drainLeftPods(
   const env = { ...withToolPath(process.env), [NODES_ENVIRONMENT]: String(record.nodes) };
   const child = spawn(command, args, { stdio: 'inherit', env });
   const code = await new Promise((resolve) => child.once('exit', resolve));
-  if (code !== 0)
-    throw new OrdinalError('ORD_DRAIN', "the remaining pods could not be stopped");
+  if (code !== 0) throw new OrdinalError('ORD_DRAIN', 'the remaining pods could not be stopped');
 }
 
 /** `ordinal drain`, inside the namespace. */

@@ -35,7 +35,7 @@ export async function main(host: ProgramHost): Promise<void> {
 async function run({ keepCompiledCode }: ProgramHost): Promise<number> {
   const text = process.env[LAUNCH_ENVIRONMENT];
   if (text === undefined) {
-    process.stderr.write("ordinal: this program can only be started by `ordinal up`\n");
+    process.stderr.write('ordinal: this program can only be started by `ordinal up`\n');
     return 1;
   }
   // Not for the programs that the server starts.
@@ -67,7 +67,9 @@ async function run({ keepCompiledCode }: ProgramHost): Promise<number> {
       stoppable(running, { ...options, logger: log.json ? logger : undefined }),
     );
   } catch (error) {
-    logger.error("the server exited before its shutdown was complete", { error: errorMessage(error) });
+    logger.error('the server exited before its shutdown was complete', {
+      error: errorMessage(error),
+    });
     return 1;
   }
 }
@@ -75,9 +77,9 @@ async function run({ keepCompiledCode }: ProgramHost): Promise<number> {
 function complaint(error: unknown, dataDir: string) {
   if (isDiskFull(error)) {
     return {
-      code: 'ORD_DISK_FULL',
+      code: 'ORD_DISK_FULL' as const,
       message: `the disk of ${dataDir} is full`,
-      action: "free some disk space",
+      action: 'free some disk space',
     };
   }
   const { code, action } =

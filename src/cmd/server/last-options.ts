@@ -73,7 +73,9 @@ export function rememberStart(
   try {
     writeRecord(directory.lastFile, { options: Object.fromEntries(kept), ...ports, seen });
   } catch (error) {
-    process.stderr.write(`ordinal: cannot save the options for the next start: ${errorMessage(error)}\n`);
+    process.stderr.write(
+      `ordinal: cannot save the options for the next start: ${errorMessage(error)}\n`,
+    );
   }
 }
 

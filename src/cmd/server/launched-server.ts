@@ -42,7 +42,9 @@ export async function launchServer(
   const signals = onStopSignal(
     () => {
       isAsked = true;
-      process.stderr.write("ordinal: the cluster will stop as soon as it has started (press Ctrl-C again to exit now)\n");
+      process.stderr.write(
+        'ordinal: the cluster will stop as soon as it has started (press Ctrl-C again to exit now)\n',
+      );
     },
     () => {
       isInsisted = true;

@@ -82,6 +82,6 @@ export function httpLine({
   httpOpen,
 }: Awaited<ReturnType<typeof httpStatus>>): string {
   const at = (scheme: Scheme, port: number) => `${scheme}://localhost:${port || '(any port)'}`;
-  const when = httpOpen ? '' : ", once an Ingress or Gateway exists";
+  const when = httpOpen ? '' : ', once an Ingress or Gateway exists';
   return `ingress     ${at('http', httpPort)} and ${at('https', httpsPort)}${when}`;
 }

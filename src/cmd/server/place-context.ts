@@ -51,7 +51,7 @@ export async function placeContext(options: ContextOptions): Promise<AddedContex
     return await addContext({ directory, files, makesFolder: true });
   } catch (error) {
     if (!(error instanceof OrdinalError)) throw error;
-    say("kubectl was not configured", error);
+    say('kubectl was not configured', error);
     return undefined;
   }
 }
@@ -60,7 +60,9 @@ export async function placeContext(options: ContextOptions): Promise<AddedContex
 export async function takeContextsOut(directory: DataDirectory): Promise<void> {
   if (!existsSync(directory.contextsFile)) return;
   const { removeContexts } = await import('../kubeconfig/user-kubeconfig.ts');
-  await removeContexts(directory, (error) => say("the context could not be removed from a kubeconfig", error));
+  await removeContexts(directory, (error) =>
+    say('the context could not be removed from a kubeconfig', error),
+  );
 }
 
 function say(what: string, { message, action }: OrdinalError): void {

@@ -58,7 +58,8 @@ export function stoppable(
     onAbandon() {
       const pods = left.length === 0 ? 'its pods' : listNames(left);
       say(
-        `exiting without waiting: ${pods} may keep running; run ` + `${ordinalCommand('down', ...place)} to stop them`,
+        `exiting without waiting: ${pods} may keep running; run ` +
+          `${ordinalCommand('down', ...place)} to stop them`,
       );
     },
   };

@@ -42,7 +42,9 @@ async function endServer(
   while (isAlive(server)) {
     if (steadyMs(systemClock) > endMs) {
       const action = `kill it with sudo kill -9 ${server.pid}`;
-      throw new OrdinalError('ORD_STOP', `the server process ${server.pid} did not exit`, { action });
+      throw new OrdinalError('ORD_STOP', `the server process ${server.pid} did not exit`, {
+        action,
+      });
     }
     await sleep(systemClock, LOOK_MS);
   }

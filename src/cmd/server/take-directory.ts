@@ -41,7 +41,8 @@ export async function takeDirectory(
     }
     if (look === QUIET_LOOKS) {
       say(
-        `waiting for another command that ${isStopping ? 'is stopping' : 'is starting or stopping'} the ` + `cluster in ${directory.root}`,
+        `waiting for another command that ${isStopping ? 'is stopping' : 'is starting or stopping'} the ` +
+          `cluster in ${directory.root}`,
       );
     }
     await sleep(systemClock, LOOK_MS);
@@ -61,7 +62,8 @@ async function acquire(
   } catch (cause) {
     if (cause instanceof OrdinalError || systemErrorCode(cause) === undefined) throw cause;
     const message = `cannot use the data directory ${directory.root}: ${errorMessage(cause)}`;
-    const action = "check that it is writable and that its disk has free space, or choose another --data-dir";
+    const action =
+      'check that it is writable and that its disk has free space, or choose another --data-dir';
     throw new OrdinalError('ORD_DATA_DIR', message, { action, cause });
   }
 }

@@ -128,7 +128,7 @@ export async function prepareUp<T extends UpOptions>(asked: T) {
 function withAbsolutePaths<T extends UpOptions>(options: T): T {
   const { kubeconfig, auditLog, auditPolicyFile } = options;
   if (auditPolicyFile !== undefined && auditLog === undefined) {
-    throw new OrdinalError('ORD_AUDIT_POLICY', "an audit policy requires an audit log", {
+    throw new OrdinalError('ORD_AUDIT_POLICY', 'an audit policy requires an audit log', {
       action: 'add --audit-log FILE',
     });
   }
@@ -200,9 +200,13 @@ function assertSameNetwork({ podNetwork, given }: UpOptions, directory: DataDire
   const inUse = clusterAddressPlan(directory.runtime).podNetwork;
   if (inUse === podNetwork) return;
   const down = ordinalCommand('down', ...placeArguments(directory.root));
-  throw new OrdinalError('ORD_RUNNING', `pods of the previous server are still running in the pod network ${inUse}`, {
-    action: `omit --pod-network, or stop the pods first: ${down}`,
-  });
+  throw new OrdinalError(
+    'ORD_RUNNING',
+    `pods of the previous server are still running in the pod network ${inUse}`,
+    {
+      action: `omit --pod-network, or stop the pods first: ${down}`,
+    },
+  );
 }
 
 async function start({ options, directory, held, logger }: StartOptions): Promise<number> {

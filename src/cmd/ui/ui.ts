@@ -62,7 +62,7 @@ export async function servePage(
   link ??= printLink(invite);
   // A job in the background would be stopped for reading its terminal.
   const takesEnter = process.stdin.isTTY && isInForeground();
-  const again = takesEnter ? " Press Enter for a new link." : '';
+  const again = takesEnter ? ' Press Enter for a new link.' : '';
   process.stderr.write(`The link works only once.${again} Press Ctrl-C to stop the dashboard.\n`);
   if (takesEnter) {
     createInterface({ input: process.stdin, terminal: false }).on('line', () => printLink(invite));

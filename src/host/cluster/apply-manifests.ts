@@ -38,7 +38,9 @@ function resourceOf(
   const found = served.find((one) => one.kind === kind && groupVersion(one) === apiVersion);
   if (found) return found;
   const message = `${kind} ${keyOf(object)}: the cluster does not serve this kind in ${apiVersion}`;
-  throw new OrdinalError('ORD_MANIFEST', message, { action: "list its CustomResourceDefinition before it" });
+  throw new OrdinalError('ORD_MANIFEST', message, {
+    action: 'list its CustomResourceDefinition before it',
+  });
 }
 
 async function established(client: Client, name: string): Promise<CustomResourceDefinition> {

@@ -56,7 +56,7 @@ async function breakTarget(client: Client, target: Target, breakage: Breakage): 
   const state = await settled(client, target, breakage);
   if (state?.phase === 'broken') return;
   await write(client, target, { [breakageAnnotation(breakage)]: null });
-  const why = state?.refusal ?? "the fault was removed in the meantime";
+  const why = state?.refusal ?? 'the fault was removed in the meantime';
   throw new OrdinalError('ORD_BREAK', `cannot inject the fault into ${textOf(target)}: ${why}`);
 }
 
@@ -116,7 +116,10 @@ async function assertRunsHere(client: Client, target: Target): Promise<void> {
   const name = isPod ? (spec?.nodeName ?? '') : target.name;
   const node = await client.resource(nodes).get({ name });
   if (OUR_VERSION.test(node.status?.nodeInfo?.kubeletVersion ?? '')) return;
-  throw new OrdinalError('ORD_BREAK', `cannot inject a fault into node/${name}: it is not a node of an embedded cluster`);
+  throw new OrdinalError(
+    'ORD_BREAK',
+    `cannot inject a fault into node/${name}: it is not a node of an embedded cluster`,
+  );
 }
 
 /** How it is when the server has dealt with it; undefined: whole. */
@@ -131,8 +134,13 @@ async function settled(
     const state = object && breakageState(object, breakage);
     if (state?.phase !== 'asked' && state?.phase !== 'mending') return state;
     if (steadyMs(systemClock) > endMs) {
-      const action = "check that the controller `breakage` is running; `ordinal up` starts it by default";
-      throw new OrdinalError('ORD_BREAK', `no controller handled the request for ${textOf(target)}`, { action });
+      const action =
+        'check that the controller `breakage` is running; `ordinal up` starts it by default';
+      throw new OrdinalError(
+        'ORD_BREAK',
+        `no controller handled the request for ${textOf(target)}`,
+        { action },
+      );
     }
     // Whoever waits for us must not end meanwhile, as with a timer of the clock.
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));

@@ -26,9 +26,9 @@ export async function runCredentialProgram(program: CredentialProgram): Promise<
     child.on('close', resolve);
   });
   if (exitCode === 0) return output;
-  const why = exitCode === null ? "was killed by a signal" : `exited with code ${exitCode}`;
+  const why = exitCode === null ? 'was killed by a signal' : `exited with code ${exitCode}`;
   throw new OrdinalError('ORD_CREDENTIALS', `the credential plugin ${command} ${why}`, {
-    action: "Run the command yourself; you may have to log in again.",
+    action: 'Run the command yourself; you may have to log in again.',
   });
 }
 
@@ -38,6 +38,6 @@ function notStarted(command: string, installHint: string, error: Error): Ordinal
     ? 'is not installed'
     : `cannot be started: ${code ?? error.message}`;
   return new OrdinalError('ORD_CREDENTIALS', `the credential plugin ${command} ${why}`, {
-    action: installHint.trim() || "Install it, or specify another kubeconfig.",
+    action: installHint.trim() || 'Install it, or specify another kubeconfig.',
   });
 }

@@ -110,9 +110,13 @@ export async function grantAccount(
   const hasToken = ({ data }: Secret) => data?.['token'] !== undefined;
   const secret = await untilSecret(client, tokenName(name), { is: hasToken, ms: TOKEN_MS_MAX });
   if (!hasToken(secret)) {
-    throw new OrdinalError('ORD_LINK', `no token was issued for the ServiceAccount ${namespace}/${own}`, {
-      action: "enable the serviceaccount-token controller in that cluster",
-    });
+    throw new OrdinalError(
+      'ORD_LINK',
+      `no token was issued for the ServiceAccount ${namespace}/${own}`,
+      {
+        action: 'enable the serviceaccount-token controller in that cluster',
+      },
+    );
   }
   const text = (key: string) => Buffer.from(secret.data?.[key] ?? '', 'base64').toString();
   return { token: text('token'), ca: text('ca.crt') };

@@ -123,7 +123,10 @@ function assertLinkable(own: Seen, other: Seen, hasTunnel: boolean): void {
     throw new OrdinalError('ORD_LINK', message, { action });
   };
   if (own.uid === other.uid) {
-    refuse(`${own.name} and ${other.name} are the same cluster, or copies of the same cluster`, "specify another cluster");
+    refuse(
+      `${own.name} and ${other.name} are the same cluster, or copies of the same cluster`,
+      'specify another cluster',
+    );
   }
   for (const [end, peer] of [
     [own, other],
@@ -132,13 +135,19 @@ function assertLinkable(own: Seen, other: Seen, hasTunnel: boolean): void {
     const known = end.links.find(({ name, ownName }) => name !== peer.name && ownName !== end.name);
     if (known) {
       const message = `${end.name} is called "${known.ownName}" in its link to ${known.name}`;
-      refuse(message, "a cluster must have the same name in all links; use that name, or remove that link");
+      refuse(
+        message,
+        'a cluster must have the same name in all links; use that name, or remove that link',
+      );
     }
     if (end.address && !hasTunnel) {
-      refuse("a tunnel requires two Ordinal clusters with nodes", "omit the addresses");
+      refuse('a tunnel requires two Ordinal clusters with nodes', 'omit the addresses');
     }
     if (end.server && hasTunnel) {
-      refuse("two Ordinal clusters reach each other's API server through their tunnel", 'use --address');
+      refuse(
+        "two Ordinal clusters reach each other's API server through their tunnel",
+        'use --address',
+      );
     }
   }
 }
@@ -209,9 +218,10 @@ async function untilState(
   const secret = await untilSecret(end.client, linkObjectName(peer.name), { is, ms: UP_MS_MAX });
   const state = stateOf(secret);
   if (fits(state)) return state;
-  const why = state.message ?? "its server has not opened the tunnel";
+  const why = state.message ?? 'its server has not opened the tunnel';
   throw new OrdinalError('ORD_LINK', `the link of ${end.name} to ${peer.name} is down: ${why}`, {
     action:
-      "the server keeps retrying; for clusters on two machines, link again with --address " + "HOST:PORT of the other or --own-address of this one, or delete the link with --remove",
+      'the server keeps retrying; for clusters on two machines, link again with --address ' +
+      'HOST:PORT of the other or --own-address of this one, or delete the link with --remove',
   });
 }

@@ -35,7 +35,8 @@ export function readContainerRecord(directory: DataDirectory): ContainerRecord |
   // It was moved, or copied: then `down --wipe` would take the data of the original.
   if (readFile(dataDirectory(record.root).containerFile)?.name !== record.name) return record;
   const message = `${directory.root} is a copy of ${record.root}, whose data is in a ${record.engine} volume`;
-  const action = "delete the copy, and use `ordinal backup` and `ordinal restore` to copy such a cluster";
+  const action =
+    'delete the copy, and use `ordinal backup` and `ordinal restore` to copy such a cluster';
   throw new OrdinalError('ORD_DATA_DIR', message, { action });
 }
 
@@ -50,7 +51,7 @@ function readFile(path: string): ContainerRecord | undefined {
     const record = JSON.parse(readFileSync(path, 'utf8')) as ContainerRecord;
     const isOurs = ENGINE_COMMANDS.includes(record.engine) && /^ordinal-[\w-]+$/.test(record.name);
     if (isOurs) return record;
-    throw new Error("it does not name an Ordinal container");
+    throw new Error('it does not name an Ordinal container');
   } catch (cause) {
     // Whose the directory is, is said by those who read its other files.
     if (['ENOENT', 'ENOTDIR', 'EACCES'].includes(systemErrorCode(cause) ?? '')) return undefined;

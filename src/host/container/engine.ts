@@ -68,7 +68,8 @@ export function exitCodeOf(child: ChildProcess): Promise<number> {
   });
 }
 
-const WITHOUT_ENGINE = "`ordinal up --nodes 0` starts an API server without pods and needs no engine";
+const WITHOUT_ENGINE =
+  '`ordinal up --nodes 0` starts an API server without pods and needs no engine';
 
 /** What to tell a user who has no container engine. */
 interface EngineNeed {
@@ -77,7 +78,7 @@ interface EngineNeed {
 }
 
 const FOR_PODS: EngineNeed = {
-  reason: "pods need a container engine on this machine",
+  reason: 'pods need a container engine on this machine',
   action: `${howToInstall(process.platform)}; ${WITHOUT_ENGINE}`,
 };
 
@@ -106,7 +107,7 @@ async function greet(command: EngineCommand): Promise<Engine | OrdinalError | un
   if (isDone) return (await runsWindows(engine)) ? forWindows(command) : engine;
   const isMachine = engine.isPodman && process.platform !== 'linux';
   const message = `${command} does not respond: ${oneLine(stderr)}`;
-  const action = isMachine ? 'start it: podman machine start' : "start the container engine";
+  const action = isMachine ? 'start it: podman machine start' : 'start the container engine';
   return new OrdinalError('ORD_NO_ENGINE', message, { action });
 }
 
@@ -124,7 +125,7 @@ function forWindows(command: EngineCommand): OrdinalError {
 function howToInstall(platform: NodeJS.Platform): string {
   if (platform === 'darwin') return 'install one: brew install colima docker && colima start';
   if (platform === 'win32') return 'install one: winget install Docker.DockerDesktop';
-  return "install one, or omit --in";
+  return 'install one, or omit --in';
 }
 
 const oneLine = (text: string) =>

@@ -49,15 +49,19 @@ function answer(
   { apiPort, kubeconfig }: GateOptions,
 ): [status: number, text: string] {
   if (url !== '/readyz' && url !== '/kubeconfig') {
-    return [404, "the Kubernetes API requires HTTPS; plain HTTP serves only GET /readyz and POST /kubeconfig\n"];
+    return [
+      404,
+      'the Kubernetes API requires HTTPS; plain HTTP serves only GET /readyz and POST /kubeconfig\n',
+    ];
   }
-  if (apiPort() === undefined) return [503, "the server is not running\n"];
+  if (apiPort() === undefined) return [503, 'the server is not running\n'];
   if (url === '/readyz') return [200, 'ok\n'];
-  if (!kubeconfig) return [403, "this cluster does not serve its kubeconfig over HTTP; run: ordinal kubeconfig\n"];
+  if (!kubeconfig)
+    return [403, 'this cluster does not serve its kubeconfig over HTTP; run: ordinal kubeconfig\n'];
   // Any web page can have its own name lead here, and GET; with a POST the browser says who asks.
-  if (method !== 'POST') return [405, "use the POST method: curl -X POST …\n"];
-  if (headers.origin !== undefined) return [403, "the kubeconfig is not served to web pages\n"];
+  if (method !== 'POST') return [405, 'use the POST method: curl -X POST …\n'];
+  if (headers.origin !== undefined) return [403, 'the kubeconfig is not served to web pages\n'];
   const { host = '' } = headers;
-  if (!isAddress(host)) return [400, "the Host header must be HOST:PORT\n"];
+  if (!isAddress(host)) return [400, 'the Host header must be HOST:PORT\n'];
   return [200, addressedKubeconfig(kubeconfig(), /:\d+$/.test(host) ? host : `${host}:80`)];
 }

@@ -29,7 +29,9 @@ export async function ensureImage(engine: Engine, recipe: ImageRecipe): Promise<
   // No registry is ever asked for what is at `localhost`.
   const tag = `localhost/ordinal:${VERSION}-${hash.digest('hex').slice(0, 12)}`;
   if ((await askEngine(engine, ['image', 'inspect', tag])).isDone) return tag;
-  process.stderr.write(`ordinal: building the cluster image in ${engine.command}; this is needed only once\n`);
+  process.stderr.write(
+    `ordinal: building the cluster image in ${engine.command}; this is needed only once\n`,
+  );
   await buildImage(engine, recipe, tag);
   return tag;
 }
@@ -60,7 +62,9 @@ export async function buildImage(
     ];
     if ((await exitCodeOf(startEngine(engine, args, ['ignore', 2, 2]))) === 0) return;
     throw new OrdinalError('ORD_IMAGE_BUILD', `${engine.command} could not build the image`, {
-      action: "the build needs a base image with Node.js and access to Debian packages; choose " + "another image with --base-image",
+      action:
+        'the build needs a base image with Node.js and access to Debian packages; choose ' +
+        'another image with --base-image',
     });
   } finally {
     rmSync(context, { recursive: true, force: true });

@@ -59,9 +59,9 @@ const OF_IMAGE =
 export function assertMountable(path: string): void {
   const inside = pathInContainer(path);
   const why = /[,"\n]/.test(path)
-    ? "container engines do not accept commas or quotes in a mount path"
+    ? 'container engines do not accept commas or quotes in a mount path'
     : !inside.startsWith('/')
-      ? "it is not on a drive of this machine"
-      : OF_IMAGE.test(inside) && "the container uses that path itself";
+      ? 'it is not on a drive of this machine'
+      : OF_IMAGE.test(inside) && 'the container uses that path itself';
   if (why) throw new OrdinalError('ORD_MOUNT', `cannot mount ${path}: ${why}`);
 }

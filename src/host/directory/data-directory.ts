@@ -118,7 +118,7 @@ export function createDataDirectory(directory: DataDirectory): void {
     throw new OrdinalError(
       'ORD_DATA_DIR',
       `cannot create the data directory ${directory.root}: ${errorMessage(cause)}`,
-      { action: "choose another directory with --data-dir", cause },
+      { action: 'choose another directory with --data-dir', cause },
     );
   }
 }

@@ -37,7 +37,7 @@ export function namesInUse(directory: DataDirectory): string[] {
 export function assertUsable(directory: DataDirectory): void {
   const names = namesInUse(directory);
   if (names.length === 0 || isOurs(directory)) return;
-  throw foreign(directory, names, "choose another directory with --data-dir");
+  throw foreign(directory, names, 'choose another directory with --data-dir');
 }
 
 export function foreign(

@@ -81,7 +81,9 @@ test('an owner that gives no sign of life for 15 s has lost a shared disk', asyn
   const waits: string[] = [];
   const acquiring = acquire({ clock, disk: shared, onWait: (text) => waits.push(text) });
   const held = await passing(clock, acquiring);
-  expect(waits).toEqual([expect.stringContaining('waiting 15 s to see whether it is still running')]);
+  expect(waits).toEqual([
+    expect.stringContaining('waiting 15 s to see whether it is still running'),
+  ]);
   expect(clock.now() - startMs).toBeGreaterThanOrEqual(15_000);
   expect(held && ownerState(held.ownership)).toBe('ours');
 });

@@ -114,7 +114,9 @@ async function acquire(
     if (verdict === 'free') return keep(file.descriptor, { ownerFile, here, isLocalDisk });
     if (takeOver) return await replace(file, { ownerFile, here, isLocalDisk, clock, disk });
     if (verdict === 'unknown') {
-      onWait(`${placeOf(owner)} last used ${root}; waiting 15 s to see whether it is still running`);
+      onWait(
+        `${placeOf(owner)} last used ${root}; waiting 15 s to see whether it is still running`,
+      );
       if (await isSilent(ownerFile, clock)) {
         return await replace(file, { ownerFile, here, isLocalDisk, clock, disk });
       }
@@ -272,7 +274,7 @@ function placeOf(owner: OwnerRecord | undefined): string {
 
 function inUse(root: string, owner: OwnerRecord | undefined): OrdinalError {
   const message = `${root} is in use by ${placeOf(owner)}, in another container or machine`;
-  const action = "stop that server; if it no longer exists, add --take-over";
+  const action = 'stop that server; if it no longer exists, add --take-over';
   return new OrdinalError('ORD_DATA_DIR_IN_USE', message, { action });
 }
 

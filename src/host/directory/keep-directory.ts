@@ -54,7 +54,10 @@ export function keepDirectory(
       const state = ownerState(ownership);
       if (state === 'ours') return;
       if (state === 'lost') lose();
-      const why = state === 'lost' ? "another server has taken over" : "this server cannot confirm that it still owns";
+      const why =
+        state === 'lost'
+          ? 'another server has taken over'
+          : 'this server cannot confirm that it still owns';
       throw new OrdinalError('ORD_DATA_DIR_LOST', `${why} the data directory`);
     },
     release() {

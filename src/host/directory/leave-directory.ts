@@ -30,7 +30,7 @@ export function leaveDirectory(
 ): never {
   const { host, process: other, pidNamespace: space } = successor ?? {};
   const isNear = other?.bootId === machineName() && space === pidNamespace();
-  logger.error("this server no longer owns the data directory and is exiting", {
+  logger.error('this server no longer owns the data directory and is exiting', {
     directory: directory.root,
     ...(other ? { host, pid: other.pid } : { reason: 'it was removed' }),
   });

@@ -75,7 +75,8 @@ export function readServerRecord(directory: DataDirectory): FoundServer | undefi
 function notReadable(root: string, cause: unknown): OrdinalError {
   const message = `the data directory ${root} belongs to another user`;
   return new OrdinalError('ORD_DATA_DIR', message, {
-    action: "if it belongs to root, run ordinal with sudo; otherwise choose another --name or --data-dir",
+    action:
+      'if it belongs to root, run ordinal with sudo; otherwise choose another --name or --data-dir',
     cause,
   });
 }

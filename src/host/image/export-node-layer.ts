@@ -39,7 +39,7 @@ async function exportFiles(engine: Engine, { image, platform }: BaseImage): Prom
   if (!created.isDone) {
     const cause = created.stderr.trim().split('\n').at(-1);
     const message = `${engine.command} could not fetch ${name} for ${platform}: ${cause}`;
-    const action = "choose another image with Node.js with --base-image";
+    const action = 'choose another image with Node.js with --base-image';
     throw new OrdinalError('ORD_IMAGE_BUILD', message, { action });
   }
   const container = created.stdout.trim();

@@ -127,5 +127,5 @@ function send(message: DialRequest | object): void {
 }
 
 function ended(): Error {
-  return new Error("the process that opens connections in the host network has exited");
+  return new Error('the process that opens connections in the host network has exited');
 }

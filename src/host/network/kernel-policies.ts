@@ -32,7 +32,7 @@ const NETWORK = {
   services: SERVICE_NETWORK,
   served: [DNS_SERVICE_ADDRESS, WAY_OUT_ADDRESS],
 };
-const FAILURE = { code: 'ORD_NFT', what: "the kernel rejected the NetworkPolicy rules" } as const;
+const FAILURE = { code: 'ORD_NFT', what: 'the kernel rejected the NetworkPolicy rules' } as const;
 const RETRY_MS = 5000;
 /** `nft` repeats the rule that it minds, with all its addresses. */
 const REASON_LENGTH_MAX = 200;
@@ -79,7 +79,8 @@ export class KernelPolicies implements PolicyEnforcer {
       this.#failure = undefined;
     } catch (error) {
       const [line = ''] = errorMessage(error).split('\n');
-      if (this.#failure === undefined) logger.error("NetworkPolicies are not enforced", { error: line });
+      if (this.#failure === undefined)
+        logger.error('NetworkPolicies are not enforced', { error: line });
       // The first reason stays: each try has other line numbers.
       this.#failure ??= line.slice(0, REASON_LENGTH_MAX);
       this.#retry = clock.schedule(RETRY_MS, () => void this.enforce());
@@ -105,7 +106,9 @@ export class KernelPolicies implements PolicyEnforcer {
     } else if (before === undefined || before === NO_POLICY_RULES) {
       // Apart from the others: not every kernel has rules for bridges.
       await nft(BRIDGE_RULES.closed).catch((error: unknown) => {
-        logger.warn("pods can bypass NetworkPolicies through the bridge", { error: errorMessage(error) });
+        logger.warn('pods can bypass NetworkPolicies through the bridge', {
+          error: errorMessage(error),
+        });
       });
     }
   }

@@ -28,7 +28,7 @@ export interface KernelTrafficOptions {
 const TABLE = 'ip ordinal';
 /** Also for programs of the nodes that ask at loopback; pods are kept from there by the rules. */
 const LEAD_FROM_LOOPBACK = `echo 1 >/proc/sys/net/ipv4/conf/${BRIDGE_NAME}/route_localnet`;
-const FAILURE = { code: 'ORD_NFT', what: "nft could not apply the Service rules" } as const;
+const FAILURE = { code: 'ORD_NFT', what: 'nft could not apply the Service rules' } as const;
 
 export function createKernelTraffic(options: KernelTrafficOptions): KernelTraffic {
   const { runner, dir, logger, onCarrier } = options;
@@ -51,7 +51,7 @@ export function createKernelTraffic(options: KernelTrafficOptions): KernelTraffi
     const gone = [...marks].filter((mark) => !rules.marks.has(mark));
     if (gone.length === 0) return;
     await forgetFlows(runner, dir, gone).catch((error: unknown) => {
-      logger.warn("UDP traffic may still be sent to deleted pods", {
+      logger.warn('UDP traffic may still be sent to deleted pods', {
         error: errorMessage(error),
       });
     });
@@ -59,7 +59,7 @@ export function createKernelTraffic(options: KernelTrafficOptions): KernelTraffi
   /** What finds no rule goes to the network process, which carries it instead. */
   const giveUp = async (error: unknown) => {
     isRefused = true;
-    logger.info("Service traffic falls back to a userspace proxy", { reason: errorMessage(error) });
+    logger.info('Service traffic falls back to a userspace proxy', { reason: errorMessage(error) });
     await runner.run(['nft', 'delete', 'table', ...TABLE.split(' ')]).catch(() => {});
     onCarrier(false);
   };

@@ -48,7 +48,7 @@ function openDoor(open: Parameters<LinkCarrier['takeFlows']>[0], logger: Logger)
   const listen = () => void door.listen({ host: LINK_DOOR.address, port: LINK_DOOR.port });
   let again: Timer | undefined;
   door.on('error', ({ message }) => {
-    logger.error("pods cannot reach linked clusters", { error: message });
+    logger.error('pods cannot reach linked clusters', { error: message });
     if (!door.listening) again = systemClock.schedule(AGAIN_MS, listen);
   });
   listen();

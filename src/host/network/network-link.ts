@@ -205,11 +205,11 @@ class Link implements NetworkLink {
     this.#namespace ??= createWayOutNamespace(runner, plan)
       .then(
         (problem) => {
-          if (problem) logger.warn("pods cannot reach addresses outside the cluster", { problem });
+          if (problem) logger.warn('pods cannot reach addresses outside the cluster', { problem });
         },
         (error: unknown) => {
           this.#namespace = undefined;
-          logger.error("the pod network is incomplete", { error: errorMessage(error) });
+          logger.error('the pod network is incomplete', { error: errorMessage(error) });
         },
       )
       .finally(() => rmSync(WAY_OUT_PENDING, { force: true }));
@@ -227,7 +227,7 @@ class Link implements NetworkLink {
   #lost(): void {
     if (this.#isEnding) return;
     const { clock, logger } = this.#options;
-    logger.warn("the network process exited and is being restarted");
+    logger.warn('the network process exited and is being restarted');
     const isSteady = steadyMs(clock) - this.#servedMs > STEADY_MS;
     void this.#fallBack().then(() => {
       this.#timer = clock.schedule(isSteady ? 0 : AGAIN_MS, () => this.#connect());

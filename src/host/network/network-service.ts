@@ -71,7 +71,8 @@ export async function openNetworkService(
   report: ServicesOptions['report'],
 ): Promise<NetworkService> {
   const enter = enterClusterNamespace(runtimeDir);
-  if (!enter) throw new OrdinalError('ORD_WAY_OUT', "the network namespace of the cluster does not exist");
+  if (!enter)
+    throw new OrdinalError('ORD_WAY_OUT', 'the network namespace of the cluster does not exist');
   const plan = clusterAddressPlan(runtimeDir);
   const runner = commandRunner(enter);
   const inCluster = { runner, clock: systemClock };

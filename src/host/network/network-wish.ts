@@ -16,7 +16,9 @@ export function heedWishes(runtimeDir: string, logger: Logger, want: () => void)
     watcher.on('error', () => {});
   } catch (error) {
     // The machine has no watches left: the network comes with the first pod.
-    logger.info("`ordinal run` may start before the network is ready", { error: errorMessage(error) });
+    logger.info('`ordinal run` may start before the network is ready', {
+      error: errorMessage(error),
+    });
   }
 }
 

@@ -10,7 +10,7 @@ import type { PolicyEnforcer } from '../../proxy/policy-feeder.ts';
 import type { DoorReport, TrafficFollower } from '../../proxy/traffic-feeder.ts';
 
 export const PLAIN_POLICIES: PolicyEnforcer = {
-  obstacle: () => "pods run as plain processes in the host network",
+  obstacle: () => 'pods run as plain processes in the host network',
 };
 
 export function createPlainTraffic(): TrafficFollower {

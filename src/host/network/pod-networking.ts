@@ -118,8 +118,8 @@ function createKernelParts(
 ) {
   let isCarriedByProcess = false;
   const refusal = () => {
-    if (missingTools(['nft']).length > 0) return "nft is not installed (package nftables)";
-    return isCarriedByProcess ? "nft rejected the Service rules" : undefined;
+    if (missingTools(['nft']).length > 0) return 'nft is not installed (package nftables)';
+    return isCarriedByProcess ? 'nft rejected the Service rules' : undefined;
   };
   const marker = POLICY_MARKER;
   const policies = new KernelPolicies({ ...tools, marker, refusal, clock: systemClock });

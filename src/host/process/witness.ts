@@ -81,7 +81,7 @@ export function ownWitness(): WitnessAddress {
   if (address) return address;
   thread ??= startThread();
   const port = thread.call({ listen: true }) as number;
-  if (port === 0) throw new OrdinalError('ORD_LISTEN', "cannot listen on 127.0.0.1");
+  if (port === 0) throw new OrdinalError('ORD_LISTEN', 'cannot listen on 127.0.0.1');
   return (address = { port, token: thread.token });
 }
 
@@ -117,7 +117,10 @@ function startThread() {
     Atomics.wait(done, 0, 0, THREAD_MS);
     const answer = receiveMessageOnPort(ours);
     if (answer) return answer.message;
-    throw new OrdinalError('ORD_THREAD', "cannot start the thread that checks other Ordinal processes");
+    throw new OrdinalError(
+      'ORD_THREAD',
+      'cannot start the thread that checks other Ordinal processes',
+    );
   };
   return { token, call };
 }

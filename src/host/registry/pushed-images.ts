@@ -52,7 +52,7 @@ export function partsOf(content: Buffer): string[] {
   };
   const parts = all.manifests ?? [all.config as Part, ...(all.layers ?? [])];
   const digests = parts.filter(({ urls }) => !urls).map(({ digest }) => digest);
-  if (!digests.every(isDigest)) throw new Error("it contains an invalid digest");
+  if (!digests.every(isDigest)) throw new Error('it contains an invalid digest');
   return digests;
 }
 

@@ -60,14 +60,15 @@ export function createRegistryApi(images: PushedImages): RequestListener {
 
 async function answer(images: PushedImages, request: IncomingMessage): Promise<Reply> {
   if (isOfWebPage(request))
-    return failure(403, 'DENIED', "this registry does not accept requests from web pages");
+    return failure(403, 'DENIED', 'this registry does not accept requests from web pages');
   const { pathname, searchParams: query } = new URL(`http://registry${request.url}`);
   if (pathname === '/v2/' || pathname === '/v2') return json(200, {});
   if (pathname === '/v2/_catalog') return json(200, { repositories: await images.repositories() });
   const [, name, part, last = ''] = PATH.exec(pathname) ?? [];
   if (name === undefined)
-    return failure(404, 'UNSUPPORTED', "this is an image registry; see /v2/_catalog");
-  if (!NAME.test(name)) return failure(400, 'NAME_INVALID', `${name} is not a valid repository name`);
+    return failure(404, 'UNSUPPORTED', 'this is an image registry; see /v2/_catalog');
+  if (!NAME.test(name))
+    return failure(400, 'NAME_INVALID', `${name} is not a valid repository name`);
   const method = request.method === 'HEAD' ? 'GET' : request.method;
   const handler = HANDLERS.get(`${method} ${part}`);
   if (!handler) return failure(405, 'UNSUPPORTED', `${method} is not supported for ${part}`);
@@ -121,7 +122,8 @@ const ofUpload =
   async (call) => {
     const { images, request, reference: id } = call;
     const size = /^[0-9a-f-]{36}$/.test(id) ? await images.uploadSize(id) : undefined;
-    if (size === undefined) return failure(404, 'BLOB_UPLOAD_UNKNOWN', `upload ${id} was not found`);
+    if (size === undefined)
+      return failure(404, 'BLOB_UPLOAD_UNKNOWN', `upload ${id} was not found`);
     const [start = size] = /\d+/.exec(request.headers['content-range'] ?? '') ?? [];
     return await (Number(start) === size ? handler(call) : progress(416, call));
   };
@@ -148,9 +150,10 @@ const ofManifest =
 
 const putManifest: Handler = async ({ images, request, name, reference }) => {
   const tag = isDigest(reference) ? undefined : reference;
-  if (tag !== undefined && !TAG.test(tag)) return failure(400, 'TAG_INVALID', `${tag} is not a valid tag`);
+  if (tag !== undefined && !TAG.test(tag))
+    return failure(400, 'TAG_INVALID', `${tag} is not a valid tag`);
   const content = await readUpTo(request, MANIFEST_BYTES_MAX);
-  if (!content) return failure(413, 'MANIFEST_INVALID', "a manifest must not be larger than 4 MiB");
+  if (!content) return failure(413, 'MANIFEST_INVALID', 'a manifest must not be larger than 4 MiB');
   const digest = digestOf(content, tag === undefined ? reference.split(':')[0] : undefined);
   if (tag === undefined && digest !== reference) {
     return failure(400, 'DIGEST_INVALID', `the manifest has the digest ${digest}`);
@@ -159,7 +162,11 @@ const putManifest: Handler = async ({ images, request, name, reference }) => {
   try {
     parts = partsOf(content);
   } catch {
-    return failure(400, 'MANIFEST_INVALID', "the body is not an OCI manifest or a Docker schema 2 manifest");
+    return failure(
+      400,
+      'MANIFEST_INVALID',
+      'the body is not an OCI manifest or a Docker schema 2 manifest',
+    );
   }
   for (const part of parts) {
     if ((await images.blobSize(part)) !== undefined) continue;

@@ -56,7 +56,7 @@ export async function provideVolume(volume: PersistentVolume): Promise<void> {
 }
 
 const NO_SNAPSHOTS =
-  "snapshots require sandboxed pods, because plain processes keep writing while their volume is copied";
+  'snapshots require sandboxed pods, because plain processes keep writing while their volume is copied';
 
 async function madeAtMs(path: string): Promise<number | undefined> {
   for (const one of [diskFile(path), path]) {

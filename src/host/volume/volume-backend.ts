@@ -56,7 +56,9 @@ export function createVolumeBackend(options: VolumeBackendOptions): VolumeBacken
       } catch (error) {
         // The machine's own file system has a limit for files.
         if (!(error instanceof Error && 'code' in error && error.code === 'EFBIG')) throw error;
-        throw new GrowthRefusedError(`the file system of this machine does not support files of ${storage}`);
+        throw new GrowthRefusedError(
+          `the file system of this machine does not support files of ${storage}`,
+        );
       }
     },
     async delete(volume) {
@@ -114,7 +116,7 @@ async function createFrom(
 ): Promise<MadeVolume> {
   const { volume, bytes, options } = made;
   const { directory, disks, copy, sizeNote } = options;
-  if (!copy) throw new Error("cloning a volume requires sandboxed pods");
+  if (!copy) throw new Error('cloning a volume requires sandboxed pods');
   if ('volume' in origin) await provideVolume(origin.volume);
   const from =
     'volume' in origin ? localPath(origin.volume) : snapshotPath(directory, origin.snapshotHandle);
@@ -129,13 +131,13 @@ async function createFrom(
   if (!isThere) await copy([{ from, to }]);
   if (isBlock(volume)) return await createRaw(to, bytes, disks);
   if (!(await exists(diskFile(to)))) return sizeNote === undefined ? {} : { sizeNote };
-  if (!disks) throw new Error("the source volume is a disk image, which this machine cannot mount");
+  if (!disks) throw new Error('the source volume is a disk image, which this machine cannot mount');
   const fsType = await disks.create(to, bytes);
   await disks.grow(to, fsType, bytes);
   return { fsType };
 }
 
-const TOO_LARGE = "The size of volumes larger than 4 TiB is not enforced.";
+const TOO_LARGE = 'The size of volumes larger than 4 TiB is not enforced.';
 
 const bytesOf = (storage = '0') => quantityToNumber(parseQuantity(storage));
 const localPath = ({ spec }: PersistentVolume) => spec?.local?.path ?? '';
@@ -156,5 +158,7 @@ function dataPath(volume: PersistentVolume, directory: string): string | undefin
 function within(root: string, path: string, volume: PersistentVolume): string {
   const absolute = resolve(path);
   if (absolute.startsWith(`${resolve(root)}${sep}`)) return absolute;
-  throw new Error(`volume ${nameOf(volume)}: ${path} is outside ${root}, so its data was not deleted`);
+  throw new Error(
+    `volume ${nameOf(volume)}: ${path} is outside ${root}, so its data was not deleted`,
+  );
 }

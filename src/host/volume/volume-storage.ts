@@ -44,10 +44,14 @@ function unpacker(logger: Logger): (path: string) => Promise<boolean> {
   return async (path) => {
     try {
       const isUnpacked = await unpackDisk(commandRunner(), path);
-      if (isUnpacked) logger.warn("a volume that root created was converted to a directory", { path });
+      if (isUnpacked)
+        logger.warn('a volume that root created was converted to a directory', { path });
       return isUnpacked;
     } catch (error) {
-      logger.error("a volume that root created cannot be used", { path, error: errorMessage(error) });
+      logger.error('a volume that root created cannot be used', {
+        path,
+        error: errorMessage(error),
+      });
       return false;
     }
   };

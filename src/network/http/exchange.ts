@@ -107,6 +107,6 @@ export function streamExchange(stream: ServerHttp2Stream, all: IncomingHttpHeade
       });
       content.body.pipe(stream);
     },
-    breakOff: () => void stream.destroy(new Error("the response is incomplete")),
+    breakOff: () => void stream.destroy(new Error('the response is incomplete')),
   };
 }

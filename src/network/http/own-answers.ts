@@ -52,7 +52,8 @@ export function answerUnknown(exchange: Exchange, request: RequestFacts, entranc
     .toSorted((one, other) => (one.url < other.url ? -1 : 1))
     .slice(0, LISTED_MAX);
   const title = `No Ingress or route serves ${request.host}${request.path}`;
-  const lead = rows.length > 0 ? "These addresses are served:" : "No Ingress or route is served yet.";
+  const lead =
+    rows.length > 0 ? 'These addresses are served:' : 'No Ingress or route is served yet.';
   if (!exchange.headers.accept?.includes('text/html')) {
     const lines = isGrpc(exchange)
       ? []

@@ -53,7 +53,7 @@ async function route(exchange: Exchange, entrance: Entrance, carrier: Carrier): 
   const request = factsOf(exchange);
   if (!request) return refuse(exchange, { status: 400, message: 'a path must start with /' });
   if (String(request.headers['x-forwarded-for']).split(',').length > HOPS_MAX) {
-    return refuse(exchange, { status: 508, message: "the request is caught in a routing loop" });
+    return refuse(exchange, { status: 508, message: 'the request is caught in a routing loop' });
   }
   const rule = findRule(entrance.site, request);
   if (!rule) return answerUnknown(exchange, request, entrance);
@@ -73,7 +73,10 @@ async function route(exchange: Exchange, entrance: Entrance, carrier: Carrier): 
     return exchange.answer(redirect.statusCode ?? 302, answerHeaders(headers, routed));
   }
   if (!backend)
-    return refuse(exchange, { status: 500, message: `${rule.source} has no backend for this request` });
+    return refuse(exchange, {
+      status: 500,
+      message: `${rule.source} has no backend for this request`,
+    });
   if ('status' in backend.to) {
     return refuse(exchange, { ...backend.to, message: `${rule.source}: ${backend.to.message}` });
   }
@@ -186,7 +189,7 @@ function openTunnel(
   const far = answer.tunnel;
   if (!near) {
     far.socket.destroy();
-    throw new Error("it switched protocols without an upgrade request");
+    throw new Error('it switched protocols without an upgrade request');
   }
   headers.set('connection', 'Upgrade').set('upgrade', answer.headers.upgrade ?? '');
   const lines = [...headers].flatMap(([name, all]) =>

@@ -103,5 +103,5 @@ function abort(stream: Duplex): void {
   if (breakOff) breakOff();
   else if ('resetAndDestroy' in stream && !stream.writableEnded)
     (stream as Socket).resetAndDestroy();
-  else stream.destroy(new Error("the peer closed the connection"));
+  else stream.destroy(new Error('the peer closed the connection'));
 }

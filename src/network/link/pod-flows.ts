@@ -14,7 +14,9 @@ const WAITING_BYTES_MAX = 256 * 1024;
 /** Throws Node's error. */
 export async function connectStream(host: string, port: number): Promise<Socket> {
   const socket = connect({ host, port, allowHalfOpen: true, noDelay: true, timeout: CONNECT_MS });
-  socket.once('timeout', () => socket.destroy(failure('ETIMEDOUT', "the connection was not answered")));
+  socket.once('timeout', () =>
+    socket.destroy(failure('ETIMEDOUT', 'the connection was not answered')),
+  );
   await once(socket, 'connect');
   return socket.setTimeout(0).on('error', () => {});
 }

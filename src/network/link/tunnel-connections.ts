@@ -34,7 +34,7 @@ export async function secure(socket: Duplex, settings: Settings, role: Role): Pr
     const peer = { servername: settings.peerName, ALPNProtocols: [PROTOCOLS[role]] };
     const secured = connect({ ...credentials(settings), ...peer, socket });
     secured.on('error', () => {});
-    secured.setTimeout(HANDSHAKE_MS, () => secured.destroy(new Error("the handshake timed out")));
+    secured.setTimeout(HANDSHAKE_MS, () => secured.destroy(new Error('the handshake timed out')));
     await once(secured, 'secureConnect');
     return secured.setTimeout(0);
   } catch (error) {

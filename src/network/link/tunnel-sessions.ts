@@ -71,7 +71,7 @@ function keepAlive(session: Http2Session, socket: TLSSocket, clock: Clock): void
   let silent = 0;
   const look = () => {
     if (session.destroyed) return;
-    if (++silent > SILENT_PINGS_MAX) return session.destroy(new Error("the peer does not respond"));
+    if (++silent > SILENT_PINGS_MAX) return session.destroy(new Error('the peer does not respond'));
     if (silent === 1 && !session.closed) session.ping((error) => void (error || (silent = 0)));
     timer = clock.schedule(PING_MS, look);
   };

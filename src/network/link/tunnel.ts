@@ -27,7 +27,8 @@ interface Told {
 }
 
 const AGAIN = { initialMs: 100, maxMs: 2000 };
-const API_ONLY = "but only their API servers are connected, because the pods of one cluster run as plain processes";
+const API_ONLY =
+  'but only their API servers are connected, because the pods of one cluster run as plain processes';
 
 export class LinkTunnel implements Tunnel {
   readonly #options: TunnelOptions;
@@ -67,7 +68,7 @@ export class LinkTunnel implements Tunnel {
     const { listen, dial } = this.#problems;
     const carriesPods = this.#tools.carriesPods && this.#told?.carriesPods;
     const limit = carriesPods ? undefined : API_ONLY;
-    const message = isUp ? limit : (listen ?? dial ?? "waiting for the other cluster");
+    const message = isUp ? limit : (listen ?? dial ?? 'waiting for the other cluster');
     const [port, peerPort] = [this.#port, this.#peerPort];
     return {
       isUp,
@@ -95,7 +96,10 @@ export class LinkTunnel implements Tunnel {
   async open(flow: Flow | 'api'): Promise<Duplex> {
     const session = this.#asking;
     if (!session || session.closed || session.destroyed || !this.isHeard) {
-      throw failure('EHOSTUNREACH', `the link is down: ${this.state.message ?? "the connection was lost"}`);
+      throw failure(
+        'EHOSTUNREACH',
+        `the link is down: ${this.state.message ?? 'the connection was lost'}`,
+      );
     }
     if (flow === 'api') return openStream(session, 'api');
     const stream = openStream(session, 'flow');
@@ -221,8 +225,9 @@ export class LinkTunnel implements Tunnel {
   async #lead(flow: Flow): Promise<Duplex> {
     const admission = this.#options.admit(flow);
     // What a policy stops gets no answer, as within a cluster.
-    if (admission === 'stopped') throw failure('ETIMEDOUT', "a NetworkPolicy denies the connection");
-    if (admission === 'unknown') throw failure('EHOSTUNREACH', "the Service is not exported");
+    if (admission === 'stopped')
+      throw failure('ETIMEDOUT', 'a NetworkPolicy denies the connection');
+    if (admission === 'unknown') throw failure('EHOSTUNREACH', 'the Service is not exported');
     const connect = flow.protocol === 'tcp' ? connectStream : connectDatagrams;
     return await connect(flow.address, flow.port);
   }

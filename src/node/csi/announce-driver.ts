@@ -21,7 +21,7 @@ export async function announceDriver(
   name: string,
   { nodeId = '', maxVolumesPerNode = 0, accessibleTopology }: NodeInfo,
 ): Promise<void> {
-  if (nodeId === '') throw new Error("the driver did not report a node ID");
+  if (nodeId === '') throw new Error('the driver did not report a node ID');
   const { client, nodeName } = place;
   const topology = accessibleTopology?.segments ?? {};
   const node = await client.resource(nodes).get({ name: nodeName });

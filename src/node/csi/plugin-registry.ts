@@ -79,7 +79,7 @@ export class PluginRegistry implements Runnable {
       this.#watcher.on('error', () => this.#watcher?.close());
     } catch (error) {
       const { logger } = this.#options;
-      logger.warn("storage drivers are discovered by polling", { error: errorMessage(error) });
+      logger.warn('storage drivers are discovered by polling', { error: errorMessage(error) });
     }
     this.#look(undefined);
   }
@@ -106,7 +106,7 @@ export class PluginRegistry implements Runnable {
         await this.#take(path, plugin);
       }
     } catch (error) {
-      this.#options.logger.warn("cannot discover storage drivers", { error: errorMessage(error) });
+      this.#options.logger.warn('cannot discover storage drivers', { error: errorMessage(error) });
     }
     this.#wake();
   }
@@ -174,6 +174,6 @@ export class PluginRegistry implements Runnable {
   async #remove(name: string, { isReplaced }: { isReplaced: boolean }): Promise<void> {
     this.#drivers.delete(name);
     if (!isReplaced) await withdrawDriver(this.#options, name);
-    this.#options.logger.info("storage driver unregistered", { driver: name });
+    this.#options.logger.info('storage driver unregistered', { driver: name });
   }
 }

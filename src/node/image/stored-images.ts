@@ -176,7 +176,7 @@ function requester({ machine, channel, logger }: StoredImagesOptions) {
   channel.listen((reply) => {
     if (reply) return settle(waiting, reply, logger);
     isOpen = false;
-    const ended = new ImageFailure('failing', "the process that pulls images has exited");
+    const ended = new ImageFailure('failing', 'the process that pulls images has exited');
     for (const { reject } of waiting.values()) reject(ended);
     waiting.clear();
   });

@@ -41,7 +41,7 @@ export function chooseRoot(facts: RootFacts): RootChoice {
   if (pull !== undefined) return afterFailure(facts, pull);
   if (policy === 'Never' && !isPresent) {
     const nowhere: RootChoice = { from: 'nowhere', reason: 'ErrImageNeverPull' };
-    return standIn(facts, "it is not present, and the pull policy forbids pulling it") ?? nowhere;
+    return standIn(facts, 'it is not present, and the pull policy forbids pulling it') ?? nowhere;
   }
   return isPresent && policy !== 'Always' ? { from: 'image' } : { from: 'registry' };
 }
@@ -54,7 +54,7 @@ function afterFailure(
   // Without a network what is here is the best there is.
   if (pull === 'unreachable' && facts.isPresent) return { from: 'image' };
   if (pull === 'failing' || facts.isPresent) return FAILED;
-  const because = pull === 'missing' ? "the image does not exist" : 'no registry can be reached';
+  const because = pull === 'missing' ? 'the image does not exist' : 'no registry can be reached';
   return standIn(facts, because) ?? FAILED;
 }
 

@@ -30,4 +30,6 @@ export function mayWrite({ uid, gid, mode }: Access, user: ContainerUser): boole
 
 /** What its event says; only root of the cluster has the rights of who started it. */
 export const closedFolder = (path: string, { uid }: ContainerUser): string =>
-  `user ${uid} cannot write to ${path}: it belongs to the user who started the server, ` + "who is mapped to root in containers. With `runAsUser: 0`, the container can write " + "there with the permissions of that user.";
+  `user ${uid} cannot write to ${path}: it belongs to the user who started the server, ` +
+  'who is mapped to root in containers. With `runAsUser: 0`, the container can write ' +
+  'there with the permissions of that user.';

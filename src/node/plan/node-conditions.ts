@@ -75,7 +75,7 @@ function abilityConditions(runtimeName: string, abilities: AbilitiesView): Plain
     type: 'ordinal.dev/SandboxAvailable',
     status: sandboxed ? 'True' : 'False',
     reason: sandboxed ? 'NamespacesWork' : 'PlainProcesses',
-    message: sandboxed ? "pods run in their own Linux namespaces" : notes,
+    message: sandboxed ? 'pods run in their own Linux namespaces' : notes,
   };
   const names = Object.keys(ABILITY_TYPES) as (keyof typeof ABILITY_TYPES)[];
   const missing = names

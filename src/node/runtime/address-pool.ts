@@ -41,7 +41,7 @@ export function addressPool({
       return address(candidate);
     }
     throw new OrdinalError('ORD_ADDRESSES_EXHAUSTED', `all ${count} pod addresses are in use`, {
-      action: "Delete pods on this node, or run more nodes.",
+      action: 'Delete pods on this node, or run more nodes.',
     });
   };
 }

@@ -304,7 +304,7 @@ export class Container {
   #lost(): Outcome | 'never-run' {
     const finishedAtMs = this.#options.clock.now();
     if (!this.#init && this.#isAdopted) return 'never-run';
-    if (!this.#init) return notStarted("it was killed while it was starting", finishedAtMs);
+    if (!this.#init) return notStarted('it was killed while it was starting', finishedAtMs);
     if (isAlive(this.#init)) this.#options.driver.killContainer(this.#record, this.#init);
     return {
       exitCode: EXIT_CODE_KILLED,

@@ -58,7 +58,7 @@ export class ExecPipes {
     const paths = numbers.map((number) => join(this.#dir, `${number}`));
     await runOrThrow(this.#runner, ['mkfifo', '-m', '666', ...paths], {
       code: 'ORD_EXEC',
-      what: "cannot create pipes",
+      what: 'cannot create pipes',
     });
     this.#free.push(...paths);
   }

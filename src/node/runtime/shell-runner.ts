@@ -106,7 +106,7 @@ class Shell {
 
   #end(): void {
     this.hasEnded = true;
-    for (const { reject } of this.#running.values()) reject(new Error("the shell has exited"));
+    for (const { reject } of this.#running.values()) reject(new Error('the shell has exited'));
     this.#running.clear();
   }
 }

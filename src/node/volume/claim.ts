@@ -27,7 +27,7 @@ export interface ClaimSources {
   readonly mounts?: readonly NodeMount[] | undefined;
 }
 
-export const NO_CSI = "CSI volumes require sandboxed pods (see `ordinal doctor`)";
+export const NO_CSI = 'CSI volumes require sandboxed pods (see `ordinal doctor`)';
 
 export interface ClaimedDirectory {
   readonly path: string;
@@ -69,7 +69,9 @@ async function requireAccess(
   const { nodeAffinity, accessModes = [], local } = volume.spec ?? {};
   const node = nodeAffinity?.required && (await reader.node(nodeName));
   if (nodeAffinity?.required && !(node && matchesNodeSelector(nodeAffinity.required, node))) {
-    throw new VolumeError(`volume ${nameOf(volume)} is not available on this node: no matching NodeSelectorTerms`);
+    throw new VolumeError(
+      `volume ${nameOf(volume)} is not available on this node: no matching NodeSelectorTerms`,
+    );
   }
   const alone = accessModes.length === 1 && accessModes[0] === 'ReadWriteOncePod';
   if (local && !(await users.add(local.path, { podUid, link, alone }))) {
@@ -161,6 +163,6 @@ function notMarked(volume: PersistentVolume): VolumeError {
 }
 
 function noDisks(volume: PersistentVolume): VolumeError {
-  const why = "is a disk image, which cannot be mounted on this machine (see `ordinal doctor`)";
+  const why = 'is a disk image, which cannot be mounted on this machine (see `ordinal doctor`)';
   return new VolumeError(`volume ${nameOf(volume)} ${why}`);
 }

@@ -1,7 +1,7 @@
 // Files as block devices: raw block volumes, which containers get without a file system.
 import { runOrThrow, type CommandRunner } from '../runtime/command-runner.ts';
 
-const failure = (what: string) => ({ code: 'ORD_VOLUME_DISK', what } as const);
+const failure = (what: string) => ({ code: 'ORD_VOLUME_DISK', what }) as const;
 
 interface LoopDevice {
   readonly name: string;
@@ -11,7 +11,7 @@ interface LoopDevice {
 
 async function loopDevices(runner: CommandRunner): Promise<LoopDevice[]> {
   const list = ['losetup', '--noheadings', '--raw', '--output', 'NAME,RO,BACK-FILE'];
-  const lines = await runOrThrow(runner, list, failure("cannot list the loop devices"));
+  const lines = await runOrThrow(runner, list, failure('cannot list the loop devices'));
   return lines.split('\n').flatMap((line) => {
     const [name = '', readOnly, file] = line.split(' ').map(unescaped);
     return file === undefined ? [] : [{ name, readOnly: readOnly === '1', file }];
@@ -43,7 +43,11 @@ const NO_DEVICE = 'the volume has no loop device';
 /** After the file has grown: programs that have it open see the new size. Throws OrdinalError. */
 export async function growDevices(runner: CommandRunner, file: string): Promise<void> {
   for (const { name } of (await loopDevices(runner)).filter((one) => one.file === file)) {
-    await runOrThrow(runner, ['losetup', '--set-capacity', name], failure("cannot expand the loop device"));
+    await runOrThrow(
+      runner,
+      ['losetup', '--set-capacity', name],
+      failure('cannot expand the loop device'),
+    );
   }
 }
 

@@ -116,7 +116,7 @@ export function volumeCopier(runner: CommandRunner): CopyVolumes {
     const locks = sources.flatMap((source) => ['flock', source]);
     const argv = [...locks, 'sh', '-c', COPY_SCRIPT, 'copy', ...words.flat()];
     try {
-      const what = "cannot copy the volume";
+      const what = 'cannot copy the volume';
       const report = await runOrThrow(runner, argv, { code: 'ORD_VOLUME_COPY', what });
       return { frozenMs: Number(report) };
     } catch (error) {

@@ -91,7 +91,7 @@ class Disks implements VolumeDisks {
       const handle = await open(draft, 'wx', 0o600);
       await handle.truncate(Math.max(bytes, format.leastBytes) + format.ownBytes);
       await handle.close();
-      await this.#run("created", format.make(draft));
+      await this.#run('created', format.make(draft));
       await rename(draft, file);
       return name;
     });
@@ -198,7 +198,10 @@ class Disks implements VolumeDisks {
   }
 
   async #run(what: string, argv: readonly string[]): Promise<string> {
-    const failure = { code: 'ORD_VOLUME_DISK', what: `the disk image of the volume could not be ${what}` } as const;
+    const failure = {
+      code: 'ORD_VOLUME_DISK',
+      what: `the disk image of the volume could not be ${what}`,
+    } as const;
     return await runOrThrow(this.#options.runner, argv, failure);
   }
 
@@ -223,12 +226,12 @@ class Disks implements VolumeDisks {
     if (await exists(sharedFile(path))) {
       // Nothing is to be recovered: it was frozen when it was copied.
       const options = `loop,ro,norecovery,${format.mountOptions}`;
-      await this.#run("mounted", ['mount', '-o', options, diskFile(path), path]);
+      await this.#run('mounted', ['mount', '-o', options, diskFile(path), path]);
       return;
     }
     // Deleted files free their room on the machine; the device goes with its last mount.
     const mountOptions = `loop,discard,${format.mountOptions}`;
-    await this.#run("mounted", ['mount', '-o', mountOptions, diskFile(path), path]);
+    await this.#run('mounted', ['mount', '-o', mountOptions, diskFile(path), path]);
     // Programs such as initdb want an empty directory.
     await this.#options.runner.run(['rmdir', `${path}/lost+found`]);
     if (await exists(growthFile(path))) await this.#finishGrowth(path, format);
@@ -236,17 +239,17 @@ class Disks implements VolumeDisks {
   }
 
   async #reserve(path: string, format: DiskFormat, isFull: boolean): Promise<void> {
-    const blocks = Number(await this.#run("read", ['stat', '-f', '-c', '%b', path]));
+    const blocks = Number(await this.#run('read', ['stat', '-f', '-c', '%b', path]));
     const find = ['findmnt', '--noheadings', '--output', 'SOURCE', '--mountpoint', path];
-    const device = (await this.#run("found", find)).trim();
+    const device = (await this.#run('found', find)).trim();
     const reserve = isFull ? blocks - 1 : format.usualReserve(blocks);
-    await this.#run("filled", format.reserve({ device, path }, reserve));
+    await this.#run('filled', format.reserve({ device, path }, reserve));
   }
 
   /** What still uses it keeps it for itself. */
   async #unmount(path: string): Promise<void> {
     this.#refused.delete(path);
-    if (await this.#isMounted(path)) await this.#run("unmounted", ['umount', '--lazy', path]);
+    if (await this.#isMounted(path)) await this.#run('unmounted', ['umount', '--lazy', path]);
     else if (await exists(diskFile(path))) {
       await detachDevices(this.#options.runner, diskFile(path));
     }
@@ -258,12 +261,12 @@ class Disks implements VolumeDisks {
     if (this.#refused.has(path)) return false;
     const file = diskFile(path);
     const list = ['losetup', '--noheadings', '--output', 'NAME', '--associated', file];
-    const device = (await this.#run("found", list)).trim().split('\n')[0] ?? '';
+    const device = (await this.#run('found', list)).trim().split('\n')[0] ?? '';
     if (device === '' && format.growFile) {
-      await this.#run("expanded", format.growFile(file));
+      await this.#run('expanded', format.growFile(file));
     } else if (device === '' || !(await this.#isMounted(path))) return false;
     else {
-      await this.#run("expanded", ['losetup', '--set-capacity', device]);
+      await this.#run('expanded', ['losetup', '--set-capacity', device]);
       const { exitCode } = await this.#options.runner.run(format.growMounted({ device, path }));
       if (exitCode !== 0) {
         this.#refused.add(path);
@@ -279,13 +282,19 @@ class Disks implements VolumeDisks {
 
 async function requireDisk(path: string): Promise<void> {
   if (await exists(diskFile(path))) return;
-  throw new OrdinalError('ORD_VOLUME_DISK', `the disk image ${diskFile(path)} of the volume is missing`);
+  throw new OrdinalError(
+    'ORD_VOLUME_DISK',
+    `the disk image ${diskFile(path)} of the volume is missing`,
+  );
 }
 
 function formatNamed(name: string): DiskFormat {
   const format = Object.hasOwn(DISK_FORMATS, name) && DISK_FORMATS[name as DiskFormatName];
   if (format) return format;
-  throw new OrdinalError('ORD_VOLUME_DISK', `volumes with the file system ${name} are not supported`);
+  throw new OrdinalError(
+    'ORD_VOLUME_DISK',
+    `volumes with the file system ${name} are not supported`,
+  );
 }
 
 const XFS_MAGIC = 'XFSB';

@@ -67,7 +67,7 @@ export async function startWithItsRights(
     await stopAll([running, { stop: () => transport.close() }]);
     if (record.missing.length === 0) return;
     const message = `${name} lacks RBAC permissions: ${record.missing.join(', ')}`;
-    throw new OrdinalError('ORD_RIGHTS', message, { action: "add them to its `uses`" });
+    throw new OrdinalError('ORD_RIGHTS', message, { action: 'add them to its `uses`' });
   };
   // An informer that is refused would wait for ever.
   const started = running.start().then(() => true);

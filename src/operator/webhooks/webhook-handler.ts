@@ -28,7 +28,7 @@ const BODY_BYTES_MAX = 64 * 1024 * 1024;
 const REQUESTS: Metric = {
   name: 'controller_runtime_webhook_requests_total',
   type: 'counter',
-  help: "Total number of webhook requests by HTTP status code",
+  help: 'Total number of webhook requests by HTTP status code',
 };
 
 export function webhookHandler(operator: OperatorDefinition, tools: HandlerTools): RequestListener {
@@ -45,7 +45,8 @@ export function webhookHandler(operator: OperatorDefinition, tools: HandlerTools
     const answer = answers.get(path);
     if (!answer) return failure(404, 'there is no such webhook');
     const review = await readReview(request);
-    if (!review?.request) return failure(400, "the body is not an AdmissionReview or a ConversionReview");
+    if (!review?.request)
+      return failure(400, 'the body is not an AdmissionReview or a ConversionReview');
     try {
       const response = { ...(await answer(review.request)), uid: review.request.uid };
       return [200, { apiVersion: review.apiVersion, kind: review.kind, response }];

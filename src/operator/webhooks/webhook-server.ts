@@ -128,7 +128,7 @@ class WebhookServer {
       await keepLines(this.#server, { name, connection: place.over, clock, signal });
       return `https://${name}${WEBHOOK_LINE_DOMAIN}`;
     } catch (error) {
-      logger.warn("webhooks listen on the loopback address; a remote cluster needs --webhook-url", {
+      logger.warn('webhooks listen on the loopback address; a remote cluster needs --webhook-url', {
         error: errorMessage(error),
       });
       return undefined;
@@ -149,7 +149,9 @@ class WebhookServer {
     this.#timer = this.#tools.clock.schedule(REFRESH_MS, () => {
       if (this.#state === 'stopped') return;
       const warn = (error: unknown) =>
-        this.#tools.logger.warn("cannot renew the webhook configuration", { error: errorMessage(error) });
+        this.#tools.logger.warn('cannot renew the webhook configuration', {
+          error: errorMessage(error),
+        });
       this.#work = this.#refresh(callee)
         .catch(warn)
         .then(() => this.#again(callee));
@@ -211,6 +213,6 @@ function httpsUrl(text: string): URL {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url?.protocol === 'https:' && url.pathname === '/' && url.search === '') return url;
   throw new OrdinalError('ORD_OPERATOR', `${text} is not a valid webhook URL`, {
-    action: "use the form https://HOST:PORT",
+    action: 'use the form https://HOST:PORT',
   });
 }

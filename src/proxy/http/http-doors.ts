@@ -139,6 +139,6 @@ function whyClosed(error: unknown): string {
   const code = systemErrorCode(error);
   if (code === 'EADDRINUSE') return 'is in use';
   return code === 'EACCES'
-    ? "can only be opened by root"
+    ? 'can only be opened by root'
     : `cannot be opened: ${errorMessage(error)}`;
 }

@@ -126,7 +126,7 @@ export class LinkKeeper implements ClusterSet, Runnable {
 
   async #openBy(kept: Kept | undefined, flow: Flow | 'api'): Promise<Duplex> {
     if (kept) return await kept.tunnel.open(flow);
-    throw Object.assign(new Error("no link leads to that cluster"), { code: 'ENETUNREACH' });
+    throw Object.assign(new Error('no link leads to that cluster'), { code: 'ENETUNREACH' });
   }
 
   #openFlow(flow: Flow): Promise<Duplex> {

@@ -26,4 +26,5 @@ export function plainTraffic(owner: string, { ports }: Traffic): PlainTraffic {
 }
 
 const CLOSED =
-  "is not opened because pods run as plain processes (see `ordinal doctor`); only TCP " + "node ports are available";
+  'is not opened because pods run as plain processes (see `ordinal doctor`); only TCP ' +
+  'node ports are available';

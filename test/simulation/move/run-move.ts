@@ -226,7 +226,8 @@ class Run {
         if ((isWrite || !strike?.ofWrites) && --left === 0) {
           this.blows++;
           world.log(process.name, `struck at ${request.method} ${request.path}`);
-          if (strike?.blow === 'interrupt') interruption.abort(new OrdinalError('ORD_INTERRUPTED', 'Ctrl-C'));
+          if (strike?.blow === 'interrupt')
+            interruption.abort(new OrdinalError('ORD_INTERRUPTED', 'Ctrl-C'));
           else {
             if (strike?.blow === 'freeze') process.freeze(4000 + this.#random.integer(20_000));
             else if (this.#living.delete(process)) process.kill();

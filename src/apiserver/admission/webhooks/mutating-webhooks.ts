@@ -111,7 +111,7 @@ function parsePatch(text: string, name: string): Json[] {
     operations = undefined;
   }
   if (Array.isArray(operations)) return operations as Json[];
-  const why = 'received undecodable patch in webhook response: it is no list of operations';
+  const why = 'received undecodable patch in webhook response: it is not a list of operations';
   throw internalError(`failed calling webhook ${JSON.stringify(name)}: ${why}`);
 }
 

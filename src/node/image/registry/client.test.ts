@@ -150,7 +150,9 @@ describe('resolving', () => {
     addImage(registry, 'library/redis', { tags: ['7'], architecture: 'arm64' });
     expect(await failure(resolve('redis:7'))).toMatchObject({
       kind: 'invalid',
-      message: expect.stringContaining('the image is not available for linux/amd64, only for: linux/arm64'),
+      message: expect.stringContaining(
+        'the image is not available for linux/amd64, only for: linux/arm64',
+      ),
     });
   });
 
@@ -244,7 +246,7 @@ describe('failures that the caller can tell apart', () => {
   test('nobody there', async () => {
     const error = await failure(resolve('nowhere.lan/app'));
     expect(error).toMatchObject({ kind: 'unreachable', code: 'ORD_REGISTRY_UNREACHABLE' });
-    expect(error.message).toBe("nowhere.lan/app:latest: cannot reach nowhere.lan: no such host");
+    expect(error.message).toBe('nowhere.lan/app:latest: cannot reach nowhere.lan: no such host');
     const { host } = mirror;
     await mirror.close();
     const refused = await failure(resolve(`${host}/app`));
@@ -367,7 +369,9 @@ describe('pull limits', () => {
     expect(image.warnings).toEqual([]);
     remaining = 15;
     const [warning, ...more] = (await resolve('redis:7', { client })).warnings;
-    expect(warning).toContain('docker.io: 15 of 100 pulls in 6 hours are left. Log in to raise the limit');
+    expect(warning).toContain(
+      'docker.io: 15 of 100 pulls in 6 hours are left. Log in to raise the limit',
+    );
     expect(more).toEqual([]);
     expect((await resolve('redis:7', { client })).warnings).toEqual([]);
   });

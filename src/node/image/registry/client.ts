@@ -95,7 +95,10 @@ export function createRegistryClient(options: RegistryClientOptions): RegistryCl
       });
       const { notices, ...resolved } = value;
       const { host } = session.endpoint;
-      const texts = [...refused.map((source) => `rejected the credentials of ${source}`), ...notices];
+      const texts = [
+        ...refused.map((source) => `rejected the credentials of ${source}`),
+        ...notices,
+      ];
       const warnings = texts.map((text) => `${host}: ${text}`).filter((text) => firstTime(text));
       const { pullLimit: limit } = resolved;
       // The number changes each time; the first will do.

@@ -7,13 +7,13 @@ const NETWORK = "Check the registry's name, this machine's network and DNS, and 
 /** Nobody there: trying again at once changes nothing. */
 const UNREACHABLE: Readonly<Record<string, string>> = {
   ENOTFOUND: 'no such host',
-  EAI_AGAIN: "the DNS lookup failed because the DNS server does not respond",
+  EAI_AGAIN: 'the DNS lookup failed because the DNS server does not respond',
   ECONNREFUSED: 'connection refused',
   ENETUNREACH: 'network is unreachable',
   EHOSTUNREACH: 'no route to host',
   EADDRNOTAVAIL: 'network is unreachable',
-  ETIMEDOUT: "no response",
-  UND_ERR_CONNECT_TIMEOUT: "no response",
+  ETIMEDOUT: 'no response',
+  UND_ERR_CONNECT_TIMEOUT: 'no response',
 };
 
 /** Breaks that the next try may well not see. */
@@ -22,7 +22,7 @@ const PASSING: Readonly<Record<string, string>> = {
   EPIPE: 'closed the connection',
   UND_ERR_SOCKET: 'closed the connection',
   UND_ERR_CLOSED: 'closed the connection',
-  UND_ERR_HEADERS_TIMEOUT: "did not respond in time",
+  UND_ERR_HEADERS_TIMEOUT: 'did not respond in time',
   UND_ERR_BODY_TIMEOUT: 'stopped sending',
   UND_ERR_RES_CONTENT_LENGTH_MISMATCH: 'sent less than it announced',
 };
@@ -54,20 +54,22 @@ export function connectionFailure(host: string, cause: unknown): RegistryFailure
   }
   if (/CERT|_SIGNATURE|ALTNAME/.test(code)) {
     const advice =
-      `Specify its CA certificate in registries.yaml (configs, "${host}", tls, ca_file), or ` + "add it to the trust store of this machine.";
+      `Specify its CA certificate in registries.yaml (configs, "${host}", tls, ca_file), or ` +
+      'add it to the trust store of this machine.';
     return unreachable(`its certificate is not accepted: ${errorMessage(cause)}`, { advice });
   }
   if (code === 'EPROTO' || code.startsWith('ERR_SSL')) {
     const advice =
-      `If it uses plain HTTP, specify that in registries.yaml: mirrors, "${host}", endpoint, ` + `"http://${host}".`;
-    return unreachable("it does not support HTTPS", { advice });
+      `If it uses plain HTTP, specify that in registries.yaml: mirrors, "${host}", endpoint, ` +
+      `"http://${host}".`;
+    return unreachable('it does not support HTTPS', { advice });
   }
   // undici's words for what a proxy answers.
   if (/^Proxy (response|Authentication)/.test(errorMessage(cause))) {
-    const advice = "Check HTTP_PROXY and HTTPS_PROXY, and whether the proxy requires credentials.";
+    const advice = 'Check HTTP_PROXY and HTTPS_PROXY, and whether the proxy requires credentials.';
     return unreachable(`the proxy refused the connection: ${errorMessage(cause)}`, { advice });
   }
   // An AggregateError of several addresses has no message of its own.
-  const text = errorMessage(cause) || code || "no response";
+  const text = errorMessage(cause) || code || 'no response';
   return new RegistryFailure('failing', `${host}: ${text}`, { advice: NETWORK, cause });
 }

@@ -70,7 +70,9 @@ describe('certificates', () => {
   test('of nobody that we know: says what to do', async () => {
     const error = await pull(`${secure.host}/app:1`, tls(secure.host, 'ca_file: ""'));
     expect(error).toMatchObject({ kind: 'unreachable', code: 'ORD_REGISTRY_UNREACHABLE' });
-    expect(error?.message).toContain(`cannot reach ${secure.host}: its certificate is not accepted`);
+    expect(error?.message).toContain(
+      `cannot reach ${secure.host}: its certificate is not accepted`,
+    );
     expect(error?.action).toContain(`(configs, "${secure.host}", tls, ca_file)`);
   });
 
@@ -160,7 +162,9 @@ configs: {registry.lan: {tls: {ca_file: ca.pem}}}
     for (const name of ['registry.lan/app:1', 'plain.lan/app:1']) {
       const error = await pull(name, file, envOf('me:geheim@'));
       expect(error).toMatchObject({ kind: 'unreachable' });
-      expect(`${error?.message} ${error?.action}`).toMatch(/proxy (refused the connection|requires credentials).*credentials/i);
+      expect(`${error?.message} ${error?.action}`).toMatch(
+        /proxy (refused the connection|requires credentials).*credentials/i,
+      );
       expect(`${error?.stack}${String(error?.cause)}`).not.toContain('geheim');
     }
   });

@@ -68,7 +68,8 @@ export function createContentLoader(
     const own = await fromHere(digest);
     if (own) return { digest, bytes: own, contentType: undefined };
     const { bytes, headers } = await load(`${path}/${digest}`);
-    if (!isContentOf(bytes, digest)) throw invalid(`${host} sent content that does not match ${digest}`);
+    if (!isContentOf(bytes, digest))
+      throw invalid(`${host} sent content that does not match ${digest}`);
     return { digest, bytes, contentType: text(headers['content-type']) };
   };
 

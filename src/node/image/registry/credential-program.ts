@@ -29,7 +29,8 @@ export async function askHelper(
   { clock, env, timeoutMs = TIMEOUT_MS }: HelperOptions,
 ): Promise<HelperAnswer> {
   const program = `docker-credential-${name}`;
-  if (!/^[\w.-]+$/.test(name)) return { fault: `${JSON.stringify(program)} is not a valid program name` };
+  if (!/^[\w.-]+$/.test(name))
+    return { fault: `${JSON.stringify(program)} is not a valid program name` };
   // A group of its own, so that what it starts ends with it.
   const child = spawn(program, ['get'], {
     env: { ...env },
@@ -48,7 +49,7 @@ export async function askHelper(
     return exitCode === 0 ? readAnswer(program, output) : readRefusal(program, output);
   } catch (error) {
     const isMissing = isNotInstalled(program, error);
-    return { fault: `${program} ${isMissing ? 'is not installed' : "cannot be started"}` };
+    return { fault: `${program} ${isMissing ? 'is not installed' : 'cannot be started'}` };
   } finally {
     abort.abort();
   }

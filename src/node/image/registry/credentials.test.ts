@@ -176,7 +176,9 @@ describe('programs that keep logins', () => {
     await helper('slow', `sleep 1000 & echo $! > ${pidFile}; wait`);
     const path = await write('.docker/config.json', '{"credsStore": "slow"}');
     const { notes } = await lookup(user({}, 1_000));
-    expect(notes).toEqual([`docker-credential-slow did not respond within 1 s (configured in ${path})`]);
+    expect(notes).toEqual([
+      `docker-credential-slow did not respond within 1 s (configured in ${path})`,
+    ]);
     const pid = Number(await readFile(pidFile, 'utf8'));
     // Gone, or dead and not yet buried.
     const state = () => readFile(`/proc/${pid}/stat`, 'utf8').catch(() => 'gone Z');

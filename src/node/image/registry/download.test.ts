@@ -226,7 +226,7 @@ describe('a blob', () => {
     const full = await failure(download());
     expect(full).toMatchObject({
       code: 'ORD_IMAGE_FILE',
-      message: "cannot write /dev/full: the disk is full",
+      message: 'cannot write /dev/full: the disk is full',
     });
     file = join(folder, 'nowhere', 'blob');
     expect(await failure(download())).toMatchObject({ code: 'ORD_IMAGE_FILE' });

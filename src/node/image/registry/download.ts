@@ -49,7 +49,7 @@ export async function downloadBlob(
     await part.close();
   }
   throw invalid(`${digest} arrived damaged twice`, {
-    advice: "Try again; if the error persists, the registry or a proxy has a damaged copy.",
+    advice: 'Try again; if the error persists, the registry or a proxy has a damaged copy.',
   });
 }
 

@@ -128,6 +128,6 @@ function rewritten(repository: string, mirror: Mirror | undefined): string {
   if (isRepository(name)) return name;
   const message = `registries.yaml rewrites ${repository} to ${JSON.stringify(name)}`;
   throw new OrdinalError('ORD_REGISTRIES_FILE', message, {
-    action: "Correct the rewrite so that it produces a valid repository name.",
+    action: 'Correct the rewrite so that it produces a valid repository name.',
   });
 }

@@ -129,6 +129,6 @@ export function requireSafe(
   if (url.protocol === 'http:' && isAllowed) return;
   throw new RegistryFailure('failing', `${from.host} refers to ${url.protocol}//${url.host}`, {
     advice:
-      "Only HTTPS URLs are followed; to trust a host without HTTPS, list it in registries.yaml.",
+      'Only HTTPS URLs are followed; to trust a host without HTTPS, list it in registries.yaml.',
   });
 }

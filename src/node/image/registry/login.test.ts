@@ -197,7 +197,9 @@ describe('plain logins', () => {
       return true;
     });
     const image = await pull();
-    expect(image.warnings).toEqual(['docker.io: rejected the credentials of secret default/regcred']);
+    expect(image.warnings).toEqual([
+      'docker.io: rejected the credentials of secret default/regcred',
+    ]);
   });
 
   test('a refused one is named, but not shown, even if the server repeats it', async () => {

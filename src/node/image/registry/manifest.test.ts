@@ -45,7 +45,11 @@ describe('manifests', () => {
   );
 
   test.each<[string, unknown, string | undefined]>([
-    ['declares the type application/vnd.docker', { ...image, mediaType: DOCKER_MANIFEST }, OCI_MANIFEST],
+    [
+      'declares the type application/vnd.docker',
+      { ...image, mediaType: DOCKER_MANIFEST },
+      OCI_MANIFEST,
+    ],
     ['is both an index and an image', { ...image, manifests: [] }, OCI_MANIFEST],
     ['is both an index and an image', { ...image, manifests: [] }, OCI_INDEX],
     ['"schema 1", which is not supported', { schemaVersion: 1, fsLayers: [] }, undefined],

@@ -61,7 +61,7 @@ export function parseManifest(
 ): ImageManifest | ImageIndex {
   const declared = (contentType ?? '').split(';', 1)[0]?.trim().toLowerCase() ?? '';
   if (declared === 'text/html') {
-    throw invalid("the registry returned a web page instead of a manifest", {
+    throw invalid('the registry returned a web page instead of a manifest', {
       advice: 'Check that this is a registry, and that no proxy or login page is in between.',
     });
   }
@@ -101,10 +101,12 @@ function typeOf(document: JsonObject, declared: string): string {
   if (typeof own !== 'string') throw invalid("the manifest's mediaType is not a string");
   const isVague = VAGUE_TYPES.includes(declared);
   if (own !== '' && !isVague && own !== declared) {
-    throw invalid(`the manifest declares the type ${own.slice(0, 100)} but was served as ${declared}`);
+    throw invalid(
+      `the manifest declares the type ${own.slice(0, 100)} but was served as ${declared}`,
+    );
   }
   if (manifests !== undefined && (config !== undefined || layers !== undefined)) {
-    throw invalid("the manifest is both an index and an image");
+    throw invalid('the manifest is both an index and an image');
   }
   if (!isVague) return declared;
   return own || (manifests === undefined ? OCI_MANIFEST : OCI_INDEX);
@@ -129,7 +131,7 @@ function readManifest(document: JsonObject, mediaType: string): ImageManifest {
   const image = readDescriptor(config, 'config');
   if (!IMAGE_CONFIGS.includes(image.mediaType)) {
     throw invalid(`this is not a container image but ${image.mediaType.slice(0, 100)}`, {
-      advice: "Registries also store charts, signatures and other artifacts; check the name.",
+      advice: 'Registries also store charts, signatures and other artifacts; check the name.',
     });
   }
   return {

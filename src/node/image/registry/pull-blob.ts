@@ -74,7 +74,7 @@ function linkSource(
   { http, clock, plainHosts }: PullBlobOptions,
 ): BlobSource {
   return async ({ headers, accepts, signal }) => {
-    if (!URL.canParse(link)) throw invalid("the manifest contains an invalid URL");
+    if (!URL.canParse(link)) throw invalid('the manifest contains an invalid URL');
     const url = new URL(link);
     requireSafe(url, { from, plainHosts });
     const reply = await http.send({ url, headers, signal });

@@ -56,7 +56,8 @@ function readFields(fields: YamlFields, folder: string): RegistriesFile {
   const members = (path: FieldPath, kind: string) => {
     const known = KNOWN_FIELDS[kind] ?? [];
     for (const [name, field] of fields.members(path)) {
-      if (!known.includes(name)) note(field, `is an unknown field (known fields: ${known.join(', ')})`);
+      if (!known.includes(name))
+        note(field, `is an unknown field (known fields: ${known.join(', ')})`);
     }
   };
   members([], 'file');
@@ -119,7 +120,7 @@ function readMirror(fields: YamlFields, path: FieldPath): Mirror {
 /** The endpoint, or what is wrong with it. */
 function parseEndpoint(text: string): MirrorEndpoint | string {
   const [, scheme, host = '', path = ''] = /^(?:(\w+):\/\/)?([^/?#]*)([^?#]*)$/.exec(text) ?? [];
-  if (host.includes('@')) return "has credentials in a URL; move them to configs, auth";
+  if (host.includes('@')) return 'has credentials in a URL; move them to configs, auth';
   if (host === '' || !URL.canParse(`http://${host}`) || !/^(https?)?$/.test(scheme ?? '')) {
     return `has "${text}", which is not a URL of the form https://HOST:PORT`;
   }

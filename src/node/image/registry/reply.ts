@@ -54,8 +54,9 @@ export async function failureOf(
   }
   if (statusCode === 401 || statusCode === 403) return deniedFailure(host, said);
   if (statusCode === 407) {
-    const advice = "Add the credentials to HTTP_PROXY or HTTPS_PROXY: http://USER:PASSWORD@HOST:PORT.";
-    return new RegistryFailure('unreachable', "the proxy requires credentials", { advice });
+    const advice =
+      'Add the credentials to HTTP_PROXY or HTTPS_PROXY: http://USER:PASSWORD@HOST:PORT.';
+    return new RegistryFailure('unreachable', 'the proxy requires credentials', { advice });
   }
   if (statusCode === 429) return tooMany(reply, { host, said, nowMs });
   const isPassing = statusCode === 408 || (statusCode >= 500 && statusCode !== 501);

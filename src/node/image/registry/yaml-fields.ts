@@ -54,7 +54,7 @@ export function parseYamlFields(content: string): YamlFields {
 
   const textOf = (value: unknown, path: FieldPath) => {
     if (value === undefined || value === '') return undefined;
-    if (typeof value !== 'string') throw fail(path, "must be a string");
+    if (typeof value !== 'string') throw fail(path, 'must be a string');
     return value;
   };
 
@@ -99,7 +99,7 @@ function toValue(document: Document.Parsed): unknown {
   try {
     return document.toJS() ?? {};
   } catch {
-    throw new FieldError("not valid YAML: a string that begins with * must be written in quotes");
+    throw new FieldError('not valid YAML: a string that begins with * must be written in quotes');
   }
 }
 

@@ -80,8 +80,7 @@ async function dockerImage(
 ): Promise<ArchivedImage> {
   const { Config, Layers, RepoTags } = isObject(entry) ? entry : {};
   const config = typeof Config === 'string' ? await files.read(Config) : undefined;
-  if (!config || !Array.isArray(Layers))
-    throw damaged("manifest.json refers to missing files");
+  if (!config || !Array.isArray(Layers)) throw damaged('manifest.json refers to missing files');
   const names = Array.isArray(RepoTags) ? RepoTags.map(String) : [];
   const manifestDigest = digests.get(sha256(config));
   return { config, layers: Layers.map(String), names, manifestDigest };
@@ -124,7 +123,8 @@ async function ociImage(
     return { ...image, names: namesOf(descriptor), manifestDigest: descriptor.digest };
   }
   const [configDescriptor] = descriptorsOf([config]);
-  if (!configDescriptor) throw damaged(`the manifest ${descriptor.digest} does not specify a configuration`);
+  if (!configDescriptor)
+    throw damaged(`the manifest ${descriptor.digest} does not specify a configuration`);
   return {
     config: await readBlob(files, configDescriptor.digest),
     layers: descriptorsOf(layers).map(({ digest }) => blobPath(digest)),

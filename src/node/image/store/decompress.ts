@@ -20,7 +20,7 @@ const FOREIGN: readonly (readonly [name: string, magic: readonly number[]])[] = 
   ['zip', [0x50, 0x4b, 0x03, 0x04]],
 ];
 
-const SEVERAL_FRAMES = "the data is damaged or compressed in several zstd frames";
+const SEVERAL_FRAMES = 'the data is damaged or compressed in several zstd frames';
 
 interface Unpacker {
   readonly input: Writable;
@@ -67,7 +67,7 @@ async function peek(source: Readable): Promise<Buffer> {
     if (chunk) head = Buffer.concat([head, chunk]);
     else await Promise.race([once(source, 'readable'), once(source, 'end')]);
   }
-  if (source.readableEnded && head.length > 0) throw damaged("the archive is truncated");
+  if (source.readableEnded && head.length > 0) throw damaged('the archive is truncated');
   if (head.length > 0) source.unshift(head);
   return head;
 }
@@ -79,7 +79,10 @@ function compressionOf(head: Buffer): Compression {
   const isSkippable = ((head[0] ?? 0) & 0xf0) === 0x50 && head.subarray(1, 4).equals(SKIPPABLE);
   if (startsWith([0x28, 0xb5, 0x2f, 0xfd]) || isSkippable) return 'zstd';
   const foreign = FOREIGN.find(([, magic]) => startsWith(magic));
-  if (foreign) throw damaged(`images compressed with ${foreign[0]} are not supported; decompress the file first`);
+  if (foreign)
+    throw damaged(
+      `images compressed with ${foreign[0]} are not supported; decompress the file first`,
+    );
   return 'none';
 }
 
@@ -96,7 +99,7 @@ function gunzip(): Unpacker {
 function unzstd(source: Readable): Unpacker {
   if (missingTools(['zstd']).length === 0) return zstdProgram();
   const { createZstdDecompress } = zlib as { createZstdDecompress?: (options: object) => Duplex };
-  if (!createZstdDecompress) throw zstdMissing("the data is compressed with zstd");
+  if (!createZstdDecompress) throw zstdMissing('the data is compressed with zstd');
   const stream = createZstdDecompress({ chunkSize: CHUNK_BYTES }) as Duplex & ZlibCounter;
   let given = 0;
   source.on('data', (chunk: Buffer) => (given += chunk.length));

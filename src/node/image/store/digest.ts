@@ -13,7 +13,7 @@ export function isDigest(text: string): boolean {
 export function digestName(digest: string): string {
   if (isDigest(digest)) return digest.replace(':', '-');
   throw new OrdinalError('ORD_IMAGE_DIGEST', `${JSON.stringify(digest)} is not a valid digest`, {
-    action: "The image is damaged or has an unknown format; pull it again.",
+    action: 'The image is damaged or has an unknown format; pull it again.',
   });
 }
 

@@ -66,7 +66,7 @@ function parseObject(text: string): Json {
   } catch {
     // Said below.
   }
-  throw damaged("the configuration of the image is not a JSON object");
+  throw damaged('the configuration of the image is not a JSON object');
 }
 
 export function isObject(value: unknown): value is Json {

@@ -118,7 +118,7 @@ export async function syncLayers({ directory, runner }: StoreContext): Promise<v
   if (fresh.length === 0) return;
   await runOrThrow(runner, ['sync', '-f', directory], {
     code: 'ORD_IMAGE_STORE',
-    what: "cannot flush the layers to disk",
+    what: 'cannot flush the layers to disk',
   });
   for (const name of fresh) {
     // Another process may have collected it.

@@ -72,7 +72,8 @@ export function resolveDirectory(root: Place, parts: readonly string[]): Place {
       place = step(place, name);
       continue;
     }
-    if (++links > LINKS_MAX) throw damaged(`the archive has a path with a symbolic link loop: ${name}`);
+    if (++links > LINKS_MAX)
+      throw damaged(`the archive has a path with a symbolic link loop: ${name}`);
     if (node.target.startsWith('/')) place = root;
     pending.push(...node.target.split('/').reverse());
   }

@@ -194,7 +194,11 @@ test.each([
 
 test.each([
   ['text', Buffer.from('hello '.repeat(200)), 'it is not a tar archive'],
-  ['a zip file', Buffer.from('PK\x03\x04 and more'), "images compressed with zip are not supported"],
+  [
+    'a zip file',
+    Buffer.from('PK\x03\x04 and more'),
+    'images compressed with zip are not supported',
+  ],
 ])('%s is no archive', async (_, content, message) => {
   await expect(load(Readable.from([content]))).rejects.toThrow(message);
 });

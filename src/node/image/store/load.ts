@@ -91,14 +91,14 @@ function referencesOf(options: LoadedImage): string[] {
 
 function notImages(what: string): OrdinalError {
   return new OrdinalError('ORD_IMAGE_ARCHIVE', `this is not an image archive: ${what}`, {
-    action: "Create one with `docker save`, `podman save` or `skopeo copy`.",
+    action: 'Create one with `docker save`, `podman save` or `skopeo copy`.',
   });
 }
 
 /** What people take for an archive of images. */
 function describeFiles(names: readonly string[]): string {
   const has = (pattern: RegExp) => names.some((name) => pattern.test(name));
-  if (has(/^[^/]+\/Chart\.yaml$/)) return "it is a Helm chart; install it with helm";
+  if (has(/^[^/]+\/Chart\.yaml$/)) return 'it is a Helm chart; install it with helm';
   if (has(/^repositories$/) && has(/\/layer\.tar$/)) return 'it was written by Docker before 1.10';
   if (has(/^(usr|bin|etc|lib)\//)) {
     return 'it has the files of one container, as `docker export` writes them';

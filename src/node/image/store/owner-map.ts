@@ -27,7 +27,7 @@ export async function attributeMap(
   const read = (file: string) =>
     runOrThrow(runner, ['cat', `/proc/self/${file}`], {
       code: 'ORD_IMAGE_STORE',
-      what: "cannot enter the user namespace for layers",
+      what: 'cannot enter the user namespace for layers',
     });
   const [users, groups] = [parseMap(await read('uid_map')), parseMap(await read('gid_map'))];
   // Only the machine's root may write trusted attributes.

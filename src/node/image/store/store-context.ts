@@ -54,7 +54,7 @@ export async function removeTrees(
     const { exitCode, stderr } = await runner.run(['rm', '-rf', '--', ...present]);
     if (exitCode === 0) return;
     if (tries === REMOVAL_TRIES) {
-      const what = "cannot remove unused image data";
+      const what = 'cannot remove unused image data';
       throw new OrdinalError('ORD_IMAGE_STORE', `${what}: ${stderr.trim()}`);
     }
     await sleep(clock, REMOVAL_PAUSE_MS);

@@ -43,11 +43,12 @@ export interface TarEntry {
 /** Thrown for whatever is wrong with an archive. */
 export function damaged(message: string): OrdinalError {
   return new OrdinalError('ORD_IMAGE_LAYER', message, {
-    action: "Build or pull the image again; if the error persists, report it to the author of the image.",
+    action:
+      'Build or pull the image again; if the error persists, report it to the author of the image.',
   });
 }
 
-export const WRONG_HEADER = "this is not a tar archive, or it is damaged: a header is invalid";
+export const WRONG_HEADER = 'this is not a tar archive, or it is damaged: a header is invalid';
 
 // An image can have a million headers, so these read bytes where it spares a call into native code.
 

@@ -82,7 +82,7 @@ export class TarExtraction implements RewriterOutput {
     const { runner, directory } = this.#options;
     await runOrThrow(runner, ['rm', '-rf', '--', `${directory}/${path}`], {
       code: 'ORD_IMAGE_STORE',
-      what: "cannot unpack the layer",
+      what: 'cannot unpack the layer',
     });
   }
 

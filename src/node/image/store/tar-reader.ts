@@ -86,7 +86,7 @@ export class TarReader {
   end(): void {
     const isBetweenEntries =
       this.#dataLeft === 0 && this.#missing === BLOCK_BYTES && this.#extrasBytes === 0;
-    if (!this.#ended && !isBetweenEntries) throw damaged("the archive is truncated");
+    if (!this.#ended && !isBetweenEntries) throw damaged('the archive is truncated');
   }
 
   #data(part: Buffer): void {

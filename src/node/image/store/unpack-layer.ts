@@ -96,7 +96,7 @@ async function transfer(stream: Readable, options: Transfer): Promise<number> {
     }
     if (reader.ended) afterEnd += chunk.length;
     if (afterEnd > AFTER_END_BYTES_MAX)
-      throw damaged("the layer has data after the end of its archive");
+      throw damaged('the layer has data after the end of its archive');
     // What follows the end counts too.
     hash.update(chunk);
     reader.write(chunk);

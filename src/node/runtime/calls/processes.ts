@@ -96,7 +96,7 @@ export function writeText(
 export function setStandardStreams(list: CallList, streams: readonly Argument[]): void {
   streams.forEach((stream, number) => {
     if (stream === number) return;
-    list.call('dup3', [stream, number, 0], { failure: "cannot set the standard streams" });
+    list.call('dup3', [stream, number, 0], { failure: 'cannot set the standard streams' });
   });
 }
 
@@ -145,7 +145,9 @@ export function setIdentity(list: CallList, { uid, gid, supplementalGroups }: Id
   const groups = [...new Set(supplementalGroups)];
   const numbers = Buffer.alloc(groups.length * 4);
   groups.forEach((group, index) => numbers.writeUInt32LE(group, index * 4));
-  list.call('setgroups', [groups.length, list.bytes(numbers)], { failure: "cannot set the groups" });
+  list.call('setgroups', [groups.length, list.bytes(numbers)], {
+    failure: 'cannot set the groups',
+  });
   list.call('setresgid', [gid, gid, gid], { failure: `cannot become group ${gid}` });
   list.call('setresuid', [uid, uid, uid], { failure: `cannot become user ${uid}` });
 }

@@ -67,11 +67,17 @@ export function processAbilities(): RuntimeAbilities {
     cpuLimit: false,
     terminal: true,
     notes: [
-      "Pods run as plain processes: their IP addresses are loopback addresses of this " + "machine, and a program that binds to 0.0.0.0 occupies the port for all pods.",
-      "Pods use the hostname and DNS of this machine; only the commands `hostname` and " + "`getent hosts` behave as in a pod.",
-      "Volumes are located under $ORDINAL_ROOT instead of at their mount paths, and their " + "size is not enforced. Paths in commands, arguments and environment variables are " + "rewritten, but paths in files are not.",
-      "The processes of all pods can see each other, and resource limits are not enforced.",
-      ...(runAsUser ? [] : ["Ordinal does not run as root, so runAsUser and runAsGroup have no effect."]),
+      'Pods run as plain processes: their IP addresses are loopback addresses of this ' +
+        'machine, and a program that binds to 0.0.0.0 occupies the port for all pods.',
+      'Pods use the hostname and DNS of this machine; only the commands `hostname` and ' +
+        '`getent hosts` behave as in a pod.',
+      'Volumes are located under $ORDINAL_ROOT instead of at their mount paths, and their ' +
+        'size is not enforced. Paths in commands, arguments and environment variables are ' +
+        'rewritten, but paths in files are not.',
+      'The processes of all pods can see each other, and resource limits are not enforced.',
+      ...(runAsUser
+        ? []
+        : ['Ordinal does not run as root, so runAsUser and runAsGroup have no effect.']),
     ],
   };
 }

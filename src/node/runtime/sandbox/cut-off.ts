@@ -78,7 +78,7 @@ END
 ip rule`;
   const { stdout, stderr } = await runner.run(['sh', '-c', script]);
   if (stdout.includes(`from ${plan.nodePodNetwork(nodeIndex)} blackhole`)) return;
-  const why = stderr.trim() || "the kernel does not support policy routing";
+  const why = stderr.trim() || 'the kernel does not support policy routing';
   throw new OrdinalError('ORD_CUT', `cannot partition the pods of the node: ${why}`);
 }
 
@@ -96,5 +96,5 @@ command -v nft >/dev/null && nft delete table ip ordinal-cut-${nodeIndex} 2>/dev
 ip rule`;
   const { stdout } = await runner.run(['sh', '-c', script]);
   if (!stdout.includes(`from ${plan.nodePodNetwork(nodeIndex)} blackhole`)) return;
-  throw new OrdinalError('ORD_CUT', "cannot remove the network partition");
+  throw new OrdinalError('ORD_CUT', 'cannot remove the network partition');
 }

@@ -48,6 +48,6 @@ mv "$top" "$hidden"`;
 export async function hideFiles(runner: CommandRunner): Promise<void> {
   await runOrThrow(runner, ['sh', '-c', HIDE, 'ordinal', HIDDEN_FILES], {
     code: 'ORD_CONTAINER_ROOT',
-    what: "cannot hide root-only files from pods",
+    what: 'cannot hide root-only files from pods',
   });
 }

@@ -36,7 +36,7 @@ const NOBODY = 65_534;
 export function shareMounts(list: CallList, entries: readonly FstabEntry[]): void {
   if (entries.every(({ propagation }) => propagation === undefined)) return;
   list.call('mount', [0, list.text('/'), 0, MOUNT.REC | MOUNT.SHARED, 0], {
-    failure: "cannot share mounts",
+    failure: 'cannot share mounts',
   });
 }
 
@@ -49,7 +49,7 @@ export function mountAll(list: CallList, entries: readonly FstabEntry[], users?:
       .map((entry) => [entry, openTree(list, entry, users)]),
   );
   list.call('mount', [0, list.text('/'), 0, MOUNT.REC | MOUNT.PRIVATE, 0], {
-    failure: "cannot make mounts private",
+    failure: 'cannot make mounts private',
   });
   makeDirectory(list, EMPTY_DIRECTORY);
   for (const entry of entries) {
@@ -143,8 +143,8 @@ function asNobody(list: CallList, work: () => void): void {
 export function changeRoot(list: CallList, directory: string): void {
   const here = list.text('.');
   list.call('chdir', [list.text(directory)]);
-  list.call('pivot_root', [here, here], { failure: "cannot change the root" });
-  list.call('umount2', [here, MNT_DETACH], { failure: "cannot leave the old root" });
+  list.call('pivot_root', [here, here], { failure: 'cannot change the root' });
+  list.call('umount2', [here, MNT_DETACH], { failure: 'cannot leave the old root' });
   list.call('chdir', [list.text('/')]);
 }
 

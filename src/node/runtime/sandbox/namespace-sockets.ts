@@ -115,5 +115,5 @@ function startMaker({ runner, namespace }: NamespaceSocketsOptions): SocketMaker
 
 function whenEnded(child: ChildProcess, ended: (error: Error) => void): void {
   child.once('error', ended);
-  child.once('exit', () => ended(new Error("the process that creates sockets has exited")));
+  child.once('exit', () => ended(new Error('the process that creates sockets has exited')));
 }

@@ -105,7 +105,7 @@ export function openTranslated(
 
 /** From now on this process is root of the pod only. */
 export function becomePodRoot(list: CallList, users: Word): void {
-  list.call('setns', [users, 0], { failure: "cannot join the user namespace of the pod" });
+  list.call('setns', [users, 0], { failure: 'cannot join the user namespace of the pod' });
   list.call('setresgid', [0, 0, 0]);
   list.call('setresuid', [0, 0, 0]);
 }

@@ -121,5 +121,5 @@ function startDialer(runner: CommandRunner, namespace: string): Dialer {
 
 function whenEnded(child: ChildProcess, ended: (error: Error) => void): void {
   child.once('error', ended);
-  child.once('exit', () => ended(new Error("the network of the pod no longer exists")));
+  child.once('exit', () => ended(new Error('the network of the pod no longer exists')));
 }

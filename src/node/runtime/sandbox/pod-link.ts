@@ -108,14 +108,14 @@ export function addressPod(list: CallList, { ip }: PodLink): void {
     header: route(32, SCOPE.link),
     attributes: [attribute(ROUTE.to, gateway), attribute(ROUTE.device, 0)],
     device: { index },
-    failure: "cannot set the route to the gateway",
+    failure: 'cannot set the route to the gateway',
   });
   sendMessage(list, inside, {
     type: ROUTE_MESSAGE.newRoute,
     isNew: true,
     header: route(0, SCOPE.everywhere),
     attributes: [attribute(ROUTE.gateway, gateway)],
-    failure: "cannot set the default route",
+    failure: 'cannot set the default route',
   });
 }
 

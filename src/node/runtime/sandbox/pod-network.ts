@@ -42,7 +42,10 @@ export interface PodTools {
 /** Makes them; throws OrdinalError `ORD_POD_NETWORK`. */
 export async function createPodNamespaces(tools: PodTools, pod: PodRecord): Promise<void> {
   const { namespace, name } = pod.config;
-  const failure = { code: 'ORD_POD_NETWORK', what: `cannot set up pod ${namespace}/${name}` } as const;
+  const failure = {
+    code: 'ORD_POD_NETWORK',
+    what: `cannot set up pod ${namespace}/${name}`,
+  } as const;
   await withCalls(tools, creation(pod), (argv) => runOrThrow(tools.runner, argv, failure));
 }
 

@@ -49,15 +49,15 @@ const TRIM_TOOL = 'fallocate';
 
 /** Without one of these nothing works; each name is a step of the probe. */
 const REQUIRED_STEPS: Readonly<Record<string, string>> = {
-  tmpfs: "mounting is not permitted",
-  bridge: "network bridges are not permitted",
-  netns: "network namespaces are not permitted",
-  veth: "veth devices are not permitted",
-  hostname: "setting a hostname is not permitted",
-  proc: "mounting /proc is not permitted",
-  sysfs: "mounting /sys is not permitted",
-  devpts: "mounting /dev/pts is not permitted",
-  device: "bind-mounting devices is not permitted",
+  tmpfs: 'mounting is not permitted',
+  bridge: 'network bridges are not permitted',
+  netns: 'network namespaces are not permitted',
+  veth: 'veth devices are not permitted',
+  hostname: 'setting a hostname is not permitted',
+  proc: 'mounting /proc is not permitted',
+  sysfs: 'mounting /sys is not permitted',
+  devpts: 'mounting /dev/pts is not permitted',
+  device: 'bind-mounting devices is not permitted',
 };
 
 /** $1 is a scratch directory. Prints one line "<step> ok" or "<step> <error>" per step. */
@@ -219,12 +219,18 @@ function rootLevelOf(rootless: boolean, works: (step: string) => boolean): RootL
 }
 
 const ONE_USER_ONLY =
-  "Ordinal runs as a non-root user without subordinate IDs, so a container has a single " + "user and group ID. runAsUser works, but supplementary groups, changing the owner of " + "files, and images that switch from root to another user do not. To get subordinate " + "IDs, install newuidmap (package uidmap or shadow-utils) and util-linux 2.38, and run " + "`usermod --add-subuids 100000-165535 --add-subgids 100000-165535 NAME` as root.";
+  'Ordinal runs as a non-root user without subordinate IDs, so a container has a single ' +
+  'user and group ID. runAsUser works, but supplementary groups, changing the owner of ' +
+  'files, and images that switch from root to another user do not. To get subordinate ' +
+  'IDs, install newuidmap (package uidmap or shadow-utils) and util-linux 2.38, and run ' +
+  '`usermod --add-subuids 100000-165535 --add-subgids 100000-165535 NAME` as root.';
 const NO_WAY_OUT =
-  "Pods cannot reach addresses outside the cluster: egress requires vxlan in the kernel, " + "and tc (from iproute2) or nft.";
+  'Pods cannot reach addresses outside the cluster: egress requires vxlan in the kernel, ' +
+  'and tc (from iproute2) or nft.';
 /** What follows from a false `volumeSizes`. */
 export const NO_VOLUME_SIZES =
-  "Volumes can exceed the size of their PVCs: enforcing it requires root, loop devices " + "and mkfs.ext4 (from e2fsprogs).";
+  'Volumes can exceed the size of their PVCs: enforcing it requires root, loop devices ' +
+  'and mkfs.ext4 (from e2fsprogs).';
 
 function notes(facts: Omit<SandboxAbilities, 'runtime'>): string[] {
   const { rootLevel, changes, userIds, ids, cgroups, missingTools: missing } = facts;
@@ -233,7 +239,8 @@ function notes(facts: Omit<SandboxAbilities, 'runtime'>): string[] {
     [ids === 'single', ONE_USER_ONLY],
     [
       userIds === 'none',
-      "Nested user namespaces are not permitted: every container runs as user 0 of the " + "sandbox, which is the user who started the server.",
+      'Nested user namespaces are not permitted: every container runs as user 0 of the ' +
+        'sandbox, which is the user who started the server.',
     ],
     [
       rootLevel === 'read-only',
@@ -241,16 +248,18 @@ function notes(facts: Omit<SandboxAbilities, 'runtime'>): string[] {
     ],
     [
       changes === 'memory',
-      "The data directory is on an overlay file system, such as the root of a container, so " + "files that pods write outside their volumes use memory. To avoid this, put it on a " + "volume of the container engine.",
+      'The data directory is on an overlay file system, such as the root of a container, so ' +
+        'files that pods write outside their volumes use memory. To avoid this, put it on a ' +
+        'volume of the container engine.',
     ],
     [
       cgroups.memory === undefined,
-      "No memory cgroup can be created, so memory limits are not enforced.",
+      'No memory cgroup can be created, so memory limits are not enforced.',
     ],
-    [cgroups.cpu === undefined, "No CPU cgroup can be created, so CPU limits are not enforced."],
+    [cgroups.cpu === undefined, 'No CPU cgroup can be created, so CPU limits are not enforced.'],
     [
       lacking([TRIM_TOOL]),
-      "fallocate is missing, so the raw output of a container uses disk space until the container exits.",
+      'fallocate is missing, so the raw output of a container uses disk space until the container exits.',
     ],
   ];
   return all.filter(([applies]) => applies).map(([, sentence]) => sentence);

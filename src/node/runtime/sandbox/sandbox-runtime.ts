@@ -292,7 +292,7 @@ function planExec(abilities: SandboxAbilities, request: ExecRequest): ProcessPla
       const user = isInside ? open(list, namespace('user'), OPEN.RDONLY) : undefined;
       for (const name of [...others, 'mnt']) joinNamespace(list, namespace(name));
       if (user && ownRoot !== undefined) becomePodRoot(list, user);
-      else if (user) list.call('setns', [user, 0], { failure: "cannot join the user namespace" });
+      else if (user) list.call('setns', [user, 0], { failure: 'cannot join the user namespace' });
       list.call('chdir', [list.text(config.workingDir ?? '/')]);
     },
     become: (list) => becomeUser(list, { config, abilities, available, entry: 'join' }),
@@ -308,7 +308,7 @@ async function installCallerInside(runner: CommandRunner, stateDir: string): Pro
   const inside = '/run/ordinal/caller';
   await runOrThrow(runner, ['install', '-m', '755', path, inside], {
     code: 'ORD_RUNTIME',
-    what: "cannot install the program that starts containers",
+    what: 'cannot install the program that starts containers',
   });
   return inside;
 }

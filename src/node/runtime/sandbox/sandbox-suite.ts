@@ -366,7 +366,7 @@ function fileSystemTests(context: Context): void {
     const mounts = [{ hostPath: '/no/such/volume', containerPath: '/v', readOnly: false }];
     await expect(
       runtime.startContainer(pod.id, shellContainer(harness.dir, ':', { mounts })),
-    ).rejects.toThrow("cannot mount /no/such/volume: it does not exist");
+    ).rejects.toThrow('cannot mount /no/such/volume: it does not exist');
     expect(readdirSync(join(harness.stateDir, 'c'))).toEqual([]);
   });
 

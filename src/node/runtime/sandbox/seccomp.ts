@@ -100,7 +100,7 @@ export function filterCalls(
   program.writeUInt16LE(filter.length / INSTRUCTION_BYTES);
   program.writeBigUInt64LE(BigInt(list.bytes(filter)), 8);
   list.call('prctl', [PRCTL.SET_SECCOMP, SECCOMP_MODE_FILTER, list.bytes(program), 0, 0], {
-    failure: "cannot filter system calls",
+    failure: 'cannot filter system calls',
   });
 }
 

@@ -54,7 +54,7 @@ export function becomeUser(list: CallList, options: UserCallsOptions): void {
 
 /** In a user namespace of its own the one id that there is has any number. */
 function mapOnlyUser(list: CallList, { uid, gid }: ContainerConfig['user']): void {
-  list.call('unshare', [CLONE.NEWUSER], { failure: "user namespaces are not permitted" });
+  list.call('unshare', [CLONE.NEWUSER], { failure: 'user namespaces are not permitted' });
   writeText(list, '/proc/self/setgroups', { text: 'deny' });
   writeText(list, '/proc/self/uid_map', { text: `${uid} 0 1` });
   writeText(list, '/proc/self/gid_map', { text: `${gid} 0 1` });

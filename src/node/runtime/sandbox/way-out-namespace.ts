@@ -144,7 +144,10 @@ export async function createWayOutNamespace(
   const { exitCode, stdout, stderr } = await runner.run(argv);
   if (exitCode === 0) return stdout.trim() || undefined;
   const detail = stderr.trim() || `exit code ${exitCode}`;
-  throw new OrdinalError('ORD_WAY_OUT', `cannot set up egress networking for the cluster: ${detail}`);
+  throw new OrdinalError(
+    'ORD_WAY_OUT',
+    `cannot set up egress networking for the cluster: ${detail}`,
+  );
 }
 
 const PENDING_CHECK_MS = 20;

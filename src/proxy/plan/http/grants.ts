@@ -23,6 +23,8 @@ export function whyNotPermitted(
           (one) => one.group === '' && one.kind === to.kind && (one.name ?? to.name) === to.name,
         ),
     );
-  const message = `no ReferenceGrant in ${to.namespace} allows a ${from.kind} in ${namespace} to use the ` + `${to.kind} ${to.name}`;
+  const message =
+    `no ReferenceGrant in ${to.namespace} allows a ${from.kind} in ${namespace} to use the ` +
+    `${to.kind} ${to.name}`;
   return isGranted ? undefined : { reason: 'RefNotPermitted', message };
 }

@@ -75,7 +75,10 @@ function planGateway(gateway: Gateway, facts: Facts): GatewayPlan {
 
 function whyRefused({ spec }: Gateway): Problem | undefined {
   if (spec.infrastructure?.parametersRef) {
-    return { reason: 'InvalidParameters', message: "Gateways of this class do not accept parameters" };
+    return {
+      reason: 'InvalidParameters',
+      message: 'Gateways of this class do not accept parameters',
+    };
   }
   const unfit = spec.addresses?.find(({ value }) => value && !/^127(\.\d{1,3}){3}$/.test(value));
   const message = `${unfit?.value} is not a loopback address (127.x.x.x)`;

@@ -59,7 +59,7 @@ function whyUnaccepted({ spec }: Gateway, { protocol }: Listener): Problem | und
   if (protocol !== 'HTTPS' || !spec.tls?.frontend) return undefined;
   return {
     reason: 'UnsupportedValue',
-    message: "client certificate validation (tls.frontend) is not supported",
+    message: 'client certificate validation (tls.frontend) is not supported',
   };
 }
 
@@ -73,7 +73,12 @@ function conflictOf({ spec }: Gateway, own: Listener): Problem | undefined {
     return { reason: 'ProtocolConflict', message };
   }
   const twin = beside.find(({ hostname }) => hostname === own.hostname);
-  return twin && { reason: 'HostnameConflict', message: `the listener ${twin.name} has the same port, protocol and hostname` };
+  return (
+    twin && {
+      reason: 'HostnameConflict',
+      message: `the listener ${twin.name} has the same port, protocol and hostname`,
+    }
+  );
 }
 
 function kindsOf({ allowedRoutes }: Listener, served: readonly string[]) {

@@ -132,7 +132,8 @@ function whyUnsupported(rule: RouteRule, matches: readonly Match[]): string | un
   const unfit = [...request, ...response]
     .flatMap(({ set = [], add = [] }) => [...set, ...add])
     .find(({ value }) => /[^\t -~\u0080-\u00ff]/.test(value));
-  if (unfit) return `the value of the header ${unfit.name} contains characters that HTTP does not allow`;
+  if (unfit)
+    return `the value of the header ${unfit.name} contains characters that HTTP does not allow`;
   const replacesPrefix = filters.some(
     (one) => (one.urlRewrite ?? one.requestRedirect)?.path?.replacePrefixMatch !== undefined,
   );

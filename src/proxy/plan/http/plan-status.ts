@@ -77,7 +77,7 @@ export function servedAt(hosts: readonly string[], ports: Opened['ports']): stri
 const URLS_MAX = 6;
 
 export function classStatus(object: GatewayClass, now: string): GatewayClass['status'] {
-  const message = "Gateways of this controller do not accept parameters";
+  const message = 'Gateways of this controller do not accept parameters';
   const accepted = object.spec.parametersRef
     ? verdict('Accepted', { reason: 'InvalidParameters', message })
     : CLASS_ACCEPTED;
