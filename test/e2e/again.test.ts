@@ -34,7 +34,7 @@ test('`up` without options is that of the last time; others are named and refuse
   const first = await up(...given, '--host-access', 'none');
   const refused = await run('up', '--host-access', 'all', '--link-local-access', 'all');
   expect(refused).toMatchObject({ code: 1, stdout: '' });
-  expect(refused.stderr).toContain('with --host-access none, --link-local-access none (leave');
+  expect(refused.stderr).toContain('with --host-access none, --link-local-access none (omit');
 
   const same = { server: first.server, dnsPort: first.dnsPort, nodes: 2, runtime: 'process' };
   expect(await run('down')).toMatchObject({ code: 0 });

@@ -146,7 +146,7 @@ describeUnless(noEngine, 'a cluster in a container', () => {
   test('`down --wipe` leaves the image only; a copy of the data directory can not do it', async () => {
     const copy = await engine.run('cp -a data/ordinal copy; ordinal down --wipe --data-dir copy');
     expect(copy.stderr).toContain('is a copy of');
-    expect((await engine.run('ordinal down --now --wipe')).stderr).toContain('removes 3 volumes');
+    expect((await engine.run('ordinal down --now --wipe')).stderr).toContain('deleting 3 volumes');
     expect(await engine.sh('podman ps -aq; podman volume ls -q; ls data')).toBe('');
     expect(await engine.run(nodePort)).toMatchObject({ code: 7 });
   });

@@ -69,11 +69,11 @@ describe('an audit policy', () => {
     [{ kind: 'Policy' }, 'it is not a Policy of audit.k8s.io/v1'],
     [{ rules: [] }, 'it has no rules'],
     [{ rules: [{ level: 'All' }] }, 'rules[0].level is "All", not one of None, Metadata'],
-    [{ rules: [{ level: 'None', users: [1] }] }, 'rules[0].users is not a list of texts'],
+    [{ rules: [{ level: 'None', users: [1] }] }, 'rules[0].users is not a list of strings'],
     [{ rules: [{ level: 'None', omitStages: ['x'] }] }, 'rules[0].omitStages has "x"'],
     [
       { rules: [{ level: 'None', nonResourceURLs: ['/x'], namespaces: ['n'] }] },
-      'rules[0] cannot be about resources and other paths at once',
+      'rules[0] cannot apply to both resources and non-resource URLs',
     ],
   ])('API-117: %j is refused', (value, why) => {
     const isRules = value !== null && 'rules' in value;
