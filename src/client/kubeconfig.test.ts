@@ -174,7 +174,7 @@ users:
     ['missing file', { 'client-key': 'none', 'client-certificate': 'none' }, 'ENOENT'],
     ['wrong type', { token: 5 }, 'field "token" is not a string'],
     ['groups of nobody', { 'as-groups': ['a'] }, '"as" does not specify a user'],
-    ['a text for groups', { as: 'a', 'as-groups': 'b' }, '"as-groups" is no list'],
+    ['a text for groups', { as: 'a', 'as-groups': 'b' }, '"as-groups" is not a list'],
   ])('a user with %s is refused clearly', (_, user, message) => {
     const load = () => loadKubeconfig({ path: config(user) });
     expect(load).toThrow(OrdinalError);

@@ -15,7 +15,7 @@ test('a full disk: events of the node name the images that went, and those that 
   });
   await garbage.makeRoom();
   expect(told).toEqual([
-    expect.stringMatching(/^Normal ImagesRemoved .* a:1, b:1: removed/),
+    expect.stringMatching(/^Normal ImagesRemoved .* were removed .*: a:1, b:1\.$/),
     expect.stringMatching(
       /^Warning FreeDiskSpaceFailed .* were loaded and cannot be pulled again: mine:1\./,
     ),

@@ -31,7 +31,7 @@ test('a terminal has one line, which is rewritten and gone at the end', () => {
 
 test('a line that is too long for the terminal is cut: it could not be rewritten', () => {
   const { written } = follow(true, 10);
-  expect(written).toEqual(['\r\u001B[Kapp:1: as']);
+  expect(written).toEqual(['\r\u001B[Kapp:1: co']);
 });
 
 test('a log has a line now and then, and none for what is quick', () => {

@@ -60,7 +60,7 @@ test('ensureMountPoint() makes what is missing in the layer that is on top there
   expect(statSync(join(dir, 'run/secrets/kubernetes.io')).isDirectory()).toBe(true);
   view.ensureMountPoint('/var/lib/file', 'file');
   expect(statSync(upper('var/lib/file')).isFile()).toBe(true);
-  expect(() => view.ensureMountPoint('/etc/passwd', 'directory')).toThrow('something else');
+  expect(() => view.ensureMountPoint('/etc/passwd', 'directory')).toThrow('another type of file');
   expect(() => view.ensureMountPoint('/ro/x', 'directory')).toThrow('/ro is read-only');
 });
 

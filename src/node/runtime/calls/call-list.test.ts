@@ -99,5 +99,5 @@ test('both processors have a program, others are refused', () => {
   const machine = (architecture: NodeJS.Architecture) =>
     callerProgram(architecture).readUInt16LE(18);
   expect([machine('x64'), machine('arm64')]).toEqual([62, 183]);
-  expect(() => callerProgram('s390x')).toThrow('type s390x');
+  expect(() => callerProgram('s390x')).toThrow('architecture s390x');
 });
