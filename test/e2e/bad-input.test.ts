@@ -222,7 +222,7 @@ describeWithKubectl('bad input to the command line', () => {
   });
 
   test.each([
-    [['--controllers', '*,nonsense'], 'no controller "nonsense"'],
+    [['--controllers', '*,nonsense'], 'no controller named "nonsense"'],
     [['--port', 'many'], '--port'],
     [['--port', '99999'], '--port'],
     [['--runtime', 'docker'], 'sandbox'],

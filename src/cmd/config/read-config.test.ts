@@ -99,7 +99,10 @@ test.each([
   ['name: ../up', 'name must consist of lower-case'],
   ['admission: {disable: [ServiceAccount]}', 'admission.disable[0] is ServiceAccount; only these'],
   ['admission: {podSecurity: {defaults: {enforce: strict}}}', 'enforce must be one of'],
-  ['registries: {mirrors: {a: {endpoints: []}}}', 'registries.mirrors.a.endpoints is an unknown field'],
+  [
+    'registries: {mirrors: {a: {endpoints: []}}}',
+    'registries.mirrors.a.endpoints is an unknown field',
+  ],
   ['apiVersion: apps/v1\nkind: Deployment', 'apiVersion must be one of'],
   ['- a', 'the file must be a map'],
   ['a: [', 'not valid YAML'],

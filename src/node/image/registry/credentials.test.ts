@@ -150,7 +150,11 @@ describe('programs that keep logins', () => {
   test.each([
     ['missing', undefined, 'docker-credential-missing is not installed'],
     ['../evil', undefined, '"docker-credential-../evil" is not a valid program name'],
-    ['locked', 'echo "store is locked"; exit 1', 'docker-credential-locked failed: store is locked'],
+    [
+      'locked',
+      'echo "store is locked"; exit 1',
+      'docker-credential-locked failed: store is locked',
+    ],
     ['leaky', `${echo}; exit 1`, 'docker-credential-leaky failed: no reason given'],
     ['odd', 'echo geheim', 'docker-credential-odd did not return valid JSON'],
   ])('%s: the pull goes on, with a note', async (name, script, fault) => {
