@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { nodeOfMachine } from '../environment.ts';
+import type { HostMount } from './fstab.ts';
 import { HIDDEN_FILES } from './hidden-files.ts';
 import {
   addBind,
@@ -68,13 +69,21 @@ function addOverlayOfRoot(draft: Draft): void {
   const seen = isSingle ? lowers : ['/'];
   view.add({ at: '/', writable: upperDirectory(options, 'root'), lowers: seen });
   // The overlay covers one file system only.
-  for (const { path } of options.machineMounts()) {
-    if (!PROGRAM_DIRECTORIES.some((top) => isWithin(path, top)) || !isDirectory(path)) continue;
+  for (const path of programMounts(options.machineMounts(), options.hiddenPaths)) {
+    if (!isDirectory(path)) continue;
     addTranslated(draft, path);
     // Relative, as nobody else may pass through the data directory.
     entries.push({ ...ordinaryView(path), target: join('root', path) });
     view.add({ at: path, writable: undefined, lowers: [path] });
   }
+}
+
+/** A data directory may be in `/srv`, and the volumes that are mounted in it hold no programs. */
+export function programMounts(mounts: readonly HostMount[], hidden: readonly string[]): string[] {
+  return mounts
+    .map(({ path }) => path)
+    .filter((path) => PROGRAM_DIRECTORIES.some((top) => isWithin(path, top)))
+    .filter((path) => !hidden.some((one) => path !== one && isWithin(path, one)));
 }
 
 /** What stands for `/` below the container's directory, where the pod has users of its own. */

@@ -1,0 +1,19 @@
+import { expect, test } from 'vitest';
+import { programMounts } from './machine-root.ts';
+
+test('a container gets the file systems that hold programs, but not the volumes of pods', () => {
+  const paths = [
+    '/',
+    '/usr/local',
+    '/home',
+    '/srv/data',
+    '/srv/data/volumes/pvc-1',
+    '/srv/database',
+  ];
+  const mounts = paths.map((path) => ({ path, options: [] }));
+  expect(programMounts(mounts, ['/srv/data'])).toEqual([
+    '/usr/local',
+    '/srv/data',
+    '/srv/database',
+  ]);
+});
