@@ -87,6 +87,12 @@ describe('OS-321: the PVCs of a member that is removed', () => {
     }
   });
 
+  it('stay on record while the member is wanted again but has no pod yet', () => {
+    const set = buildDatabase([WEB_3], { replicas: 4 });
+    const decided = leaderless(set, [buildMember(set, 0, { state: 'unready' })]);
+    expect(decided.status.leader?.departing).toEqual([{ name: 'web-3' }]);
+  });
+
   it('are released when the set is scaled to zero, and never under Retain', () => {
     const none = buildDatabase([WEB_3], { replicas: 0 });
     expect(actionTexts(leaderless(none, []))).toEqual(['update-claims web-3']);

@@ -60,7 +60,8 @@ export function recalledOrdinals(snapshot: Snapshot): number[] {
     if (pod) return isExtra(pod) && needsHeir(set, pod);
     return !member.dismissed && electionLeftMs(snapshot) <= 0 && hasItsData(snapshot, member);
   };
-  return recorded(snapshot).filter(isRecalled).map(ordinalIn);
+  const ordinals = recorded(snapshot).filter(isRecalled).map(ordinalIn);
+  return ordinals.filter((ordinal) => placesOf(set).indexOf(ordinal) < 0);
 }
 
 /**
@@ -121,15 +122,17 @@ export function departingMembers(
     };
   };
   const present = pods.filter((pod) => isLeaving(set, pod) || !isWanted(ordinalOf(pod)));
-  const isPending = (member: Departing) =>
-    isDataElsewhere(asked)
-      ? releaseOf(asked, member) !== undefined
-      : !isWanted(ordinalIn(member)) && hasItsData(asked, member);
+  const stillPending = (member: Departing): Departing[] => {
+    if (isDataElsewhere(asked)) return releaseOf(asked, member) ? [member] : [];
+    if (!hasItsData(asked, member)) return [];
+    // One that is wanted again keeps its PVCs, but may be scaled away before it has a pod.
+    return [isWanted(ordinalIn(member)) ? { name: member.name } : member];
+  };
   // An extra member can be elected and lost while no controller is running.
   const created = actions.flatMap((action) =>
     action.type === 'create-pod' && !isWanted(ordinalOf(action.pod)) ? nameOf(action.pod) : [],
   );
-  const gone = vanished(asked).filter(isPending);
+  const gone = vanished(asked).flatMap(stillPending);
   const fresh = created.filter((name) => !gone.some((member) => member.name === name));
   const members = [...present.map(memberOf), ...gone, ...fresh.map((name) => ({ name }))];
   return members.toSorted((a, b) => ordinalIn(a) - ordinalIn(b));
