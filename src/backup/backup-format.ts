@@ -174,7 +174,8 @@ export function damaged(
   fault = 'is not what was written',
 ): OrdinalError {
   const message = `the backup ${name} is damaged: ${file} ${fault}`;
-  const action = 'choose another backup; `ordinal restore SOURCE --list` shows them';
+  const action =
+    'choose another backup from `ordinal restore SOURCE --list`; in a folder, older ones may share the damaged file';
   return new OrdinalError('ORD_BACKUP_DAMAGED', message, { action });
 }
 

@@ -5,6 +5,7 @@ import type { ObjectMeta, Pod, PodSpec } from '../api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../api/meta/object.ts';
 import { ignoring, isAlreadyExists, isConflict, isNotFound } from '../api/meta/status-error.ts';
 import { jobs } from '../api/other-resources.ts';
+import { RESTORE_FINALIZER } from '../api/ordinal/restore-finalizer.ts';
 import { pods } from '../api/resources.ts';
 import type { Client, ObjectName } from '../client/client.ts';
 import { untilSeen } from '../client/until-seen.ts';
@@ -12,7 +13,6 @@ import { BACKUP_MANAGER, MANAGED_BY } from '../volume-copy/leased-job.ts';
 import { timeoutOf, type Work } from '../volume-copy/work.ts';
 import { isTerminal } from '../workload/plan/pod-state.ts';
 
-export const HOLD = 'ordinal.dev/restore';
 /** On the pod: the Job that fills its volumes. Another may take over once it is deleted. */
 const HELD_BY = 'ordinal.dev/restored-by';
 /** On the pod: its volumes are incomplete until this backup has been written to them. */
@@ -53,7 +53,7 @@ export function heldMember(client: Client, name: ObjectName, holder: Holder): He
     const free = async () => {
       const pod = await get();
       if (!pod || heldBy(pod) !== job) return true;
-      const finalizers = (pod.metadata.finalizers ?? []).filter((one) => one !== HOLD);
+      const finalizers = (pod.metadata.finalizers ?? []).filter((one) => one !== RESTORE_FINALIZER);
       const annotations = { [HELD_BY]: null, [FILLED_FROM]: null };
       return (await write(pod, { finalizers, annotations })) && true;
     };
@@ -67,7 +67,7 @@ export function heldMember(client: Client, name: ObjectName, holder: Holder): He
         if (!pod)
           return await api.create(await placeholder(name, holder)).catch(ignoring(isAlreadyExists));
         if (!(await isFree(client, pod, job))) return undefined;
-        const finalizers = [...new Set([...(pod.metadata.finalizers ?? []), HOLD])];
+        const finalizers = [...new Set([...(pod.metadata.finalizers ?? []), RESTORE_FINALIZER])];
         return await write(pod, { finalizers, annotations: { [HELD_BY]: job } });
       };
       const what = `pod ${name.name} can be stopped`;
@@ -115,12 +115,12 @@ async function placeholder({ namespace, name }: ObjectName, holder: Holder): Pro
       name,
       labels: { [MANAGED_BY]: BACKUP_MANAGER },
       annotations: { [HELD_BY]: job },
-      finalizers: [HOLD],
+      finalizers: [RESTORE_FINALIZER],
     },
     spec: {
       containers: [],
       ...(await holder.placeholderSpec()),
-      schedulingGates: [{ name: HOLD }],
+      schedulingGates: [{ name: RESTORE_FINALIZER }],
     },
   };
 }
@@ -130,7 +130,7 @@ const heldBy = ({ metadata }: Pod) => metadata.annotations?.[HELD_BY];
 /** Finalizers can't be added to a terminating pod, so its successor is awaited. */
 async function isFree(client: Client, pod: Pod, job: string): Promise<boolean> {
   const { finalizers = [], namespace = '' } = pod.metadata;
-  if (isTerminating(pod) && !finalizers.includes(HOLD)) return false;
+  if (isTerminating(pod) && !finalizers.includes(RESTORE_FINALIZER)) return false;
   const other = heldBy(pod);
   if (other === undefined || other === job) return true;
   const found = client.resource(jobs).get({ namespace, name: other });

@@ -5,6 +5,7 @@ import type { PersistentVolumeClaim, Pod } from '../api/generated/types.ts';
 import { controllerOf, isTerminating } from '../api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../api/ordinal/any-set.ts';
+import { RESTORE_FINALIZER } from '../api/ordinal/restore-finalizer.ts';
 import { persistentVolumeClaims, pods, statefulSets } from '../api/resources.ts';
 import { isBlock } from '../api/storage/volume-disk.ts';
 import { OrdinalError } from '../base/errors.ts';
@@ -26,7 +27,7 @@ import type { Work } from '../volume-copy/work.ts';
 import { ownerOfArchive } from './archive-owner.ts';
 import type { VolumeFiles } from './backup-format.ts';
 import { mountsOf } from './claim-users.ts';
-import { heldMember, HOLD, type HeldMember } from './held-member.ts';
+import { heldMember, type HeldMember } from './held-member.ts';
 import type { ReadBackup } from './read-backup.ts';
 import { RESTORED_FROM } from './restore-claims.ts';
 import type { SetName } from './set-name.ts';
@@ -142,7 +143,7 @@ async function podOfMember(
   const pod = await client.resource(pods).get({ namespace, name }).catch(ignoring(isNotFound));
   if (!pod || controllerOf(pod)?.name === set.name) return pod;
   // The placeholder of an earlier run.
-  if (pod.metadata.finalizers?.includes(HOLD)) return undefined;
+  if (pod.metadata.finalizers?.includes(RESTORE_FINALIZER)) return undefined;
   const message = `the pod ${name} does not belong to ${set.kind} ${set.name}`;
   throw new OrdinalError('ORD_RESTORE_MEMBER', message, { action: 'delete or rename it' });
 }

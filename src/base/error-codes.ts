@@ -330,7 +330,8 @@ export const ERRORS_BY_TOPIC = {
     },
     ORD_BACKUP_DAMAGED: {
       cause: 'A file of the backup is missing or malformed, or it does not match its checksum.',
-      remedy: 'Restore another backup. `ordinal restore SOURCE --list` shows them.',
+      remedy:
+        'Choose another backup from `ordinal restore SOURCE --list`. Backups in one folder share unchanged files, so others may be damaged too.',
     },
     ORD_BACKUP_FOREIGN: {
       cause: 'The file exists but is not an Ordinal backup archive.',

@@ -3,9 +3,10 @@ import { OrdinalError } from '../base/errors.ts';
 
 export function untilInterrupted(): AbortSignal {
   const controller = new AbortController();
+  const action = 'its work is incomplete; run the same command again';
   for (const name of ['SIGINT', 'SIGTERM'] as const) {
     process.once(name, () => {
-      controller.abort(new OrdinalError('ORD_INTERRUPTED', 'interrupted'));
+      controller.abort(new OrdinalError('ORD_INTERRUPTED', 'interrupted', { action }));
     });
   }
   return controller.signal;

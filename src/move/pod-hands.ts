@@ -174,7 +174,10 @@ function agentScript(role: Role, agent: Buffer): string {
     'try { at += require("fs").readSync(0, text, at, text.length - at) || process.reallyExit(1); }' +
     'catch (error) { if (error.code !== "EAGAIN") throw error; } }' +
     'new Function("require", "__filename", text.toString())(require, "/agent");';
-  return `exec node --max-semi-space-size=4 -e '${load}' ${role} /volumes`;
+  // The volumes of a plain process are symbolic links, which the agent never follows.
+  const refusal = 'a move needs sandboxed pods, and this cluster runs pods as plain processes';
+  return `[ -z "\${ORDINAL_ROOT-}" ] || { echo '${refusal}' >&2; exit 1; }
+exec node --max-semi-space-size=4 -e '${load}' ${role} /volumes`;
 }
 
 /** Starts both agents; returns what makes a pass. */

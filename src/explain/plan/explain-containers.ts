@@ -5,7 +5,7 @@ import { explainCrash, shortened } from './explain-crash.ts';
 import { newestEvent, newestWarning, type Facts } from './facts.ts';
 import { kubectl, kubectlWords, logsCommand } from './command.ts';
 import { suspectMachine } from './plain-process.ts';
-import { otherPort, probeCause, probeFailure } from './failed-probe.ts';
+import { containerOf, otherPort, probeCause, probeFailure } from './failed-probe.ts';
 import { makeReason, type Reason } from './reason.ts';
 
 /** One reason for each container that is in trouble; the pod's own when none is. */
@@ -149,7 +149,10 @@ function explainProbe(pod: Pod, { name, state, started }: ContainerStatus, facts
   const probe = isStarting ? 'startup' : 'readiness';
   const said = probeFailure(pod, probe, facts);
   const port = said === undefined ? undefined : otherPort(pod, name, { probe, said });
-  const cause = probeCause(shortened(said ?? ''), port);
+  // A command that fails without output leaves no message, so name the command instead.
+  const command = containerOf(pod, name)?.[`${probe}Probe`]?.exec?.command?.join(' ');
+  const cause =
+    probeCause(shortened(said ?? ''), port) || (command ? `it runs ${shortened(command)}` : '');
   return makeReason('ProbeFails', {
     message: `the ${probe} probe of container ${name} has not succeeded${cause && `: ${cause}`}`,
     since: state?.running?.startedAt,

@@ -29,7 +29,7 @@ export function explainPlacement(pod: Pod, facts: Facts): Reason[] {
         message: `the pod cannot be scheduled until its scheduling gates are removed: ${names}`,
         since: pod.metadata.creationTimestamp,
         opens: gates.some(({ name }) => name === MOVED_GATE)
-          ? 'do not remove the gate: this member has moved to another cluster'
+          ? 'do not remove the gate: the set has moved to another cluster'
           : 'the controller or user that set the gates has to remove them',
       }),
     ];

@@ -255,4 +255,10 @@ describe('pods that are deleted', () => {
     expect(reasonOf(dying({ finalizers: ['x.io/y'] }, NOW_MS))).toEqual(['Finalizer']);
     expect(reasonOf(dying({}, NOW_MS - 60_000))).toEqual(['PodNotGone']);
   });
+
+  it('name a restore that holds them, and offer no command that would release them', () => {
+    const [reason] = explain(dying({ finalizers: ['ordinal.dev/restore'] }, NOW_MS + 20_000));
+    expect(reason?.message).toContain('ordinal restore --ordinal');
+    expect(reason?.opens.flatMap(({ commands }) => commands)).toEqual([]);
+  });
 });

@@ -3,6 +3,7 @@ import type { Pod } from '../../api/generated/types.ts';
 import { claimNames } from '../../api/core/volume/claims-of-pod.ts';
 import { controllerOf, nameOf } from '../../api/meta/object.ts';
 import { secondsToMs } from '../../api/meta/duration.ts';
+import { RESTORE_FINALIZER } from '../../api/ordinal/restore-finalizer.ts';
 import { formatTime, parseTime } from '../../base/time.ts';
 import { isRunningReady, isTerminal, isTerminating } from '../../workload/plan/pod-state.ts';
 import { explainBrokenPlace } from './explain-breakage.ts';
@@ -67,6 +68,15 @@ function explainTermination(pod: Pod, facts: Facts): Reason {
   const isOver = (parseTime(deletionTimestamp) ?? 0) + CLEANUP_MS <= facts.nowMs;
   const statuses = pod.status?.containerStatuses ?? [];
   const hasStopped = isTerminal(pod) || statuses.every(({ state }) => state?.running === undefined);
+  if (finalizers.includes(RESTORE_FINALIZER)) {
+    return makeReason('Finalizer', {
+      message: '`ordinal restore --ordinal` keeps it down until its data has been replaced',
+      since,
+      opens:
+        'if that command was interrupted, run it again. Do not remove the finalizer, because ' +
+        'the data may be incomplete',
+    });
+  }
   const [finalizer] = finalizers;
   if (finalizer !== undefined && (hasStopped || isOver)) {
     return makeReason('Finalizer', {
