@@ -60,7 +60,7 @@ async function eventually(look) {
   for (;;) {
     const found = await look();
     if (found) return found;
-    assert.ok(Date.now() < deadlineMs, `waited in vain for ${look}`);
+    assert.ok(Date.now() < deadlineMs, `timed out waiting for ${look}`);
     await new Promise((resolve) => setTimeout(resolve, 10));
   }
 }

@@ -41,7 +41,10 @@ export function helmWarning(
   const upgrade = `and the next upgrade will create ${another} beside it unless the chart has ${wanted}`;
   const warning = `${whose}, ${upgrade}`;
   if (from === 'OrdinalSet') return warning;
-  return `${warning}; for a chart that you cannot change, see \`ordinal post-render --help\``;
+  return (
+    `${warning}; for a chart that you cannot change, pass \`--post-renderer ordinal\` to every ` +
+    'upgrade, because one without it deletes the set (see `ordinal post-render --help`)'
+  );
 }
 
 function kindOf(type: string): AdoptOptions['from'] | undefined {

@@ -75,7 +75,7 @@ function bindError(listener: DnsListener, cause: unknown): OrdinalError {
   const busy = systemErrorCode(cause) === 'EADDRINUSE';
   const message = busy
     ? `the DNS port ${where} is in use`
-    : `DNS can't listen on ${where}: ${errorMessage(cause)}`;
+    : `DNS cannot listen on ${where}: ${errorMessage(cause)}`;
   return new OrdinalError('ORD_DNS_PORT', message, { action: 'choose another --dns-port', cause });
 }
 

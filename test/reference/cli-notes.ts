@@ -24,7 +24,9 @@ export const NOTES: Readonly<Record<string, string>> = {
   'image controller': see('Build the image', 'controller.md#build-the-image'),
   container: see('Running the cluster as a service', 'containers.md#as-a-service'),
   doctor: 'See [Supported machines](machines.md).',
-  why: `The object can be \`TYPE/NAME\`, a name or a type. ${see('the guide', 'why.md')}`,
+  why:
+    `The object can be \`TYPE/NAME\`, a name or a type. ` +
+    `It exits with 0 even if it finds problems. ${see('the guide', 'why.md')}`,
   watch: `It runs until Ctrl-C. JSON output has one object per line. ${see('the guide', 'why.md')}`,
   plan:
     'It exits with 0 if nothing would change, with 2 if something would, and with 1 if a ' +

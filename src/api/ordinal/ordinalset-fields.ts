@@ -188,7 +188,7 @@ export const ownSpec = {
   ),
   minAvailable: numberOr('^(Majority|[0-9]+%)$')(
     'How many members stay ready while others are updated, evicted or scaled down: Majority, a ' +
-      'number or a percentage.',
+      'number or a percentage. Majority is 1 for two members, and 0 for one.',
   ),
   leader: object(
     {
@@ -261,7 +261,7 @@ export const ownStatus = {
           name: required(text('The name of the pod.')),
           uid: text('The UID of the pod; absent until it has been created.'),
           deleteClaims: flag('True if whenScaled applies to its PVCs.'),
-          dismissed: flag('True if it is not created again when no member leads.'),
+          dismissed: flag('True if the controller will not recreate it after the leader is lost.'),
         }),
         about(
           'Members that are extra or being removed, until they are gone and another one leads.',

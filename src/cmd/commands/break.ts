@@ -8,7 +8,7 @@ export function breakCommand(): Command {
     .description('inject a fault into a node, pod or volume of a local cluster')
     .argument(
       '[object...]',
-      'node/ordinal-1, pod/web-1 or pvc/data-web-1 (default: list the current faults)',
+      'the objects, such as node/ordinal-1, pod/web-1 or pvc/data-web-1 (default: list the current faults)',
     );
   return addClusterOptions(command)
     .option('--cut', 'disconnect the node from the other nodes and from the API server')

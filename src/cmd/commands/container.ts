@@ -33,7 +33,7 @@ function build(): Command {
 function serve(): Command {
   const handOut = new Option(
     '--hand-out <whom>',
-    'who may get the admin kubeconfig from POST /kubeconfig',
+    'who may get the admin kubeconfig from POST /kubeconfig; the container image sets this to anybody',
   )
     .choices(['anybody', 'nobody'])
     .default('nobody')

@@ -7,7 +7,10 @@ export function healCommand(): Command {
   const command = new Command('heal')
     .alias('mend')
     .description('remove faults that `ordinal break` injected')
-    .argument('[object...]', 'node/ordinal-1, pod/web-1 or pvc/data-web-1 (default: all faults)');
+    .argument(
+      '[object...]',
+      'the objects, such as node/ordinal-1, pod/web-1 or pvc/data-web-1 (default: all faults)',
+    );
   return addClusterOptions(command).action(async (words: string[], options: ClusterOptions) => {
     const { mendObjects } = await import('../breakage.ts');
     await mendObjects(words, options);

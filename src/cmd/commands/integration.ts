@@ -34,6 +34,7 @@ function helm(): Command {
     .action(async (folder: string) => {
       const { helmPlugin } = await import('../../integrations/helm.ts');
       await write(folder, helmPlugin(join(ROOT, 'bin/ordinal.js')));
+      process.stderr.write('Wrote the plugin. Install it with:\n');
       print(`helm plugin install ${word(folder)}\n`);
     });
 }

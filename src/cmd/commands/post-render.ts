@@ -9,6 +9,11 @@ export function postRenderCommand(): Command {
   return new Command('post-render')
     .description('convert StatefulSets to OrdinalSets, as a Helm post-renderer')
     .argument('[name...]', 'names of the StatefulSets to convert (default: all)')
+    .addHelpText(
+      'after',
+      '\nWith Helm 4, install the plugin from `ordinal integration helm DIR`, and pass\n' +
+        '`--post-renderer ordinal` to every `helm install` and `helm upgrade`.',
+    )
     .action(async (names: string[]) => {
       const { postRender } = await import('../../integrations/helm.ts');
       process.stdout.write(postRender(await readInput(), names), () => process.exit());

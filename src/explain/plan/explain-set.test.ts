@@ -202,6 +202,15 @@ it('an update that was undone is told of, as nothing else happens', () => {
   expect(waits).toMatchObject([{ reason: 'UpdateUndone', byItself: false }]);
 });
 
+it('a rollout that has passed its deadline is reported as failed', () => {
+  const failed = { type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' };
+  const conditions = [{ ...failed, message: 'it is late' }];
+  const fill = withDefaults({ featureGates: new Map(), emulatedVersion: '1.36' });
+  const set = fill({ ...web, kind: 'OrdinalSet', status: { ...web.status!, conditions } });
+  const { notes } = explainSet(set, buildFacts({ pods: members('ready', 'ready', 'unready') }));
+  expect(notes).toEqual([expect.stringContaining('the rollout has failed, because it is late')]);
+});
+
 it('OS-307, OS-308: a member that leaves its cluster says so, wanted again or not', () => {
   const fill = withDefaults({ featureGates: new Map(), emulatedVersion: '1.36' });
   const hooks = { leave: { command: ['decommission'] } };

@@ -2,6 +2,7 @@
 // nobody of the set the reason is looked for outside.
 import type { Pod } from '../../api/generated/types.ts';
 import { type AnySet, isDivided } from '../../api/ordinal/any-set.ts';
+import { findCondition } from '../../api/meta/conditions.ts';
 import { nameOf, namespaceOf } from '../../api/meta/object.ts';
 import { faultsOf } from '../../api/ordinal/ordinalset-validation.ts';
 import {
@@ -72,8 +73,17 @@ export function explainSet(set: AnySet, facts: Facts): Explained & { readonly is
     summary: summaryOf(snapshot, reports),
     waits,
     members,
+    ...notesOnFailure(set),
     isSettled: waits.length === 0 && members.every((member) => member.waits.length === 0),
   };
+}
+
+/** The members have the cause, so the failure of the rollout as a whole is only a note. */
+function notesOnFailure({ status }: AnySet): { notes?: string[] } {
+  const progress = findCondition(status?.conditions, 'Progressing');
+  if (progress?.reason !== 'ProgressDeadlineExceeded') return {};
+  const remedy = 'fix the cause, or roll back with `ordinal rollout undo`';
+  return { notes: [`the rollout has failed, because ${progress.message}; ${remedy}`] };
 }
 
 function severityOfSet(waits: readonly Reason[], members: readonly MemberReport[]) {

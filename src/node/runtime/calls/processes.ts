@@ -18,7 +18,7 @@ export function fork(list: CallList, work: () => void, flags = 0): Word {
     result: pid,
     onZero: child,
     onPositive: parent,
-    failure: "can't make a process",
+    failure: 'cannot create a process',
   });
   list.place(child);
   work();
@@ -68,7 +68,7 @@ export function copyInput(list: CallList, from: Argument, terminal: Argument): v
 /** Two ends of a new pipe. */
 export function pipe(list: CallList): { reader: Word; writer: Word } {
   const [both, reader, writer] = [list.word(), list.word(), list.word()];
-  list.call('pipe2', [both.word, 0], { failure: "can't make a pipe" });
+  list.call('pipe2', [both.word, 0], { failure: 'cannot create a pipe' });
   const half = { mask: 0xffff_ffff };
   list.compute(reader, both, half);
   list.compute(writer, both, { ...half, rotate: 32 });
@@ -105,7 +105,7 @@ export function setStandardStreams(list: CallList, streams: readonly Argument[])
  * the number of the descriptor for the other end.
  */
 export function openTerminal(list: CallList, { master, uid }: { master: number; uid: number }) {
-  const failure = "can't open a terminal";
+  const failure = 'cannot open a terminal';
   const opened = open(list, '/dev/ptmx', OPEN.RDWR | OPEN.NOCTTY);
   list.call('dup3', [opened, master, 0], { failure });
   close(list, opened);
