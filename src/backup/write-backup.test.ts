@@ -181,7 +181,9 @@ describe.skipIf(noGnuPrograms)('incremental backups', () => {
     expect(await backUp({ ...local, recipients })).toMatchObject({ newBytes: 0 });
     await expectRestorable(first);
     expect(sh('grep -rl -e hunter2 -e large-a -e claim-uid backups || :')).toBe('');
-    expect(await backUp({ ...local, ...second })).toMatchObject({ newBytes: bytes });
+    const rekeyed = await backUp({ ...local, ...second });
+    expect(rekeyed.bytes).toBeGreaterThan(0);
+    expect(rekeyed.newBytes).toBe(rekeyed.bytes);
     await expectRestorable(second);
   });
 

@@ -207,11 +207,13 @@ describeWithPods('backups', () => {
     expect(await inPod('web-1', LISTING)).toBe(listing);
     expect(await inPod('web-1', 'ls /data')).toBe('first\nodd\nsecond');
     expect(await uidOf('web-0')).toBe(before[0]);
-    // The same while the set does without that member.
+  }, 240_000); // A backup and three restores run beside members that write all the time.
+
+  test('a member that is scaled away gets its data back too', async () => {
     await inPod('web-1', 'echo new >/data/later');
     await server.kubectl('scale', 'sts/web', '--replicas=1');
     await server.kubectl('wait', '--for=delete', 'pod/web-1', '--timeout=20s');
-    await succeed(...words);
+    await succeed('restore', place, 'sts/web', '--ordinal', '1');
     await server.kubectl('scale', 'sts/web', '--replicas=2');
     await server.kubectl('rollout', 'status', 'sts/web', '--timeout=60s');
     expect(await inPod('web-1', 'ls /data')).toBe('first\nodd\nsecond');

@@ -158,7 +158,10 @@ describeWithPods('ordinal install', () => {
     await server.kubectl('delete', 'mongodbs,cassandras,ordinalsets', '--all', '-A');
     expect(await uninstall('--crds')).toMatchObject({ code: 0 });
     const kinds = 'crd,clusterrole,clusterrolebinding,validatingadmissionpolicy';
-    expect(await server.kubectl('get', kinds, '-o', 'name')).not.toMatch(/ordinal|-operator/);
+    // The embedded cluster has these roles from the start.
+    const builtIn = /\/ordinal:(serviceexports|volume(group)?snapshots):(edit|view)$/gm;
+    const left = (await server.kubectl('get', kinds, '-o', 'name')).replace(builtIn, '');
+    expect(left).not.toMatch(/ordinal|-operator/);
 
     // A third party's role of the same name stays.
     const foreign = ['clusterrole', 'mongodb-operator'];

@@ -129,7 +129,7 @@ export class SimulatedServer {
     } catch (error) {
       if (error instanceof StatusError || error instanceof ConnectionError) throw error;
       const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-      if (!text.includes('the store could not write')) {
+      if (!text.includes('cannot write to the store')) {
         this.#options.world.fail('noInternalErrors', `${request.path}: ${text}`);
       }
       throw new ConnectionError('internal error');
