@@ -141,7 +141,7 @@ test('the example with Patroni is refused, and moves with --at-once', async ({ s
     manifest,
     writer,
   });
-  expect((await move()).stderr).toContain('each cluster would get a leader of its own');
+  expect((await move()).stderr).toContain('each cluster would get its own leader');
   const moved = await move('--at-once');
   expect(moved, moved.stdout + moved.stderr).toMatchObject({ code: 0 });
   const ids = await acknowledged();
