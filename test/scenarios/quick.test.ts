@@ -6,7 +6,7 @@ import { startEmbeddedCluster } from './embedded-cluster.ts';
 import { defineSuite } from './suite.ts';
 
 const runs = selectRuns({ cluster: 'embedded', slice: 0 }).filter(
-  ({ scenario }) => !scenario.runsAlone && !scenario.needsPeer,
+  ({ scenario }) => !scenario.runsAlone && !scenario.needsPeer && !scenario.needsImages,
 );
 const noRoot = isRootless ? 'volume sizes and fsGroup need root' : undefined;
 

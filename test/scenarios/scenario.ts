@@ -14,6 +14,8 @@ export interface Scenario {
   readonly runsAlone?: boolean;
   readonly needsRealCluster?: boolean;
   readonly needsPeer?: boolean;
+  /** The programs of the machine cannot replace its images, so the quick part leaves it out. */
+  readonly needsImages?: true;
   /** Images of test/real/images.sh, besides busybox. */
   readonly images?: readonly string[];
   run(stage: Stage): Promise<void>;

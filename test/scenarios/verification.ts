@@ -11,7 +11,8 @@ const HAS_ROW = 'grep -q kept /data/row';
 
 export const verificationScenarios: readonly Scenario[] = [
   {
-    name: 'verify',
+    name: 'restore-verify',
+    needsImages: true,
     images: ['node'],
     profiles: ['hardened'],
     async run({ cluster, db, namespace, directory }) {
@@ -53,6 +54,7 @@ export const verificationScenarios: readonly Scenario[] = [
   },
   {
     name: 'nightly-backup',
+    needsImages: true,
     images: ['node', 'controller'],
     profiles: ['hardened'],
     async run({ cluster, db, namespace, otherNamespace }) {
