@@ -1,8 +1,9 @@
 // `ordinal why`: says what objects wait for, once or with every change.
 import { stringify } from 'yaml';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
+import { isNotFound } from '../../api/meta/status-error.ts';
 import { systemClock } from '../../base/clock.ts';
-import { OrdinalError } from '../../base/errors.ts';
+import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import type { Client } from '../../client/client.ts';
 import { EXPLAINED_KINDS } from '../../explain/plan/explain-any.ts';
 import { why as explain, type WhyOptions } from '../../explain/why.ts';
@@ -42,11 +43,18 @@ export async function why(words: readonly string[], options: WhyCommandOptions):
   };
   const resource = object ? EXPLAINED_KINDS[object.kind] : custom?.resource;
   const show = printer(options, {
-    read: () => explain(client, wanted),
+    read: () => explain(client, wanted).catch((error: unknown) => withOtherKind(error, object)),
     text: (explanations) => textOf(explanations, resource),
   });
   await show();
   if (options.watch) await repeat(show, { client, namespace: place.namespace, kind: resource });
+}
+
+/** After `ordinal adopt`, people still type the previous kind. */
+function withOtherKind(error: unknown, object: WhyOptions['object']): never {
+  if (!isNotFound(error) || object?.kind !== 'StatefulSet') throw error;
+  const action = `if it was converted to an OrdinalSet, use oset/${object.name}`;
+  throw new OrdinalError('ORD_WHY_WHAT', errorMessage(error), { action, cause: error });
 }
 
 async function whyTo(

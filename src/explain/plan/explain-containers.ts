@@ -158,7 +158,7 @@ function explainProbe(pod: Pod, { name, state, started }: ContainerStatus, facts
     since: state?.running?.startedAt,
     opens:
       `${port ? `${port.remedy}, or ` : ''}check why the ` +
-      'application does not respond; see its logs:',
+      'probe fails, and whether it is correct; see the logs:',
     // Without a failure so far it may only need some time.
     byItself: said === undefined,
     commands: [logsCommand(pod, name)],

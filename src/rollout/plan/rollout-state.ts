@@ -52,7 +52,7 @@ function awaitedBy(set: AnySet, status: AnySetStatus, count: number): string | u
   return status.replicas > count ? 'waiting for surplus pods to be removed' : undefined;
 }
 
-const UPDATING = 'waiting for pods to be created or updated';
+const UPDATING = 'waiting for pods to be updated and become ready';
 
 function awaitedByConditions({ conditions }: AnySetStatus): string | undefined {
   const { reason, message } = findCondition(conditions, 'Progressing') ?? {};

@@ -75,7 +75,8 @@ function obstacleOf(set: AnySet, status: AnySetStatus, failure: string | undefin
   if (failure !== undefined) return { reason: SYNC_FAILED, message: failure };
   // `Held` has no message when the set has reached what its partition, pause or strategy asks for.
   const isSettled = ['', 'Complete', 'Held', 'RecreateComplete'].includes(reason) && !message;
-  if (!isSettled) return { reason, message: message ?? 'members are being created or updated' };
+  if (!isSettled)
+    return { reason, message: message ?? 'not all members are up to date and ready yet' };
   const { count } = placesOf(set);
   if ((status.availableReplicas ?? 0) < count) {
     return { reason: 'MembersUnavailable', message: 'some members are not available' };
