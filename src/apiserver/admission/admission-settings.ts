@@ -1,7 +1,10 @@
 // What of the built-in admission can be chosen, by the names of upstream's plugins.
 
 /** Off unless they are enabled. */
-export const OPTIONAL_PLUGINS = ['AlwaysPullImages'] as const;
+export const OPTIONAL_PLUGINS = [
+  'AlwaysPullImages',
+  'OwnerReferencesPermissionEnforcement',
+] as const;
 
 /** On unless they are disabled. */
 export const USUAL_PLUGINS = [
@@ -11,10 +14,14 @@ export const USUAL_PLUGINS = [
   'LimitRanger',
   'PodSecurity',
   'ResourceQuota',
+  'ServiceAccount',
 ] as const;
 
-/** Other parts count on them. */
-export const FIXED_PLUGINS: readonly string[] = [
+/**
+ * On unless they are disabled. Nodes and controllers rely on them, so a cluster's configuration
+ * file cannot disable them; the API server flags of a test can.
+ */
+const CORE_PLUGINS = [
   'CertificateApproval',
   'CertificateSigning',
   'CertificateSubjectRestriction',
@@ -25,14 +32,15 @@ export const FIXED_PLUGINS: readonly string[] = [
   'PersistentVolumeClaimResize',
   'Priority',
   'RuntimeClass',
-  'ServiceAccount',
   'StorageObjectInUseProtection',
   'TaintNodesByCondition',
   'ValidatingAdmissionPolicy',
   'ValidatingAdmissionWebhook',
-];
+] as const;
 
-export type Plugin = (typeof OPTIONAL_PLUGINS)[number] | (typeof USUAL_PLUGINS)[number];
+export const FIXED_PLUGINS: readonly string[] = CORE_PLUGINS;
+
+export type Plugin = (typeof OPTIONAL_PLUGINS | typeof USUAL_PLUGINS | typeof CORE_PLUGINS)[number];
 
 export interface AdmissionSettings {
   /** Those that are not as usual: true is on. */
@@ -45,4 +53,4 @@ export interface AdmissionSettings {
 }
 
 export const isEnabled = (plugin: Plugin, settings: AdmissionSettings | undefined): boolean =>
-  settings?.plugins?.[plugin] ?? (USUAL_PLUGINS as readonly string[]).includes(plugin);
+  settings?.plugins?.[plugin] ?? !(OPTIONAL_PLUGINS as readonly string[]).includes(plugin);

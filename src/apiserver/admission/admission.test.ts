@@ -86,6 +86,24 @@ describe('service accounts', () => {
         'serviceaccount "ghost" not found',
     );
   });
+
+  it('waits briefly for the account default of a new namespace', async () => {
+    const body = { metadata: { name: 'p' }, spec: { containers: [container] } };
+    const createIn = async (name: string) => {
+      await api.ok('POST /api/v1/namespaces', { metadata: { name } });
+      return { reply: api.call(`POST /api/v1/namespaces/${name}/pods`, { body }) };
+    };
+    const [soon, never] = [await createIn('soon'), await createIn('never')];
+    for (const name of ['default-other', 'default']) {
+      await api.ok('POST /api/v1/namespaces/soon/serviceaccounts', { metadata: { name } });
+    }
+    expect((await soon.reply).code).toBe(201);
+    api.clock.advance(1500);
+    expect(await never.reply).toMatchObject({
+      code: 403,
+      body: { message: expect.stringContaining('serviceaccount "default" not found') },
+    });
+  });
 });
 
 describe('pods', () => {

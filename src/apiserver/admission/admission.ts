@@ -5,7 +5,7 @@ import { StatusError } from '../../api/meta/status-error.ts';
 import type { AdmissionRequest, AdmissionStep } from './admission-request.ts';
 import { isEnabled, type Plugin } from './admission-settings.ts';
 import { alwaysPullImages } from './always-pull-images.ts';
-import { certificateRights } from './certificates.ts';
+import { certificateApproval, certificateSigning, certificateSubject } from './certificates.ts';
 import { claimResize } from './claim-resize.ts';
 import { defaultIngressClass } from './default-ingress-class.ts';
 import { defaultStorageClass } from './default-storage-class.ts';
@@ -16,13 +16,14 @@ import { limitBounds, limitDefaults } from './limit-ranger.ts';
 import { immortalNamespaces, namespaceLifecycle } from './namespace-lifecycle.ts';
 import { nodeRestriction } from './node-restriction.ts';
 import { nodeTaint } from './node-taint.ts';
+import { ownerPermissions } from './owner-permissions.ts';
 import { podSecurity } from './pod-security.ts';
 import { onlyDefaultPriority, priority } from './priority.ts';
 import { rbacEscalation } from './rbac-escalation.ts';
 import { resourceQuota } from './resource-quota.ts';
 import { overheadOfClass, runtimeClass } from './runtime-class.ts';
 import { secretLimits } from './secret-limits.ts';
-import { serviceAccount } from './service-account.ts';
+import { awaitDefaultAccount, serviceAccount } from './service-account.ts';
 import { checkExpressions } from './policies/check-expressions.ts';
 import { mutateByPolicies } from './policies/mutating-policies.ts';
 import { validateByPolicies } from './policies/validating-policies.ts';
@@ -31,62 +32,73 @@ import { validateByWebhooks } from './webhooks/validating-webhooks.ts';
 import { whenDone } from './when-done.ts';
 import { storageProtection } from './storage-protection.ts';
 
-/** A step that the cluster's file can switch. */
+const isOn = (name: Plugin, { context }: AdmissionRequest) => isEnabled(name, context.admission);
+
+/** A step that runs only if its plugin is enabled. */
 const plugin =
   (name: Plugin, step: AdmissionStep): AdmissionStep =>
   (request) => {
-    if (isEnabled(name, request.context.admission)) step(request);
+    if (isOn(name, request)) step(request);
   };
 
 const mutatingSteps: readonly AdmissionStep[] = [
-  namespaceLifecycle,
+  plugin('NamespaceLifecycle', namespaceLifecycle),
   plugin('LimitRanger', limitDefaults),
   plugin('AlwaysPullImages', alwaysPullImages),
-  serviceAccount,
-  secretLimits,
-  nodeTaint,
-  priority,
+  plugin('ServiceAccount', serviceAccount),
+  plugin('ServiceAccount', secretLimits),
+  plugin('TaintNodesByCondition', nodeTaint),
+  plugin('Priority', priority),
   plugin('DefaultTolerationSeconds', defaultTolerations),
   plugin('DefaultStorageClass', defaultStorageClass),
-  storageProtection,
-  runtimeClass,
+  plugin('StorageObjectInUseProtection', storageProtection),
+  plugin('RuntimeClass', runtimeClass),
   plugin('DefaultIngressClass', defaultIngressClass),
 ];
 
 const validatingSteps: readonly AdmissionStep[] = [
-  immortalNamespaces,
+  plugin('NamespaceLifecycle', immortalNamespaces),
   plugin('LimitRanger', limitBounds),
-  secretLimits,
+  plugin('ServiceAccount', secretLimits),
   plugin('PodSecurity', podSecurity),
-  onlyDefaultPriority,
-  overheadOfClass,
-  claimResize,
-  certificateRights,
+  plugin('Priority', onlyDefaultPriority),
+  plugin('RuntimeClass', overheadOfClass),
+  plugin('OwnerReferencesPermissionEnforcement', ownerPermissions),
+  plugin('PersistentVolumeClaimResize', claimResize),
+  plugin('CertificateSubjectRestriction', certificateSubject),
+  plugin('CertificateApproval', certificateApproval),
+  plugin('CertificateSigning', certificateSigning),
   deviceRights,
 ];
 
 /**
- * Before defaults are final and before validation. Answers with a promise only when somebody
- * outside is asked.
+ * Runs before defaults are final and before validation. Returns a promise only if it has to wait,
+ * for example for a webhook.
  */
 export function mutate(request: AdmissionRequest): void | Promise<void> {
   const own = () => {
     if (request.operation === 'delete' || request.kind) return;
     for (const step of mutatingSteps) step(request);
   };
+  const byPolicies = (round: { again: boolean }) =>
+    isOn('MutatingAdmissionPolicy', request) && mutateByPolicies(request, round);
   const again = () => {
     own();
-    return whenDone(mutateByPolicies(request, { again: true }), () => undefined);
+    return whenDone(byPolicies({ again: true }), () => undefined);
   };
-  return withWarnings(request, () => {
-    nodeRestriction(request);
+  const all = () => {
     own();
-    const mutated = whenDone(mutateByPolicies(request, { again: false }), (changed) => {
+    return whenDone(byPolicies({ again: false }), (changed) => {
       if (changed) own();
+      if (!isOn('MutatingAdmissionWebhook', request)) return undefined;
       return mutateByWebhooks(request, again);
     });
+  };
+  return withWarnings(request, () => {
+    if (isOn('NodeRestriction', request)) nodeRestriction(request);
+    const waiting = isOn('ServiceAccount', request) ? awaitDefaultAccount(request) : undefined;
     // Of rights, those count that are to be stored.
-    return whenDone(mutated, () => rbacEscalation(request));
+    return whenDone(whenDone(waiting, all), () => rbacEscalation(request));
   });
 }
 
@@ -95,11 +107,14 @@ export function admit(request: AdmissionRequest): void | Promise<void> {
   return withWarnings(request, () => {
     if (!request.kind) for (const step of validatingSteps) step(request);
     const checked = whenDone(checkExpressions(request), () => checkSelectors(request));
-    const byPolicies = whenDone(checked, () => validateByPolicies(request));
-    const byWebhooks = whenDone(byPolicies, () => validateByWebhooks(request));
+    const byPolicies = whenDone(checked, () =>
+      isOn('ValidatingAdmissionPolicy', request) ? validateByPolicies(request) : undefined,
+    );
+    const byWebhooks = whenDone(byPolicies, () =>
+      isOn('ValidatingAdmissionWebhook', request) ? validateByWebhooks(request) : undefined,
+    );
     return whenDone(byWebhooks, () => {
-      if (!request.kind && isEnabled('ResourceQuota', request.context.admission))
-        resourceQuota(request);
+      if (!request.kind && isOn('ResourceQuota', request)) resourceQuota(request);
     });
   });
 }

@@ -18,10 +18,15 @@ const REQUESTS = 'certificatesigningrequests';
 const GROUP = 'certificates.k8s.io';
 
 /** Throws 403. */
-export const certificateRights: AdmissionStep = (request) => {
-  if (request.target.resource.resource !== REQUESTS) return;
+export const certificateSubject: AdmissionStep = (request) =>
   refuseMasters(requestOn(request, REQUESTS, 'create', 'update'));
+
+/** Throws 403. */
+export const certificateApproval: AdmissionStep = (request) =>
   requireRight(requestOnPart(request, REQUESTS, 'approval'), 'approve');
+
+/** Throws 403. */
+export const certificateSigning: AdmissionStep = (request) => {
   const status = requestOnPart<CertificateSigningRequest>(request, REQUESTS, 'status');
   if (status && !semanticEqual(status.object.status, status.old?.status)) {
     requireRight(status, 'sign');

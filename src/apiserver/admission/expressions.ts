@@ -22,7 +22,7 @@ import { getObject } from '../registry/object-store.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 import { authorizerOf } from './expression-authorizer.ts';
 import { matchedRequest } from './webhooks/review.ts';
-import type { Matched } from './match-request.ts';
+import type { Converted } from './match-request.ts';
 
 /** An expression could not be compiled, or failed. */
 export class ExpressionError extends Error {
@@ -101,14 +101,11 @@ function evaluated(expression: CompiledExpression, scope: ExpressionScope, text:
 }
 
 /** What a request gives expressions, in the form that it was matched in. */
-export function scopeOf(request: AdmissionRequest, matched: Matched): ExpressionScope {
-  const { object, old, operation } = request;
-  const isGone = operation === 'delete';
-  const shown = (value: KubernetesObject | undefined) =>
-    value === undefined ? null : celValue(matched.form.to(value));
+export function scopeOf(request: AdmissionRequest, matched: Converted): ExpressionScope {
+  const { object, oldObject } = matched;
   const values = {
-    object: isGone ? null : shown(object),
-    oldObject: shown(isGone ? object : old),
+    object: object ? celValue(object) : null,
+    oldObject: oldObject ? celValue(oldObject) : null,
     request: matchedRequest(request, matched),
     params: null,
     namespaceObject: namespaceObject(request),

@@ -4,7 +4,7 @@ import { forbidden } from '../../api/meta/status-error.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 import { conditionScope, evaluateIn, ExpressionError, scopeOf } from './expressions.ts';
 import type { ExpressionScope } from './expressions.ts';
-import type { Matched } from './match-request.ts';
+import type { Converted } from './match-request.ts';
 
 export interface Conditional {
   readonly matchConditions?: readonly MatchCondition[] | undefined;
@@ -14,7 +14,7 @@ export interface Conditional {
 /** True when all are. Throws 403 when one can't be worked out and failures are not ignored. */
 export function meetsConditions(
   request: AdmissionRequest,
-  matched: Matched,
+  matched: Converted,
   conditional: Conditional,
 ): boolean {
   if ((conditional.matchConditions ?? []).length === 0) return true;

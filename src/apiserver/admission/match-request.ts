@@ -1,8 +1,5 @@
 // Which requests a webhook or a policy is about: rules over operation and resource, and selectors
 // over the labels of the object and its namespace.
-import { isCustom } from '../../api/resource-definition.ts';
-import type { CustomResource } from '../../api/resource-definition.ts';
-import { formConversion } from '../../api/other-forms.ts';
 import type {
   LabelSelector,
   MatchResources,
@@ -11,11 +8,13 @@ import type {
 } from '../../api/generated/types.ts';
 import { matches, selectorFromObject, selectsEverything } from '../../api/meta/labels.ts';
 import type { KubernetesObject } from '../../api/meta/object.ts';
-import { builtinResources, namespaces } from '../../api/resources.ts';
+import { namespaces } from '../../api/resources.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import { notFound } from '../../api/meta/status-error.ts';
 import { getObject } from '../registry/object-store.ts';
 import type { AdmissionRequest } from './admission-request.ts';
+import { equivalentForms, ownForm, type ObjectForm } from './object-forms.ts';
+import { whenDone } from './when-done.ts';
 
 /** A request as reviews and rules name it. */
 export interface Subject {
@@ -31,17 +30,17 @@ export interface Subject {
 
 const CONFIGURATION = 'admissionregistration.k8s.io';
 
-/** A form of the objects of a resource. */
-export interface ObjectForm {
-  readonly resource: ResourceDefinition;
-  readonly to: (object: KubernetesObject) => KubernetesObject;
-  readonly from: (object: KubernetesObject) => KubernetesObject;
-}
-
 /** A request in the form that was matched. */
 export interface Matched {
   readonly form: ObjectForm;
   readonly subject: Subject;
+}
+
+/** A matched request with its objects in that form, as a webhook or an expression receives them. */
+export interface Converted extends Matched {
+  /** Undefined for a deletion. */
+  readonly object: KubernetesObject | undefined;
+  readonly oldObject: KubernetesObject | undefined;
 }
 
 /**
@@ -53,7 +52,7 @@ export function matchRequest(
   request: AdmissionRequest,
 ): Matched | undefined {
   const own = ownForm(request);
-  const others = match.matchPolicy === 'Exact' || request.face ? [] : otherForms(request);
+  const others = match.matchPolicy === 'Exact' ? [] : equivalentForms(request);
   const forms = [own, ...others];
   const { resourceRules = [], excludeResourceRules = [] } = match;
   const subjects = forms.map((form) => ({ form, subject: subjectOf(request, form.resource) }));
@@ -65,43 +64,21 @@ export function matchRequest(
   return matchesNamespace(match.namespaceSelector, request) ? matched : undefined;
 }
 
-function ownForm(request: AdmissionRequest): ObjectForm {
-  const { face, target } = request;
-  const { resource } = target;
-  const same = (object: KubernetesObject) => object;
-  if (!face) return { resource, to: same, from: same };
-  return { resource, to: face.to, from: (shown) => face.from(shown, request.object) };
-}
-
-const formsByResource = new WeakMap<ResourceDefinition, ObjectForm[]>();
-
-/** The other groups and versions in which the same objects are served. */
-function otherForms({ target, context }: AdmissionRequest): readonly ObjectForm[] {
-  const { resource } = target;
-  if (isCustom(resource)) return otherVersions(resource, context.customResources.resources());
-  const known = formsByResource.get(resource);
-  if (known) return known;
-  const own = formConversion(resource);
-  const others = own
-    ? [{ resource: own.stored, to: own.toStored, from: own.fromStored }]
-    : builtinResources.flatMap((other) => {
-        const conversion = formConversion(other);
-        if (conversion?.stored !== resource) return [];
-        return [{ resource: other, to: conversion.fromStored, from: conversion.toStored }];
-      });
-  formsByResource.set(resource, others);
-  return others;
-}
-
-function otherVersions(own: CustomResource, all: readonly CustomResource[]): ObjectForm[] {
-  return all
-    .filter(({ group, resource }) => group === own.group && resource === own.resource)
-    .filter(({ version }) => version !== own.version)
-    .map((resource) => ({
-      resource,
-      to: (object) => resource.custom.fromStored(own.custom.toStored(object)),
-      from: (object) => own.custom.fromStored(resource.custom.toStored(object)),
-    }));
+/** Returns a promise only if it calls a conversion webhook. Throws 500 if that fails. */
+export function convertMatched(
+  { operation, object, old }: AdmissionRequest,
+  { form, subject }: Matched,
+): Converted | Promise<Converted> {
+  const isDeletion = operation === 'delete';
+  const before = isDeletion ? object : old;
+  return whenDone(isDeletion ? undefined : form.to(object), (converted) =>
+    whenDone(before && form.to(before), (oldObject) => ({
+      form,
+      subject,
+      object: converted,
+      oldObject,
+    })),
+  );
 }
 
 /** Those who decide are not decided upon: nobody could correct them any more. */

@@ -3,10 +3,11 @@
 import type { Json, KubernetesObject } from '../../api/meta/object.ts';
 import { internalError, StatusError } from '../../api/meta/status-error.ts';
 import { jsonEqual } from '../../api/meta/json-equal.ts';
+import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import { decodeBody } from '../handlers/body.ts';
 import { ruleContextAt } from '../handlers/handler-context.ts';
 import type { AdmissionRequest } from './admission-request.ts';
-import type { ObjectForm } from './match-request.ts';
+import type { ObjectForm } from './object-forms.ts';
 
 /**
  * Changes the object of the request to `body`, which is in the given form; true when that is a
@@ -18,7 +19,7 @@ export async function replaceWith(
   form: ObjectForm,
 ): Promise<boolean> {
   const { target, context, object } = request;
-  const changed = form.from(await decoded(request, body as object, form));
+  const changed = await inOwnForm(request, body as object, form);
   if (!request.kind) target.rules.applyDefaults(changed, ruleContextAt(context));
   const { resourceVersion, managedFields } = object.metadata;
   Object.assign(changed.metadata, { resourceVersion, managedFields });
@@ -30,10 +31,23 @@ export async function replaceWith(
   return true;
 }
 
+async function inOwnForm(
+  request: AdmissionRequest,
+  body: object,
+  form: ObjectForm,
+): Promise<KubernetesObject> {
+  const { resource } = request.target;
+  const object = await decoded(request, body, form.resource);
+  if (!resource.custom || request.kind || form.resource === resource) return form.from(object);
+  // Only the schema of the request's version prunes: the other version may lack some of its fields.
+  const converted = await form.from({ ...object, ...body, metadata: object.metadata });
+  return decoded(request, structuredClone(converted), resource);
+}
+
 async function decoded(
   { target, kind }: AdmissionRequest,
   body: object,
-  { resource }: ObjectForm,
+  resource: ResourceDefinition,
 ): Promise<KubernetesObject> {
   const own = { ...target.request, body, contentType: '' };
   try {

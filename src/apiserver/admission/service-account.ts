@@ -1,8 +1,16 @@
 // Gives pods their service account, its pull secrets and the volume with its token (API-1108).
-import type { Container, Pod, PodSpec, ServiceAccount, Volume } from '../../api/generated/types.ts';
+import type {
+  Container,
+  Namespace,
+  Pod,
+  PodSpec,
+  ServiceAccount,
+  Volume,
+} from '../../api/generated/types.ts';
 import { isMirrorPod } from '../../api/core/pod/mirror-pod.ts';
-import { serviceAccounts } from '../../api/resources.ts';
+import { namespaces, serviceAccounts } from '../../api/resources.ts';
 import { nameSuffix } from '../../base/random.ts';
+import { objectKey } from '../registry/object-keys.ts';
 import { getObject } from '../registry/object-store.ts';
 import { refuse, requestOn } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
@@ -16,6 +24,37 @@ const MOUNT_PATH = '/var/run/secrets/kubernetes.io/serviceaccount';
 const TOKEN_SECONDS = 3607;
 /** 0644. */
 const FILE_MODE = 420;
+
+/** Kubernetes looks for the account `default` ten times, 100 to 200 ms apart. */
+const DEFAULT_ACCOUNT_WAIT_MS = 1500;
+
+/**
+ * A controller creates the account `default` shortly after its namespace. Returns a promise if the
+ * pod needs that account and it is missing; it resolves when the account exists or the time is up.
+ */
+export function awaitDefaultAccount(request: AdmissionRequest): Promise<void> | undefined {
+  const pod = requestOn<Pod>(request, 'pods', 'create')?.object;
+  if (!pod?.spec || isMirrorPod(pod)) return undefined;
+  if ((pod.spec.serviceAccountName || DEFAULT_NAME) !== DEFAULT_NAME) return undefined;
+  const { store, clock } = request.context;
+  const { namespace } = request.target.info;
+  const key = objectKey(serviceAccounts, { namespace, name: DEFAULT_NAME });
+  if (store.get(key)) return undefined;
+  const place = { resource: namespaces, namespace: '', name: namespace };
+  if (getObject<Namespace>(store, place)?.object.status?.phase !== 'Active') return undefined;
+  return new Promise((resolve) => {
+    const finish = () => {
+      watch.stop();
+      timer.cancel();
+      resolve();
+    };
+    const events = () => {
+      if (store.get(key)) finish();
+    };
+    const watch = store.watch(key, store.revision, { events, end: finish });
+    const timer = clock.schedule(DEFAULT_ACCOUNT_WAIT_MS, finish);
+  });
+}
 
 /** Throws 403 when the account does not exist. */
 export function serviceAccount(request: AdmissionRequest): void {

@@ -40,7 +40,7 @@ export async function startWebhookServer(
   const asked: AskedReview[] = [];
   const server = createServer({ cert: certificate, key }, (request, response) => {
     void bodyOf(request).then((text) => {
-      const review = JSON.parse(text) as { request: AskedReview };
+      const review = JSON.parse(text) as { apiVersion: string; kind: string; request: AskedReview };
       asked.push(review.request);
       const path = (request.url ?? '').split('?')[0] ?? '';
       const answer = reply(review.request, path);
@@ -50,7 +50,11 @@ export async function startWebhookServer(
         return;
       }
       const { uid } = review.request;
-      const body = { ...TYPE, response: { uid, ...answer } };
+      const body = {
+        apiVersion: review.apiVersion,
+        kind: review.kind,
+        response: { uid, ...answer },
+      };
       response.setHeader('content-type', 'application/json');
       response.end(
         JSON.stringify({ ...body, ...('review' in answer ? Object(answer.review) : {}) }),
@@ -74,8 +78,6 @@ export async function startWebhookServer(
       }),
   };
 }
-
-const TYPE = { apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview' };
 
 async function bodyOf(request: IncomingMessage): Promise<string> {
   const chunks: Buffer[] = [];

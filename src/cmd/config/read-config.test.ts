@@ -97,7 +97,7 @@ test.each([
   ['nodes: 65', 'nodes must be an integer from 0 to 64'],
   ['ports: ["99999:80"]', 'ports[0] must be an integer'],
   ['name: ../up', 'name must consist of lower-case'],
-  ['admission: {disable: [ServiceAccount]}', 'admission.disable[0] is ServiceAccount; only these'],
+  ['admission: {disable: [Priority]}', 'admission.disable[0] is Priority; only these'],
   ['admission: {podSecurity: {defaults: {enforce: strict}}}', 'enforce must be one of'],
   [
     'registries: {mirrors: {a: {endpoints: []}}}',

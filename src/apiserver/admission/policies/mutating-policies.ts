@@ -63,11 +63,11 @@ async function mutateAll(
 async function mutateBy(request: AdmissionRequest, meeting: MutatingMeeting): Promise<void> {
   const { policy, matched, fault } = meeting;
   if (fault !== undefined) throw new ExpressionError(fault);
-  if (!meetsPolicy(meeting, scopeOfMeeting(request, meeting))) return;
+  if (!meetsPolicy(meeting, await scopeOfMeeting(request, meeting))) return;
   for (const mutation of policy.spec?.mutations ?? []) {
     // Anew for each: a mutation sees what the one before it did.
-    const scope = scopeOfMeeting(request, meeting);
-    const current = matched.form.to(request.object);
+    const scope = await scopeOfMeeting(request, meeting);
+    const current = await matched.form.to(request.object);
     const wanted = mutated(scope, mutation, { current, resource: matched.form.resource });
     if (wanted !== undefined) await replaceWith(request, wanted, matched.form);
   }

@@ -7,16 +7,23 @@ import type {
   Variable,
 } from '../../../api/generated/types.ts';
 import type { KubernetesObject } from '../../../api/meta/object.ts';
+import { StatusError } from '../../../api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../../api/resource-definition.ts';
 import { collectionPrefix } from '../../registry/object-keys.ts';
 import { listObjects } from '../../registry/object-store.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
-import { scopeOf, withVariables } from '../expressions.ts';
+import { ExpressionError, scopeOf, withVariables } from '../expressions.ts';
 import type { ExpressionScope } from '../expressions.ts';
 import { conditionsHold } from '../match-conditions.ts';
-import { matchRequest } from '../match-request.ts';
+import { convertMatched, matchRequest } from '../match-request.ts';
 import type { Matched } from '../match-request.ts';
-import { paramsOf, PolicyConfigurationError, resourceOfKind } from './policy-params.ts';
+import { whenDone } from '../when-done.ts';
+import {
+  convertParams,
+  paramsOf,
+  PolicyConfigurationError,
+  resourceOfKind,
+} from './policy-params.ts';
 
 /** What policies of both kinds have in common. */
 export interface Policy extends KubernetesObject {
@@ -102,12 +109,25 @@ function faultOf(error: unknown): string {
   throw error;
 }
 
-/** What expressions of the policy may speak of. */
+/**
+ * What the expressions of the policy can refer to. Returns a promise only if it calls a conversion
+ * webhook. Throws ExpressionError if that fails, so that the failure policy applies.
+ */
 export function scopeOfMeeting(
   request: AdmissionRequest,
   { policy, matched, params }: Meeting<Policy, PolicyBinding>,
-): ExpressionScope {
-  return withVariables(scopeOf(request, matched), params, policy.spec?.variables ?? []);
+): ExpressionScope | Promise<ExpressionScope> {
+  const { paramKind, variables = [] } = policy.spec ?? {};
+  const scope = whenDone(convertMatched(request, matched), (converted) =>
+    whenDone(params && paramKind && convertParams(request, paramKind, params), (shown) =>
+      withVariables(scopeOf(request, converted), shown, variables),
+    ),
+  );
+  if (!(scope instanceof Promise)) return scope;
+  return scope.catch((error: unknown) => {
+    if (!(error instanceof StatusError)) throw error;
+    throw new ExpressionError(`failed to convert object version: ${error.message}`);
+  });
 }
 
 /** False when the conditions of the policy are not met. Throws ExpressionError. */

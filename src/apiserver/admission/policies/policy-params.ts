@@ -8,6 +8,8 @@ import { getObject, listObjects } from '../../registry/object-store.ts';
 import { builtinTable } from '../../registry/resource-table.ts';
 import type { Store } from '../../../storage/store.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
+import { convertCustom } from '../object-forms.ts';
+import { whenDone } from '../when-done.ts';
 
 /** A policy or a binding can't be used as it is; the message is upstream's. */
 export class PolicyConfigurationError extends Error {
@@ -31,6 +33,19 @@ export function paramsOf(
     throw new PolicyConfigurationError(what);
   }
   return found;
+}
+
+/** Parameters in the version that the policy names. Throws 500 if a conversion webhook fails. */
+export function convertParams(
+  request: AdmissionRequest,
+  kind: ParamKind,
+  params: KubernetesObject,
+): KubernetesObject | Promise<KubernetesObject> {
+  const resource = resourceOfKind(request, kind);
+  if (!isCustom(resource) || !resource.custom.conversion) return params;
+  return whenDone(convertCustom(request, params, resource), (converted) =>
+    resource.custom.fromStored(converted),
+  );
 }
 
 /** The resource of the parameters. Throws PolicyConfigurationError when it is not served. */
@@ -65,9 +80,11 @@ function find(
       'cannot use namespaced paramRef in policy binding that matches cluster-scoped resources',
     );
   }
-  const store: Store = isCustom(resource)
-    ? context.customResources.storeOf(resource)
-    : context.store;
+  // Objects that need a conversion webhook are read as they are stored; see convertParams().
+  const store: Store =
+    isCustom(resource) && !resource.custom.conversion
+      ? context.customResources.storeOf(resource)
+      : context.store;
   if (name !== '') {
     const found = getObject(store, { resource, namespace: place, name });
     return found ? [found.object] : [];

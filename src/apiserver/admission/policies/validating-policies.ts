@@ -16,7 +16,7 @@ import {
 } from '../expressions.ts';
 import type { ExpressionScope } from '../expressions.ts';
 import { isExempt } from '../match-request.ts';
-import { whenDone } from '../when-done.ts';
+import { allDone, whenDone } from '../when-done.ts';
 import { meetingsOf, meetsPolicy, scopeOfMeeting } from './policy-bindings.ts';
 import type { Meeting } from './policy-bindings.ts';
 
@@ -40,18 +40,25 @@ interface Violation {
   readonly index: number;
 }
 
-/** Throws the first denial. A promise only when CEL has to be loaded. */
+/** Throws the first denial. A promise only if CEL has to be loaded or objects converted. */
 export function validateByPolicies(request: AdmissionRequest): void | Promise<void> {
   if (isExempt(request)) return undefined;
   const meetings = meetingsOf(request, kinds);
   if (meetings.length === 0) return undefined;
-  return whenDone(whenExpressionsLoad(), () => decide(request, meetings));
+  return whenDone(whenExpressionsLoad(), () => {
+    const found = meetings.map((meeting) => violationsOf(request, meeting));
+    return whenDone(allDone(found), (violations) => decide(request, meetings, violations));
+  });
 }
 
-function decide(request: AdmissionRequest, meetings: readonly ValidatingMeeting[]): void {
+function decide(
+  request: AdmissionRequest,
+  meetings: readonly ValidatingMeeting[],
+  violations: readonly Violation[][],
+): void {
   const denials: { meeting: ValidatingMeeting; violation: Violation }[] = [];
-  for (const meeting of meetings) {
-    for (const violation of violationsOf(request, meeting)) {
+  for (const [index, meeting] of meetings.entries()) {
+    for (const violation of violations[index] ?? []) {
       if (takeActions(request, meeting, violation)) denials.push({ meeting, violation });
     }
   }
@@ -59,13 +66,31 @@ function decide(request: AdmissionRequest, meetings: readonly ValidatingMeeting[
   if (first) throw denial(request, first.meeting, first.violation);
 }
 
-function violationsOf(request: AdmissionRequest, meeting: ValidatingMeeting): Violation[] {
-  const { policy, fault } = meeting;
-  const failure = (message: string, index = 0): Violation[] =>
-    policy.spec?.failurePolicy === 'Ignore' ? [] : [{ message, reason: 'Invalid', index }];
-  if (fault !== undefined) return failure(fault);
+function violationsOf(
+  request: AdmissionRequest,
+  meeting: ValidatingMeeting,
+): Violation[] | Promise<Violation[]> {
+  if (meeting.fault !== undefined) return failureOf(meeting, meeting.fault);
+  const scope = scopeOfMeeting(request, meeting);
+  if (!(scope instanceof Promise)) return violationsIn(request, meeting, scope);
+  return scope.then(
+    (converted) => violationsIn(request, meeting, converted),
+    (error: unknown) => failureOf(meeting, textOf(error)),
+  );
+}
+
+function failureOf({ policy }: ValidatingMeeting, message: string, index = 0): Violation[] {
+  return policy.spec?.failurePolicy === 'Ignore' ? [] : [{ message, reason: 'Invalid', index }];
+}
+
+function violationsIn(
+  request: AdmissionRequest,
+  meeting: ValidatingMeeting,
+  scope: ExpressionScope,
+): Violation[] {
+  const { policy } = meeting;
+  const failure = (message: string, index = 0) => failureOf(meeting, message, index);
   try {
-    const scope = scopeOfMeeting(request, meeting);
     if (!meetsPolicy(meeting, scope)) return [];
     const validations = policy.spec?.validations ?? [];
     const found = validations.flatMap((validation, index): Violation[] => {

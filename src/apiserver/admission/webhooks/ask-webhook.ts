@@ -4,7 +4,7 @@ import { badRequest, internalError, StatusError } from '../../../api/meta/status
 import { errorMessage } from '../../../base/errors.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
 import type { Invocation } from './invocation.ts';
-import { readAnswer, reviewOf } from './review.ts';
+import { readAnswer, reviewOf, reviewVersionOf } from './review.ts';
 import type { Answer } from './review.ts';
 
 const DEFAULT_TIMEOUT_SECONDS = 10;
@@ -54,13 +54,14 @@ async function answerOrFailure(
   { mutating }: Asking,
 ): Promise<Answer | Error> {
   const { clientConfig, admissionReviewVersions, timeoutSeconds } = invocation.hook;
-  if (!(admissionReviewVersions ?? []).includes('v1')) {
-    const why = 'webhook does not accept known AdmissionReview versions (v1)';
+  const apiVersion = reviewVersionOf(admissionReviewVersions ?? []);
+  if (apiVersion === undefined) {
+    const why = 'webhook does not accept known AdmissionReview versions (v1, v1beta1)';
     return new Error(`could not create admission objects: ${why}`);
   }
   const { context, target } = request;
   const uid = context.random.uuid();
-  const review = reviewOf(request, invocation, uid);
+  const review = reviewOf(request, invocation, { apiVersion, uid });
   const timeoutMs = (timeoutSeconds ?? DEFAULT_TIMEOUT_SECONDS) * 1000;
   const signal = target.request.signal();
   let reply: unknown;
@@ -70,7 +71,7 @@ async function answerOrFailure(
     return new Error(`failed to call webhook: ${errorMessage(error)}`);
   }
   try {
-    return readAnswer(reply, { uid, mutating });
+    return readAnswer(reply, { apiVersion, uid, mutating });
   } catch (error) {
     return new Error(`received invalid webhook response: ${errorMessage(error)}`);
   }

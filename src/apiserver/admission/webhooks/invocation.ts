@@ -10,8 +10,8 @@ import type { Store } from '../../../storage/store.ts';
 import { listObjects } from '../../registry/object-store.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
 import { meetsConditions } from '../match-conditions.ts';
-import { matchRequest } from '../match-request.ts';
-import type { Matched } from '../match-request.ts';
+import { convertMatched, matchRequest } from '../match-request.ts';
+import type { Converted, Matched } from '../match-request.ts';
 
 /** A webhook of either kind; validating ones have no reinvocation policy. */
 export interface ConfiguredHook {
@@ -23,7 +23,7 @@ export interface ConfiguredHook {
 }
 
 /** A call to be made. */
-export interface Invocation extends ConfiguredHook, Matched {}
+export interface Invocation extends ConfiguredHook, Converted {}
 
 /** All webhooks of a kind, in the order in which they are called. */
 export function hooksOf(store: Store, kind: 'mutating' | 'validating'): ConfiguredHook[] {
@@ -38,19 +38,28 @@ export function hooksOf(store: Store, kind: 'mutating' | 'validating'): Configur
     .map((configured, index) => ({ ...configured, index }));
 }
 
+/** Whether the rules and selectors of a webhook match. Throws 404 for a missing namespace. */
+export function matchHook(
+  { hook }: ConfiguredHook,
+  request: AdmissionRequest,
+): Matched | undefined {
+  const match = { ...hook, resourceRules: hook.rules };
+  return hook.rules?.length ? matchRequest(match, request) : undefined;
+}
+
 /**
- * The call that the request means for a webhook, if any. Throws 404 for a missing namespace, and
- * 403 when the conditions of the webhook can't be worked out.
+ * The call that the request means for a webhook, if any. Throws 404 for a missing namespace, 403
+ * if the conditions of the webhook cannot be evaluated, and 500 if the object cannot be converted.
  */
-export function invocationOf(
+export async function invocationOf(
   configured: ConfiguredHook,
   request: AdmissionRequest,
-): Invocation | undefined {
-  const { hook } = configured;
-  const match = { ...hook, resourceRules: hook.rules };
-  const matched = hook.rules?.length ? matchRequest(match, request) : undefined;
-  if (!matched || !meetsConditions(request, matched, hook)) return undefined;
-  return { ...configured, ...matched };
+): Promise<Invocation | undefined> {
+  const matched = matchHook(configured, request);
+  if (!matched) return undefined;
+  const converted = await convertMatched(request, matched);
+  if (!meetsConditions(request, converted, configured.hook)) return undefined;
+  return { ...configured, ...converted };
 }
 
 /** True when webhooks of the kind have conditions, which need CEL to be loaded. */

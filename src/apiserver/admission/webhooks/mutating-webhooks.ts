@@ -11,7 +11,7 @@ import { isExempt } from '../match-request.ts';
 import { replaceWith } from '../replace-object.ts';
 import { whenDone } from '../when-done.ts';
 import { askWebhook } from './ask-webhook.ts';
-import { haveConditions, hooksOf, invocationOf } from './invocation.ts';
+import { haveConditions, hooksOf, invocationOf, matchHook } from './invocation.ts';
 import type { ConfiguredHook, Invocation } from './invocation.ts';
 
 /** Webhooks to be asked again, by their place. */
@@ -32,12 +32,9 @@ export function mutateByWebhooks(
 ): void | Promise<void> {
   if (isExempt(request)) return undefined;
   const hooks = hooksOf(request.context.store, 'mutating');
-  if (hooks.length === 0) return undefined;
+  if (!hooks.some((hook) => matchHook(hook, request))) return undefined;
   const loading = haveConditions(hooks) ? whenExpressionsLoad() : undefined;
-  return whenDone(loading, () => {
-    if (!hooks.some((hook) => invocationOf(hook, request))) return undefined;
-    return runRounds(request, hooks, again);
-  });
+  return whenDone(loading, () => runRounds(request, hooks, again));
 }
 
 async function runRounds(
@@ -68,7 +65,7 @@ async function runRound(
 ): Promise<boolean> {
   let anyChange = false;
   for (const configured of hooks) {
-    const invocation = invocationOf(configured, request);
+    const invocation = await invocationOf(configured, request);
     if (!invocation) continue;
     const changed = await mutateBy(request, invocation, round);
     const { configuration, hook, index } = configured;
@@ -98,9 +95,8 @@ async function mutateBy(
     const what = `admission webhook ${JSON.stringify(name)} attempted to modify the object`;
     throw internalError(`${what}, which is not supported for this operation`);
   }
-  const { form } = invocation;
-  const before = form.to(request.object) as unknown as Json;
-  return replaceWith(request, applyPatch(before, operations), form);
+  const before = invocation.object as unknown as Json;
+  return replaceWith(request, applyPatch(before, operations), invocation.form);
 }
 
 function parsePatch(text: string, name: string): Json[] {

@@ -1,14 +1,15 @@
-// AdmissionReview (admission.k8s.io/v1): what a webhook is asked, and whether what it answers is an
-// answer.
+// AdmissionReview (admission.k8s.io/v1 and v1beta1): what a webhook is asked, and whether what it
+// answers is an answer.
 import type { Status } from '../../../api/generated/types.ts';
 import { goQuote } from '../../../api/meta/go-quote.ts';
 import { isJsonObject } from '../../../api/meta/object.ts';
 import type { JsonObject, KubernetesObject } from '../../../api/meta/object.ts';
 import type { ResourceDefinition } from '../../../api/resource-definition.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
-import type { Matched } from '../match-request.ts';
+import type { Converted, Matched } from '../match-request.ts';
 
 const API_VERSION = 'admission.k8s.io/v1';
+const BETA_VERSION = 'admission.k8s.io/v1beta1';
 const KIND = 'AdmissionReview';
 
 export interface Answer {
@@ -20,20 +21,34 @@ export interface Answer {
   readonly auditAnnotations: Readonly<Record<string, string>>;
 }
 
-/** The question; `uid` marks its answer. */
-export function reviewOf(request: AdmissionRequest, matched: Matched, uid: string): JsonObject {
-  const { operation, object, old } = request;
-  const isGone = operation === 'delete';
-  const shown = (value: KubernetesObject | undefined) =>
-    value === undefined ? null : (matched.form.to(value) as unknown as JsonObject);
+/** The first of a webhook's `admissionReviewVersions` that the server knows, as an apiVersion. */
+export function reviewVersionOf(accepted: readonly string[]): string | undefined {
+  return accepted
+    .map((version) => `admission.k8s.io/${version}`)
+    .find((apiVersion) => apiVersion === API_VERSION || apiVersion === BETA_VERSION);
+}
+
+export interface ReviewHeader {
+  readonly apiVersion: string;
+  /** The response must repeat it. */
+  readonly uid: string;
+}
+
+/** The review that is sent to a webhook. */
+export function reviewOf(
+  request: AdmissionRequest,
+  matched: Converted,
+  { apiVersion, uid }: ReviewHeader,
+): JsonObject {
+  const shown = (value: KubernetesObject | undefined) => (value ?? null) as JsonObject | null;
   return {
     kind: KIND,
-    apiVersion: API_VERSION,
+    apiVersion,
     request: {
       uid,
       ...matchedRequest(request, matched),
-      object: isGone ? null : shown(object),
-      oldObject: shown(isGone ? object : old),
+      object: shown(matched.object),
+      oldObject: shown(matched.oldObject),
     },
   };
 }
@@ -101,29 +116,39 @@ function optionsOf({ operation, target, dryRun }: AdmissionRequest): JsonObject 
 /** Reads an answer. Throws Error for what is none. */
 export function readAnswer(
   review: unknown,
-  { uid, mutating }: { uid: string; mutating: boolean },
+  { apiVersion, uid, mutating }: ReviewHeader & { mutating: boolean },
 ): Answer {
   if (!isJsonObject(review)) throw new Error('webhook response was absent');
-  const { response, apiVersion, kind } = review;
+  const { response } = review;
   if (!isJsonObject(response)) throw new Error('webhook response was absent');
-  if (response['uid'] !== uid) {
-    const got = goQuote(textOf(response['uid']));
-    throw new Error(`expected response.uid=${goQuote(uid)}, got ${got}`);
-  }
-  if (apiVersion !== API_VERSION || kind !== KIND) {
-    const expected = `${API_VERSION}, Kind=${KIND}`;
-    const version = textOf(apiVersion);
-    const got = `${version.includes('/') ? '' : '/'}${version}, Kind=${textOf(kind)}`;
-    throw new Error(`expected webhook response of ${expected}, got ${got}`);
-  }
+  // Kubernetes checks neither the uid, the type nor the patch type of a v1beta1 response.
+  const isBeta = apiVersion === BETA_VERSION;
+  if (!isBeta) checkHeader(review, { sent: uid, received: textOf(response['uid']) });
   const { status } = response;
   return {
     allowed: response['allowed'] === true,
-    patch: patchOf(response, mutating),
+    patch: isBeta ? betaPatchOf(response) : patchOf(response, mutating),
     result: resultOf(status),
     warnings: listOf(response['warnings']),
     auditAnnotations: textsOf(response['auditAnnotations']),
   };
+}
+
+function checkHeader(
+  { apiVersion, kind }: JsonObject,
+  uid: { sent: string; received: string },
+): void {
+  if (uid.received !== uid.sent) {
+    throw new Error(`expected response.uid=${goQuote(uid.sent)}, got ${goQuote(uid.received)}`);
+  }
+  if (apiVersion === API_VERSION && kind === KIND) return;
+  const version = textOf(apiVersion);
+  const got = `${version.includes('/') ? '' : '/'}${version}, Kind=${textOf(kind)}`;
+  throw new Error(`expected webhook response of ${API_VERSION}, Kind=${KIND}, got ${got}`);
+}
+
+function betaPatchOf({ patch }: JsonObject): string | undefined {
+  return Buffer.from(textOf(patch), 'base64').toString() || undefined;
 }
 
 function patchOf({ patch, patchType }: JsonObject, mutating: boolean): string | undefined {
