@@ -78,7 +78,7 @@ test('plans import only api and pure parts of base', () => {
     planFiles.test(target) ||
     target.startsWith('src/api/') ||
     planImports.includes(target) ||
-    target === 'src/dns/record.ts';
+    target === 'src/net/dns/plan/record.ts';
   expect(violations(plans, pure)).toEqual([]);
 });
 

@@ -11,7 +11,7 @@ import { TOOL_PATH } from '../node/runtime/command-runner.ts';
 import { dnsFile, writePodPrograms } from '../node/runtime/process/pod-programs.ts';
 import { enterClusterNetwork } from '../node/runtime/sandbox/cluster-namespace.ts';
 import { dataDirectory } from '../host/directory/data-directory.ts';
-import { wishForNetwork } from '../host/network/network-wish.ts';
+import { wishForNetwork } from '../host/network/network-request.ts';
 import { ordinalCommand } from './pasteable.ts';
 import { assertNotOfRoot } from './server/root-cluster.ts';
 import { placeArguments } from './server/place.ts';

@@ -11,9 +11,9 @@ import type { Certificates } from '../apiserver/identity/certificates.ts';
 import { inSequence, type Runnable } from '../base/runnable.ts';
 import type { ControllerContext } from '../client/controller-context.ts';
 import { loadWhenNeeded, madeOnce } from '../client/load-when-needed.ts';
-import { createDefaultClassKeeper } from '../proxy/http/default-class.ts';
-import type { HttpFront } from '../proxy/http/http-doors.ts';
-import type { HttpRoutingOptions } from '../proxy/http/http-routing.ts';
+import { createDefaultClassKeeper } from '../net/ingress/default-class.ts';
+import type { HttpFront } from '../net/ingress/http-listeners.ts';
+import type { HttpRoutingOptions } from '../net/ingress/http-routing.ts';
 
 export interface HttpSettings extends Pick<
   HttpRoutingOptions,
@@ -39,7 +39,7 @@ export function createWaysIn(
     );
   const make = async (): Promise<Runnable> => {
     const [{ createHttpRouting }, front] = await Promise.all([
-      import('../proxy/http/http-routing.ts'),
+      import('../net/ingress/http-routing.ts'),
       http.loadFront(issue),
       loadEngines(),
     ]);

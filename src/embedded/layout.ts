@@ -2,7 +2,7 @@
 import type { Taint } from '../api/generated/types.ts';
 import type { AdmissionSettings } from '../apiserver/admission/admission-settings.ts';
 import type { NodeMount } from '../node/volume/node-mounts.ts';
-import type { PortMapping } from '../proxy/plan/map-ports.ts';
+import type { PortMapping } from '../net/services/plan/map-ports.ts';
 
 export interface NodeLayout {
   readonly labels: Readonly<Record<string, string>>;

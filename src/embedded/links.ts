@@ -10,8 +10,8 @@ import { inSequence, type Runnable } from '../base/runnable.ts';
 import type { ControllerContext } from '../client/controller-context.ts';
 import { connectByHttp, followLinks, type LinkedClusters } from '../client/linked-clusters.ts';
 import { loadWhenNeeded, madeOnce } from '../client/load-when-needed.ts';
-import type { LinkCarrier } from '../proxy/link/link-carrier.ts';
-import type { LinkKeeper, LinkKeeperOptions } from '../proxy/link/link-keeper.ts';
+import type { LinkCarrier } from '../multicluster/link/carrier.ts';
+import type { LinkKeeper, LinkKeeperOptions } from '../multicluster/link/link-controller.ts';
 
 export interface LinkSettings {
   readonly dialOutside?: OutsideDialer | undefined;
@@ -38,7 +38,7 @@ export function createLinks(
   };
   const links = followLinks(context.informers, connectByHttp(context, wayTo));
   const load = async () =>
-    (await import('../controllers/linkaccess/link-access-controller.ts'))
+    (await import('../multicluster/link/link-access-controller.ts'))
       .createLinkAccessController;
   const parts = [
     links,
@@ -47,8 +47,8 @@ export function createLinks(
   if (!tunnels || !settings.controllers.has('serviceimport')) return { links, parts };
   const clusterSet = madeOnce(async () => {
     const [{ LinkKeeper }, { createServiceImportController }, carrier] = await Promise.all([
-      import('../proxy/link/link-keeper.ts'),
-      import('../controllers/serviceimport/serviceimport-controller.ts'),
+      import('../multicluster/link/link-controller.ts'),
+      import('../multicluster/serviceimport/serviceimport-controller.ts'),
       tunnels.loadCarrier(),
     ]);
     keeper = new LinkKeeper(context, { carrier, api, name: tunnels.name });

@@ -7,16 +7,16 @@ import type { Logger } from '../base/logger.ts';
 import type { Runnable } from '../base/runnable.ts';
 import type { ControllerContext } from '../client/controller-context.ts';
 import type { InformerFactory } from '../client/informer.ts';
-import type { ZoneFollower } from '../dns/cluster-dns.ts';
-import type { Forwarder } from '../dns/forwarder.ts';
-import type { DnsListener, DnsServer } from '../dns/server.ts';
+import type { ZoneFollower } from '../net/dns/cluster-dns.ts';
+import type { Forwarder } from '../net/dns/forwarder.ts';
+import type { DnsListener, DnsServer } from '../net/dns/server.ts';
 import type { DnsSettings } from '../node/plan/pod-dns.ts';
 import {
   DNS_SERVICE_ADDRESS,
   KUBERNETES_SERVICE_ADDRESS,
 } from '../node/runtime/cluster-network.ts';
-import type { PolicyEnforcer, PolicyFeeder } from '../proxy/policy-feeder.ts';
-import type { TrafficFollower } from '../proxy/traffic-feeder.ts';
+import type { PolicyEnforcer, PolicyFeeder } from '../net/policy/policy-feeder.ts';
+import type { TrafficFollower } from '../net/services/traffic-feeder.ts';
 import type { Layout } from './layout.ts';
 
 export const CLUSTER_DOMAIN = 'cluster.local';
@@ -51,7 +51,7 @@ export async function createDns(
   informers: InformerFactory,
 ): Promise<DnsServer | undefined> {
   if (dns.listeners.length === 0) return undefined;
-  const { createClusterDns } = await import('../dns/cluster-dns.ts');
+  const { createClusterDns } = await import('../net/dns/cluster-dns.ts');
   const { listeners, forwarder, follower, hostAddress = '127.0.0.1' } = dns;
   if (follower) informers.informer(pods).addEventHandler({ add: () => follower.want() });
   return createClusterDns({
@@ -73,7 +73,7 @@ export async function createTraffic(
   context: ControllerContext,
 ): Promise<Runnable | undefined> {
   if (!follower) return undefined;
-  const { createServiceTraffic } = await import('../proxy/service-traffic.ts');
+  const { createServiceTraffic } = await import('../net/services/service-traffic.ts');
   const served = [KUBERNETES_SERVICE_ADDRESS, DNS_SERVICE_ADDRESS];
   return createServiceTraffic(context, { served, follower, portMappings: layout?.ports });
 }
@@ -84,7 +84,7 @@ export async function createPolicies(
   context: ControllerContext,
 ): Promise<PolicyFeeder | undefined> {
   if (!enforcer) return undefined;
-  const { createPolicyFeeder } = await import('../proxy/policy-feeder.ts');
+  const { createPolicyFeeder } = await import('../net/policy/policy-feeder.ts');
   return createPolicyFeeder(context, { enforcer, dnsAddress: DNS_SERVICE_ADDRESS });
 }
 

@@ -9,7 +9,7 @@ import { endpointSlices, namespaces, nodes, pods, services } from '../api/resour
 import { OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { listAll } from '../client/list-all.ts';
-import { DNS_NAMESPACE, dnsParty, type Party } from '../proxy/plan/policy-meaning.ts';
+import { DNS_NAMESPACE, dnsParty, type Party } from '../net/policy/plan/policy-meaning.ts';
 import {
   explainConnection,
   type ConnectionFacts,

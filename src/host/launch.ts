@@ -9,7 +9,7 @@ import { parse } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { ErrorCode } from '../base/error-codes.ts';
 import { OrdinalError, errorMessage, systemErrorCode } from '../base/errors.ts';
-import { listenOnBoth } from '../dns/listen-on-both.ts';
+import { listenOnBoth } from '../net/dns/listen-on-both.ts';
 import { withToolPath } from '../node/runtime/command-runner.ts';
 import { clusterNamespaceCommand } from '../node/runtime/sandbox/cluster-namespace.ts';
 import type { LogSettings } from './console-logger.ts';

@@ -20,7 +20,7 @@ import { systemClock } from '../base/clock.ts';
 import { errorMessage, OrdinalError, systemErrorCode } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import { systemRandom } from '../base/random.ts';
-import { createForwarder, type Forwarder } from '../dns/forwarder.ts';
+import { createForwarder, type Forwarder } from '../net/dns/forwarder.ts';
 import { selectControllers } from '../embedded/controllers.ts';
 import { HOST_IMAGE } from '../node/plan/choose-root.ts';
 import { ownCommand } from '../node/runtime/own-program.ts';
@@ -44,8 +44,8 @@ import {
 } from '../node/runtime/sandbox/cluster-namespace.ts';
 import { agentAddress, cutOffPods, rejoinPods } from '../node/runtime/sandbox/cut-off.ts';
 import { createMachineHttp, type MachineHttp } from './network/http-settings.ts';
-import type { createLinkCarrier } from './network/link-carrier.ts';
-import { createPlainTraffic, PLAIN_POLICIES } from './network/plain-traffic.ts';
+import type { createLinkCarrier } from '../multicluster/link/tunnel/tunnel-carrier.ts';
+import { createPlainTraffic, PLAIN_POLICIES } from '../net/services/process-node-ports.ts';
 import { createPodNetworking, type PodNetworking } from './network/pod-networking.ts';
 import { endAbsentNodes } from './absent-nodes.ts';
 import { createAuditFile, type AuditFile } from './audit-file.ts';
@@ -161,7 +161,7 @@ function tunnelsOf(
   logger: Logger,
 ) {
   const loadCarrier = async () =>
-    (await import('./network/link-carrier.ts')).createLinkCarrier(inside, logger);
+    (await import('../multicluster/link/tunnel/tunnel-carrier.ts')).createLinkCarrier(inside, logger);
   return { name, loadCarrier };
 }
 

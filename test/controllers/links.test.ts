@@ -12,10 +12,10 @@ import { systemRandom } from '../../src/base/random.ts';
 import { inSequence } from '../../src/base/runnable.ts';
 import { createInformerFactory } from '../../src/client/informer-factory.ts';
 import { createLinks } from '../../src/embedded/links.ts';
-import { removeLink } from '../../src/host/cluster/link-account.ts';
-import { listLinks } from '../../src/host/cluster/list-links.ts';
-import { makeLink } from '../../src/host/cluster/make-link.ts';
-import { createLinkCarrier } from '../../src/host/network/link-carrier.ts';
+import { removeLink } from '../../src/multicluster/link/link-account.ts';
+import { listLinks } from '../../src/multicluster/link/list-links.ts';
+import { makeLink } from '../../src/multicluster/link/create-link.ts';
+import { createLinkCarrier } from '../../src/multicluster/link/tunnel/tunnel-carrier.ts';
 import { startControlPlane } from '../../src/testing.ts';
 
 async function startCluster(name: string, { hasTunnels }: { hasTunnels: boolean }) {

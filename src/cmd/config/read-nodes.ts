@@ -3,7 +3,7 @@ import { posix, resolve } from 'node:path';
 import type { Taint } from '../../api/generated/types.ts';
 import { validateLabelValue, validateQualifiedName } from '../../api/meta/names.ts';
 import type { NodeMount } from '../../node/volume/node-mounts.ts';
-import type { PortMapping } from '../../proxy/plan/map-ports.ts';
+import type { PortMapping } from '../../net/services/plan/map-ports.ts';
 import type { Field } from './field.ts';
 
 export interface NodeDraft {

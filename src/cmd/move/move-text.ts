@@ -1,11 +1,11 @@
 // The words of `ordinal move`.
 import { nameOf } from '../../api/meta/object.ts';
-import type { MoveEvent } from '../../move/move.ts';
-import type { MemberForecast } from '../../move/plan/forecast.ts';
-import type { SideView } from '../../move/plan/view.ts';
+import type { MoveEvent } from '../../multicluster/move/move.ts';
+import type { MemberForecast } from '../../multicluster/move/plan/forecast.ts';
+import type { SideView } from '../../multicluster/move/plan/view.ts';
 import { annotationOf, COPY_OF, MOVED_GATE, STANDS_FOR } from '../../api/ordinal/move-record.ts';
-import type { Preview } from '../../move/preview.ts';
-import type { Journey } from '../../move/situation.ts';
+import type { Preview } from '../../multicluster/move/preview.ts';
+import type { Journey } from '../../multicluster/move/situation.ts';
 import { formatBytes, textTable } from '../text-table.ts';
 
 /** A plan changes nothing, so it can't measure the way between the clusters. */

@@ -6,7 +6,7 @@ import type { ServerRecord } from '../../host/directory/server-record.ts';
 import type { HttpPorts } from '../../host/network/http-settings.ts';
 import { isFree, preferredPort } from '../../host/network/preferred-port.ts';
 import type { ServeOptions } from '../../host/serve-options.ts';
-import { SCHEMES, usualPorts, type Scheme } from '../../proxy/plan/http/routes.ts';
+import { SCHEMES, usualPorts, type Scheme } from '../../net/ingress/plan/routes.ts';
 import { readLastStart } from './last-options.ts';
 
 export interface PortOptions extends HttpPorts {

@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import type { EmulatedVersion } from '../../api/emulated-version.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
-import type { Access } from '../../network/plan/access.ts';
+import type { Access } from '../../net/egress/plan/access.ts';
 import { hostDns } from '../../node/host-files.ts';
 import {
   clusterAddressPlan,

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { NetworkPolicy } from '../../api/generated/types.ts';
-import type { Member } from '../../proxy/plan/plan-policies.ts';
-import { DNS, MEMBERS, testPolicy } from '../../proxy/plan/policies.fixture.ts';
-import { NOT_ENFORCED_ANNOTATION } from '../../proxy/plan/policy-meaning.ts';
+import type { Member } from '../../net/policy/plan/plan-policies.ts';
+import { DNS, MEMBERS, testPolicy } from '../../net/policy/plan/policies.fixture.ts';
+import { NOT_ENFORCED_ANNOTATION } from '../../net/policy/plan/policy-meaning.ts';
 import { explainConnection } from './explain-connection.ts';
 
 const [client, ...others] = MEMBERS.slice(0, 3) as [Member, Member, Member];

@@ -7,7 +7,7 @@ import {
   type Connection,
   type Direction,
   type Party,
-} from '../../proxy/plan/policy-meaning.ts';
+} from '../../net/policy/plan/policy-meaning.ts';
 import { whyNotEnforced } from './explain-policies.ts';
 import { listed } from './reason.ts';
 

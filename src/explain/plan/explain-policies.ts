@@ -16,7 +16,7 @@ import {
   rulesOf,
   type Direction,
   type PolicyRule,
-} from '../../proxy/plan/policy-meaning.ts';
+} from '../../net/policy/plan/policy-meaning.ts';
 import { kubectl } from './command.ts';
 import type { Facts } from './facts.ts';
 import { listed, makeReason, type Reason } from './reason.ts';

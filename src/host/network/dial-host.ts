@@ -2,7 +2,7 @@
 // and has the network process started, which lives in the host's network too. The channel carries
 // them as descriptors, so no byte goes through another process.
 import { Server, Socket } from 'node:net';
-import { isHostName } from '../../dns/machine-names.ts';
+import { isHostName } from '../../net/dns/machine-names.ts';
 import type { ImageChannel, ImageReply } from '../../node/image/image-messages.ts';
 import type { AddressPlan } from '../../node/runtime/cluster-network.ts';
 import type { Outside } from '../serve-options.ts';

@@ -1,5 +1,5 @@
 // Whom the machine asks for names, as it is now: that changes with the network it is in.
-import type { Resolver } from '../../dns/forwarder.ts';
+import type { Resolver } from '../../net/dns/forwarder.ts';
 import { machineFile, RESOLV_CONF } from './machine-files.ts';
 
 const DNS_PORT = 53;

@@ -1,7 +1,7 @@
 // What Ingresses and Gateways need of this machine: ports of its loopback, and the cluster's names.
 import { systemClock } from '../../base/clock.ts';
 import type { HttpSettings } from '../../embedded/http-routing.ts';
-import { machineSockets } from '../../network/door-sockets.ts';
+import { machineSockets } from '../../net/services/listener-sockets.ts';
 import { DNS_SERVICE_ADDRESS } from '../../node/runtime/cluster-network.ts';
 import type { MachinePorts } from '../directory/server-record.ts';
 import type { Outside, ServeOptions } from '../serve-options.ts';
@@ -40,7 +40,7 @@ export function createMachineHttp(
         tell();
       },
       async loadFront(issue) {
-        const { createHttpFront } = await import('../../network/http/http-front.ts');
+        const { createHttpFront } = await import('../../net/ingress/proxy/http-proxy.ts');
         const { listen } = outside ?? machineSockets;
         return createHttpFront({ listen, issue, resolve, clock: systemClock });
       },

@@ -3,7 +3,7 @@
 import { rmSync, watchFile } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { errorMessage } from '../../base/errors.ts';
-import { readLines, writeLine, type ServerMessage } from '../../network/control.ts';
+import { readLines, writeLine, type ServerMessage } from '../../net/control-channel.ts';
 import { isAlive } from '../../node/runtime/process-identity.ts';
 import { clusterNamespaceHolder } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { RESOLV_CONF } from './machine-files.ts';

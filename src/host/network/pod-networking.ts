@@ -9,14 +9,14 @@ import { DNS_SERVICE_ADDRESS, WAY_OUT_ADDRESS } from '../../node/runtime/cluster
 import { commandRunner, missingTools } from '../../node/runtime/command-runner.ts';
 import { clusterAddressPlan } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { parseResolvConf } from '../../node/plan/pod-dns.ts';
-import type { TrafficContent, TrafficFollower } from '../../proxy/traffic-feeder.ts';
+import type { TrafficContent, TrafficFollower } from '../../net/services/traffic-feeder.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
-import { KernelPolicies } from './kernel-policies.ts';
-import { createKernelTraffic, type KernelTrafficOptions } from './kernel-traffic.ts';
-import type { CarriedPods } from './link-carrier.ts';
+import { KernelPolicies } from '../../net/policy/kernel-policies.ts';
+import { createKernelTraffic, type KernelTrafficOptions } from '../../net/services/kernel-traffic.ts';
+import type { CarriedPods } from '../../multicluster/link/tunnel/tunnel-carrier.ts';
 import { machineFile, RESOLV_CONF } from './machine-files.ts';
-import { createNetworkLink } from './network-link.ts';
-import { heedWishes } from './network-wish.ts';
+import { createNetworkLink } from './network-process-client.ts';
+import { heedWishes } from './network-request.ts';
 import { isCurrentProgram } from '../program-path.ts';
 import type { Outside, ServeOptions } from '../serve-options.ts';
 

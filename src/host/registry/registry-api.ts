@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import type { IncomingMessage, OutgoingHttpHeaders, RequestListener } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { errorMessage } from '../../base/errors.ts';
-import { isHostName } from '../../dns/machine-names.ts';
+import { isHostName } from '../../net/dns/machine-names.ts';
 import { digestOf, isDigest, partsOf, type PushedImages } from './pushed-images.ts';
 
 interface Call {

@@ -7,7 +7,7 @@ import type {
   NetworkPolicy,
   Service,
 } from '../../../api/generated/types.ts';
-import { NOT_ENFORCED_ANNOTATION } from '../../../proxy/plan/policy-meaning.ts';
+import { NOT_ENFORCED_ANNOTATION } from '../../../net/policy/plan/policy-meaning.ts';
 import { build, CRASHED, podNamed, textAbout, verdictOn } from '../objects.fixture.ts';
 
 const labels = { app: 'api' };

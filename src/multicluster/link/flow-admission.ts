@@ -1,0 +1,36 @@
+// Judges what linked clusters ask for, by the objects of this one.
+import { serviceKeyOf } from '../../api/discovery/slices-of-service.ts';
+import { splitKey } from '../../api/meta/object.ts';
+import { serviceExports } from '../../api/multicluster/service-resources.ts';
+import { networkPolicies } from '../../api/other-resources.ts';
+import { endpointSlices, pods, services } from '../../api/resources.ts';
+import type { InformerFactory } from '../../client/informer.ts';
+import { admitFlow, type ExportedEndpoint } from './plan/admit-flow.ts';
+import type { Admission, Flow } from './carrier.ts';
+
+const BY_ADDRESS = 'link-address';
+
+/** The source of a flow is as this cluster knows it. */
+export function createLinkGate(informers: InformerFactory): (flow: Flow) => Admission {
+  const slices = informers.informer(endpointSlices);
+  const exports = informers.informer(serviceExports);
+  const serviceInformer = informers.informer(services);
+  const podInformer = informers.informer(pods);
+  const policies = informers.informer(networkPolicies);
+  slices.addIndex(BY_ADDRESS, ({ endpoints }) => (endpoints ?? []).flatMap((one) => one.addresses));
+  const endpointsAt = (address: string) =>
+    slices.lister.byIndex(BY_ADDRESS, address).flatMap((slice): ExportedEndpoint[] => {
+      const place = splitKey(serviceKeyOf(slice));
+      const service = exports.lister.get(place) && serviceInformer.lister.get(place);
+      if (!service) return [];
+      return (slice.endpoints ?? [])
+        .filter(({ addresses }) => addresses.includes(address))
+        .map(({ targetRef }) => podInformer.lister.get({ ...place, name: targetRef?.name ?? '' }))
+        .map((pod) => ({ service, slice, pod }));
+    });
+  return (flow) => {
+    if (!policies.hasSynced) return 'unknown';
+    const asked = { ...flow, protocol: flow.protocol.toUpperCase() };
+    return admitFlow(asked, endpointsAt(flow.address), policies.lister.list());
+  };
+}

@@ -1,0 +1,106 @@
+// The network process's part in links: what pods send to other clusters goes to the server's door.
+import type { Socket } from 'node:net';
+import { steadyMs, type Clock, type Timer } from '../../../base/clock.ts';
+import { readMessages, withLength } from '../../../net/dns/tcp-messages.ts';
+import type { Flow } from '../carrier.ts';
+import { datagramOf, udpHeader, type Packet } from '../../../net/egress/packet.ts';
+import type { Wire } from '../../../net/egress/packet-socket.ts';
+import { askForFlow, failure } from './flow-bytes.ts';
+
+export interface LinkedWayOptions {
+  readonly clock: Clock;
+  readonly wire: Pick<Wire, 'send'>;
+  /** Connects to the door; throws Node's error. */
+  readonly dialDoor: () => Promise<Socket>;
+}
+
+interface Datagrams {
+  /** Undefined: it could not be opened. */
+  readonly door: Promise<Socket | undefined>;
+  lastMs: number;
+  /** Of datagrams that are not written yet. */
+  waitingBytes: number;
+}
+
+const IDLE_MS = 180_000;
+const SWEEP_MS = 60_000;
+/** The one that was silent longest gives way. */
+const FLOWS_MAX = 1024;
+/** More are dropped, as in a full queue. */
+const WAITING_BYTES_MAX = 256 * 1024;
+
+export class LinkedWay {
+  readonly #options: LinkedWayOptions;
+  /** The longest silent first. */
+  readonly #flows = new Map<string, Datagrams>();
+  #sweep: Timer | undefined;
+
+  constructor(options: LinkedWayOptions) {
+    this.#options = options;
+  }
+
+  /** Throws errors with the codes of Node.js. */
+  async connect(flow: Flow): Promise<Socket> {
+    const door = await this.#options.dialDoor().catch(() => {
+      throw failure('ENETUNREACH', 'no server has a link');
+    });
+    door.allowHalfOpen = true;
+    door.setNoDelay(true).on('error', () => {});
+    await askForFlow(door, flow);
+    return door;
+  }
+
+  onDatagram(packet: Packet): void {
+    const { source, sourcePort, destination, destinationPort } = packet;
+    const key = `${source} ${sourcePort} ${destination} ${destinationPort}`;
+    const flow = this.#flows.get(key) ?? this.#open(key, packet);
+    flow.lastMs = steadyMs(this.#options.clock);
+    this.#flows.delete(key); // to the end of the line
+    this.#flows.set(key, flow);
+    if (flow.waitingBytes > WAITING_BYTES_MAX) return;
+    const message = withLength(datagramOf(packet));
+    flow.waitingBytes += message.length;
+    void flow.door.then((door) =>
+      door?.write(message, () => (flow.waitingBytes -= message.length)),
+    );
+  }
+
+  stop(): void {
+    this.#sweep?.cancel();
+    for (const key of this.#flows.keys()) this.#close(key);
+  }
+
+  #open(key: string, packet: Packet): Datagrams {
+    const { clock, wire } = this.#options;
+    const [oldest] = this.#flows.keys();
+    if (oldest !== undefined && this.#flows.size >= FLOWS_MAX) this.#close(oldest);
+    const { source, sourcePort, destination: address, destinationPort: port } = packet;
+    const back = { source: address, sourcePort: port, destination: source };
+    const forget = () => void (this.#flows.get(key) === flow && this.#close(key));
+    const opened = (door: Socket) => {
+      readMessages(door, (data) => {
+        flow.lastMs = steadyMs(clock);
+        wire.send(udpHeader({ ...back, destinationPort: sourcePort }, data.length), data);
+      });
+      return door.once('end', forget).once('close', forget).resume();
+    };
+    const door = this.connect({ protocol: 'udp', source, address, port }).then(opened, forget);
+    const flow: Datagrams = { door, lastMs: 0, waitingBytes: 0 };
+    this.#sweep ??= clock.schedule(SWEEP_MS, () => this.#sweepIdle());
+    return flow;
+  }
+
+  #sweepIdle(): void {
+    const { clock } = this.#options;
+    for (const [key, { lastMs }] of this.#flows) {
+      if (steadyMs(clock) - lastMs > IDLE_MS) this.#close(key);
+    }
+    const again = () => clock.schedule(SWEEP_MS, () => this.#sweepIdle());
+    this.#sweep = this.#flows.size === 0 ? undefined : again();
+  }
+
+  #close(key: string): void {
+    void this.#flows.get(key)?.door.then((door) => door?.end());
+    this.#flows.delete(key);
+  }
+}

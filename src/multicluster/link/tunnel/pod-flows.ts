@@ -1,0 +1,57 @@
+// The last part of a flow's way: from the server, which is in the cluster's network, to a pod.
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { connect, type Socket } from 'node:net';
+import { Duplex, PassThrough } from 'node:stream';
+import { readMessages, withLength } from '../../../net/dns/tcp-messages.ts';
+import { failure } from './flow-bytes.ts';
+
+/** A pod that is cut off says nothing. */
+const CONNECT_MS = 10_000;
+/** More datagrams are dropped, as in a full queue. */
+const WAITING_BYTES_MAX = 256 * 1024;
+
+/** Throws Node's error. */
+export async function connectStream(host: string, port: number): Promise<Socket> {
+  const socket = connect({ host, port, allowHalfOpen: true, noDelay: true, timeout: CONNECT_MS });
+  socket.once('timeout', () =>
+    socket.destroy(failure('ETIMEDOUT', 'the connection was not answered')),
+  );
+  await once(socket, 'connect');
+  return socket.setTimeout(0).on('error', () => {});
+}
+
+/** A socket of UDP as a stream of datagrams with their lengths. */
+export async function connectDatagrams(host: string, port: number): Promise<Duplex> {
+  const socket = createSocket('udp4');
+  try {
+    socket.connect(port, host);
+    await once(socket, 'connect');
+  } catch (error) {
+    socket.close();
+    throw error;
+  }
+  const asked = new PassThrough();
+  const stream = new Duplex({
+    read() {},
+    write: (chunk: Buffer, _encoding, done) => void asked.write(chunk, done),
+    final(done) {
+      this.push(null);
+      done();
+    },
+    destroy(error, done) {
+      asked.destroy();
+      socket.close();
+      done(error);
+    },
+  });
+  readMessages(asked, (data) => {
+    if (!stream.destroyed) socket.send(data, () => {});
+  });
+  socket.on('error', () => {}); // nobody is at the port yet
+  socket.on('message', (data) => {
+    const hasRoom = stream.readableLength < WAITING_BYTES_MAX;
+    if (hasRoom && !stream.writableEnded) stream.push(withLength(data));
+  });
+  return stream;
+}

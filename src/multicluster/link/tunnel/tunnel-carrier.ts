@@ -1,0 +1,59 @@
+// Carries links for a server: tunnels in the machine's network, and a door in the cluster's, to
+// which the network process brings what pods send to those of other clusters.
+import { createServer, type Socket } from 'node:net';
+import { systemClock, type Timer } from '../../../base/clock.ts';
+import type { Logger } from '../../../base/logger.ts';
+import { machineSockets } from '../../../net/services/listener-sockets.ts';
+import { answerFlow, LINK_DOOR } from './flow-bytes.ts';
+import { connectStream } from './pod-flows.ts';
+import { LinkTunnel } from './tunnel.ts';
+import type { LinkCarrier } from '../carrier.ts';
+import type { Outside } from '../../../host/serve-options.ts';
+
+const AGAIN_MS = 15_000;
+
+export interface CarriedPods {
+  readonly network: string;
+  /** Tells the network process what to bring. */
+  readonly setLinked: (networks: readonly string[]) => void;
+}
+
+/** `inside` is absent for a server that is in the machine's network itself. */
+export function createLinkCarrier(
+  inside: { readonly outside: Outside; readonly pods: CarriedPods } | undefined,
+  logger: Logger,
+): LinkCarrier {
+  const { outside, pods } = inside ?? {};
+  const carriesPods = pods !== undefined;
+  const tools = {
+    clock: systemClock,
+    carriesPods,
+    dial: (host: string, port: number) =>
+      outside?.dial(host, port)?.() ?? connectStream(host, port),
+    listen: outside?.listen ?? machineSockets.listen,
+  };
+  return {
+    podNetwork: pods?.network,
+    setLinked: (networks) => pods?.setLinked(networks),
+    openTunnel: (options) => new LinkTunnel(options, tools),
+    takeFlows: (open) => (carriesPods ? openDoor(open, logger) : () => {}),
+  };
+}
+
+function openDoor(open: Parameters<LinkCarrier['takeFlows']>[0], logger: Logger): () => void {
+  const door = createServer({ allowHalfOpen: true, noDelay: true }, (socket: Socket) => {
+    socket.on('error', () => {});
+    void answerFlow(socket, open);
+  });
+  const listen = () => void door.listen({ host: LINK_DOOR.address, port: LINK_DOOR.port });
+  let again: Timer | undefined;
+  door.on('error', ({ message }) => {
+    logger.error('pods cannot reach linked clusters', { error: message });
+    if (!door.listening) again = systemClock.schedule(AGAIN_MS, listen);
+  });
+  listen();
+  return () => {
+    again?.cancel();
+    door.close();
+  };
+}

@@ -1,0 +1,69 @@
+// The connections of a tunnel: mutual TLS, to one port of whichever cluster can be reached. There
+// are two, one for what each side asks; who dials says in the handshake which one it is.
+import { once } from 'node:events';
+import type { Server, Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { connect, createServer, type TLSSocket } from 'node:tls';
+import type { TunnelOptions } from '../carrier.ts';
+
+/** What this side does on a connection. */
+export type Role = 'asks' | 'answers';
+
+/** The machine's network. Both throw Node's error. */
+export interface MachineSockets {
+  readonly dial: (host: string, port: number) => Promise<Duplex>;
+  readonly listen: (at: { address: string; port: number }) => Promise<Server>;
+}
+
+type Settings = TunnelOptions['settings'];
+
+/** By the role of who dials. */
+const PROTOCOLS = { asks: 'ordinal-link-1-asks', answers: 'ordinal-link-1-answers' } as const;
+const HANDSHAKE_MS = 10_000;
+/** Strangers who never shake hands must not use up the server's descriptors. */
+const CONNECTIONS_MAX = 128;
+
+function credentials({ ca, certificate: cert, key }: Settings) {
+  return { ca, cert, key, minVersion: 'TLSv1.3', rejectUnauthorized: true } as const;
+}
+
+/** Shakes hands over a connection that we have dialled. Throws Error. */
+export async function secure(socket: Duplex, settings: Settings, role: Role): Promise<TLSSocket> {
+  socket.on('error', () => {});
+  try {
+    const peer = { servername: settings.peerName, ALPNProtocols: [PROTOCOLS[role]] };
+    const secured = connect({ ...credentials(settings), ...peer, socket });
+    secured.on('error', () => {});
+    secured.setTimeout(HANDSHAKE_MS, () => secured.destroy(new Error('the handshake timed out')));
+    await once(secured, 'secureConnect');
+    return secured.setTimeout(0);
+  } catch (error) {
+    socket.destroy();
+    throw error;
+  }
+}
+
+/** Of those who come to `port`, hands over the other cluster and nobody else. Throws Error. */
+export function acceptPeer(
+  port: Server,
+  settings: Settings,
+  onPeer: (socket: TLSSocket, role: Role) => void,
+): void {
+  const server = createServer({
+    ...credentials(settings),
+    requestCert: true,
+    ALPNProtocols: Object.values(PROTOCOLS),
+    handshakeTimeout: HANDSHAKE_MS,
+  });
+  server.on('tlsClientError', (_error, socket) => socket.destroy());
+  server.on('secureConnection', (socket) => {
+    socket.on('error', () => {});
+    // The authority has issued our own certificate, too.
+    const isPeer = socket.getPeerX509Certificate()?.checkHost(settings.peerName) !== undefined;
+    if (!isPeer || !socket.alpnProtocol) socket.destroy();
+    else onPeer(socket, socket.alpnProtocol === PROTOCOLS.asks ? 'answers' : 'asks');
+  });
+  port.maxConnections = CONNECTIONS_MAX;
+  port.on('error', () => {}); // no descriptor was left: the peer dials again
+  port.on('connection', (socket: Socket) => server.emit('connection', socket));
+}

@@ -1,0 +1,74 @@
+// When all members are on one side, that set becomes as it was before the move. The other one stays
+// without members, and so do its PVCs. Each part can be repeated, and the record is removed last.
+import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
+import { ignoring, isNotFound } from '../../api/meta/status-error.ts';
+import type { AnySet } from '../../api/ordinal/any-set.ts';
+import { annotationOf, claimNamesOf, COPY_OF, membersOf } from '../../api/ordinal/move-record.ts';
+import { MOVE, MOVED_FROM, MOVER, STANDS_FOR, standsFor } from '../../api/ordinal/move-record.ts';
+import type { MoveRecord, Side } from '../../api/ordinal/move-record.ts';
+import { persistentVolumeClaims, podDisruptionBudgets } from '../../api/resources.ts';
+import { holdNameOf } from './plan/budgets.ts';
+import { ownersAfterMove } from './plan/held-owners.ts';
+import type { SideView, View } from './plan/view.ts';
+import { gatePatch, hasMovedGate } from './plan/placeholders.ts';
+import { patchTo } from './plan/shape.ts';
+import { changeSet, deletePod, readSide, type Site } from './site.ts';
+
+/** May return before it is done; the caller then reads both sets again. */
+export async function end(sites: Readonly<Record<Side, Site>>, view: View): Promise<void> {
+  const { home, away, record } = view;
+  const left = record.atHome > 0 ? 'away' : 'home';
+  const { set: empty } = view[left];
+  // The gate takes over from the placeholders.
+  if (!hasMovedGate(empty.spec?.template.spec)) {
+    return void (await changeSet(sites[left], empty, { spec: gatePatch(empty, true) }));
+  }
+  await release(sites.away, away);
+  if (left === 'away') {
+    await changeSet(sites.away, away.set, { annotations: { [MOVER]: null } });
+    return await endAtHome(sites.home, home.set, record);
+  }
+  await markClaims(sites.away, away, { record, copyOf: null });
+  await markClaims(sites.home, home, { record, copyOf: uidOf(away.set) });
+  await release(sites.home, home);
+  let arrived = away.set;
+  if (annotationOf(arrived, STANDS_FOR) !== undefined) {
+    const annotations = { [MOVER]: null, [STANDS_FOR]: null, [MOVED_FROM]: sites.home.name };
+    const spec = patchTo(arrived, record.own);
+    arrived = await changeSet(sites.away, arrived, { annotations, spec });
+  }
+  const managedFields = ownersAfterMove(arrived, home.set, record.heldOwners ?? []);
+  await changeSet(sites.away, arrived, { managedFields });
+  const annotations = { [MOVE]: null, [MOVER]: null, [STANDS_FOR]: standsFor(arrived) };
+  await changeSet(sites.home, home.set, { annotations });
+}
+
+/** Needs nothing of the other cluster. */
+export async function endAtHome(site: Site, set: AnySet, record: MoveRecord): Promise<void> {
+  await release(site, await readSide(site, set));
+  const restored = await changeSet(site, set, { spec: patchTo(set, record.own) });
+  // A write that changes a field takes it over, so the managers need a write of their own.
+  const managedFields = ownersAfterMove(restored, restored, record.heldOwners ?? []);
+  await changeSet(site, restored, { annotations: { [MOVE]: null, [MOVER]: null }, managedFields });
+}
+
+/** Deletes the PodDisruptionBudget and the placeholders of the move. */
+async function release(site: Site, { set, placeholders }: SideView): Promise<void> {
+  const name = { namespace: namespaceOf(set), name: holdNameOf(set) };
+  await site.client.resource(podDisruptionBudgets).delete(name).catch(ignoring(isNotFound));
+  for (const pod of placeholders) await deletePod(site, pod);
+}
+
+async function markClaims(
+  { client }: Site,
+  { set, claims }: SideView,
+  { record, copyOf }: { record: MoveRecord; copyOf: string | null },
+): Promise<void> {
+  const names = new Set(membersOf(record).flatMap((one) => claimNamesOf(set, one, record)));
+  for (const claim of claims) {
+    if (!names.has(nameOf(claim)) || (annotationOf(claim, COPY_OF) ?? null) === copyOf) continue;
+    const name = { namespace: namespaceOf(claim), name: nameOf(claim) };
+    const body = { metadata: { uid: uidOf(claim), annotations: { [COPY_OF]: copyOf } } };
+    await client.resource(persistentVolumeClaims).patch(name, { type: 'merge', body });
+  }
+}

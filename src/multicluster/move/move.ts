@@ -1,0 +1,397 @@
+// Takes a set to another cluster: looks at both, does the one next step, and looks again. Nothing
+// that counts is kept in this process, so it may be killed at any moment.
+import { humanDuration } from '../../api/meta/duration.ts';
+import { nameOf, uidOf } from '../../api/meta/object.ts';
+import { isAlreadyExists, isConflict, isForbidden, isInvalid } from '../../api/meta/status-error.ts';
+import { StatusError } from '../../api/meta/status-error.ts';
+import type { AnySet } from '../../api/ordinal/any-set.ts';
+import { podDisruptionBudgets, pods } from '../../api/resources.ts';
+import type { Work } from '../../volume-copy/work.ts';
+import { variantsOf } from '../../backup/set-objects.ts';
+import { sleep, steadyMs, type Clock } from '../../base/clock.ts';
+import { errorMessage, OrdinalError } from '../../base/errors.ts';
+import { begin } from './begin.ts';
+import { bringObjects } from './bring-objects.ts';
+import { Carrier, type Pass } from './carrier.ts';
+import { end, endAtHome } from './end.ts';
+import type { Hands } from './pod-operations.ts';
+import { anotherMover, lock } from './lock.ts';
+import { drainHold } from './plan/new-objects.ts';
+import { nextStep } from './plan/next-step.ts';
+import type { Passage, Step, View } from './plan/view.ts';
+import type { Wishes } from './plan/obstacles.ts';
+import {
+  annotationOf,
+  askedOf,
+  isAtRest,
+  MOVE,
+  MOVER,
+  podNameOf,
+  type Side,
+} from '../../api/ordinal/move-record.ts';
+import { placeholderFor } from './plan/placeholders.ts';
+import { patchOfFields, patchTo } from './plan/shape.ts';
+import { changeSet, deletePod, placeOf, readSide, setsAt } from './site.ts';
+import { situationOf, type Journey, type Situation, type UnderWay } from './situation.ts';
+import { surveyOf } from './survey.ts';
+
+export type MoveEvent =
+  | { readonly type: 'waits'; readonly what: string }
+  | ({ readonly type: 'copied'; readonly pods: string[]; readonly isLast: boolean } & Pass)
+  | { readonly type: 'copies' | 'hands-over' | 'stops' | 'stays'; readonly pods: string[] }
+  | { readonly type: 'updated'; readonly fields: readonly string[]; readonly at: string }
+  | { readonly type: 'starts'; readonly pods: string[]; readonly at: string };
+
+export interface MoveOptions extends Work, Wishes {
+  readonly hands: Hands;
+  readonly clock: Clock;
+  /** Differs from that of any other command. */
+  readonly mover: string;
+  /** How long one thing is waited for. */
+  readonly timeoutMs: number;
+  readonly tell: (event: MoveEvent) => void;
+}
+
+export type Arrival = Extract<Situation, { type: 'arrived' }>;
+
+/** While a member is down, each look counts. */
+const LOOK_MS = 20;
+const STOPPED_LOOK_MS_MAX = 100;
+const LOOK_MS_MAX = 500;
+/** What comes sooner is not worth a word. */
+const QUIET_WAIT_MS = 3000;
+const RETRY_MS = 1000;
+const HOOK_RETRY_MS = 5000;
+/** As for the engine: then the member may lead again. */
+const HANDED_OVER_MS = 60_000;
+const COPY_FAILURES_MAX = 3;
+/** For a member that is stopped to start again where it was, when the command fails. */
+const GIVING_UP_MS = 15_000;
+
+/** Throws OrdinalError or StatusError. Then no member is left stopped, if the clusters answer. */
+export async function move(journey: Journey, options: MoveOptions): Promise<Arrival> {
+  // What is plainly wrong is told before anything is written.
+  await situationOf(journey);
+  const unlock = await lock(journey.isBack ? journey.to : journey.from, journey.name, options);
+  const mover = new Mover(journey, options);
+  try {
+    return await mover.run();
+  } catch (error) {
+    await mover.giveUp().catch((cause: unknown) => {
+      options.warn(`a member may stay stopped until you resume the move: ${errorMessage(cause)}`);
+    });
+    throw error;
+  } finally {
+    await mover.carrier.close();
+    await unlock();
+  }
+}
+
+class Mover {
+  readonly carrier: Carrier;
+  readonly #journey: Journey;
+  readonly #options: MoveOptions;
+  #signal: AbortSignal;
+  #timeoutMs: number;
+  /** Uids of the sets that have been seen with our name. */
+  readonly #taken = new Set<string>();
+  #isFenced = false;
+  #handedOver: { uid: string; atMs: number } | undefined;
+  #waiting: { what: string; sinceMs: number; isTold: boolean } | undefined;
+  #copyFailures = 0;
+  #refusedPlaceholders: number[] = [];
+
+  constructor(journey: Journey, options: MoveOptions) {
+    [this.#journey, this.#options] = [journey, options];
+    [this.#signal, this.#timeoutMs] = [options.signal, options.timeoutMs];
+    this.carrier = new Carrier(options);
+  }
+
+  async run(): Promise<Arrival> {
+    for (;;) {
+      const arrival = await this.#persist(async () => {
+        const situation = await situationOf(this.#journey);
+        if (situation.type === 'under-way') return void (await this.#advance(situation, true));
+        // The next record is of another move.
+        this.#taken.clear();
+        this.#isFenced = false;
+        return await this.#withoutRecord(situation);
+      });
+      if (arrival) return arrival;
+    }
+  }
+
+  /** Leaves the members where they are, and running. */
+  async giveUp(): Promise<void> {
+    this.carrier.drop();
+    [this.#signal, this.#timeoutMs] = [new AbortController().signal, GIVING_UP_MS];
+    this.#waiting = undefined;
+    for (let isDone = this.#taken.size === 0; !isDone;) {
+      const rested = await this.#persist(async () => {
+        const situation = await situationOf(this.#journey);
+        if (situation.type !== 'under-way' || !this.#isOurs(situation.sets.home)) return true;
+        return await this.#advance(situation, false);
+      });
+      isDone = rested === true;
+    }
+  }
+
+  /** A server that is away for a while, or a write that another came before, ends nothing. */
+  async #persist<T>(work: () => Promise<T>): Promise<T | undefined> {
+    this.#signal.throwIfAborted();
+    try {
+      return await work();
+    } catch (error) {
+      this.#signal.throwIfAborted();
+      if (isConflict(error) || isAlreadyExists(error)) await this.#wait('a write succeeds');
+      else if (isPassing(error)) {
+        this.#options.warn(`${errorMessage(error)}; trying again`);
+        await this.#wait('both clusters answer', { pauseMs: RETRY_MS });
+      } else throw error;
+      return undefined;
+    }
+  }
+
+  async #withoutRecord(situation: Exclude<Situation, UnderWay>): Promise<Arrival | undefined> {
+    const { set } = situation;
+    if (situation.type === 'deserted') await endAtHome(this.#journey.to, set, situation.record);
+    else if (situation.type === 'not-begun') {
+      const hasBegun = await begin(this.#journey, set, this.#options);
+      if (!hasBegun) await this.#wait(`the old ${nameOf(set)} is gone`);
+    } else if ((set.status?.availableReplicas ?? 0) >= askedOf(set).length) return situation;
+    else await this.#wait(`all members of ${nameOf(set)} are available`);
+    return undefined;
+  }
+
+  #isOurs = (set: AnySet) => annotationOf(set, MOVER) === this.#options.mover;
+
+  /**
+   * True when this command alone can change anything: both sets have its name, and the pods that
+   * copied for others are gone.
+   */
+  async #takeOver({ sites, sets, record }: UnderWay): Promise<boolean> {
+    const sides: Side[] = record.isEnding ? ['home'] : ['home', 'away'];
+    for (const side of sides) {
+      const set = sets[side];
+      if (this.#isOurs(set)) this.#taken.add(uidOf(set));
+      else if (this.#taken.has(uidOf(set))) throw anotherMover(this.#journey.name);
+      else {
+        await changeSet(sites[side], set, { annotations: { [MOVER]: this.#options.mover } });
+        this.#taken.add(uidOf(set));
+        return false;
+      }
+    }
+    if (this.#isFenced) return true;
+    const { hands } = this.#options;
+    const answers = await Promise.all([hands.fence(sites.home), hands.fence(sites.away)]);
+    this.#isFenced = answers.every(Boolean);
+    if (!this.#isFenced)
+      await this.#wait('the pods of an earlier copy are gone', { isUrgent: true });
+    return false;
+  }
+
+  /** True: there is nothing to do. */
+  async #advance(situation: UnderWay, mayMove: boolean): Promise<boolean> {
+    if (!(await this.#takeOver(situation))) return false;
+    const { sites, sets, record, goal } = situation;
+    const [home, away] = await Promise.all([
+      readSide(sites.home, sets.home, record.stopped),
+      readSide(sites.away, sets.away, record.stopped),
+    ]);
+    const { clock, isAtOnce = record.isAtOnce } = this.#options;
+    const view = { home, away, record: { ...record, isAtOnce } };
+    const { uid, atMs = 0 } = this.#handedOver ?? {};
+    const handedOver = steadyMs(clock) - atMs < HANDED_OVER_MS ? uid : undefined;
+    const { state: copy, isTriedOut } = this.carrier;
+    const progress = {
+      copy,
+      isTriedOut,
+      handedOver,
+      refusedPlaceholders: this.#refusedPlaceholders,
+    };
+    const step = nextStep(view, mayMove ? goal : undefined, progress);
+    if (step.type === 'rest') return true;
+    if (step.type === 'refuse') throw new OrdinalError('ORD_MOVE_REFUSED', step.message, step);
+    if (step.type === 'wait') await this.#wait(step.what, { isUrgent: !!record.stopped });
+    else if (step.type === 'hand-over') await this.#handOver(situation, step);
+    else {
+      await this.#carryOut(situation, view, step);
+      this.#waiting = undefined;
+    }
+    return false;
+  }
+
+  async #carryOut({ sites }: UnderWay, view: View, step: Step): Promise<void> {
+    const { carrier } = this;
+    const { name } = this.#journey;
+    // A pod at the end that is written to may have changed what the copy believes to be there.
+    if (step.type === 'shape' || step.type === 'delete-pod') {
+      if (step.side !== carrier.from) {
+        carrier.drop();
+        // kube-scheduler takes five minutes to retry a member that its helper pod has repelled.
+        if (hasRequiredAntiAffinity(view[step.side].set)) await carrier.close();
+      } else carrier.doubt();
+    }
+    if ('warning' in step && step.warning) this.#options.warn(step.warning);
+    if (step.type === 'end') await end(sites, view);
+    else if (step.type === 'create-placeholder') await this.#createPlaceholder(sites, view, step);
+    else if (step.type === 'copy-update') await this.#copyUpdate(sites, view, step.fields);
+    else if (step.type === 'open-copy' || step.type === 'copy') await this.#copy(sites, view, step);
+    else if (step.type === 'try-out') await carrier.tryOut(sites, view, step.passage);
+    else if (step.type === 'shape') {
+      const { set } = view[step.side];
+      await changeSet(sites[step.side], set, { spec: patchTo(set, step.shape) });
+    } else if (step.type === 'hold-drains') {
+      const api = sites[step.side].client.resource(podDisruptionBudgets);
+      await api.create(drainHold(view[step.side].set));
+    } else if (step.type === 'tell-joined') {
+      const { resourceVersion } = view.away.set.metadata;
+      const body = { metadata: { resourceVersion }, status: { members: step.members } };
+      const status = { ...placeOf(name), subresource: 'status' };
+      await setsAt(sites.away, name).patch(status, { type: 'merge', body });
+    } else if (step.type === 'delete-pod') await deletePod(sites[step.side], step.pod);
+    else if ('record' in step) await this.#write(sites, view, step);
+  }
+
+  async #createPlaceholder(
+    sites: UnderWay['sites'],
+    view: View,
+    { side, ordinal }: { side: Side; ordinal: number },
+  ): Promise<void> {
+    const pod = placeholderFor(view[side].set, ordinal);
+    this.carrier.doubt();
+    try {
+      await sites[side].client.resource(pods).create(pod);
+    } catch (error) {
+      if (!isForbidden(error) && !isInvalid(error)) throw error;
+      this.#refusedPlaceholders.push(ordinal);
+      // A quota may still count the pod that has just stopped. It is tried again after the stop.
+      if (view.record.stopped) return;
+      const advice = `do not apply or scale the set in ${sites[side].name} until the move is over`;
+      this.#options.warn(
+        `no placeholder pod for ${nameOf(pod)}: ${errorMessage(error)}; ${advice}`,
+      );
+    }
+  }
+
+  /** Brings the objects that have been added since the move began, such as a Helm revision. */
+  async #bringObjects(sites: UnderWay['sites'], { home }: View): Promise<void> {
+    const route = { from: sites.home, to: sites.away, name: this.#journey.name };
+    await bringObjects(route, await surveyOf(route, home.set), this.#options.warn);
+  }
+
+  async #copyUpdate(sites: UnderWay['sites'], view: View, fields: readonly string[]) {
+    const { home, away } = view;
+    await this.#bringObjects(sites, view);
+    const spec = patchOfFields(away.set, home.set.spec ?? {}, fields);
+    await changeSet(sites.away, away.set, { spec });
+    this.#options.tell({ type: 'updated', fields, at: sites.away.name });
+  }
+
+  async #write(sites: UnderWay['sites'], view: View, step: Extract<Step, { record: object }>) {
+    const { type, record } = step;
+    const passage = 'passage' in step ? step.passage : undefined;
+    if (record.isEnding && record.atHome === 0) await this.#bringObjects(sites, view);
+    this.#refusedPlaceholders = [];
+    const annotations = { [MOVE]: JSON.stringify(record) };
+    // Before the write, of which we may never hear: a copy is of one passage, and of one stop.
+    if (type !== 'stop' && type !== 'give') this.carrier.drop();
+    try {
+      await changeSet(sites.home, view.home.set, { annotations });
+    } catch (error) {
+      if (type === 'give' && !isConflict(error)) this.carrier.drop();
+      throw error;
+    }
+    const { ordinals = [] } = passage ?? view.record.stopped ?? {};
+    const names = podNames(view, { ordinals: ordinals.filter((one) => !isAtRest(record, one)) });
+    const tell: MoveOptions['tell'] = (event) => names.length > 0 && this.#options.tell(event);
+    if (type === 'stop') tell({ type: 'stops', pods: names });
+    else if (type === 'restart') tell({ type: 'stays', pods: names });
+    else if (type === 'give') {
+      this.carrier.drop();
+      this.#copyFailures = 0;
+      const at = (passage?.from === 'home' ? sites.away : sites.home).name;
+      tell({ type: 'starts', pods: names, at });
+    }
+  }
+
+  async #copy(
+    sites: UnderWay['sites'],
+    view: View,
+    step: Extract<Step, { type: 'open-copy' | 'copy' }>,
+  ): Promise<void> {
+    try {
+      if (step.type === 'open-copy') {
+        this.#options.tell({ type: 'copies', pods: podNames(view, step.passage) });
+        return await this.carrier.open(sites, view, step.passage);
+      }
+      const { isLast, passage } = step;
+      const pass = await this.carrier.pass(isLast);
+      this.#options.tell({ type: 'copied', pods: podNames(view, passage), isLast, ...pass });
+    } catch (error) {
+      // What was on its way must not arrive after the next copy has looked at the volume.
+      this.carrier.drop();
+      this.#isFenced = false;
+      this.#signal.throwIfAborted();
+      const isBroken = error instanceof OrdinalError && error.code === 'ORD_VOLUME_DATA';
+      if (!isBroken || ++this.#copyFailures >= COPY_FAILURES_MAX) throw error;
+      this.#options.warn(`${error.message}; trying again`);
+    }
+  }
+
+  async #handOver(
+    { sites, sets }: UnderWay,
+    step: Extract<Step, { type: 'hand-over' }>,
+  ): Promise<void> {
+    const { hands, clock, tell, warn } = this.#options;
+    const { side, pod, hook } = step;
+    tell({ type: 'hands-over', pods: [nameOf(pod)] });
+    try {
+      await hands.runHook(sites[side], { set: sets[side], pod, hook });
+      this.#handedOver = { uid: uidOf(pod), atMs: steadyMs(clock) };
+    } catch (error) {
+      this.#signal.throwIfAborted();
+      warn(`handOver in ${nameOf(pod)}: ${errorMessage(error)}`);
+      await this.#wait(`${nameOf(pod)} has handed over`, { pauseMs: HOOK_RETRY_MS });
+    }
+  }
+
+  /** One pause of a wait. Throws OrdinalError `ORD_TIMEOUT` when it has been the same for long. */
+  async #wait(what: string, how: { isUrgent?: boolean; pauseMs?: number } = {}): Promise<void> {
+    const { clock, tell } = this.#options;
+    const nowMs = steadyMs(clock);
+    // Since the last step: a pod that flaps changes what is waited for, and gets nowhere.
+    const waiting = (this.#waiting ??= { what, sinceMs: nowMs, isTold: false });
+    if (waiting.what !== what) [waiting.what, waiting.isTold] = [what, false];
+    const waitedMs = nowMs - waiting.sinceMs;
+    if (waitedMs > this.#timeoutMs) {
+      const message = `timed out after ${humanDuration(this.#timeoutMs)} waiting until ${what}`;
+      const action =
+        'run `ordinal why` for the cause; the same command resumes the move, and --back reverses it';
+      throw new OrdinalError('ORD_TIMEOUT', message, { action });
+    }
+    if (waitedMs >= QUIET_WAIT_MS) {
+      if (!waiting.isTold) tell({ type: 'waits', what });
+      waiting.isTold = true;
+      if (!how.isUrgent) this.carrier.age();
+    }
+    const mostMs = how.isUrgent ? STOPPED_LOOK_MS_MAX : LOOK_MS_MAX;
+    await sleep(clock, how.pauseMs ?? Math.min(LOOK_MS + waitedMs / 10, mostMs), this.#signal);
+  }
+}
+
+const hasRequiredAntiAffinity = (set: AnySet) =>
+  variantsOf(set).some(({ spec }) => {
+    const { podAntiAffinity } = spec?.template.spec?.affinity ?? {};
+    return podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.length;
+  });
+
+const podNames = ({ home }: View, { ordinals }: Pick<Passage, 'ordinals'>) =>
+  ordinals.map((ordinal) => podNameOf(home.set, ordinal));
+
+/** Of the network or a busy server; not a refusal, nor a mistake of ours. */
+function isPassing(error: unknown): boolean {
+  if (error instanceof StatusError) return error.code >= 500 || error.code === 429;
+  if (error instanceof OrdinalError) return error.code === 'ORD_CONNECTION';
+  return !(error instanceof TypeError || error instanceof RangeError);
+}

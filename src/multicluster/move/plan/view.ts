@@ -1,0 +1,59 @@
+// What a move sees of both clusters, and the steps that it can take.
+import type { Node, PersistentVolumeClaim, Pod } from '../../../api/generated/types.ts';
+import type { PodDisruptionBudget } from '../../../api/generated/types.ts';
+import type { AnySet, SetHook } from '../../../api/ordinal/any-set.ts';
+import type { HeldFields, MoveRecord, Side } from '../../../api/ordinal/move-record.ts';
+
+/** What one cluster shows of the namespace. */
+export interface SideView {
+  /** Read before the pods. */
+  readonly set: AnySet;
+  /** While members are stopped: only theirs. */
+  readonly pods: readonly Pod[];
+  /** They are not among the pods. */
+  readonly placeholders: readonly Pod[];
+  readonly claims: readonly PersistentVolumeClaim[];
+  readonly budgets: readonly PodDisruptionBudget[];
+  /** Those that ran the stopped members, as far as they are there and may be seen. */
+  readonly nodes: readonly Node[];
+}
+
+export interface View extends Readonly<Record<Side, SideView>> {
+  readonly record: MoveRecord;
+}
+
+/** What this command has done since the record was last written. A new one does it again. */
+export interface Progress {
+  /** `open`: both ends run. `close`: the copy is nearly as the volumes. `whole`: it is. */
+  readonly copy: 'none' | 'open' | 'close' | 'whole';
+  /** For volumes that cannot be opened before the stop: their helper pods have been seen to run. */
+  readonly isTriedOut?: boolean;
+  /** The uid of the pod that has handed over a moment ago. */
+  readonly handedOver?: string | undefined;
+  /** The ordinals whose placeholders a cluster has refused. */
+  readonly refusedPlaceholders?: readonly number[];
+}
+
+/** Members on their way. */
+export interface Passage {
+  readonly from: Side;
+  readonly ordinals: readonly number[];
+}
+
+export type Step =
+  | { type: 'wait'; what: string }
+  | { type: 'refuse'; message: string; action: string }
+  | { type: 'shape'; side: Side; shape: HeldFields; warning?: string | undefined }
+  | { type: 'create-placeholder'; side: Side; ordinal: number }
+  | { type: 'copy-update'; fields: readonly string[] }
+  | { type: 'hold-drains'; side: Side }
+  | { type: 'tell-joined'; members: string }
+  | { type: 'open-copy'; passage: Passage }
+  | { type: 'try-out'; passage: Passage }
+  | { type: 'copy'; passage: Passage; isLast: boolean }
+  | { type: 'hand-over'; side: Side; pod: Pod; hook: SetHook }
+  | { type: 'delete-pod'; side: Side; pod: Pod }
+  | { type: 'stop' | 'give' | 'restart'; record: MoveRecord; passage?: Passage }
+  | { type: 'note'; record: MoveRecord; warning?: string | undefined }
+  | { type: 'end' }
+  | { type: 'rest' };

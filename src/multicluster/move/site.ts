@@ -1,0 +1,90 @@
+// One of the two clusters of a move, and what is read there.
+import type { ManagedFieldsEntry, Node, Pod } from '../../api/generated/types.ts';
+import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
+import { ignoring, isForbidden, isNotFound } from '../../api/meta/status-error.ts';
+import { ordinalSets, type AnySet } from '../../api/ordinal/any-set.ts';
+import type { ResourceDefinition } from '../../api/resource-definition.ts';
+import { nodes, persistentVolumeClaims, podDisruptionBudgets } from '../../api/resources.ts';
+import { pods, statefulSets } from '../../api/resources.ts';
+import type { SetName } from '../../backup/set-name.ts';
+import type { Client } from '../../client/client.ts';
+import { listAll } from '../../client/list-all.ts';
+import { isPlaceholder } from './plan/placeholders.ts';
+import type { SideView } from './plan/view.ts';
+import { podNameOf, type MoveRecord } from '../../api/ordinal/move-record.ts';
+
+export interface Site {
+  /** What people call it: its context. */
+  readonly name: string;
+  readonly client: Client;
+}
+
+export const setsAt = ({ client }: Site, { kind }: Pick<SetName, 'kind'>) =>
+  client.resource(
+    kind === 'OrdinalSet' ? ordinalSets : (statefulSets as ResourceDefinition<AnySet>),
+  );
+
+export const placeOf = ({ namespace, name }: SetName) => ({ namespace, name });
+
+export async function readSet(site: Site, name: SetName): Promise<AnySet | undefined> {
+  return await setsAt(site, name).get(placeOf(name)).catch(ignoring(isNotFound));
+}
+
+interface SetChange {
+  readonly annotations?: Record<string, string | null>;
+  readonly spec?: object;
+  readonly managedFields?: readonly ManagedFieldsEntry[];
+}
+
+/**
+ * Changes the set only if it is still as it was read: what was decided on an older one, or by a
+ * command that another has taken over from, has no effect.
+ */
+export async function changeSet(site: Site, set: AnySet, change: SetChange): Promise<AnySet> {
+  const { annotations = {}, spec = {}, managedFields = [] } = change;
+  const { namespace = '', name = '', uid, resourceVersion } = set.metadata;
+  const managers = managedFields.length > 0 && { managedFields };
+  const body = { metadata: { uid, resourceVersion, annotations, ...managers }, spec };
+  return await setsAt(site, set).patch({ namespace, name }, { type: 'merge', body });
+}
+
+export async function deletePod({ client }: Site, pod: Pod): Promise<void> {
+  const name = { namespace: namespaceOf(pod), name: nameOf(pod) };
+  const preconditions = { uid: uidOf(pod) };
+  await client.resource(pods).delete(name, { preconditions }).catch(ignoring(isNotFound));
+}
+
+export const isHidden = (error: unknown) => isNotFound(error) || isForbidden(error);
+
+/** While members are stopped it is asked for often, and for no more than they need. */
+export async function readSide(
+  { client }: Site,
+  set: AnySet,
+  stopped?: MoveRecord['stopped'],
+): Promise<SideView> {
+  const { namespace = '' } = set.metadata;
+  const podOf = (ordinal: number) =>
+    client
+      .resource(pods)
+      .get({ namespace, name: podNameOf(set, ordinal) })
+      .catch(ignoring(isNotFound));
+  const nodeOf = (name: string) => client.resource(nodes).get({ name }).catch(ignoring(isHidden));
+  const [found, claims, budgets, known] = await Promise.all([
+    stopped
+      ? Promise.all(stopped.ordinals.map(podOf))
+      : listAll(client.resource(pods), { namespace }).then(({ items }) => items),
+    listAll(client.resource(persistentVolumeClaims), { namespace }),
+    stopped ? undefined : listAll(client.resource(podDisruptionBudgets), { namespace }),
+    Promise.all((stopped?.nodes ?? []).map(nodeOf)),
+  ]);
+  const all = found.filter((pod): pod is Pod => pod !== undefined);
+  const isOfSet = (pod: Pod) => nameOf(pod).replace(/-\d+$/, '') === nameOf(set);
+  return {
+    set,
+    pods: all.filter((pod) => !isPlaceholder(pod)),
+    placeholders: all.filter((pod) => isPlaceholder(pod) && isOfSet(pod)),
+    claims: claims.items,
+    budgets: budgets?.items ?? [],
+    nodes: known.filter((node): node is Node => node !== undefined),
+  };
+}

@@ -1,0 +1,111 @@
+// The records of the cluster by name, kept up one owner at a time: a Service, or a slice of its
+// endpoints.
+import { CLUSTERSET_ZONE, type DnsRecord } from './plan/record.ts';
+
+export type Lookup =
+  | { readonly result: 'records'; readonly records: readonly DnsRecord[] }
+  /** The name exists (or names below it do), without a record of this type. */
+  | { readonly result: 'no-data' }
+  | { readonly result: 'no-name' };
+
+/** Version of the DNS specification that is followed, served as TXT at `dns-version.<zone>`. */
+const SPECIFICATION_VERSION = '1.1.0';
+
+export class Zone {
+  /** `cluster.local`. */
+  readonly name: string;
+  /** Told of every change. */
+  onReplace: ((owner: string, records: readonly DnsRecord[]) => void) | undefined;
+  readonly #byOwner = new Map<string, readonly DnsRecord[]>();
+  readonly #byName = new Map<string, DnsRecord[]>();
+  /** How many records stand at or below each name: a name with none does not exist. */
+  readonly #below = new Map<string, number>();
+
+  constructor(name: string) {
+    this.name = name.toLowerCase();
+    const text = SPECIFICATION_VERSION;
+    this.replace('', [{ name: `dns-version.${this.name}`, type: 'TXT', text }]);
+  }
+
+  /** Replaces all records of an owner. What stays is not touched: it may be one of thousands. */
+  replace(owner: string, records: readonly DnsRecord[]): void {
+    const [before, after] = [byText(this.#byOwner.get(owner) ?? []), byText(records)];
+    const gone = [...before].filter(([text]) => !after.has(text));
+    const added = [...after].filter(([text]) => !before.has(text));
+    if (gone.length + added.length === 0) return;
+    for (const [, record] of gone) this.#remove(record);
+    for (const [, record] of added) this.#insert(record);
+    const current = [...after].map(([text, record]) => before.get(text) ?? record);
+    if (current.length === 0) this.#byOwner.delete(owner);
+    else this.#byOwner.set(owner, current);
+    this.onReplace?.(owner, current);
+  }
+
+  /** All records by owner. */
+  content(): (readonly [owner: string, records: readonly DnsRecord[]])[] {
+    return [...this.#byOwner];
+  }
+
+  /** True for names that this server answers itself. */
+  contains(name: string): boolean {
+    return isIn(name, this.name) || isIn(name, CLUSTERSET_ZONE) || this.#byName.has(name);
+  }
+
+  /** The zone that speaks for a name of ours. */
+  authorityOf(name: string): string {
+    return isIn(name, CLUSTERSET_ZONE) ? CLUSTERSET_ZONE : this.name;
+  }
+
+  /** Records of `type` at `name` (lower case). A CNAME answers every type. */
+  lookup(name: string, type: string): Lookup {
+    const all = this.#byName.get(name) ?? this.#podRecords(name);
+    const found = all.filter((record) => record.type === type || record.type === 'CNAME');
+    // Slices for different ports have the same address.
+    const records = found.length > 1 ? [...byText(found).values()] : found;
+    if (records.length > 0) return { result: 'records', records };
+    const exists = all.length > 0 || this.#below.has(name) || name === this.name;
+    return { result: exists ? 'no-data' : 'no-name' };
+  }
+
+  /** `10-244-0-7.default.pod.<zone>` is the address itself. */
+  #podRecords(name: string): DnsRecord[] {
+    const match = /^(\d+-\d+-\d+-\d+)\.[^.]+\.pod\.(.+)$/.exec(name);
+    if (!match?.[1] || match[2] !== this.name) return [];
+    const octets = match[1].split('-').map(Number);
+    if (octets.some((octet) => octet > 255)) return [];
+    return [{ name, type: 'A', address: octets.join('.') }];
+  }
+
+  #insert(record: DnsRecord): void {
+    const same = this.#byName.get(record.name);
+    if (same) same.push(record);
+    else this.#byName.set(record.name, [record]);
+    for (const name of ancestors(record.name)) {
+      this.#below.set(name, (this.#below.get(name) ?? 0) + 1);
+    }
+  }
+
+  #remove(record: DnsRecord): void {
+    const same = this.#byName.get(record.name) ?? [];
+    same.splice(same.indexOf(record), 1);
+    if (same.length === 0) this.#byName.delete(record.name);
+    for (const name of ancestors(record.name)) {
+      const count = (this.#below.get(name) ?? 0) - 1;
+      if (count > 0) this.#below.set(name, count);
+      else this.#below.delete(name);
+    }
+  }
+}
+
+const isIn = (name: string, zone: string) => name === zone || name.endsWith(`.${zone}`);
+
+/** Each record once. */
+function byText(records: readonly DnsRecord[]): Map<string, DnsRecord> {
+  return new Map(records.map((record) => [JSON.stringify(record), record]));
+}
+
+/** The name and all names above it. */
+function ancestors(name: string): string[] {
+  const labels = name.split('.');
+  return labels.map((_, index) => labels.slice(index).join('.'));
+}

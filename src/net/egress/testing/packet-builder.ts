@@ -1,0 +1,53 @@
+// Packets as pods send them, for tests.
+import { expect } from 'vitest';
+import { readPacket, udpHeader, type Ends, type Packet } from '../packet.ts';
+
+export const ENDS: Ends = {
+  source: '10.244.0.7',
+  sourcePort: 40_000,
+  destination: '198.51.100.7',
+  destinationPort: 443,
+};
+
+export function datagram(data: Buffer, ends: Partial<Ends> = {}): Buffer {
+  return Buffer.concat([udpHeader({ ...ENDS, ...ends }, data.length), data]);
+}
+
+/** The first packet of a connection, with its sum left out. */
+export function firstPacket(ends: Partial<Ends> = {}): Buffer {
+  const all = { ...ENDS, ...ends };
+  const packet = Buffer.concat([udpHeader(all, 12), Buffer.alloc(12)]);
+  packet[9] = 6;
+  packet.writeUInt32BE(0xffff_ffff, 24); // sequence number
+  packet.writeUInt32BE(0, 28);
+  packet[32] = 5 << 4;
+  packet[33] = 2; // SYN
+  return packet;
+}
+
+/** What was read of `bytes`, which must be a packet. */
+export function read(bytes: Buffer): Packet {
+  const packet = readPacket(bytes);
+  expect(packet).toBeDefined();
+  return packet as Packet;
+}
+
+/** The sum of all 16-bit words with their sum in it is all ones (RFC 1071). */
+export function isSummed(...parts: readonly Buffer[]): boolean {
+  let sum = 0;
+  for (const part of parts) {
+    for (let at = 0; at < part.length; at += 2) {
+      sum += ((part[at] ?? 0) << 8) | (part[at + 1] ?? 0);
+    }
+  }
+  while (sum > 0xffff) sum = (sum & 0xffff) + (sum >>> 16);
+  return sum === 0xffff;
+}
+
+/** The same for TCP, where addresses, protocol and length count too. */
+export function isTcpSummed(packet: Buffer): boolean {
+  const length = Buffer.alloc(4);
+  length.writeUInt16BE(6, 0);
+  length.writeUInt16BE(packet.length - 20, 2);
+  return isSummed(packet.subarray(12, 20), length, packet.subarray(20));
+}

@@ -1,0 +1,46 @@
+import { expect, test } from 'vitest';
+import { HttpDoors, type AskedPorts } from './http-listeners.ts';
+
+const ANY = 40_000;
+
+function machine(asked: AskedPorts, taken: readonly number[] = []) {
+  const [open, claimed] = [new Set<number>(), new Set<number>()];
+  const front = {
+    async open({ port: wanted }: { port: number }) {
+      if (taken.includes(wanted)) throw Object.assign(new Error('taken'), { code: 'EADDRINUSE' });
+      const port = wanted || ANY + open.size;
+      open.add(port);
+      return { port, serve: () => {}, close: () => void open.delete(port) };
+    },
+    stop: () => {},
+  };
+  const doors = new HttpDoors({ front, asked, portMappings: [] }, (port) =>
+    claimed.has(port) ? 'a pod' : undefined,
+  );
+  return { doors, open, claimed };
+}
+
+test('no port is opened before somebody needs one; then the first that is free', async () => {
+  const { doors, open } = machine({}, [80, 443, 8443]);
+  await doors.openAsked();
+  await doors.settleShared(false);
+  expect(open.size).toBe(0);
+  await doors.settleShared(true);
+  expect(doors.ports).toEqual({ http: 8080, https: ANY + 1 });
+});
+
+test('a port is left to a pod that wants it, unless it was asked for', async () => {
+  const { doors, open, claimed } = machine({ https: [443] });
+  await doors.openAsked();
+  await doors.settleShared(true);
+  claimed.add(80).add(443);
+  await doors.settleShared(true);
+  expect([...open]).toEqual([443, 8080]);
+});
+
+test('a port that was asked for is had, or its flag is named', async () => {
+  await expect(machine({ http: [81] }, [81]).doors.openAsked()).rejects.toMatchObject({
+    message: '127.0.0.1:81 is in use',
+    action: expect.stringContaining('--http-port'),
+  });
+});

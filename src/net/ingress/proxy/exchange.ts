@@ -1,0 +1,112 @@
+// One request of a client with its answer, the same for HTTP/1.1, its upgrades and HTTP/2.
+import { ServerResponse, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
+import { constants, type ServerHttp2Stream } from 'node:http2';
+import type { Socket } from 'node:net';
+import type { Readable, Writable } from 'node:stream';
+import type { Headers } from '../plan/change-request.ts';
+
+/** What an answer has besides its status and headers. */
+export interface Content {
+  readonly body: Readable;
+  /** Known when the body has ended. */
+  trailers(): IncomingHttpHeaders;
+}
+
+export interface Exchange {
+  readonly method: string;
+  readonly url: string;
+  /** The host as the client has it, with its port. */
+  readonly authority: string;
+  readonly headers: IncomingHttpHeaders;
+  readonly client: string;
+  /** Undefined: it has none. */
+  readonly body: Readable | undefined;
+  /** Present when the client asks for another protocol, such as WebSocket. */
+  readonly tunnel?: { readonly socket: Socket; readonly head: Buffer };
+  /** Aborted when the answer is out, or the client has gone. */
+  readonly ended: AbortSignal;
+  isAnswered(): boolean;
+  /** Throws for headers that HTTP does not carry. */
+  answer(status: number, headers: Headers, content?: Content | string): void;
+  /** The client sees that its answer is not whole. */
+  breakOff(): void;
+}
+
+function closing(stream: Writable): AbortSignal {
+  const controller = new AbortController();
+  stream.on('error', () => {}).once('close', () => controller.abort(ENDED));
+  return controller.signal;
+}
+
+/** Made once: the default is an error, whose stack costs more than the request. */
+const ENDED = Symbol('ended');
+
+export function plainExchange(request: IncomingMessage, response: ServerResponse): Exchange {
+  const { method = '', url = '', headers, socket } = request;
+  const hasBody = 'transfer-encoding' in headers || Number(headers['content-length']) > 0;
+  request.on('error', () => {});
+  return {
+    method,
+    url,
+    headers,
+    authority: headers.host ?? '',
+    client: socket.remoteAddress ?? '',
+    body: hasBody ? request : undefined,
+    ended: closing(response),
+    isAnswered: () => response.headersSent,
+    answer(status, own, content) {
+      response.writeHead(status, Object.fromEntries(own));
+      if (typeof content !== 'object') return void response.end(content);
+      // Who waits for events must know at once that they will come.
+      if (!own.has('content-length')) response.flushHeaders();
+      content.body.pipe(response, { end: false });
+      content.body.once('end', () => {
+        response.addTrailers(content.trailers());
+        response.end();
+      });
+    },
+    breakOff: () => void response.destroy(),
+  };
+}
+
+/** Unless a backend agrees, the connection ends with an ordinary answer. */
+export function upgradeExchange(request: IncomingMessage, socket: Socket, head: Buffer): Exchange {
+  const response = new ServerResponse(request);
+  response.shouldKeepAlive = false;
+  response.assignSocket(socket);
+  response.once('finish', () => socket.destroySoon());
+  const tunnel = { socket, head };
+  return { ...plainExchange(request, response), body: undefined, tunnel, ended: closing(socket) };
+}
+
+export function streamExchange(stream: ServerHttp2Stream, all: IncomingHttpHeaders): Exchange {
+  const text = (name: string) => all[name]?.toString() ?? '';
+  return {
+    method: text(':method'),
+    url: text(':path'),
+    headers: all,
+    authority: text(':authority') || text('host'),
+    client: stream.session?.socket.remoteAddress ?? '',
+    body: stream.endAfterHeaders ? undefined : stream,
+    ended: closing(stream),
+    isAnswered: () => stream.headersSent || stream.destroyed,
+    answer(status, own, content) {
+      if (stream.destroyed || stream.closed) return;
+      const isStream = typeof content === 'object';
+      const options = { endStream: content === undefined, waitForTrailers: isStream };
+      stream.respond({ ...Object.fromEntries(own), ':status': status }, options);
+      // Node has ended the answer to HEAD, and those of a status without content.
+      if (stream.writableEnded) return void (isStream && content.body.resume());
+      if (!isStream) return void stream.end(content);
+      stream.once('wantTrailers', () => {
+        try {
+          stream.sendTrailers(content.trailers());
+        } catch {
+          stream.close(constants.NGHTTP2_INTERNAL_ERROR);
+        }
+      });
+      content.body.pipe(stream);
+    },
+    breakOff: () => void stream.destroy(new Error('the response is incomplete')),
+  };
+}

@@ -1,0 +1,42 @@
+// Which headers pass a proxy, and which it adds.
+import type { IncomingHttpHeaders } from 'node:http';
+import type { Entrance, Headers } from '../plan/change-request.ts';
+import type { Exchange } from './exchange.ts';
+
+/** Of one connection. Node has answered `expect` itself. */
+const OF_CONNECTION = new Set([
+  'connection',
+  'expect',
+  'http2-settings',
+  'keep-alive',
+  'proxy-connection',
+  'te',
+  'trailer',
+  'transfer-encoding',
+  'upgrade',
+]);
+
+export function endToEnd(all: IncomingHttpHeaders): Headers {
+  const named = (all.connection ?? '').toLowerCase().split(/\s*,\s*/);
+  const headers: Headers = new Map();
+  for (const [name, value] of Object.entries(all)) {
+    const isOwn = name.startsWith(':') || OF_CONNECTION.has(name) || named.includes(name);
+    if (!isOwn && value !== undefined) headers.set(name, value);
+  }
+  return headers;
+}
+
+/** Without `host`, which HTTP/2 has by another name. */
+export function forwardedHeaders(exchange: Exchange, { scheme, port }: Entrance): Headers {
+  const { headers: own, authority, client } = exchange;
+  const headers = endToEnd(own);
+  headers.delete('host');
+  // By this gRPC knows that the proxy passes trailers on.
+  if (/\btrailers\b/.test(own['te']?.toString() ?? '')) headers.set('te', 'trailers');
+  return headers
+    .set('x-forwarded-for', [own['x-forwarded-for'] ?? [], client].flat().join(', '))
+    .set('x-real-ip', client)
+    .set('x-forwarded-host', authority)
+    .set('x-forwarded-proto', scheme)
+    .set('x-forwarded-port', `${port}`);
+}

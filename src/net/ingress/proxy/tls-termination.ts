@@ -1,0 +1,87 @@
+// Ends the TLS of clients, with the certificate of a Secret or else one of the cluster's authority.
+// Each certificate has a server of its own: one of Node.js 20 that changes certificates by name
+// goes on to offer its first one too, where their kinds of keys differ.
+import type { Socket } from 'node:net';
+import { Duplex } from 'node:stream';
+import { createSecureContext, createServer, TLSSocket, type Server } from 'node:tls';
+import { coversHost } from '../plan/hostnames.ts';
+import type { HostCertificate, Site } from '../plan/routes.ts';
+
+export type KeyPair = Omit<HostCertificate, 'hostname'>;
+
+export interface TlsEndsOptions {
+  /** A certificate of the cluster's authority. */
+  readonly issue: (names: readonly string[]) => KeyPair;
+  readonly site: () => Site;
+  readonly onSecure: (socket: TLSSocket) => void;
+}
+
+/** Clients choose the names, so there is no end to them. */
+const KEPT_MAX = 1000;
+const HOSTNAME = /^[\w-]+(\.[\w-]+)*$/;
+/** The first byte of every TLS connection. */
+const HANDSHAKE = 0x16;
+const NOT_TLS =
+  'HTTP/1.1 400 Bad Request\r\nconnection: close\r\n\r\nordinal: this port is for https\n';
+
+export class TlsEnds {
+  readonly #options: TlsEndsOptions;
+  readonly #servers = new Map<string, Server>();
+  readonly #withoutCertificate = createSecureContext();
+
+  constructor(options: TlsEndsOptions) {
+    this.#options = options;
+  }
+
+  /** `first` has been read from the socket. */
+  accept(socket: Socket, first: Buffer): void {
+    if (first[0] !== HANDSHAKE) return void socket.end(NOT_TLS);
+    const heard: Buffer[] = [];
+    let isDecided = false;
+    const hear = (chunk: Buffer) => (heard.push(chunk), wire.push(chunk));
+    const decide = (name = socket.localAddress ?? '') => {
+      if (isDecided) return;
+      isDecided = true;
+      socket.off('data', hear).pause().unshift(Buffer.concat(heard));
+      setImmediate(() => listener.destroy());
+      if (!socket.destroyed) this.#serverFor(name).emit('connection', socket);
+    };
+    // A server without certificates reads the greeting: it asks for one by name, or else refuses.
+    const wire = new Duplex({ read() {}, write: () => decide() });
+    const listener = new TLSSocket(wire, {
+      isServer: true,
+      secureContext: this.#withoutCertificate,
+      SNICallback: decide,
+    });
+    listener.on('error', () => {}).once('close', () => decide());
+    socket.on('data', hear).once('close', () => decide());
+    hear(first);
+  }
+
+  #serverFor(name: string): Server {
+    const host = HOSTNAME.test(name) ? name.toLowerCase() : 'localhost';
+    for (const { hostname, certificate, key } of this.#options.site().certificates) {
+      if (!coversHost(hostname, host)) continue;
+      try {
+        return this.#kept(`${certificate}${key}`, () => ({ certificate, key }));
+      } catch {
+        // OpenSSL refuses more than the status has told of, such as a short key.
+      }
+    }
+    return this.#kept(host, () => this.#options.issue([host]));
+  }
+
+  #kept(name: string, make: () => KeyPair): Server {
+    const known = this.#servers.get(name);
+    if (known) return known;
+    const { certificate: cert, key } = make();
+    const server = createServer(
+      { cert, key, ALPNProtocols: ['h2', 'http/1.1'] },
+      this.#options.onSecure,
+    );
+    server.on('tlsClientError', (_error, socket) => socket.destroy());
+    if (this.#servers.size >= KEPT_MAX) this.#servers.clear();
+    this.#servers.set(name, server);
+    return server;
+  }
+}

@@ -1,0 +1,67 @@
+// The sockets behind doors.ts: on the machine, or handed over from the network of the cluster.
+import { createSocket, type Socket as UdpSocket } from 'node:dgram';
+import { createServer, type Server, type Socket } from 'node:net';
+import type { Destination } from '../egress/plan/access.ts';
+
+/** Both throw Node's error. */
+export interface DoorSockets {
+  readonly listen: (at: Destination) => Promise<Server>;
+  bind(at: Destination): Promise<UdpSocket>;
+}
+
+export interface Datagram {
+  /** Who asks, and where. */
+  readonly key: string;
+  readonly client: string;
+  readonly data: Buffer;
+  readonly answer: (data: Buffer) => void;
+}
+
+export const machineSockets: DoorSockets = {
+  listen: ({ address, port }) =>
+    new Promise((resolve, reject) => {
+      const server = createServer().once('error', reject);
+      server.listen({ host: address, port }, () => resolve(server));
+    }),
+  bind: ({ address, port }) =>
+    new Promise((resolve, reject) => {
+      const socket = createSocket('udp4').once('error', reject);
+      socket.bind({ address, port }, () => resolve(socket));
+    }),
+};
+
+/** Returns how to close the port; throws Node's error. What it accepts is not read from yet. */
+export async function serveConnections(
+  sockets: DoorSockets,
+  at: Destination,
+  onConnection: (client: Socket) => void,
+): Promise<() => void> {
+  const server = await sockets.listen(at);
+  // One from another process can't be told these before.
+  Object.assign(server, { allowHalfOpen: true, pauseOnConnect: true });
+  server.on('connection', onConnection);
+  server.on('error', () => {}); // no descriptor was left: the client asks again
+  return () => void server.close();
+}
+
+/** The same for UDP. */
+export async function serveDatagrams(
+  sockets: DoorSockets,
+  at: Destination,
+  onDatagram: (datagram: Datagram) => void,
+): Promise<() => void> {
+  const socket = await sockets.bind(at);
+  let isOpen = true;
+  socket.on('error', () => {});
+  socket.on('message', (data, from) => {
+    const key = `${from.address} ${from.port} ${at.address} ${at.port}`;
+    const answer = (reply: Buffer) => {
+      if (isOpen) socket.send(reply, from.port, from.address, () => {});
+    };
+    onDatagram({ key, client: from.address, data, answer });
+  });
+  return () => {
+    isOpen = false;
+    socket.close();
+  };
+}
