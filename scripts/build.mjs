@@ -161,12 +161,12 @@ const callable = {
 };
 await build({
   ...callable,
-  entryPoints: { programs: 'src/cmd/programs.ts', 'ui-program': 'src/cmd/ui/ui-program.ts' },
+  entryPoints: { programs: 'src/cmd/programs.ts', 'ui-program': 'src/cmd/dashboard/ui-program.ts' },
   plugins: [...common.plugins, agentsOfUndici],
 });
 await build({
   ...callable,
-  entryPoints: { launcher: 'src/cmd/server/launcher.ts' },
+  entryPoints: { launcher: 'src/cmd/up/launcher.ts' },
   plugins: [...common.plugins, withoutServer],
 });
 const hash = createHash('sha256');

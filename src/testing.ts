@@ -87,7 +87,7 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
 type WithNodes = ControlPlaneOptions & { readonly nodes: number };
 
 async function startWithNodes(options: WithNodes, logger: Logger): Promise<ControlPlane> {
-  const { startTiedCluster } = await import('./host/cluster/tied-cluster.ts');
+  const { startTiedCluster } = await import('./host/lifecycle/tied-cluster.ts');
   return await startTiedCluster(argumentsFor(options), logger);
 }
 

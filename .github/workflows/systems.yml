@@ -22,4 +22,4 @@ jobs:
       - run: node bin/ordinal.js doctor
       - run: >-
           npx vitest run test/e2e/other-systems.test.ts src/storage/crash.test.ts
-          src/host/process/ src/host/container/ src/cmd/shell.test.ts
+          src/host/process/ src/host/container/ src/host/shell/shell.test.ts

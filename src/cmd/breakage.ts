@@ -15,7 +15,7 @@ import { durationText } from '../explain/explanation-text.ts';
 import { foretellLoss } from './node-loss.ts';
 import type { ClusterOptions } from '../client/open-cluster.ts';
 import { openCluster } from '../host/cluster/open-cluster.ts';
-import { ordinalCommand } from './pasteable.ts';
+import { ordinalCommand } from '../host/shell/printed-commands.ts';
 import { textTable } from './text-table.ts';
 
 export interface BreakOptions extends ClusterOptions, Partial<Record<Breakage, boolean>> {

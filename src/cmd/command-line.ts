@@ -3,7 +3,7 @@ import { Command } from 'commander';
 import { OrdinalError, errorMessage } from '../base/errors.ts';
 import { addExamples } from './examples-in-help.ts';
 import { meantBy } from './other-words.ts';
-import { asCalledHere } from './pasteable.ts';
+import { asCalledHere } from '../host/shell/printed-commands.ts';
 import { tolerateUnreadOutput } from '../host/unread-output.ts';
 import { VERSION } from '../base/version.ts';
 

@@ -8,7 +8,7 @@ import { removeLink } from '../multicluster/link/link-account.ts';
 import { listLinks, type ListedLink } from '../multicluster/link/list-links.ts';
 import { makeLink, type LinkEnd } from '../multicluster/link/create-link.ts';
 import { openCluster } from '../host/cluster/open-cluster.ts';
-import { ordinalCommand } from './pasteable.ts';
+import { ordinalCommand } from '../host/shell/printed-commands.ts';
 import { textTable } from './text-table.ts';
 
 export interface LinkOptions {

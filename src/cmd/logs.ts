@@ -3,7 +3,7 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { sleep, systemClock } from '../base/clock.ts';
 import { systemErrorCode } from '../base/errors.ts';
 import { dataDirectory, type DataDirectory } from '../host/directory/data-directory.ts';
-import { assertNotOfRoot } from './server/root-cluster.ts';
+import { assertNotOfRoot } from '../host/lifecycle/root-cluster.ts';
 import { readServerRecord } from '../host/directory/server-record.ts';
 
 export interface LogsOptions {

@@ -7,8 +7,8 @@ import { readContainerRecord, type ContainerRecord } from '../host/container/con
 import { lookAt } from '../host/container/container-state.ts';
 import { dataDirectory, dataHome, DEFAULT_NAME } from '../host/directory/data-directory.ts';
 import { isOurs } from '../host/directory/directory-mark.ts';
-import { knownPlaces } from './server/known-places.ts';
-import { nameOfLast } from './server/last-options.ts';
+import { knownPlaces } from '../host/lifecycle/known-clusters.ts';
+import { nameOfLast } from '../host/lifecycle/last-options.ts';
 import { readServerRecord, type FoundServer } from '../host/directory/server-record.ts';
 import { textTable } from './text-table.ts';
 

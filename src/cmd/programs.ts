@@ -4,6 +4,6 @@ import type { ProgramHost } from '../host/run-program.ts';
 export const programs = {
   ordinal: async () => (await import('./main.ts')).main(),
   'inner-server': async (host: ProgramHost) =>
-    (await import('./server/inner-server.ts')).main(host),
+    (await import('../host/lifecycle/inner-server.ts')).main(host),
   'image-program': () => import('../host/image/image-program.ts'),
 };

@@ -13,18 +13,18 @@ import { readContainerRecord } from '../host/container/container-record.ts';
 import { dataDirectory, type DataDirectory } from '../host/directory/data-directory.ts';
 import { readOwnerIfAny } from '../host/directory/directory-owner.ts';
 import { isElsewhere } from '../host/directory/owner-record.ts';
-import { statusInContainer } from './container/status.ts';
+import { statusInContainer } from './container-status.ts';
 import { countLines } from './status-lines.ts';
-import { ordinalCommand, word } from './pasteable.ts';
-import { httpLine, httpStatus } from './server/machine-ports.ts';
-import { placeArguments } from './server/place.ts';
-import { asRoot } from './server/root-cluster.ts';
+import { ordinalCommand, word } from '../host/shell/printed-commands.ts';
+import { httpLine, httpStatus } from '../host/lifecycle/machine-ports.ts';
+import { placeArguments } from '../host/lifecycle/cluster-location.ts';
+import { asRoot } from '../host/lifecycle/root-cluster.ts';
 import {
   readServerRecord,
   type ServerRecord,
   type StoppingReport,
 } from '../host/directory/server-record.ts';
-import { describeWaiting } from './server/stop-report.ts';
+import { describeWaiting } from '../host/lifecycle/stop-report.ts';
 
 export interface StatusOptions {
   readonly dataDir: string;

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 
 /** Where their sources are, seen from here. */
 const SOURCES = {
-  'inner-server': '../cmd/server/inner-server.ts',
+  'inner-server': './lifecycle/inner-server.ts',
   'host-dialer': 'network/host-dialer.ts',
   'network-process': 'network/network-process.ts',
   'move-agent': '../volume-copy/agent/move-agent.ts',

@@ -4,7 +4,7 @@ import { VERSION } from '../../base/version.ts';
 import type { EngineCommand } from '../../host/container/engine.ts';
 import { dataDirectory } from '../../host/directory/data-directory.ts';
 import { baseImageOption, engineOption, nonEmpty } from '../options.ts';
-import { ROOT } from '../pasteable.ts';
+import { ROOT } from '../../host/shell/printed-commands.ts';
 
 export function containerCommand(): Command {
   return new Command('container')
@@ -46,7 +46,7 @@ function serve(): Command {
     .allowUnknownOption()
     .addOption(handOut)
     .action(async (words: string[], options: { handOut: string }) => {
-      const { serveInContainer } = await import('../container/serve.ts');
+      const { serveInContainer } = await import('../../host/container/serve.ts');
       process.exit(await serveInContainer(words, options.handOut === 'anybody'));
     });
 }
@@ -54,7 +54,7 @@ function serve(): Command {
 /** In the container, for the next one. */
 function offerPorts(): Command {
   return new Command('offer-ports').action(async () => {
-    const { offerOwnPorts } = await import('../container/serve.ts');
+    const { offerOwnPorts } = await import('../../host/container/serve.ts');
     await offerOwnPorts();
     process.exit();
   });

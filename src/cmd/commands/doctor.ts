@@ -10,11 +10,11 @@ export function doctorCommand(): Command {
     )
     .action(async ({ apparmor }: { apparmor?: true }) => {
       if (apparmor) {
-        const { appArmorScript } = await import('../machine/apparmor-profile.ts');
+        const { appArmorScript } = await import('../../host/machine/apparmor-profile.ts');
         process.stdout.write(appArmorScript(), () => process.exit());
         return;
       }
-      const { doctor } = await import('../machine/doctor.ts');
+      const { doctor } = await import('../doctor/doctor.ts');
       await doctor();
       process.exit();
     });

@@ -1,8 +1,8 @@
 // `ordinal down`: its words on the command line. What it does is in ../down.ts.
 import { Command } from 'commander';
-import type { DownOptions } from '../server/down.ts';
+import type { DownOptions } from '../../host/lifecycle/down.ts';
 import { dataDirOption, nameOption } from '../options.ts';
-import { resolvePlace, type PlaceOptions } from '../server/place.ts';
+import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';
 
 export function downCommand(): Command {
   return new Command('down')
@@ -12,7 +12,7 @@ export function downCommand(): Command {
     .option('--now', 'kill the pods without waiting for their grace periods', false)
     .option('--wipe', "also delete the cluster's objects and volumes", false)
     .action(async (options: PlaceOptions & DownOptions) => {
-      const { down } = await import('../server/down.ts');
+      const { down } = await import('../../host/lifecycle/down.ts');
       await down({ ...options, ...resolvePlace(options) });
       process.exit();
     });

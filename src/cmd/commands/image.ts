@@ -11,8 +11,8 @@ import {
   nonEmpty,
   outputOption,
 } from '../options.ts';
-import { ROOT } from '../pasteable.ts';
-import { resolvePlace, type PlaceOptions } from '../server/place.ts';
+import { ROOT } from '../../host/shell/printed-commands.ts';
+import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';
 
 export function imageCommand(): Command {
   const command = new Command('image').description(
@@ -27,7 +27,7 @@ export function imageCommand(): Command {
 
 /** Does not return if the cluster is in a container. */
 async function passOn(options: PlaceOptions, words: readonly string[]): Promise<void> {
-  const container = await import('../container/pass-on.ts');
+  const container = await import('../../host/container/run-in-container.ts');
   await container.passOn(resolvePlace(options).dataDir, ['image', ...words]);
 }
 
@@ -67,7 +67,7 @@ function load(): Command {
     .action(async (sources: string[], options: PlaceOptions & { tag?: string }) => {
       const { loadImages } = await import('../image/image-load.ts');
       const { dataDir } = resolvePlace(options);
-      const { passImagesOn } = await import('../container/pass-on.ts');
+      const { passImagesOn } = await import('../../host/container/run-in-container.ts');
       await passImagesOn(dataDir, { sources, tag: options.tag });
       process.exit(await loadImages({ dataDir, sources, tag: options.tag }));
     });

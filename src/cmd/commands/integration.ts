@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { nonEmpty } from '../options.ts';
-import { ROOT, word } from '../pasteable.ts';
+import { ROOT, word } from '../../host/shell/printed-commands.ts';
 
 export function integrationCommand(): Command {
   const command = new Command('integration').description(
@@ -61,7 +61,7 @@ function prometheus(): Command {
 }
 
 async function write(folder: string, files: Readonly<Record<string, string>>): Promise<void> {
-  const { writeNewFolder } = await import('../operator/new-folder.ts');
+  const { writeNewFolder } = await import('../../host/project/new-folder.ts');
   const action = 'name a new folder, or delete this one to generate it again';
   writeNewFolder(folder, files, { code: 'ORD_INTEGRATION', action });
 }

@@ -5,8 +5,8 @@ import { OrdinalError, systemErrorCode } from '../../base/errors.ts';
 import { addressedKubeconfig, isAddress } from '../../host/container/addressed-kubeconfig.ts';
 import { dataDirectory } from '../../host/directory/data-directory.ts';
 import { dataDirOption, nameOption } from '../options.ts';
-import { ordinalCommand } from '../pasteable.ts';
-import { placeArguments, resolvePlace, type PlaceOptions } from '../server/place.ts';
+import { ordinalCommand } from '../../host/shell/printed-commands.ts';
+import { placeArguments, resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';
 
 export function kubeconfigCommand(): Command {
   return new Command('kubeconfig')

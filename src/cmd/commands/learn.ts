@@ -1,7 +1,7 @@
 // `ordinal learn`: its words on the command line. What it does is in ../learn.
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { LearnOptions } from '../learn/in-terminal.ts';
-import type { PageOptions } from '../ui/ui.ts';
+import type { PageOptions } from '../dashboard/serve-dashboard.ts';
 import { addPageOptions } from './ui.ts';
 
 function stepNumber(text: string): number {

@@ -1,7 +1,7 @@
 // `ordinal logs`: its words on the command line. What it does is in ../logs.ts.
 import { Command, Option } from 'commander';
 import { dataDirOption, nameOption, wholeNumber } from '../options.ts';
-import { resolvePlace, type PlaceOptions } from '../server/place.ts';
+import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';
 
 export function logsCommand(): Command {
   return new Command('logs')
@@ -13,7 +13,7 @@ export function logsCommand(): Command {
       new Option('--tail <n>', 'print only the last n lines').argParser(wholeNumber(1_000_000_000)),
     )
     .action(async (options: PlaceOptions & { follow: boolean; tail?: number }) => {
-      const { passLogsOn } = await import('../container/pass-on.ts');
+      const { passLogsOn } = await import('../../host/container/run-in-container.ts');
       await passLogsOn(resolvePlace(options).dataDir, options);
       const { logs } = await import('../logs.ts');
       process.exit(await logs({ ...options, ...resolvePlace(options) }));

@@ -1,6 +1,6 @@
 // `ordinal operator`: its words on the command line. What it does is in ../operator.
 import { Command } from 'commander';
-import type { NewOperatorOptions } from '../operator/new-operator.ts';
+import type { NewOperatorOptions } from '../../host/project/new-operator.ts';
 import { nonEmpty } from '../options.ts';
 
 export function operatorCommand(): Command {
@@ -11,7 +11,7 @@ export function operatorCommand(): Command {
       .option('--group <domain>', 'API group of the custom resource', nonEmpty, 'example.com')
       .option('--dir <dir>', 'folder to create (default: NAME-operator)', nonEmpty)
       .action(async (name: string, options: NewOperatorOptions) => {
-        const { newOperator } = await import('../operator/new-operator.ts');
+        const { newOperator } = await import('../../host/project/new-operator.ts');
         process.stdout.write(newOperator(name, options), () => process.exit());
       }),
   );

@@ -1,7 +1,7 @@
 // `ordinal run`: its words on the command line. What it does is in ../run.ts.
 import { Command } from 'commander';
 import { dataDirOption, nameOption } from '../options.ts';
-import { resolvePlace, type PlaceOptions } from '../server/place.ts';
+import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';
 
 export function runCommand(): Command {
   return new Command('run')
@@ -12,10 +12,10 @@ export function runCommand(): Command {
     .addOption(dataDirOption())
     .option('-n, --namespace <name>', 'namespace in which short DNS names are resolved', 'default')
     .action(async (argv: string[], options: PlaceOptions & { namespace: string }) => {
-      const { passOn } = await import('../container/pass-on.ts');
+      const { passOn } = await import('../../host/container/run-in-container.ts');
       const words = ['run', `--namespace=${options.namespace}`, '--', ...argv];
       await passOn(resolvePlace(options).dataDir, words);
-      const { run } = await import('../run.ts');
+      const { run } = await import('../../host/network/run-in-network.ts');
       await run({ ...options, ...resolvePlace(options), argv });
     });
 }

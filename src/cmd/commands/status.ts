@@ -1,7 +1,7 @@
 // `ordinal status`: its words on the command line. What it does is in ../status.ts.
 import { Command } from 'commander';
 import { dataDirOption, nameOption, outputOption } from '../options.ts';
-import { resolvePlace, type PlaceOptions } from '../server/place.ts';
+import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';
 
 export function statusCommand(): Command {
   return new Command('status')

@@ -1,7 +1,7 @@
 // `ordinal ui`: its words on the command line. What it does is in ../ui/ui.ts.
 import { Command } from 'commander';
 import { addClusterOptions, wholeNumber } from '../options.ts';
-import type { UiOptions } from '../ui/ui.ts';
+import type { UiOptions } from '../dashboard/serve-dashboard.ts';
 
 export function uiCommand(): Command {
   const command = new Command('ui').description('open the dashboard in a browser');
@@ -10,7 +10,7 @@ export function uiCommand(): Command {
   if (namespace)
     namespace.description = 'show only this namespace (default: all that you may read)';
   return addPageOptions(command).action(async (options: UiOptions) => {
-    const { servePage } = await import('../ui/ui.ts');
+    const { servePage } = await import('../dashboard/serve-dashboard.ts');
     await servePage(options);
     process.exit();
   });

@@ -20,8 +20,8 @@ import {
   versionOption,
   wholeNumber,
 } from '../options.ts';
-import { resolvePlace, type PlaceOptions } from '../server/place.ts';
-import type { UpOptions } from '../server/up.ts';
+import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';
+import type { UpOptions } from '../../host/lifecycle/up.ts';
 
 export function upCommand(): Command {
   const command = new Command('up').description(
@@ -41,18 +41,18 @@ export function upCommand(): Command {
     const isGiven = (name: string) => command.getOptionValueSource(name) !== 'default';
     const given = new Set(Object.keys(typed).filter(isGiven));
     const { config } = typed;
-    const filed = config && (await import('../config/config-file.ts')).optionsOfFile(config, given);
+    const filed = config && (await import('../../host/config/config-file.ts')).optionsOfFile(config, given);
     const options = { ...typed, ...filed };
     const [detach, takeOver] = [isOn(command, 'detach'), isOn(command, 'takeOver')];
     const atLogin = given.has('atLogin') ? { atLogin: isOn(command, 'atLogin') } : {};
     const place = resolvePlace(options);
     const asked = { ...options, ...place, ...atLogin, detach, takeOver, given };
-    const { wantsContainer } = await import('../container/wanted.ts');
+    const { wantsContainer } = await import('../../host/container/wants-container.ts');
     if (wantsContainer(asked)) {
-      const { upInContainer } = await import('../container/up.ts');
+      const { upInContainer } = await import('../../host/container/up.ts');
       process.exit(await upInContainer(asked));
     }
-    const { up } = await import('../server/up.ts');
+    const { up } = await import('../../host/lifecycle/up.ts');
     process.exit(await up(asked, logger));
   });
 }

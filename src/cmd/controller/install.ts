@@ -2,8 +2,8 @@
 import { manifestText } from '../../operator/manifest-text.ts';
 import { controllerChart } from '../../set-controller/chart.ts';
 import { installationObjects, type InstallOptions } from '../../set-controller/installation.ts';
-import { CHART_FOLDER, writeNewFolder } from '../operator/new-folder.ts';
-import { word } from '../pasteable.ts';
+import { CHART_FOLDER, writeNewFolder } from '../../host/project/new-folder.ts';
+import { word } from '../../host/shell/printed-commands.ts';
 
 /** Returns what to print. Throws OrdinalError `ORD_INSTALL` and `ORD_CHART`. */
 export function install(options: InstallOptions, chart: string | undefined): string {

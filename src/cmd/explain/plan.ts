@@ -9,7 +9,7 @@ import type { ClusterOptions } from '../../client/open-cluster.ts';
 import { loadOperators } from '../../host/bundled-operators.ts';
 import { openCluster } from '../../host/cluster/open-cluster.ts';
 import { readManifests } from '../../host/cluster/read-manifests.ts';
-import { stepWriter } from './write-step.ts';
+import { stepWriter } from '../../host/shell/write-step.ts';
 
 export interface PlanCommandOptions extends ClusterOptions {
   readonly filename: readonly string[];

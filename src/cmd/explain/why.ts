@@ -14,7 +14,7 @@ import type { ClusterOptions } from '../../client/open-cluster.ts';
 import { openCluster } from '../../host/cluster/open-cluster.ts';
 import { customOf, findObject, objectOf } from './named-object.ts';
 import { connectionText, destinationOf } from './why-to.ts';
-import { stepWriter } from './write-step.ts';
+import { stepWriter } from '../../host/shell/write-step.ts';
 
 export interface WhyCommandOptions extends ClusterOptions {
   readonly allNamespaces: boolean;

@@ -13,7 +13,7 @@ import type { StoredImage } from '../../node/image/store/image-records.ts';
 import type { ImageStore } from '../../node/image/store/image-store.ts';
 import { loadArchive, type LoadOptions } from '../../node/image/store/load.ts';
 import { dataDirectory } from '../../host/directory/data-directory.ts';
-import { assertNoFileName, saveFromEngine } from './engine-image.ts';
+import { assertNoFileName, saveFromEngine } from '../../host/image/engine-image.ts';
 import { shortId } from './image-list.ts';
 import { interruptible } from './image-pull.ts';
 import { openImages } from '../../host/image/place-images.ts';

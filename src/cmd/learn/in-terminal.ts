@@ -5,10 +5,10 @@ import { shellWord } from '../../base/shell-words.ts';
 import { unlessAborted } from '../../client/abort.ts';
 import type { Lesson } from '../../lesson/lesson.ts';
 import { FAREWELL, STEPS, WELCOME } from '../../lesson/steps.ts';
-import { ordinalCommand } from '../pasteable.ts';
+import { ordinalCommand } from '../../host/shell/printed-commands.ts';
 import { untilInterrupted } from '../until-interrupted.ts';
 import { createLearner } from './learner.ts';
-import { startLessonCluster } from './lesson-cluster.ts';
+import { startLessonCluster } from '../../host/lifecycle/lesson-cluster.ts';
 import { answerText, eventText, heading, paragraph, questionText } from './lesson-text.ts';
 
 export interface LearnOptions {

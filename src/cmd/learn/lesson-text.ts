@@ -6,7 +6,7 @@ import type { LessonEvent } from '../../lesson/bench.ts';
 import type { Experiment } from '../../lesson/experiment.ts';
 import type { Finding } from '../../lesson/lesson.ts';
 import { MANIFESTS } from '../../lesson/manifests.ts';
-import { ordinalCommand } from '../pasteable.ts';
+import { ordinalCommand } from '../../host/shell/printed-commands.ts';
 
 /** Longer lines are hard to read. */
 const WIDTH_MAX = 88;

@@ -11,8 +11,8 @@ import { manifestText } from '../../operator/manifest-text.ts';
 import { operatorChart } from '../../operator/operator-chart.ts';
 import { operatorManifests, type ManifestOptions } from '../../operator/operator-manifests.ts';
 import { durationOption, logLevelOption, loggerAt, nonEmpty, wholeNumber } from '../options.ts';
-import { CHART_FOLDER, writeNewFolder } from './new-folder.ts';
-import { projectFiles } from './project-files.ts';
+import { CHART_FOLDER, writeNewFolder } from '../../host/project/new-folder.ts';
+import { projectFiles } from '../../host/project/project-files.ts';
 
 /**
  * All that the main file of an operator does: the commands `run`, `manifests`, `chart` and `image`.

@@ -14,7 +14,7 @@ import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.
 import { createDataDirectory, type DataDirectory } from '../directory/data-directory.ts';
 import { assertUsable } from '../directory/directory-mark.ts';
 import { markDirectory } from '../directory/directory-owner.ts';
-import { sandboxAbilities } from '../known-abilities.ts';
+import { sandboxAbilities } from '../machine/known-abilities.ts';
 import { sharedImages, shareImages } from './share-images.ts';
 import { VERSION } from '../../base/version.ts';
 

@@ -4,7 +4,7 @@ import type { HttpSettings } from '../../embedded/http-routing.ts';
 import { machineSockets } from '../../net/services/listener-sockets.ts';
 import { DNS_SERVICE_ADDRESS } from '../../node/runtime/cluster-network.ts';
 import type { MachinePorts } from '../directory/server-record.ts';
-import type { Outside, ServeOptions } from '../serve-options.ts';
+import type { Outside, ServeOptions } from '../lifecycle/serve-options.ts';
 
 export type HttpPorts = Omit<MachinePorts, 'registryPort'>;
 

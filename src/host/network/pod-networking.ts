@@ -18,7 +18,7 @@ import { machineFile, RESOLV_CONF } from './machine-files.ts';
 import { createNetworkLink } from './network-process-client.ts';
 import { heedWishes } from './network-request.ts';
 import { isCurrentProgram } from '../program-path.ts';
-import type { Outside, ServeOptions } from '../serve-options.ts';
+import type { Outside, ServeOptions } from '../lifecycle/serve-options.ts';
 
 export interface PodNetworking extends Pick<EmbeddedOptions, 'traffic' | 'policies'> {
   readonly dns: Pick<EmbeddedOptions['dns'], 'hostAddress' | 'follower' | 'machine'>;

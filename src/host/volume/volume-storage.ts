@@ -8,7 +8,7 @@ import { NO_VOLUME_SIZES } from '../../node/runtime/sandbox/probe-sandbox.ts';
 import { unpackDisk } from '../../node/volume/unpack-disk.ts';
 import { volumeCopier } from '../../node/volume/volume-copies.ts';
 import { createVolumeDisks, type VolumeDisks } from '../../node/volume/volume-disks.ts';
-import type { ServeOptions } from '../serve-options.ts';
+import type { ServeOptions } from '../lifecycle/serve-options.ts';
 import { createSnapshotBackend } from './snapshot-backend.ts';
 import { createVolumeBackend } from './volume-backend.ts';
 

@@ -8,7 +8,7 @@ import { answerFlow, LINK_DOOR } from './flow-bytes.ts';
 import { connectStream } from './pod-flows.ts';
 import { LinkTunnel } from './tunnel.ts';
 import type { LinkCarrier } from '../carrier.ts';
-import type { Outside } from '../../../host/serve-options.ts';
+import type { Outside } from '../../../host/lifecycle/serve-options.ts';
 
 const AGAIN_MS = 15_000;
 

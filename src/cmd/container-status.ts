@@ -1,0 +1,88 @@
+// `ordinal status` of a cluster in a container: what the server in it says, with the addresses
+// that it has on this machine.
+import { OrdinalError } from '../base/errors.ts';
+import type { ContainerRecord } from '../host/container/container-record.ts';
+import { execArguments, lookAt } from '../host/container/container-state.ts';
+import { askEngine, type Engine } from '../host/container/engine.ts';
+import { readCarriedPorts, type CarriedPorts } from '../host/container/port-carrier.ts';
+import type { DataDirectory } from '../host/directory/data-directory.ts';
+import type { ServerRecord } from '../host/directory/server-record.ts';
+import { ordinalCommand, word } from '../host/shell/printed-commands.ts';
+import { placeArguments } from '../host/lifecycle/cluster-location.ts';
+import { countLines, type Counts } from './status-lines.ts';
+
+type InnerStatus = { readonly running: boolean } & Partial<
+  Counts & Pick<ServerRecord, 'runtime' | 'version'> & { pid: number; stopping: unknown }
+>;
+
+/** Throws OrdinalError `ORD_CONTAINER`. */
+export async function innerStatus(engine: Engine, record: ContainerRecord): Promise<InnerStatus> {
+  const { stdout, stderr } = await askEngine(
+    engine,
+    execArguments(record, ['status', '--output=json']),
+  );
+  if (stdout.startsWith('{')) return JSON.parse(stdout) as InnerStatus;
+  throw new OrdinalError(
+    'ORD_CONTAINER',
+    `the container of the cluster does not respond: ${stderr.trim()}`,
+  );
+}
+
+/** As `status` of ../status.ts. */
+export async function statusInContainer(
+  record: ContainerRecord,
+  { directory, output }: { directory: DataDirectory; output: 'text' | 'json' },
+): Promise<number> {
+  const print = (json: object, ...lines: readonly string[]) => {
+    const place = { dataDir: directory.root, engine: record.engine, container: record.name };
+    process.stdout.write(
+      `${output === 'json' ? JSON.stringify({ ...json, ...place }) : lines.join('\n')}\n`,
+    );
+  };
+  const up = ordinalCommand('up', '--detach', ...placeArguments(directory.root));
+  const { inner, why } = await look(record);
+  if (!inner?.running) {
+    const left = record.isStopped ? '' : ` (${why}; run \`${up}\` to resume)`;
+    const json = { running: false, killed: !record.isStopped };
+    print(json, `ordinal is not running in ${word(directory.root)}${left}`);
+    return 3;
+  }
+  if (inner.stopping) {
+    print(inner, `ordinal is stopping in ${word(directory.root)}`);
+    return 0;
+  }
+  const { pid: _, ...known } = inner;
+  const [server, { kubeconfig }] = [`https://127.0.0.1:${record.port}`, directory];
+  const carried = readCarriedPorts(directory);
+  const ports = carried && { open: carried.open, closed: carried.closed };
+  print(
+    { ...known, server, kubeconfig, dnsPort: undefined, mounts: record.mounts, ports },
+    `server      ${server} (version ${inner.version})`,
+    `kubeconfig  ${kubeconfig}`,
+    `container   ${record.name} in ${record.engine}; the data is in the volume of the same name`,
+    ...record.mounts.map((path) => `mounted     ${path}`),
+    `ports       ${carried ? portsText(carried) : `are not forwarded to this machine; to retry, run: ${up}`}`,
+    `runtime     ${inner.runtime}`,
+    ...countLines(inner as Counts, directory),
+  );
+  return 0;
+}
+
+async function look(record: ContainerRecord): Promise<{ inner?: InnerStatus; why: string }> {
+  try {
+    const { engine, status } = await lookAt(record);
+    if (status !== 'running') return { why: `its container is ${status}` };
+    return { inner: await innerStatus(engine, record), why: 'its server is down' };
+  } catch (error) {
+    if (error instanceof OrdinalError && error.code === 'ORD_NO_ENGINE')
+      return { why: error.message };
+    throw error;
+  }
+}
+
+function portsText({ open, closed }: CarriedPorts): string {
+  const others = Object.entries(closed).map(
+    ([address, code]) => `${address} is not forwarded (${code})`,
+  );
+  return [...open, ...others].join(', ') || 'none';
+}

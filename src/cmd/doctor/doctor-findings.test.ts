@@ -1,0 +1,105 @@
+import { expect, test } from 'vitest';
+import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
+import { findings, mainFinding } from './doctor-findings.ts';
+import type { MachineFacts } from '../../host/machine/machine-facts.ts';
+
+const sandbox: SandboxAbilities = {
+  refusal: undefined,
+  rootless: true,
+  rootLevel: 'directories',
+  changes: 'disk',
+  userIds: 'single',
+  ids: 'single',
+  cgroups: { version: 2, memory: '/m', cpu: '/c' },
+  missingTools: [],
+  runtime: {} as SandboxAbilities['runtime'],
+};
+
+/** An ordinary user on a machine where all is well. */
+const fine: MachineFacts = {
+  sandbox,
+  isRoot: false,
+  userName: 'jane',
+  isContainer: false,
+  isFiltered: false,
+  settings: { 'user.max_user_namespaces': '96356' },
+  watches: { instancesMax: 1024, areUsedUp: false },
+  packageManager: 'apt',
+  hasUnifiedCgroups: true,
+  hasNft: true,
+  missingIdTools: [],
+  hasIdRange: true,
+  freeId: 165_536,
+};
+const refused = { ...sandbox, refusal: 'the kernel refuses namespaces' };
+
+const remediesOf = (facts: Partial<MachineFacts>) =>
+  findings({ ...fine, ...facts }).flatMap(({ remedies }) => remedies);
+
+test('where all is well there is nothing to do', () => {
+  expect(findings(fine)).toEqual([]);
+});
+
+test('AppArmor refuses user namespaces: a profile for our programs allows them', () => {
+  const settings = { 'kernel.apparmor_restrict_unprivileged_userns': '1' };
+  const [remedy, ...others] = remediesOf({ sandbox: refused, settings });
+  expect(remedy).toMatch(/ doctor --apparmor \| sudo sh$/);
+  expect(others).toEqual([]);
+  // It does not matter where nothing is refused.
+  expect(remediesOf({ settings })).toEqual([]);
+});
+
+test.each([
+  ['kernel.unprivileged_userns_clone', '0', '1'],
+  ['user.max_user_namespaces', '0', '15000'],
+])('user namespaces refused by %s', (name, value, allow) => {
+  const [remedy, ...others] = remediesOf({ sandbox: refused, settings: { [name]: value } });
+  expect(remedy).toMatch(new RegExp(`^echo ${name}=${allow} \\| sudo tee /etc/sysctl.d/`));
+  expect(others).toEqual([]);
+  expect(remediesOf({ settings: { [name]: value } })).toEqual([]);
+});
+
+test('a container without rights', () => {
+  const facts = { ...fine, sandbox: refused, isContainer: true, isRoot: true };
+  expect(mainFinding(facts)?.remedies[0]).toMatch(
+    /^docker run --cap-add SYS_ADMIN .*--privileged$/,
+  );
+});
+
+test('Services without the kernel’s help, where there are any', () => {
+  expect(remediesOf({ hasNft: false })).toEqual(['sudo apt install nftables']);
+  expect(remediesOf({ hasNft: false, sandbox: refused })).toEqual([]);
+});
+
+test('too few watchers of files, for many pods or already now', () => {
+  const allowed = (watches: MachineFacts['watches']) =>
+    remediesOf({ watches }).map((text) => /^echo (\S+) \| sudo tee .* sysctl -p /.exec(text)?.[1]);
+  const raised = ['fs.inotify.max_user_instances=1024'];
+  expect(allowed({ instancesMax: 128, areUsedUp: false })).toEqual(raised);
+  expect(allowed({ instancesMax: 129, areUsedUp: false })).toEqual([]);
+  expect(allowed({ instancesMax: 1024, areUsedUp: true })).toEqual([
+    'fs.inotify.max_user_instances=4096',
+  ]);
+});
+
+test('missing programs, by their packages', () => {
+  const missing = { ...refused, missingTools: ['ip', 'unshare', 'setpriv'] };
+  expect(remediesOf({ sandbox: missing })).toEqual(['sudo apt install iproute2 util-linux']);
+  expect(remediesOf({ sandbox: missing, packageManager: 'dnf', isRoot: true })).toEqual([
+    'dnf install iproute util-linux',
+  ]);
+});
+
+test('no control groups in version 2', () => {
+  const cgroups = { version: undefined, memory: undefined, cpu: undefined };
+  const [remedy] = remediesOf({ sandbox: { ...sandbox, cgroups } });
+  expect(remedy).toMatch(/^systemd-run --user --scope -p Delegate=yes .* up$/);
+  expect(remediesOf({ sandbox: { ...sandbox, cgroups }, hasUnifiedCgroups: false })).toEqual([]);
+});
+
+test('no further user ids', () => {
+  expect(remediesOf({ missingIdTools: ['newuidmap'], hasIdRange: false })).toEqual([
+    'sudo apt install uidmap',
+    'sudo usermod --add-subuids 165536-231071 --add-subgids 165536-231071 jane',
+  ]);
+});

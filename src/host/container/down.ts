@@ -1,0 +1,26 @@
+// The part of `ordinal down` that is the engine's.
+import { readContainerRecord } from './container-record.ts';
+import { lookAt } from './container-state.ts';
+import { releaseDirectory } from '../directory/directory-owner.ts';
+import { takeDirectory } from '../lifecycle/take-directory.ts';
+import { removeVolume, stopContainer, stopPods, type StopOptions } from './stop-container.ts';
+
+/** False: it did not run. */
+export async function downInContainer(options: StopOptions): Promise<boolean> {
+  const { directory, now, wipe } = options;
+  const seen = readContainerRecord(directory);
+  if (!seen) return false;
+  const { engine, status } = await lookAt(seen);
+  // Another `down` may have the directory, and wait for the pods.
+  if (now && seen.isStopped && status === 'running')
+    await stopPods(engine, seen, { directory, now });
+  const found = await takeDirectory(directory);
+  try {
+    const record = readContainerRecord(directory) ?? seen;
+    const wasThere = await stopContainer(engine, record, options);
+    if (wipe) await removeVolume(engine, record);
+    return wasThere;
+  } finally {
+    if ('held' in found) releaseDirectory(found.held);
+  }
+}

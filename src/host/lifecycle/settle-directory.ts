@@ -1,0 +1,25 @@
+// Data directories are copied, moved and restored. Whoever takes one makes it a cluster of its own
+// first: what it says of places and processes is right here, or forgotten.
+import { existsSync, rmSync } from 'node:fs';
+import { endAtLogin } from './at-login.ts';
+import { forgetCopiedTraces } from '../directory/copied-traces.ts';
+import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
+import { keepLastStart, readLastStart, rememberForCopy } from './last-options.ts';
+import { bringRecordsHere } from '../directory/moved-records.ts';
+
+/** Call it with the directory taken, before anything in it is believed. */
+export function settleDirectory(directory: DataDirectory): void {
+  const last = readLastStart(directory);
+  const hasOtherProcesses = forgetCopiedTraces(directory);
+  const former = bringRecordsHere(directory);
+  const isCopy =
+    hasOtherProcesses || (former !== undefined && existsSync(dataDirectory(former).ownerFile));
+  // The contexts in the user's kubeconfigs are the original's, which `down` here must not take out.
+  if (!isCopy) {
+    if (former !== undefined) endAtLogin(dataDirectory(former));
+    keepLastStart(directory, last);
+    return;
+  }
+  rmSync(directory.contextsFile, { force: true });
+  rememberForCopy(directory, last);
+}

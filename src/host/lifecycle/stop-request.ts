@@ -1,0 +1,53 @@
+// Who may not send signals to a server can ask it by its API to stop: the user who called sudo to
+// start it has the rights of its administrator.
+import { configMaps } from '../../api/resources.ts';
+import { isAlreadyExists, isNotFound } from '../../api/meta/status-error.ts';
+import { systemClock } from '../../base/clock.ts';
+import { silentLogger } from '../../base/logger.ts';
+import { systemRandom } from '../../base/random.ts';
+import type { Client } from '../../client/client.ts';
+import { createInformerFactory } from '../../client/informer-factory.ts';
+
+const REQUEST = { namespace: 'kube-system', name: 'ordinal-stop' };
+
+/** Resolves when the server has been asked. */
+export async function askToStop(client: Client, now: boolean): Promise<void> {
+  const request = {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: REQUEST,
+    data: { now: `${now}` },
+  };
+  await client
+    .resource(configMaps)
+    .create(request)
+    .catch((error: unknown) => {
+      if (!isAlreadyExists(error)) throw error;
+    });
+}
+
+/** Calls `stop` for each request; one of an earlier server counts for nothing. */
+export async function heedStopRequests(
+  client: Client,
+  stop: (now: boolean) => void,
+): Promise<{ stop(): Promise<void> }> {
+  const forget = () =>
+    client
+      .resource(configMaps)
+      .delete(REQUEST)
+      .catch((error: unknown) => {
+        if (!isNotFound(error)) throw error;
+      });
+  await forget();
+  const tools = { clock: systemClock, random: systemRandom, logger: silentLogger };
+  const informers = createInformerFactory({ client, ...tools });
+  const { namespace, name } = REQUEST;
+  const selection = { namespace, fieldSelector: `metadata.name=${name}` };
+  informers.informer(configMaps, selection).addEventHandler({
+    add({ data }) {
+      void forget().finally(() => stop(data?.['now'] === 'true'));
+    },
+  });
+  await informers.start();
+  return informers;
+}

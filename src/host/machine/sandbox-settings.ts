@@ -1,0 +1,16 @@
+// Settings of the kernel that decide whether ordinary users may make namespaces.
+import { readText } from '../../node/runtime/process-identity.ts';
+
+const SETTINGS = [
+  'kernel.apparmor_restrict_unprivileged_userns',
+  'kernel.unprivileged_userns_clone',
+  'user.max_user_namespaces',
+];
+
+/** By their names for sysctl; without those that this kernel has not. */
+export function sandboxSettings(): Readonly<Record<string, string>> {
+  const settings = SETTINGS.map((name) => [name, readSetting(name)] as const);
+  return Object.fromEntries(settings.filter(([, value]) => value !== ''));
+}
+
+const readSetting = (name: string) => readText(`/proc/sys/${name.replaceAll('.', '/')}`).trim();
