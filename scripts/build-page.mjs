@@ -8,7 +8,7 @@ import { build } from 'esbuild';
 export async function buildPage(root, folder) {
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,
-    entryPoints: { main: 'src/ui/page/main.tsx', style: 'src/ui/page/style/style.css' },
+    entryPoints: { main: 'src/dashboard/page/main.tsx', style: 'src/dashboard/page/style/style.css' },
     outdir: folder,
     bundle: true,
     splitting: true,
@@ -24,7 +24,7 @@ export async function buildPage(root, folder) {
   const keep = (name, bytes) => writeFileSync(join(folder, `${name}.gz`), gzipSync(bytes));
   for (const { path, contents } of outputFiles) keep(basename(path), contents);
   for (const name of ['index.html', 'icon.svg']) {
-    keep(name, readFileSync(join(root, 'src/ui/page', name)));
+    keep(name, readFileSync(join(root, 'src/dashboard/page', name)));
   }
   writeFileSync(join(folder, 'LICENSES.txt'), licences(root, Object.keys(metafile.inputs)));
 }

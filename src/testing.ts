@@ -18,7 +18,7 @@ import { noVolumeBackend } from './controllers/persistentvolume/volume-backend.t
 import { selectControllers } from './embedded/controllers.ts';
 import { startEmbedded } from './embedded/embedded.ts';
 import type { OperatorDefinition } from './operator/define-operator.ts';
-import type { StartedOperator, TrialOptions } from './operator/trial/start-operator.ts';
+import type { StartedOperator, TrialOptions } from './operator/harness/start-operator.ts';
 import { createMemoryStore } from './storage/memory-store.ts';
 
 export type { StartedOperator, TrialOptions };
@@ -75,7 +75,7 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
       : await startWithNodes({ ...options, nodes }, logger);
   if (manifests.length === 0) return plane;
   try {
-    const { applyManifests } = await import('./host/cluster/apply-manifests.ts');
+    const { applyManifests } = await import('./client/apply-manifests.ts');
     await applyManifests(plane.client, manifests);
   } catch (error) {
     await plane.stop();
@@ -163,7 +163,7 @@ export async function startOperator(
   operator: OperatorDefinition,
   options: TrialOptions = {},
 ): Promise<StartedOperator> {
-  const { startWithItsRights } = await import('./operator/trial/start-operator.ts');
+  const { startWithItsRights } = await import('./operator/harness/start-operator.ts');
   const started = await startWithItsRights(plane, operator, options);
   const all = complainers.get(plane.client) ?? new Set();
   complainers.set(plane.client, all.add(started.complaints));
@@ -181,7 +181,7 @@ export async function admit<T extends CustomObject<unknown, unknown>>(
   object: object,
   old?: object,
 ): Promise<T> {
-  const { admitObject } = await import('./operator/trial/admit.ts');
+  const { admitObject } = await import('./operator/harness/admit.ts');
   return (await admitObject(kind, object, old)) as T;
 }
 
@@ -212,7 +212,7 @@ export async function breakObject(
   object: string,
   { namespace = 'default', ...how }: Breaking,
 ): Promise<void> {
-  const { breakTargets, targetsOf } = await import('./host/cluster/break-by-api.ts');
+  const { breakTargets, targetsOf } = await import('./faults/inject-faults.ts');
   const wanted = breakageNames.filter((name) => how[name]);
   await breakTargets(client, targetsOf([object], namespace), wanted);
 }
@@ -223,7 +223,7 @@ export async function heal(
   object?: string,
   { namespace = 'default' }: Pick<Breaking, 'namespace'> = {},
 ): Promise<void> {
-  const { findBroken, mendTarget, targetsOf } = await import('./host/cluster/break-by-api.ts');
+  const { findBroken, mendTarget, targetsOf } = await import('./faults/inject-faults.ts');
   const targets =
     object === undefined
       ? (await findBroken(client)).map(({ target }) => target)

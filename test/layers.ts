@@ -86,11 +86,11 @@ export const planFiles =
 
 /** What they may import besides their own folder and api/. */
 export const planImports = [
-  'src/base/assert.ts',
-  'src/base/backoff.ts',
-  'src/base/list-memory.ts',
-  'src/base/shared-text.ts',
-  'src/base/time.ts',
+  'src/base/pure/assert.ts',
+  'src/base/pure/backoff.ts',
+  'src/base/pure/list-memory.ts',
+  'src/base/pure/shared-text.ts',
+  'src/base/pure/time.ts',
 ];
 
 export interface BuiltInRule {

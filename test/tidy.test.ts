@@ -48,7 +48,7 @@ const entryPoints = [
   'src/storage/testing/random-writer.ts',
   'src/testing.ts',
   'src/cmd/operator/operator-program.ts',
-  'src/ui/page/main.tsx',
+  'src/dashboard/page/main.tsx',
   'test/cassandra/stand-in.mjs',
   'test/cassandra/vitest.config.ts',
   'test/cassandra/writer.ts',

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { beforeAll, describe, test } from 'vitest';
 import { loadEngines } from '../apiserver/custom-resources/load-engines.ts';
-import { present } from '../base/assert.ts';
+import { present } from '../base/pure/assert.ts';
 import { objectOf } from './any-object.fixture.ts';
 import { NOW, ruleContext } from './kind-rules.fixture.ts';
 import { rulesFor } from '../apiserver/served-kinds.ts';

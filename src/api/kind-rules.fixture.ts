@@ -1,5 +1,5 @@
 // For tests: takes objects through the rules in the order the API server does.
-import { assert, present } from '../base/assert.ts';
+import { assert, present } from '../base/pure/assert.ts';
 import { servedKinds } from '../apiserver/served-kinds.ts';
 import type { KindRules, RuleContext } from './kind-rules.ts';
 import { decodeObject } from './meta/decode.ts';

@@ -17,7 +17,7 @@ import {
 import { resourcePath } from '../api/resource-definition.ts';
 import { builtinResources } from '../api/resources.ts';
 import type { ResourceDefinition, Verb } from '../api/resource-definition.ts';
-import { assert, present } from '../base/assert.ts';
+import { assert, present } from '../base/pure/assert.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';

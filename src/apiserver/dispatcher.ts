@@ -140,7 +140,7 @@ function toStatusError(
 /** The Status in YAML for callers who want that. */
 async function yamlOf({ headers }: Exchange, { status }: StatusError) {
   if (errorFormat(headers.accept) !== 'yaml') return undefined;
-  const { encodeYaml } = await import('./wire/yaml-writer.ts');
+  const { encodeYaml } = await import('../archive/yaml-writer.ts');
   return encodeYaml(status);
 }
 

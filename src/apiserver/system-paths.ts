@@ -33,7 +33,7 @@ function requireGet({ method }: Exchange): void {
 }
 
 async function inYaml({ body, contentType }: DiscoveryDocument): Promise<DiscoveryDocument> {
-  const { encodeYaml } = await import('./wire/yaml-writer.ts');
+  const { encodeYaml } = await import('../archive/yaml-writer.ts');
   const text = encodeYaml(parseExact(body.toString()) as object);
   return hashedDocument(contentType.replace('json', 'yaml'), text);
 }

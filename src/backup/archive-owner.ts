@@ -1,5 +1,5 @@
 // Finds out who a member ran as from the owners of its files, for a restore that may not use root.
-import { TarReader } from '../node/image/store/tar-reader.ts';
+import { TarReader } from '../archive/tar-reader.ts';
 import { decompress } from '../volume-copy/decompress.ts';
 import type { UserIds } from '../volume-copy/plan/member.ts';
 import type { VolumeFiles } from './backup-format.ts';

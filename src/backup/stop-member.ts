@@ -8,7 +8,7 @@ import { type AnySet, HANDED_OVER } from '../api/ordinal/any-set.ts';
 import { podDisruptionBudgets, pods } from '../api/resources.ts';
 import { sleep, steadyMs, systemClock } from '../base/clock.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
-import { formatTime } from '../base/time.ts';
+import { formatTime } from '../base/pure/time.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
 import { untilSeen } from '../client/until-seen.ts';
 import type { Member } from '../volume-copy/plan/member.ts';

@@ -128,7 +128,7 @@ async function writeObjects(
   info: BackupInfo,
   objects: readonly KubernetesObject[],
 ): Promise<void> {
-  const { encodeYaml } = await import('../apiserver/wire/yaml-writer.ts');
+  const { encodeYaml } = await import('../archive/yaml-writer.ts');
   const write = async (file: string, content: Buffer) => {
     sums.set(file, sha256(withinLimit(file, content)));
     await draft.write(file, content);

@@ -1,5 +1,5 @@
 // The one life cycle of everything that starts and stops.
-import { assert } from './assert.ts';
+import { assert } from './pure/assert.ts';
 
 export interface Runnable {
   /** Resolves when ready to serve. */

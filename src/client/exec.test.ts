@@ -4,7 +4,7 @@ import { createServer as createTlsServer } from 'node:https';
 import { connect, type AddressInfo, type Socket } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocketServer } from 'ws';
-import { issueServer, makeAuthority } from '../apiserver/identity/certificate-authority.ts';
+import { issueServer, makeAuthority } from '../pki/certificate-authority.ts';
 import { systemClock } from '../base/clock.ts';
 import { execInPod } from './exec.ts';
 

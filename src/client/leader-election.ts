@@ -5,10 +5,10 @@
 import type { Lease, LeaseSpec, OwnerReference } from '../api/generated/types.ts';
 import { isConflict, isNotFound } from '../api/meta/status-error.ts';
 import { leases } from '../api/resources.ts';
-import { assert } from '../base/assert.ts';
+import { assert } from '../base/pure/assert.ts';
 import type { Clock } from '../base/clock.ts';
 import { sleep } from '../base/clock.ts';
-import { formatMicroTime } from '../base/time.ts';
+import { formatMicroTime } from '../base/pure/time.ts';
 import { errorMessage } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';

@@ -2,7 +2,7 @@
 // and tells what changed; ordering and handlers are the informer's business.
 import type { KubernetesObject } from '../api/meta/object.ts';
 import { keyOf, namespaceOf } from '../api/meta/object.ts';
-import { assert, present } from '../base/assert.ts';
+import { assert, present } from '../base/pure/assert.ts';
 import type { Lister } from './informer.ts';
 
 type Values<T> = (object: T) => readonly string[];

@@ -6,7 +6,7 @@ import { isJsonObject, keyOf } from '../api/meta/object.ts';
 import type { Status } from '../api/generated/types.ts';
 import { isExpired, StatusError } from '../api/meta/status-error.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
-import { backoffMs } from '../base/backoff.ts';
+import { backoffMs } from '../base/pure/backoff.ts';
 import { steadyMs, type Clock } from '../base/clock.ts';
 import { sleep } from '../base/clock.ts';
 import { errorMessage } from '../base/errors.ts';

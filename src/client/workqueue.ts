@@ -1,6 +1,6 @@
 // The queue between event handlers and workers. A key waits at most once, is worked on by at most
 // one worker, and comes again if it was added meanwhile (SS-806, SS-836). First in, first out.
-import { backoffMs } from '../base/backoff.ts';
+import { backoffMs } from '../base/pure/backoff.ts';
 import { steadyMs, type Clock, type Timer } from '../base/clock.ts';
 import { TokenBucket } from './rate-limiter.ts';
 

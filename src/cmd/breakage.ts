@@ -1,7 +1,7 @@
 // `ordinal break` and `ordinal mend`: what they say about what is done by the API.
 import { BROKEN_TEXT, breakageNames, type Breakage } from '../api/ordinal/breakage.ts';
 import { systemClock } from '../base/clock.ts';
-import { parseTime } from '../base/time.ts';
+import { parseTime } from '../base/pure/time.ts';
 import {
   breakTargets,
   findBroken,
@@ -10,7 +10,7 @@ import {
   textOf,
   type BrokenObject,
   type Target,
-} from '../host/cluster/break-by-api.ts';
+} from '../faults/inject-faults.ts';
 import { durationText } from '../explain/explanation-text.ts';
 import { foretellLoss } from './node-loss.ts';
 import type { ClusterOptions } from '../client/open-cluster.ts';

@@ -3,7 +3,7 @@ import { OPERATOR_NAMES, type OperatorName } from '../api/ordinal/operator-names
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { DEFAULT_VERSION, EMULATED_VERSIONS } from '../api/emulated-version.ts';
 import type { SetKindName } from '../set-controller/permissions.ts';
-import { createConsoleLogger, type LogLevel } from '../host/console-logger.ts';
+import { createConsoleLogger, type LogLevel } from '../base/console-logger.ts';
 import { DEFAULT_NAME, defaultDataDirectory } from '../host/directory/data-directory.ts';
 import { parseFeatureGates } from './feature-gates.ts';
 

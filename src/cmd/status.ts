@@ -7,7 +7,7 @@ import { silentLogger } from '../base/logger.ts';
 import { createClient } from '../client/create-client.ts';
 import { createHttpTransport } from '../client/connection/http-transport.ts';
 import { loadKubeconfig } from '../client/kubeconfig.ts';
-import { findBroken, textOf } from '../host/cluster/break-by-api.ts';
+import { findBroken, textOf } from '../faults/inject-faults.ts';
 import { listLinks } from '../multicluster/link/list-links.ts';
 import { readContainerRecord } from '../host/container/container-record.ts';
 import { dataDirectory, type DataDirectory } from '../host/directory/data-directory.ts';

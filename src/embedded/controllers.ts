@@ -14,8 +14,8 @@ import { createEndpointSliceMirroringController } from '../controllers/endpoints
 import { createEphemeralVolumeController } from '../controllers/ephemeralvolume/ephemeral-volume-controller.ts';
 import { createGarbageCollector } from '../controllers/garbagecollector/garbagecollector-controller.ts';
 import { createPersistentVolumeController } from '../controllers/persistentvolume/persistentvolume-controller.ts';
-import type { BreakageBackend } from '../controllers/breakage/breakage-backend.ts';
-import { createBreakageController } from '../controllers/breakage/breakage-controller.ts';
+import type { BreakageBackend } from '../faults/breakage-backend.ts';
+import { createBreakageController } from '../faults/breakage-controller.ts';
 import type { VolumeBackend } from '../controllers/persistentvolume/volume-backend.ts';
 import { createNamespaceController } from '../controllers/namespace/namespace-controller.ts';
 import {

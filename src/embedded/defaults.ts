@@ -35,7 +35,7 @@ import { LOCAL_PROVISIONER } from '../api/storage/volume-disk.ts';
 import { createKnown, type KnownOptions } from '../apiserver/defaults/create-known.ts';
 import { ensureStored } from '../apiserver/registry/ensure-stored.ts';
 import { listObjects } from '../apiserver/registry/object-store.ts';
-import { formatTime } from '../base/time.ts';
+import { formatTime } from '../base/pure/time.ts';
 import type { Client } from '../client/client.ts';
 import { dnsObjects } from './network.ts';
 

@@ -6,7 +6,7 @@ import { OWN_CLASS } from '../api/networking/own-classes.ts';
 import { ingresses } from '../api/other-resources.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { loadEngines } from '../apiserver/custom-resources/load-engines.ts';
-import { issueServer, type KeyedCertificate } from '../apiserver/identity/certificate-authority.ts';
+import { issueServer, type KeyedCertificate } from '../pki/certificate-authority.ts';
 import type { Certificates } from '../apiserver/identity/certificates.ts';
 import { inSequence, type Runnable } from '../base/runnable.ts';
 import type { ControllerContext } from '../client/controller-context.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Node } from '../api/generated/types.ts';
-import { present } from '../base/assert.ts';
+import { present } from '../base/pure/assert.ts';
 import { withMarks } from './lay-out-nodes.ts';
 
 const taint = (key: string) => ({ key, effect: 'NoSchedule' });

@@ -21,7 +21,7 @@ import { createClient } from '../client/create-client.ts';
 import { createInformerFactory } from '../client/informer-factory.ts';
 import type { InformerFactory } from '../client/informer.ts';
 import type { Transport } from '../client/transport.ts';
-import type { BreakageBackend } from '../controllers/breakage/breakage-backend.ts';
+import type { BreakageBackend } from '../faults/breakage-backend.ts';
 import { CLUSTER_DOMAIN, type ClusterNetworkOptions } from './network.ts';
 import { createInProcessTransport } from './in-process-transport.ts';
 import { connectionUntil } from '../node/connection-until.ts';

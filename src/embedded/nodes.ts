@@ -7,7 +7,7 @@ import { nameOf } from '../api/meta/object.ts';
 import { ignoring, isNotFound } from '../api/meta/status-error.ts';
 import { nodes, pods } from '../api/resources.ts';
 import type { Clock } from '../base/clock.ts';
-import { formatTime } from '../base/time.ts';
+import { formatTime } from '../base/pure/time.ts';
 import type { Client } from '../client/client.ts';
 import { changeTaints, withNewest } from '../controllers/nodelifecycle/change-node.ts';
 import { markPodsNotReady } from '../controllers/nodelifecycle/mark-pods-not-ready.ts';

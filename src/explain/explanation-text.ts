@@ -1,6 +1,6 @@
 // Explanations for a terminal: a line for each member that is well, a few for each that waits.
 import { terminalLine } from '../base/terminal-text.ts';
-import { parseTime } from '../base/time.ts';
+import { parseTime } from '../base/pure/time.ts';
 import type { Explanation, MemberReport, Reason } from './written.ts';
 
 /** The resources that were not read are named once for all. */

@@ -12,7 +12,7 @@ import { isForbidden, isInvalid, isNotFound, StatusError } from '../api/meta/sta
 import { builtinTypes } from '../api/meta/type-model.ts';
 import { statefulSetDefaults } from '../api/apps/statefulset-defaults.ts';
 import type { StatefulSet } from '../api/generated/types.ts';
-import { formatTime } from '../base/time.ts';
+import { formatTime } from '../base/pure/time.ts';
 import { errorMessage } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { applyPatch, lastApplied, withAnnotations } from './plan/apply-patch.ts';

@@ -3,7 +3,7 @@
 import { isMap, isNode, isSeq, parseAllDocuments, type Node, type YAMLMap } from 'yaml';
 import { ordinalSets } from '../api/ordinal/any-set.ts';
 import { groupVersion } from '../api/resource-definition.ts';
-import { present } from '../base/assert.ts';
+import { present } from '../base/pure/assert.ts';
 import { OrdinalError } from '../base/errors.ts';
 import { VERSION } from '../base/version.ts';
 import { manifestText } from '../operator/manifest-text.ts';

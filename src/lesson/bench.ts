@@ -4,7 +4,7 @@ import { isTerminating, nameOf, uidOf } from '../api/meta/object.ts';
 import { isInvalid } from '../api/meta/status-error.ts';
 import { events, pods } from '../api/resources.ts';
 import { errorMessage } from '../base/errors.ts';
-import { parseTime } from '../base/time.ts';
+import { parseTime } from '../base/pure/time.ts';
 import { explanationText } from '../explain/explanation-text.ts';
 import { kubectlWords, type Command } from '../explain/plan/command.ts';
 import type { Happening } from '../explain/plan/happening.ts';

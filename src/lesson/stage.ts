@@ -17,7 +17,7 @@ import {
   services,
   statefulSets,
 } from '../api/resources.ts';
-import { assert } from '../base/assert.ts';
+import { assert } from '../base/pure/assert.ts';
 import { sleep, steadyMs, type Clock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';

@@ -6,7 +6,7 @@ import { uidOf } from '../api/meta/object.ts';
 import { ignoring, isAlreadyExists, isConflict, isNotFound } from '../api/meta/status-error.ts';
 import { leases, nodes } from '../api/resources.ts';
 import { sleep, steadyMs } from '../base/clock.ts';
-import { formatMicroTime } from '../base/time.ts';
+import { formatMicroTime } from '../base/pure/time.ts';
 import type { Clock } from '../base/clock.ts';
 import { errorMessage } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';

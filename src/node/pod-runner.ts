@@ -2,7 +2,7 @@
 import { rm } from 'node:fs/promises';
 import type { Container, Pod } from '../api/generated/types.ts';
 import { uidOf } from '../api/meta/object.ts';
-import { backoffMs } from '../base/backoff.ts';
+import { backoffMs } from '../base/pure/backoff.ts';
 import { sleep, steadyMs } from '../base/clock.ts';
 import type { Clock } from '../base/clock.ts';
 import { errorMessage } from '../base/errors.ts';

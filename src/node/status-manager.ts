@@ -5,7 +5,7 @@ import { jsonEqual } from '../api/meta/json-equal.ts';
 import { isTerminating, nameOf, namespaceOf, uidOf } from '../api/meta/object.ts';
 import { isConflict, isForbidden, isNotFound } from '../api/meta/status-error.ts';
 import { pods } from '../api/resources.ts';
-import { backoffMs } from '../base/backoff.ts';
+import { backoffMs } from '../base/pure/backoff.ts';
 import { sleep } from '../base/clock.ts';
 import type { Clock, Timer } from '../base/clock.ts';
 import { errorMessage } from '../base/errors.ts';

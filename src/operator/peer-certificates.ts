@@ -1,6 +1,6 @@
 // Certificates for the members of a database, which are servers and each other's clients.
 import { createPrivateKey } from 'node:crypto';
-import { issuePeer, makeAuthority } from '../apiserver/identity/certificate-authority.ts';
+import { issuePeer, makeAuthority } from '../pki/certificate-authority.ts';
 
 /**
  * A new authority and the one certificate that it issues, for host names and addresses. All are

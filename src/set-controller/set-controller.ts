@@ -2,7 +2,7 @@
 // come from this value, as those of any other operator do.
 import { DEFAULT_VERSION, type EmulatedVersion } from '../api/emulated-version.ts';
 import { ordinalSetDefinition } from '../api/ordinal/ordinalset-definition.ts';
-import { present } from '../base/assert.ts';
+import { present } from '../base/pure/assert.ts';
 import { inSequence, type Runnable } from '../base/runnable.ts';
 import { connectByHttp, followLinks } from '../client/linked-clusters.ts';
 import { overLinks } from '../controllers/statefulset/divided/over-links.ts';

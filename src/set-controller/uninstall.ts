@@ -8,7 +8,7 @@ import { DATABASES_GROUP, OPERATOR_NAMES } from '../api/ordinal/operator-names.t
 import { customResourceDefinitions } from '../api/other-resources.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { builtinResources, clusterRoleBindings, leases } from '../api/resources.ts';
-import { present } from '../base/assert.ts';
+import { present } from '../base/pure/assert.ts';
 import { sleep, steadyMs, type Clock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';

@@ -2,7 +2,7 @@
 // it returns. See log-format.ts for the bytes, log-writer.ts for how the log stays small.
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { present } from '../base/assert.ts';
+import { present } from '../base/pure/assert.ts';
 import { OrdinalError, systemErrorCode } from '../base/errors.ts';
 import { systemRandom, type Random } from '../base/random.ts';
 import type { DirectoryLock, LockOptions } from './directory-lock.ts';

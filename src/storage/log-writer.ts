@@ -3,7 +3,7 @@
 // never grows far beyond what it holds, and on a full disk it goes on in the files that it has.
 import { closeSync, fstatSync, ftruncate, openSync, writev } from 'node:fs';
 import { promisify } from 'node:util';
-import { present } from '../base/assert.ts';
+import { present } from '../base/pure/assert.ts';
 import { systemErrorCode } from '../base/errors.ts';
 import { DURABLE_FLAGS, flushWritten } from './flush.ts';
 import type { KeptRecords, Segment } from './kept-records.ts';

@@ -1,7 +1,7 @@
 // The store that all engines share: published state in memory, writes that are pending, revisions,
 // history and watches. A write goes: decide (against pending state) → commit (engine, a group at a
 // time) → publish (memory, watches) → resolve.
-import { assert, present } from '../base/assert.ts';
+import { assert, present } from '../base/pure/assert.ts';
 import { systemErrorCode } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import { silentLogger } from '../base/logger.ts';

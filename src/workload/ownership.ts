@@ -14,7 +14,7 @@ import {
 import { isInvalid, isNotFound } from '../api/meta/status-error.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import type { Client, ResourceClient } from '../client/client.ts';
-import { changesBetween, ListMemory } from '../base/list-memory.ts';
+import { changesBetween, ListMemory } from '../base/pure/list-memory.ts';
 import { joinErrors } from './slow-start.ts';
 
 export interface Ownership<T extends KubernetesObject> {

@@ -1,6 +1,6 @@
 // A cron job over a real API. Nobody waits for the clock: the test moves the last start back.
 import { expect, it } from 'vitest';
-import { formatTime } from '../../src/base/time.ts';
+import { formatTime } from '../../src/base/pure/time.ts';
 import { cronJobs, jobs } from '../../src/api/other-resources.ts';
 import { useCluster } from './control-plane.ts';
 import { playPods } from './played-pods.ts';

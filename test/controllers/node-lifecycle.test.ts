@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findCondition, isConditionTrue } from '../../src/api/meta/conditions.ts';
 import { volumeAttachments } from '../../src/api/other-resources.ts';
 import { leases, nodes, pods, storageClasses } from '../../src/api/resources.ts';
-import { formatMicroTime } from '../../src/base/time.ts';
+import { formatMicroTime } from '../../src/base/pure/time.ts';
 import { claimOf, useCluster } from './control-plane.ts';
 import { createRunningSet } from './running-set.ts';
 

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Container, PodSpec } from '../../src/api/generated/types.ts';
-import { issueServer, makeAuthority } from '../../src/apiserver/identity/certificate-authority.ts';
+import { issueServer, makeAuthority } from '../../src/pki/certificate-authority.ts';
 import {
   missingRegistryTools,
   startRegistryServer,

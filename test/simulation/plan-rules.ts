@@ -3,7 +3,7 @@
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../src/api/generated/types.ts';
 import { controllerOf, nameOf, uidOf } from '../../src/api/meta/object.ts';
 import type { AnySet } from '../../src/api/ordinal/any-set.ts';
-import { parseTime } from '../../src/base/time.ts';
+import { parseTime } from '../../src/base/pure/time.ts';
 import type { Action, Plan, Snapshot } from '../../src/controllers/statefulset/plan/snapshot.ts';
 
 interface Seen {

@@ -7,7 +7,7 @@ import { isConflict, isNotFound } from '../../src/api/meta/status-error.ts';
 import { leases, nodes, persistentVolumeClaims, pods } from '../../src/api/resources.ts';
 import { sleep } from '../../src/base/clock.ts';
 import type { Random } from '../../src/base/random.ts';
-import { formatMicroTime, formatTime } from '../../src/base/time.ts';
+import { formatMicroTime, formatTime } from '../../src/base/pure/time.ts';
 import type { Client } from '../../src/client/client.ts';
 import { createInformerFactory } from '../../src/client/informer-factory.ts';
 import type { Informer } from '../../src/client/informer.ts';

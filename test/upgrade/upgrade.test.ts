@@ -27,7 +27,7 @@ import {
   statefulSets,
 } from '../../src/api/resources.ts';
 import type { Client } from '../../src/client/client.ts';
-import { applyManifests } from '../../src/host/cluster/apply-manifests.ts';
+import { applyManifests } from '../../src/client/apply-manifests.ts';
 import { manifestText } from '../../src/operator/manifest-text.ts';
 import { installationObjects } from '../../src/set-controller/installation.ts';
 import { openCluster } from '../../src/host/cluster/open-cluster.ts';

@@ -1,5 +1,5 @@
 // Reads the text form of label selectors: `a=b,c in (d,e),!f` (API-517).
-import { present } from '../../base/assert.ts';
+import { present } from '../../base/pure/assert.ts';
 import { compareBytewise } from './canonical-json.ts';
 import { invalidValue } from './field-errors.ts';
 import {

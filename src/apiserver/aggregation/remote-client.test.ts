@@ -6,7 +6,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { ManualClock } from '../../base/manual-clock.ts';
 import { createMemoryStore } from '../../storage/memory-store.ts';
 import type { ApiRequest } from '../api-request.ts';
-import { issueClient, issueServer, makeAuthority } from '../identity/certificate-authority.ts';
+import { issueClient, issueServer, makeAuthority } from '../../pki/certificate-authority.ts';
 import { parseRequestInfo } from '../request-info.ts';
 import { askForObject } from './ask-for-object.ts';
 import type { RemoteApi } from './remote-apis.ts';

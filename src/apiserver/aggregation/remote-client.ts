@@ -7,7 +7,7 @@ import { connect as tlsConnect } from 'node:tls';
 import type { APIServiceSpec } from '../../api/generated/types.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { UserInfo } from '../api-request.ts';
-import type { KeyedCertificate } from '../identity/certificate-authority.ts';
+import type { KeyedCertificate } from '../../pki/certificate-authority.ts';
 import { handshake } from '../wire/handshake.ts';
 import {
   findServiceEndpoint,

@@ -6,7 +6,7 @@ import { jsonEqual } from '../../api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../api/meta/object.ts';
 import { apiServices, customResourceDefinitions } from '../../api/other-resources.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import { ensureStored, type EnsureOptions } from '../registry/ensure-stored.ts';
 import { changeIfThere, listObjects } from '../registry/object-store.ts';
 import { builtinServices, customServices, MANAGED_LABEL, type Managed } from './local-services.ts';

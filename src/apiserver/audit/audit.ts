@@ -5,7 +5,7 @@ import { groupVersion } from '../../api/resource-definition.ts';
 import type { StatusError } from '../../api/meta/status-error.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Random } from '../../base/random.ts';
-import { formatMicroTime } from '../../base/time.ts';
+import { formatMicroTime } from '../../base/pure/time.ts';
 import type { ApiRequest, ApiResponse, UserInfo } from '../api-request.ts';
 import {
   LEVELS,

@@ -16,7 +16,7 @@ import { parseFieldSelector, requiredFieldValue } from '../../api/meta/field-sel
 import { resourceSlices, volumeAttachments } from '../../api/other-resources.ts';
 import { allowsAction } from '../../api/rbac/policy-rule.ts';
 import { persistentVolumeClaims, persistentVolumes } from '../../api/resources.ts';
-import { present } from '../../base/assert.ts';
+import { present } from '../../base/pure/assert.ts';
 import type { Store } from '../../storage/store.ts';
 import { getObject } from '../registry/object-store.ts';
 import type { ResourceAttributes } from './attributes.ts';

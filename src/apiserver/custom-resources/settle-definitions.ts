@@ -7,12 +7,12 @@ import { CLEANUP_FINALIZER, settledStatus } from '../../api/apiextensions/defini
 import { nameOf, type KubernetesObject } from '../../api/meta/object.ts';
 import { customResourceDefinitions } from '../../api/other-resources.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
-import { backoffMs } from '../../base/backoff.ts';
+import { backoffMs } from '../../base/pure/backoff.ts';
 import type { Clock, Timer } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';
 import type { Random } from '../../base/random.ts';
 import type { Logger } from '../../base/logger.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import type { Store } from '../../storage/store.ts';
 import { registerCustomServices } from '../api-services/register-services.ts';
 import { changeIfThere, listObjects } from '../registry/object-store.ts';

@@ -7,7 +7,7 @@ import type {
 } from '../../api/generated/types.ts';
 import { jsonEqual } from '../../api/meta/json-equal.ts';
 import { flowSchemas, priorityLevels, serviceCidrs } from '../../api/other-resources.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import { ensureStored, type EnsureOptions } from '../registry/ensure-stored.ts';
 import { repairAddresses } from '../registry/service-addresses.ts';
 import { AUTO_UPDATE, defaultFlows, defaultLevels, MANDATORY } from './default-flows.ts';

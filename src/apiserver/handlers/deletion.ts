@@ -4,7 +4,7 @@
 import { secondsToMs } from '../../api/meta/duration.ts';
 import type { Pod } from '../../api/generated/types.ts';
 import type { KubernetesObject } from '../../api/meta/object.ts';
-import { formatTime, parseTime } from '../../base/time.ts';
+import { formatTime, parseTime } from '../../base/pure/time.ts';
 import type { DeleteOptions } from './delete-options.ts';
 
 const ORPHAN = 'orphan';

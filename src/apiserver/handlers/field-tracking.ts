@@ -9,7 +9,7 @@ import { resetFilter } from '../../api/meta/apply/reset-fields.ts';
 import { jsonEqual } from '../../api/meta/json-equal.ts';
 import { copyJson, isJsonObject } from '../../api/meta/object.ts';
 import type { Json, KubernetesObject } from '../../api/meta/object.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import { groupVersion } from '../../api/resource-definition.ts';
 import { builtinResources } from '../../api/resources.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';

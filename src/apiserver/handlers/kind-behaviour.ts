@@ -9,7 +9,7 @@ import type {
 import type { KubernetesObject } from '../../api/meta/object.ts';
 import { systemPriorityClasses } from '../../api/scheduling/priority-class-rules.ts';
 import type { Clock } from '../../base/clock.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import type { ApiRequest } from '../api-request.ts';
 import type { EnsureOptions } from '../registry/ensure-stored.ts';
 import type { Change } from '../registry/object-store.ts';

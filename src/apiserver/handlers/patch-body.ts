@@ -15,7 +15,7 @@ import { builtinTypes } from '../../api/meta/type-model.ts';
 import { groupVersion } from '../../api/resource-definition.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import type { ApiRequest } from '../api-request.ts';
-import { present } from '../../base/assert.ts';
+import { present } from '../../base/pure/assert.ts';
 import { APPLY_TYPE } from './apply-patch.ts';
 import { BodySyntaxError } from './body-error.ts';
 import { parseJsonBody, unsupportedBody } from './body-text.ts';

@@ -9,8 +9,8 @@ import {
   createTokenReviewer,
   type Credentials,
 } from './authentication.ts';
-import { issueClient, makeAuthority } from './certificate-authority.ts';
-import type { KeyedCertificate } from './certificate-authority.ts';
+import { issueClient, makeAuthority } from '../../pki/certificate-authority.ts';
+import type { KeyedCertificate } from '../../pki/certificate-authority.ts';
 
 const root: UserInfo = { name: 'root', uid: '', groups: ['system:masters'] };
 const robot: UserInfo = { name: 'robot', uid: 'u1', groups: ['robots'] };

@@ -8,9 +8,9 @@ import {
   authorityKeyExtension,
   buildCertificate,
   usageExtensions,
-} from './certificate-builder.ts';
-import { readAuthority } from './certificate-authority.ts';
-import type { KeyedCertificate } from './certificate-authority.ts';
+} from '../../pki/certificate-builder.ts';
+import { readAuthority } from '../../pki/certificate-authority.ts';
+import type { KeyedCertificate } from '../../pki/certificate-authority.ts';
 
 export interface SigningWish {
   /** `spec.request`: base64 of the PEM of a PKCS #10 request. */

@@ -7,7 +7,7 @@ import {
   buildCertificate,
   subjectName,
   usageExtensions,
-} from './certificate-builder.ts';
+} from '../../pki/certificate-builder.ts';
 import { ensureCertificates, SERVER_NAMES } from './certificates.ts';
 import { kubeconfigText } from './kubeconfig-file.ts';
 import { seededRandom } from '../../base/random.ts';

@@ -10,7 +10,7 @@ import {
   keyText,
   makeAuthority,
   type KeyedCertificate,
-} from './certificate-authority.ts';
+} from '../../pki/certificate-authority.ts';
 
 /** Where the files are kept; the composition root brings the disk. Names have no folders. */
 export interface CertificateFiles {

@@ -11,7 +11,7 @@ import { MASTERS_GROUP, type ApiHandler, type ApiResponse } from '../api-request
 import { requireAllowed, type Authorizer } from '../authorization/authorizer.ts';
 import type { Dispatcher } from '../dispatcher.ts';
 import { ANONYMOUS, type Authenticator } from '../identity/authentication.ts';
-import { issueServer } from '../identity/certificate-authority.ts';
+import { issueServer } from '../../pki/certificate-authority.ts';
 import type { Certificates } from '../identity/certificates.ts';
 import { getObject } from '../registry/object-store.ts';
 import type { Exchange } from '../wire/exchange.ts';

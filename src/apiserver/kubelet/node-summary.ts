@@ -1,6 +1,6 @@
 // The kubelet's summary: figures of the node, of its pods and containers, and of their disks.
 import type { Node, ObjectMeta, Pod } from '../../api/generated/types.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import type {
   NodeConnection,
   PodStorage,

@@ -5,7 +5,7 @@ import { isAlreadyExists } from '../../api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Random } from '../../base/random.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import type { Store } from '../../storage/store.ts';
 import { changeIfThere, createObject, getObject, type Target } from './object-store.ts';
 

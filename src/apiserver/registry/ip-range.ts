@@ -1,5 +1,5 @@
 // Ranges of IPv4 addresses as numbers.
-import { assert, present } from '../../base/assert.ts';
+import { assert, present } from '../../base/pure/assert.ts';
 
 export interface IpRange {
   /** The network address as a number. */

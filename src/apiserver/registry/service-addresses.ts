@@ -7,7 +7,7 @@ import { isIpv6 } from '../../api/core/service/ip-validation.ts';
 import { semanticEqual } from '../../api/meta/json-equal.ts';
 import { ipAddresses } from '../../api/other-resources.ts';
 import { services } from '../../api/resources.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import type { EnsureOptions } from './ensure-stored.ts';
 import { changeIfThere, createObject, listObjects, type Target } from './object-store.ts';
 

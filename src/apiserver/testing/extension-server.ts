@@ -5,7 +5,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { systemClock } from '../../base/clock.ts';
-import { issueServer, makeAuthority } from '../identity/certificate-authority.ts';
+import { issueServer, makeAuthority } from '../../pki/certificate-authority.ts';
 
 export interface ExtensionServer {
   readonly port: number;

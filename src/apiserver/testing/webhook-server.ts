@@ -4,7 +4,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { IncomingMessage } from 'node:http';
 import { systemClock } from '../../base/clock.ts';
-import { issueServer, makeAuthority } from '../identity/certificate-authority.ts';
+import { issueServer, makeAuthority } from '../../pki/certificate-authority.ts';
 
 /** The `request` of a review. */
 export interface AskedReview {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { parseYaml } from '../../api/meta/parse-yaml.ts';
 import { errorFormat, mediaType, negotiate, parseAccept } from './negotiation.ts';
 import { warningHeaders } from './reply.ts';
-import { encodeYaml, encodeYamlInTurns } from './yaml-writer.ts';
+import { encodeYaml, encodeYamlInTurns } from '../../archive/yaml-writer.ts';
 
 const TABLE = 'as=Table;v=v1;g=meta.k8s.io';
 const PROTOBUF = 'application/vnd.kubernetes.protobuf';

@@ -51,7 +51,7 @@ export function wantsPretty(query: URLSearchParams, userAgent: string): boolean 
 /** Encodes a made-up value in the negotiated format. */
 async function encodeValue(value: object, context: ResponseContext): Promise<string> {
   if (context.representation.format === 'yaml') {
-    const { encodeYamlInTurns } = await import('./yaml-writer.ts');
+    const { encodeYamlInTurns } = await import('../../archive/yaml-writer.ts');
     return encodeYamlInTurns(value);
   }
   return `${jsonText(value, context.pretty ? 2 : 0)}\n`;

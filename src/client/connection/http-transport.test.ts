@@ -9,7 +9,7 @@ import {
   issueClient,
   issueServer,
   makeAuthority,
-} from '../../apiserver/identity/certificate-authority.ts';
+} from '../../pki/certificate-authority.ts';
 import { systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { silentLogger } from '../../base/logger.ts';

@@ -5,7 +5,7 @@ import { OrdinalError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { loadOperators } from '../../host/bundled-operators.ts';
 import { openCluster } from '../../host/cluster/open-cluster.ts';
-import { untilStopped } from '../../host/until-stopped.ts';
+import { untilStopped } from '../../base/until-stopped.ts';
 import { createOperator, durationsFit, RETRY_JITTER } from '../../operator/create-operator.ts';
 import type { OperatorDefinition } from '../../operator/define-operator.ts';
 import { setController, type SetControllerSettings } from '../../set-controller/set-controller.ts';

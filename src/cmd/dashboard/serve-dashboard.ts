@@ -11,8 +11,8 @@ import type { HttpConnection } from '../../client/connection/http-transport.ts';
 import type { KubeconfigConnection } from '../../client/kubeconfig.ts';
 import type { ClusterOptions } from '../../client/open-cluster.ts';
 import { openCluster } from '../../host/cluster/open-cluster.ts';
-import { startPageServer } from '../../ui/server/page-server.ts';
-import type { LessonOnPage } from '../../ui/topics/lesson-topics.ts';
+import { startPageServer } from '../../dashboard/server/page-server.ts';
+import type { LessonOnPage } from '../../dashboard/topics/lesson-topics.ts';
 import { stepWriter } from '../../host/shell/write-step.ts';
 import { PROGRAM } from '../../host/shell/printed-commands.ts';
 import { untilInterrupted } from '../until-interrupted.ts';
@@ -45,7 +45,7 @@ export async function servePage(
   const invite = () => `${server.invite()}${place}`;
   // Loading the rest and the first request take twice as long as all before them.
   let link = (await isListening(cluster.connection)) ? printLink(invite) : undefined;
-  const { startDashboard } = await import('../../ui/dashboard.ts');
+  const { startDashboard } = await import('../../dashboard/dashboard.ts');
   const starting = startDashboard({
     server,
     cluster,

@@ -7,7 +7,7 @@ import { shortId } from './image-list.ts';
 import { openImages } from '../../host/image/place-images.ts';
 import { createProgressLine } from './progress-line.ts';
 import { formatBytes } from '../text-table.ts';
-import { INTERRUPTED, onStopSignal } from '../../host/until-stopped.ts';
+import { INTERRUPTED, onStopSignal } from '../../base/until-stopped.ts';
 
 /** Resolves with the exit code: 1 if one can't be had; the others are pulled all the same. */
 export async function pullImages(dataDir: string, names: readonly string[]): Promise<number> {

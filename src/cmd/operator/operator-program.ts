@@ -1,9 +1,9 @@
 // The command line that every operator has: `ordinalset/program`.
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
-import { applyManifests } from '../../host/cluster/apply-manifests.ts';
+import { applyManifests } from '../../client/apply-manifests.ts';
 import { openCluster } from '../../host/cluster/open-cluster.ts';
-import type { LogLevel } from '../../host/console-logger.ts';
+import type { LogLevel } from '../../base/console-logger.ts';
 import { writeProgramImage } from '../../host/image/program-image.ts';
 import { createOperator } from '../../operator/create-operator.ts';
 import { definitionsOf, type OperatorDefinition } from '../../operator/define-operator.ts';

@@ -9,7 +9,7 @@ import { apiServices } from '../../api/other-resources.ts';
 import { endpointSlices, services } from '../../api/resources.ts';
 import { errorMessage } from '../../base/errors.ts';
 import type { Runnable } from '../../base/runnable.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import type { ControllerContext, ReconcileResult } from '../../client/controller-context.ts';
 import { createController } from '../../client/controller.ts';
 import { answered, obstacle, type Surroundings, type Verdict } from './plan/availability.ts';

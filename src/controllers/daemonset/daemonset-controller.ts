@@ -6,7 +6,7 @@ import { isTerminating, keyOf, splitKey, uidOf } from '../../api/meta/object.ts'
 import { isNamespaceTerminating } from '../../api/meta/status-error.ts';
 import { daemonSets } from '../../api/other-resources.ts';
 import { controllerRevisions, nodes, pods } from '../../api/resources.ts';
-import { backoffMs } from '../../base/backoff.ts';
+import { backoffMs } from '../../base/pure/backoff.ts';
 import { inSequence, type Runnable } from '../../base/runnable.ts';
 import type {
   ControllerContext,

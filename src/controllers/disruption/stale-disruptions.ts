@@ -6,7 +6,7 @@ import { findCondition, setCondition } from '../../api/meta/conditions.ts';
 import { isTerminating, keyOf, splitKey } from '../../api/meta/object.ts';
 import { pods } from '../../api/resources.ts';
 import type { Runnable } from '../../base/runnable.ts';
-import { formatTime, liesAhead, parseTime } from '../../base/time.ts';
+import { formatTime, liesAhead, parseTime } from '../../base/pure/time.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { createController } from '../../client/controller.ts';
 import { watchMapped } from '../../client/watches.ts';

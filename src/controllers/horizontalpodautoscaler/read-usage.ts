@@ -2,7 +2,7 @@
 import { podMetrics, type PodMetrics } from '../../api/metrics/metrics-resources.ts';
 import { nameOf } from '../../api/meta/object.ts';
 import { errorMessage } from '../../base/errors.ts';
-import { parseTime } from '../../base/time.ts';
+import { parseTime } from '../../base/pure/time.ts';
 import type { Client } from '../../client/client.ts';
 import { millisOf, type Sample } from './plan/pod-usage.ts';
 

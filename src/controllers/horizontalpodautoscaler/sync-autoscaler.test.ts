@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { HorizontalPodAutoscaler, Pod } from '../../api/generated/types.ts';
 import { ManualClock } from '../../base/manual-clock.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import { createClient } from '../../client/create-client.ts';
 import type { Lister } from '../../client/informer.ts';
 import type { Transport } from '../../client/transport.ts';

@@ -17,7 +17,7 @@ import { quantityToNumber, parseQuantity } from '../../api/meta/quantity.ts';
 import { horizontalPodAutoscalers } from '../../api/other-resources.ts';
 import { resourcePath } from '../../api/resource-definition.ts';
 import { errorMessage } from '../../base/errors.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import type { ControllerContext, EventRecorder } from '../../client/controller-context.ts';
 import type { Lister } from '../../client/informer.ts';
 import { scaledResource } from '../../workload/scaled-resource.ts';

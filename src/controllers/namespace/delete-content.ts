@@ -9,7 +9,7 @@ import { customResourceDefinitions } from '../../api/other-resources.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import { builtinResources, pods } from '../../api/resources.ts';
 import { errorMessage } from '../../base/errors.ts';
-import { parseTime } from '../../base/time.ts';
+import { parseTime } from '../../base/pure/time.ts';
 import type { Client, ObjectName, ResourceClient } from '../../client/client.ts';
 import type { RemoteTypes } from '../../client/controller-context.ts';
 import type { RemainingContent } from './plan/deletion-conditions.ts';

@@ -6,7 +6,7 @@ import { isConflict, isNotFound } from '../../api/meta/status-error.ts';
 import { resourcePath } from '../../api/resource-definition.ts';
 import { namespaces } from '../../api/resources.ts';
 import type { Runnable } from '../../base/runnable.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import type {
   ControllerContext,
   ReconcileResult,

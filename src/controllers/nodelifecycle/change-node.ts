@@ -4,7 +4,7 @@ import { nameOf } from '../../api/meta/object.ts';
 import { isConflict, isNotFound } from '../../api/meta/status-error.ts';
 import { nodes } from '../../api/resources.ts';
 import type { Clock } from '../../base/clock.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import type { Client } from '../../client/client.ts';
 import { changedTaints, type TaintChange } from './plan/taint-change.ts';
 

@@ -5,7 +5,7 @@ import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import { isConflict, isNotFound } from '../../api/meta/status-error.ts';
 import { pods } from '../../api/resources.ts';
 import type { Clock } from '../../base/clock.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import type { Client } from '../../client/client.ts';
 import type { EventRecorder } from '../../client/controller-context.ts';
 

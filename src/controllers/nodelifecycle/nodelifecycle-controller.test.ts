@@ -6,7 +6,7 @@ import { silentLogger } from '../../base/logger.ts';
 import { ManualClock } from '../../base/manual-clock.ts';
 import { seededRandom } from '../../base/random.ts';
 import type { Runnable } from '../../base/runnable.ts';
-import { formatMicroTime, formatTime } from '../../base/time.ts';
+import { formatMicroTime, formatTime } from '../../base/pure/time.ts';
 import type { Client } from '../../client/client.ts';
 import { createClient } from '../../client/create-client.ts';
 import { createInformerFactory } from '../../client/informer-factory.ts';

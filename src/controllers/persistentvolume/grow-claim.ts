@@ -3,7 +3,7 @@ import type { PersistentVolume, PersistentVolumeClaim } from '../../api/generate
 import { nameOf } from '../../api/meta/object.ts';
 import { hasOwnDisk, isBlock, isOurs } from '../../api/storage/volume-disk.ts';
 import { errorMessage } from '../../base/errors.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import {
   resized,
   resizeFailed,

@@ -14,7 +14,7 @@ import {
   storageClasses,
 } from '../../api/resources.ts';
 import { nameOf } from '../../api/meta/object.ts';
-import { present } from '../../base/assert.ts';
+import { present } from '../../base/pure/assert.ts';
 import { silentLogger } from '../../base/logger.ts';
 import { ManualClock } from '../../base/manual-clock.ts';
 import { seededRandom } from '../../base/random.ts';

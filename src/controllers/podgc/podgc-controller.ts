@@ -7,7 +7,7 @@ import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import { isConflict, isNotFound } from '../../api/meta/status-error.ts';
 import { nodes, pods } from '../../api/resources.ts';
 import type { Runnable } from '../../base/runnable.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import type { Client } from '../../client/client.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { createController } from '../../client/controller.ts';

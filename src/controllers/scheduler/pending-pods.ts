@@ -1,5 +1,5 @@
 // Pods that found no node, and when each may try again.
-import { backoffMs } from '../../base/backoff.ts';
+import { backoffMs } from '../../base/pure/backoff.ts';
 
 const RETRY = { initialMs: 20, maxMs: 10_000 };
 

@@ -9,7 +9,7 @@ import { silentLogger } from '../../base/logger.ts';
 import { ManualClock } from '../../base/manual-clock.ts';
 import { MetricRegistry } from '../../base/metric-registry.ts';
 import { seededRandom } from '../../base/random.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import type { Client } from '../../client/client.ts';
 import { createClient } from '../../client/create-client.ts';
 import { createInformerFactory } from '../../client/informer-factory.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { present } from '../../base/assert.ts';
+import { present } from '../../base/pure/assert.ts';
 import { controllerRevisions } from '../../api/resources.ts';
 import { statusError } from '../../api/meta/status-error.ts';
 import { templateDefaults } from '../../api/core/pod/pod-defaults.ts';

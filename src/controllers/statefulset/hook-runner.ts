@@ -6,7 +6,7 @@ import type { AnySet, SetHook } from '../../api/ordinal/any-set.ts';
 import { pods } from '../../api/resources.ts';
 import type { Clock } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import type { Client } from '../../client/client.ts';
 import type { EventRecorder } from '../../client/controller-context.ts';
 import { HOOK_DONE, HOOK_DONE_AT, LEAVING } from './plan/hooks.ts';

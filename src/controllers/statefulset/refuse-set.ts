@@ -4,7 +4,7 @@ import { setCondition } from '../../api/meta/conditions.ts';
 import { keyOf, splitKey } from '../../api/meta/object.ts';
 import type { AnySet, AnySetCondition, AnySetStatus } from '../../api/ordinal/any-set.ts';
 import type { Clock } from '../../base/clock.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import type { Client } from '../../client/client.ts';
 import type { EventRecorder } from '../../client/controller-context.ts';
 import { SYNC_FAILED, withReadiness } from './plan/readiness.ts';

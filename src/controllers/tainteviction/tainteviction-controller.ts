@@ -7,7 +7,7 @@ import { keyOf, nameOf, namespaceOf, splitKey, uidOf } from '../../api/meta/obje
 import { isNotFound } from '../../api/meta/status-error.ts';
 import { nodes, pods } from '../../api/resources.ts';
 import { inSequence, type Runnable } from '../../base/runnable.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import type { Client } from '../../client/client.ts';
 import type { ControllerContext, ReconcileResult, Watch } from '../../client/controller-context.ts';
 import { createController } from '../../client/controller.ts';

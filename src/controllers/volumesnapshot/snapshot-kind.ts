@@ -18,7 +18,7 @@ import type {
 } from '../../api/snapshot/snapshot-resources.ts';
 import { isOurs, LOCAL_PROVISIONER } from '../../api/storage/volume-disk.ts';
 import type { Clock } from '../../base/clock.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import type { EventRecorder, ReconcileResult } from '../../client/controller-context.ts';
 import { holdClaim } from './claim-protection.ts';
 import {

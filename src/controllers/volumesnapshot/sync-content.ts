@@ -6,7 +6,7 @@ import {
 } from '../../api/snapshot/snapshot-resources.ts';
 import { LOCAL_PROVISIONER } from '../../api/storage/volume-disk.ts';
 import { errorMessage } from '../../base/errors.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import type { ReconcileResult } from '../../client/controller-context.ts';
 import { bytesOf, CONTENT_FINALIZER, isReady, withoutFinalizers } from './plan/snapshot-facts.ts';
 import type { SnapshotBackend } from './snapshot-backend.ts';

@@ -10,7 +10,7 @@ import {
 import { volumeSnapshotContents } from '../../api/snapshot/snapshot-resources.ts';
 import { LOCAL_PROVISIONER } from '../../api/storage/volume-disk.ts';
 import { errorMessage } from '../../base/errors.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import type { ReconcileResult } from '../../client/controller-context.ts';
 import {
   GROUP_CONTENT_FINALIZER,

@@ -1,6 +1,6 @@
 // Tells a controller that needs a moment from one that does not run.
 import type { AnySet } from '../../api/ordinal/any-set.ts';
-import { formatTime, parseTime } from '../../base/time.ts';
+import { formatTime, parseTime } from '../../base/pure/time.ts';
 import type { Snapshot } from '../../controllers/statefulset/plan/snapshot.ts';
 import { kubectlWords } from './command.ts';
 import { makeReason, type Reason } from './reason.ts';

@@ -4,7 +4,7 @@ import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { secondsToMs } from '../../api/meta/duration.ts';
 import { matches } from '../../api/meta/labels.ts';
 import { controllerOf, nameOf, uidOf } from '../../api/meta/object.ts';
-import { parseTime } from '../../base/time.ts';
+import { parseTime } from '../../base/pure/time.ts';
 import { isCordoned } from '../../controllers/statefulset/plan/drain.ts';
 import { isGrowthHeld } from '../../controllers/statefulset/plan/held-growth.ts';
 import { isMemberOf } from '../../controllers/statefulset/plan/identity.ts';

@@ -1,6 +1,6 @@
 // Why a container ended: what its node wrote down, and what the program itself said last.
 import type { ContainerStatus, Pod } from '../../api/generated/types.ts';
-import { formatTime, parseTime } from '../../base/time.ts';
+import { formatTime, parseTime } from '../../base/pure/time.ts';
 import { suspectedClaims } from './explain-full-volume.ts';
 import { containerOf, deadlyProbe, otherPort, probeCause } from './failed-probe.ts';
 import { logKey, type Facts } from './facts.ts';

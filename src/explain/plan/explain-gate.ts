@@ -1,7 +1,7 @@
 // The gates of the engine as reasons: what members of a set wait for because of each other or of
 // the set's own fields.
 import { setObject } from '../../controllers/statefulset/plan/waits.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import { findCondition } from '../../api/meta/conditions.ts';
 import { nameOf } from '../../api/meta/object.ts';
 import { GATES, type GateName } from '../../controllers/statefulset/plan/gates.ts';

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Pod, StatefulSet } from '../../api/generated/types.ts';
 import type { AnySet, AnySetSpec, AnySetStatus } from '../../api/ordinal/any-set.ts';
 import { withDefaults } from '../../api/ordinal/ordinalset-defaults.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import { buildNode } from '../../controllers/scheduler/plan/cluster.fixture.ts';
 import { buildOrdinalSet } from '../../controllers/statefulset/plan/rules-test-kit.ts';
 import { buildSet, NOW_MS } from '../../controllers/statefulset/plan/set-builder.ts';

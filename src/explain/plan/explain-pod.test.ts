@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ContainerStatus, Node, Pod } from '../../api/generated/types.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import { buildNode } from '../../controllers/scheduler/plan/cluster.fixture.ts';
 import { buildSet, NOW_MS } from '../../controllers/statefulset/plan/set-builder.ts';
 import { writeReasons, writeStep } from '../written.ts';

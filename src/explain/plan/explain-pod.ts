@@ -4,7 +4,7 @@ import { claimNames } from '../../api/core/volume/claims-of-pod.ts';
 import { controllerOf, nameOf } from '../../api/meta/object.ts';
 import { secondsToMs } from '../../api/meta/duration.ts';
 import { RESTORE_FINALIZER } from '../../api/ordinal/restore-finalizer.ts';
-import { formatTime, parseTime } from '../../base/time.ts';
+import { formatTime, parseTime } from '../../base/pure/time.ts';
 import { isRunningReady, isTerminal, isTerminating } from '../../workload/plan/pod-state.ts';
 import { explainBrokenPlace } from './explain-breakage.ts';
 import { explainClaim } from './explain-claim.ts';

@@ -3,7 +3,7 @@ import { deepFreeze } from '../../api/meta/object.ts';
 import { withDefaults } from '../../api/ordinal/ordinalset-defaults.ts';
 import { LEAVING } from '../../controllers/statefulset/plan/hooks.ts';
 import { buildSet, NOW_MS } from '../../controllers/statefulset/plan/set-builder.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import { explainSet } from './explain-set.ts';
 import {
   buildFacts,

@@ -1,7 +1,7 @@
 // Facts for the tests of this folder, and explanations in a few words.
 import type { Event, Pod, StatefulSet } from '../../api/generated/types.ts';
 import type { KubernetesObject } from '../../api/meta/object.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import { buildNode } from '../../controllers/scheduler/plan/cluster.fixture.ts';
 import {
   buildMember,

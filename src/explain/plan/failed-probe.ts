@@ -1,6 +1,6 @@
 // What is known of a probe that fails: what its node said, and whether it asks at the wrong port.
 import type { Container, ContainerStatus, Pod } from '../../api/generated/types.ts';
-import { parseTime } from '../../base/time.ts';
+import { parseTime } from '../../base/pure/time.ts';
 import { eventTime, newestEvent, type Facts } from './facts.ts';
 import { listed } from './reason.ts';
 

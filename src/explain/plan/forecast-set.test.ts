@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Pod, StatefulSet, StatefulSetSpec } from '../../api/generated/types.ts';
 import type { AnyRollingUpdate } from '../../api/ordinal/any-set.ts';
 import { deepFreeze } from '../../api/meta/object.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import { volumesWithClaims } from '../../controllers/statefulset/plan/claims.ts';
 import {
   buildSetWithClaims,

@@ -2,7 +2,7 @@
 // did so far. So what is foretold is what the engine would do.
 import type { PersistentVolumeClaim, Pod, PodDisruptionBudget } from '../../api/generated/types.ts';
 import { nameOf } from '../../api/meta/object.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import { REVISION_LABEL } from '../../controllers/statefulset/plan/identity.ts';
 import { HOOK_DONE } from '../../controllers/statefulset/plan/hooks.ts';
 import { membersOf } from '../../controllers/statefulset/plan/member.ts';

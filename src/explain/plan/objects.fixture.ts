@@ -1,7 +1,7 @@
 // Objects of any kind for the tests of this folder, and their explanations as text.
 import type { ContainerStatus, Pod } from '../../api/generated/types.ts';
 import { controllerReference, type KubernetesObject } from '../../api/meta/object.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import { NOW_MS } from '../../controllers/statefulset/plan/set-builder.ts';
 import { explanationText } from '../explanation-text.ts';
 import { writeExplanation, writeStep } from '../written.ts';

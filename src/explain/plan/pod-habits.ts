@@ -3,7 +3,7 @@ import type { Pod } from '../../api/generated/types.ts';
 import { secondsToMs } from '../../api/meta/duration.ts';
 import { findCondition } from '../../api/meta/conditions.ts';
 import { nameOf } from '../../api/meta/object.ts';
-import { parseTime } from '../../base/time.ts';
+import { parseTime } from '../../base/pure/time.ts';
 import { readySinceMs } from '../../workload/plan/pod-state.ts';
 import { eventTime, type Facts } from './facts.ts';
 

@@ -27,7 +27,7 @@ import { dataDirectory, type DataDirectory } from '../directory/data-directory.t
 import { namesInUse } from '../directory/directory-mark.ts';
 import { releaseDirectory } from '../directory/directory-owner.ts';
 import { certainPort } from '../network/preferred-port.ts';
-import { untilSignal } from '../until-stopped.ts';
+import { untilSignal } from '../../base/until-stopped.ts';
 import { ordinalCommand, PROGRAM, ROOT } from '../shell/printed-commands.ts';
 import { applyAtLogin } from '../lifecycle/at-login.ts';
 import { takenPortWords } from '../lifecycle/machine-ports.ts';

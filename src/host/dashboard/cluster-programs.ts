@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { ClusterOptions } from '../../client/open-cluster.ts';
-import type { Invocation, Programs } from '../../ui/actions/job.ts';
+import type { Invocation, Programs } from '../../dashboard/actions/job.ts';
 import { stepWriter } from '../shell/write-step.ts';
 import { PROGRAM } from '../shell/printed-commands.ts';
 

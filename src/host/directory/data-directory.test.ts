@@ -12,7 +12,7 @@ import { homedir, tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { makeAuthority } from '../../apiserver/identity/certificate-authority.ts';
+import { makeAuthority } from '../../pki/certificate-authority.ts';
 import { dataDirectory, defaultDataDirectory, type DataDirectory } from './data-directory.ts';
 import { assertUsable, isOurs, namesInUse } from './directory-mark.ts';
 import { encodeOwner, ownRecord } from './owner-record.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
 import { OrdinalError } from '../../base/errors.ts';
 import { formatReference, parseImageReference } from '../../node/image/reference.ts';
-import { TarReader } from '../../node/image/store/tar-reader.ts';
+import { TarReader } from '../../archive/tar-reader.ts';
 import { askEngine, tellEngine, type Engine } from '../container/engine.ts';
 import type { NodeLayer } from './program-image.ts';
 

@@ -1,7 +1,7 @@
 // Tar archives of this machine's files, in memory, without their owners and times.
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
-import { ARCHIVE_END, dataPadding, encodeEntry } from '../../node/image/store/tar-encode.ts';
+import { ARCHIVE_END, dataPadding, encodeEntry } from '../../archive/tar-encode.ts';
 
 /** Without content it is a folder. */
 export interface Entry {

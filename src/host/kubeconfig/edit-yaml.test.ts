@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { makeAuthority } from '../../apiserver/identity/certificate-authority.ts';
+import { makeAuthority } from '../../pki/certificate-authority.ts';
 import { ownerOf, type ClusterEntry } from './cluster-entry.ts';
 import { addEntry, parseKubeconfig, removeEntry } from './edit-yaml.ts';
 

@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { makeAuthority } from '../../apiserver/identity/certificate-authority.ts';
+import { makeAuthority } from '../../pki/certificate-authority.ts';
 import { kubeconfigText } from '../../apiserver/identity/kubeconfig-file.ts';
 import type { OrdinalError } from '../../base/errors.ts';
 import { dataDirectory } from '../directory/data-directory.ts';

@@ -9,7 +9,7 @@ import { changeIfThere } from '../../apiserver/registry/object-store.ts';
 import { systemClock } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import type { Client } from '../../client/client.ts';
 import type { Store } from '../../storage/store.ts';
 

@@ -2,7 +2,7 @@
 // has no command line to parse, which is part of a fast start.
 import { closeSync, writeSync } from 'node:fs';
 import { OrdinalError, errorMessage } from '../../base/errors.ts';
-import { createConsoleLogger } from '../console-logger.ts';
+import { createConsoleLogger } from '../../base/console-logger.ts';
 import {
   createImageChannel,
   createOutsideDialer,
@@ -23,7 +23,7 @@ import { serve, type RunningServer } from './serve.ts';
 import { clusterAddressPlan } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { stoppable } from './stop-report.ts';
 import { tolerateUnreadOutput } from '../unread-output.ts';
-import { untilStopped } from '../until-stopped.ts';
+import { untilStopped } from '../../base/until-stopped.ts';
 
 export async function main(host: ProgramHost): Promise<void> {
   // What is waited for below are timers and signals, which keep no process alive by themselves.

@@ -12,7 +12,7 @@ import { OrdinalError, errorMessage, systemErrorCode } from '../../base/errors.t
 import { listenOnBoth } from '../../net/dns/listen-on-both.ts';
 import { withToolPath } from '../../node/runtime/command-runner.ts';
 import { clusterNamespaceCommand } from '../../node/runtime/sandbox/cluster-namespace.ts';
-import type { LogSettings } from '../console-logger.ts';
+import type { LogSettings } from '../../base/console-logger.ts';
 import { MORE_AUTHORITIES } from '../network/more-authorities.ts';
 import { NETWORK_PROCESS_FLAG } from '../network/network-files.ts';
 import { serverEnvironment, serverFlags } from './process-settings.ts';

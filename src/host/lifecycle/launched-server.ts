@@ -9,7 +9,7 @@ import { readServerRecord } from '../directory/server-record.ts';
 import { hideFromCaller } from './sudo-handover.ts';
 import { removeUnusedNamespace } from '../directory/unused-namespace.ts';
 import { signalProcess } from '../process/known-process.ts';
-import { INTERRUPTED, onStopSignal } from '../until-stopped.ts';
+import { INTERRUPTED, onStopSignal } from '../../base/until-stopped.ts';
 
 export interface LaunchedServer {
   readonly ready: ReadyMessage;

@@ -5,7 +5,7 @@ import { systemClock } from '../../base/clock.ts';
 import { silentLogger } from '../../base/logger.ts';
 import { systemRandom } from '../../base/random.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
-import { breakTargets, mendTarget, targetsOf } from '../cluster/break-by-api.ts';
+import { breakTargets, mendTarget, targetsOf } from '../../faults/inject-faults.ts';
 import { startTiedCluster } from './tied-cluster.ts';
 import { startLesson, type Lesson } from '../../lesson/lesson.ts';
 import { MANIFESTS } from '../../lesson/manifests.ts';

@@ -5,7 +5,7 @@ import { ordinalCommand } from '../shell/printed-commands.ts';
 import { placeArguments } from './cluster-location.ts';
 import type { RunningServer } from './serve.ts';
 import type { WaitingPod } from './stop-pods.ts';
-import type { Stoppable } from '../until-stopped.ts';
+import type { Stoppable } from '../../base/until-stopped.ts';
 
 /** Pods that are named; of the others there is only the number. */
 const NAMES_MAX = 5;

@@ -16,7 +16,7 @@ import { chooseRuntime } from '../machine/choose-runtime.ts';
 import { placeRegistries } from '../config/write-registries.ts';
 import { announce, type Announcement } from '../../cmd/up/announce.ts';
 import { applyAtLogin, assertStartsAtLogin } from './at-login.ts';
-import type { LogLevel } from '../console-logger.ts';
+import type { LogLevel } from '../../base/console-logger.ts';
 import {
   createDataDirectory,
   dataDirectory,
@@ -53,7 +53,7 @@ import { shareImages } from '../image/share-images.ts';
 import { hideFromCaller, showToCaller } from './sudo-handover.ts';
 import { isOfCaller, sudoCaller } from '../directory/sudo-caller.ts';
 import { takeDirectory } from './take-directory.ts';
-import { untilStopped } from '../until-stopped.ts';
+import { untilStopped } from '../../base/until-stopped.ts';
 
 export interface UpOptions extends PortOptions {
   readonly dataDir: string;

@@ -3,7 +3,7 @@ import { realpathSync } from 'node:fs';
 import { OrdinalError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
-import type { LogLevel } from '../console-logger.ts';
+import type { LogLevel } from '../../base/console-logger.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { mainFinding } from '../../cmd/doctor/doctor-findings.ts';
 import { sandboxAbilities } from './known-abilities.ts';

@@ -19,7 +19,7 @@ import { serviceExports } from '../../api/multicluster/service-resources.ts';
 import { LINK_NUMBER_MAX } from '../../api/multicluster/stand-ins.ts';
 import { customResourceDefinitions } from '../../api/other-resources.ts';
 import { namespaces, secrets } from '../../api/resources.ts';
-import { issuePeer, makeAuthority } from '../../apiserver/identity/certificate-authority.ts';
+import { issuePeer, makeAuthority } from '../../pki/certificate-authority.ts';
 import { systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { isLoopback } from '../../client/connection/loopback.ts';

@@ -6,7 +6,7 @@ import { leases } from '../../api/resources.ts';
 import type { SetName } from '../../backup/set-name.ts';
 import { sleep, steadyMs, type Clock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
-import { formatMicroTime } from '../../base/time.ts';
+import { formatMicroTime } from '../../base/pure/time.ts';
 import type { Site } from './site.ts';
 
 const RENEWAL_MS = 500;

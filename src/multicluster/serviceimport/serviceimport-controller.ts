@@ -16,7 +16,7 @@ import {
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import { endpointSlices, namespaces, services } from '../../api/resources.ts';
 import type { Runnable } from '../../base/runnable.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import type { ControllerContext, Watch } from '../../client/controller-context.ts';
 import { createController } from '../../client/controller.ts';
 import { watchMapped, watchObjects } from '../../client/watches.ts';

@@ -1,6 +1,6 @@
 import { encode } from 'dns-packet';
 import { expect, it } from 'vitest';
-import { present } from '../../base/assert.ts';
+import { present } from '../../base/pure/assert.ts';
 import { answerFrom, readQuery } from './answer.ts';
 import { addressRecord } from './plan/record.ts';
 import { Zone } from './zone.ts';

@@ -13,7 +13,7 @@ import { ingressClasses, ingresses } from '../../api/other-resources.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Runnable } from '../../base/runnable.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import type { ControllerContext, Watch } from '../../client/controller-context.ts';
 import { createController } from '../../client/controller.ts';
 import { createEventRecorder } from '../../client/event-recorder.ts';

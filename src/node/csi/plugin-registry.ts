@@ -3,7 +3,7 @@
 import { watch, type FSWatcher } from 'node:fs';
 import { mkdir, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { backoffMs } from '../../base/backoff.ts';
+import { backoffMs } from '../../base/pure/backoff.ts';
 import { steadyMs, type Clock, type Timer } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';

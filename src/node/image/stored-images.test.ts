@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { skipWithout } from '../runtime/needs-tools.fixture.ts';
 import { ManualClock } from '../../base/manual-clock.ts';
-import { present } from '../../base/assert.ts';
+import { present } from '../../base/pure/assert.ts';
 import { silentLogger } from '../../base/logger.ts';
 import type { ImageChannel, ImageReply, ImageRequest } from './image-messages.ts';
 import type { ImageService } from './image-service.ts';

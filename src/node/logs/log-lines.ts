@@ -1,5 +1,5 @@
 // From lines in CRI format (`<time> <stream> <F|P> <text>`) to what a reader of the log gets. PURE.
-import { parseTime } from '../../base/time.ts';
+import { parseTime } from '../../base/pure/time.ts';
 
 export interface LineOptions {
   readonly timestamps: boolean;

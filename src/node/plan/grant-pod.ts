@@ -1,6 +1,6 @@
 // What the node grants a pod: whether it may run here, how long, and with which resources.
 import type { Pod, PodStatus } from '../../api/generated/types.ts';
-import { parseTime } from '../../base/time.ts';
+import { parseTime } from '../../base/pure/time.ts';
 import type { PodVerdict } from './pod-snapshot.ts';
 import { allocationOf, withAllocation, type Allocation } from './resize.ts';
 

@@ -2,7 +2,7 @@
 // here.
 import type { NodeCondition } from '../../api/generated/types.ts';
 import { findCondition } from '../../api/meta/conditions.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import { isShort, type Room } from './node-pressure.ts';
 
 /** What of the runtime's abilities shows as a condition; true is good. */

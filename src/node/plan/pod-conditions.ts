@@ -6,7 +6,7 @@ import type {
   PodStatus,
 } from '../../api/generated/types.ts';
 import { BY_NODE } from '../../api/core/node/node-shutdown.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import { hasStarted } from './pod-phase.ts';
 import type { PodPhase } from './pod-phase.ts';
 import { isSidecar } from './pod-snapshot.ts';

@@ -1,7 +1,7 @@
 // The address plan of the cluster namespace, in one place.
 import { BlockList, isIPv4 } from 'node:net';
 import { prefixOf, USUAL_POD_NETWORK } from '../../api/core/node/pod-network.ts';
-import { assert } from '../../base/assert.ts';
+import { assert } from '../../base/pure/assert.ts';
 
 /** All pods of all nodes share one bridge. */
 export const BRIDGE_NAME = 'ordinal0';

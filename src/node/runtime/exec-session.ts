@@ -4,7 +4,7 @@ import { closeSync, constants, openSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
 import { PassThrough, type Readable, type Writable } from 'node:stream';
-import { present } from '../../base/assert.ts';
+import { present } from '../../base/pure/assert.ts';
 import { sleep, steadyMs, type Clock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { shellExitCode, type CommandRunner } from './command-runner.ts';

@@ -2,7 +2,7 @@
 // shown, so no replica and no API server has to learn of it at a certain moment.
 import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { parseIp } from '../../api/core/service/ip-validation.ts';
-import type { KeyedCertificate } from '../../apiserver/identity/certificate-authority.ts';
+import type { KeyedCertificate } from '../../pki/certificate-authority.ts';
 import {
   alternativeNames,
   authorityExtension,
@@ -12,7 +12,7 @@ import {
   subjectKeyExtension,
   subjectName,
   usageExtensions,
-} from '../../apiserver/identity/certificate-builder.ts';
+} from '../../pki/certificate-builder.ts';
 
 const DAY_MS = 86_400_000;
 const LIFE_MS = 360 * DAY_MS;

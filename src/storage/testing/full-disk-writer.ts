@@ -2,7 +2,7 @@
 // `full-disk-writer DIRECTORY`; ends with 0 if nothing was lost at any time.
 import { appendFileSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { assert } from '../../base/assert.ts';
+import { assert } from '../../base/pure/assert.ts';
 import { systemErrorCode } from '../../base/errors.ts';
 import { nextEventLoopTurn } from '../commit-queue.ts';
 import { createDiskStore } from '../disk-store.ts';

@@ -1,7 +1,7 @@
 // Which of several equal pods goes first: what does least is missed least.
 import type { Pod } from '../../api/generated/types.ts';
 import { uidOf } from '../../api/meta/object.ts';
-import { parseTime } from '../../base/time.ts';
+import { parseTime } from '../../base/pure/time.ts';
 import { isAvailable, isReady, readySinceMs } from './pod-state.ts';
 
 const PHASES = ['Pending', 'Unknown', 'Running'];

@@ -14,8 +14,8 @@ import { canonicalQuantity, formatQuantity, wholeQuantity } from '../../../api/m
 import { notFound } from '../../../api/meta/status-error.ts';
 import { groupVersion, type ResourceDefinition } from '../../../api/resource-definition.ts';
 import { nodes, pods } from '../../../api/resources.ts';
-import { present } from '../../../base/assert.ts';
-import { formatTime } from '../../../base/time.ts';
+import { present } from '../../../base/pure/assert.ts';
+import { formatTime } from '../../../base/pure/time.ts';
 import { unstored, type ApiRequest, type ApiResponse } from '../../api-request.ts';
 import type { NodeUsage, Usage } from '../../../base/node-connection.ts';
 import { collectionPrefix } from '../../registry/object-keys.ts';

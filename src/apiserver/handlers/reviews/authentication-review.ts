@@ -3,7 +3,7 @@
 import type { SelfSubjectReview, TokenReview } from '../../../api/generated/types.ts';
 import { isBlank } from '../../../api/core/field-rules.ts';
 import { badRequest } from '../../../api/meta/status-error.ts';
-import { formatTime } from '../../../base/time.ts';
+import { formatTime } from '../../../base/pure/time.ts';
 import type { UserInfo } from '../../api-request.ts';
 import type { Handler } from '../handler-context.ts';
 import { answer } from './review.ts';

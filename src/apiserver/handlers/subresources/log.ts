@@ -3,7 +3,7 @@ import { fieldPath, forbidden, invalidValue } from '../../../api/meta/field-erro
 import { TimeError, canonicalTime } from '../../../api/meta/time.ts';
 import { badRequest, invalid } from '../../../api/meta/status-error.ts';
 import type { StatusCause } from '../../../api/meta/status-error.ts';
-import { parseTime } from '../../../base/time.ts';
+import { parseTime } from '../../../base/pure/time.ts';
 import type { ApiResponse } from '../../api-request.ts';
 import type { LogOptions } from '../../../base/node-connection.ts';
 import { isTrue } from '../../request-info.ts';

@@ -12,7 +12,7 @@ import { gzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { ApiResponse } from '../../api-request.ts';
 import type { NodeConnection, Usage } from '../../../base/node-connection.ts';
-import { makeAuthority } from '../../identity/certificate-authority.ts';
+import { makeAuthority } from '../../../pki/certificate-authority.ts';
 import { createTestApi, type TestApi } from '../../testing/test-api.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';

@@ -14,7 +14,7 @@ import { badRequest, conflict, invalid, statusError } from '../../../api/meta/st
 import type { StatusCause } from '../../../api/meta/status-error.ts';
 import { nodes, pods, secrets } from '../../../api/resources.ts';
 import type { ResourceDefinition } from '../../../api/resource-definition.ts';
-import { formatTime } from '../../../base/time.ts';
+import { formatTime } from '../../../base/pure/time.ts';
 import { admitPart } from '../../admission/admit-part.ts';
 import { unstored } from '../../api-request.ts';
 import type { ObjectResponse } from '../../api-request.ts';

@@ -1,7 +1,7 @@
 // Which start of a cron job is due, and when to look again.
 import type { CronJob } from '../../../api/generated/types.ts';
 import { cronTimes, type CronTimes } from '../../../api/batch/cron-times.ts';
-import { liesAhead, parseTime } from '../../../base/time.ts';
+import { liesAhead, parseTime } from '../../../base/pure/time.ts';
 
 /** So many missed starts are worth a warning. */
 const MISSED_MAX = 100;

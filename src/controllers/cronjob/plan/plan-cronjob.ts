@@ -2,7 +2,7 @@
 import type { CronJob, CronJobStatus, Job, ObjectReference } from '../../../api/generated/types.ts';
 import { zonedTime } from '../../../api/batch/cron-times.ts';
 import { controllerReference, isTerminating, nameOf, uidOf } from '../../../api/meta/object.ts';
-import { formatTime, parseTime } from '../../../base/time.ts';
+import { formatTime, parseTime } from '../../../base/pure/time.ts';
 import { endOf } from '../../../workload/plan/job-end.ts';
 import { dueTime } from './due-time.ts';
 

@@ -1,7 +1,7 @@
 // Conditions of a deployment. What is said anew goes to the end; what says the same stays as it is.
 import type { DeploymentCondition } from '../../../api/generated/types.ts';
 import { findCondition, removeCondition } from '../../../api/meta/conditions.ts';
-import { formatTime } from '../../../base/time.ts';
+import { formatTime } from '../../../base/pure/time.ts';
 
 export type Conditions = readonly DeploymentCondition[];
 

@@ -2,7 +2,7 @@
 import type { Deployment, DeploymentStatus, ReplicaSet } from '../../../api/generated/types.ts';
 import { findCondition, removeCondition } from '../../../api/meta/conditions.ts';
 import { nameOf } from '../../../api/meta/object.ts';
-import { parseTime } from '../../../base/time.ts';
+import { parseTime } from '../../../base/pure/time.ts';
 import { state, type Conditions } from './deployment-conditions.ts';
 import { maxUnavailable, replicasOf } from './fenceposts.ts';
 import { allSets, availableOf, sizeOf, total, type Sets } from './replica-sets.ts';

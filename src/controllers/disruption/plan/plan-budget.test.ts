@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod, PodDisruptionBudget } from '../../../api/generated/types.ts';
-import { formatTime } from '../../../base/time.ts';
+import { formatTime } from '../../../base/pure/time.ts';
 import { failedStatus, needsScale, planBudget } from './plan-budget.ts';
 
 const NOW_MS = Date.UTC(2026, 0, 1);

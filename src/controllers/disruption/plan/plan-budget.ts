@@ -4,7 +4,7 @@ import type { Condition, Pod, PodDisruptionBudget } from '../../../api/generated
 import { findCondition, isConditionTrue, setCondition } from '../../../api/meta/conditions.ts';
 import { semanticEqual } from '../../../api/meta/json-equal.ts';
 import { isTerminating, nameOf } from '../../../api/meta/object.ts';
-import { formatTime, liesAhead, parseTime } from '../../../base/time.ts';
+import { formatTime, liesAhead, parseTime } from '../../../base/pure/time.ts';
 import { shareOf } from '../../../workload/plan/share.ts';
 
 export type BudgetStatus = NonNullable<PodDisruptionBudget['status']>;

@@ -8,7 +8,7 @@ import {
   parseQuantity,
   quantityMillis,
 } from '../../../api/meta/quantity.ts';
-import { liesAhead, parseTime } from '../../../base/time.ts';
+import { liesAhead, parseTime } from '../../../base/pure/time.ts';
 
 /** A pod that starts uses more than it will later: what is measured then tells little. */
 const STARTING_MS = 300_000;

@@ -1,7 +1,7 @@
 // Whether a job is decided: it has succeeded or failed before its last pod is gone.
 import type { Pod } from '../../../api/generated/types.ts';
 import { findCondition, isConditionTrue } from '../../../api/meta/conditions.ts';
-import { parseTime } from '../../../base/time.ts';
+import { parseTime } from '../../../base/pure/time.ts';
 import { countOf } from './index-set.ts';
 import { hasFailed } from './job-pod.ts';
 import type { JobView } from './job-view.ts';

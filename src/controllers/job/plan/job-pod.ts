@@ -2,7 +2,7 @@
 import type { ContainerStatus, JobSpec, Pod } from '../../../api/generated/types.ts';
 import { findCondition } from '../../../api/meta/conditions.ts';
 import { isTerminating } from '../../../api/meta/object.ts';
-import { parseTime } from '../../../base/time.ts';
+import { parseTime } from '../../../base/pure/time.ts';
 
 /** Keeps a pod until the job has counted it. */
 export const TRACKING = 'batch.kubernetes.io/job-tracking';

@@ -3,7 +3,7 @@
 import type { Job, JobCondition, JobStatus, Pod } from '../../../api/generated/types.ts';
 import { findCondition, isConditionTrue } from '../../../api/meta/conditions.ts';
 import { isTerminating, uidOf } from '../../../api/meta/object.ts';
-import { formatTime } from '../../../base/time.ts';
+import { formatTime } from '../../../base/pure/time.ts';
 import { isGoing, isReady } from '../../../workload/plan/pod-state.ts';
 import { countOf, formatIndexSet, hasIndex, parseIndexSet } from './index-set.ts';
 import { hasFailed, hasSucceeded, indexOf, isTracked } from './job-pod.ts';

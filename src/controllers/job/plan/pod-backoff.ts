@@ -2,8 +2,8 @@
 // Those that ended with their node are replaced at once.
 import { isEndedByNode } from '../../../api/core/node/node-shutdown.ts';
 import type { Pod } from '../../../api/generated/types.ts';
-import { backoffMs } from '../../../base/backoff.ts';
-import { liesAhead } from '../../../base/time.ts';
+import { backoffMs } from '../../../base/pure/backoff.ts';
+import { liesAhead } from '../../../base/pure/time.ts';
 import { earlierFailures, endedMs } from './job-pod.ts';
 
 const BACKOFF = { initialMs: 10_000, maxMs: 600_000 };

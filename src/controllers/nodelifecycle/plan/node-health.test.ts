@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Lease, Node, NodeCondition } from '../../../api/generated/types.ts';
-import { formatTime } from '../../../base/time.ts';
+import { formatTime } from '../../../base/pure/time.ts';
 import { judgeHealth, type HealthVerdict, type NodeHealth } from './node-health.ts';
 
 const START_MS = Date.UTC(2026, 0, 1);

@@ -2,7 +2,7 @@
 // saw a heartbeat, not those that nodes write: their clocks may differ.
 import type { Lease, Node, NodeCondition } from '../../../api/generated/types.ts';
 import { findCondition } from '../../../api/meta/conditions.ts';
-import { formatTime, parseTime } from '../../../base/time.ts';
+import { formatTime, parseTime } from '../../../base/pure/time.ts';
 
 /** What is remembered of a node from look to look. */
 export interface NodeHealth {

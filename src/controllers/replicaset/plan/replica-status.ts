@@ -2,7 +2,7 @@
 import type { Pod, ReplicaSetCondition } from '../../../api/generated/types.ts';
 import { findCondition, removeCondition } from '../../../api/meta/conditions.ts';
 import { jsonEqual } from '../../../api/meta/json-equal.ts';
-import { formatTime } from '../../../base/time.ts';
+import { formatTime } from '../../../base/pure/time.ts';
 import { availableInMs, isAvailable, isReady } from '../../../workload/plan/pod-state.ts';
 import {
   countsTerminating,

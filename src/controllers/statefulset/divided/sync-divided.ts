@@ -12,7 +12,7 @@ import {
 } from '../../../api/ordinal/any-set.ts';
 import { formatOrdinals, ordinalsIn, parseOrdinals } from '../../../api/ordinal/ordinal-ranges.ts';
 import { pods } from '../../../api/resources.ts';
-import { formatTime } from '../../../base/time.ts';
+import { formatTime } from '../../../base/pure/time.ts';
 import { awaitedOrdinals, awaitsRestore } from '../plan/divided/awaited-members.ts';
 import { isFenced, movedOrdinals, nextDivision } from '../plan/divided/division.ts';
 import { CLUSTERS_READY, linkFaults, readyMembers } from '../plan/divided/report.ts';

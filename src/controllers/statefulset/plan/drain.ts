@@ -3,7 +3,7 @@
 import type { Node, Pod } from '../../../api/generated/types.ts';
 import { nameOf } from '../../../api/meta/object.ts';
 import { HANDED_OVER } from '../../../api/ordinal/any-set.ts';
-import { formatTime, liesAhead, parseTime } from '../../../base/time.ts';
+import { formatTime, liesAhead, parseTime } from '../../../base/pure/time.ts';
 import { isRunningReady } from '../../../workload/plan/pod-state.ts';
 import { isBuiltBySet } from './hook-target.ts';
 import { isLeaving, leads, runHook } from './hooks.ts';

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../../api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../api/ordinal/any-set.ts';
-import { formatTime } from '../../../base/time.ts';
+import { formatTime } from '../../../base/pure/time.ts';
 import { guardFaults, withGuard } from './fence.ts';
 import { fencedSecondsOf, guardIn } from './guard-container.ts';
 import { actionsOf, decide, members, texts } from './rules-test-kit.ts';

@@ -4,7 +4,7 @@
 import type { Pod } from '../../../api/generated/types.ts';
 import { uidOf } from '../../../api/meta/object.ts';
 import type { AnySet } from '../../../api/ordinal/any-set.ts';
-import { parseTime } from '../../../base/time.ts';
+import { parseTime } from '../../../base/pure/time.ts';
 import { isRunningReady, isTerminating } from '../../../workload/plan/pod-state.ts';
 import { addGuard, fencedSecondsOf } from './guard-container.ts';
 import { ordinalOf } from './identity.ts';

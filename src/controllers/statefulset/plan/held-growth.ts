@@ -4,7 +4,7 @@ import type { PersistentVolumeClaim, Pod } from '../../../api/generated/types.ts
 import { findCondition } from '../../../api/meta/conditions.ts';
 import { nameOf } from '../../../api/meta/object.ts';
 import { LOCAL_PROVISIONER } from '../../../api/storage/volume-disk.ts';
-import { liesAhead, parseTime } from '../../../base/time.ts';
+import { liesAhead, parseTime } from '../../../base/pure/time.ts';
 import { claimNames } from './claims.ts';
 import type { Snapshot } from './snapshot.ts';
 

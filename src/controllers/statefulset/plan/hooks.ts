@@ -4,7 +4,7 @@ import type { Pod } from '../../../api/generated/types.ts';
 import { matches } from '../../../api/meta/labels.ts';
 import { nameOf, uidOf } from '../../../api/meta/object.ts';
 import type { AnySet } from '../../../api/ordinal/any-set.ts';
-import { liesAhead, parseTime } from '../../../base/time.ts';
+import { liesAhead, parseTime } from '../../../base/pure/time.ts';
 import { isRunningReady, isTerminating } from '../../../workload/plan/pod-state.ts';
 import { parsedSelector } from '../../../workload/plan/selector.ts';
 import { isBuiltBySet, withContainer } from './hook-target.ts';

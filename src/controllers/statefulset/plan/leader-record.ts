@@ -2,7 +2,7 @@
 import type { Pod } from '../../../api/generated/types.ts';
 import { nameOf } from '../../../api/meta/object.ts';
 import type { AnySet, AnySetStatus } from '../../../api/ordinal/any-set.ts';
-import { formatTime } from '../../../base/time.ts';
+import { formatTime } from '../../../base/pure/time.ts';
 import { leads } from './hooks.ts';
 
 export type LeaderRecord = NonNullable<AnySetStatus['leader']>;

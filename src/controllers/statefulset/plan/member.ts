@@ -4,7 +4,7 @@ import type { ControllerRevision, Pod } from '../../../api/generated/types.ts';
 import type { AnySet } from '../../../api/ordinal/any-set.ts';
 import { matches } from '../../../api/meta/labels.ts';
 import { nameOf, namespaceOf } from '../../../api/meta/object.ts';
-import { sharedText } from '../../../base/shared-text.ts';
+import { sharedText } from '../../../base/pure/shared-text.ts';
 import {
   isCreated,
   isReady,

@@ -4,7 +4,7 @@ import type { Pod } from '../../../api/generated/types.ts';
 import type { AnySet, AnySetStatus } from '../../../api/ordinal/any-set.ts';
 import { PENDING } from '../../../api/meta/kstatus.ts';
 import { nameOf, uidOf } from '../../../api/meta/object.ts';
-import { formatTime } from '../../../base/time.ts';
+import { formatTime } from '../../../base/pure/time.ts';
 import { ordinalOf, revisionOf } from './identity.ts';
 import { isTerminating } from '../../../workload/plan/pod-state.ts';
 import type { Layout } from './slots.ts';

@@ -2,7 +2,7 @@
 import type { Pod } from '../../../api/generated/types.ts';
 import type { AnySet } from '../../../api/ordinal/any-set.ts';
 import { nameOf, uidOf } from '../../../api/meta/object.ts';
-import { sharedText } from '../../../base/shared-text.ts';
+import { sharedText } from '../../../base/pure/shared-text.ts';
 import { storageMatches, volumesWithClaims } from './claims.ts';
 import { withGuard } from './fence.ts';
 import { heirWait, needsItsClaims } from './departures.ts';

@@ -5,7 +5,7 @@ import type { Pod } from '../../../api/generated/types.ts';
 import { findCondition } from '../../../api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../../../api/meta/object.ts';
 import type { AnySet } from '../../../api/ordinal/any-set.ts';
-import { liesAhead, parseTime } from '../../../base/time.ts';
+import { liesAhead, parseTime } from '../../../base/pure/time.ts';
 import { quorumSize } from '../../../workload/plan/share.ts';
 import { heirWait } from './departures.ts';
 import { endPod, HOOK_DONE, isLeaving } from './hooks.ts';

@@ -5,7 +5,7 @@ import { withKstatus } from '../../../api/meta/kstatus.ts';
 import { isTerminating } from '../../../api/meta/object.ts';
 import type { AnySet, AnySetCondition, AnySetStatus } from '../../../api/ordinal/any-set.ts';
 import { unknownOverrideFields } from '../../../api/ordinal/overrides.ts';
-import { formatTime } from '../../../base/time.ts';
+import { formatTime } from '../../../base/pure/time.ts';
 import { placesOf } from './places.ts';
 
 export const SYNC_FAILED = 'SyncFailed';

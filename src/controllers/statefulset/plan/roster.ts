@@ -5,7 +5,7 @@
 import type { Pod } from '../../../api/generated/types.ts';
 import type { AnySet } from '../../../api/ordinal/any-set.ts';
 import { nameOf } from '../../../api/meta/object.ts';
-import { changesBetween, type ListChanges, ListMemory } from '../../../base/list-memory.ts';
+import { changesBetween, type ListChanges, ListMemory } from '../../../base/pure/list-memory.ts';
 import { isAvailableSince } from '../../../workload/plan/pod-state.ts';
 import { isToMigrate } from './claims.ts';
 import { awaitsRestart } from './held-growth.ts';

@@ -2,7 +2,7 @@
 import { findCondition, setCondition } from '../../../api/meta/conditions.ts';
 import { formatSelector } from '../../../api/meta/labels.ts';
 import type { AnySet, AnySetCondition, AnySetStatus } from '../../../api/ordinal/any-set.ts';
-import { formatTime, parseTime } from '../../../base/time.ts';
+import { formatTime, parseTime } from '../../../base/pure/time.ts';
 import { parsedSelector } from '../../../workload/plan/selector.ts';
 import { joinedMembers } from './joined.ts';
 import { sharedNameOf, type Slot } from './member.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../../api/generated/types.ts';
 import { deepFreeze } from '../../../api/meta/object.ts';
-import { formatTime } from '../../../base/time.ts';
+import { formatTime } from '../../../base/pure/time.ts';
 import { GATES } from './gates.ts';
 import { plan } from './plan.ts';
 import {

@@ -3,7 +3,7 @@
 import { secondsToMs } from '../../../api/meta/duration.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../api/generated/types.ts';
 import { nameOf } from '../../../api/meta/object.ts';
-import { parseTime } from '../../../base/time.ts';
+import { parseTime } from '../../../base/pure/time.ts';
 import { GATES, type GateName } from './gates.ts';
 import {
   isAvailable,

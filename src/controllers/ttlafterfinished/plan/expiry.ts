@@ -1,7 +1,7 @@
 // When a finished job goes by itself.
 import type { Job } from '../../../api/generated/types.ts';
 import { isTerminating } from '../../../api/meta/object.ts';
-import { parseTime } from '../../../base/time.ts';
+import { parseTime } from '../../../base/pure/time.ts';
 import { endOf } from '../../../workload/plan/job-end.ts';
 
 /** Milliseconds since the epoch; undefined: not at all, or it goes already. */

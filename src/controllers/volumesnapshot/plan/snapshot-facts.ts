@@ -10,8 +10,8 @@ import type {
   VolumeSnapshotContent,
 } from '../../../api/snapshot/snapshot-resources.ts';
 import { LOCAL_PROVISIONER } from '../../../api/storage/volume-disk.ts';
-import { assert } from '../../../base/assert.ts';
-import { formatTime } from '../../../base/time.ts';
+import { assert } from '../../../base/pure/assert.ts';
+import { formatTime } from '../../../base/pure/time.ts';
 
 /** On a claim while a snapshot is taken of it. */
 export const CLAIM_FINALIZER = 'snapshot.storage.kubernetes.io/pvc-as-source-protection';

@@ -1,6 +1,6 @@
 // What Deployments, DaemonSets and Jobs wait for alike: their end, their controller, new pods.
 import { nameOf, type KubernetesObject } from '../../../api/meta/object.ts';
-import { formatTime, parseTime } from '../../../base/time.ts';
+import { formatTime, parseTime } from '../../../base/pure/time.ts';
 import { kubectlWords, unfinalizeCommand } from '../command.ts';
 import { PATIENCE_MS } from '../controller-silence.ts';
 import { explainRefusal } from '../explain-creation.ts';

@@ -1,7 +1,7 @@
 // Why a CronJob starts no Job, or what became of its last one.
 import type { CronJob, Job } from '../../../api/generated/types.ts';
 import { isControlledBy, nameOf, namespaceOf } from '../../../api/meta/object.ts';
-import { formatTime } from '../../../base/time.ts';
+import { formatTime } from '../../../base/pure/time.ts';
 import { dueTime, type DueTime } from '../../../controllers/cronjob/plan/due-time.ts';
 import { endOf } from '../../../workload/plan/job-end.ts';
 import { kubectl, kubectlWords, patchCommand } from '../command.ts';

@@ -5,7 +5,7 @@ import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { PassThrough, type Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
-import { issuePeer, makeAuthority } from '../../../apiserver/identity/certificate-authority.ts';
+import { issuePeer, makeAuthority } from '../../../pki/certificate-authority.ts';
 import { systemClock, type Clock } from '../../../base/clock.ts';
 import { ManualClock } from '../../../base/manual-clock.ts';
 import type { Flow, TunnelOptions } from '../carrier.ts';

@@ -4,7 +4,7 @@ import type { ClientHttp2Session, ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo, Server } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
-import { backoffMs } from '../../../base/backoff.ts';
+import { backoffMs } from '../../../base/pure/backoff.ts';
 import type { Clock, Timer } from '../../../base/clock.ts';
 import { errorMessage } from '../../../base/errors.ts';
 import type { Flow, Tunnel, TunnelOptions } from '../carrier.ts';

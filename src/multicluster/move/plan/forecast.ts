@@ -4,7 +4,7 @@ import { findCondition } from '../../../api/meta/conditions.ts';
 import { matches } from '../../../api/meta/labels.ts';
 import { nameOf } from '../../../api/meta/object.ts';
 import { parseQuantity, quantityToNumber } from '../../../api/meta/quantity.ts';
-import { parseTime } from '../../../base/time.ts';
+import { parseTime } from '../../../base/pure/time.ts';
 import { parsedSelector } from '../../../workload/plan/selector.ts';
 import { roomOf } from './new-objects.ts';
 import { isForOnePod } from '../../../volume-copy/plan/helper-pod.ts';

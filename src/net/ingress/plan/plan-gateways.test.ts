@@ -8,7 +8,7 @@ import {
   type RouteRule,
 } from '../../../api/gateway/gateway-resources.ts';
 import { provideRegexEngine } from '../../../api/meta/pattern.ts';
-import { present } from '../../../base/assert.ts';
+import { present } from '../../../base/pure/assert.ts';
 import { changedPath, redirectLocation } from './change-request.ts';
 import { factsWith, gatewayWith, routeWith, to, whoGets } from './http.fixture.ts';
 import { chooseBackend } from './match-request.ts';

@@ -19,13 +19,13 @@ import {
   keyText,
   makeAuthority,
   readAuthority,
-} from '../../../apiserver/identity/certificate-authority.ts';
+} from '../../../pki/certificate-authority.ts';
 import {
   alternativeNames,
   buildCertificate,
   encodeNames,
   subjectName,
-} from '../../../apiserver/identity/certificate-builder.ts';
+} from '../../../pki/certificate-builder.ts';
 import { ManualClock } from '../../../base/manual-clock.ts';
 import { NO_CHANGES, type Rule, type Scheme, type Site } from '../plan/routes.ts';
 import { machineSockets } from '../../services/listener-sockets.ts';

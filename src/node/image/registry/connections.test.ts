@@ -5,7 +5,7 @@ import { connect, type AddressInfo, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { issueServer, makeAuthority } from '../../../apiserver/identity/certificate-authority.ts';
+import { issueServer, makeAuthority } from '../../../pki/certificate-authority.ts';
 import { parseImageReference } from '../reference.ts';
 import { createRegistryClient, type RegistryClient } from './client.ts';
 import type { ImagePullError } from './pull-error.ts';

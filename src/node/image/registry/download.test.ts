@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { present } from '../../../base/assert.ts';
+import { present } from '../../../base/pure/assert.ts';
 import { parseImageReference } from '../reference.ts';
 import type { RegistryClient } from './client.ts';
 import type { ImagePullError } from './pull-error.ts';

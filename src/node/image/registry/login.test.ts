@@ -4,7 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { present } from '../../../base/assert.ts';
+import { present } from '../../../base/pure/assert.ts';
 import { parseImageReference } from '../reference.ts';
 import type { RegistryClient, RemoteImage } from './client.ts';
 import type { Credential } from './credentials.ts';

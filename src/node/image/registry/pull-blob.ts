@@ -1,6 +1,6 @@
 // Pulls a blob of an image from wherever it lies: the endpoints of the image, and the addresses
 // that its manifest names. The digest decides, so any place will do.
-import { present } from '../../../base/assert.ts';
+import { present } from '../../../base/pure/assert.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { ImageReference } from '../reference.ts';
 import { downloadBlob, type BlobSource } from './download.ts';

@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { issueServer, makeAuthority } from '../../../apiserver/identity/certificate-authority.ts';
+import { issueServer, makeAuthority } from '../../../pki/certificate-authority.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { parseImageReference } from '../reference.ts';
 import { createRegistryClient, type RegistryClient, type RemoteImage } from './client.ts';

@@ -1,5 +1,5 @@
 // Patience with registries that fail now and then.
-import { backoffMs } from '../../../base/backoff.ts';
+import { backoffMs } from '../../../base/pure/backoff.ts';
 import { sleep, type Clock } from '../../../base/clock.ts';
 import { RegistryFailure } from './registry-failure.ts';
 

@@ -15,8 +15,8 @@ import { pipeline } from 'node:stream/promises';
 import { OrdinalError } from '../../../base/errors.ts';
 import { decompress } from './decompress.ts';
 import { partsOf } from './layer-view.ts';
-import { damaged } from './tar-entry.ts';
-import { TarReader } from './tar-reader.ts';
+import { damaged } from '../../../archive/tar-entry.ts';
+import { TarReader } from '../../../archive/tar-reader.ts';
 
 export interface ArchiveFiles {
   readonly names: readonly string[];

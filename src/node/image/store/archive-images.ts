@@ -5,7 +5,7 @@ import { choosePlatform, formatPlatform, type Platform } from '../platform.ts';
 import type { ArchiveFiles } from './archive-files.ts';
 import { digestName, isDigest, sha256 } from './digest.ts';
 import { isObject } from './image-config.ts';
-import { damaged } from './tar-entry.ts';
+import { damaged } from '../../../archive/tar-entry.ts';
 
 export interface ArchivedImage {
   readonly config: Buffer;

@@ -5,7 +5,7 @@ import type { Duplex, Readable, Writable } from 'node:stream';
 import * as zlib from 'node:zlib';
 import { errorMessage, OrdinalError } from '../../../base/errors.ts';
 import { commandRunner, missingTools } from '../../runtime/command-runner.ts';
-import { damaged } from './tar-entry.ts';
+import { damaged } from '../../../archive/tar-entry.ts';
 
 /** Larger pieces cost fewer trips between threads. */
 const CHUNK_BYTES = 256 * 1024;

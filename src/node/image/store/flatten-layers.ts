@@ -1,7 +1,7 @@
 // Mount options have to fit into one page, which about 60 layers do. Of an image with more, the
 // lowest become one directory, which shares their files by hard links.
 import { join } from 'node:path';
-import { present } from '../../../base/assert.ts';
+import { present } from '../../../base/pure/assert.ts';
 import { digestName } from './digest.ts';
 import { DEFAULT_ATTRIBUTES, DirectoryNode, SymlinkNode } from './layer-tree.ts';
 import {
@@ -14,7 +14,7 @@ import {
   readTree,
 } from './layer-store.ts';
 import { removeTrees, type StoreContext } from './store-context.ts';
-import { encodeEntry, type OutgoingEntry } from './tar-encode.ts';
+import { encodeEntry, type OutgoingEntry } from '../../../archive/tar-encode.ts';
 import { TarExtraction } from './tar-extraction.ts';
 import { claim, type Workspace } from './workspace.ts';
 

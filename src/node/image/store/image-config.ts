@@ -1,6 +1,6 @@
 // What an image says about the containers that are made of it. Images come from anywhere, so a
 // field of another type than expected counts as absent.
-import { damaged } from './tar-entry.ts';
+import { damaged } from '../../../archive/tar-entry.ts';
 
 export interface ImageConfig {
   readonly architecture: string | undefined;

@@ -11,9 +11,9 @@ import {
   visibleBelow,
   type Place,
 } from './layer-view.ts';
-import { dataPadding, encodeEntry, type OutgoingEntry } from './tar-encode.ts';
-import { damaged, type FileAttributes, type TarEntry } from './tar-entry.ts';
-import type { TarHandler } from './tar-reader.ts';
+import { dataPadding, encodeEntry, type OutgoingEntry } from '../../../archive/tar-encode.ts';
+import { damaged, type FileAttributes, type TarEntry } from '../../../archive/tar-entry.ts';
+import type { TarHandler } from '../../../archive/tar-reader.ts';
 import { listHidden } from './whiteouts.ts';
 
 /** What takes the new archive. */

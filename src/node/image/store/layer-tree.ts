@@ -1,6 +1,6 @@
 // The names in an image, as a tree: what layers mean depends on what is below them. Files are only
 // numbers in it, because an image can have a million.
-import type { FileAttributes } from './tar-entry.ts';
+import type { FileAttributes } from '../../../archive/tar-entry.ts';
 
 /** A file (or anything without entries): the number of the layer that has it. */
 type FileNode = number;

@@ -1,6 +1,6 @@
 // The image as it looks while a layer is being written: its own tree over the merged one below.
 // Paths are followed as they would be inside a container whose root this is.
-import { damaged } from './tar-entry.ts';
+import { damaged } from '../../../archive/tar-entry.ts';
 import { DirectoryNode, SymlinkNode, WHITEOUT, type TreeNode } from './layer-tree.ts';
 
 /** A place where a directory is, or would be. */

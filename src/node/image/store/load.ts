@@ -10,7 +10,7 @@ import { parseImageConfig } from './image-config.ts';
 import type { ImageImport } from './image-import.ts';
 import type { StoredImage } from './image-records.ts';
 import type { ImageStore } from './image-store.ts';
-import { damaged } from './tar-entry.ts';
+import { damaged } from '../../../archive/tar-entry.ts';
 
 export interface LoadOptions {
   /** Path of an archive or of an OCI layout's directory, or the archive as it comes. */

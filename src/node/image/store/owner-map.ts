@@ -1,7 +1,7 @@
 // What of a file's attributes can be written where we run: owners that the namespace has, extended
 // attributes that mean the same here as in the image.
 import { runOrThrow, type CommandRunner } from '../../runtime/command-runner.ts';
-import type { FileAttributes } from './tar-entry.ts';
+import type { FileAttributes } from '../../../archive/tar-entry.ts';
 
 export type AttributeMap = (attributes: FileAttributes) => FileAttributes;
 

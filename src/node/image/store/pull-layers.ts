@@ -2,7 +2,7 @@
 // unpacked as soon as it is there and those below it are done.
 import { chainIdsOf } from './digest.ts';
 import type { ImageImport } from './image-import.ts';
-import { damaged } from './tar-entry.ts';
+import { damaged } from '../../../archive/tar-entry.ts';
 
 export interface PullOptions<Descriptor extends { readonly digest: string }> {
   readonly into: Pick<ImageImport, 'addLayer' | 'blobFile' | 'dropBlob' | 'hasLayer'>;

@@ -7,8 +7,8 @@ import { describe, expect, test } from 'vitest';
 import { commandRunner, missingTools, runOrThrow } from '../../runtime/command-runner.ts';
 import { loadArchive } from './load.ts';
 import { layerBench, OWN_NAMESPACE, overlayRefusal, runInImage } from './overlay-test-kit.ts';
-import type { TarEntry } from './tar-entry.ts';
-import { TarReader } from './tar-reader.ts';
+import type { TarEntry } from '../../../archive/tar-entry.ts';
+import { TarReader } from '../../../archive/tar-reader.ts';
 
 const bench = await layerBench(OWN_NAMESPACE);
 const missing = missingTools(['umoci', 'skopeo', 'setcap']);

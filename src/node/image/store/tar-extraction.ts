@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { OrdinalError } from '../../../base/errors.ts';
 import { runOrThrow, type CommandRunner } from '../../runtime/command-runner.ts';
 import type { RewriterOutput } from './layer-rewriter.ts';
-import { ARCHIVE_END } from './tar-encode.ts';
+import { ARCHIVE_END } from '../../../archive/tar-encode.ts';
 
 /** Enough of what tar says to explain its failure. */
 const ERROR_TEXT_MAX = 4000;

@@ -9,8 +9,8 @@ import { decompress } from './decompress.ts';
 import { LayerRewriter, type RewriterOptions } from './layer-rewriter.ts';
 import type { DirectoryNode } from './layer-tree.ts';
 import { TarExtraction } from './tar-extraction.ts';
-import { damaged } from './tar-entry.ts';
-import { TarReader } from './tar-reader.ts';
+import { damaged } from '../../../archive/tar-entry.ts';
+import { TarReader } from '../../../archive/tar-reader.ts';
 
 export interface LayerLimits {
   /** Bytes of one layer's archive, unpacked. */

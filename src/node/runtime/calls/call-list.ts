@@ -1,6 +1,6 @@
 // Writes down system calls for the program in machine-code.ts: a small assembler with labels, words
 // for results and a message for each call that may fail.
-import { assert } from '../../../base/assert.ts';
+import { assert } from '../../../base/pure/assert.ts';
 import { callNumber, type CallName } from './linux-calls.ts';
 import { ERROR_TEXT_BYTES, errorTextsAddress, LIST_ADDRESS } from './machine-code.ts';
 

@@ -9,7 +9,7 @@ import {
   isDivided,
 } from '../../../../api/ordinal/any-set.ts';
 import { formatOrdinals } from '../../../../api/ordinal/ordinal-ranges.ts';
-import { formatTime } from '../../../../base/time.ts';
+import { formatTime } from '../../../../base/pure/time.ts';
 import { isRunningReady } from '../../../../workload/plan/pod-state.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
 import { awaitedIn } from './awaited-members.ts';

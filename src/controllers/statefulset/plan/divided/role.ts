@@ -1,7 +1,7 @@
 // Which of the clusters of a set decides (OS-705 … OS-707): that of the newest division, which all
 // of them have in the status of their objects.
 import type { Division } from '../../../../api/ordinal/any-set.ts';
-import { formatTime } from '../../../../base/time.ts';
+import { formatTime } from '../../../../base/pure/time.ts';
 import { compareHomes, holdersOf, isFenced, isNewer, unaccounted } from './division.ts';
 import { entryOf, type Sight } from './sight.ts';
 

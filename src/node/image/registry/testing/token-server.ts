@@ -4,7 +4,7 @@ import { createPrivateKey, sign, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { makeAuthority } from '../../../../apiserver/identity/certificate-authority.ts';
+import { makeAuthority } from '../../../../pki/certificate-authority.ts';
 
 export interface TokenServer {
   /** Where tokens are asked for. */

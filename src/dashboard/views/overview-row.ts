@@ -1,5 +1,5 @@
 // A workload in one line of the first page.
-import { parseTime } from '../../base/time.ts';
+import { parseTime } from '../../base/pure/time.ts';
 import { readySinceMs } from '../../workload/plan/pod-state.ts';
 import type { Usage } from '../cluster/usage-history.ts';
 import type { Workload } from '../cluster/workloads.ts';

@@ -1,5 +1,5 @@
 // Log lines for people or machines on standard error: `--output json` gives JSON lines.
-import type { LogFields, Logger } from '../base/logger.ts';
+import type { LogFields, Logger } from './logger.ts';
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent';
 

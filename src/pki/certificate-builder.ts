@@ -1,6 +1,6 @@
 // Writes X.509 certificates: what stands in them, signed by an authority's key.
 import { createHash, randomBytes, sign, type KeyObject } from 'node:crypto';
-import { contextTag, DER, writeDer, writeOid } from '../../api/certificates/der.ts';
+import { contextTag, DER, writeDer, writeOid } from '../api/certificates/der.ts';
 
 export interface CertificateContent {
   /** Names and the public key in DER. */

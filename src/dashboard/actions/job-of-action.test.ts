@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubernetesObject } from '../../api/meta/object.ts';
-import { present } from '../../base/assert.ts';
+import { present } from '../../base/pure/assert.ts';
 import { kubectl } from '../../explain/plan/command.ts';
 import { makeReason } from '../../explain/plan/reason.ts';
 import { commandText } from '../../explain/written.ts';

@@ -5,9 +5,9 @@ import {
   X509Certificate,
   type KeyObject,
 } from 'node:crypto';
-import { contextTag, DER, partAt, partsOf, readDer, readOid } from '../../api/certificates/der.ts';
-import type { DerValue } from '../../api/certificates/der.ts';
-import { parseIp } from '../../api/core/service/ip-validation.ts';
+import { contextTag, DER, partAt, partsOf, readDer, readOid } from '../api/certificates/der.ts';
+import type { DerValue } from '../api/certificates/der.ts';
+import { parseIp } from '../api/core/service/ip-validation.ts';
 import {
   alternativeNames,
   authorityExtension,

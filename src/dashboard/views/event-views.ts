@@ -1,6 +1,6 @@
 // The events of a workload, of its pods and of its claims, the newest first.
 import type { Event } from '../../api/generated/types.ts';
-import { parseTime } from '../../base/time.ts';
+import { parseTime } from '../../base/pure/time.ts';
 import { eventTime } from '../../explain/plan/facts.ts';
 import type { EventView } from '../protocol.ts';
 

@@ -1,16 +1,16 @@
 // Manifests of a control plane for tests, as `kubectl apply` would make them: definitions of custom
 // resources are there before the next object.
-import { namesOfDefinition } from '../../api/apiextensions/custom-kind.ts';
-import type { CustomResourceDefinition } from '../../api/generated/types.ts';
-import { isConditionTrue } from '../../api/meta/conditions.ts';
-import { keyOf, nameOf, type KubernetesObject } from '../../api/meta/object.ts';
-import { customResourceDefinitions } from '../../api/other-resources.ts';
-import { groupVersion, type ResourceDefinition } from '../../api/resource-definition.ts';
-import { builtinResources } from '../../api/resources.ts';
-import { sleep, steadyMs, systemClock } from '../../base/clock.ts';
-import { OrdinalError } from '../../base/errors.ts';
-import type { Client } from '../../client/client.ts';
-import { readManifests } from './read-manifests.ts';
+import { namesOfDefinition } from '../api/apiextensions/custom-kind.ts';
+import type { CustomResourceDefinition } from '../api/generated/types.ts';
+import { isConditionTrue } from '../api/meta/conditions.ts';
+import { keyOf, nameOf, type KubernetesObject } from '../api/meta/object.ts';
+import { customResourceDefinitions } from '../api/other-resources.ts';
+import { groupVersion, type ResourceDefinition } from '../api/resource-definition.ts';
+import { builtinResources } from '../api/resources.ts';
+import { sleep, steadyMs, systemClock } from '../base/clock.ts';
+import { OrdinalError } from '../base/errors.ts';
+import type { Client } from './client.ts';
+import { readManifests } from '../host/cluster/read-manifests.ts';
 
 const APPLY = { fieldManager: 'ordinal', force: true };
 const POLL_MS = 10;

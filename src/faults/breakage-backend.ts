@@ -1,6 +1,6 @@
 // What the controller of breakage has done by others. All throw Error with the reason when it is
 // not possible, and may be called again for what is so already.
-import type { PersistentVolume, Pod } from '../../api/generated/types.ts';
+import type { PersistentVolume, Pod } from '../api/generated/types.ts';
 
 export interface BreakageBackend {
   breakNode(name: string, breakage: 'cut' | 'stop', isBroken: boolean): Promise<void>;

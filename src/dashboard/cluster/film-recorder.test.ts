@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { present } from '../../base/assert.ts';
+import { present } from '../../base/pure/assert.ts';
 import { workloadOf } from '../views/workloads.fixture.ts';
 import { FilmRecorder } from './film-recorder.ts';
 

@@ -3,7 +3,7 @@ import { claimNames } from '../../api/core/volume/claims-of-pod.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
-import { parseTime } from '../../base/time.ts';
+import { parseTime } from '../../base/pure/time.ts';
 import { parsePodName } from '../../controllers/statefulset/plan/identity.ts';
 import { placesOf } from '../../controllers/statefulset/plan/places.ts';
 import { amountOf, type Usage } from '../cluster/usage-history.ts';

@@ -6,7 +6,7 @@ import type { Duplex } from 'node:stream';
 import { gunzipSync } from 'node:zlib';
 import { OrdinalError, systemErrorCode } from '../../base/errors.ts';
 import type { Random } from '../../base/random.ts';
-import { Gate, isOwnAddress } from './gate.ts';
+import { Gate, isOwnAddress } from './login.ts';
 
 export interface PageServerOptions {
   /** 0: any. */

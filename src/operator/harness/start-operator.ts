@@ -9,7 +9,7 @@ import type { Client } from '../../client/client.ts';
 import { createHttpTransport } from '../../client/connection/http-transport.ts';
 import type { HttpConnection } from '../../client/connection/http-transport.ts';
 import { createClient } from '../../client/create-client.ts';
-import { applyManifests } from '../../host/cluster/apply-manifests.ts';
+import { applyManifests } from '../../client/apply-manifests.ts';
 import { createOperator, type OperatorOptions } from '../create-operator.ts';
 import { definitionsOf, type OperatorDefinition } from '../define-operator.ts';
 import { rightsObjects } from '../operator-manifests.ts';

@@ -2,7 +2,7 @@
 import type { Pod } from '../../api/generated/types.ts';
 import { findCondition } from '../../api/meta/conditions.ts';
 import { controllerOf, nameOf, namespaceOf } from '../../api/meta/object.ts';
-import { parseTime } from '../../base/time.ts';
+import { parseTime } from '../../base/pure/time.ts';
 import { revisionOf } from '../../controllers/statefulset/plan/identity.ts';
 import { isRunningReady, isTerminal, isTerminating } from '../../workload/plan/pod-state.ts';
 import type { Phase, Ref, Scene } from '../protocol.ts';

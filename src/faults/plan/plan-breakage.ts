@@ -5,8 +5,8 @@ import {
   type Breakage,
   type Breakable,
   type BreakageState,
-} from '../../../api/ordinal/breakage.ts';
-import { formatMicroTime, parseTime } from '../../../base/time.ts';
+} from '../../api/ordinal/breakage.ts';
+import { formatMicroTime, parseTime } from '../../base/pure/time.ts';
 
 export interface BreakagePlan {
   readonly breakage: Breakage;

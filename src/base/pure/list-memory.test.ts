@@ -2,7 +2,7 @@
 // is the second one.
 import { expect, test } from 'vitest';
 import { changesBetween, ListMemory } from './list-memory.ts';
-import { seededRandom } from './random.ts';
+import { seededRandom } from '../random.ts';
 
 const itemsFrom = (first: number, count: number) =>
   Array.from({ length: count }, (_, index) => ({ id: first + index }));

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parseYaml } from '../../api/meta/parse-yaml.ts';
+import { parseYaml } from '../api/meta/parse-yaml.ts';
 import { encodeYaml } from './yaml-writer.ts';
 
 const AWKWARD = ['a', '0', 'é', ' ', '\n', '\t', '\r', '#', ':', '-', '"', "'", '\u0085', '\u2028'];

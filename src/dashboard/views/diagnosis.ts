@@ -2,7 +2,7 @@
 import type { DaemonSet, Deployment, Job, Pod } from '../../api/generated/types.ts';
 import { isConditionTrue } from '../../api/meta/conditions.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
-import { parseTime } from '../../base/time.ts';
+import { parseTime } from '../../base/pure/time.ts';
 import { placesOf } from '../../controllers/statefulset/plan/places.ts';
 import type { Command } from '../../explain/plan/command.ts';
 import { explainObject } from '../../explain/plan/explain-any.ts';

@@ -1,23 +1,23 @@
 // Breaks what users want broken, and mends it: nodes, pods and volumes (`ordinal break`). What is
 // to be done stands in annotations (api/ordinal/breakage.ts), so it outlives the server.
-import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
-import { keyOf, nameOf, namespaceOf, splitKey } from '../../api/meta/object.ts';
-import type { KubernetesObject } from '../../api/meta/object.ts';
-import { isNotFound } from '../../api/meta/status-error.ts';
+import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../api/generated/types.ts';
+import { keyOf, nameOf, namespaceOf, splitKey } from '../api/meta/object.ts';
+import type { KubernetesObject } from '../api/meta/object.ts';
+import { isNotFound } from '../api/meta/status-error.ts';
 import {
   BREAKAGES,
   breakageAnnotation,
   breakageNames,
   type Breakage,
-} from '../../api/ordinal/breakage.ts';
-import type { ResourceDefinition } from '../../api/resource-definition.ts';
-import { nodes, persistentVolumeClaims, persistentVolumes, pods } from '../../api/resources.ts';
-import { hasOwnDisk, isBlock } from '../../api/storage/volume-disk.ts';
-import { errorMessage } from '../../base/errors.ts';
-import { inSequence, type Runnable } from '../../base/runnable.ts';
-import type { ControllerContext, ReconcileResult } from '../../client/controller-context.ts';
-import { createController } from '../../client/controller.ts';
-import { watchMapped } from '../../client/watches.ts';
+} from '../api/ordinal/breakage.ts';
+import type { ResourceDefinition } from '../api/resource-definition.ts';
+import { nodes, persistentVolumeClaims, persistentVolumes, pods } from '../api/resources.ts';
+import { hasOwnDisk, isBlock } from '../api/storage/volume-disk.ts';
+import { errorMessage } from '../base/errors.ts';
+import { inSequence, type Runnable } from '../base/runnable.ts';
+import type { ControllerContext, ReconcileResult } from '../client/controller-context.ts';
+import { createController } from '../client/controller.ts';
+import { watchMapped } from '../client/watches.ts';
 import type { BreakageBackend } from './breakage-backend.ts';
 import { annotationAfter, planBreakage, type BreakageOutcome } from './plan/plan-breakage.ts';
 

@@ -1,7 +1,7 @@
 // Breaks and mends objects by the API: writes into them what is wanted, and waits until the server
 // has done it. For the command line, and for tests that use the library.
-import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
-import { ignoring, isNotFound } from '../../api/meta/status-error.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
+import { ignoring, isNotFound } from '../api/meta/status-error.ts';
 import {
   ASKED,
   BREAKAGES,
@@ -12,13 +12,13 @@ import {
   MENDING,
   type Breakage,
   type BreakageState,
-} from '../../api/ordinal/breakage.ts';
-import type { ResourceDefinition } from '../../api/resource-definition.ts';
-import { nodes, persistentVolumeClaims, pods } from '../../api/resources.ts';
-import { steadyMs, systemClock } from '../../base/clock.ts';
-import { OrdinalError } from '../../base/errors.ts';
-import type { Client } from '../../client/client.ts';
-import { objectsOf, type NamedObject } from '../../client/object-words.ts';
+} from '../api/ordinal/breakage.ts';
+import type { ResourceDefinition } from '../api/resource-definition.ts';
+import { nodes, persistentVolumeClaims, pods } from '../api/resources.ts';
+import { steadyMs, systemClock } from '../base/clock.ts';
+import { OrdinalError } from '../base/errors.ts';
+import type { Client } from '../client/client.ts';
+import { objectsOf, type NamedObject } from '../client/object-words.ts';
 
 const RESOURCES = [nodes, pods, persistentVolumeClaims] as unknown as readonly ResourceDefinition[];
 

@@ -1,6 +1,6 @@
 // What an entry of a tar archive says, and the fields of its header. Text is kept as bytes: one
 // character of a string is one byte (latin1), because names and attributes need not be UTF-8.
-import { OrdinalError } from '../../../base/errors.ts';
+import { OrdinalError } from '../base/errors.ts';
 
 export const BLOCK_BYTES = 512;
 

@@ -3,7 +3,7 @@ import type { Pod } from '../../api/generated/types.ts';
 import { nameOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { breakagesOf } from '../../api/ordinal/breakage.ts';
-import { formatTime } from '../../base/time.ts';
+import { formatTime } from '../../base/pure/time.ts';
 import { leads } from '../../controllers/statefulset/plan/hooks.ts';
 import { revisionOf } from '../../controllers/statefulset/plan/identity.ts';
 import { forecastSet, type Rollout } from '../../explain/plan/forecast-set.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { breakageAnnotation, breakagesOf, withoutBreakage } from '../../../api/ordinal/breakage.ts';
+import { breakageAnnotation, breakagesOf, withoutBreakage } from '../../api/ordinal/breakage.ts';
 import { annotationAfter, planBreakage } from './plan-breakage.ts';
 
 const NOW_MS = Date.parse('2030-01-01T00:00:00Z');
