@@ -20,7 +20,7 @@ import { filePlace } from './file-place.ts';
 import { folderPlace } from './folder-place.ts';
 import { s3Client } from './s3-client.ts';
 import { s3Place } from './s3-place.ts';
-import { startS3Server, type S3Server } from './s3-server.fixture.ts';
+import { startS3Server, type S3Server } from './testing/s3-server.ts';
 import { s3Settings, type S3Settings } from './s3-settings.ts';
 
 const FIRST = '20261221T010000.000Z-shop.web';

@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { endpointOf, s3Client } from './s3-client.ts';
-import { startS3Server } from './s3-server.fixture.ts';
+import { startS3Server } from './testing/s3-server.ts';
 import { s3Settings } from './s3-settings.ts';
 
 it.each([

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { s3Client } from './s3-client.ts';
-import { startS3Server, type S3Server } from './s3-server.fixture.ts';
+import { startS3Server, type S3Server } from './testing/s3-server.ts';
 import { s3Settings } from './s3-settings.ts';
 
 const ROLE = 'arn:aws:iam::123456789012:role/backup';

@@ -6,7 +6,7 @@ import { ManualClock } from '../base/manual-clock.ts';
 import { settle } from '../client/testing/settle.ts';
 import { EvictionGuard, type GuardedPod } from './eviction-guard.ts';
 import { podDirectories } from './pod-directories.ts';
-import { podConfig, shellContainer } from './runtime/runtime-test-kit.ts';
+import { podConfig, shellContainer } from './runtime/testing/runtime-test-kit.ts';
 import { FakeRuntime } from './testing/fake-runtime.ts';
 
 const MIB = 2 ** 20;

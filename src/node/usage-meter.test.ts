@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ManualClock } from '../base/manual-clock.ts';
 import { silentLogger } from '../base/logger.ts';
-import { podConfig, shellContainer } from './runtime/runtime-test-kit.ts';
+import { podConfig, shellContainer } from './runtime/testing/runtime-test-kit.ts';
 import { FakeRuntime } from './testing/fake-runtime.ts';
 import { bytesOf, UsageMeter } from './usage-meter.ts';
 

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { startS3Server } from '../../src/backup/s3-server.fixture.ts';
+import { startS3Server } from '../../src/backup/testing/s3-server.ts';
 import { probeSandbox } from '../../src/node/runtime/sandbox/probe-sandbox.ts';
 import { runCommand } from './kubectl.ts';
 import { nodeMount, nodeVolume, shell, WAIT_FOR_TERM } from './manifests.ts';

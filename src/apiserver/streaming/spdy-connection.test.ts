@@ -2,7 +2,7 @@
 import { duplexPair, PassThrough, Writable, type Duplex } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import { serveSpdyPortForward } from './port-forward.ts';
-import { spdyClient } from './spdy-client.fixture.ts';
+import { spdyClient } from './testing/spdy-client.ts';
 import { openSpdyConnection, type SpdyStream } from './spdy-connection.ts';
 import { FLAG_FIN } from './spdy-frames.ts';
 

@@ -10,8 +10,8 @@ import { pods } from '../../api/resources.ts';
 import { notFound } from '../../api/meta/status-error.ts';
 import type { ApiRequest, ApiResponse } from '../api-request.ts';
 import { startEdgeServer, type EdgeServer } from '../testing/edge-server.ts';
-import { fakeProcess, type FakeProcess } from './fake-process.fixture.ts';
-import { spdyClient } from './spdy-client.fixture.ts';
+import { fakeProcess, type FakeProcess } from './testing/fake-process.ts';
+import { spdyClient } from './testing/spdy-client.ts';
 import { createHeaderCodec, encodePairs } from './spdy-headers.ts';
 import { FLAG_FIN } from './spdy-frames.ts';
 

@@ -7,7 +7,7 @@ import { WebSocket } from 'ws';
 import { ManualClock } from '../../base/manual-clock.ts';
 import { STDIN, UNNAMED_PROTOCOL } from './channel-protocol.ts';
 import { acceptSpdy, acceptWebSocket, type Connection } from './connection.ts';
-import { fakeProcess } from './fake-process.fixture.ts';
+import { fakeProcess } from './testing/fake-process.ts';
 import { bridgeProcess } from './process-bridge.ts';
 import { websocketChannels } from './websocket-process.ts';
 

@@ -14,7 +14,7 @@ import {
   type CommandRunner,
 } from '../../node/runtime/command-runner.ts';
 import type { PodRecord } from '../../node/runtime/records.ts';
-import { temporaryDirectory } from '../../node/runtime/runtime-test-kit.ts';
+import { temporaryDirectory } from '../../node/runtime/testing/runtime-test-kit.ts';
 import {
   clusterNamespaceCommand,
   enterClusterNamespace,

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { silentLogger } from '../../base/logger.ts';
 import { commandRunner, type CommandRunner } from '../../node/runtime/command-runner.ts';
-import { temporaryDirectory } from '../../node/runtime/runtime-test-kit.ts';
+import { temporaryDirectory } from '../../node/runtime/testing/runtime-test-kit.ts';
 import {
   clusterNamespaceCommand,
   enterClusterNamespace,

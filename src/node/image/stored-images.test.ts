@@ -9,7 +9,7 @@ import { present } from '../../base/pure/assert.ts';
 import { silentLogger } from '../../base/logger.ts';
 import type { ImageChannel, ImageReply, ImageRequest } from './image-messages.ts';
 import type { ImageService } from './image-service.ts';
-import { archive, buildImage, importImage } from './store/archive-builder.ts';
+import { archive, buildImage, importImage } from './store/testing/archive-builder.ts';
 import type { StoredImage } from './store/image-records.ts';
 import { recordContainer } from './store/container-record.fixture.ts';
 import { openImageStore, type ImageStore } from './store/image-store.ts';

@@ -13,7 +13,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { silentLogger } from '../../base/logger.ts';
 import { ManualClock } from '../../base/manual-clock.ts';
 import { podDirectories } from '../pod-directories.ts';
-import { podConfig, shellContainer } from '../runtime/runtime-test-kit.ts';
+import { podConfig, shellContainer } from '../runtime/testing/runtime-test-kit.ts';
 import { FakeRuntime } from '../testing/fake-runtime.ts';
 import { NodeLogs } from './node-logs.ts';
 

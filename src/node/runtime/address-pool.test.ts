@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { addressPool } from './address-pool.ts';
 import { addressPlan, macOfAddress } from './cluster-network.ts';
-import { temporaryDirectory } from './runtime-test-kit.ts';
+import { temporaryDirectory } from './testing/runtime-test-kit.ts';
 
 const { podAddress, nodePodNetwork } = addressPlan();
 

@@ -2,7 +2,7 @@ import { rmSync, statSync, writeFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
 import { callerProgram } from './calls/machine-code.ts';
 import { installCaller } from './caller-file.ts';
-import { temporaryDirectory } from './runtime-test-kit.ts';
+import { temporaryDirectory } from './testing/runtime-test-kit.ts';
 
 const dir = temporaryDirectory();
 afterAll(() => rmSync(dir, { recursive: true }));

@@ -6,7 +6,7 @@ import { silentLogger } from '../../base/logger.ts';
 import { commandRunner } from './command-runner.ts';
 import { skipWithout } from './needs-tools.fixture.ts';
 import { ContainerLog } from './container-log.ts';
-import { temporaryDirectory, waitFor } from './runtime-test-kit.ts';
+import { temporaryDirectory, waitFor } from './testing/runtime-test-kit.ts';
 
 describe('ContainerLog', () => {
   let dir = '';

@@ -2,7 +2,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { writeRecord } from './disk-record.ts';
 import { readContainerRecord, readPodRecord, recordOutcome, recordStop } from './records.ts';
-import { temporaryDirectory } from './runtime-test-kit.ts';
+import { temporaryDirectory } from './testing/runtime-test-kit.ts';
 
 let dir = '';
 beforeEach(() => mkdirSync((dir = temporaryDirectory()), { recursive: true }));

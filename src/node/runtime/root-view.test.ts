@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { RootView } from './root-view.ts';
 import { findExecutable } from './find-executable.ts';
-import { temporaryDirectory } from './runtime-test-kit.ts';
+import { temporaryDirectory } from './testing/runtime-test-kit.ts';
 
 let dir = '';
 let view = new RootView();

@@ -11,9 +11,9 @@ import { sleep, systemClock, type Clock } from '../../../base/clock.ts';
 import { seededRandom } from '../../../base/random.ts';
 import { OCI_CONFIG, OCI_LAYER, startMockRegistry } from '../registry/testing/mock-registry.ts';
 import { commandRunner } from '../../runtime/command-runner.ts';
-import { archive, buildImage, type BuiltImage } from './archive-builder.ts';
+import { archive, buildImage, type BuiltImage } from './testing/archive-builder.ts';
 import { openImageStore, type ImageStore } from './image-store.ts';
-import { layerBench, OWN_NAMESPACE } from './overlay-test-kit.ts';
+import { layerBench, OWN_NAMESPACE } from './testing/overlay-test-kit.ts';
 
 beforeEach((context) => skipWithout(context, ['tar']));
 

@@ -5,10 +5,10 @@ import { createGzip, gzipSync } from 'node:zlib';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
 import { missingTools } from '../../runtime/command-runner.ts';
-import { archive } from './archive-builder.ts';
+import { archive } from './testing/archive-builder.ts';
 import { sha256 } from './digest.ts';
 import type { NewLayer } from './image-import.ts';
-import { layerBench, OWN_NAMESPACE } from './overlay-test-kit.ts';
+import { layerBench, OWN_NAMESPACE } from './testing/overlay-test-kit.ts';
 
 beforeEach((context) => skipWithout(context, ['tar']));
 

@@ -2,8 +2,8 @@
 // carried out by a few lines that know nothing of overlays.
 import { describe, expect, test } from 'vitest';
 import { seededRandom, type Random } from '../../../base/random.ts';
-import { type BuiltEntry, type Layer } from './archive-builder.ts';
-import { layerBench, namesOfImage, overlayRefusal, OWN_NAMESPACE } from './overlay-test-kit.ts';
+import { type BuiltEntry, type Layer } from './testing/archive-builder.ts';
+import { layerBench, namesOfImage, overlayRefusal, OWN_NAMESPACE } from './testing/overlay-test-kit.ts';
 
 const CASES = 60;
 const bench = await layerBench(OWN_NAMESPACE);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
 import { ManualClock } from '../../../base/manual-clock.ts';
-import { archive, buildImage, importImage } from './archive-builder.ts';
+import { archive, buildImage, importImage } from './testing/archive-builder.ts';
 import { recordContainer } from './container-record.fixture.ts';
 import { openImageStore, type ImageStore } from './image-store.ts';
 import { noteUse, registerCluster } from './store-users.ts';

@@ -2,10 +2,10 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
-import { hardLink, type Layer } from './archive-builder.ts';
-import { attributeSuite } from './attribute-suite.ts';
-import { mergeSuite } from './merge-suite.ts';
-import { OWN_NAMESPACE, layerBench, overlayRefusal } from './overlay-test-kit.ts';
+import { hardLink, type Layer } from './testing/archive-builder.ts';
+import { attributeSuite } from './testing/attribute-suite.ts';
+import { mergeSuite } from './testing/merge-suite.ts';
+import { OWN_NAMESPACE, layerBench, overlayRefusal } from './testing/overlay-test-kit.ts';
 
 beforeEach((context) => skipWithout(context, ['tar']));
 

@@ -2,9 +2,9 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { afterAll, describe } from 'vitest';
-import { attributeSuite } from './attribute-suite.ts';
-import { mergeSuite } from './merge-suite.ts';
-import { layerBench, overlayRefusal, SINGLE_USER, type LayerBench } from './overlay-test-kit.ts';
+import { attributeSuite } from './testing/attribute-suite.ts';
+import { mergeSuite } from './testing/merge-suite.ts';
+import { layerBench, overlayRefusal, SINGLE_USER, type LayerBench } from './testing/overlay-test-kit.ts';
 
 /** Exists nowhere, so no file or process of it can be in the way. */
 const ORDINARY_USER = 61_234;

@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { installCaller } from '../caller-file.ts';
-import { temporaryDirectory } from '../runtime-test-kit.ts';
+import { temporaryDirectory } from '../testing/runtime-test-kit.ts';
 import { CallList } from './call-list.ts';
 import { callerProgram } from './machine-code.ts';
 import { copyBytes, exitCode, fork } from './processes.ts';

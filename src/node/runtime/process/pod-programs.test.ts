@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { temporaryDirectory } from '../runtime-test-kit.ts';
+import { temporaryDirectory } from '../testing/runtime-test-kit.ts';
 import { writePodPrograms } from './pod-programs.ts';
 
 const dir = temporaryDirectory();

@@ -1,8 +1,8 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe } from 'vitest';
-import { runtimeConformance } from '../runtime-conformance.ts';
-import { temporaryDirectory, TEST_SERVICES } from '../runtime-test-kit.ts';
+import { runtimeConformance } from '../testing/runtime-conformance.ts';
+import { temporaryDirectory, TEST_SERVICES } from '../testing/runtime-test-kit.ts';
 import { createProcessRuntime } from './process-runtime.ts';
 
 describe('process runtime', () => {

@@ -17,7 +17,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { isAlive, processStat, readIdentity, sendSignal } from '../process-identity.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import type { ContainerStatus, PodSandbox } from '../runtime.ts';
-import { logText, temporaryDirectory, waitFor } from '../runtime-test-kit.ts';
+import { logText, temporaryDirectory, waitFor } from '../testing/runtime-test-kit.ts';
 import { skipWithout } from '../needs-tools.fixture.ts';
 import {
   clusterNamespaceCommand,

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { addressPlan, KUBERNETES_SERVICE_ADDRESS } from '../cluster-network.ts';
 import { commandRunner, type CommandRunner } from '../command-runner.ts';
 import type { PodRecord } from '../records.ts';
-import { temporaryDirectory } from '../runtime-test-kit.ts';
+import { temporaryDirectory } from '../testing/runtime-test-kit.ts';
 import {
   clusterNamespaceCommand,
   enterClusterNamespace,

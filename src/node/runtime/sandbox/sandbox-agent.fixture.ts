@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createServer } from 'node:net';
 import { DNS_SERVICE_ADDRESS } from '../cluster-network.ts';
-import { podConfig, shellContainer, TEST_SERVICES } from '../runtime-test-kit.ts';
+import { podConfig, shellContainer, TEST_SERVICES } from '../testing/runtime-test-kit.ts';
 import { probeSandbox } from './probe-sandbox.ts';
 import { createSandboxRuntime } from './sandbox-runtime.ts';
 

@@ -1,7 +1,7 @@
 import { describe } from 'vitest';
 import { noGnuPrograms } from '../needs-tools.fixture.ts';
 import { probeSandbox } from './probe-sandbox.ts';
-import { sandboxSuite } from './sandbox-suite.ts';
+import { sandboxSuite } from './testing/sandbox-suite.ts';
 
 /** Exists nowhere, so no file or process of it can be in the way. */
 const ORDINARY_USER = 61_234;

@@ -1,7 +1,7 @@
 import { describe } from 'vitest';
 import { noGnuPrograms } from '../needs-tools.fixture.ts';
 import { probeSandbox } from './probe-sandbox.ts';
-import { sandboxSuite } from './sandbox-suite.ts';
+import { sandboxSuite } from './testing/sandbox-suite.ts';
 
 const refusal = noGnuPrograms ?? (await probeSandbox()).refusal;
 if (refusal !== undefined) console.warn(`sandbox tests can't run here: ${refusal}`);

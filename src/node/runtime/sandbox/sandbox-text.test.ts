@@ -5,7 +5,7 @@ import { homeDirectory } from '../environment.ts';
 import { capabilitiesOfMask, containerCapabilities } from './capabilities.ts';
 import { formatFstab, lockedOptions } from './fstab.ts';
 import { groupFile, hostsFile, passwdFile, resolvConf } from './identity-files.ts';
-import { podConfig } from '../runtime-test-kit.ts';
+import { podConfig } from '../testing/runtime-test-kit.ts';
 
 test('parseIdentity() reads past any command name and rejects torn lines', () => {
   const fields = Array.from({ length: 50 }, (_, index) => index + 3);

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../../base/clock.ts';
 import { addressPlan, WAY_OUT_ADDRESS } from '../cluster-network.ts';
 import { commandRunner, type CommandRunner } from '../command-runner.ts';
-import { temporaryDirectory, waitFor } from '../runtime-test-kit.ts';
+import { temporaryDirectory, waitFor } from '../testing/runtime-test-kit.ts';
 import {
   clusterNamespaceCommand,
   enterClusterNamespace,

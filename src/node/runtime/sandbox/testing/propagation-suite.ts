@@ -2,8 +2,8 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { ContainerMount, MountPropagation } from '../runtime.ts';
-import { execOutput, shellContainer } from '../runtime-test-kit.ts';
+import type { ContainerMount, MountPropagation } from '../../runtime.ts';
+import { execOutput, shellContainer } from '../../testing/runtime-test-kit.ts';
 import type { Context } from './sandbox-suite.ts';
 
 const LOOK = 'cat /shared/place/file 2>/dev/null || echo nothing';

@@ -1,6 +1,6 @@
 // A process of a pod that the tests of exec play themselves.
 import { PassThrough } from 'node:stream';
-import type { RemoteProcess } from '../../base/node-connection.ts';
+import type { RemoteProcess } from '../../../base/node-connection.ts';
 
 export interface FakeProcess extends RemoteProcess {
   readonly stdin: PassThrough;

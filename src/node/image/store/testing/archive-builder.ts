@@ -3,9 +3,9 @@
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { pack, type Header } from 'tar-stream';
-import { chainIdsOf, sha256 } from './digest.ts';
-import type { ImageImport } from './image-import.ts';
-import type { StoredImage } from './image-records.ts';
+import { chainIdsOf, sha256 } from '../digest.ts';
+import type { ImageImport } from '../image-import.ts';
+import type { StoredImage } from '../image-records.ts';
 
 export interface BuiltEntry extends Partial<Omit<Header, 'mtime' | 'pax'>> {
   readonly name: string;

@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { execOutput, logText, runToEnd, shellContainer, waitFor } from '../runtime-test-kit.ts';
+import { execOutput, logText, runToEnd, shellContainer, waitFor } from '../../testing/runtime-test-kit.ts';
 import { output, type Context } from './sandbox-suite.ts';
 
 /** A layer with `programs` of this machine in /bin, and what they are linked with. */

@@ -1,7 +1,7 @@
 // The client's side of SPDY, as little as the tests need.
 import type { Duplex } from 'node:stream';
-import { controlFrame, dataFrame, FLAG_FIN, readFrames, SYN_STREAM } from './spdy-frames.ts';
-import { createHeaderCodec } from './spdy-headers.ts';
+import { controlFrame, dataFrame, FLAG_FIN, readFrames, SYN_STREAM } from '../spdy-frames.ts';
+import { createHeaderCodec } from '../spdy-headers.ts';
 
 /** A client on a connection that has been switched to SPDY. */
 export function spdyClient(transport: Duplex) {

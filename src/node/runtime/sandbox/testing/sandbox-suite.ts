@@ -13,11 +13,11 @@ import {
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { addressPlan, BRIDGE_MAC } from '../cluster-network.ts';
-import { commandRunner, type CommandRunner } from '../command-runner.ts';
-import { shellRunner } from '../shell-runner.ts';
-import { runtimeConformance } from '../runtime-conformance.ts';
-import type { ContainerConfig, ContainerRuntime, PodSandbox } from '../runtime.ts';
+import { addressPlan, BRIDGE_MAC } from '../../cluster-network.ts';
+import { commandRunner, type CommandRunner } from '../../command-runner.ts';
+import { shellRunner } from '../../shell-runner.ts';
+import { runtimeConformance } from '../../testing/runtime-conformance.ts';
+import type { ContainerConfig, ContainerRuntime, PodSandbox } from '../../runtime.ts';
 import {
   execOutput,
   logText,
@@ -29,18 +29,18 @@ import {
   untilExited,
   waitFor,
   type RuntimeHarness,
-} from '../runtime-test-kit.ts';
+} from '../../testing/runtime-test-kit.ts';
 import {
   clusterNamespaceCommand,
   enterClusterNamespace,
   removeClusterNamespace,
-} from './cluster-namespace.ts';
+} from '../cluster-namespace.ts';
 import { imageTests } from './image-suite.ts';
 import { limitsTests } from './limits-suite.ts';
-import { probeSandbox, type SandboxAbilities } from './probe-sandbox.ts';
+import { probeSandbox, type SandboxAbilities } from '../probe-sandbox.ts';
 import { processSpaceTests } from './process-space-suite.ts';
 import { propagationTests } from './propagation-suite.ts';
-import { createSandboxRuntime } from './sandbox-runtime.ts';
+import { createSandboxRuntime } from '../sandbox-runtime.ts';
 
 interface SandboxHarness extends RuntimeHarness {
   readonly abilities: SandboxAbilities;

@@ -2,8 +2,8 @@
 import { closeSync, constants, openSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { readText } from './process-identity.ts';
-import type { ExecSession } from './runtime.ts';
+import { readText } from '../process-identity.ts';
+import type { ExecSession } from '../runtime.ts';
 import {
   execOutput,
   logText,

@@ -1,8 +1,8 @@
 // Tests of whose processes a container sees; part of the sandbox suite.
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { isAlive, readIdentity } from '../process-identity.ts';
-import type { ContainerConfig } from '../runtime.ts';
+import { isAlive, readIdentity } from '../../process-identity.ts';
+import type { ContainerConfig } from '../../runtime.ts';
 import {
   execOutput,
   logText,
@@ -11,7 +11,7 @@ import {
   shellContainer,
   untilExited,
   waitFor,
-} from '../runtime-test-kit.ts';
+} from '../../testing/runtime-test-kit.ts';
 import type { Context } from './sandbox-suite.ts';
 
 const NAMES = 'for p in /proc/[0-9]*; do tr "\\0" " " <$p/cmdline; echo; done';

@@ -2,16 +2,16 @@
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { sleep, systemClock } from '../../base/clock.ts';
-import { silentLogger } from '../../base/logger.ts';
-import { systemRandom } from '../../base/random.ts';
+import { sleep, systemClock } from '../../../base/clock.ts';
+import { silentLogger } from '../../../base/logger.ts';
+import { systemRandom } from '../../../base/random.ts';
 import type {
   ContainerConfig,
   ContainerRuntime,
   ContainerStatus,
   PodSandbox,
   PodSandboxConfig,
-} from './runtime.ts';
+} from '../runtime.ts';
 
 const POLL_MS = 5;
 const DEADLINE_MS = 15_000;

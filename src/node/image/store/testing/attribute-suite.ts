@@ -2,7 +2,7 @@
 import { appendFileSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { commandRunner } from '../../runtime/command-runner.ts';
+import { commandRunner } from '../../../runtime/command-runner.ts';
 import { hardLink } from './archive-builder.ts';
 import { namesOfImage, runInImage, type LayerBench } from './overlay-test-kit.ts';
 

@@ -2,8 +2,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { ContainerLimits } from '../runtime.ts';
-import { runToEnd, shellContainer, waitFor } from '../runtime-test-kit.ts';
+import type { ContainerLimits } from '../../runtime.ts';
+import { runToEnd, shellContainer, waitFor } from '../../testing/runtime-test-kit.ts';
 import { output } from './sandbox-suite.ts';
 import type { Context } from './sandbox-suite.ts';
 

@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { isAlive, processStat, readText, sendSignal } from './process-identity.ts';
+import { isAlive, processStat, readText, sendSignal } from '../process-identity.ts';
 import { execTests } from './exec-conformance.ts';
 import {
   containerStatus,
