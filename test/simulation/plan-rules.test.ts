@@ -11,7 +11,7 @@ import {
   buildSnapshot,
   NEW,
   OLD,
-} from '../../src/controllers/statefulset/plan/set-builder.ts';
+} from '../../src/controllers/statefulset/plan/testing/set-builder.ts';
 import { brokenRule, planRules } from './plan-rules.ts';
 
 const set = buildSet();

@@ -6,7 +6,7 @@ import { applyPlan } from './apply-plan.ts';
 import { createSetEvents } from './set-events.ts';
 import { WriteLog } from '../../workload/write-log.ts';
 import type { TrackedCache } from './set-caches.ts';
-import { namespace, useController } from './controller-test-kit.ts';
+import { namespace, useController } from './testing/controller-test-kit.ts';
 import type { Plan } from './plan/snapshot.ts';
 
 const kit = useController();

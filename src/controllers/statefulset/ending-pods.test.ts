@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { EndingPods } from './ending-pods.ts';
-import { buildMember, buildSet } from './plan/set-builder.ts';
+import { buildMember, buildSet } from './plan/testing/set-builder.ts';
 
 it('OS-322: pods end since they were first seen to, and are forgotten with their set', () => {
   const ending = new EndingPods();

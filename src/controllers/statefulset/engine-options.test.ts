@@ -3,8 +3,8 @@ import { present } from '../../base/pure/assert.ts';
 import { controllerRevisions } from '../../api/resources.ts';
 import { statusError } from '../../api/meta/status-error.ts';
 import { templateDefaults } from '../../api/core/pod/pod-defaults.ts';
-import { namespace, useController } from './controller-test-kit.ts';
-import { buildSet } from './plan/set-builder.ts';
+import { namespace, useController } from './testing/controller-test-kit.ts';
+import { buildSet } from './plan/testing/set-builder.ts';
 import { engineOptions } from './engine-options.ts';
 
 const gates = (set: Record<string, boolean>) => new Map(Object.entries(set));

@@ -3,8 +3,8 @@ import { expect, it } from 'vitest';
 import type { Client } from '../../client/client.ts';
 import { ManualClock } from '../../base/manual-clock.ts';
 import { HookRunner, type HookOutcome } from './hook-runner.ts';
-import { useController } from './controller-test-kit.ts';
-import { buildMember, buildSet, DEFAULT_OPTIONS } from './plan/set-builder.ts';
+import { useController } from './testing/controller-test-kit.ts';
+import { buildMember, buildSet, DEFAULT_OPTIONS } from './plan/testing/set-builder.ts';
 import { ordinalSetKind } from './set-kind.ts';
 
 const gates = { featureGates: new Map<string, boolean>(), emulatedVersion: '1.36' } as const;

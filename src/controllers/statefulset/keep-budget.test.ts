@@ -8,7 +8,7 @@ import { TransientError } from '../../client/controller-context.ts';
 import { createClient } from '../../client/create-client.ts';
 import { createFakeApi } from '../../client/testing/fake-api.ts';
 import { keepBudget } from './keep-budget.ts';
-import { buildSet } from './plan/set-builder.ts';
+import { buildSet } from './plan/testing/set-builder.ts';
 
 test('OS-311: a budget that has just changed is tried again, without a warning', async () => {
   const api = createFakeApi({ clock: new ManualClock(), random: seededRandom(1) });

@@ -1,10 +1,10 @@
 // Proofs of when the pod of a lost node is removed.
 import { expect, it } from 'vitest';
 import { leases, pods } from '../../api/resources.ts';
-import { useController, namespace } from './controller-test-kit.ts';
+import { useController, namespace } from './testing/controller-test-kit.ts';
 import { LostPods } from './lost-pods.ts';
 import { isFreeFor } from './plan/guard-container.ts';
-import { DEFAULT_OPTIONS } from './plan/set-builder.ts';
+import { DEFAULT_OPTIONS } from './plan/testing/set-builder.ts';
 
 const kit = useController(DEFAULT_OPTIONS);
 

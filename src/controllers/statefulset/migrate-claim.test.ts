@@ -5,11 +5,11 @@ import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/gen
 import { isTerminating, type KubernetesObject, nameOf, uidOf } from '../../api/meta/object.ts';
 import { persistentVolumeClaims, persistentVolumes, pods } from '../../api/resources.ts';
 import type { TransportRequest } from '../../client/transport.ts';
-import { namespace, type TestController, useController } from './controller-test-kit.ts';
+import { namespace, type TestController, useController } from './testing/controller-test-kit.ts';
 import { OLD_VOLUME } from './plan/claims.ts';
 import { COPIED, NEXT_OF } from './plan/migration.ts';
-import { DEFAULT_OPTIONS } from './plan/set-builder.ts';
-import { claimTemplate } from './plan/rules-test-kit.ts';
+import { DEFAULT_OPTIONS } from './plan/testing/set-builder.ts';
+import { claimTemplate } from './plan/testing/rules-test-kit.ts';
 import { ordinalSetKind } from './set-kind.ts';
 
 const gates = { featureGates: new Map<string, boolean>(), emulatedVersion: '1.36' } as const;

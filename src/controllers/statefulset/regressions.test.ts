@@ -8,9 +8,9 @@ import {
   pods,
   statefulSets,
 } from '../../api/resources.ts';
-import { namespace, useController, type TestController } from './controller-test-kit.ts';
+import { namespace, useController, type TestController } from './testing/controller-test-kit.ts';
 import { REVISION_LABEL } from './plan/identity.ts';
-import { buildSet, DEFAULT_OPTIONS } from './plan/set-builder.ts';
+import { buildSet, DEFAULT_OPTIONS } from './plan/testing/set-builder.ts';
 import { CLAIM_WAKE_DELAY_MS } from './set-triggers.ts';
 
 const parallel = { podManagementPolicy: 'Parallel' };

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { buildControllerRevision, buildSet } from './plan/set-builder.ts';
+import { buildControllerRevision, buildSet } from './plan/testing/set-builder.ts';
 import { rememberInUse } from './revision-memory.ts';
 
 function counted(isInUse: boolean) {

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { nameOf, uidOf } from '../../api/meta/object.ts';
 import { statusError } from '../../api/meta/status-error.ts';
 import { controllerRevisions } from '../../api/resources.ts';
-import { namespace, useController } from './controller-test-kit.ts';
+import { namespace, useController } from './testing/controller-test-kit.ts';
 
 const kit = useController();
 const revisions = () => kit.api.list(controllerRevisions, namespace);

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { nameOf } from '../../api/meta/object.ts';
 import { alreadyExists, statusError } from '../../api/meta/status-error.ts';
 import { persistentVolumeClaims } from '../../api/resources.ts';
-import { namespace, useController } from './controller-test-kit.ts';
-import { claimTemplate, parallel } from './plan/rules-test-kit.ts';
+import { namespace, useController } from './testing/controller-test-kit.ts';
+import { claimTemplate, parallel } from './plan/testing/rules-test-kit.ts';
 import { COUNTS_DELAY_MS } from './set-triggers.ts';
 
 const kit = useController();

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { findCondition } from '../../api/meta/conditions.ts';
 import { statusError } from '../../api/meta/status-error.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
-import { type TestController, useController } from './controller-test-kit.ts';
-import { DEFAULT_OPTIONS } from './plan/set-builder.ts';
+import { type TestController, useController } from './testing/controller-test-kit.ts';
+import { DEFAULT_OPTIONS } from './plan/testing/set-builder.ts';
 import { ordinalSetKind } from './set-kind.ts';
 
 const gates = { featureGates: new Map<string, boolean>(), emulatedVersion: '1.36' } as const;

@@ -7,11 +7,11 @@ import { statusError } from '../../api/meta/status-error.ts';
 import type { AnySet, AnySetSpec } from '../../api/ordinal/any-set.ts';
 import { earlierOverrideMark } from '../../api/ordinal/overrides.ts';
 import { persistentVolumeClaims, pods } from '../../api/resources.ts';
-import { namespace, useController } from './controller-test-kit.ts';
+import { namespace, useController } from './testing/controller-test-kit.ts';
 import { BUILT_FROM, templateMark } from './plan/claim-marks.ts';
 import { OVERRIDE } from './plan/identity.ts';
-import { claimTemplate } from './plan/rules-test-kit.ts';
-import { DEFAULT_OPTIONS } from './plan/set-builder.ts';
+import { claimTemplate } from './plan/testing/rules-test-kit.ts';
+import { DEFAULT_OPTIONS } from './plan/testing/set-builder.ts';
 import { ordinalSetKind } from './set-kind.ts';
 
 const gates = { featureGates: new Map<string, boolean>(), emulatedVersion: '1.36' } as const;

@@ -5,10 +5,10 @@ import { isTerminating, nameOf } from '../../api/meta/object.ts';
 import { statusError } from '../../api/meta/status-error.ts';
 import type { AnySet, AnySetSpec } from '../../api/ordinal/any-set.ts';
 import { nodes, persistentVolumeClaims, podDisruptionBudgets, pods } from '../../api/resources.ts';
-import { namespace, useController } from './controller-test-kit.ts';
+import { namespace, useController } from './testing/controller-test-kit.ts';
 import type { HookOutcome } from './hook-runner.ts';
-import { claimTemplate } from './plan/rules-test-kit.ts';
-import { DEFAULT_OPTIONS } from './plan/set-builder.ts';
+import { claimTemplate } from './plan/testing/rules-test-kit.ts';
+import { DEFAULT_OPTIONS } from './plan/testing/set-builder.ts';
 import { ordinalSetKind } from './set-kind.ts';
 
 const gates = { featureGates: new Map<string, boolean>(), emulatedVersion: '1.36' } as const;

@@ -4,9 +4,9 @@ import type { OwnerReference, StatefulSet } from '../../api/generated/types.ts';
 import { controllerOf, nameOf } from '../../api/meta/object.ts';
 import { statusError } from '../../api/meta/status-error.ts';
 import { controllerRevisions, pods, statefulSets } from '../../api/resources.ts';
-import { namespace, useController } from './controller-test-kit.ts';
-import { parallel } from './plan/rules-test-kit.ts';
-import { buildSet } from './plan/set-builder.ts';
+import { namespace, useController } from './testing/controller-test-kit.ts';
+import { parallel } from './plan/testing/rules-test-kit.ts';
+import { buildSet } from './plan/testing/set-builder.ts';
 
 const kit = useController();
 const POD_NAME = 'statefulset.kubernetes.io/pod-name';

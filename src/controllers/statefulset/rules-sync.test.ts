@@ -9,8 +9,8 @@ import {
   pods,
   statefulSets,
 } from '../../api/resources.ts';
-import { namespace, useController } from './controller-test-kit.ts';
-import { claimTemplate, parallel } from './plan/rules-test-kit.ts';
+import { namespace, useController } from './testing/controller-test-kit.ts';
+import { claimTemplate, parallel } from './plan/testing/rules-test-kit.ts';
 import { slowStart } from '../../workload/slow-start.ts';
 
 const kit = useController();

@@ -10,9 +10,9 @@ import {
   statefulSets,
 } from '../../api/resources.ts';
 import { WriteLog } from '../../workload/write-log.ts';
-import { namespace, useController } from './controller-test-kit.ts';
-import { claimTemplate, parallel } from './plan/rules-test-kit.ts';
-import { DEFAULT_OPTIONS } from './plan/set-builder.ts';
+import { namespace, useController } from './testing/controller-test-kit.ts';
+import { claimTemplate, parallel } from './plan/testing/rules-test-kit.ts';
+import { DEFAULT_OPTIONS } from './plan/testing/set-builder.ts';
 import { COUNTS_DELAY_MS } from './set-triggers.ts';
 
 const kit = useController();

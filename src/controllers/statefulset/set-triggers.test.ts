@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { persistentVolumeClaims, pods } from '../../api/resources.ts';
 import { statusError } from '../../api/meta/status-error.ts';
-import { namespace, useController } from './controller-test-kit.ts';
+import { namespace, useController } from './testing/controller-test-kit.ts';
 import { CLAIM_WAKE_DELAY_MS, ORPHAN_DELAY_MS } from './set-triggers.ts';
 
 const template = {

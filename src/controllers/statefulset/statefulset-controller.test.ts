@@ -17,7 +17,7 @@ import { createClient } from '../../client/create-client.ts';
 import { createInformerFactory } from '../../client/informer-factory.ts';
 import { createFakeApi, type FakeApi } from '../../client/testing/fake-api.ts';
 import { settle } from '../../client/testing/settle.ts';
-import { buildSet } from './plan/set-builder.ts';
+import { buildSet } from './plan/testing/set-builder.ts';
 import { createStatefulSetController } from './statefulset-controller.ts';
 
 const namespace = 'shop';

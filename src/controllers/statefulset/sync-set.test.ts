@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { statusError } from '../../api/meta/status-error.ts';
 import { statefulSets } from '../../api/resources.ts';
-import { namespace, useController } from './controller-test-kit.ts';
-import { buildSet, DEFAULT_OPTIONS } from './plan/set-builder.ts';
+import { namespace, useController } from './testing/controller-test-kit.ts';
+import { buildSet, DEFAULT_OPTIONS } from './plan/testing/set-builder.ts';
 
 describe('a set that was made anew while the cache has the old one', () => {
   const kit = useController(DEFAULT_OPTIONS);

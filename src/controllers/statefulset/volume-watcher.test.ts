@@ -2,12 +2,12 @@
 import { beforeEach, expect, it } from 'vitest';
 import type { AnySetSpec } from '../../api/ordinal/any-set.ts';
 import { persistentVolumeClaims } from '../../api/resources.ts';
-import { namespace, useController } from './controller-test-kit.ts';
+import { namespace, useController } from './testing/controller-test-kit.ts';
 import type { FillLevel } from './plan/fill-level.ts';
 import { ManualClock } from '../../base/manual-clock.ts';
 import type { Client } from '../../client/client.ts';
-import { claimTemplate, storedClaim } from './plan/rules-test-kit.ts';
-import { buildMember, buildSet, DEFAULT_OPTIONS } from './plan/set-builder.ts';
+import { claimTemplate, storedClaim } from './plan/testing/rules-test-kit.ts';
+import { buildMember, buildSet, DEFAULT_OPTIONS } from './plan/testing/set-builder.ts';
 import { ordinalSetKind } from './set-kind.ts';
 import { VolumeWatcher } from './volume-watcher.ts';
 

@@ -6,7 +6,7 @@ import type { Clock } from '../../base/clock.ts';
 import { createClient } from '../../client/create-client.ts';
 import type { Transport } from '../../client/transport.ts';
 import { statefulSets as resource } from '../../api/resources.ts';
-import { buildSet } from './plan/set-builder.ts';
+import { buildSet } from './plan/testing/set-builder.ts';
 import { writeStatus } from './write-status.ts';
 
 /** Time passes at once. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { MOVE, MOVER, STANDS_FOR } from '../../api/ordinal/move-record.ts';
-import { buildSet } from '../../controllers/statefulset/plan/set-builder.ts';
+import { buildSet } from '../../controllers/statefulset/plan/testing/set-builder.ts';
 import { explainSet } from './explain-set.ts';
 import { buildFacts } from './facts.fixture.ts';
 

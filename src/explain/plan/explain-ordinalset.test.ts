@@ -5,8 +5,8 @@ import type { AnySet, AnySetSpec, AnySetStatus } from '../../api/ordinal/any-set
 import { withDefaults } from '../../api/ordinal/ordinalset-defaults.ts';
 import { formatTime } from '../../base/pure/time.ts';
 import { buildNode } from '../../controllers/scheduler/plan/cluster.fixture.ts';
-import { buildOrdinalSet } from '../../controllers/statefulset/plan/rules-test-kit.ts';
-import { buildSet, NOW_MS } from '../../controllers/statefulset/plan/set-builder.ts';
+import { buildOrdinalSet } from '../../controllers/statefulset/plan/testing/rules-test-kit.ts';
+import { buildSet, NOW_MS } from '../../controllers/statefulset/plan/testing/set-builder.ts';
 import { explainSet } from './explain-set.ts';
 import { buildFacts, commandsFor, memberOf, observed, said } from './facts.fixture.ts';
 import { forecastSet } from './forecast-set.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../api/generated/types.ts';
-import { buildSet } from '../../controllers/statefulset/plan/set-builder.ts';
+import { buildSet } from '../../controllers/statefulset/plan/testing/set-builder.ts';
 import { explainOthers } from './explain-others.ts';
 import { buildFacts, memberOf } from './facts.fixture.ts';
 

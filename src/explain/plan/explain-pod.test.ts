@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { ContainerStatus, Node, Pod } from '../../api/generated/types.ts';
 import { formatTime } from '../../base/pure/time.ts';
 import { buildNode } from '../../controllers/scheduler/plan/cluster.fixture.ts';
-import { buildSet, NOW_MS } from '../../controllers/statefulset/plan/set-builder.ts';
+import { buildSet, NOW_MS } from '../../controllers/statefulset/plan/testing/set-builder.ts';
 import { writeReasons, writeStep } from '../written.ts';
 import { explainPod } from './explain-pod.ts';
 import { logKey, type Facts } from './facts.ts';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { deepFreeze } from '../../api/meta/object.ts';
 import { withDefaults } from '../../api/ordinal/ordinalset-defaults.ts';
 import { LEAVING } from '../../controllers/statefulset/plan/hooks.ts';
-import { buildSet, NOW_MS } from '../../controllers/statefulset/plan/set-builder.ts';
+import { buildSet, NOW_MS } from '../../controllers/statefulset/plan/testing/set-builder.ts';
 import { formatTime } from '../../base/pure/time.ts';
 import { explainSet } from './explain-set.ts';
 import {

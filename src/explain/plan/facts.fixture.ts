@@ -10,7 +10,7 @@ import {
   NOW_MS,
   OLD,
   type PodCondition,
-} from '../../controllers/statefulset/plan/set-builder.ts';
+} from '../../controllers/statefulset/plan/testing/set-builder.ts';
 import { setReference } from '../../controllers/statefulset/plan/identity.ts';
 import { commandText } from '../written.ts';
 import { explainSet } from './explain-set.ts';

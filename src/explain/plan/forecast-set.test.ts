@@ -7,9 +7,9 @@ import { volumesWithClaims } from '../../controllers/statefulset/plan/claims.ts'
 import {
   buildSetWithClaims,
   claimTemplate,
-} from '../../controllers/statefulset/plan/rules-test-kit.ts';
+} from '../../controllers/statefulset/plan/testing/rules-test-kit.ts';
 import { revisionData } from '../../controllers/statefulset/plan/revisions.ts';
-import { buildSet, NEW, NOW_MS } from '../../controllers/statefulset/plan/set-builder.ts';
+import { buildSet, NEW, NOW_MS } from '../../controllers/statefulset/plan/testing/set-builder.ts';
 import { buildNode } from '../../controllers/scheduler/plan/cluster.fixture.ts';
 import { writeForecast, writeStep } from '../written.ts';
 import { buildFacts, memberOf, observed } from './facts.fixture.ts';

@@ -2,7 +2,7 @@
 import type { ContainerStatus, Pod } from '../../api/generated/types.ts';
 import { controllerReference, type KubernetesObject } from '../../api/meta/object.ts';
 import { formatTime } from '../../base/pure/time.ts';
-import { NOW_MS } from '../../controllers/statefulset/plan/set-builder.ts';
+import { NOW_MS } from '../../controllers/statefulset/plan/testing/set-builder.ts';
 import { explanationText } from '../explanation-text.ts';
 import { writeExplanation, writeStep } from '../written.ts';
 import { explainObject } from './explain-any.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { Deployment, Pod } from '../../api/generated/types.ts';
 import type { KubernetesObject } from '../../api/meta/object.ts';
-import { buildSet } from '../../controllers/statefulset/plan/set-builder.ts';
+import { buildSet } from '../../controllers/statefulset/plan/testing/set-builder.ts';
 import { explainDeployment } from './kinds/explain-deployment.ts';
 import { buildFacts, memberOf, observed } from './facts.fixture.ts';
 import type { Facts } from './facts.ts';

@@ -10,7 +10,7 @@ import type { LinkedClusters } from '../../../src/client/linked-clusters.ts';
 import type { Transport, TransportRequest } from '../../../src/client/transport.ts';
 import { createDividedSets } from '../../../src/controllers/statefulset/divided/divided-sets.ts';
 import type { RunInPod } from '../../../src/controllers/statefulset/hook-runner.ts';
-import { DEFAULT_OPTIONS } from '../../../src/controllers/statefulset/plan/set-builder.ts';
+import { DEFAULT_OPTIONS } from '../../../src/controllers/statefulset/plan/testing/set-builder.ts';
 import { ordinalSetKind } from '../../../src/controllers/statefulset/set-kind.ts';
 import { createStatefulSetController } from '../../../src/controllers/statefulset/statefulset-controller.ts';
 import { History } from '../history.ts';

@@ -12,8 +12,8 @@ import {
   decide,
   ownerPod,
   storedClaim,
-} from './rules-test-kit.ts';
-import { actionTexts, buildMember } from './set-builder.ts';
+} from './testing/rules-test-kit.ts';
+import { actionTexts, buildMember } from './testing/set-builder.ts';
 import { isExtra } from './surge.ts';
 
 const DELETE = { whenScaled: 'Delete', whenDeleted: 'Retain' };

@@ -9,7 +9,7 @@ import {
   members,
   parallel,
   storedClaim,
-} from './rules-test-kit.ts';
+} from './testing/rules-test-kit.ts';
 import {
   actionTexts,
   buildMember,
@@ -17,7 +17,7 @@ import {
   NEW,
   NOW_MS,
   type PodCondition,
-} from './set-builder.ts';
+} from './testing/set-builder.ts';
 import type { Snapshot } from './snapshot.ts';
 
 const sized = (storage: string) => ({ resources: { requests: { storage } } });

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { AnySetSpec } from '../../../api/ordinal/any-set.ts';
 import { buildPod } from './new-pod.ts';
 import { buildRevision } from './revisions.ts';
-import { actionsOf, buildOrdinalSet, decide } from './rules-test-kit.ts';
+import { actionsOf, buildOrdinalSet, decide } from './testing/rules-test-kit.ts';
 
 const templateOf = (...names: string[]) => ({
   metadata: { labels: { app: 'web' } },

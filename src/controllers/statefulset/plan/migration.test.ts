@@ -12,8 +12,8 @@ import {
   members,
   storedClaim,
   texts,
-} from './rules-test-kit.ts';
-import { buildMember, buildSet, waitTexts } from './set-builder.ts';
+} from './testing/rules-test-kit.ts';
+import { buildMember, buildSet, waitTexts } from './testing/set-builder.ts';
 
 type Annotations = Record<string, string>;
 

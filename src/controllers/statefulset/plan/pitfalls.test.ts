@@ -13,9 +13,9 @@ import {
   parallel,
   storedClaim,
   texts,
-} from './rules-test-kit.ts';
+} from './testing/rules-test-kit.ts';
 import { finishStatus } from './status.ts';
-import { buildMember, buildSet, DEFAULT_OPTIONS, OLD, NEW } from './set-builder.ts';
+import { buildMember, buildSet, DEFAULT_OPTIONS, OLD, NEW } from './testing/set-builder.ts';
 
 const rollingWith = (rollingUpdate?: object): Partial<StatefulSet['spec']> => ({
   updateStrategy: { type: 'RollingUpdate', ...(rollingUpdate ? { rollingUpdate } : {}) },

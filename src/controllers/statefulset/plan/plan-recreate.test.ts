@@ -13,7 +13,7 @@ import {
   buildSnapshot,
   waitTexts,
   type PodCondition,
-} from './set-builder.ts';
+} from './testing/set-builder.ts';
 import { statusDiffers } from './status.ts';
 
 const OPTIONS = { ...DEFAULT_OPTIONS, recreate: true, emulatedVersion: '1.37' as const };

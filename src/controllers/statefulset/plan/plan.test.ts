@@ -10,7 +10,7 @@ import {
   buildSnapshot,
   waitTexts,
   type PodCondition,
-} from './set-builder.ts';
+} from './testing/set-builder.ts';
 import type { Snapshot } from './snapshot.ts';
 
 function decide(set: StatefulSet, pods: readonly Pod[], parts: Partial<Snapshot> = {}) {

@@ -4,8 +4,8 @@ import type { Pod, PodDisruptionBudget } from '../../../api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../api/ordinal/any-set.ts';
 import { HOOK_DONE, LEAVING } from './hooks.ts';
 import { choosesAll } from './member.ts';
-import { actionsOf, decide, members, parallel, texts } from './rules-test-kit.ts';
-import { actionTexts, buildMember, buildSet, NOW_MS, waitTexts } from './set-builder.ts';
+import { actionsOf, decide, members, parallel, texts } from './testing/rules-test-kit.ts';
+import { actionTexts, buildMember, buildSet, NOW_MS, waitTexts } from './testing/set-builder.ts';
 
 const buildOrdinalSet = (spec: Partial<AnySetSpec>): AnySet => {
   const set: AnySet = buildSet();

@@ -5,8 +5,8 @@ import type { AnySet, AnySetSpec } from '../../../api/ordinal/any-set.ts';
 import { RESIZING } from './identity.ts';
 import { refusalMark } from './resize.ts';
 import { buildRevision } from './revisions.ts';
-import { actionsOf, decide } from './rules-test-kit.ts';
-import { actionTexts, buildMember, buildSet, waitTexts } from './set-builder.ts';
+import { actionsOf, decide } from './testing/rules-test-kit.ts';
+import { actionTexts, buildMember, buildSet, waitTexts } from './testing/set-builder.ts';
 import type { Plan } from './snapshot.ts';
 
 type Resources = Container['resources'];

@@ -10,7 +10,7 @@ import {
   claimWithPolicy,
   hasUnexpectedController,
 } from './retention.ts';
-import { buildSet } from './set-builder.ts';
+import { buildSet } from './testing/set-builder.ts';
 
 type Choice = 'Retain' | 'Delete';
 

@@ -9,7 +9,7 @@ import {
   revisionData,
   revisionsToTruncate,
 } from './revisions.ts';
-import { buildSet } from './set-builder.ts';
+import { buildSet } from './testing/set-builder.ts';
 
 const VECTOR =
   '{"spec":{"template":{"$patch":"replace","metadata":{"labels":{"app":"web"}},' +

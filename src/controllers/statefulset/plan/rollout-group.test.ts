@@ -1,8 +1,8 @@
 // Proofs of sets that are updated one after the other.
 import { describe, expect, it } from 'vitest';
 import type { AnyRollingUpdate, AnySet, AnySetSpec } from '../../../api/ordinal/any-set.ts';
-import { decide, members } from './rules-test-kit.ts';
-import { actionTexts, buildSet, waitTexts } from './set-builder.ts';
+import { decide, members } from './testing/rules-test-kit.ts';
+import { actionTexts, buildSet, waitTexts } from './testing/set-builder.ts';
 
 const GENERATION = 4;
 

@@ -5,8 +5,8 @@ import type { Pod, StatefulSet } from '../../../api/generated/types.ts';
 import { seededRandom } from '../../../base/random.ts';
 import { ordinalOf } from './identity.ts';
 import { plan } from './plan.ts';
-import { claimTemplate } from './rules-test-kit.ts';
-import { buildMember, buildSet, buildSnapshot, NOW_MS, type PodCondition } from './set-builder.ts';
+import { claimTemplate } from './testing/rules-test-kit.ts';
+import { buildMember, buildSet, buildSnapshot, NOW_MS, type PodCondition } from './testing/set-builder.ts';
 
 const STATES: readonly PodCondition[] = [
   'ready',

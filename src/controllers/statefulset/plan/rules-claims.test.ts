@@ -21,8 +21,8 @@ import {
   storedClaim,
   texts,
   updatedPods,
-} from './rules-test-kit.ts';
-import { actionTexts, buildMember, buildSet } from './set-builder.ts';
+} from './testing/rules-test-kit.ts';
+import { actionTexts, buildMember, buildSet } from './testing/set-builder.ts';
 
 describe('claims of a new pod', () => {
   const labels = { app: 'template', kept: 'yes' };

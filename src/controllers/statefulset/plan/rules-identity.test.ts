@@ -11,8 +11,8 @@ import {
   members,
   parallel,
   updatedPods,
-} from './rules-test-kit.ts';
-import { buildMember, buildSet, NEW, OLD } from './set-builder.ts';
+} from './testing/rules-test-kit.ts';
+import { buildMember, buildSet, NEW, OLD } from './testing/set-builder.ts';
 
 const POD_NAME = 'statefulset.kubernetes.io/pod-name';
 const POD_INDEX = 'apps.kubernetes.io/pod-index';

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { PersistentVolumeClaim } from '../../../api/generated/types.ts';
 import { nameOf } from '../../../api/meta/object.ts';
 import type { AnySetSpec } from '../../../api/ordinal/any-set.ts';
-import { OLD } from './set-builder.ts';
+import { OLD } from './testing/set-builder.ts';
 import {
   buildOrdinalSet,
   claimOwners,
@@ -17,7 +17,7 @@ import {
   parallel,
   storedClaim,
   texts,
-} from './rules-test-kit.ts';
+} from './testing/rules-test-kit.ts';
 
 describe('claims', () => {
   it('OS-324: are taken from a pod that is wanted again, though a lower one holds all up', () => {

@@ -17,8 +17,8 @@ import {
   parallel,
   storedClaim,
   texts,
-} from './rules-test-kit.ts';
-import { buildMember, DEFAULT_OPTIONS, NEW, NOW_MS, waitTexts } from './set-builder.ts';
+} from './testing/rules-test-kit.ts';
+import { buildMember, DEFAULT_OPTIONS, NEW, NOW_MS, waitTexts } from './testing/set-builder.ts';
 
 describe('members', () => {
   const ordinalsOf = (spec: Partial<AnySetSpec>) => {

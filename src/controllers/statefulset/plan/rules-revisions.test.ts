@@ -15,8 +15,8 @@ import {
   revisionsToTruncate,
   setAtRevision,
 } from './revisions.ts';
-import { createdPods, decide, parallel } from './rules-test-kit.ts';
-import { buildSet } from './set-builder.ts';
+import { createdPods, decide, parallel } from './testing/rules-test-kit.ts';
+import { buildSet } from './testing/set-builder.ts';
 
 function withImage(image: string, spec: Partial<StatefulSet['spec']> = {}): StatefulSet {
   const set = buildSet(spec);

@@ -11,8 +11,8 @@ import {
   members,
   parallel,
   texts,
-} from './rules-test-kit.ts';
-import { buildMember, buildSet, buildSnapshot, type PodCondition } from './set-builder.ts';
+} from './testing/rules-test-kit.ts';
+import { buildMember, buildSet, buildSnapshot, type PodCondition } from './testing/set-builder.ts';
 
 /** What is done to a set of `replicas` whose pods have these states. */
 function reaction(

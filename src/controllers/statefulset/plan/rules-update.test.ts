@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod, StatefulSet } from '../../../api/generated/types.ts';
 import { maxUnavailableOf, planUpdate } from './plan-update.ts';
-import { createdPods, decide, members, OPTIONS_137, parallel, texts } from './rules-test-kit.ts';
+import { createdPods, decide, members, OPTIONS_137, parallel, texts } from './testing/rules-test-kit.ts';
 import { layOut } from './slots.ts';
 import { finishStatus } from './status.ts';
 import {
@@ -11,7 +11,7 @@ import {
   buildSnapshot,
   DEFAULT_OPTIONS,
   type PodCondition,
-} from './set-builder.ts';
+} from './testing/set-builder.ts';
 import type { EngineOptions } from './snapshot.ts';
 
 const GATE_136: EngineOptions = { ...DEFAULT_OPTIONS, maxUnavailable: true };

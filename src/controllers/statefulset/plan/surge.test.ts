@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../../api/generated/types.ts';
 import type { AnyRollingUpdate, AnySet, AnySetSpec } from '../../../api/ordinal/any-set.ts';
-import { members, parallel, texts } from './rules-test-kit.ts';
+import { members, parallel, texts } from './testing/rules-test-kit.ts';
 import {
   buildMember,
   buildSet,
@@ -10,7 +10,7 @@ import {
   NEW,
   OLD,
   type PodCondition,
-} from './set-builder.ts';
+} from './testing/set-builder.ts';
 
 const buildOrdinalSet = (rollingUpdate: AnyRollingUpdate = {}, spec: Partial<AnySetSpec> = {}) => {
   const set: AnySet = buildSet();

@@ -13,7 +13,7 @@ import {
   buildSnapshot,
   waitTexts,
   type PodCondition,
-} from './set-builder.ts';
+} from './testing/set-builder.ts';
 import type { Snapshot } from './snapshot.ts';
 
 const STEADY = { revisions: { current: NEW, update: NEW, collisionCount: 0 } };

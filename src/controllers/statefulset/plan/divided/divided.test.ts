@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { AnySet, AnySetSpec, Division } from '../../../../api/ordinal/any-set.ts';
 import { AWAITS_RESTORE } from '../../../../api/ordinal/any-set.ts';
 import { clusterFaults } from '../../../../api/ordinal/cluster-validation.ts';
-import { buildSet, NOW_MS } from '../set-builder.ts';
+import { buildSet, NOW_MS } from '../testing/set-builder.ts';
 import { awaitedOrdinals } from './awaited-members.ts';
 import { floorsOf } from './floors.ts';
 import { dueFences, roleOf } from './role.ts';

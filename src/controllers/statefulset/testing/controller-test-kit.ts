@@ -1,28 +1,28 @@
 // Runs the controller against the fake API under simulated time, for tests that prove rules.
 import { afterEach, beforeEach } from 'vitest';
-import type { Pod, StatefulSet } from '../../api/generated/types.ts';
-import { nameOf, type JsonObject } from '../../api/meta/object.ts';
-import type { AnySet } from '../../api/ordinal/any-set.ts';
-import { groupVersion } from '../../api/resource-definition.ts';
-import { builtinResources, events, pods } from '../../api/resources.ts';
-import { silentLogger } from '../../base/logger.ts';
-import { ManualClock } from '../../base/manual-clock.ts';
-import { MetricRegistry } from '../../base/metric-registry.ts';
-import { seededRandom } from '../../base/random.ts';
-import { formatTime } from '../../base/pure/time.ts';
-import type { Client } from '../../client/client.ts';
-import { createClient } from '../../client/create-client.ts';
-import { createInformerFactory } from '../../client/informer-factory.ts';
-import { createFakeApi, type FakeApi } from '../../client/testing/fake-api.ts';
-import { settle } from '../../client/testing/settle.ts';
-import type { TransportRequest } from '../../client/transport.ts';
-import { buildSet, DEFAULT_OPTIONS } from './plan/set-builder.ts';
-import type { EngineOptions } from './plan/snapshot.ts';
-import { type SetKind, STATEFUL_SETS } from './set-kind.ts';
+import type { Pod, StatefulSet } from '../../../api/generated/types.ts';
+import { nameOf, type JsonObject } from '../../../api/meta/object.ts';
+import type { AnySet } from '../../../api/ordinal/any-set.ts';
+import { groupVersion } from '../../../api/resource-definition.ts';
+import { builtinResources, events, pods } from '../../../api/resources.ts';
+import { silentLogger } from '../../../base/logger.ts';
+import { ManualClock } from '../../../base/manual-clock.ts';
+import { MetricRegistry } from '../../../base/metric-registry.ts';
+import { seededRandom } from '../../../base/random.ts';
+import { formatTime } from '../../../base/pure/time.ts';
+import type { Client } from '../../../client/client.ts';
+import { createClient } from '../../../client/create-client.ts';
+import { createInformerFactory } from '../../../client/informer-factory.ts';
+import { createFakeApi, type FakeApi } from '../../../client/testing/fake-api.ts';
+import { settle } from '../../../client/testing/settle.ts';
+import type { TransportRequest } from '../../../client/transport.ts';
+import { buildSet, DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
+import type { EngineOptions } from '../plan/snapshot.ts';
+import { type SetKind, STATEFUL_SETS } from '../set-kind.ts';
 import {
   createStatefulSetController,
   type StatefulSetController,
-} from './statefulset-controller.ts';
+} from '../statefulset-controller.ts';
 
 export const namespace = 'shop';
 

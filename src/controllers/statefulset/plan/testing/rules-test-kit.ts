@@ -4,11 +4,11 @@ import type {
   PersistentVolumeClaim,
   Pod,
   StatefulSet,
-} from '../../../api/generated/types.ts';
-import { deepFreeze, nameOf } from '../../../api/meta/object.ts';
-import type { AnySet, AnySetSpec } from '../../../api/ordinal/any-set.ts';
-import { setReference } from './identity.ts';
-import { plan } from './plan.ts';
+} from '../../../../api/generated/types.ts';
+import { deepFreeze, nameOf } from '../../../../api/meta/object.ts';
+import type { AnySet, AnySetSpec } from '../../../../api/ordinal/any-set.ts';
+import { setReference } from '../identity.ts';
+import { plan } from '../plan.ts';
 import {
   actionTexts,
   buildMember,
@@ -17,7 +17,7 @@ import {
   DEFAULT_OPTIONS,
   type PodCondition,
 } from './set-builder.ts';
-import type { Action, EngineOptions, Plan, Snapshot } from './snapshot.ts';
+import type { Action, EngineOptions, Plan, Snapshot } from '../snapshot.ts';
 
 export const parallel = { podManagementPolicy: 'Parallel' };
 
