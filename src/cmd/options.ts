@@ -5,7 +5,7 @@ import { DEFAULT_VERSION, EMULATED_VERSIONS } from '../api/emulated-version.ts';
 import type { SetKindName } from '../set-controller/permissions.ts';
 import { createConsoleLogger, type LogLevel } from '../base/console-logger.ts';
 import { DEFAULT_NAME, defaultDataDirectory } from '../host/directory/data-directory.ts';
-import { parseFeatureGates } from './feature-gates.ts';
+import { parseFeatureGates } from '../host/lifecycle/feature-gates.ts';
 
 /** Reads a whole number up to `max`. */
 export function wholeNumber(max: number) {

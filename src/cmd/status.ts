@@ -13,7 +13,7 @@ import { readContainerRecord } from '../host/container/container-record.ts';
 import { dataDirectory, type DataDirectory } from '../host/directory/data-directory.ts';
 import { readOwnerIfAny } from '../host/directory/directory-owner.ts';
 import { isElsewhere } from '../host/directory/owner-record.ts';
-import { statusInContainer } from './container-status.ts';
+import { statusInContainer } from '../host/container/status.ts';
 import { countLines } from './status-lines.ts';
 import { ordinalCommand, word } from '../host/shell/printed-commands.ts';
 import { httpLine, httpStatus } from '../host/lifecycle/machine-ports.ts';

@@ -2,7 +2,7 @@
 import { Command, Option } from 'commander';
 import { OPERATOR_NAMES } from '../../api/ordinal/operator-names.ts';
 import { DEFAULT_HELPER_IMAGE } from '../../volume-copy/plan/helper-pod.ts';
-import { assertGatesExist } from '../feature-gates.ts';
+import { assertGatesExist } from '../../host/lifecycle/feature-gates.ts';
 import {
   durationOption,
   gatesOption,

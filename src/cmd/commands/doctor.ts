@@ -14,7 +14,7 @@ export function doctorCommand(): Command {
         process.stdout.write(appArmorScript(), () => process.exit());
         return;
       }
-      const { doctor } = await import('../doctor/doctor.ts');
+      const { doctor } = await import('../doctor.ts');
       await doctor();
       process.exit();
     });

@@ -25,7 +25,7 @@ import {
 } from '../directory/data-directory.ts';
 import { assertUsable } from '../directory/directory-mark.ts';
 import type { HeldDirectory } from '../directory/directory-owner.ts';
-import { assertGatesExist } from '../../cmd/feature-gates.ts';
+import { assertGatesExist } from './feature-gates.ts';
 import { surviveFullDisk } from './full-disk.ts';
 import { forgetAbilities } from '../machine/known-abilities.ts';
 import { hostResolvers } from '../network/host-resolvers.ts';

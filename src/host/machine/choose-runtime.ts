@@ -5,7 +5,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
 import type { LogLevel } from '../../base/console-logger.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
-import { mainFinding } from '../../cmd/doctor/doctor-findings.ts';
+import { mainFinding } from './doctor-findings.ts';
 import { sandboxAbilities } from './known-abilities.ts';
 import { readMachineFacts } from './machine-facts.ts';
 import { ordinalCommand } from '../shell/printed-commands.ts';

@@ -15,7 +15,7 @@ import { answerConnection, answerDatagrams } from '../../net/dns/server.ts';
 import { Zone } from '../../net/dns/zone.ts';
 import type { MachineDns, Orders } from '../../net/control-channel.ts';
 import type { DoorSockets } from '../../net/services/listener-sockets.ts';
-import { LINK_DOOR } from '../../multicluster/link/tunnel/flow-bytes.ts';
+import { LINK_DOOR } from '../../net/transport/flow.ts';
 import { inNetwork } from '../../net/transport/plan/ipv4.ts';
 import { acceptForRelay } from '../../net/transport/relay.ts';
 import type { Services, ServicesOptions } from '../../net/services/service-proxy.ts';

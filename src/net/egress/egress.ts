@@ -5,7 +5,7 @@ import type { Server, Socket } from 'node:net';
 import { steadyMs, type Clock } from '../../base/clock.ts';
 import type { Random } from '../../base/random.ts';
 import { dialFirst } from '../transport/dial.ts';
-import { LinkedWay } from '../../multicluster/link/tunnel/linked-egress.ts';
+import { LinkedWay } from './linked-egress.ts';
 import { createListeners } from './egress-listeners.ts';
 import { isFirst } from './packet.ts';
 import {

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { Duplex, PassThrough } from 'node:stream';
 import { readMessages, withLength } from '../../../net/dns/tcp-messages.ts';
-import { failure } from './flow-bytes.ts';
+import { failure } from '../../../net/transport/flow.ts';
 
 /** A pod that is cut off says nothing. */
 const CONNECT_MS = 10_000;

@@ -4,7 +4,7 @@ import { createServer, type Socket } from 'node:net';
 import { systemClock, type Timer } from '../../../base/clock.ts';
 import type { Logger } from '../../../base/logger.ts';
 import { machineSockets } from '../../../net/services/listener-sockets.ts';
-import { answerFlow, LINK_DOOR } from './flow-bytes.ts';
+import { answerFlow, LINK_DOOR } from '../../../net/transport/flow.ts';
 import { connectStream } from './pod-flows.ts';
 import { LinkTunnel } from './tunnel.ts';
 import type { LinkCarrier } from '../carrier.ts';

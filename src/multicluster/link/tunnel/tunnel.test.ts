@@ -10,7 +10,7 @@ import { systemClock, type Clock } from '../../../base/clock.ts';
 import { ManualClock } from '../../../base/manual-clock.ts';
 import type { Flow, TunnelOptions } from '../carrier.ts';
 import { machineSockets } from '../../../net/services/listener-sockets.ts';
-import { join } from './flow-bytes.ts';
+import { join } from '../../../net/transport/flow.ts';
 import { connectStream } from './pod-flows.ts';
 import { LinkTunnel } from './tunnel.ts';
 

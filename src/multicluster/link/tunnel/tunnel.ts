@@ -9,10 +9,10 @@ import type { Clock, Timer } from '../../../base/clock.ts';
 import { errorMessage } from '../../../base/errors.ts';
 import type { Flow, Tunnel, TunnelOptions } from '../carrier.ts';
 import { readLines } from '../../../net/control-channel.ts';
-import { answerFlow, askForFlow, failure, join } from './flow-bytes.ts';
+import { answerFlow, askForFlow, failure, join } from '../../../net/transport/flow.ts';
 import { connectDatagrams, connectStream } from './pod-flows.ts';
 import { acceptPeer, secure, type MachineSockets, type Role } from './tunnel-connections.ts';
-import { answerOn, askOn, openStream } from './tunnel-sessions.ts';
+import { answerOn, askOn, openStream } from '../../../net/transport/multiplexer.ts';
 
 export interface TunnelTools extends MachineSockets {
   readonly clock: Clock;

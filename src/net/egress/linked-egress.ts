@@ -1,11 +1,11 @@
 // The network process's part in links: what pods send to other clusters goes to the server's door.
 import type { Socket } from 'node:net';
-import { steadyMs, type Clock, type Timer } from '../../../base/clock.ts';
-import { readMessages, withLength } from '../../../net/dns/tcp-messages.ts';
-import type { Flow } from '../carrier.ts';
-import { datagramOf, udpHeader, type Packet } from '../../../net/egress/packet.ts';
-import type { Wire } from '../../../net/egress/packet-socket.ts';
-import { askForFlow, failure } from './flow-bytes.ts';
+import { steadyMs, type Clock, type Timer } from '../../base/clock.ts';
+import { readMessages, withLength } from '../dns/tcp-messages.ts';
+import type { Flow } from '../../multicluster/link/carrier.ts';
+import { datagramOf, udpHeader, type Packet } from './packet.ts';
+import type { Wire } from './packet-socket.ts';
+import { askForFlow, failure } from '../transport/flow.ts';
 
 export interface LinkedWayOptions {
   readonly clock: Clock;

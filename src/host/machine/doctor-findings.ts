@@ -1,7 +1,7 @@
 // What is wrong with a machine, and what to type against it. A finding is a function of the facts;
 // a new one is a function more in the lists at the end.
-import type { MachineFacts } from '../../host/machine/machine-facts.ts';
-import { ordinalCommand, word } from '../../host/shell/printed-commands.ts';
+import type { MachineFacts } from './machine-facts.ts';
+import { ordinalCommand, word } from '../shell/printed-commands.ts';
 
 export interface Finding {
   readonly problem: string;

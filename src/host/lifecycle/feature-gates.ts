@@ -1,8 +1,8 @@
 // The flag --feature-gates: its form, and whether the emulated version has the gates.
 import { InvalidArgumentError } from 'commander';
-import type { EmulatedVersion } from '../api/emulated-version.ts';
-import { gatesOf } from '../api/feature-gates.ts';
-import { OrdinalError } from '../base/errors.ts';
+import type { EmulatedVersion } from '../../api/emulated-version.ts';
+import { gatesOf } from '../../api/feature-gates.ts';
+import { OrdinalError } from '../../base/errors.ts';
 
 /** Reads `A=true,B=false`. Throws InvalidArgumentError. */
 export function parseFeatureGates(text: string): Record<string, boolean> {

@@ -2,8 +2,8 @@
 // byte that says whether it is open. Then come the bytes, or datagrams with their lengths.
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { systemErrorCode } from '../../../base/errors.ts';
-import type { Flow } from '../carrier.ts';
+import { systemErrorCode } from '../../base/errors.ts';
+import type { Flow } from '../../multicluster/link/carrier.ts';
 
 /** Where the server takes flows from the network process: loopback of the cluster's network. */
 export const LINK_DOOR = { address: '127.242.0.1', port: 24_790 } as const;

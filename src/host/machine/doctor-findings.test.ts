@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
 import { findings, mainFinding } from './doctor-findings.ts';
-import type { MachineFacts } from '../../host/machine/machine-facts.ts';
+import type { MachineFacts } from './machine-facts.ts';
 
 const sandbox: SandboxAbilities = {
   refusal: undefined,

@@ -3,8 +3,8 @@ import { connect, createServer } from 'node:http2';
 import type { ClientHttp2Session, ClientHttp2Stream, Http2Session } from 'node:http2';
 import type { ServerHttp2Stream } from 'node:http2';
 import type { TLSSocket } from 'node:tls';
-import type { Clock } from '../../../base/clock.ts';
-import { breakBy } from './flow-bytes.ts';
+import type { Clock } from '../../base/clock.ts';
+import { breakBy } from './flow.ts';
 
 /** What a stream is for. */
 export type Purpose = 'news' | 'api' | 'flow';
