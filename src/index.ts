@@ -52,7 +52,7 @@ export type {
 } from './client/client.ts';
 export { createHttpTransport } from './client/connection/http-transport.ts';
 export type { HttpConnection } from './client/connection/http-transport.ts';
-export { loadInClusterConfig, loadKubeconfig } from './client/kubeconfig.ts';
+export { loadInClusterConfig, loadKubeconfig } from './client/connection/kubeconfig.ts';
 export { createInformerFactory } from './client/informer-factory.ts';
 export type { EventHandler, Informer, InformerFactory, Lister } from './client/informer.ts';
 export { createController } from './client/controller.ts';

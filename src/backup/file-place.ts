@@ -10,7 +10,7 @@ import { bytesMaxOf, INFO_FILE, isBackupName, SUMS_FILE, tooLarge } from './back
 import { readIntact, type BackupDraft, type BackupPlace } from './backup-place.ts';
 import { removeLeftDrafts, syncFolder } from './folder-place.ts';
 import { openRegularFile, readRange } from './bounded-read.ts';
-import { removeAtTheEnd } from './unfinished-files.ts';
+import { removeAtTheEnd } from './cleanup/unfinished-files.ts';
 
 interface Part {
   readonly position: number;

@@ -7,7 +7,7 @@ import { exists } from '../node/volume/atomic-writer.ts';
 import { bytesMaxOf, damaged, isBackupName, SUMS_FILE, tooLarge } from './backup-format.ts';
 import { readIntact, type BackupDraft, type BackupPlace, type StoredFile } from './backup-place.ts';
 import { openRegularFile, readRange } from './bounded-read.ts';
-import { removeAtTheEnd } from './unfinished-files.ts';
+import { removeAtTheEnd } from './cleanup/unfinished-files.ts';
 
 /** `.NAME.part`, or `.web.tar.NAME.part` of a file: being written, or being removed. */
 const DRAFT = /^\.(?:.+\.)?(\d{8}T\d{6}.+)\.part$/;

@@ -15,7 +15,7 @@ import { isNotFound } from '../../src/api/meta/status-error.ts';
 import type { Client } from '../../src/client/client.ts';
 import { createClient } from '../../src/client/create-client.ts';
 import { createHttpTransport } from '../../src/client/connection/http-transport.ts';
-import { loadKubeconfig } from '../../src/client/kubeconfig.ts';
+import { loadKubeconfig } from '../../src/client/connection/kubeconfig.ts';
 import { ordinal, TestServer } from './server.ts';
 import { until } from './until.ts';
 

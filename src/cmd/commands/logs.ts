@@ -15,7 +15,7 @@ export function logsCommand(): Command {
     .action(async (options: PlaceOptions & { follow: boolean; tail?: number }) => {
       const { passLogsOn } = await import('../../host/container/run-in-container.ts');
       await passLogsOn(resolvePlace(options).dataDir, options);
-      const { logs } = await import('../logs.ts');
+      const { logs } = await import('../../host/lifecycle/read-log.ts');
       process.exit(await logs({ ...options, ...resolvePlace(options) }));
     });
 }

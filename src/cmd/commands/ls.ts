@@ -7,7 +7,7 @@ export function lsCommand(): Command {
     .description('list your local clusters')
     .addOption(outputOption())
     .action(async (options: { output: 'text' | 'json' }) => {
-      const { ls } = await import('../ls.ts');
+      const { ls } = await import('../../host/lifecycle/list-clusters.ts');
       await ls(options);
       process.exit();
     });

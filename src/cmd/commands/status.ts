@@ -10,7 +10,7 @@ export function statusCommand(): Command {
     .addOption(dataDirOption())
     .addOption(outputOption())
     .action(async (options: PlaceOptions & { output: 'text' | 'json' }) => {
-      const { status } = await import('../status.ts');
+      const { status } = await import('../status/status.ts');
       process.exit(await status({ ...options, ...resolvePlace(options) }));
     });
 }

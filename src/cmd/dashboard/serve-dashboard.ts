@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import { systemClock } from '../../base/clock.ts';
 import { systemRandom } from '../../base/random.ts';
 import type { HttpConnection } from '../../client/connection/http-transport.ts';
-import type { KubeconfigConnection } from '../../client/kubeconfig.ts';
+import type { KubeconfigConnection } from '../../client/connection/kubeconfig.ts';
 import type { ClusterOptions } from '../../client/open-cluster.ts';
 import { openCluster } from '../../host/cluster/open-cluster.ts';
 import { startPageServer } from '../../dashboard/server/page-server.ts';

@@ -5,7 +5,7 @@ import { readSetName } from '../../backup/set-name.ts';
 import { systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { nameSuffix, systemRandom } from '../../base/random.ts';
-import type { KubeconfigConnection } from '../../client/kubeconfig.ts';
+import type { KubeconfigConnection } from '../../client/connection/kubeconfig.ts';
 import type { ClusterOptions } from '../../client/open-cluster.ts';
 import { openCluster } from '../../host/cluster/open-cluster.ts';
 import { programPath } from '../../host/program-path.ts';

@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import type { PageMessage, ProcessMessage, TopicName, Topics } from '../protocol.ts';
-import { later } from './browser-clock.ts';
+import { later } from './browser/browser-clock.ts';
 
 type Params<Name extends TopicName> = Topics[Name]['params'];
 type Data<Name extends TopicName> = Topics[Name]['data'];

@@ -5,7 +5,7 @@ import {
   loadInClusterConfig,
   loadKubeconfig,
   type KubeconfigConnection,
-} from '../../client/kubeconfig.ts';
+} from '../../client/connection/kubeconfig.ts';
 import { proxyFor } from '../../client/connection/proxy.ts';
 import { runCredentialProgram } from './credential-program.ts';
 

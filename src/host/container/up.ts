@@ -45,7 +45,7 @@ import {
   mountsOf,
   type ContainerOptions,
 } from './container-options.ts';
-import { innerStatus } from './status.ts';
+import { innerStatus } from '../../cmd/status/container-status.ts';
 import { stopContainer } from './stop-container.ts';
 import { untilReady } from './until-ready.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
 import { silentLogger } from '../../base/logger.ts';
 import { systemRandom } from '../../base/random.ts';
-import { loadKubeconfig } from '../../client/kubeconfig.ts';
+import { loadKubeconfig } from '../../client/connection/kubeconfig.ts';
 import { breakTargets, mendTarget, targetsOf } from '../../faults/inject-faults.ts';
 import { startTiedCluster } from './tied-cluster.ts';
 import { startLesson, type Lesson } from '../../lesson/lesson.ts';

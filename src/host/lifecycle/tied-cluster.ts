@@ -18,7 +18,7 @@ import {
   createHttpTransport,
   type HttpConnection,
 } from '../../client/connection/http-transport.ts';
-import { loadKubeconfig } from '../../client/kubeconfig.ts';
+import { loadKubeconfig } from '../../client/connection/kubeconfig.ts';
 
 export interface TiedCluster {
   readonly client: Client;

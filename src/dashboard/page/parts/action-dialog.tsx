@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import type { Action } from '../../protocol.ts';
-import { later } from '../browser-clock.ts';
+import { later } from '../browser/browser-clock.ts';
 import { open, useTopic } from '../connection.ts';
 import { CommandLine, Failure } from './marks.tsx';
 import { Modal } from './modal.tsx';

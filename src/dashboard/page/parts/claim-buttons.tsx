@@ -1,6 +1,6 @@
 // What can be done to a claim.
 import type { ClaimView } from '../../protocol.ts';
-import { nowMs } from '../browser-clock.ts';
+import { nowMs } from '../browser/browser-clock.ts';
 import { largerSize } from '../words.ts';
 import { ActionButton } from './action-dialog.tsx';
 

@@ -1,7 +1,7 @@
 // The small things that mean the same on every page. Colour never stands alone in them.
 import { useState } from 'preact/hooks';
 import type { ClaimView, Tone } from '../../protocol.ts';
-import { later, second } from '../browser-clock.ts';
+import { later, second } from '../browser/browser-clock.ts';
 import { bytesText, durationText } from '../words.ts';
 
 export function State({ tone, children }: { tone: Tone; children: string }) {

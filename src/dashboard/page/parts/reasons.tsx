@@ -1,6 +1,6 @@
 // What something waits for: the sentence, since when, what frees it, and the command.
 import type { Advice, Ref, WaitView } from '../../protocol.ts';
-import { second } from '../browser-clock.ts';
+import { second } from '../browser/browser-clock.ts';
 import { durationText, sentence } from '../words.ts';
 import { ActionButton } from './action-dialog.tsx';
 import { CommandLine } from './marks.tsx';

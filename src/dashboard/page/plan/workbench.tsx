@@ -1,7 +1,7 @@
 // An editor, and beside it what its text would do to the cluster; then the button that does it.
 import { useEffect, useState } from 'preact/hooks';
 import type { Action, PlannedObject, StepView, Tone } from '../../protocol.ts';
-import { later } from '../browser-clock.ts';
+import { later } from '../browser/browser-clock.ts';
 import { useTopic } from '../connection.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
 import { Failure, State } from '../parts/marks.tsx';

@@ -1,7 +1,7 @@
 // The film of a rollout: past, now and plan on one line of time, to go back and forth in.
 import { useEffect, useState } from 'preact/hooks';
 import type { FilmView, Phase, Ref, Scene } from '../../protocol.ts';
-import { later, second } from '../browser-clock.ts';
+import { later, second } from '../browser/browser-clock.ts';
 import { useTopic } from '../connection.ts';
 import { Failure } from '../parts/marks.tsx';
 import { PlannedBars } from '../plan/planned-bars.tsx';

@@ -1,6 +1,6 @@
 // What can be done to a workload as a whole.
 import type { WorkloadView } from '../../protocol.ts';
-import { second } from '../browser-clock.ts';
+import { second } from '../browser/browser-clock.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
 import { linkTo, refOf, wordsOf } from '../place.ts';
 

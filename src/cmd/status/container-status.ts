@@ -1,15 +1,15 @@
 // `ordinal status` of a cluster in a container: what the server in it says, with the addresses
 // that it has on this machine.
 import { OrdinalError } from '../../base/errors.ts';
-import type { ContainerRecord } from './container-record.ts';
-import { execArguments, lookAt } from './container-state.ts';
-import { askEngine, type Engine } from './engine.ts';
-import { readCarriedPorts, type CarriedPorts } from './port-carrier.ts';
-import type { DataDirectory } from '../directory/data-directory.ts';
-import type { ServerRecord } from '../directory/server-record.ts';
-import { ordinalCommand, word } from '../shell/printed-commands.ts';
-import { placeArguments } from '../lifecycle/cluster-location.ts';
-import { countLines, type Counts } from '../../cmd/status-lines.ts';
+import type { ContainerRecord } from '../../host/container/container-record.ts';
+import { execArguments, lookAt } from '../../host/container/container-state.ts';
+import { askEngine, type Engine } from '../../host/container/engine.ts';
+import { readCarriedPorts, type CarriedPorts } from '../../host/container/port-carrier.ts';
+import type { DataDirectory } from '../../host/directory/data-directory.ts';
+import type { ServerRecord } from '../../host/directory/server-record.ts';
+import { ordinalCommand, word } from '../../host/shell/printed-commands.ts';
+import { placeArguments } from '../../host/lifecycle/cluster-location.ts';
+import { countLines, type Counts } from './status-lines.ts';
 
 type InnerStatus = { readonly running: boolean } & Partial<
   Counts & Pick<ServerRecord, 'runtime' | 'version'> & { pid: number; stopping: unknown }

@@ -1,9 +1,9 @@
 // What `ordinal status` says of the objects in a cluster, wherever that runs.
-import { terminalLine } from '../base/terminal-text.ts';
-import type { ListedLink } from '../multicluster/link/list-links.ts';
-import { isInContainer } from '../host/container/container-record.ts';
-import type { DataDirectory } from '../host/directory/data-directory.ts';
-import { ordinalCommand } from '../host/shell/printed-commands.ts';
+import { terminalLine } from '../../base/terminal-text.ts';
+import type { ListedLink } from '../../multicluster/link/list-links.ts';
+import { isInContainer } from '../../host/container/container-record.ts';
+import type { DataDirectory } from '../../host/directory/data-directory.ts';
+import { ordinalCommand } from '../../host/shell/printed-commands.ts';
 
 export interface Counts {
   readonly nodes: number;

@@ -1,10 +1,10 @@
 // `ordinal logs`: the log of a detached server, and what is added to it.
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { sleep, systemClock } from '../base/clock.ts';
-import { systemErrorCode } from '../base/errors.ts';
-import { dataDirectory, type DataDirectory } from '../host/directory/data-directory.ts';
-import { assertNotOfRoot } from '../host/lifecycle/root-cluster.ts';
-import { readServerRecord } from '../host/directory/server-record.ts';
+import { sleep, systemClock } from '../../base/clock.ts';
+import { systemErrorCode } from '../../base/errors.ts';
+import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
+import { assertNotOfRoot } from './root-cluster.ts';
+import { readServerRecord } from '../directory/server-record.ts';
 
 export interface LogsOptions {
   readonly dataDir: string;

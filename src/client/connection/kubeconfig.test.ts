@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { OrdinalError } from '../base/errors.ts';
+import { OrdinalError } from '../../base/errors.ts';
 import { loadInClusterConfig, loadKubeconfig } from './kubeconfig.ts';
 
 let folder: string;

@@ -1,16 +1,16 @@
 // `ordinal guard`: holds the lease of a fenced member. While it can't, nothing else runs in the pod
 // (OS-601 … OS-604). It runs as a sidecar that starts first and ends last.
 import { createServer } from 'node:net';
-import { systemClock as clock } from '../base/clock.ts';
-import { OrdinalError } from '../base/errors.ts';
-import { systemRandom as random } from '../base/random.ts';
-import { aborted } from '../client/abort.ts';
-import { createClient } from '../client/create-client.ts';
-import { createHttpTransport } from '../client/connection/http-transport.ts';
-import { loadInClusterConfig } from '../client/kubeconfig.ts';
-import { createLeaderElector } from '../client/leader-election.ts';
-import { FENCE_FOLDER, isFreeFor } from '../controllers/statefulset/plan/guard-container.ts';
-import { loggerAt } from '../cmd/options.ts';
+import { systemClock as clock } from '../../base/clock.ts';
+import { OrdinalError } from '../../base/errors.ts';
+import { systemRandom as random } from '../../base/random.ts';
+import { aborted } from '../../client/abort.ts';
+import { createClient } from '../../client/create-client.ts';
+import { createHttpTransport } from '../../client/connection/http-transport.ts';
+import { loadInClusterConfig } from '../../client/connection/kubeconfig.ts';
+import { createLeaderElector } from '../../client/leader-election.ts';
+import { FENCE_FOLDER, isFreeFor } from '../../controllers/statefulset/plan/guard-container.ts';
+import { loggerAt } from '../../cmd/options.ts';
 import { FenceGate, podKiller } from './fence-gate.ts';
 
 export interface GuardOptions {

@@ -2,15 +2,15 @@
 // their own.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { OrdinalError } from '../base/errors.ts';
-import { readContainerRecord, type ContainerRecord } from '../host/container/container-record.ts';
-import { lookAt } from '../host/container/container-state.ts';
-import { dataDirectory, dataHome, DEFAULT_NAME } from '../host/directory/data-directory.ts';
-import { isOurs } from '../host/directory/directory-mark.ts';
-import { knownPlaces } from '../host/lifecycle/known-clusters.ts';
-import { nameOfLast } from '../host/lifecycle/last-options.ts';
-import { readServerRecord, type FoundServer } from '../host/directory/server-record.ts';
-import { textTable } from './text-table.ts';
+import { OrdinalError } from '../../base/errors.ts';
+import { readContainerRecord, type ContainerRecord } from '../container/container-record.ts';
+import { lookAt } from '../container/container-state.ts';
+import { dataDirectory, dataHome, DEFAULT_NAME } from '../directory/data-directory.ts';
+import { isOurs } from '../directory/directory-mark.ts';
+import { knownPlaces } from './known-clusters.ts';
+import { nameOfLast } from './last-options.ts';
+import { readServerRecord, type FoundServer } from '../directory/server-record.ts';
+import { textTable } from '../../cmd/text-table.ts';
 
 interface Cluster {
   readonly name: string;

@@ -5,15 +5,15 @@ import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { parse, YAMLParseError } from 'yaml';
-import { isJsonObject } from '../api/meta/object.ts';
-import { decodeText } from '../api/meta/text-encoding.ts';
-import { errorMessage, OrdinalError, systemErrorCode } from '../base/errors.ts';
-import { isGivenText } from '../base/given-text.ts';
-import { readExecConfig } from './connection/exec-config.ts';
-import { execCredentials, type ExecTools } from './connection/exec-credential.ts';
-import type { HttpConnection } from './connection/http-transport.ts';
-import { impersonationHeaders } from './connection/impersonation.ts';
-import { yamlFault } from './connection/yaml-fault.ts';
+import { isJsonObject } from '../../api/meta/object.ts';
+import { decodeText } from '../../api/meta/text-encoding.ts';
+import { errorMessage, OrdinalError, systemErrorCode } from '../../base/errors.ts';
+import { isGivenText } from '../../base/given-text.ts';
+import { readExecConfig } from './exec-config.ts';
+import { execCredentials, type ExecTools } from './exec-credential.ts';
+import type { HttpConnection } from './http-transport.ts';
+import { impersonationHeaders } from './impersonation.ts';
+import { yamlFault } from './yaml-fault.ts';
 
 export interface KubeconfigConnection extends HttpConnection {
   /** The namespace of the context; `default` when it names none. */

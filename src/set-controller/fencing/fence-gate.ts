@@ -2,9 +2,9 @@
 // folder below the gate: where that is no directory, every kubelet refuses to start them.
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { OrdinalError } from '../base/errors.ts';
-import type { Clock, Timer } from '../base/clock.ts';
-import { GATE } from '../controllers/statefulset/plan/guard-container.ts';
+import { OrdinalError } from '../../base/errors.ts';
+import type { Clock, Timer } from '../../base/clock.ts';
+import { GATE } from '../../controllers/statefulset/plan/guard-container.ts';
 
 /** A container that was about to start when the gate was shut lives for so long at most. */
 const KILL_PERIOD_MS = 100;
