@@ -8,7 +8,10 @@ import { build } from 'esbuild';
 export async function buildPage(root, folder) {
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,
-    entryPoints: { main: 'src/dashboard/page/main.tsx', style: 'src/dashboard/page/style/style.css' },
+    entryPoints: {
+      main: 'src/dashboard/page/main.tsx',
+      style: 'src/dashboard/page/style/style.css',
+    },
     outdir: folder,
     bundle: true,
     splitting: true,

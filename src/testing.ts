@@ -76,7 +76,8 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
   if (manifests.length === 0) return plane;
   try {
     const { applyManifests } = await import('./client/apply-manifests.ts');
-    await applyManifests(plane.client, manifests);
+    const { readManifests } = await import('./host/cluster/read-manifests.ts');
+    await applyManifests(plane.client, readManifests(manifests, false));
   } catch (error) {
     await plane.stop();
     throw error;

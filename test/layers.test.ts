@@ -1,14 +1,14 @@
-// The floor plan as a test: the table is in layers.ts, the reasons are in ARCHITECTURE.md.
+// Enforces the rules of layers.ts. ARCHITECTURE.md has the reasons.
 import { expect, test } from 'vitest';
 import {
   bannedCalls,
   bannedCallsAllowed,
   builtInRules,
-  compositionRoot,
+  entryModules,
+  isIn,
   mayImport,
+  moduleOf,
   planFiles,
-  planImports,
-  roomOf,
 } from './layers.ts';
 import { codeOf, importsOf, sourceFiles, type SourceFile } from './source-files.ts';
 
@@ -29,30 +29,24 @@ function violations(
 }
 
 function mayUse(file: string, target: string): boolean {
-  const room = roomOf(file);
-  if (compositionRoot.includes(room)) return true;
-  const other = roomOf(target);
-  // Who may leave src is told below.
-  if (other === room || !target.startsWith('src/')) return true;
-  const allowed = mayImport[room] ?? [];
-  return allowed.some((entry) => entry === other || target === `src/${entry}.ts`);
+  const folder = moduleOf(file) ?? '';
+  if (entryModules.includes(folder) || !target.startsWith('src/')) return true;
+  return moduleOf(target) === folder || isIn(target, mayImport[folder] ?? []);
 }
 
-test('every room has a row in the table of layers', () => {
-  const rooms = new Set(source.map(({ path }) => roomOf(path)));
-  const known = [...compositionRoot, ...Object.keys(mayImport)];
-  expect([...rooms].filter((room) => !known.includes(room))).toEqual([]);
+test('every file is in a module that has an import rule', () => {
+  expect(source.map(({ path }) => path).filter((path) => !moduleOf(path))).toEqual([]);
 });
 
-test('rooms import only the rooms below them', () => {
+test('modules import only what their rules allow', () => {
   expect(violations(product, mayUse)).toEqual([]);
 });
 
-test('no room imports the composition root or leaves src', () => {
+test('no module imports an entry point or a file outside src', () => {
   const inside = (file: string, target: string) =>
-    compositionRoot.includes(roomOf(file)) ||
-    (file === 'src/base/version.ts' && target === 'package.json') ||
-    (target.startsWith('src/') && !compositionRoot.includes(roomOf(target)));
+    isIn(file, entryModules) ||
+    (target === 'package.json' && isIn(file, ['base', 'host/project'])) ||
+    (target.startsWith('src/') && !isIn(target, entryModules));
   expect(violations(source, inside)).toEqual([]);
 });
 
@@ -75,10 +69,7 @@ test('controllers never import each other', () => {
 test('plans import only api and pure parts of base', () => {
   const plans = product.filter(({ path }) => planFiles.test(path));
   const pure = (_file: string, target: string) =>
-    planFiles.test(target) ||
-    target.startsWith('src/api/') ||
-    planImports.includes(target) ||
-    target === 'src/net/dns/plan/record.ts';
+    planFiles.test(target) || isIn(target, ['api', 'base/pure']);
   expect(violations(plans, pure)).toEqual([]);
 });
 
@@ -104,8 +95,8 @@ test('examples and the demo use only what the package exports', () => {
   expect(violations(outside, own)).toEqual([]);
 });
 
-test.each(builtInRules)('$modules are imported only in their rooms', ({ modules, allowed }) => {
-  const strangers = product.filter(({ path }) => !allowed.test(path));
+test.each(builtInRules)('$modules are imported only in their folders', ({ modules, folders }) => {
+  const strangers = product.filter(({ path }) => !isIn(path, folders));
   const found = strangers.flatMap((file) =>
     importsOf(file)
       .filter(({ specifier, typeOnly }) => modules.includes(specifier) && !typeOnly)
@@ -115,7 +106,7 @@ test.each(builtInRules)('$modules are imported only in their rooms', ({ modules,
 });
 
 test.each(bannedCalls)('$what is used only in base, host and cmd', ({ pattern }) => {
-  const strangers = product.filter(({ path }) => !bannedCallsAllowed.test(path));
+  const strangers = product.filter(({ path }) => !isIn(path, bannedCallsAllowed));
   const found = strangers.flatMap((file) =>
     file.lines
       .map((line, index) => ({ code: codeOf(line), where: `${file.path}:${index + 1}` }))
@@ -125,8 +116,8 @@ test.each(bannedCalls)('$what is used only in base, host and cmd', ({ pattern })
   expect(found).toEqual([]);
 });
 
-test('imports make no circles, types neither', () => {
-  const byPath = new Map(product.map((file) => [file.path, file]));
+test('imports form no cycles, including those of types and of test support', () => {
+  const byPath = new Map(source.map((file) => [file.path, file]));
   const done = new Set<string>();
   /** The circle that is found first when following imports from a file. */
   const circleFrom = (path: string, above: readonly string[]): readonly string[] => {
@@ -140,7 +131,7 @@ test('imports make no circles, types neither', () => {
     done.add(path);
     return [];
   };
-  expect(product.map(({ path }) => circleFrom(path, [])).find(({ length }) => length > 0)).toBe(
+  expect(source.map(({ path }) => circleFrom(path, [])).find(({ length }) => length > 0)).toBe(
     undefined,
   );
 });

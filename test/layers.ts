@@ -1,120 +1,88 @@
-// Who may import whom. Widening a row needs a decision record (docs/decisions).
+// The import rules of src/. Every rule names folders, never files. Widening a rule needs a decision
+// record (docs/decisions).
 
-/** A room is a folder of src/, or the name of a file that stands directly in it. */
-export function roomOf(path: string): string {
-  return path.split('/')[1]?.replace(/\.ts$/, '') ?? '';
-}
+const CLIENT_LAYER = ['base', 'api', 'client'];
+const SERVER_PARTS = [
+  ...CLIENT_LAYER,
+  ...['apiserver', 'controllers', 'faults', 'multicluster/link', 'multicluster/serviceimport'],
+  ...['net', 'node', 'pki', 'storage'],
+];
+const EXPLAINERS = [...CLIENT_LAYER, 'workload', 'controllers'];
 
-/** Files of src/ that join the rooms; no room may import them. */
-export const compositionRoot = ['index', 'integrations', 'set-controller', 'testing', 'cmd'];
+/** The entry points and the command line. They may import everything, and nothing imports them. */
+export const entryModules = ['cmd', 'index', 'testing'];
 
-/** Room → rooms it may import besides itself. The composition root may import all. */
+/** What each folder may import besides itself. The rule of the innermost folder applies. */
 export const mayImport: Readonly<Record<string, readonly string[]>> = {
-  base: [],
-  api: ['base/assert'],
+  base: ['base/pure'],
+  'base/pure': [],
+  api: ['base/pure'],
+  archive: ['base'],
+  pki: ['base', 'api'],
   storage: ['base'],
   client: ['base', 'api'],
-  apiserver: ['base', 'api', 'storage'],
-  workload: ['base', 'api', 'client'],
-  'volume-copy': ['base', 'api', 'client'],
-  controllers: ['base', 'api', 'client', 'workload', 'volume-copy'],
-  explain: ['base', 'api', 'client', 'workload', 'controllers', 'proxy/plan/policy-meaning'],
-  ui: ['base', 'api', 'client', 'workload', 'controllers', 'explain', 'lesson', 'rollout'],
-  operator: [
-    'base',
-    'api',
-    'client',
-    'workload',
-    'apiserver/custom-resources/load-engines',
-    'apiserver/identity/certificate-authority',
-    'apiserver/identity/certificate-builder',
-    'apiserver/request-info',
-    'host/cluster/apply-manifests',
-    'host/console-logger',
-    'host/until-stopped',
-  ],
-  rollout: ['base', 'api', 'client', 'workload', 'controllers'],
-  lesson: ['base', 'api', 'client', 'workload', 'explain'],
-  node: ['base', 'api', 'client'],
-  dns: ['base', 'api', 'client'],
-  proxy: ['base', 'api', 'client'],
-  network: ['base', 'dns', 'proxy'],
-  embedded: [
-    'base',
-    'api',
-    'storage',
-    'client',
-    'apiserver',
-    'controllers',
-    'node',
-    'dns',
-    'proxy',
-  ],
-  host: [
-    'base',
-    'api',
-    'storage',
-    'client',
-    'apiserver',
-    'controllers',
-    'node',
-    'dns',
-    'proxy',
-    'network',
-    'embedded',
-  ],
-  backup: [
-    'base',
-    'api',
-    'client',
-    'workload',
-    'volume-copy',
-    'apiserver/wire/yaml-writer',
-    'controllers/persistentvolume/plan/volume-facts',
-    'controllers/volumesnapshot/plan/snapshot-facts',
-    'node/image/store/tar-encode',
-    'node/image/store/tar-entry',
-    'node/image/store/tar-reader',
-    'node/volume/atomic-writer',
-  ],
-  move: ['base', 'api', 'client', 'workload', 'volume-copy', 'backup'],
+  apiserver: ['base', 'api', 'archive', 'pki', 'storage'],
+  workload: CLIENT_LAYER,
+  faults: CLIENT_LAYER,
+  'volume-copy': [...CLIENT_LAYER, 'archive'],
+  node: [...CLIENT_LAYER, 'archive'],
+  net: [...CLIENT_LAYER, 'net/transport', 'node/runtime'],
+  'net/transport': ['base', 'api'],
+  controllers: [...CLIENT_LAYER, 'workload', 'volume-copy'],
+  backup: [...CLIENT_LAYER, 'archive', 'workload', 'volume-copy'],
+  'multicluster/link': [...CLIENT_LAYER, 'net', 'pki'],
+  'multicluster/serviceimport': CLIENT_LAYER,
+  'multicluster/move': [...CLIENT_LAYER, 'workload', 'volume-copy', 'backup'],
+  explain: [...EXPLAINERS, 'net/policy/plan'],
+  rollout: EXPLAINERS,
+  lesson: [...CLIENT_LAYER, 'workload', 'explain'],
+  dashboard: [...EXPLAINERS, 'explain', 'lesson', 'rollout'],
+  operator: [...CLIENT_LAYER, 'workload', 'pki'],
+  'operator/harness': [...CLIENT_LAYER, 'operator', 'apiserver'],
+  embedded: SERVER_PARTS,
+  host: [...SERVER_PARTS, 'archive', 'embedded', 'dashboard', 'explain', 'lesson'],
+  'set-controller': [...CLIENT_LAYER, 'controllers', 'operator', 'host'],
+  integrations: [...CLIENT_LAYER, 'apiserver', 'operator', 'set-controller'],
 };
 
-/** What decides and does nothing else: pure functions, nothing asynchronous. */
-export const planFiles =
-  /^src\/(controllers\/[a-z0-9]+|workload|volume-copy|explain|move|node|network|proxy|rollout)\/plan\/|^src\/dns\/(service|clusterset)-records\.ts$/;
+/** Whether a file is in one of the folders of src/, or is the top-level file of that name. */
+export function isIn(path: string, folders: readonly string[]): boolean {
+  return folders.some((folder) => path.startsWith(`src/${folder}/`) || path === `src/${folder}.ts`);
+}
 
-/** What they may import besides their own folder and api/. */
-export const planImports = [
-  'src/base/pure/assert.ts',
-  'src/base/pure/backoff.ts',
-  'src/base/pure/list-memory.ts',
-  'src/base/pure/shared-text.ts',
-  'src/base/pure/time.ts',
-];
+/** The folder whose rule applies to a file. */
+export function moduleOf(path: string): string | undefined {
+  const folders = [...entryModules, ...Object.keys(mayImport)];
+  return folders.filter((folder) => isIn(path, [folder])).sort((a, b) => b.length - a.length)[0];
+}
+
+/** Planners are pure and synchronous. They import only other planners, `api` and `base/pure`. */
+export const planFiles = /^src\/(?!dashboard\/page\/).*\/plan\//;
 
 export interface BuiltInRule {
   readonly modules: readonly string[];
-  /** Files that may import them. */
-  readonly allowed: RegExp;
+  /** The folders that may import them. */
+  readonly folders: readonly string[];
 }
 
-/** Doors to the world, and the rooms that have a key. */
 export const builtInRules: readonly BuiltInRule[] = [
   {
     modules: ['node:child_process', 'node:worker_threads', 'node:cluster'],
-    // Who removes what a killed backup was writing is a process of its own.
-    allowed: /^src\/(node|host|cmd|volume-copy\/agent)\/|^src\/backup\/unfinished-files\.ts$/,
+    folders: ['node', 'host', 'volume-copy/agent', 'backup/cleanup'],
   },
   {
     modules: ['node:fs', 'node:fs/promises'],
-    // A kubeconfig names files of certificates; the testing library keeps volumes somewhere.
-    allowed:
-      /^src\/(storage|node|host|backup|cmd|set-controller|volume-copy\/agent)\/|^src\/(client\/kubeconfig|testing)\.ts$/,
+    folders: [
+      ...['base', 'storage', 'node', 'host', 'backup', 'cmd', 'testing', 'client/connection'],
+      ...['net/policy', 'set-controller/fencing', 'volume-copy/agent'],
+    ],
   },
   {
     modules: ['node:net', 'node:dgram'],
-    allowed: /^src\/(apiserver|client|dns|network|node|host|cmd|set-controller)\//,
+    folders: [
+      ...['apiserver', 'client', 'net', 'node', 'host', 'cmd'],
+      ...['multicluster/link/tunnel', 'set-controller/fencing'],
+    ],
   },
 ];
 
@@ -123,7 +91,7 @@ export interface BannedCall {
   readonly pattern: RegExp;
 }
 
-/** Time, chance and surroundings come in through options, so that a run can be repeated. */
+/** Time, randomness and the environment are passed in as options, so that a run can be repeated. */
 export const bannedCalls: readonly BannedCall[] = [
   { what: 'Date.now', pattern: /\bDate\.now\b/ },
   { what: 'new Date()', pattern: /\bnew Date\(\)/ },
@@ -136,6 +104,11 @@ export const bannedCalls: readonly BannedCall[] = [
   { what: 'console', pattern: /(?<![.\w])console\./ },
 ];
 
-/** Rooms that are the door to them, and the one file that is it in a browser. */
-export const bannedCallsAllowed =
-  /^src\/(base|host|cmd)\/|^src\/set-controller\/guard\.ts$|^src\/ui\/page\/browser-clock\.ts$/;
+/** The folders that provide them to the others. */
+export const bannedCallsAllowed = [
+  'base',
+  'host',
+  'cmd',
+  'set-controller/fencing',
+  'dashboard/page/browser',
+];

@@ -16,8 +16,7 @@ export interface SourceFile {
 }
 
 /** Files that tests are made with lie beside what they test; their names tell. */
-const TEST_SUPPORT =
-  /\/testing\/|\.test\.ts$|\.fixture\.ts$|-(suite|test-kit|conformance|builder)\.ts$|^test\//;
+const TEST_SUPPORT = /\/testing\/|\.test\.ts$|\.fixture\.ts$|^test\//;
 
 /** All files that are committed or about to be; no built or ignored ones. */
 export function projectFiles(): readonly string[] {

@@ -2,10 +2,10 @@
 import { open, rename, rm, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { OrdinalError, errorMessage } from '../base/errors.ts';
-import { exists } from '../node/volume/atomic-writer.ts';
 import { ARCHIVE_END, dataPadding, encodeEntry } from '../archive/tar-encode.ts';
 import { BLOCK_BYTES, type TarEntry } from '../archive/tar-entry.ts';
 import { TarReader } from '../archive/tar-reader.ts';
+import { exists } from '../base/path-exists.ts';
 import { bytesMaxOf, INFO_FILE, isBackupName, SUMS_FILE, tooLarge } from './backup-format.ts';
 import { readIntact, type BackupDraft, type BackupPlace } from './backup-place.ts';
 import { removeLeftDrafts, syncFolder } from './folder-place.ts';

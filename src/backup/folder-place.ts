@@ -3,7 +3,7 @@
 import { link, mkdir, open, readdir, realpath, rename, rm, stat, utimes } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { systemErrorCode } from '../base/errors.ts';
-import { exists } from '../node/volume/atomic-writer.ts';
+import { exists } from '../base/path-exists.ts';
 import { bytesMaxOf, damaged, isBackupName, SUMS_FILE, tooLarge } from './backup-format.ts';
 import { readIntact, type BackupDraft, type BackupPlace, type StoredFile } from './backup-place.ts';
 import { openRegularFile, readRange } from './bounded-read.ts';

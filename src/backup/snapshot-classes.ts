@@ -8,11 +8,10 @@ import { volumeGroupSnapshotClasses } from '../api/snapshot/group-snapshot-resou
 import {
   volumeSnapshotClasses,
   type VolumeSnapshotClass,
+  isDefaultClass,
 } from '../api/snapshot/snapshot-resources.ts';
-import { isOurs, LOCAL_PROVISIONER } from '../api/storage/volume-disk.ts';
+import { isOurs, LOCAL_PROVISIONER, STORAGE_PROVISIONER } from '../api/storage/volume-disk.ts';
 import type { Client } from '../client/client.ts';
-import { STORAGE_PROVISIONER } from '../controllers/persistentvolume/plan/volume-facts.ts';
-import { isDefaultClass } from '../controllers/volumesnapshot/plan/snapshot-facts.ts';
 
 /** Without a name, the default class of the driver is meant. */
 export interface SnapshotClass {

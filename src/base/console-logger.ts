@@ -47,3 +47,13 @@ function formatValue(value: unknown): string {
   const text = typeof value === 'string' ? value : (JSON.stringify(value) ?? 'undefined');
   return /[\s"]/.test(text) && typeof value === 'string' ? JSON.stringify(text) : text;
 }
+
+/** A logger for the terminal. */
+export function loggerAt(level: string, json = false) {
+  return createConsoleLogger({
+    level: level as LogLevel,
+    json,
+    write: (line) => process.stderr.write(line),
+    nowMs: Date.now,
+  });
+}

@@ -1,5 +1,4 @@
-// Manifests of a control plane for tests, as `kubectl apply` would make them: definitions of custom
-// resources are there before the next object.
+// Applies objects in order, and waits until a CustomResourceDefinition is served before it goes on.
 import { namesOfDefinition } from '../api/apiextensions/custom-kind.ts';
 import type { CustomResourceDefinition } from '../api/generated/types.ts';
 import { isConditionTrue } from '../api/meta/conditions.ts';
@@ -10,17 +9,19 @@ import { builtinResources } from '../api/resources.ts';
 import { sleep, steadyMs, systemClock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { Client } from './client.ts';
-import { readManifests } from '../host/cluster/read-manifests.ts';
 
 const APPLY = { fieldManager: 'ordinal', force: true };
 const POLL_MS = 10;
 /** Checking a schema with many rules takes a while; names that are taken are never accepted. */
 const ESTABLISHED_MS_MAX = 30_000;
 
-/** Files and folders. Throws OrdinalError `ORD_MANIFEST`, and StatusError where one is refused. */
-export async function applyManifests(client: Client, paths: readonly string[]): Promise<void> {
+/** Throws OrdinalError `ORD_MANIFEST`, and StatusError where one is refused. */
+export async function applyManifests(
+  client: Client,
+  objects: readonly KubernetesObject[],
+): Promise<void> {
   const served = [...builtinResources];
-  for (const object of readManifests(paths, false)) {
+  for (const object of objects) {
     const resource = resourceOf(object, served);
     const namespace = resource.namespaced ? { namespace: 'default' } : {};
     const metadata = { ...namespace, ...object.metadata };

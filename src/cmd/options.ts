@@ -2,10 +2,9 @@
 import { OPERATOR_NAMES, type OperatorName } from '../api/ordinal/operator-names.ts';
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { DEFAULT_VERSION, EMULATED_VERSIONS } from '../api/emulated-version.ts';
+import { CLUSTER_NAME } from '../host/lifecycle/up-options.ts';
 import type { SetKindName } from '../set-controller/permissions.ts';
-import { createConsoleLogger, type LogLevel } from '../base/console-logger.ts';
 import { DEFAULT_NAME, defaultDataDirectory } from '../host/directory/data-directory.ts';
-import { parseFeatureGates } from '../host/lifecycle/feature-gates.ts';
 
 /** Reads a whole number up to `max`. */
 export function wholeNumber(max: number) {
@@ -51,12 +50,8 @@ export function nonEmpty(text: string): string {
   throw new InvalidArgumentError('must not be empty');
 }
 
-export const NODES_MAX = 64;
-
-export const NAME = /^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/;
-
 function clusterName(text: string): string {
-  if (NAME.test(text)) return text;
+  if (CLUSTER_NAME.test(text)) return text;
   throw new InvalidArgumentError(
     'must be lower-case letters, digits and -, and start with a letter',
   );
@@ -127,6 +122,19 @@ export function versionOption(): Option {
     .env('ORDINAL_EMULATED_VERSION');
 }
 
+/** Reads `A=true,B=false`. Throws InvalidArgumentError. */
+function parseFeatureGates(text: string): Record<string, boolean> {
+  const gates: Record<string, boolean> = {};
+  for (const entry of text.split(',').filter((part) => part.trim() !== '')) {
+    const match = /^\s*([A-Za-z][A-Za-z0-9]*)=(true|false)\s*$/.exec(entry);
+    if (!match?.[1]) {
+      throw new InvalidArgumentError(`"${entry}" is not of the form Gate=true|false`);
+    }
+    gates[match[1]] = match[2] === 'true';
+  }
+  return gates;
+}
+
 export function gatesOption(): Option {
   return new Option(
     '--feature-gates <gates>',
@@ -143,16 +151,6 @@ export function isOn(command: Command, name: string): boolean {
   const isByVariable = command.getOptionValueSource(name) === 'env';
   const text = isByVariable ? (process.env[option?.envVar ?? ''] ?? '') : 'true';
   return command.getOptionValue(name) === true && !/^(|0|no|off|false)$/i.test(text);
-}
-
-/** A logger for the terminal. */
-export function loggerAt(level: string, json = false) {
-  return createConsoleLogger({
-    level: level as LogLevel,
-    json,
-    write: (line) => process.stderr.write(line),
-    nowMs: Date.now,
-  });
 }
 
 const SET_KINDS = ['statefulset', 'ordinalset'] as const;

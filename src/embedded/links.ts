@@ -38,8 +38,7 @@ export function createLinks(
   };
   const links = followLinks(context.informers, connectByHttp(context, wayTo));
   const load = async () =>
-    (await import('../multicluster/link/link-access-controller.ts'))
-      .createLinkAccessController;
+    (await import('../multicluster/link/link-access-controller.ts')).createLinkAccessController;
   const parts = [
     links,
     loadWhenNeeded({ resource: secrets, selection: LINK_SECRETS, load }, context),

@@ -28,7 +28,6 @@ import {
 } from '../../src/api/resources.ts';
 import type { Client } from '../../src/client/client.ts';
 import { applyManifests } from '../../src/client/apply-manifests.ts';
-import { manifestText } from '../../src/operator/manifest-text.ts';
 import { installationObjects } from '../../src/set-controller/installation.ts';
 import { openCluster } from '../../src/host/cluster/open-cluster.ts';
 import { ordinalWords, TestServer } from '../e2e/server.ts';
@@ -135,7 +134,7 @@ test.each(readdirSync(FOLDER))('the members in %s are kept', async (file) => {
   const { kubeconfig } = server.ready;
   const { client } = openCluster({ kubeconfig });
   const definitions = installation.filter(({ kind }) => kind === 'CustomResourceDefinition');
-  await applyManifests(client, [`---\n${manifestText(...definitions)}`]);
+  await applyManifests(client, definitions);
   await client
     .resource(namespaces)
     .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });

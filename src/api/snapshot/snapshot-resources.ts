@@ -80,3 +80,12 @@ export const volumeSnapshotContents = define<VolumeSnapshotContent>(
   ['volumesnapshotcontents', 'VolumeSnapshotContent'],
   { cluster: true, shortNames: ['vsc', 'vscs'], subresources: status },
 );
+
+/** On classes of single snapshots, and of groups. */
+const DEFAULT_CLASS = [
+  'snapshot.storage.kubernetes.io/is-default-class',
+  'groupsnapshot.storage.kubernetes.io/is-default-class',
+];
+
+export const isDefaultClass = ({ metadata }: VolumeSnapshotClass) =>
+  DEFAULT_CLASS.some((mark) => metadata.annotations?.[mark] === 'true');

@@ -3,6 +3,7 @@
 import type { PersistentVolume, PersistentVolumeClaim } from '../generated/types.ts';
 
 export const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by';
+export const STORAGE_PROVISIONER = 'volume.kubernetes.io/storage-provisioner';
 /** The provisioner of the class `local`: volumes on this machine. */
 export const LOCAL_PROVISIONER = 'ordinal.dev/local';
 

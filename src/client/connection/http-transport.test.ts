@@ -5,11 +5,7 @@ import type { AddressInfo } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { StatusError } from '../../api/meta/status-error.ts';
-import {
-  issueClient,
-  issueServer,
-  makeAuthority,
-} from '../../pki/certificate-authority.ts';
+import { issueClient, issueServer, makeAuthority } from '../../pki/certificate-authority.ts';
 import { systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { silentLogger } from '../../base/logger.ts';

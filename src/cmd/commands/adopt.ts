@@ -1,4 +1,4 @@
-// `ordinal adopt`: its words on the command line. What it does is in ../adopt.ts.
+// Declares the arguments and options of `ordinal adopt`.
 import { Command } from 'commander';
 import type { ClusterOptions } from '../../client/open-cluster.ts';
 import { addClusterOptions } from '../options.ts';

@@ -1,4 +1,4 @@
-// `ordinal backup`: its words on the command line. What it does is in ../backup.ts.
+// Declares the arguments and options of `ordinal backup`.
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { BackupCommandOptions } from '../backup.ts';
 import { addClusterOptions, addHelperOptions, repeatable } from '../options.ts';

@@ -1,4 +1,4 @@
-// `ordinal break`: its words on the command line. What it does is in ../breakage.ts.
+// Declares the arguments and options of `ordinal break`.
 import { Command } from 'commander';
 import type { BreakOptions } from '../breakage.ts';
 import { addClusterOptions, outputOption } from '../options.ts';

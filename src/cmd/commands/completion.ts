@@ -1,4 +1,4 @@
-// `ordinal completion`: its words on the command line. What it does is in ../completion.ts.
+// Declares the arguments and options of `ordinal completion`.
 import { Argument, Command } from 'commander';
 
 export function completionCommand(): Command {

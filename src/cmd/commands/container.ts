@@ -1,4 +1,4 @@
-// `ordinal container …`: its words on the command line. What it does is in ../container.
+// Declares the arguments and options of `ordinal container …`.
 import { Command, Option } from 'commander';
 import { VERSION } from '../../base/version.ts';
 import type { EngineCommand } from '../../host/container/engine.ts';

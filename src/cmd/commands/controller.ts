@@ -1,13 +1,13 @@
-// `ordinal controller`: its words on the command line. What it does is in ../controller.ts.
+// Declares the arguments and options of `ordinal controller`.
 import { Command, Option } from 'commander';
 import { OPERATOR_NAMES } from '../../api/ordinal/operator-names.ts';
+import { loggerAt } from '../../base/console-logger.ts';
 import { DEFAULT_HELPER_IMAGE } from '../../volume-copy/plan/helper-pod.ts';
 import { assertGatesExist } from '../../host/lifecycle/feature-gates.ts';
 import {
   durationOption,
   gatesOption,
   kindsOption,
-  loggerAt,
   logLevelOption,
   nonEmpty,
   versionOption,

@@ -1,4 +1,4 @@
-// `ordinal df`: its words on the command line. What it does is in ../df.ts.
+// Declares the arguments and options of `ordinal df`.
 import { Command } from 'commander';
 import type { DfOptions } from '../df.ts';
 import { addClusterOptions, outputOption } from '../options.ts';

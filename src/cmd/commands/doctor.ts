@@ -1,4 +1,4 @@
-// `ordinal doctor`: its words on the command line. What it does is in ../doctor.ts.
+// Declares the arguments and options of `ordinal doctor`.
 import { Command } from 'commander';
 
 export function doctorCommand(): Command {

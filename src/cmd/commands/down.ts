@@ -1,4 +1,4 @@
-// `ordinal down`: its words on the command line. What it does is in ../down.ts.
+// Declares the arguments and options of `ordinal down`.
 import { Command } from 'commander';
 import type { DownOptions } from '../../host/lifecycle/down.ts';
 import { dataDirOption, nameOption } from '../options.ts';
@@ -13,7 +13,9 @@ export function downCommand(): Command {
     .option('--wipe', "also delete the cluster's objects and volumes", false)
     .action(async (options: PlaceOptions & DownOptions) => {
       const { down } = await import('../../host/lifecycle/down.ts');
-      await down({ ...options, ...resolvePlace(options) });
+      const { wasRunning, isWiped } = await down({ ...options, ...resolvePlace(options) });
+      const state = wasRunning ? 'stopped' : 'was not running';
+      process.stdout.write(`ordinal ${state}${isWiped ? '; its data was deleted' : ''}\n`);
       process.exit();
     });
 }

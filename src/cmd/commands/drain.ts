@@ -1,4 +1,4 @@
-// `ordinal drain`, which only `ordinal down` calls: see ../drain.ts.
+// Declares `ordinal drain`, which only `ordinal down` calls.
 import { Command } from 'commander';
 import { dataDirOption } from '../options.ts';
 

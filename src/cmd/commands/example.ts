@@ -1,4 +1,4 @@
-// `ordinal example`: its words on the command line. What it does is in ../example.ts.
+// Declares the arguments and options of `ordinal example`.
 import { Command } from 'commander';
 
 export function exampleCommand(): Command {

@@ -1,4 +1,4 @@
-// `ordinal heal`: its words on the command line. What it does is in ../breakage.ts.
+// Declares the arguments and options of `ordinal heal`.
 import { Command } from 'commander';
 import { addClusterOptions } from '../options.ts';
 import type { ClusterOptions } from '../../client/open-cluster.ts';

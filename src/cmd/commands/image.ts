@@ -1,5 +1,4 @@
-// `ordinal image …`: its words on the command line. What it does is in ../image-list.ts,
-// ../image-pull.ts, ../image-load.ts and ../image-remove.ts.
+// Declares the arguments and options of `ordinal image …`.
 import { Command, Option } from 'commander';
 import { VERSION } from '../../base/version.ts';
 import type { ControllerImageOptions } from '../../host/image/controller-image.ts';

@@ -1,4 +1,4 @@
-// `ordinal install`: its words on the command line. What it does is in set-controller/.
+// Declares the arguments and options of `ordinal install`.
 import { Command } from 'commander';
 import type { InstallOptions } from '../../set-controller/installation.ts';
 import { kindsOption, nonEmpty, operatorsOption, wholeNumber } from '../options.ts';

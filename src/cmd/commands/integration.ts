@@ -1,4 +1,4 @@
-// `ordinal integration …`: its flags and output. The content is in integrations/.
+// Declares the arguments and options of `ordinal integration …`.
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { nonEmpty } from '../options.ts';

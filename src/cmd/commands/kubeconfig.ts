@@ -1,4 +1,4 @@
-// `ordinal kubeconfig`: its words on the command line, and all that it does.
+// Declares the arguments and options of `ordinal kubeconfig`.
 import { readFileSync } from 'node:fs';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { OrdinalError, systemErrorCode } from '../../base/errors.ts';
@@ -6,7 +6,11 @@ import { addressedKubeconfig, isAddress } from '../../host/container/addressed-k
 import { dataDirectory } from '../../host/directory/data-directory.ts';
 import { dataDirOption, nameOption } from '../options.ts';
 import { ordinalCommand } from '../../host/shell/printed-commands.ts';
-import { placeArguments, resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';
+import {
+  placeArguments,
+  resolvePlace,
+  type PlaceOptions,
+} from '../../host/lifecycle/cluster-location.ts';
 
 export function kubeconfigCommand(): Command {
   return new Command('kubeconfig')

@@ -1,4 +1,4 @@
-// `ordinal learn`: its words on the command line. What it does is in ../learn.
+// Declares the arguments and options of `ordinal learn`.
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { LearnOptions } from '../learn/in-terminal.ts';
 import type { PageOptions } from '../dashboard/serve-dashboard.ts';

@@ -1,4 +1,4 @@
-// `ordinal link`: its words on the command line. What it does is in ../link.ts.
+// Declares the arguments and options of `ordinal link`.
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { TunnelAddress } from '../../api/multicluster/link-tunnel.ts';
 import type { LinkOptions } from '../link.ts';

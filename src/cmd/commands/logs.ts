@@ -1,4 +1,4 @@
-// `ordinal logs`: its words on the command line. What it does is in ../logs.ts.
+// Declares the arguments and options of `ordinal logs`.
 import { Command, Option } from 'commander';
 import { dataDirOption, nameOption, wholeNumber } from '../options.ts';
 import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';

@@ -1,14 +1,27 @@
-// `ordinal ls`: its words on the command line. What it does is in ../ls.ts.
+// Declares the arguments and options of `ordinal ls`.
 import { Command } from 'commander';
+import type { Cluster } from '../../host/lifecycle/list-clusters.ts';
 import { outputOption } from '../options.ts';
+import { textTable } from '../text-table.ts';
 
 export function lsCommand(): Command {
   return new Command('ls')
     .description('list your local clusters')
     .addOption(outputOption())
     .action(async (options: { output: 'text' | 'json' }) => {
-      const { ls } = await import('../../host/lifecycle/list-clusters.ts');
-      await ls(options);
+      const { listClusters } = await import('../../host/lifecycle/list-clusters.ts');
+      const clusters = await listClusters();
+      const text = clusters.length === 0 ? 'no clusters found\n' : table(clusters);
+      process.stdout.write(options.output === 'json' ? `${JSON.stringify(clusters)}\n` : text);
       process.exit();
     });
+}
+
+function table(clusters: readonly Cluster[]): string {
+  return textTable([
+    ['NAME', 'STATE', 'SERVER', 'NODES', 'DATA'],
+    ...clusters.map(({ name, state, server = '-', nodes = '-', dataDir }) => {
+      return [name, state, server, `${nodes}`, dataDir];
+    }),
+  ]);
 }

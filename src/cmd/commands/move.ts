@@ -1,4 +1,4 @@
-// `ordinal move`: its words on the command line. What it does is in ../move/move.ts.
+// Declares the arguments and options of `ordinal move`.
 import { Command, Option } from 'commander';
 import type { MoveCommandOptions } from '../move/move.ts';
 import { addClusterOptions, durationOption, nonEmpty } from '../options.ts';

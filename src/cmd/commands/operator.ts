@@ -1,4 +1,4 @@
-// `ordinal operator`: its words on the command line. What it does is in ../operator.
+// Declares the arguments and options of `ordinal operator`.
 import { Command } from 'commander';
 import type { NewOperatorOptions } from '../../host/project/new-operator.ts';
 import { nonEmpty } from '../options.ts';

@@ -1,4 +1,4 @@
-// `ordinal plan`: its words on the command line. What it does is in ../plan.ts.
+// Declares the arguments and options of `ordinal plan`.
 import { Command, Option } from 'commander';
 import { addClusterOptions, formatOption } from '../options.ts';
 import type { PlanCommandOptions } from '../explain/plan.ts';

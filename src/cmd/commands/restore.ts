@@ -1,4 +1,4 @@
-// `ordinal restore`: its words on the command line. What it does is in ../restore.ts.
+// Declares the arguments and options of `ordinal restore`.
 import { Command, Option } from 'commander';
 import type { RestoreCommandOptions } from '../restore.ts';
 import {

@@ -1,4 +1,4 @@
-// `ordinal rollout …`: its flags. What it does is in ../rollout/rollout.ts.
+// Declares the arguments and options of `ordinal rollout …`.
 import { Command } from 'commander';
 import { addClusterOptions, durationOption, wholeNumber } from '../options.ts';
 import type { RolloutOptions, RolloutVerb } from '../rollout/rollout.ts';

@@ -1,4 +1,4 @@
-// `ordinal run`: its words on the command line. What it does is in ../run.ts.
+// Declares the arguments and options of `ordinal run`.
 import { Command } from 'commander';
 import { dataDirOption, nameOption } from '../options.ts';
 import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';

@@ -1,4 +1,4 @@
-// `ordinal see-root-cluster`, which only `sudo ordinal up` calls: see ../show-caller.ts.
+// Declares `ordinal see-root-cluster`, which only `sudo ordinal up` calls.
 import { text } from 'node:stream/consumers';
 import { Command } from 'commander';
 

@@ -1,4 +1,4 @@
-// `ordinal status`: its words on the command line. What it does is in ../status.ts.
+// Declares the arguments and options of `ordinal status`.
 import { Command } from 'commander';
 import { dataDirOption, nameOption, outputOption } from '../options.ts';
 import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';

@@ -1,4 +1,4 @@
-// `ordinal ui`: its words on the command line. What it does is in ../ui/ui.ts.
+// Declares the arguments and options of `ordinal ui`.
 import { Command } from 'commander';
 import { addClusterOptions, wholeNumber } from '../options.ts';
 import type { UiOptions } from '../dashboard/serve-dashboard.ts';

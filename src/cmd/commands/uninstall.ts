@@ -1,4 +1,4 @@
-// `ordinal uninstall`: its flags and output. What it does is in set-controller/uninstall.ts.
+// Declares the arguments and options of `ordinal uninstall`.
 import { Command } from 'commander';
 import { systemClock } from '../../base/clock.ts';
 import type { ClusterOptions } from '../../client/open-cluster.ts';

@@ -1,10 +1,12 @@
-// `ordinal up`: its words on the command line. What it does is in ../up.ts.
+// Declares the arguments and options of `ordinal up`.
 import { Command, InvalidArgumentError, Option } from 'commander';
 import {
   isPodNetwork,
   POD_NETWORK_RULE,
   USUAL_POD_NETWORK,
 } from '../../api/core/node/pod-network.ts';
+import { loggerAt } from '../../base/console-logger.ts';
+import { NODES_MAX, type UpOptions } from '../../host/lifecycle/up-options.ts';
 import {
   baseImageOption,
   dataDirOption,
@@ -12,16 +14,14 @@ import {
   durationOption,
   gatesOption,
   isOn,
-  loggerAt,
   logLevelOption,
   nameOption,
-  NODES_MAX,
   nonEmpty,
   versionOption,
   wholeNumber,
 } from '../options.ts';
 import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';
-import type { UpOptions } from '../../host/lifecycle/up.ts';
+import { announce } from '../up/announce.ts';
 
 export function upCommand(): Command {
   const command = new Command('up').description(
@@ -41,12 +41,13 @@ export function upCommand(): Command {
     const isGiven = (name: string) => command.getOptionValueSource(name) !== 'default';
     const given = new Set(Object.keys(typed).filter(isGiven));
     const { config } = typed;
-    const filed = config && (await import('../../host/config/config-file.ts')).optionsOfFile(config, given);
+    const filed =
+      config && (await import('../../host/config/config-file.ts')).optionsOfFile(config, given);
     const options = { ...typed, ...filed };
     const [detach, takeOver] = [isOn(command, 'detach'), isOn(command, 'takeOver')];
     const atLogin = given.has('atLogin') ? { atLogin: isOn(command, 'atLogin') } : {};
     const place = resolvePlace(options);
-    const asked = { ...options, ...place, ...atLogin, detach, takeOver, given };
+    const asked = { ...options, ...place, ...atLogin, detach, takeOver, given, announce };
     const { wantsContainer } = await import('../../host/container/wants-container.ts');
     if (wantsContainer(asked)) {
       const { upInContainer } = await import('../../host/container/up.ts');

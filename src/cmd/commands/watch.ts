@@ -1,4 +1,4 @@
-// `ordinal watch`: its words on the command line. What it does is in ../explain/watch.ts.
+// Declares the arguments and options of `ordinal watch`.
 import { Command, Option } from 'commander';
 import type { WatchCommandOptions } from '../explain/watch.ts';
 import { addClusterOptions } from '../options.ts';

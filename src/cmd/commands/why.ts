@@ -1,4 +1,4 @@
-// `ordinal why`: its words on the command line. What it does is in ../explain/why.ts.
+// Declares the arguments and options of `ordinal why`.
 import { Command } from 'commander';
 import { addClusterOptions, formatOption } from '../options.ts';
 import type { WhyCommandOptions } from '../explain/why.ts';

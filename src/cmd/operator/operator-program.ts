@@ -3,14 +3,14 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import { applyManifests } from '../../client/apply-manifests.ts';
 import { openCluster } from '../../host/cluster/open-cluster.ts';
-import type { LogLevel } from '../../base/console-logger.ts';
+import { type LogLevel, loggerAt } from '../../base/console-logger.ts';
 import { writeProgramImage } from '../../host/image/program-image.ts';
 import { createOperator } from '../../operator/create-operator.ts';
 import { definitionsOf, type OperatorDefinition } from '../../operator/define-operator.ts';
 import { manifestText } from '../../operator/manifest-text.ts';
 import { operatorChart } from '../../operator/operator-chart.ts';
 import { operatorManifests, type ManifestOptions } from '../../operator/operator-manifests.ts';
-import { durationOption, logLevelOption, loggerAt, nonEmpty, wholeNumber } from '../options.ts';
+import { durationOption, logLevelOption, nonEmpty, wholeNumber } from '../options.ts';
 import { CHART_FOLDER, writeNewFolder } from '../../host/project/new-folder.ts';
 import { projectFiles } from '../../host/project/project-files.ts';
 
@@ -97,10 +97,7 @@ async function run(operator: OperatorDefinition, options: RunOptions): Promise<v
   const { inCluster, webhookUrl, leaseDuration: leaseDurationMs, ...rest } = options;
   const { client, connection, namespace } = openCluster({ ...rest, userAgent: operator.name });
   const logger = loggerAt(options.logLevel);
-  const definitions = definitionsOf(operator).map(
-    (definition) => `---\n${manifestText(definition)}`,
-  );
-  if (!inCluster) await applyManifests(client, definitions);
+  if (!inCluster) await applyManifests(client, definitionsOf(operator));
   // In the proportions of Kubernetes' own: 15, 10 and 2 seconds.
   const renewDeadlineMs = (leaseDurationMs * 2) / 3;
   const times = { leaseDurationMs, renewDeadlineMs, retryPeriodMs: renewDeadlineMs / 5 };

@@ -2,31 +2,13 @@
 // that it has on this machine.
 import { OrdinalError } from '../../base/errors.ts';
 import type { ContainerRecord } from '../../host/container/container-record.ts';
-import { execArguments, lookAt } from '../../host/container/container-state.ts';
-import { askEngine, type Engine } from '../../host/container/engine.ts';
+import { lookAt } from '../../host/container/container-state.ts';
+import { type Counts, innerStatus, type InnerStatus } from '../../host/container/inner-status.ts';
 import { readCarriedPorts, type CarriedPorts } from '../../host/container/port-carrier.ts';
 import type { DataDirectory } from '../../host/directory/data-directory.ts';
-import type { ServerRecord } from '../../host/directory/server-record.ts';
 import { ordinalCommand, word } from '../../host/shell/printed-commands.ts';
 import { placeArguments } from '../../host/lifecycle/cluster-location.ts';
-import { countLines, type Counts } from './status-lines.ts';
-
-type InnerStatus = { readonly running: boolean } & Partial<
-  Counts & Pick<ServerRecord, 'runtime' | 'version'> & { pid: number; stopping: unknown }
->;
-
-/** Throws OrdinalError `ORD_CONTAINER`. */
-export async function innerStatus(engine: Engine, record: ContainerRecord): Promise<InnerStatus> {
-  const { stdout, stderr } = await askEngine(
-    engine,
-    execArguments(record, ['status', '--output=json']),
-  );
-  if (stdout.startsWith('{')) return JSON.parse(stdout) as InnerStatus;
-  throw new OrdinalError(
-    'ORD_CONTAINER',
-    `the container of the cluster does not respond: ${stderr.trim()}`,
-  );
-}
+import { countLines } from './status-lines.ts';
 
 /** As `status` of ../status.ts. */
 export async function statusInContainer(

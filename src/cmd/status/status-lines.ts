@@ -1,19 +1,10 @@
 // What `ordinal status` says of the objects in a cluster, wherever that runs.
 import { terminalLine } from '../../base/terminal-text.ts';
+import type { Counts } from '../../host/container/inner-status.ts';
 import type { ListedLink } from '../../multicluster/link/list-links.ts';
 import { isInContainer } from '../../host/container/container-record.ts';
 import type { DataDirectory } from '../../host/directory/data-directory.ts';
 import { ordinalCommand } from '../../host/shell/printed-commands.ts';
-
-export interface Counts {
-  readonly nodes: number;
-  readonly statefulSets: number;
-  readonly pods: number;
-  /** Volumes can't outgrow their claims. */
-  readonly volumeSizes: boolean;
-  readonly broken: readonly string[];
-  readonly links?: readonly ListedLink[];
-}
 
 export function countLines(counts: Counts, directory: DataDirectory): string[] {
   return [

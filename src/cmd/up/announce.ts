@@ -1,27 +1,6 @@
 // The ready line of `up`: for people, or as JSON for programs.
-import type { DataDirectory } from '../../host/directory/data-directory.ts';
-import type { AddedContext } from '../../host/kubeconfig/user-kubeconfig.ts';
+import type { Announcement } from '../../host/lifecycle/announcement.ts';
 import { ordinalCommand, shell } from '../../host/shell/printed-commands.ts';
-import type { ReadyMessage } from '../../host/lifecycle/serve.ts';
-
-/** A process id in a container means another process here. */
-interface Whereabouts {
-  readonly pid?: number;
-  readonly dnsPort?: number;
-  readonly engine?: string;
-  readonly container?: string;
-}
-
-export interface Announcement {
-  readonly ready: Omit<ReadyMessage, 'pid' | 'dnsPort'> & Whereabouts;
-  readonly directory: DataDirectory;
-  readonly context: AddedContext | undefined;
-  /** Of Kubernetes. */
-  readonly version: string;
-  readonly output: 'text' | 'json';
-  /** The server ran before this command. */
-  readonly isOld: boolean;
-}
 
 export function announce(announcement: Announcement): void {
   const { ready, directory, context, output, isOld } = announcement;

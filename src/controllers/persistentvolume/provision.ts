@@ -4,6 +4,7 @@ import type { Node, PersistentVolume, PersistentVolumeClaim } from '../../api/ge
 import { isConditionTrue } from '../../api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../../api/meta/object.ts';
 import { isAlreadyExists } from '../../api/meta/status-error.ts';
+import { STORAGE_PROVISIONER } from '../../api/storage/volume-disk.ts';
 import type { Clock } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';
 import { TransientError } from '../../client/controller-context.ts';
@@ -16,7 +17,6 @@ import {
   BETA_STORAGE_PROVISIONER,
   isLocalProvisioner,
   SELECTED_NODE,
-  STORAGE_PROVISIONER,
   withoutAnnotation,
 } from './plan/volume-facts.ts';
 import type { VolumeBackend, VolumeOrigin } from './volume-backend.ts';

@@ -1,7 +1,12 @@
 import { expect, it } from 'vitest';
 import { MetricRegistry } from '../../base/metric-registry.ts';
 import { plan } from './plan/plan.ts';
-import { buildMember, buildSet, buildSnapshot, DEFAULT_OPTIONS } from './plan/testing/set-builder.ts';
+import {
+  buildMember,
+  buildSet,
+  buildSnapshot,
+  DEFAULT_OPTIONS,
+} from './plan/testing/set-builder.ts';
 import { createSetMetrics } from './set-metrics.ts';
 
 const rollingUpdate = { partition: 0, maxUnavailable: '50%' };

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { decodeText } from '../../api/meta/text-encoding.ts';
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
-import type { UpOptions } from '../lifecycle/up.ts';
+import type { UpOptions } from '../lifecycle/up-options.ts';
 import { readConfig } from './read-config.ts';
 
 /** Not those of the last time when the file is silent: what is taken out of it is gone. */

@@ -4,8 +4,7 @@ import { isPodNetwork, POD_NETWORK_RULE } from '../../api/core/node/pod-network.
 import { EMULATED_VERSIONS, type EmulatedVersion } from '../../api/emulated-version.ts';
 import { gatesOf } from '../../api/feature-gates.ts';
 import type { Layout } from '../../embedded/layout.ts';
-import { NAME, NODES_MAX } from '../../cmd/options.ts';
-import type { UpOptions } from '../lifecycle/up.ts';
+import { CLUSTER_NAME, NODES_MAX, type UpOptions } from '../lifecycle/up-options.ts';
 import { Field } from './field.ts';
 import { applyPatch } from './kubeadm-patches.ts';
 import { readAdmission } from './read-admission.ts';
@@ -71,7 +70,7 @@ export function readConfig(text: string, name: string): ClusterConfig {
 function readName({ name, metadata }: Fields): string | undefined {
   const field = name.isThere ? name : metadata.members('name').name;
   const text = field.text() || undefined;
-  if (text === undefined || NAME.test(text)) return text;
+  if (text === undefined || CLUSTER_NAME.test(text)) return text;
   throw field.error('must consist of lower-case letters, digits and -, and start with a letter');
 }
 

@@ -4,18 +4,9 @@ import { existsSync, realpathSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { OrdinalError } from '../../base/errors.ts';
 import { systemRandom } from '../../base/random.ts';
-import {
-  readContainerRecord,
-  type ContainerRecord,
-} from './container-record.ts';
+import { readContainerRecord, type ContainerRecord } from './container-record.ts';
 import { execArguments, lookAt } from './container-state.ts';
-import {
-  askEngine,
-  exitCodeOf,
-  startEngine,
-  tellEngine,
-  type Engine,
-} from './engine.ts';
+import { askEngine, exitCodeOf, startEngine, tellEngine, type Engine } from './engine.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
 import { assertNoFileName, saveFromEngine } from '../image/engine-image.ts';
 import { ordinalCommand } from '../shell/printed-commands.ts';

@@ -2,18 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { OrdinalError } from '../../base/errors.ts';
-import {
-  writeContainerRecord,
-  type ContainerRecord,
-} from './container-record.ts';
+import { writeContainerRecord, type ContainerRecord } from './container-record.ts';
 import { containerState, execArguments } from './container-state.ts';
-import {
-  askEngine,
-  exitCodeOf,
-  startEngine,
-  tellEngine,
-  type Engine,
-} from './engine.ts';
+import { askEngine, exitCodeOf, startEngine, tellEngine, type Engine } from './engine.ts';
 import { endCarrier } from './port-carrier.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { ordinalCommand } from '../shell/printed-commands.ts';

@@ -20,6 +20,7 @@ import {
   tellEngine,
   type Engine,
 } from './engine.ts';
+import { innerStatus } from './inner-status.ts';
 import { ensureImage } from './own-image.ts';
 import { readCarriedPorts } from './port-carrier.ts';
 import { runArguments } from './run-arguments.ts';
@@ -45,7 +46,6 @@ import {
   mountsOf,
   type ContainerOptions,
 } from './container-options.ts';
-import { innerStatus } from '../../cmd/status/container-status.ts';
 import { stopContainer } from './stop-container.ts';
 import { untilReady } from './until-ready.ts';
 

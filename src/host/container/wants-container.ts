@@ -1,9 +1,9 @@
 // Whether `ordinal up` means a cluster in a container.
+import type { UpOptions } from '../lifecycle/up-options.ts';
 import { isInContainer } from './container-record.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
 import { IS_LINUX } from '../process/known-process.ts';
 import { likeLastTime } from '../lifecycle/last-options.ts';
-import type { UpOptions } from '../lifecycle/up.ts';
 
 export function wantsContainer(asked: UpOptions): boolean {
   const directory = dataDirectory(asked.dataDir);

@@ -2,11 +2,7 @@
 import { accessSync, constants } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { systemErrorCode } from '../../base/errors.ts';
-import {
-  dataHome,
-  DEFAULT_NAME,
-  defaultDataDirectory,
-} from '../directory/data-directory.ts';
+import { dataHome, DEFAULT_NAME, defaultDataDirectory } from '../directory/data-directory.ts';
 import { seenFrom } from './root-cluster.ts';
 
 /** As given on the command line. */

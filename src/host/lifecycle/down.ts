@@ -1,4 +1,5 @@
-// `ordinal down`: stops the pods gracefully and the server, also after a server that was killed.
+// Stops a cluster: its pods gracefully, and then the server. It also works after a server was
+// killed.
 import { readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { sleep, steadyMs, systemClock } from '../../base/clock.ts';
@@ -10,11 +11,7 @@ import { removeClusterNamespace } from '../../node/runtime/sandbox/cluster-names
 import { detachDevices } from '../../node/volume/loop-devices.ts';
 import { isInContainer } from '../container/container-record.ts';
 import { endAtLogin } from './at-login.ts';
-import {
-  dataDirectory,
-  isOurName,
-  type DataDirectory,
-} from '../directory/data-directory.ts';
+import { dataDirectory, isOurName, type DataDirectory } from '../directory/data-directory.ts';
 import { foreign, isOurs, namesInUse } from '../directory/directory-mark.ts';
 import { releaseDirectory } from '../directory/directory-owner.ts';
 import { drainLeftPods } from './drain.ts';
@@ -43,14 +40,19 @@ export interface DownOptions {
 const STOP_MS_MAX = 120_000;
 const POLL_MS = 20;
 
-export async function down({ dataDir, wipe, now }: DownOptions): Promise<void> {
+export interface Stopped {
+  readonly wasRunning: boolean;
+  readonly isWiped: boolean;
+}
+
+export async function down({ dataDir, wipe, now }: DownOptions): Promise<Stopped> {
   const directory = dataDirectory(dataDir);
   if (!isOurs(directory)) return leaveAlone(directory, wipe);
   let wasThere = false;
   if (readServerRecord(directory)?.record.ofRoot) {
     const { stopRootCluster } = await import('./stop-root-cluster.ts');
     wasThere = await stopRootCluster(directory, { now, wipe });
-    return say({ wasThere, wipe: false });
+    return { wasRunning: wasThere, isWiped: false };
   }
   if (isInContainer(directory)) {
     const { downInContainer } = await import('../container/down.ts');
@@ -88,7 +90,7 @@ export async function down({ dataDir, wipe, now }: DownOptions): Promise<void> {
     removeIfEmpty(directory.root);
     forgetPlace(directory.root);
   }
-  say({ wasThere: wasThere || record !== undefined, wipe });
+  return { wasRunning: wasThere || record !== undefined, isWiped: wipe };
 }
 
 /** On standard error: scripts compare what stands on the other. */
@@ -98,16 +100,11 @@ async function announceVolumes(directory: DataDirectory): Promise<void> {
   if (volumes !== undefined) process.stderr.write(`ordinal: deleting ${volumes}\n`);
 }
 
-function say({ wasThere, wipe }: { wasThere: boolean; wipe: boolean }): void {
-  const state = wasThere ? 'stopped' : 'was not running';
-  process.stdout.write(`ordinal ${state}${wipe ? '; its data was deleted' : ''}\n`);
-}
-
 /** Throws OrdinalError `ORD_DATA_DIR_FOREIGN` if there is something that could be meant. */
-function leaveAlone(directory: DataDirectory, wipe: boolean): void {
+function leaveAlone(directory: DataDirectory, wipe: boolean): Stopped {
   const names = wipe ? namesInUse(directory) : [];
   if (names.length > 0) throw foreign(directory, names, 'nothing was deleted; check --data-dir');
-  say({ wasThere: false, wipe });
+  return { wasRunning: false, isWiped: wipe };
 }
 
 /** One that stops already is there too: its pods are waited for with words. */

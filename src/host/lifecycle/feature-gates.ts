@@ -1,21 +1,7 @@
-// The flag --feature-gates: its form, and whether the emulated version has the gates.
-import { InvalidArgumentError } from 'commander';
+// Checks that the emulated version has the feature gates that the user names.
 import type { EmulatedVersion } from '../../api/emulated-version.ts';
 import { gatesOf } from '../../api/feature-gates.ts';
 import { OrdinalError } from '../../base/errors.ts';
-
-/** Reads `A=true,B=false`. Throws InvalidArgumentError. */
-export function parseFeatureGates(text: string): Record<string, boolean> {
-  const gates: Record<string, boolean> = {};
-  for (const entry of text.split(',').filter((part) => part.trim() !== '')) {
-    const match = /^\s*([A-Za-z][A-Za-z0-9]*)=(true|false)\s*$/.exec(entry);
-    if (!match?.[1]) {
-      throw new InvalidArgumentError(`"${entry}" is not of the form Gate=true|false`);
-    }
-    gates[match[1]] = match[2] === 'true';
-  }
-  return gates;
-}
 
 /** Throws OrdinalError `ORD_FEATURE_GATE` for a gate that the version does not have. */
 export function assertGatesExist(

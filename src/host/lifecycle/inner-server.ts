@@ -10,12 +10,7 @@ import {
 } from '../network/dial-host.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
 import { isDiskFull, surviveFullDisk } from './full-disk.ts';
-import {
-  INHERITED,
-  LAUNCH_ENVIRONMENT,
-  type ServerReport,
-  type LaunchMessage,
-} from './launch.ts';
+import { INHERITED, LAUNCH_ENVIRONMENT, type ServerReport, type LaunchMessage } from './launch.ts';
 import { createLogSink } from './log-sink.ts';
 import { serverEnvironment } from './process-settings.ts';
 import type { ProgramHost } from '../run-program.ts';

@@ -1,5 +1,4 @@
-// `ordinal ls`: the clusters of this user, beside each other in the default place or in folders of
-// their own.
+// Finds the clusters of this user, in the default location and in folders of their own.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { OrdinalError } from '../../base/errors.ts';
@@ -10,9 +9,8 @@ import { isOurs } from '../directory/directory-mark.ts';
 import { knownPlaces } from './known-clusters.ts';
 import { nameOfLast } from './last-options.ts';
 import { readServerRecord, type FoundServer } from '../directory/server-record.ts';
-import { textTable } from '../../cmd/text-table.ts';
 
-interface Cluster {
+export interface Cluster {
   readonly name: string;
   readonly state: 'running' | 'stopping' | 'stopped' | 'killed';
   readonly server: string | undefined;
@@ -20,14 +18,9 @@ interface Cluster {
   readonly dataDir: string;
 }
 
-export async function ls({ output }: { output: 'text' | 'json' }): Promise<void> {
-  const clusters = await listClusters(dataHome(process.env), knownPlaces());
-  if (output === 'json') process.stdout.write(`${JSON.stringify(clusters)}\n`);
-  else process.stdout.write(clusters.length === 0 ? 'no clusters found\n' : table(clusters));
-}
-
-/** Sorted by name, the default one first; then those with folders of their own (`others`). */
-async function listClusters(home: string, others: readonly string[]): Promise<Cluster[]> {
+/** Sorted by name, the default one first; then those with folders of their own. */
+export async function listClusters(): Promise<Cluster[]> {
+  const home = dataHome(process.env);
   const prefix = `${DEFAULT_NAME}-`;
   const folders = foldersIn(home)
     .filter((name) => name === DEFAULT_NAME || name.startsWith(prefix))
@@ -36,7 +29,9 @@ async function listClusters(home: string, others: readonly string[]): Promise<Cl
     const name = folder === DEFAULT_NAME ? folder : folder.slice(prefix.length);
     return [join(home, folder), name] as const;
   });
-  const own = others.toSorted().map((path) => [path, undefined] as const);
+  const own = knownPlaces()
+    .toSorted()
+    .map((path) => [path, undefined] as const);
   const found = await Promise.all([...named, ...own].map(([path, name]) => clusterIn(path, name)));
   return found.filter((cluster) => cluster !== undefined);
 }
@@ -79,13 +74,4 @@ function foldersIn(path: string): string[] {
   } catch {
     return [];
   }
-}
-
-function table(clusters: readonly Cluster[]): string {
-  return textTable([
-    ['NAME', 'STATE', 'SERVER', 'NODES', 'DATA'],
-    ...clusters.map(({ name, state, server = '-', nodes = '-', dataDir }) => {
-      return [name, state, server, `${nodes}`, dataDir];
-    }),
-  ]);
 }

@@ -1,4 +1,4 @@
-// `ordinal logs`: the log of a detached server, and what is added to it.
+// Copies the log of a detached server to standard output, and can follow it.
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { systemErrorCode } from '../../base/errors.ts';

@@ -161,7 +161,10 @@ function tunnelsOf(
   logger: Logger,
 ) {
   const loadCarrier = async () =>
-    (await import('../../multicluster/link/tunnel/tunnel-carrier.ts')).createLinkCarrier(inside, logger);
+    (await import('../../multicluster/link/tunnel/tunnel-carrier.ts')).createLinkCarrier(
+      inside,
+      logger,
+    );
   return { name, loadCarrier };
 }
 
@@ -368,11 +371,13 @@ async function createRuntime(
     case 'none':
       return undefined;
     case 'process': {
-      const { createProcessRuntime } = await import('../../node/runtime/process/process-runtime.ts');
+      const { createProcessRuntime } =
+        await import('../../node/runtime/process/process-runtime.ts');
       return createProcessRuntime({ ...base, dnsFile: dnsFile(directory.runtime) });
     }
     case 'sandbox': {
-      const { createSandboxRuntime } = await import('../../node/runtime/sandbox/sandbox-runtime.ts');
+      const { createSandboxRuntime } =
+        await import('../../node/runtime/sandbox/sandbox-runtime.ts');
       return createSandboxRuntime({
         ...base,
         abilities: choice.abilities,

@@ -1,11 +1,8 @@
-// `ordinal up`: chooses the runtime, starts the server, says when it is ready, and stays until it
-// ends.
+// Starts a cluster: chooses the runtime, starts the server, and stays until it ends.
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { EmulatedVersion } from '../../api/emulated-version.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
-import type { Access } from '../../net/egress/plan/access.ts';
 import { hostDns } from '../../node/host-files.ts';
 import {
   clusterAddressPlan,
@@ -14,9 +11,8 @@ import {
 import { ordinalCommand } from '../shell/printed-commands.ts';
 import { chooseRuntime } from '../machine/choose-runtime.ts';
 import { placeRegistries } from '../config/write-registries.ts';
-import { announce, type Announcement } from '../../cmd/up/announce.ts';
+import type { Announcement } from './announcement.ts';
 import { applyAtLogin, assertStartsAtLogin } from './at-login.ts';
-import type { LogLevel } from '../../base/console-logger.ts';
 import {
   createDataDirectory,
   dataDirectory,
@@ -29,7 +25,7 @@ import { assertGatesExist } from './feature-gates.ts';
 import { surviveFullDisk } from './full-disk.ts';
 import { forgetAbilities } from '../machine/known-abilities.ts';
 import { hostResolvers } from '../network/host-resolvers.ts';
-import { httpWishes, registryPorts, type PortOptions } from './machine-ports.ts';
+import { httpWishes, registryPorts } from './machine-ports.ts';
 import { notePlace } from './known-clusters.ts';
 import { likeLastTime, readLastStart, rememberAtLogin, rememberStart } from './last-options.ts';
 import { launchServer } from './launched-server.ts';
@@ -54,43 +50,7 @@ import { hideFromCaller, showToCaller } from './sudo-handover.ts';
 import { isOfCaller, sudoCaller } from '../directory/sudo-caller.ts';
 import { takeDirectory } from './take-directory.ts';
 import { untilStopped } from '../../base/until-stopped.ts';
-
-export interface UpOptions extends PortOptions {
-  readonly dataDir: string;
-  /** Of the context. */
-  readonly name: string;
-  /** `dataDir` is where it is if nobody says anything. */
-  readonly isDefaultPlace: boolean;
-  readonly port: number;
-  readonly kubeconfig: string | undefined;
-  readonly nodes: number;
-  readonly runtime: 'auto' | 'sandbox' | 'process';
-  readonly images: 'registry' | 'host';
-  readonly durability: 'disk' | 'memory';
-  readonly controllers: string;
-  readonly nodeMonitorPeriod: number;
-  readonly nodeMonitorGracePeriod: number;
-  readonly nodeStartupGracePeriod: number;
-  readonly featureGates: Readonly<Record<string, boolean>>;
-  readonly emulatedVersion: EmulatedVersion;
-  readonly auditLog?: string;
-  readonly auditPolicyFile?: string;
-  readonly dnsPort: number;
-  readonly hostAccess: Access;
-  readonly linkLocalAccess: Access;
-  readonly socksPort: number;
-  readonly podNetwork: string;
-  /** For registries.yaml, of `--config`; empty: it names none. */
-  readonly registries?: string;
-  readonly detach: boolean;
-  /** Undefined: as the last time. */
-  readonly atLogin?: boolean;
-  readonly takeOver: boolean;
-  readonly output: 'text' | 'json';
-  readonly logLevel: LogLevel;
-  /** Names of the options that the user gave. */
-  readonly given: ReadonlySet<string>;
-}
+import type { UpOptions } from './up-options.ts';
 
 const LOOPBACK = '127.0.0.1';
 
@@ -180,7 +140,7 @@ export async function report(
   const context = seen?.context ?? own;
   const file = existsSync(directory.kubeconfig) ? directory.kubeconfig : ready.kubeconfig;
   const told = { ...ready, kubeconfig: options.kubeconfig ?? seen?.kubeconfig ?? file };
-  announce({ ready: told, directory, context, output: options.output, version, isOld });
+  options.announce({ ready: told, directory, context, output: options.output, version, isOld });
 }
 
 function contextOptions({ kubeconfig, isDefaultPlace }: UpOptions, directory: DataDirectory) {

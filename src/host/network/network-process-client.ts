@@ -24,7 +24,11 @@ import {
   WAY_OUT_PENDING,
 } from '../../node/runtime/sandbox/way-out-namespace.ts';
 import type { Traffic } from '../../net/services/plan/traffic.ts';
-import type { DoorReport, TrafficContent, TrafficFollower } from '../../net/services/traffic-feeder.ts';
+import type {
+  DoorReport,
+  TrafficContent,
+  TrafficFollower,
+} from '../../net/services/traffic-feeder.ts';
 import { controlPath, endLostProcess } from './network-files.ts';
 
 export interface NetworkLinkOptions {

@@ -12,7 +12,10 @@ import { parseResolvConf } from '../../node/plan/pod-dns.ts';
 import type { TrafficContent, TrafficFollower } from '../../net/services/traffic-feeder.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
 import { KernelPolicies } from '../../net/policy/kernel-policies.ts';
-import { createKernelTraffic, type KernelTrafficOptions } from '../../net/services/kernel-traffic.ts';
+import {
+  createKernelTraffic,
+  type KernelTrafficOptions,
+} from '../../net/services/kernel-traffic.ts';
 import type { CarriedPods } from '../../multicluster/link/tunnel/tunnel-carrier.ts';
 import { machineFile, RESOLV_CONF } from './machine-files.ts';
 import { createNetworkLink } from './network-process-client.ts';

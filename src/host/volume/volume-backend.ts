@@ -6,13 +6,13 @@ import type { PersistentVolume } from '../../api/generated/types.ts';
 import { nameOf } from '../../api/meta/object.ts';
 import { parseQuantity, quantityToNumber } from '../../api/meta/quantity.ts';
 import { hasOwnDisk, isBlock } from '../../api/storage/volume-disk.ts';
+import { exists } from '../../base/path-exists.ts';
 import {
   GrowthRefusedError,
   type MadeVolume,
   type VolumeBackend,
   type VolumeOrigin,
 } from '../../controllers/persistentvolume/volume-backend.ts';
-import { exists } from '../../node/volume/atomic-writer.ts';
 import type { CopyVolumes } from '../../node/volume/volume-copies.ts';
 import { unpackedDisk } from '../../node/volume/unpack-disk.ts';
 import { diskFile, type VolumeDisks } from '../../node/volume/volume-disks.ts';

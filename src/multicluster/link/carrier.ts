@@ -1,15 +1,7 @@
 // What carries the bytes of links, as those who decide about them see it.
 import type { Duplex } from 'node:stream';
 import type { LinkTunnel, TunnelState } from '../../api/multicluster/link-tunnel.ts';
-
-/** A connection, or the datagrams between two sockets. */
-export interface Flow {
-  readonly protocol: 'tcp' | 'udp';
-  /** The address of who asks, in its own cluster. */
-  readonly source: string;
-  readonly address: string;
-  readonly port: number;
-}
+import type { Flow } from '../../net/transport/flow.ts';
 
 /** `unknown`: it is nothing that is exported. `stopped`: by a NetworkPolicy. */
 export type Admission = 'admitted' | 'unknown' | 'stopped';

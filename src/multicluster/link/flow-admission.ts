@@ -5,8 +5,9 @@ import { serviceExports } from '../../api/multicluster/service-resources.ts';
 import { networkPolicies } from '../../api/other-resources.ts';
 import { endpointSlices, pods, services } from '../../api/resources.ts';
 import type { InformerFactory } from '../../client/informer.ts';
+import type { Flow } from '../../net/transport/flow.ts';
 import { admitFlow, type ExportedEndpoint } from './plan/admit-flow.ts';
-import type { Admission, Flow } from './carrier.ts';
+import type { Admission } from './carrier.ts';
 
 const BY_ADDRESS = 'link-address';
 

@@ -23,8 +23,9 @@ import type { Controller, ControllerContext } from '../../client/controller-cont
 import { createController } from '../../client/controller.ts';
 import type { Informer } from '../../client/informer.ts';
 import { watchObjects } from '../../client/watches.ts';
+import type { Flow } from '../../net/transport/flow.ts';
 import { exportsHere, readPeerNews, type PeerNews } from './plan/peer-exports.ts';
-import type { Admission, Flow, LinkCarrier, Tunnel, TunnelOptions } from './carrier.ts';
+import type { Admission, LinkCarrier, Tunnel, TunnelOptions } from './carrier.ts';
 import { createLinkGate } from './flow-admission.ts';
 
 export interface LinkKeeperOptions extends Pick<TunnelOptions, 'api'> {

@@ -4,7 +4,12 @@ import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { memberOf } from '../../volume-copy/plan/member.ts';
 import type { CopyOrder } from './pod-operations.ts';
 import type { SideView } from './plan/view.ts';
-import { claimNamesOf, isAtRest, podNameOf, type MoveRecord } from '../../api/ordinal/move-record.ts';
+import {
+  claimNamesOf,
+  isAtRest,
+  podNameOf,
+  type MoveRecord,
+} from '../../api/ordinal/move-record.ts';
 import type { Site } from './site.ts';
 
 export interface CopyRoute {

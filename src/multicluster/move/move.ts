@@ -2,7 +2,12 @@
 // that counts is kept in this process, so it may be killed at any moment.
 import { humanDuration } from '../../api/meta/duration.ts';
 import { nameOf, uidOf } from '../../api/meta/object.ts';
-import { isAlreadyExists, isConflict, isForbidden, isInvalid } from '../../api/meta/status-error.ts';
+import {
+  isAlreadyExists,
+  isConflict,
+  isForbidden,
+  isInvalid,
+} from '../../api/meta/status-error.ts';
 import { StatusError } from '../../api/meta/status-error.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { podDisruptionBudgets, pods } from '../../api/resources.ts';

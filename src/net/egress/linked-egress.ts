@@ -2,10 +2,9 @@
 import type { Socket } from 'node:net';
 import { steadyMs, type Clock, type Timer } from '../../base/clock.ts';
 import { readMessages, withLength } from '../dns/tcp-messages.ts';
-import type { Flow } from '../../multicluster/link/carrier.ts';
 import { datagramOf, udpHeader, type Packet } from './packet.ts';
 import type { Wire } from './packet-socket.ts';
-import { askForFlow, failure } from '../transport/flow.ts';
+import { askForFlow, failure, type Flow } from '../transport/flow.ts';
 
 export interface LinkedWayOptions {
   readonly clock: Clock;

@@ -1,7 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../base/random.ts';
 import { Fragments } from './fragments.ts';
-import { datagram, ENDS, firstPacket, isSummed, isTcpSummed, read } from './testing/packet-builder.ts';
+import {
+  datagram,
+  ENDS,
+  firstPacket,
+  isSummed,
+  isTcpSummed,
+  read,
+} from './testing/packet-builder.ts';
 import { datagramOf, finishChecksum, isFirst, readPacket, refusal, unreachable } from './packet.ts';
 
 describe('packets', () => {

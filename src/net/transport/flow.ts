@@ -3,7 +3,15 @@
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { systemErrorCode } from '../../base/errors.ts';
-import type { Flow } from '../../multicluster/link/carrier.ts';
+
+/** A connection, or the datagrams between two sockets. */
+export interface Flow {
+  readonly protocol: 'tcp' | 'udp';
+  /** The address of who asks, in its own cluster. */
+  readonly source: string;
+  readonly address: string;
+  readonly port: number;
+}
 
 /** Where the server takes flows from the network process: loopback of the cluster's network. */
 export const LINK_DOOR = { address: '127.242.0.1', port: 24_790 } as const;

@@ -9,7 +9,6 @@ import {
   readlink,
   rename,
   rm,
-  stat,
   symlink,
   writeFile,
 } from 'node:fs/promises';
@@ -120,15 +119,4 @@ export async function writeAtomically(write: AtomicWrite): Promise<boolean> {
   await linkNames(directory, files);
   await removeOldVersions(directory, version);
   return true;
-}
-
-/** Does something exist at `path`? Symbolic links are followed. */
-export async function exists(path: string): Promise<boolean> {
-  try {
-    await stat(path);
-    return true;
-  } catch (error) {
-    if (systemErrorCode(error) === 'ENOENT') return false;
-    throw error;
-  }
 }

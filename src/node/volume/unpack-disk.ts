@@ -3,8 +3,8 @@
 import { mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { OrdinalError } from '../../base/errors.ts';
+import { exists } from '../../base/path-exists.ts';
 import type { CommandRunner } from '../runtime/command-runner.ts';
-import { exists } from './atomic-writer.ts';
 import { diskFile } from './volume-disks.ts';
 
 /** Where the disk of a volume is kept that was unpacked: nothing is lost that tools can't read. */

@@ -3,8 +3,8 @@
 // blocks, that is an instant.
 import { rm } from 'node:fs/promises';
 import { OrdinalError } from '../../base/errors.ts';
+import { exists } from '../../base/path-exists.ts';
 import { runOrThrow, type CommandRunner } from '../runtime/command-runner.ts';
-import { exists } from './atomic-writer.ts';
 import { diskFile } from './volume-disks.ts';
 
 export interface VolumeCopy {

@@ -1,6 +1,6 @@
 // Volumes without a disk of their own: directories, made when somebody needs them first.
 import { chmod, mkdir } from 'node:fs/promises';
-import { exists } from './atomic-writer.ts';
+import { exists } from '../../base/path-exists.ts';
 
 export async function provideDirectory(path: string): Promise<void> {
   if (await exists(path)) return;

@@ -3,8 +3,8 @@
 import { link, mkdir, open, rename, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { OrdinalError } from '../../base/errors.ts';
+import { exists } from '../../base/path-exists.ts';
 import { runOrThrow, type CommandRunner } from '../runtime/command-runner.ts';
-import { exists } from './atomic-writer.ts';
 import {
   chooseFormat,
   DISK_FORMATS,

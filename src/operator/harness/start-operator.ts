@@ -46,9 +46,7 @@ export async function startWithItsRights(
   const { name } = operator;
   const definitions = definitionsOf(operator);
   const objects = [...definitions, ...rightsObjects(operator, { ...options, namespace })];
-  await applyManifests(plane.client, [
-    `---\n${objects.map((one) => JSON.stringify(one)).join('\n---\n')}`,
-  ]);
+  await applyManifests(plane.client, objects);
   const record = new RightsRecord();
   const connection = { ...(await connectionAs(name, plane)), onUpgrade: record.onUpgrade };
   const tools = { userAgent: name, clock: systemClock, logger };

@@ -2,6 +2,7 @@
 // (OS-601 … OS-604). It runs as a sidecar that starts first and ends last.
 import { createServer } from 'node:net';
 import { systemClock as clock } from '../../base/clock.ts';
+import { loggerAt } from '../../base/console-logger.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { systemRandom as random } from '../../base/random.ts';
 import { aborted } from '../../client/abort.ts';
@@ -10,7 +11,6 @@ import { createHttpTransport } from '../../client/connection/http-transport.ts';
 import { loadInClusterConfig } from '../../client/connection/kubeconfig.ts';
 import { createLeaderElector } from '../../client/leader-election.ts';
 import { FENCE_FOLDER, isFreeFor } from '../../controllers/statefulset/plan/guard-container.ts';
-import { loggerAt } from '../../cmd/options.ts';
 import { FenceGate, podKiller } from './fence-gate.ts';
 
 export interface GuardOptions {

@@ -6,7 +6,13 @@ import { formatTime } from '../../../base/pure/time.ts';
 import { guardFaults, withGuard } from './fence.ts';
 import { fencedSecondsOf, guardIn } from './guard-container.ts';
 import { actionsOf, decide, members, texts } from './testing/rules-test-kit.ts';
-import { buildMember, buildSet, buildSnapshot, DEFAULT_OPTIONS, NOW_MS } from './testing/set-builder.ts';
+import {
+  buildMember,
+  buildSet,
+  buildSnapshot,
+  DEFAULT_OPTIONS,
+  NOW_MS,
+} from './testing/set-builder.ts';
 
 const options = { ...DEFAULT_OPTIONS, guard: { image: 'ordinal:1' } };
 

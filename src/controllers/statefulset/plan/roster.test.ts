@@ -6,7 +6,13 @@ import { seededRandom } from '../../../base/random.ts';
 import { ordinalOf } from './identity.ts';
 import { plan } from './plan.ts';
 import { claimTemplate } from './testing/rules-test-kit.ts';
-import { buildMember, buildSet, buildSnapshot, NOW_MS, type PodCondition } from './testing/set-builder.ts';
+import {
+  buildMember,
+  buildSet,
+  buildSnapshot,
+  NOW_MS,
+  type PodCondition,
+} from './testing/set-builder.ts';
 
 const STATES: readonly PodCondition[] = [
   'ready',

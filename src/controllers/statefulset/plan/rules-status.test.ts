@@ -3,7 +3,13 @@ import { describe, expect, it } from 'vitest';
 import type { StatefulSet, StatefulSetStatus } from '../../../api/generated/types.ts';
 import { decide, members, OPTIONS_137 } from './testing/rules-test-kit.ts';
 import { finishStatus, statusDiffers } from './status.ts';
-import { buildMember, buildSet, buildSnapshot, DEFAULT_OPTIONS, OLD } from './testing/set-builder.ts';
+import {
+  buildMember,
+  buildSet,
+  buildSnapshot,
+  DEFAULT_OPTIONS,
+  OLD,
+} from './testing/set-builder.ts';
 
 describe('counts', () => {
   it('SS-541, SS-548: generation, revisions and collisions', () => {

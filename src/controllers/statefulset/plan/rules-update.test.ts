@@ -2,7 +2,14 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod, StatefulSet } from '../../../api/generated/types.ts';
 import { maxUnavailableOf, planUpdate } from './plan-update.ts';
-import { createdPods, decide, members, OPTIONS_137, parallel, texts } from './testing/rules-test-kit.ts';
+import {
+  createdPods,
+  decide,
+  members,
+  OPTIONS_137,
+  parallel,
+  texts,
+} from './testing/rules-test-kit.ts';
 import { layOut } from './slots.ts';
 import { finishStatus } from './status.ts';
 import {

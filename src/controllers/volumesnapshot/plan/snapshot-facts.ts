@@ -3,11 +3,12 @@ import type { PersistentVolume, PersistentVolumeClaim } from '../../../api/gener
 import type { KubernetesObject } from '../../../api/meta/object.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../api/meta/object.ts';
 import { formatQuantity, parseQuantity, quantityToNumber } from '../../../api/meta/quantity.ts';
-import type {
-  SnapshotReference,
-  VolumeSnapshot,
-  VolumeSnapshotClass,
-  VolumeSnapshotContent,
+import {
+  type SnapshotReference,
+  type VolumeSnapshot,
+  type VolumeSnapshotClass,
+  type VolumeSnapshotContent,
+  isDefaultClass,
 } from '../../../api/snapshot/snapshot-resources.ts';
 import { LOCAL_PROVISIONER } from '../../../api/storage/volume-disk.ts';
 import { assert } from '../../../base/pure/assert.ts';
@@ -23,11 +24,6 @@ export const CONTENT_FINALIZER =
   'snapshot.storage.kubernetes.io/volumesnapshotcontent-bound-protection';
 /** On a snapshot that a group has made. */
 export const MEMBER_FINALIZER = 'snapshot.storage.kubernetes.io/volumesnapshot-in-group-protection';
-/** On classes of single snapshots, and of groups. */
-const DEFAULT_CLASS = [
-  'snapshot.storage.kubernetes.io/is-default-class',
-  'groupsnapshot.storage.kubernetes.io/is-default-class',
-];
 
 export const isReady = ({ status }: { status?: { readyToUse?: boolean } }) =>
   status?.readyToUse === true;
@@ -46,9 +42,6 @@ export function classOf(
   if (name !== undefined) return classes.find((one) => nameOf(one) === name);
   return classes.find((one) => one.driver === LOCAL_PROVISIONER && isDefaultClass(one));
 }
-
-export const isDefaultClass = ({ metadata }: VolumeSnapshotClass) =>
-  DEFAULT_CLASS.some((mark) => metadata.annotations?.[mark] === 'true');
 
 /** Does another controller see to it, which is installed with drivers of others? */
 export function isOfOthers(

@@ -1,7 +1,11 @@
 // Whether a linked cluster may reach an address: only pods behind exported Services, and there as
 // NetworkPolicies allow it to the address of who asks.
 import type { EndpointSlice, NetworkPolicy, Pod, Service } from '../../../api/generated/types.ts';
-import { hasOwnNetwork, judge, NOT_ENFORCED_ANNOTATION } from '../../../net/policy/plan/policy-meaning.ts';
+import {
+  hasOwnNetwork,
+  judge,
+  NOT_ENFORCED_ANNOTATION,
+} from '../../../net/policy/plan/policy-meaning.ts';
 
 /** An endpoint of an exported Service with the address that is asked for. */
 export interface ExportedEndpoint {

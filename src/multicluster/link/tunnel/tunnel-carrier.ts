@@ -1,16 +1,22 @@
 // Carries links for a server: tunnels in the machine's network, and a door in the cluster's, to
 // which the network process brings what pods send to those of other clusters.
 import { createServer, type Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { systemClock, type Timer } from '../../../base/clock.ts';
 import type { Logger } from '../../../base/logger.ts';
-import { machineSockets } from '../../../net/services/listener-sockets.ts';
+import { machineSockets, type DoorSockets } from '../../../net/services/listener-sockets.ts';
 import { answerFlow, LINK_DOOR } from '../../../net/transport/flow.ts';
 import { connectStream } from './pod-flows.ts';
 import { LinkTunnel } from './tunnel.ts';
 import type { LinkCarrier } from '../carrier.ts';
-import type { Outside } from '../../../host/lifecycle/serve-options.ts';
 
 const AGAIN_MS = 15_000;
+
+/** The machine's network, for a server that runs in the cluster's. */
+interface Outside {
+  readonly dial: (host: string, port: number) => (() => Promise<Duplex>) | undefined;
+  readonly listen: DoorSockets['listen'];
+}
 
 export interface CarriedPods {
   readonly network: string;

@@ -8,9 +8,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { issuePeer, makeAuthority } from '../../../pki/certificate-authority.ts';
 import { systemClock, type Clock } from '../../../base/clock.ts';
 import { ManualClock } from '../../../base/manual-clock.ts';
-import type { Flow, TunnelOptions } from '../carrier.ts';
+import type { TunnelOptions } from '../carrier.ts';
 import { machineSockets } from '../../../net/services/listener-sockets.ts';
-import { join } from '../../../net/transport/flow.ts';
+import { join, type Flow } from '../../../net/transport/flow.ts';
 import { connectStream } from './pod-flows.ts';
 import { LinkTunnel } from './tunnel.ts';
 

@@ -7,7 +7,12 @@ import type { AnySet } from '../../../api/ordinal/any-set.ts';
 import { isRunningReady, isTerminal, isTerminating } from '../../../workload/plan/pod-state.ts';
 import { parsedSelector } from '../../../workload/plan/selector.ts';
 import { quorumSize, shareOf } from '../../../workload/plan/share.ts';
-import { isAtRest, membersOf, podNameOf, type MoveRecord } from '../../../api/ordinal/move-record.ts';
+import {
+  isAtRest,
+  membersOf,
+  podNameOf,
+  type MoveRecord,
+} from '../../../api/ordinal/move-record.ts';
 
 /** The budget by which a move keeps drains away from both sides. */
 export const holdNameOf = (set: AnySet) => `${nameOf(set)}-ordinal-move`;

@@ -1,5 +1,9 @@
 // A StatefulSet `web` and what is around it, for tests of the rules of a move.
-import type { PersistentVolumeClaim, Pod, PodDisruptionBudget } from '../../../api/generated/types.ts';
+import type {
+  PersistentVolumeClaim,
+  Pod,
+  PodDisruptionBudget,
+} from '../../../api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../api/ordinal/any-set.ts';
 import type { SideView } from './view.ts';
 

@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
 import type { Endpoint, EndpointSlice } from '../../../api/generated/types.ts';
-import type { ServiceImport, ServiceImportSpec } from '../../../api/multicluster/service-resources.ts';
+import type {
+  ServiceImport,
+  ServiceImportSpec,
+} from '../../../api/multicluster/service-resources.ts';
 import { absentMemberRecords, importRecords } from './clusterset-records.ts';
 import type { DnsRecord } from './record.ts';
 

@@ -6,7 +6,12 @@ import { ManualClock } from '../../../base/manual-clock.ts';
 import { archive, buildImage, importImage } from './testing/archive-builder.ts';
 import { sha256 } from './digest.ts';
 import { openImageStore, type ImageStore, type ImageStoreOptions } from './image-store.ts';
-import { layerBench, namesOfImage, overlayTest, OWN_NAMESPACE } from './testing/overlay-test-kit.ts';
+import {
+  layerBench,
+  namesOfImage,
+  overlayTest,
+  OWN_NAMESPACE,
+} from './testing/overlay-test-kit.ts';
 
 beforeEach((context) => skipWithout(context, ['tar']));
 

@@ -4,7 +4,12 @@ import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
-import { archive, buildImage, type BuiltEntry, type BuiltImage } from './testing/archive-builder.ts';
+import {
+  archive,
+  buildImage,
+  type BuiltEntry,
+  type BuiltImage,
+} from './testing/archive-builder.ts';
 import { sha256 } from './digest.ts';
 import { loadArchive, type LoadOptions } from './load.ts';
 import { layerBench, OWN_NAMESPACE } from './testing/overlay-test-kit.ts';

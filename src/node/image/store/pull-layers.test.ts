@@ -1,7 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { archive, buildImage } from './testing/archive-builder.ts';
-import { layerBench, namesOfImage, overlayTest, OWN_NAMESPACE } from './testing/overlay-test-kit.ts';
+import {
+  layerBench,
+  namesOfImage,
+  overlayTest,
+  OWN_NAMESPACE,
+} from './testing/overlay-test-kit.ts';
 
 const testImage = await overlayTest();
 import { pullLayers, type PullOptions } from './pull-layers.ts';

@@ -3,7 +3,12 @@
 import { describe, expect, test } from 'vitest';
 import { seededRandom, type Random } from '../../../base/random.ts';
 import { type BuiltEntry, type Layer } from './testing/archive-builder.ts';
-import { layerBench, namesOfImage, overlayRefusal, OWN_NAMESPACE } from './testing/overlay-test-kit.ts';
+import {
+  layerBench,
+  namesOfImage,
+  overlayRefusal,
+  OWN_NAMESPACE,
+} from './testing/overlay-test-kit.ts';
 
 const CASES = 60;
 const bench = await layerBench(OWN_NAMESPACE);

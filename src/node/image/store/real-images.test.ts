@@ -6,7 +6,12 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { commandRunner, missingTools, runOrThrow } from '../../runtime/command-runner.ts';
 import { loadArchive } from './load.ts';
-import { layerBench, OWN_NAMESPACE, overlayRefusal, runInImage } from './testing/overlay-test-kit.ts';
+import {
+  layerBench,
+  OWN_NAMESPACE,
+  overlayRefusal,
+  runInImage,
+} from './testing/overlay-test-kit.ts';
 import type { TarEntry } from '../../../archive/tar-entry.ts';
 import { TarReader } from '../../../archive/tar-reader.ts';
 

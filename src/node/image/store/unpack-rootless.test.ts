@@ -4,7 +4,12 @@ import { writeFileSync } from 'node:fs';
 import { afterAll, describe } from 'vitest';
 import { attributeSuite } from './testing/attribute-suite.ts';
 import { mergeSuite } from './testing/merge-suite.ts';
-import { layerBench, overlayRefusal, SINGLE_USER, type LayerBench } from './testing/overlay-test-kit.ts';
+import {
+  layerBench,
+  overlayRefusal,
+  SINGLE_USER,
+  type LayerBench,
+} from './testing/overlay-test-kit.ts';
 
 /** Exists nowhere, so no file or process of it can be in the way. */
 const ORDINARY_USER = 61_234;

@@ -11,8 +11,14 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { execOutput, logText, runToEnd, shellContainer, waitFor } from '../../testing/runtime-test-kit.ts';
-import { output, type Context } from './sandbox-suite.ts';
+import {
+  execOutput,
+  logText,
+  runToEnd,
+  shellContainer,
+  waitFor,
+} from '../../testing/runtime-test-kit.ts';
+import { output, type Context } from './suite-context.ts';
 
 /** A layer with `programs` of this machine in /bin, and what they are linked with. */
 function programLayer(dir: string, programs: readonly string[]): string {

@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { ContainerLimits } from '../../runtime.ts';
 import { runToEnd, shellContainer, waitFor } from '../../testing/runtime-test-kit.ts';
-import { output } from './sandbox-suite.ts';
-import type { Context } from './sandbox-suite.ts';
+import { output, type Context } from './suite-context.ts';
 
 export function limitsTests(context: Context): void {
   test('a memory limit ends the container as OOMKilled', async ({ skip }) => {

@@ -12,7 +12,7 @@ import {
   untilExited,
   waitFor,
 } from '../../testing/runtime-test-kit.ts';
-import type { Context } from './sandbox-suite.ts';
+import type { Context } from './suite-context.ts';
 
 const NAMES = 'for p in /proc/[0-9]*; do tr "\\0" " " <$p/cmdline; echo; done';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { ContainerMount, MountPropagation } from '../../runtime.ts';
 import { execOutput, shellContainer } from '../../testing/runtime-test-kit.ts';
-import type { Context } from './sandbox-suite.ts';
+import type { Context } from './suite-context.ts';
 
 const LOOK = 'cat /shared/place/file 2>/dev/null || echo nothing';
 

@@ -14,22 +14,11 @@ import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { addressPlan, BRIDGE_MAC } from '../../cluster-network.ts';
-import { commandRunner, type CommandRunner } from '../../command-runner.ts';
+import { commandRunner } from '../../command-runner.ts';
 import { shellRunner } from '../../shell-runner.ts';
 import { runtimeConformance } from '../../testing/runtime-conformance.ts';
-import type { ContainerConfig, ContainerRuntime, PodSandbox } from '../../runtime.ts';
-import {
-  execOutput,
-  logText,
-  podConfig,
-  runToEnd,
-  shellContainer,
-  temporaryDirectory,
-  TEST_SERVICES,
-  untilExited,
-  waitFor,
-  type RuntimeHarness,
-} from '../../testing/runtime-test-kit.ts';
+import type { ContainerConfig } from '../../runtime.ts';
+import { execOutput, logText, podConfig, runToEnd, shellContainer, temporaryDirectory, TEST_SERVICES, untilExited, waitFor } from '../../testing/runtime-test-kit.ts';
 import {
   clusterNamespaceCommand,
   enterClusterNamespace,
@@ -37,23 +26,11 @@ import {
 } from '../cluster-namespace.ts';
 import { imageTests } from './image-suite.ts';
 import { limitsTests } from './limits-suite.ts';
-import { probeSandbox, type SandboxAbilities } from '../probe-sandbox.ts';
+import { probeSandbox } from '../probe-sandbox.ts';
 import { processSpaceTests } from './process-space-suite.ts';
 import { propagationTests } from './propagation-suite.ts';
 import { createSandboxRuntime } from '../sandbox-runtime.ts';
-
-interface SandboxHarness extends RuntimeHarness {
-  readonly abilities: SandboxAbilities;
-  readonly runner: CommandRunner;
-  create(overrides?: Partial<SandboxAbilities>): ContainerRuntime;
-}
-
-/** What the tests of the suite share. */
-export interface Context {
-  harness: SandboxHarness;
-  runtime: ContainerRuntime;
-  pod: PodSandbox;
-}
+import { output, type Context, type SandboxHarness } from './suite-context.ts';
 
 /** The conformance suite and the sandbox's own tests, if `abilities` allow them. */
 export function sandboxSuite(prepare: () => void): void {
@@ -122,17 +99,6 @@ async function openHarness(prepare: () => void): Promise<SandboxHarness> {
       rmSync(dir, { recursive: true });
     },
   };
-}
-
-/** Runs `script` in a container of the pod; its output, with errors after it. */
-export async function output(
-  { runtime, pod, harness }: Context,
-  script: string,
-  overrides: Partial<ContainerConfig> = {},
-): Promise<string> {
-  const config = shellContainer(harness.dir, script, overrides);
-  const { stdout, stderr } = await runToEnd(runtime, pod, config);
-  return stdout + stderr;
 }
 
 function identityTests(context: Context): void {

@@ -1,0 +1,96 @@
+// Loads images from an archive, a folder, standard input, or the Docker or Podman of this machine.
+import { existsSync } from 'node:fs';
+import { basename } from 'node:path';
+import {
+  formatReference,
+  parseImageReference,
+  repositoryName,
+} from '../../node/image/reference.ts';
+import { linuxPlatform } from '../../node/image/platform.ts';
+import type { StoredImage } from '../../node/image/store/image-records.ts';
+import type { ImageStore } from '../../node/image/store/image-store.ts';
+import { loadArchive, type LoadOptions } from '../../node/image/store/load.ts';
+import { assertNoFileName, saveFromEngine } from './engine-image.ts';
+
+export interface Loaded {
+  readonly image: StoredImage;
+  /** By which it was loaded. */
+  readonly names: readonly string[];
+  /** It was here before. */
+  readonly isOld?: boolean;
+}
+
+export const canonicalName = (name: string) => formatReference(parseImageReference(name));
+
+/** Podman says `localhost/app:dev` for what people have built as `app:dev`, and ask for so. */
+function namesFor(text: string): string[] {
+  const whole = canonicalName(text);
+  const typed = /^localhost\/(.+)$/.exec(whole)?.[1];
+  return typed === undefined ? [whole] : [canonicalName(typed), whole];
+}
+
+export async function loadSource(
+  store: ImageStore,
+  source: string,
+  { signal, name }: { signal: AbortSignal; name: string | undefined },
+): Promise<Loaded[]> {
+  const given = new Set(name === undefined ? [] : [name]);
+  const { os, architecture } = linuxPlatform(process.arch);
+  const load = async (from: LoadOptions['source'], repository?: string): Promise<Loaded[]> => {
+    const images = await loadArchive(store, {
+      source: from,
+      platform: { os, architecture },
+      canonicalName(text) {
+        const whole = namesFor(text);
+        for (const one of whole) given.add(one);
+        return whole;
+      },
+      signal,
+      name,
+      ...(repository !== undefined && name === undefined ? { repository } : {}),
+    });
+    // It may have other names from before.
+    return images.map((image) => {
+      return { image, names: image.references.filter((reference) => given.has(reference)) };
+    });
+  };
+  if (source === '-') return await load(process.stdin);
+  if (existsSync(source)) return await load(source, repositoryOf(source));
+  assertNoFileName(source);
+  return await saveFromEngine(source, {
+    signal,
+    async find(id) {
+      const there = store.find(id) ?? store.find(digestOf(source, id));
+      // By an ID no pod can ask.
+      const typed = id.startsWith(`sha256:${source}`) ? [] : namesFor(source);
+      const names = name === undefined ? typed : [...typed, name];
+      const image = there && (await store.name(there.id, names));
+      return image && [{ image, names, isOld: true }];
+    },
+    async read(stream, id) {
+      const loaded = await load(stream);
+      const [only, ...others] = loaded;
+      // Docker may go by the digest of a list of images; it is found by that the next time.
+      const isOther = id !== undefined && only !== undefined && id !== only.image.id;
+      if (isOther && others.length === 0) await store.name(only.image.id, [digestOf(source, id)]);
+      return loaded;
+    },
+  });
+}
+
+/** `docker.io/library/app@sha256:…` */
+function digestOf(name: string, digest: string): string {
+  return `${repositoryName(parseImageReference(name))}@${digest}`;
+}
+
+/** Images in a folder often have only a tag: `app/` has `app:v1`. */
+function repositoryOf(path: string): string | undefined {
+  const name = basename(path)
+    .replace(/\.(tar|tgz|oci)(\.\w+)?$/, '')
+    .toLowerCase();
+  try {
+    return parseImageReference(name).tag === 'latest' ? name : undefined;
+  } catch {
+    return undefined;
+  }
+}
