@@ -5,7 +5,7 @@ const CLIENT_LAYER = ['base', 'api', 'client'];
 const SERVER_PARTS = [
   ...CLIENT_LAYER,
   ...['apiserver', 'controllers', 'faults', 'multicluster/link', 'multicluster/serviceimport'],
-  ...['net', 'node', 'pki', 'storage'],
+  ...['net', 'node', 'pki', 'storage', 'workload'],
 ];
 const EXPLAINERS = [...CLIENT_LAYER, 'workload', 'controllers'];
 
@@ -41,7 +41,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   'operator/harness': [...CLIENT_LAYER, 'operator', 'apiserver'],
   embedded: SERVER_PARTS,
   host: [...SERVER_PARTS, 'archive', 'embedded', 'dashboard', 'explain', 'lesson'],
-  'set-controller': [...CLIENT_LAYER, 'controllers', 'operator', 'host'],
+  'set-controller': [...CLIENT_LAYER, 'workload', 'controllers', 'operator', 'host'],
   integrations: [...CLIENT_LAYER, 'apiserver', 'operator', 'set-controller'],
 };
 

@@ -48,6 +48,15 @@ export const systemClock: Clock = {
   },
 };
 
+/** For short waits of a library call: its timers keep the caller's process alive. */
+export const foregroundClock: Clock = {
+  ...systemClock,
+  schedule(delayMs, callback) {
+    const handle = setTimeout(callback, delayMs);
+    return { cancel: () => clearTimeout(handle) };
+  },
+};
+
 /** Tests that play the time (Vitest, Jest) may have replaced only some of the clocks. */
 function steadyNow(): number {
   return 'clock' in Date ? Date.now() : performance.timeOrigin + performance.now();

@@ -6,9 +6,9 @@ import { keyOf, nameOf, type KubernetesObject } from '../api/meta/object.ts';
 import { customResourceDefinitions } from '../api/other-resources.ts';
 import { groupVersion, type ResourceDefinition } from '../api/resource-definition.ts';
 import { builtinResources } from '../api/resources.ts';
-import { sleep, steadyMs, systemClock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { Client } from './client.ts';
+import { poll } from './until-seen.ts';
 
 const APPLY = { fieldManager: 'ordinal', force: true };
 const POLL_MS = 10;
@@ -45,16 +45,12 @@ function resourceOf(
 }
 
 async function established(client: Client, name: string): Promise<CustomResourceDefinition> {
-  const deadlineMs = steadyMs(systemClock) + ESTABLISHED_MS_MAX;
-  for (;;) {
-    const definition = await client.resource(customResourceDefinitions).get({ name });
-    const { conditions } = definition.status ?? {};
-    if (isConditionTrue(conditions, 'Established')) return definition;
-    if (steadyMs(systemClock) > deadlineMs) {
-      const why =
-        conditions?.find(({ status }) => status === 'False')?.message ?? 'no reason given';
-      throw new OrdinalError('ORD_MANIFEST', `${name} is not served: ${why}`);
-    }
-    await sleep(systemClock, POLL_MS);
-  }
+  const { last, timedOut } = await poll(
+    () => client.resource(customResourceDefinitions).get({ name }),
+    ({ status }) => isConditionTrue(status?.conditions, 'Established'),
+    { timeoutMs: ESTABLISHED_MS_MAX, intervalMs: POLL_MS },
+  );
+  if (!timedOut) return last;
+  const why = last.status?.conditions?.find(({ status }) => status === 'False')?.message;
+  throw new OrdinalError('ORD_MANIFEST', `${name} is not served: ${why ?? 'no reason given'}`);
 }

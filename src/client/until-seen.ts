@@ -1,6 +1,6 @@
 // Polls the API until it shows something, with a deadline.
 import { humanDuration } from '../api/meta/duration.ts';
-import { sleep, steadyMs, systemClock } from '../base/clock.ts';
+import { sleep, steadyMs, systemClock, type Clock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 
 const POLLS = { firstMs: 50, growth: 1.2 };
@@ -8,34 +8,49 @@ const EAGER_POLLS = { firstMs: 15, growth: 1.05 };
 /** A long wait polls less often. */
 const POLL_MS_MAX = 1000;
 
-export interface Waiting {
+export interface Polling {
   readonly timeoutMs: number;
+  readonly clock?: Clock;
+  readonly signal?: AbortSignal;
+  /** Polls more often, for a wait that is usually short and that a user is watching. */
+  readonly isEager?: boolean;
+  /** Polls at this fixed interval instead. */
+  readonly intervalMs?: number;
+}
+
+export interface Waiting extends Polling {
   /** The expected state, as a clause: `pod db-0 is running`. */
   readonly what: string;
   /** What is in the way at the moment, if that is known. */
   readonly reason?: () => string | undefined;
-  readonly signal?: AbortSignal;
-  /** Polls more often, for a wait that is usually short and that a user is watching. */
-  readonly isEager?: boolean;
 }
 
 /** Returns the first answer that is not undefined. Throws OrdinalError `ORD_TIMEOUT`. */
 export async function untilSeen<T>(
   look: () => Promise<T | undefined>,
-  { timeoutMs, what, reason, signal, isEager }: Waiting,
+  waiting: Waiting,
 ): Promise<T> {
-  const deadlineMs = steadyMs(systemClock) + timeoutMs;
+  const { last } = await poll(look, (seen) => seen !== undefined, waiting);
+  if (last !== undefined) return last;
+  const cause = waiting.reason?.();
+  const message = `timed out after ${humanDuration(waiting.timeoutMs)} waiting until ${waiting.what}`;
+  const action = 'see `kubectl get events --sort-by .lastTimestamp`';
+  throw new OrdinalError('ORD_TIMEOUT', cause ? `${message}: ${cause}` : message, { action });
+}
+
+/** Returns the last answer even after the deadline, for callers that report a timeout themselves. */
+export async function poll<T>(
+  look: () => Promise<T>,
+  isDone: (seen: T) => boolean,
+  { timeoutMs, clock = systemClock, signal, isEager, intervalMs }: Polling,
+): Promise<{ readonly last: T; readonly timedOut: boolean }> {
+  const deadlineMs = steadyMs(clock) + timeoutMs;
   const { firstMs, growth } = isEager ? EAGER_POLLS : POLLS;
   for (let pauseMs = firstMs; ; pauseMs = Math.min(pauseMs * growth, POLL_MS_MAX)) {
     signal?.throwIfAborted();
-    const seen = await look();
-    if (seen !== undefined) return seen;
-    if (steadyMs(systemClock) > deadlineMs) {
-      const cause = reason?.();
-      const message = `timed out after ${humanDuration(timeoutMs)} waiting until ${what}`;
-      const action = 'see `kubectl get events --sort-by .lastTimestamp`';
-      throw new OrdinalError('ORD_TIMEOUT', cause ? `${message}: ${cause}` : message, { action });
-    }
-    await sleep(systemClock, pauseMs, signal);
+    const last = await look();
+    if (isDone(last)) return { last, timedOut: false };
+    if (steadyMs(clock) > deadlineMs) return { last, timedOut: true };
+    await sleep(clock, intervalMs ?? pauseMs, signal);
   }
 }

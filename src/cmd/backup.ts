@@ -1,9 +1,9 @@
 // `ordinal backup`: prints what was stored.
+import { formatBytes } from '../api/meta/byte-size.ts';
 import { backup, type BackupOptions } from '../backup/backup.ts';
 import type { ClusterOptions } from '../client/open-cluster.ts';
 import { openCluster } from '../host/cluster/open-cluster.ts';
 import { progressLine } from './progress-line.ts';
-import { formatBytes } from './text-table.ts';
 import { untilInterrupted, warn } from './until-interrupted.ts';
 
 export interface BackupCommandOptions

@@ -1,30 +1,19 @@
 // `ordinal df`: how full the volumes of claims are, as the nodes tell that have them mounted.
 import type { PersistentVolumeClaim } from '../api/generated/types.ts';
+import { formatBinary } from '../api/meta/byte-size.ts';
 import { nameOf, namespaceOf } from '../api/meta/object.ts';
 import { parseQuantity, quantityToNumber } from '../api/meta/quantity.ts';
 import { nodes, persistentVolumeClaims } from '../api/resources.ts';
 import { errorMessage } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
+import { readNodeSummary, type NodeSummary } from '../client/node-summary.ts';
 import type { ClusterOptions } from '../client/open-cluster.ts';
 import { openCluster } from '../host/cluster/open-cluster.ts';
-import { formatBinary, textTable } from './text-table.ts';
+import { textTable } from './text-table.ts';
 
 export interface DfOptions extends ClusterOptions {
   readonly allNamespaces: boolean;
   readonly output: 'text' | 'json';
-}
-
-/** The part of a kubelet's summary that is about claims. */
-export interface VolumeSummary {
-  readonly pods?: readonly {
-    readonly podRef: { readonly name: string };
-    readonly volume?: readonly {
-      readonly pvcRef?: { readonly name: string; readonly namespace: string };
-      readonly capacityBytes?: number;
-      readonly usedBytes?: number;
-      readonly availableBytes?: number;
-    }[];
-  }[];
 }
 
 export interface ClaimFill {
@@ -49,12 +38,11 @@ export async function df(options: DfOptions): Promise<void> {
 }
 
 /** A node that does not answer is told, and takes nothing away from the others. */
-export async function summaries(client: Client): Promise<VolumeSummary[]> {
+export async function summaries(client: Client): Promise<NodeSummary[]> {
   const { items } = await client.resource(nodes).list();
   const answers = items.map(async (node) => {
-    const path = `/api/v1/nodes/${nameOf(node)}/proxy/stats/summary`;
     try {
-      return [(await client.transport.request({ method: 'GET', path })) as VolumeSummary];
+      return [await readNodeSummary(client, nameOf(node))];
     } catch (error) {
       process.stderr.write(
         `cannot read the volume usage of node ${nameOf(node)}: ${errorMessage(error)}\n`,
@@ -67,7 +55,7 @@ export async function summaries(client: Client): Promise<VolumeSummary[]> {
 
 export function fillOf(
   claims: readonly PersistentVolumeClaim[],
-  told: readonly VolumeSummary[],
+  told: readonly NodeSummary[],
 ): ClaimFill[] {
   const mounts = told.flatMap(({ pods = [] }) =>
     pods.flatMap(({ podRef, volume = [] }) => volume.map((one) => ({ pod: podRef.name, ...one }))),

@@ -1,9 +1,9 @@
 // `ordinal link`: makes, lists and removes links, by the APIs of the two clusters alone.
+import { isLoopback } from '../api/meta/ip-address.ts';
 import type { LinkScope } from '../api/multicluster/link-scope.ts';
 import type { TunnelAddress } from '../api/multicluster/link-tunnel.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import { terminalLine } from '../base/terminal-text.ts';
-import { isLoopback } from '../client/connection/loopback.ts';
 import { removeLink } from '../multicluster/link/link-account.ts';
 import { listLinks, type ListedLink } from '../multicluster/link/list-links.ts';
 import { makeLink, type LinkEnd } from '../multicluster/link/create-link.ts';

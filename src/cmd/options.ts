@@ -1,4 +1,5 @@
 // What options of several commands have in common: how their values are read, and their words.
+import { goDurationMs } from '../api/meta/go-duration.ts';
 import { OPERATOR_NAMES, type OperatorName } from '../api/ordinal/operator-names.ts';
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { DEFAULT_VERSION, EMULATED_VERSIONS } from '../api/emulated-version.ts';
@@ -15,16 +16,10 @@ export function wholeNumber(max: number) {
   };
 }
 
-const MILLISECONDS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
-
 /** Milliseconds of a duration as Go writes it: `1m30s`, `1.5s`; not zero. */
 function duration(text: string): number {
-  const parts = [...text.matchAll(/([0-9]+(?:\.[0-9]+)?)(ms|s|m|h)/g)];
-  const isWhole = parts.map(([part]) => part).join('') === text;
-  const ms = parts.reduce((sum, [, count, unit = '']) => {
-    return sum + Number(count) * (MILLISECONDS[unit] ?? 0);
-  }, 0);
-  if (isWhole && ms > 0) return ms;
+  const ms = goDurationMs(text) ?? 0;
+  if (ms > 0) return ms;
   throw new InvalidArgumentError('must be a duration such as 15s, 1m30s or 500ms');
 }
 

@@ -1,4 +1,5 @@
 // `ordinal restore`: prints what was restored, listed, planned or verified.
+import { formatBytes } from '../api/meta/byte-size.ts';
 import { keyOf } from '../api/meta/object.ts';
 import { scopeOf } from '../backup/backup-format.ts';
 import { openPlace } from '../backup/open-place.ts';
@@ -10,7 +11,7 @@ import { OrdinalError } from '../base/errors.ts';
 import type { ClusterOptions, OpenCluster } from '../client/open-cluster.ts';
 import { openCluster } from '../host/cluster/open-cluster.ts';
 import { progressLine } from './progress-line.ts';
-import { formatBytes, textTable } from './text-table.ts';
+import { textTable } from './text-table.ts';
 import { untilInterrupted, warn } from './until-interrupted.ts';
 
 export interface RestoreCommandOptions

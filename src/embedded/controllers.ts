@@ -33,7 +33,6 @@ import {
 } from '../controllers/serviceaccount/tokens-controller.ts';
 import { overLinks } from '../controllers/statefulset/divided/over-links.ts';
 import { engineOptions } from '../controllers/statefulset/engine-options.ts';
-import type { RunInPod } from '../controllers/statefulset/hook-runner.ts';
 import type { MeasureVolumes } from '../controllers/statefulset/volume-watcher.ts';
 import type { GuardProgram } from '../controllers/statefulset/plan/snapshot.ts';
 import { ordinalSetKind } from '../controllers/statefulset/set-kind.ts';
@@ -69,6 +68,7 @@ import type { ControllerContext, RemoteTypes } from '../client/controller-contex
 import { HOST_IMAGE } from '../node/plan/choose-root.ts';
 import type { LinkedClusters } from '../client/linked-clusters.ts';
 import { loadWhenNeeded, type Need } from '../client/load-when-needed.ts';
+import type { RunInPod } from '../workload/run-hook.ts';
 
 export interface ControllerSettings extends Pick<RuleContext, 'featureGates' | 'emulatedVersion'> {
   /** PEM, published to all namespaces. */

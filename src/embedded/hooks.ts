@@ -3,8 +3,8 @@
 import type { Readable } from 'node:stream';
 import type { NodeConnection } from '../base/node-connection.ts';
 import { nameOf, namespaceOf } from '../api/meta/object.ts';
-import { HOOK_OUTPUT_CHARS_MAX, type RunInPod } from '../controllers/statefulset/hook-runner.ts';
 import type { MeasureVolumes } from '../controllers/statefulset/volume-watcher.ts';
+import { HOOK_OUTPUT_CHARS_MAX, type RunInPod } from '../workload/run-hook.ts';
 
 export function runThroughNodes(connections: ReadonlyMap<string, NodeConnection>): RunInPod {
   return async (pod, { command, container = pod.spec?.containers[0]?.name ?? '' }, signal) => {

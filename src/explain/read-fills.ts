@@ -2,6 +2,7 @@
 import { claimNames } from '../api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../api/generated/types.ts';
 import type { Client } from '../client/client.ts';
+import { readNodeSummary } from '../client/node-summary.ts';
 import { isRunningReady } from '../workload/plan/pod-state.ts';
 import type { VolumeFill } from './plan/facts.ts';
 
@@ -9,14 +10,6 @@ import type { VolumeFill } from './plan/facts.ts';
 const NODES_MAX = 10;
 /** A node that is lost does not answer. */
 const TIMEOUT_MS = 2000;
-
-interface Summary {
-  readonly pods?: readonly {
-    readonly volume?: readonly (Partial<VolumeFill> & {
-      readonly pvcRef?: { readonly name: string; readonly namespace: string };
-    })[];
-  }[];
-}
 
 /**
  * By `namespace/claim`; first of pods that are not ready. Few may ask nodes (nodes/proxy): what
@@ -31,9 +24,10 @@ export async function readFills(
     .toSorted((left, right) => Number(isRunningReady(left)) - Number(isRunningReady(right)))
     .flatMap(({ spec }) => spec?.nodeName || []);
   const asked = [...new Set(names)].slice(0, NODES_MAX);
-  const summaries = await Promise.all(asked.map((name) => readSummary(client, name)));
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const summaries = await Promise.all(asked.map((name) => readNodeSummary(client, name, signal).catch(() => undefined)));
   const fills = new Map<string, VolumeFill>();
-  const volumes = summaries.flatMap((one) => one.pods ?? []).flatMap((pod) => pod.volume ?? []);
+  const volumes = summaries.flatMap((one) => one?.pods ?? []).flatMap((pod) => pod.volume ?? []);
   for (const { pvcRef, capacityBytes, availableBytes } of volumes) {
     if (!pvcRef || capacityBytes === undefined || availableBytes === undefined) continue;
     const fill = { capacityBytes: Number(capacityBytes), availableBytes: Number(availableBytes) };
@@ -42,12 +36,3 @@ export async function readFills(
   return fills;
 }
 
-async function readSummary(client: Client, node: string): Promise<Summary> {
-  const path = `/api/v1/nodes/${node}/proxy/stats/summary`;
-  try {
-    const signal = AbortSignal.timeout(TIMEOUT_MS);
-    return ((await client.transport.request({ method: 'GET', path, signal })) ?? {}) as Summary;
-  } catch {
-    return {};
-  }
-}

@@ -5,9 +5,10 @@ import { ignoring, isNotFound } from '../api/meta/status-error.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { ordinalSets } from '../api/ordinal/any-set.ts';
 import { events, statefulSets } from '../api/resources.ts';
-import { sleep, steadyMs, systemClock } from '../base/clock.ts';
+import { systemClock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
+import { poll } from '../client/until-seen.ts';
 import { why, type WhyOptions } from './why.ts';
 import { explanationText } from './explanation-text.ts';
 
@@ -33,21 +34,14 @@ export async function waitForObject<T extends KubernetesObject>(
   complaints: () => readonly string[] = () => [],
 ): Promise<T | undefined> {
   const place = resource.namespaced ? { namespace: rest.namespace ?? 'default' } : {};
-  const deadlineMs = steadyMs(systemClock) + timeoutMs;
-  for (;;) {
-    const object = await client
-      .resource(resource)
-      .get({ ...place, name })
-      .catch(ignoring(isNotFound));
-    if (until(object)) return object;
-    if (steadyMs(systemClock) > deadlineMs) {
-      const what = `${resource.kind} ${keyOf({ metadata: { ...place, name } })}`;
-      const how = object ? await describe(client, object, resource) : 'it does not exist';
-      const message = `${what} has not reached the expected state after ${timeoutMs / 1000} s: ${how}`;
-      throw new OrdinalError('ORD_TIMEOUT', [message, ...complaints()].join('\n  '));
-    }
-    await sleep(systemClock, POLL_MS);
-  }
+  const api = client.resource(resource);
+  const look = () => api.get({ ...place, name }).catch(ignoring(isNotFound));
+  const { last, timedOut } = await poll(look, until, { timeoutMs, intervalMs: POLL_MS });
+  if (!timedOut) return last;
+  const what = `${resource.kind} ${keyOf({ metadata: { ...place, name } })}`;
+  const how = last ? await describe(client, last, resource) : 'it does not exist';
+  const message = `${what} has not reached the expected state after ${timeoutMs / 1000} s: ${how}`;
+  throw new OrdinalError('ORD_TIMEOUT', [message, ...complaints()].join('\n  '));
 }
 
 const EXPLAINED = new Set(['StatefulSet', 'OrdinalSet', 'Pod', 'PersistentVolumeClaim']);

@@ -15,10 +15,11 @@ import {
 } from '../api/ordinal/breakage.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { nodes, persistentVolumeClaims, pods } from '../api/resources.ts';
-import { steadyMs, systemClock } from '../base/clock.ts';
+import { foregroundClock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { objectsOf, type NamedObject } from '../client/object-words.ts';
+import { poll } from '../client/until-seen.ts';
 
 const RESOURCES = [nodes, pods, persistentVolumeClaims] as unknown as readonly ResourceDefinition[];
 
@@ -128,23 +129,19 @@ async function settled(
   target: Target,
   breakage: Breakage,
 ): Promise<BreakageState | undefined> {
-  const endMs = steadyMs(systemClock) + WAIT_MS_MAX;
-  for (;;) {
+  const look = async () => {
     const object = await read(client, target).catch(ignoring(isNotFound));
-    const state = object && breakageState(object, breakage);
-    if (state?.phase !== 'asked' && state?.phase !== 'mending') return state;
-    if (steadyMs(systemClock) > endMs) {
-      const action =
-        'check that the controller `breakage` is running; `ordinal up` starts it by default';
-      throw new OrdinalError(
-        'ORD_BREAK',
-        `no controller handled the request for ${textOf(target)}`,
-        { action },
-      );
-    }
-    // Whoever waits for us must not end meanwhile, as with a timer of the clock.
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
-  }
+    return object && breakageState(object, breakage);
+  };
+  const { last, timedOut } = await poll(
+    look,
+    (state) => state?.phase !== 'asked' && state?.phase !== 'mending',
+    { clock: foregroundClock, timeoutMs: WAIT_MS_MAX, intervalMs: POLL_MS },
+  );
+  if (!timedOut) return last;
+  throw new OrdinalError('ORD_BREAK', `no controller handled the request for ${textOf(target)}`, {
+    action: 'check that the controller `breakage` is running; `ordinal up` starts it by default',
+  });
 }
 
 function placed(object: NamedObject, namespace: string): Target {

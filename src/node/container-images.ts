@@ -1,6 +1,7 @@
 // Brings the images of one node's containers: decides with plan/choose-root.ts, fetches what is
 // missing and tells about it in a kubelet's words.
 import type { Container, ImageVolumeSource, Pod, Secret } from '../api/generated/types.ts';
+import { goDurationText } from '../api/meta/go-duration.ts';
 import { namespaceOf, uidOf } from '../api/meta/object.ts';
 import { steadyMs, type Clock } from '../base/clock.ts';
 import { errorMessage } from '../base/errors.ts';
@@ -255,7 +256,7 @@ async function fetchImage(
   try {
     const secrets = await pullSecrets(options, pod);
     const pulled = await service.pull({ image, secrets, onProgress });
-    const took = goDuration(steadyMs(clock) - startMs);
+    const took = goDurationText(steadyMs(clock) - startMs);
     const size = `Image size: ${pulled.sizeBytes} bytes.`;
     const text = `Successfully pulled image "${image}" in ${took} (${took} including waiting)`;
     events.normal('Pulled', `${text}. ${size}`);
@@ -289,10 +290,3 @@ function megabytes(done: number, total: number): string {
   return `${part} of ${whole} MB`;
 }
 
-/** `1.234s`, `56ms`, as Go writes a duration. */
-function goDuration(ms: number): string {
-  if (ms < 1000) return `${ms}ms`;
-  const seconds = ms / 1000;
-  if (seconds < 60) return `${seconds}s`;
-  return `${Math.floor(seconds / 60)}m${Math.round((seconds % 60) * 1000) / 1000}s`;
-}

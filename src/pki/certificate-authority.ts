@@ -7,7 +7,7 @@ import {
 } from 'node:crypto';
 import { contextTag, DER, partAt, partsOf, readDer, readOid } from '../api/certificates/der.ts';
 import type { DerValue } from '../api/certificates/der.ts';
-import { parseIp } from '../api/core/service/ip-validation.ts';
+import { parseIp } from '../api/meta/ip-address.ts';
 import {
   alternativeNames,
   authorityExtension,

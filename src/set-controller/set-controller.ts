@@ -7,11 +7,11 @@ import { inSequence, type Runnable } from '../base/runnable.ts';
 import { connectByHttp, followLinks } from '../client/linked-clusters.ts';
 import { overLinks } from '../controllers/statefulset/divided/over-links.ts';
 import { engineOptions } from '../controllers/statefulset/engine-options.ts';
-import { runOver } from '../controllers/statefulset/run-over.ts';
 import { ordinalSetKind } from '../controllers/statefulset/set-kind.ts';
 import { createStatefulSetController } from '../controllers/statefulset/statefulset-controller.ts';
 import { defineOperator, type OperatorDefinition } from '../operator/define-operator.ts';
 import type { OperatorContext } from '../operator/reconcile-context.ts';
+import { runOver } from '../workload/run-hook.ts';
 import { PERMISSIONS, type SetKindName } from './permissions.ts';
 
 export const CONTROLLER_NAME = 'ordinal-controller';

@@ -9,9 +9,10 @@ import { customResourceDefinitions } from '../api/other-resources.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { builtinResources, clusterRoleBindings, leases } from '../api/resources.ts';
 import { present } from '../base/pure/assert.ts';
-import { sleep, steadyMs, type Clock } from '../base/clock.ts';
+import { steadyMs, type Clock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
+import { poll } from '../client/until-seen.ts';
 import { deleteProtection, PROTECTION_FINALIZER, PROTECTION_NAME } from './delete-protection.ts';
 import { controllerObjects, databaseOperatorObjects, outlivesController } from './installation.ts';
 import { CONTROLLER_NAME } from './set-controller.ts';
@@ -155,14 +156,11 @@ async function untilDeleted(
   object: KubernetesObject,
   step: () => Promise<boolean | undefined>,
 ): Promise<void> {
-  while (!(await step())) {
-    if (steadyMs(clock) > deadlineMs) {
-      const awaited = `the deletion of ${object.kind} ${keyOf(object)}`;
-      const message = `timed out after ${timeoutMs / 1000}s waiting for ${awaited}`;
-      throw new OrdinalError('ORD_TIMEOUT', message, { action: 'run the command again' });
-    }
-    await sleep(clock, POLL_MS);
-  }
+  const polling = { clock, timeoutMs: deadlineMs - steadyMs(clock), intervalMs: POLL_MS };
+  if (!(await poll(step, Boolean, polling)).timedOut) return;
+  const awaited = `the deletion of ${object.kind} ${keyOf(object)}`;
+  const message = `timed out after ${timeoutMs / 1000}s waiting for ${awaited}`;
+  throw new OrdinalError('ORD_TIMEOUT', message, { action: 'run the command again' });
 }
 
 type Named = Pick<KubernetesObject, 'metadata'> & { readonly kind: string };

@@ -1,11 +1,38 @@
-// Runs the hook of a set in a member, for the commands that stop members themselves.
+// Runs the hook of a set in a member: for the controller, and for commands that stop members.
 import type { Pod } from '../api/generated/types.ts';
 import { nameOf, namespaceOf } from '../api/meta/object.ts';
 import type { AnySet, SetHook } from '../api/ordinal/any-set.ts';
 import type { HttpConnection } from '../client/connection/http-transport.ts';
 import { execInPod } from '../client/exec.ts';
 
-const OUTPUT_CHARS_MAX = 500;
+/** Events have no room for more. */
+export const HOOK_OUTPUT_CHARS_MAX = 500;
+
+export interface HookOutcome {
+  readonly exitCode: number;
+  /** The end of what it said. */
+  readonly output: string;
+}
+
+/** Runs a command in a pod. Throws when it could not be run, or the connection broke. */
+export type RunInPod = (pod: Pod, hook: SetHook, signal: AbortSignal) => Promise<HookOutcome>;
+
+/** Runs hooks through the API of a cluster, as `kubectl exec` does. */
+export function runOver(connection: HttpConnection): RunInPod {
+  return async (pod, { command, container }, signal) => {
+    const { exitCode, stdout, stderr } = await execInPod(connection, {
+      namespace: namespaceOf(pod),
+      pod: nameOf(pod),
+      ...(container === undefined ? {} : { container }),
+      command,
+      signal,
+    });
+    return {
+      exitCode,
+      output: `${stdout.toString()}${stderr.toString()}`.slice(-HOOK_OUTPUT_CHARS_MAX),
+    };
+  };
+}
 
 export interface HookRun {
   readonly set: AnySet;
@@ -21,9 +48,6 @@ export async function runHook(
 ): Promise<void> {
   // The pod's own first container may be an injected sidecar.
   const { command, container = set.spec?.template.spec?.containers[0]?.name ?? '' } = hook;
-  const call = { command, container, namespace: namespaceOf(pod), pod: nameOf(pod), signal };
-  const { exitCode, stdout, stderr } = await execInPod(connection, call);
-  if (exitCode === 0) return;
-  const output = Buffer.concat([stdout, stderr]).toString().trim().slice(-OUTPUT_CHARS_MAX);
-  throw new Error(`exit code ${exitCode}: ${output}`);
+  const { exitCode, output } = await runOver(connection)(pod, { command, container }, signal);
+  if (exitCode !== 0) throw new Error(`exit code ${exitCode}: ${output.trim()}`);
 }

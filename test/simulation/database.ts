@@ -12,8 +12,8 @@ import {
 } from '../../src/api/meta/object.ts';
 import { ordinalSets, type SetHook } from '../../src/api/ordinal/any-set.ts';
 import { persistentVolumeClaims, persistentVolumes, pods } from '../../src/api/resources.ts';
-import type { HookOutcome } from '../../src/controllers/statefulset/hook-runner.ts';
 import type { FillLevel } from '../../src/controllers/statefulset/plan/fill-level.ts';
+import type { HookOutcome } from '../../src/workload/run-hook.ts';
 import type { Cluster } from './cluster.ts';
 import { isReady } from './plan-rules.ts';
 

@@ -1,6 +1,7 @@
 // The string formats that schemas of custom resources may ask for (API-1005); others say nothing.
+import { goDurationMs } from '../meta/go-duration.ts';
+import { parseIp } from '../meta/ip-address.ts';
 import { validateDns1123Label, validateDns1123Subdomain } from '../meta/names.ts';
-import { parseIp } from '../core/service/ip-validation.ts';
 
 type Check = (text: string) => boolean;
 
@@ -17,7 +18,6 @@ const hostnamePattern = () =>
   (hostname ??= /^([a-zA-Z0-9\p{S}\p{L}]((-?[a-zA-Z0-9\p{S}\p{L}]{0,62})?)|([a-zA-Z0-9\p{S}\p{L}](([a-zA-Z0-9\-\p{S}\p{L}]{0,61}[a-zA-Z0-9\p{S}\p{L}])?)(\.)){1,}([a-zA-Z\p{L}]){2,63})$/u); // prettier-ignore
 const DATE_TIME =
   /^(\d{4})-(\d{2})-(\d{2})[Tt\s]([01]\d|2[0-3]):[0-5]\d:[0-5]\d(\.\d+)?([Zz]|[+-]\d{2}:?\d{2})?$/;
-const DURATION = /^[+-]?(0|((\d+\.?\d*|\.\d+)(ns|us|µs|μs|ms|s|m|h))+)$/;
 // `1 day`; such a part is enough, wherever it stands and whatever is around it.
 const WORDED_DURATION =
   /\d+\s*(?:(?:ns|us|µs|ms|[smhdw]|hr|wk)(?![A-Za-zµ])|nano|micro|milli|sec|min|hour|day|week)/i; // prettier-ignore
@@ -57,7 +57,7 @@ function isHostname(text: string): boolean {
 }
 
 function isDuration(text: string): boolean {
-  return text.length <= DURATION_MAX && (DURATION.test(text) || WORDED_DURATION.test(text));
+  return text.length <= DURATION_MAX && (goDurationMs(text) !== undefined || WORDED_DURATION.test(text));
 }
 
 function isIpVersion(version: 4 | 6): Check {

@@ -1,4 +1,5 @@
 // Reads cron schedules: what is wrong with them, and what their fields allow.
+import { goDurationMs } from '../meta/go-duration.ts';
 
 interface Field {
   readonly min: number;
@@ -49,7 +50,7 @@ function descriptorFault(text: string): string | undefined {
   if (Object.hasOwn(MEANINGS, text)) return undefined;
   if (!text.startsWith('@every ')) return `unrecognized descriptor: ${text}`;
   const duration = text.slice('@every '.length);
-  if (/^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h))+$/.test(duration)) return undefined;
+  if (goDurationMs(duration) !== undefined) return undefined;
   return `failed to parse duration ${text}: time: invalid duration "${duration}"`;
 }
 

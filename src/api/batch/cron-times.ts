@@ -1,20 +1,11 @@
 // When a cron schedule is due, in the time of a zone.
+import { goDurationMs } from '../meta/go-duration.ts';
 import { readFields, type AllowedValues } from './cron-schedule.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 /** A schedule without a time in so long has none at all: 30 February. */
 const HORIZON_MS = 5 * 366 * 24 * HOUR_MS;
-
-const UNIT_MS: Readonly<Record<string, number>> = {
-  ns: 1e-6,
-  us: 1e-3,
-  µs: 1e-3,
-  ms: 1,
-  s: 1000,
-  m: MINUTE_MS,
-  h: HOUR_MS,
-};
 
 export interface CronTimes {
   /** The first time after `ms`; undefined: never. */
@@ -33,10 +24,7 @@ export function cronTimes(schedule: string, timeZone = 'UTC'): CronTimes {
 }
 
 function afterDelay(ms: number, duration: string): number {
-  const parts = [...duration.matchAll(/([0-9.]+)([a-zµ]+)/g)];
-  const delayMs = parts.reduce((sum, [, count, unit = '']) => {
-    return sum + Number(count) * (UNIT_MS[unit] ?? 0);
-  }, 0);
+  const delayMs = goDurationMs(duration) ?? 0;
   const seconds = Math.max(Math.floor(delayMs / 1000), 1);
   return (Math.floor(ms / 1000) + seconds) * 1000;
 }

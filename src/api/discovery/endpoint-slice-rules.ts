@@ -16,13 +16,7 @@ import {
   qualifiedName,
   requiredOneOf,
 } from '../core/field-rules.ts';
-import {
-  isIpv4,
-  isIpv6,
-  validateCanonicalIp,
-  validateEndpointIp,
-  validateIp,
-} from '../core/service/ip-validation.ts';
+import { validateCanonicalIp, validateEndpointIp, validateIp } from '../core/service/ip-validation.ts';
 import { ipWarnings } from '../core/service/ip-warnings.ts';
 import { subdomainName, validateMetadata } from '../core/object-meta-validation.ts';
 import { defineKind } from '../define-kind.ts';
@@ -35,6 +29,7 @@ import {
   required,
   tooMany,
 } from '../meta/field-errors.ts';
+import { isIpv4, isIpv6 } from '../meta/ip-address.ts';
 import { semanticEqual } from '../meta/json-equal.ts';
 import { validateDns1123Subdomain, validateLabelValue } from '../meta/names.ts';
 

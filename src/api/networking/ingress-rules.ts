@@ -13,7 +13,7 @@ import type {
 } from '../generated/types.ts';
 import type { Causes } from '../core/field-rules.ts';
 import { dnsSubdomain, isBlank, portNumber } from '../core/field-rules.ts';
-import { parseIp, validateIp } from '../core/service/ip-validation.ts';
+import { validateIp } from '../core/service/ip-validation.ts';
 import { loadBalancerWarnings } from '../core/service/ip-warnings.ts';
 import {
   subdomainName,
@@ -29,6 +29,7 @@ import {
   notSupported,
   required,
 } from '../meta/field-errors.ts';
+import { parseIp } from '../meta/ip-address.ts';
 import {
   validateDns1123Label,
   validateDns1123Subdomain,

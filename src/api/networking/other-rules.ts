@@ -17,12 +17,7 @@ import {
   IMMUTABLE,
   isBlank,
 } from '../core/field-rules.ts';
-import {
-  isIpv6,
-  parsesAsCidr,
-  validateCanonicalCidr,
-  validateCanonicalIp,
-} from '../core/service/ip-validation.ts';
+import { parsesAsCidr, validateCanonicalCidr, validateCanonicalIp } from '../core/service/ip-validation.ts';
 import {
   subdomainName,
   validateMetadata,
@@ -40,6 +35,7 @@ import {
   tooLong,
 } from '../meta/field-errors.ts';
 import { goQuote } from '../meta/go-quote.ts';
+import { isIpv6 } from '../meta/ip-address.ts';
 import { semanticEqual } from '../meta/json-equal.ts';
 import { validatePathSegmentName } from '../meta/names.ts';
 import { simpleKind } from '../simple-kind.ts';

@@ -1,7 +1,7 @@
 // The cluster's certificates, keys and administrator token: made once, then only read.
 import { createPrivateKey, generateKeyPairSync, randomBytes, X509Certificate } from 'node:crypto';
+import { parseIp } from '../../api/meta/ip-address.ts';
 import type { Clock } from '../../base/clock.ts';
-import { parseIp } from '../../api/core/service/ip-validation.ts';
 import { MASTERS_GROUP } from '../api-request.ts';
 import {
   EARLIEST_NOW_MS,

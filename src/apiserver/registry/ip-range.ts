@@ -1,4 +1,5 @@
 // Ranges of IPv4 addresses as numbers.
+import { ipv4Number } from '../../api/meta/ip-address.ts';
 import { assert, present } from '../../base/pure/assert.ts';
 
 export interface IpRange {
@@ -11,20 +12,9 @@ export interface IpRange {
 /** Reads `10.96.0.0/12`; anything else is a programmer error. */
 export function parseRange(text: string): IpRange {
   const [address = '', bits = ''] = text.split('/');
-  const base = present(parseAddress(address), 'address of the range');
+  const base = present(ipv4Number(address), 'address of the range');
   const size = 2 ** (32 - Number(bits));
   assert(Number.isInteger(size) && base % size === 0, `${text} is a range of IPv4 addresses`);
   return { base, size };
 }
 
-/** The number of an IPv4 address in dotted form, or undefined. */
-export function parseAddress(text: string): number | undefined {
-  if (!/^\d{1,3}(\.\d{1,3}){3}$/.test(text)) return undefined;
-  const parts = text.split('.').map(Number);
-  if (parts.some((part) => part > 255)) return undefined;
-  return parts.reduce((value, part) => value * 256 + part, 0);
-}
-
-export function formatAddress(address: number): string {
-  return [24, 16, 8, 0].map((shift) => (address >>> shift) & 255).join('.');
-}

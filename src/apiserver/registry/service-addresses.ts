@@ -1,9 +1,9 @@
 // An IPAddress object for every cluster address of a Service. The Services say what is in use;
 // these objects follow them, for clients that look there.
 import type { IPAddress, Service } from '../../api/generated/types.ts';
+import { isIpv6 } from '../../api/meta/ip-address.ts';
 import type { KubernetesObject } from '../../api/meta/object.ts';
 import { isAlreadyExists } from '../../api/meta/status-error.ts';
-import { isIpv6 } from '../../api/core/service/ip-validation.ts';
 import { semanticEqual } from '../../api/meta/json-equal.ts';
 import { ipAddresses } from '../../api/other-resources.ts';
 import { services } from '../../api/resources.ts';

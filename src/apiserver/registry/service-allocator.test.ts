@@ -1,9 +1,10 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import type { Service } from '../../api/generated/types.ts';
+import { ipv4Text, ipv4Number } from '../../api/meta/ip-address.ts';
 import { seededRandom } from '../../base/random.ts';
 import { createTestApi } from '../testing/test-api.ts';
 import type { TestApi } from '../testing/test-api.ts';
-import { formatAddress, parseAddress, parseRange } from './ip-range.ts';
+import { parseRange } from './ip-range.ts';
 
 const SERVICES = '/api/v1/namespaces/default/services';
 let api: TestApi;
@@ -152,8 +153,8 @@ describe('addresses as numbers', () => {
       base: 0x0a600000,
       size: 2 ** 20,
     });
-    expect(formatAddress(0xfffefdfc)).toBe('255.254.253.252');
-    expect(parseAddress('1.2.3.256')).toBeUndefined();
-    expect(parseAddress('1.2.3')).toBeUndefined();
+    expect(ipv4Text(0xfffefdfc)).toBe('255.254.253.252');
+    expect(ipv4Number('1.2.3.256')).toBeUndefined();
+    expect(ipv4Number('1.2.3')).toBeUndefined();
   });
 });

@@ -2,6 +2,7 @@
 // themselves; only values of writes under way are kept apart, so that two of them can't meet.
 import type { Service, ServiceSpec } from '../../api/generated/types.ts';
 import { fieldPath, invalidValue } from '../../api/meta/field-errors.ts';
+import { ipv4Text, ipv4Number } from '../../api/meta/ip-address.ts';
 import type { KubernetesObject } from '../../api/meta/object.ts';
 import { internalError, invalid } from '../../api/meta/status-error.ts';
 import { validateAllocation } from '../../api/core/service/service-address-validation.ts';
@@ -11,7 +12,7 @@ import { services } from '../../api/resources.ts';
 import type { Random } from '../../base/random.ts';
 import type { Store } from '../../storage/store.ts';
 import type { RequestInfo } from '../request-info.ts';
-import { formatAddress, parseAddress, parseRange } from './ip-range.ts';
+import { parseRange } from './ip-range.ts';
 import type { IpRange } from './ip-range.ts';
 import { objectKey } from './object-keys.ts';
 import { portKey, storedServiceValues } from './service-values.ts';
@@ -147,7 +148,7 @@ function isTaken(address: string, { store, isUsed }: Pool): boolean {
 
 function whyNotAddress(text: string, pool: Pool): string | undefined {
   const { range } = pool;
-  const address = parseAddress(text);
+  const address = ipv4Number(text);
   const host = address === undefined ? -1 : address - range.base;
   if (host <= 0 || host >= range.size - 1) {
     return 'the provided network does not match the current range';
@@ -159,7 +160,7 @@ function freeAddress(pool: Pool): string {
   const { random, range } = pool;
   for (let tries = 0; tries < TRIES; tries++) {
     const host = 1 + random.integer(range.size - 2);
-    const address = formatAddress(range.base + host);
+    const address = ipv4Text(range.base + host);
     if (!RESERVED_HOSTS.includes(host) && !isTaken(address, pool)) return address;
   }
   throw internalError('failed to allocate a serviceIP: range is full');

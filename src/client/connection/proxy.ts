@@ -3,8 +3,8 @@
 // reached by them. Pure.
 import { BlockList, isIP } from 'node:net';
 import { unescape } from 'node:querystring';
+import { isLoopback } from '../../api/meta/ip-address.ts';
 import { OrdinalError } from '../../base/errors.ts';
-import { isLoopback } from './loopback.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 

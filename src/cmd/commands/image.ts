@@ -1,5 +1,6 @@
 // Declares the arguments and options of `ordinal image …`.
 import { Command, Option } from 'commander';
+import { formatBytes } from '../../api/meta/byte-size.ts';
 import { VERSION } from '../../base/version.ts';
 import type { ControllerImageOptions } from '../../host/image/controller-image.ts';
 import {
@@ -113,7 +114,7 @@ function controller(): Command {
     .action(async (options: ControllerImageOptions) => {
       const { writeControllerImage } = await import('../../host/image/controller-image.ts');
       const { bytes, platform: built } = await writeControllerImage(ROOT, options);
-      const line = `${options.output}: ${options.tag}, ${built}, ${(bytes / 1e6).toFixed(0)} MB\n`;
+      const line = `${options.output}: ${options.tag}, ${built}, ${formatBytes(bytes)}\n`;
       process.stdout.write(line, () => process.exit());
     });
 }

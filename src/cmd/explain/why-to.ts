@@ -1,5 +1,5 @@
 // `ordinal why pod/web-0 --to svc/db:5432`: its words, and its answer for a terminal.
-import { isIPv4 } from 'node:net';
+import { isDottedIpv4 } from '../../api/meta/ip-address.ts';
 import { pods, services } from '../../api/resources.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { terminalLine } from '../../base/terminal-text.ts';
@@ -23,7 +23,7 @@ export function destinationOf(text: string): Destination {
 }
 
 function kindOf(type: string | undefined, name: string): Destination['kind'] | undefined {
-  if (type === undefined) return isIPv4(name) ? 'Address' : undefined;
+  if (type === undefined) return isDottedIpv4(name) ? 'Address' : undefined;
   if (isNamed(services, type)) return 'Service';
   return isNamed(pods, type) ? 'Pod' : undefined;
 }

@@ -1,4 +1,5 @@
 // `ordinal image ls`, and how images are found by what a user types.
+import { formatBytes } from '../../api/meta/byte-size.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import {
   familiarReference,
@@ -9,7 +10,7 @@ import type { StoredImage } from '../../node/image/store/image-records.ts';
 import type { ImageUser } from '../../node/runtime/images-in-use.ts';
 import { dataDirectory } from '../../host/directory/data-directory.ts';
 import { openPresentImages } from '../../host/image/place-images.ts';
-import { formatBytes, textTable } from '../text-table.ts';
+import { textTable } from '../text-table.ts';
 
 const ID_LENGTH = 12;
 

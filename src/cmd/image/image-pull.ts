@@ -1,4 +1,5 @@
 // `ordinal image pull`: the same pull as for a pod, with the user's logins.
+import { formatBytes } from '../../api/meta/byte-size.ts';
 import { errorMessage } from '../../base/errors.ts';
 import type { MachineImages } from '../../node/image/machine-images.ts';
 import { familiarReference, parseImageReference } from '../../node/image/reference.ts';
@@ -6,7 +7,6 @@ import { dataDirectory } from '../../host/directory/data-directory.ts';
 import { shortId } from './image-list.ts';
 import { openImages } from '../../host/image/place-images.ts';
 import { createProgressLine } from './progress-line.ts';
-import { formatBytes } from '../text-table.ts';
 import { INTERRUPTED, onStopSignal } from '../../base/until-stopped.ts';
 
 /** Resolves with the exit code: 1 if one can't be had; the others are pulled all the same. */

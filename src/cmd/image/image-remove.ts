@@ -1,5 +1,6 @@
 // `ordinal image rm` and `ordinal image prune`: what containers use stays.
 import { existsSync } from 'node:fs';
+import { formatBytes } from '../../api/meta/byte-size.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { formatReference, parseImageReference } from '../../node/image/reference.ts';
 import type { StoredImage } from '../../node/image/store/image-records.ts';
@@ -10,7 +11,6 @@ import { openPresentImages } from '../../host/image/place-images.ts';
 import { sharedImages } from '../../host/image/share-images.ts';
 import { prunePushed } from '../../host/registry/prune-pushed.ts';
 import { PushedImages } from '../../host/registry/pushed-images.ts';
-import { formatBytes } from '../text-table.ts';
 
 /** Removes all of them, or none. */
 export async function removeImages(dataDir: string, names: readonly string[]): Promise<void> {

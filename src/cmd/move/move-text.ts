@@ -1,4 +1,5 @@
 // The words of `ordinal move`.
+import { formatBytes } from '../../api/meta/byte-size.ts';
 import { nameOf } from '../../api/meta/object.ts';
 import type { MoveEvent } from '../../multicluster/move/move.ts';
 import type { MemberForecast } from '../../multicluster/move/plan/forecast.ts';
@@ -6,7 +7,7 @@ import type { SideView } from '../../multicluster/move/plan/view.ts';
 import { annotationOf, COPY_OF, MOVED_GATE, STANDS_FOR } from '../../api/ordinal/move-record.ts';
 import type { Preview } from '../../multicluster/move/preview.ts';
 import type { Journey } from '../../multicluster/move/situation.ts';
-import { formatBytes, textTable } from '../text-table.ts';
+import { textTable } from '../text-table.ts';
 
 /** A plan changes nothing, so it can't measure the way between the clusters. */
 export const ASSUMED_BYTES_PER_SECOND = 50_000_000;

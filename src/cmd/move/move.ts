@@ -1,6 +1,7 @@
 // `ordinal move`: says each step, and what is left behind.
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { formatBytes } from '../../api/meta/byte-size.ts';
 import { readSetName } from '../../backup/set-name.ts';
 import { systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
@@ -18,7 +19,6 @@ import { preview } from '../../multicluster/move/preview.ts';
 import { readSide, type Site } from '../../multicluster/move/site.ts';
 import type { Journey } from '../../multicluster/move/situation.ts';
 import { fillOf, summaries } from '../df.ts';
-import { formatBytes } from '../text-table.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { arrivalText, ASSUMED_BYTES_PER_SECOND, eventText, planText } from './move-text.ts';
 

@@ -1,5 +1,6 @@
 // The command line that every operator has: `ordinalset/program`.
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { formatBytes } from '../../api/meta/byte-size.ts';
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import { applyManifests } from '../../client/apply-manifests.ts';
 import { openCluster } from '../../host/cluster/open-cluster.ts';
@@ -170,6 +171,6 @@ function imageCommand({ name }: OperatorDefinition): Command {
       const { version = 'latest', ...program } = project();
       const { output, tag = `${name}:${version}` } = options;
       const bytes = writeProgramImage({ ...program, version, output, tag });
-      process.stdout.write(`${output}: ${tag}, ${(bytes / 1e6).toFixed(0)} MB\n`);
+      process.stdout.write(`${output}: ${tag}, ${formatBytes(bytes)}\n`);
     });
 }

@@ -8,9 +8,10 @@ import { type AnySet, isDivided, ordinalSets } from '../../api/ordinal/any-set.t
 import { ownFieldsInUse } from '../../api/ordinal/ordinalset-fields.ts';
 import { groupVersion, type ResourceDefinition } from '../../api/resource-definition.ts';
 import { statefulSets } from '../../api/resources.ts';
-import { sleep, steadyMs, type Clock } from '../../base/clock.ts';
+import type { Clock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import type { Client } from '../../client/client.ts';
+import { poll } from '../../client/until-seen.ts';
 import { rewriteRevisions } from './rewrite-revisions.ts';
 
 /** On the new set: the uid of the old one, so that an interrupted change can be taken up again. */
@@ -71,13 +72,9 @@ async function requireController(
   { client, clock, namespace, name, from }: AdoptOptions,
 ): Promise<void> {
   const api = client.resource(resource);
-  const deadlineMs = steadyMs(clock) + CONTROLLER_MS_MAX;
   const isObserved = ({ status }: AnySet) => (status?.observedGeneration ?? 0) > 0;
-  let seen = await api.get({ namespace, name });
-  while (!isObserved(seen) && steadyMs(clock) < deadlineMs) {
-    await sleep(clock, POLL_MS);
-    seen = await api.get({ namespace, name });
-  }
+  const polling = { clock, timeoutMs: CONTROLLER_MS_MAX, intervalMs: POLL_MS };
+  const { last: seen } = await poll(() => api.get({ namespace, name }), isObserved, polling);
   const progressing = findCondition(seen.status?.conditions, 'Progressing');
   if (isObserved(seen) && progressing?.reason !== 'InvalidSpec') return;
   const preconditions = { uid: uidOf(adopter) };
@@ -173,17 +170,13 @@ async function untilGone(
   { client, clock, namespace, name }: AdoptOptions,
 ): Promise<void> {
   const api = client.resource(resource);
-  const deadlineMs = steadyMs(clock) + GONE_MS_MAX;
-  try {
-    while (uidOf(await api.get({ namespace, name })) === uidOf(set)) {
-      if (steadyMs(clock) > deadlineMs) {
-        throw new OrdinalError('ORD_ADOPT', `${resource.kind} ${name} is still being deleted`, {
-          action: `see its finalizers: kubectl get ${resource.singular} ${name} -o yaml`,
-        });
-      }
-      await sleep(clock, POLL_MS);
-    }
-  } catch (error) {
-    if (!isNotFound(error)) throw error;
-  }
+  const { timedOut } = await poll(
+    () => api.get({ namespace, name }).catch(ignoring(isNotFound)),
+    (seen) => !seen || uidOf(seen) !== uidOf(set),
+    { clock, timeoutMs: GONE_MS_MAX, intervalMs: POLL_MS },
+  );
+  if (!timedOut) return;
+  throw new OrdinalError('ORD_ADOPT', `${resource.kind} ${name} is still being deleted`, {
+    action: `see its finalizers: kubectl get ${resource.singular} ${name} -o yaml`,
+  });
 }

@@ -2,7 +2,8 @@
 import { expect, it } from 'vitest';
 import type { Client } from '../../client/client.ts';
 import { ManualClock } from '../../base/manual-clock.ts';
-import { HookRunner, type HookOutcome } from './hook-runner.ts';
+import type { HookOutcome } from '../../workload/run-hook.ts';
+import { HookRunner } from './hook-runner.ts';
 import { useController } from './testing/controller-test-kit.ts';
 import { buildMember, buildSet, DEFAULT_OPTIONS } from './plan/testing/set-builder.ts';
 import { ordinalSetKind } from './set-kind.ts';

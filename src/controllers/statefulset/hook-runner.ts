@@ -2,27 +2,16 @@
 // begun and what is done stands on the pod, so that another controller can go on (OS-307).
 import type { Pod } from '../../api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
-import type { AnySet, SetHook } from '../../api/ordinal/any-set.ts';
+import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { pods } from '../../api/resources.ts';
 import type { Clock } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';
 import { formatTime } from '../../base/pure/time.ts';
 import type { Client } from '../../client/client.ts';
 import type { EventRecorder } from '../../client/controller-context.ts';
+import type { RunInPod } from '../../workload/run-hook.ts';
 import { HOOK_DONE, HOOK_DONE_AT, LEAVING } from './plan/hooks.ts';
 import type { HookCall } from './plan/snapshot.ts';
-
-/** Events have no room for more. */
-export const HOOK_OUTPUT_CHARS_MAX = 500;
-
-export interface HookOutcome {
-  readonly exitCode: number;
-  /** The end of what it said. */
-  readonly output: string;
-}
-
-/** Runs a command in a pod. Throws when it could not be run, or the connection broke. */
-export type RunInPod = (pod: Pod, hook: SetHook, signal: AbortSignal) => Promise<HookOutcome>;
 
 export interface HookRunnerOptions {
   readonly client: Client;

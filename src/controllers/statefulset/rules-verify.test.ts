@@ -3,8 +3,8 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { findCondition } from '../../api/meta/conditions.ts';
 import { nameOf } from '../../api/meta/object.ts';
 import type { AnySet, AnySetSpec } from '../../api/ordinal/any-set.ts';
+import type { HookOutcome } from '../../workload/run-hook.ts';
 import { namespace, useController } from './testing/controller-test-kit.ts';
-import type { HookOutcome } from './hook-runner.ts';
 import { DEFAULT_OPTIONS } from './plan/testing/set-builder.ts';
 import { ordinalSetKind } from './set-kind.ts';
 

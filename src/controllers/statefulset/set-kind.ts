@@ -3,9 +3,9 @@ import type { Gates } from '../../api/apps/statefulset-defaults.ts';
 import { type AnySet, ordinalSets } from '../../api/ordinal/any-set.ts';
 import { withDefaults } from '../../api/ordinal/ordinalset-defaults.ts';
 import { faultsOf } from '../../api/ordinal/ordinalset-validation.ts';
-import type { RunInPod } from './hook-runner.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import { statefulSets } from '../../api/resources.ts';
+import type { RunInPod } from '../../workload/run-hook.ts';
 import type { MeasureVolumes } from './volume-watcher.ts';
 
 export interface SetKind {

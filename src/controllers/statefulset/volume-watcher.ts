@@ -11,7 +11,7 @@ import type { Client } from '../../client/client.ts';
 import type { EventRecorder } from '../../client/controller-context.ts';
 import type { Lister } from '../../client/informer.ts';
 import { isRunningReady } from '../../workload/plan/pod-state.ts';
-import type { RunInPod } from './hook-runner.ts';
+import type { RunInPod } from '../../workload/run-hook.ts';
 import { mountedClaim } from './plan/claims.ts';
 import { type FillLevel, percentOf, sizeWhenFull } from './plan/fill-level.ts';
 import { ofSize, sizeOf } from './plan/claim-size.ts';

@@ -6,6 +6,7 @@ import { podMetrics } from '../../api/metrics/metrics-resources.ts';
 import { sleep, type Clock } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';
 import type { Client } from '../../client/client.ts';
+import { readNodeSummary } from '../../client/node-summary.ts';
 import type { VolumeFill } from '../../explain/plan/facts.ts';
 import type { ClusterCache } from './cluster-cache.ts';
 
@@ -14,20 +15,6 @@ const SAMPLES_MAX = 120;
 /** Of a larger cluster the metrics API is asked, which knows no volumes. */
 const NODES_MAX = 100;
 const NODES_AT_ONCE = 10;
-
-/** The part of a kubelet's summary that is shown. */
-interface Summary {
-  readonly pods?: readonly {
-    readonly podRef: { readonly name: string; readonly namespace: string };
-    readonly cpu?: { readonly usageNanoCores?: number };
-    readonly memory?: { readonly workingSetBytes?: number };
-    readonly volume?: readonly {
-      readonly pvcRef?: { readonly name: string; readonly namespace: string };
-      readonly usedBytes?: number;
-      readonly availableBytes?: number;
-    }[];
-  }[];
-}
 
 /** `room` is what a volume has left. */
 export type Figure = 'cpu' | 'memory' | 'disk' | 'room';
@@ -93,10 +80,8 @@ export class UsageHistory implements Usage {
   }
 
   async #askNode(name: string, note: Note): Promise<void> {
-    const path = `/api/v1/nodes/${encodeURIComponent(name)}/proxy/stats/summary`;
-    const signal = AbortSignal.timeout(PERIOD_MS);
-    const answer = await this.#tools.client.transport.request({ method: 'GET', path, signal });
-    for (const { podRef, cpu, memory, volume = [] } of (answer as Summary).pods ?? []) {
+    const { pods = [] } = await readNodeSummary(this.#tools.client, name, AbortSignal.timeout(PERIOD_MS));
+    for (const { podRef, cpu, memory, volume = [] } of pods) {
       const key = `${podRef.namespace}/${podRef.name}`;
       const nanoCores = cpu?.usageNanoCores;
       note('cpu', key, nanoCores === undefined ? undefined : Number(nanoCores) / 1e9);

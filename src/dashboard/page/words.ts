@@ -1,20 +1,18 @@
 // Amounts and times as people say them.
-const SIZES = ['B', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi'];
+import { inBinaryUnit } from '../../api/meta/byte-size.ts';
 
-const powerOf = (bytes: number) =>
-  Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), SIZES.length - 1);
+const MEBIBYTE = 2 ** 20;
 
-/** `1.2 Gi`, as claims are measured. */
+/** `1.2 Gi`, as PVCs are measured. */
 export function bytesText(bytes: number): string {
-  const power = powerOf(bytes);
-  const amount = bytes / 1024 ** power;
-  return `${amount >= 100 ? Math.round(amount) : Number(amount.toFixed(1))} ${SIZES[power]}`;
+  const { amount, unit } = inBinaryUnit(bytes);
+  return `${amount >= 100 ? Math.round(amount) : Number(amount.toFixed(1))} ${unit || 'B'}`;
 }
 
-/** Half as much again, as a quantity of Kubernetes. */
+/** Half as much again, as a Kubernetes quantity. */
 export function largerSize(bytes: number): string {
-  const power = Math.max(powerOf(bytes), 2);
-  return `${Math.ceil((1.5 * bytes) / 1024 ** power)}${SIZES[power]}`;
+  const { amount, unit } = bytes < MEBIBYTE ? { amount: bytes / MEBIBYTE, unit: 'Mi' } : inBinaryUnit(bytes);
+  return `${Math.ceil(1.5 * amount)}${unit}`;
 }
 
 export const coresText = (cores: number): string =>

@@ -1,5 +1,6 @@
 // Why a container ended: what its node wrote down, and what the program itself said last.
 import type { ContainerStatus, Pod } from '../../api/generated/types.ts';
+import { goDurationMs } from '../../api/meta/go-duration.ts';
 import { formatTime, parseTime } from '../../base/pure/time.ts';
 import { suspectedClaims } from './explain-full-volume.ts';
 import { containerOf, deadlyProbe, otherPort, probeCause } from './failed-probe.ts';
@@ -140,18 +141,7 @@ function remedyOf(pod: Pod, status: ContainerStatus, facts: Facts): { opens: str
 function nextStart({ state, lastState }: ContainerStatus): string | undefined {
   const delay = /back-off ([0-9hms]+) restarting/.exec(state?.waiting?.message ?? '')?.[1];
   const finishedMs = parseTime((state?.terminated ?? lastState?.terminated)?.finishedAt);
-  return delay && finishedMs ? formatTime(finishedMs + goDurationMs(delay)) : undefined;
-}
-
-const UNITS: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 1000 };
-
-/** `2m40s`. */
-function goDurationMs(text: string): number {
-  const parts = text.matchAll(/([0-9]+)([hms])/g);
-  return [...parts].reduce(
-    (sum, [, count, unit = '']) => sum + Number(count) * (UNITS[unit] ?? 0),
-    0,
-  );
+  return delay && finishedMs ? formatTime(finishedMs + (goDurationMs(delay) ?? 0)) : undefined;
 }
 
 /** Without what is said twice or for machines. */

@@ -1,6 +1,7 @@
 // The nodes of a cluster's file, with their labels, taints, mounts and ports.
 import { posix, resolve } from 'node:path';
 import type { Taint } from '../../api/generated/types.ts';
+import { isIpv4Loopback } from '../../api/meta/ip-address.ts';
 import { validateLabelValue, validateQualifiedName } from '../../api/meta/names.ts';
 import type { NodeMount } from '../../node/volume/node-mounts.ts';
 import type { PortMapping } from '../../net/services/plan/map-ports.ts';
@@ -80,7 +81,7 @@ export function readPort(field: Field): PortMapping[] {
   if (!nodePort) throw containerPort.error('must be a port number');
   const word = protocol.part(protocol.text()?.toUpperCase()).oneOf('TCP', 'UDP', 'SCTP');
   const address = listenAddress.text() ?? '127.0.0.1';
-  const isLoopback = /^127(\.\d{1,3}){3}$/.test(address);
+  const isLoopback = isIpv4Loopback(address);
   if (!isLoopback)
     listenAddress.noEffect('ports are published only on the loopback address of this machine');
   if (word === 'SCTP') protocol.noEffect('SCTP is not supported');

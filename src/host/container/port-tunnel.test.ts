@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { createServer as createHttp2Server, type ServerHttp2Stream } from 'node:http2';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { Duplex, PassThrough } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
@@ -14,10 +15,11 @@ async function listening(onConnection: (socket: Socket) => void): Promise<number
   return (server.address() as AddressInfo).port;
 }
 
-function tunnelWith(ports: string[]) {
-  const [there, back] = [new PassThrough(), new PassThrough()];
   const wire = (readable: PassThrough, writable: PassThrough) =>
     Duplex.from({ readable, writable }).on('error', () => {});
+
+function tunnelWith(ports: string[]) {
+  const [there, back] = [new PassThrough(), new PassThrough()];
   const told: string[][] = [];
   void offerPorts(wire(there, back), { ports: () => ports, clock: systemClock });
   const tunnel = openTunnel(wire(back, there), (now) => told.push(now));
@@ -75,4 +77,22 @@ test('a connection that breaks does not look ended', async () => {
   const client = await clientOf((socket) => socket.once('data', () => socket.resetAndDestroy()));
   client.write('?');
   await expect(buffer(client)).rejects.toMatchObject({ code: 'ECONNRESET' });
+});
+
+test('a broken connection is reset in the container of an earlier release too', async () => {
+  const [there, back] = [new PassThrough(), new PassThrough()];
+  const streams: ServerHttp2Stream[] = [];
+  // It answers every request but CONNECT with the list of ports.
+  const earlier = createHttp2Server().on('stream', (stream: ServerHttp2Stream, headers) => {
+    stream.on('error', () => {}).respond();
+    if (headers[':method'] === 'CONNECT') streams.push(stream.resume());
+    else stream.write('[]\n');
+  });
+  earlier.emit('connection', wire(there, back));
+  const tunnel = openTunnel(wire(back, there), () => {});
+  onTestFinished(() => tunnel.close());
+  const client = connect(await listening((one) => tunnel.carry(one, '127.0.0.1:1')), '127.0.0.1');
+  await expect.poll(() => streams.length).toBe(1);
+  client.resetAndDestroy();
+  await expect.poll(() => streams[0]?.destroyed).toBe(true);
 });

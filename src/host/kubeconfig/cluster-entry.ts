@@ -1,6 +1,7 @@
 // What we add to a kubeconfig of the user, and what of it is ours: one cluster, one user and one
 // context of the same name. Works on parsed files; edit-yaml.ts does the same to their text.
 import { X509Certificate } from 'node:crypto';
+import { isLoopback } from '../../api/meta/ip-address.ts';
 import { isJsonObject } from '../../api/meta/object.ts';
 
 export interface ClusterEntry {
@@ -64,7 +65,7 @@ export function ownerOf(
   }
   const authority = fields['certificate-authority-data'];
   if (authority !== undefined && authority === cluster['certificate-authority-data']) return 'ours';
-  return isOrdinal(authority) && isLoopback(fields['server']) ? 'former' : 'foreign';
+  return isOrdinal(authority) && isLocalServer(fields['server']) ? 'former' : 'foreign';
 }
 
 function isOrdinal(authority: unknown): boolean {
@@ -74,10 +75,6 @@ function isOrdinal(authority: unknown): boolean {
   } catch {
     return false;
   }
-}
-
-function isLoopback(server: unknown): boolean {
-  return typeof server === 'string' && /^https:\/\/(127\.|localhost[:/]|\[::1\])/.test(server);
 }
 
 /** True if nothing is left in it that anybody could need. */
@@ -119,4 +116,9 @@ export function withoutEntry(config: Kubeconfig, name: string): Kubeconfig {
 
 export function isEmptyText(value: unknown): boolean {
   return value === undefined || value === null || value === '';
+}
+
+function isLocalServer(server: unknown): boolean {
+  const isUrl = typeof server === 'string' && server.startsWith('https://') && URL.canParse(server);
+  return isUrl && isLoopback(new URL(server).hostname);
 }

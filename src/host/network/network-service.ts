@@ -2,6 +2,7 @@
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { connect, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { inNetwork, isLoopback } from '../../api/meta/ip-address.ts';
 import { STAND_IN_NETWORK } from '../../api/multicluster/stand-ins.ts';
 import { systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
@@ -16,7 +17,6 @@ import { Zone } from '../../net/dns/zone.ts';
 import type { MachineDns, Orders } from '../../net/control-channel.ts';
 import type { DoorSockets } from '../../net/services/listener-sockets.ts';
 import { LINK_DOOR } from '../../net/transport/flow.ts';
-import { inNetwork } from '../../net/transport/plan/ipv4.ts';
 import { acceptForRelay } from '../../net/transport/relay.ts';
 import type { Services, ServicesOptions } from '../../net/services/service-proxy.ts';
 import { createSocksWay } from '../../net/services/socks-dialer.ts';
@@ -161,8 +161,6 @@ function socketsOfNodes(options: Omit<NamespaceSocketsOptions, 'namespace'>): Do
     bind: ({ address, port }) => sockets.bind(address, port),
   };
 }
-
-const isLoopback = (address: string) => address.startsWith('127.');
 
 function zoneOf({ domain, names }: Orders): Zone {
   const zone = new Zone(domain);

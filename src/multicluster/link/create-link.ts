@@ -1,6 +1,7 @@
 // Links two clusters by their APIs: an account in each for the other, and between two of ours the
 // keys of a tunnel. Making a link again mends it, and gives the tunnel new keys.
 import type { Secret } from '../../api/generated/types.ts';
+import { isLoopback } from '../../api/meta/ip-address.ts';
 import { isJsonObject, keyOf, splitKey, uidOf } from '../../api/meta/object.ts';
 import { ignoring, isNotFound } from '../../api/meta/status-error.ts';
 import {
@@ -22,7 +23,6 @@ import { namespaces, secrets } from '../../api/resources.ts';
 import { issuePeer, makeAuthority } from '../../pki/certificate-authority.ts';
 import { systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
-import { isLoopback } from '../../client/connection/loopback.ts';
 import type { OpenCluster } from '../../client/open-cluster.ts';
 import { checkScope, grantAccount, grantedScope, untilSecret } from './link-account.ts';
 

@@ -29,9 +29,9 @@ import {
   secrets,
   serviceAccounts,
 } from '../../api/resources.ts';
-import { sleep, steadyMs, systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import type { Client } from '../../client/client.ts';
+import { poll } from '../../client/until-seen.ts';
 import { removeLinkBindings, syncLinkBindings } from './link-bindings.ts';
 
 /** The binding of `ordinal install`. */
@@ -128,10 +128,8 @@ export async function untilSecret(
   name: string,
   { is, ms }: { is: (secret: Secret) => boolean; ms: number },
 ): Promise<Secret> {
-  for (const startMs = steadyMs(systemClock); ; await sleep(systemClock, LOOK_MS)) {
-    const secret = await client.resource(secrets).get({ namespace, name });
-    if (is(secret) || steadyMs(systemClock) - startMs > ms) return secret;
-  }
+  const look = () => client.resource(secrets).get({ namespace, name });
+  return (await poll(look, is, { timeoutMs: ms, intervalMs: LOOK_MS })).last;
 }
 
 /** Removes all that a cluster has of its link to the one of this name; false: there was nothing. */

@@ -1,5 +1,6 @@
 // Names that lead to the machine itself, and those that only its own hosts(5) file knows: programs
 // in pods find by name what programs of the machine find.
+import { isLoopback } from '../../api/meta/ip-address.ts';
 import { addressRecord, type DnsRecord } from './plan/record.ts';
 
 /** Ours, and what other tools call the same, so that what was written for them works. */
@@ -50,6 +51,3 @@ function isOwn(name: string, domain: string): boolean {
   );
 }
 
-function isLoopback(address: string): boolean {
-  return address.startsWith('127.') || address === '::1';
-}

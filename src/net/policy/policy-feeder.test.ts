@@ -1,5 +1,6 @@
 // From policies, pods and namespaces in the API to who enforces them, and back.
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
+import { ipv4Text } from '../../api/meta/ip-address.ts';
 import { networkPolicies } from '../../api/other-resources.ts';
 import { namespaces, pods } from '../../api/resources.ts';
 import { silentLogger } from '../../base/logger.ts';
@@ -10,7 +11,6 @@ import { createClient } from '../../client/create-client.ts';
 import { createInformerFactory } from '../../client/informer-factory.ts';
 import { createFakeApi } from '../../client/testing/fake-api.ts';
 import { settle } from '../../client/testing/settle.ts';
-import { addressText } from './plan/address-ranges.ts';
 import type { PolicyPlan } from './plan/plan-policies.ts';
 import { testPod, testPolicy } from './plan/policies.fixture.ts';
 import { NOT_ENFORCED_ANNOTATION } from './plan/policy-meaning.ts';
@@ -69,7 +69,7 @@ async function createWall(...from: object[]): Promise<void> {
 }
 
 const admitted = () =>
-  plans.at(-1)?.ingress.passages.flatMap(({ from }) => from.map(([first]) => addressText(first)));
+  plans.at(-1)?.ingress.passages.flatMap(({ from }) => from.map(([first]) => ipv4Text(first)));
 
 it('without policies pods wait for nothing, and nothing is planned for them', async () => {
   expect((await startPod('x/a', '10.244.0.2')).guarded).toBeUndefined();

@@ -1,10 +1,10 @@
 // Which Service is meant by an address and port, and who gets a connection: the choice that the
 // kernel makes where it carries them itself.
+import { inNetwork } from '../../api/meta/ip-address.ts';
 import { steadyMs, type Clock } from '../../base/clock.ts';
 import type { Random } from '../../base/random.ts';
 import type { PortTraffic, Target, Traffic } from './plan/traffic.ts';
 import type { Destination } from '../egress/plan/access.ts';
-import { inNetwork } from '../transport/plan/ipv4.ts';
 
 /** Clients that are remembered; the one that was silent longest gives way. */
 const CLIENTS_MAX = 10_000;

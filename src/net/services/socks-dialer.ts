@@ -1,10 +1,10 @@
 // Where a program of the machine gets by SOCKS: into the cluster by its names and addresses, and
 // else where it would get by itself.
 import type { Server, Socket } from 'node:net';
+import { isDottedIpv4 } from '../../api/meta/ip-address.ts';
 import { findInZone } from '../dns/search.ts';
 import type { Zone } from '../dns/zone.ts';
 import { dialFirst } from '../transport/dial.ts';
-import { isIpv4 } from '../transport/plan/ipv4.ts';
 import type { Services } from './service-proxy.ts';
 import { createSocksServer } from './socks-server.ts';
 
@@ -24,7 +24,7 @@ export interface SocksWay {
 export function createSocksWay(options: SocksWayOptions): SocksWay {
   const { zone, isInside, services, onError } = options;
   const connect = async (host: string, port: number): Promise<Socket> => {
-    const found = isIpv4(host) ? [host] : findInZone(zone(), host);
+    const found = isDottedIpv4(host) ? [host] : findInZone(zone(), host);
     if (typeof found === 'string') return await dialFirst([found], port);
     let failure: unknown;
     for (const address of found) {

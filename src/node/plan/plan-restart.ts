@@ -1,9 +1,10 @@
 // Whether and when one container that does not run is started (again).
 import type { Container, Pod } from '../../api/generated/types.ts';
+import { goDurationText } from '../../api/meta/go-duration.ts';
 import { newestContainer, podText, steadyTime } from './pod-snapshot.ts';
 import type { ContainerView, PodSnapshot } from './pod-snapshot.ts';
 import type { ContainerStart, ContainerWait } from './pod-actions.ts';
-import { durationText, restartGate } from './restart-backoff.ts';
+import { restartGate } from './restart-backoff.ts';
 
 /** By the restart policy: `ended` is the container's last attempt. */
 export function policyAllowsRestart(pod: Pod, ended: ContainerView): boolean {
@@ -14,7 +15,7 @@ export function policyAllowsRestart(pod: Pod, ended: ContainerView): boolean {
 
 /** The message of a container that waits in CrashLoopBackOff. */
 function backOffMessage(pod: Pod, name: string, delayMs: number): string {
-  const delay = durationText(delayMs);
+  const delay = goDurationText(delayMs);
   return `back-off ${delay} restarting failed container=${name} pod=${podText(pod)}`;
 }
 

@@ -36,8 +36,3 @@ export function restartGate(
   };
 }
 
-/** Go's text of a duration of whole seconds: `10s`, `1m20s`, `5m0s`. */
-export function durationText(ms: number): string {
-  const seconds = Math.round(ms / 1000);
-  return seconds < 60 ? `${seconds}s` : `${Math.floor(seconds / 60)}m${seconds % 60}s`;
-}

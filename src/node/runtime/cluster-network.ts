@@ -1,6 +1,6 @@
 // The address plan of the cluster namespace, in one place.
-import { BlockList, isIPv4 } from 'node:net';
 import { prefixOf, USUAL_POD_NETWORK } from '../../api/core/node/pod-network.ts';
+import { inNetwork } from '../../api/meta/ip-address.ts';
 import { assert } from '../../base/pure/assert.ts';
 
 /** All pods of all nodes share one bridge. */
@@ -46,11 +46,6 @@ export interface AddressPlan {
 export function addressPlan(podNetwork = USUAL_POD_NETWORK): AddressPlan {
   const prefix = prefixOf(podNetwork);
   const clusterNetworks = [podNetwork, SERVICE_NETWORK];
-  const inside = new BlockList();
-  for (const network of clusterNetworks) {
-    const [address = '', bits] = network.split('/');
-    inside.addSubnet(address, Number(bits));
-  }
   const podAddress = (nodeIndex: number, hostNumber: number) => {
     assert(nodeIndex >= 0 && nodeIndex < NODES_MAX, `node index ${nodeIndex} fits the plan`);
     return `${prefix}${nodeIndex}.${hostNumber}`;
@@ -59,7 +54,7 @@ export function addressPlan(podNetwork = USUAL_POD_NETWORK): AddressPlan {
     podNetwork,
     gateway: gatewayOf(podNetwork),
     clusterNetworks,
-    isClusterAddress: (address) => isIPv4(address) && inside.check(address),
+    isClusterAddress: (address) => clusterNetworks.some((one) => inNetwork(address, one)),
     nodeAddress: (nodeIndex) => podAddress(nodeIndex, 1),
     isNodeAddress: (address) => address.startsWith(prefix) && address.endsWith('.1'),
     nodePodNetwork: (nodeIndex) => `${podAddress(nodeIndex, 0)}/24`,

@@ -1,7 +1,7 @@
 // The certificates of webhooks. Each vouches for itself. A successor is trusted long before it is
 // shown, so no replica and no API server has to learn of it at a certain moment.
 import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
-import { parseIp } from '../../api/core/service/ip-validation.ts';
+import { parseIp } from '../../api/meta/ip-address.ts';
 import type { KeyedCertificate } from '../../pki/certificate-authority.ts';
 import {
   alternativeNames,

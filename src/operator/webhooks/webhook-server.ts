@@ -1,6 +1,7 @@
 // Serves an operator's webhooks, and keeps the cluster told where they are and whom to trust.
 import { setMaxListeners } from 'node:events';
 import { createServer, type Server } from 'node:https';
+import { isLoopback } from '../../api/meta/ip-address.ts';
 import { jsonEqual } from '../../api/meta/json-equal.ts';
 import { ignoring, isConflict, isNotFound } from '../../api/meta/status-error.ts';
 import { customResourceDefinitions } from '../../api/other-resources.ts';
@@ -11,7 +12,6 @@ import type { Runnable } from '../../base/runnable.ts';
 import { WEBHOOK_LINE_DOMAIN } from '../../base/webhook-line.ts';
 import type { Client } from '../../client/client.ts';
 import type { HttpConnection } from '../../client/connection/http-transport.ts';
-import { isLoopback } from '../../client/connection/loopback.ts';
 import type { OperatorDefinition } from '../define-operator.ts';
 import { close, listen } from '../listen.ts';
 import { certificatesIn, renew, secretData, type Certificates } from './certificates.ts';

@@ -1,5 +1,5 @@
 // url(), ip() and cidr(): parts of addresses.
-import { canonicalIp, parseIp } from '../../core/service/ip-validation.ts';
+import { canonicalIp, parseIp } from '../../meta/ip-address.ts';
 import type { Declaration } from '../language/declarations.ts';
 import { opaqueOf, structOf } from '../language/types.ts';
 import { CelObject, CelRunError, EntryMap } from '../language/values.ts';

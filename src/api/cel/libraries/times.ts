@@ -1,35 +1,16 @@
 // Durations and timestamps as CEL writes and reads them.
+import { parseGoDuration } from '../../meta/go-duration.ts';
 import type { CelHandler, Declaration } from '../language/declarations.ts';
 import { CelDuration, CelRunError, CelTimestamp } from '../language/values.ts';
 import { checkedDuration, checkedTimestamp } from './operators.ts';
 
 const SECOND = 1_000_000_000n;
 const MILLISECOND = 1_000_000n;
-const UNITS: Readonly<Record<string, bigint>> = {
-  ns: 1n,
-  us: 1000n,
-  µs: 1000n,
-  μs: 1000n,
-  ms: MILLISECOND,
-  s: SECOND,
-  m: 60n * SECOND,
-  h: 3600n * SECOND,
-};
-const PART = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h)/gy;
 
 /** `1h30m` as a duration; undefined for other texts. Throws CelRunError when it is too long. */
 export function readDuration(text: string): CelDuration | undefined {
-  const [, sign = '', amount = ''] = /^([+-]?)(.*)$/s.exec(text) ?? [];
-  if (amount === '0') return new CelDuration(0n);
-  const parts = [...amount.matchAll(PART)];
-  if (parts.length === 0 || parts.map(([part]) => part).join('') !== amount) return undefined;
-  const total = parts.reduce((sum, [, number = '', unit = '']) => {
-    const [whole = '', fraction = ''] = number.split('.');
-    const scale = UNITS[unit] ?? 0n;
-    const rest = fraction === '' ? 0n : (BigInt(fraction) * scale) / 10n ** BigInt(fraction.length);
-    return sum + BigInt(whole === '' ? '0' : whole) * scale + rest;
-  }, 0n);
-  return checkedDuration(sign === '-' ? -total : total);
+  const nanoseconds = parseGoDuration(text);
+  return typeof nanoseconds === 'string' ? undefined : checkedDuration(nanoseconds);
 }
 
 const DATE_TIME =

@@ -1,14 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { fieldPath } from '../../meta/field-errors.ts';
-import {
-  canonicalIp,
-  isDualStack,
-  isIpv4,
-  isIpv6,
-  validateCidr,
-  validateEndpointIp,
-  validateIp,
-} from './ip-validation.ts';
+import { canonicalIp, isIpv4, isIpv6 } from '../../meta/ip-address.ts';
+import { isDualStack, validateCidr, validateEndpointIp, validateIp } from './ip-validation.ts';
 
 const PATH = fieldPath('ip');
 const texts = (causes: Iterable<{ message?: string | undefined }>) =>

@@ -1,7 +1,7 @@
 // Warnings about addresses and ranges that are valid but not in the form everyone expects.
 import { fieldPath, type FieldPath } from '../../meta/field-errors.ts';
 import { goQuote } from '../../meta/go-quote.ts';
-import { canonicalIp, isIpv6, parseIp } from './ip-validation.ts';
+import { canonicalIp, isIpv6, parseIp } from '../../meta/ip-address.ts';
 
 type Warnings = readonly string[];
 

@@ -8,9 +8,10 @@ import {
   notSupported,
   required,
 } from '../../meta/field-errors.ts';
+import { isIpv6 } from '../../meta/ip-address.ts';
 import { semanticEqual } from '../../meta/json-equal.ts';
 import type { Causes } from '../field-rules.ts';
-import { isDualStack, isIpv6, validateIp } from './ip-validation.ts';
+import { isDualStack, validateIp } from './ip-validation.ts';
 import { isHeadless } from './service-defaults.ts';
 
 const ADDRESSES = fieldPath('spec', 'clusterIPs');

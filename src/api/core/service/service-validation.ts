@@ -17,6 +17,7 @@ import {
   notSupported,
   required,
 } from '../../meta/field-errors.ts';
+import { parseIp } from '../../meta/ip-address.ts';
 import { validateLabels } from '../../meta/labels.ts';
 import { validateDns1123Subdomain } from '../../meta/names.ts';
 import type { Causes } from '../field-rules.ts';
@@ -30,7 +31,7 @@ import {
   qualifiedName,
   requiredOneOf,
 } from '../field-rules.ts';
-import { parseIp, validateCidr, validateEndpointIp, validateIp } from './ip-validation.ts';
+import { validateCidr, validateEndpointIp, validateIp } from './ip-validation.ts';
 import { labelName, validateMetadata, validateMetadataUpdate } from '../object-meta-validation.ts';
 import {
   validateAddressesUpdate,

@@ -1,6 +1,7 @@
 // Answers metrics.k8s.io: asks the agents of the nodes what their pods use. Nodes without an agent
 // and pods that do not run have no figures, as with metrics-server.
 import type { Node, Pod } from '../../../api/generated/types.ts';
+import { goDurationText } from '../../../api/meta/go-duration.ts';
 import {
   nodeMetrics,
   podMetrics,
@@ -26,7 +27,6 @@ import { parseListOptions } from '../list-options.ts';
 import { parseSelection } from '../selection.ts';
 
 const MINUTE_MS = 60_000;
-const HOUR_MS = 60 * MINUTE_MS;
 
 /** Lists or gets what nodes or pods use. Throws 400, 404 and 405. */
 export async function handleMetrics(
@@ -127,7 +127,7 @@ function head(resource: ResourceDefinition, { metadata }: KubernetesObject, usag
       ...(labels === undefined ? {} : { labels }),
     },
     timestamp: formatTime(usage.atMs),
-    window: goDuration(usage.windowMs),
+    window: goDurationText(usage.windowMs),
   };
 }
 
@@ -136,11 +136,3 @@ function quantities({ cpuNanoCores, memoryBytes }: Usage): ResourceUsage {
   return { cpu: canonicalQuantity(`${cpuNanoCores}n`), memory };
 }
 
-/** `1h2m3.5s`, as Go prints durations. */
-function goDuration(ms: number): string {
-  const hours = Math.floor(ms / HOUR_MS);
-  const minutes = Math.floor((ms % HOUR_MS) / MINUTE_MS);
-  const seconds = `${(ms % MINUTE_MS) / 1000}s`;
-  if (hours > 0) return `${hours}h${minutes}m${seconds}`;
-  return minutes > 0 ? `${minutes}m${seconds}` : seconds;
-}

@@ -5,7 +5,7 @@ import type { LoadDivided } from './when-needed.ts';
 export function overLinks(links: LinkedClusters): LoadDivided {
   return async (engine) => {
     const { createDividedSets } = await import('./divided-sets.ts');
-    const { runOver } = await import('../run-over.ts');
+    const { runOver } = await import('../../../workload/run-hook.ts');
     const runIn = ({ connection }: LinkedCluster) => connection && runOver(connection);
     return createDividedSets(engine, { links, runIn });
   };

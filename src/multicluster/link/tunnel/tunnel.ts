@@ -12,7 +12,7 @@ import { readLines } from '../../../net/control-channel.ts';
 import { answerFlow, askForFlow, failure, join, type Flow } from '../../../net/transport/flow.ts';
 import { connectDatagrams, connectStream } from './pod-flows.ts';
 import { acceptPeer, secure, type MachineSockets, type Role } from './tunnel-connections.ts';
-import { answerOn, askOn, openStream } from '../../../net/transport/multiplexer.ts';
+import { connectSession, openStream, serveSession } from '../../../net/transport/multiplexer.ts';
 
 export interface TunnelTools extends MachineSockets {
   readonly clock: Clock;
@@ -29,6 +29,8 @@ interface Told {
 const AGAIN = { initialMs: 100, maxMs: 2000 };
 const API_ONLY =
   'but only their API servers are connected, because the pods of one cluster run as plain processes';
+
+const post = (path: string) => ({ ':method': 'POST', ':path': path });
 
 export class LinkTunnel implements Tunnel {
   readonly #options: TunnelOptions;
@@ -101,8 +103,8 @@ export class LinkTunnel implements Tunnel {
         `the link is down: ${this.state.message ?? 'the connection was lost'}`,
       );
     }
-    if (flow === 'api') return openStream(session, 'api');
-    const stream = openStream(session, 'flow');
+    if (flow === 'api') return openStream(session, post('/api'));
+    const stream = openStream(session, post('/flow'));
     await askForFlow(stream, flow);
     return stream;
   }
@@ -180,14 +182,15 @@ export class LinkTunnel implements Tunnel {
       if (this.#answering === socket) this.#answering = undefined;
       this.#changed();
     });
-    if (role === 'asks') return this.#ask(askOn(socket, this.#tools.clock));
+    const pings = { pingClock: this.#tools.clock };
+    if (role === 'asks') return this.#ask(connectSession(socket, pings));
     this.#answering = socket;
-    answerOn(socket, this.#tools.clock, (stream, purpose) => this.#answer(stream, purpose));
+    serveSession(socket, (stream, headers) => this.#answer(stream, headers[':path']), pings);
   }
 
   #ask(session: ClientHttp2Session): void {
     this.#asking = session;
-    const news = openStream(session, 'news');
+    const news = openStream(session, post('/news'));
     readLines<Told | null>(news, (told) => {
       if (this.#asking !== session || this.#isClosed || !told) return;
       this.#told = told;
@@ -203,15 +206,15 @@ export class LinkTunnel implements Tunnel {
     });
   }
 
-  #answer(stream: ServerHttp2Stream, purpose: string): void {
-    if (purpose === 'flow') void answerFlow(stream, (flow) => this.#lead(flow));
-    else if (purpose === 'api') {
+  #answer(stream: ServerHttp2Stream, path: string | undefined): void {
+    if (path === '/flow') void answerFlow(stream, (flow) => this.#lead(flow));
+    else if (path === '/api') {
       const { host, port } = this.#options.api;
       connectStream(host, port).then(
         (api) => join(stream, api),
         (error: unknown) => stream.destroy(error as Error),
       );
-    } else if (purpose === 'news') {
+    } else if (path === '/news') {
       this.#readers.add(stream);
       stream.resume().once('close', () => {
         this.#readers.delete(stream);

@@ -1,6 +1,6 @@
 // Where a connection of a pod goes when its destination is not in the cluster: a pure decision from
 // what the options allow and what the machine looks like. TCP and UDP alike.
-import { inNetwork, isIpv4 } from '../../transport/plan/ipv4.ts';
+import { isIpv4Loopback, inNetwork, isDottedIpv4 } from '../../../api/meta/ip-address.ts';
 
 export type Access = 'all' | 'none';
 
@@ -58,7 +58,7 @@ export function decideAccess(
   if (address === hostAddress) {
     if (policy.host === 'none') return { kind: 'refuse', because: 'closed' };
     // A program may listen on one address only; on loopback is where most do.
-    const others = [...ownAddresses].filter((own) => isIpv4(own) && !inNetwork(own, '127.0.0.0/8'));
+    const others = [...ownAddresses].filter((own) => isDottedIpv4(own) && !isIpv4Loopback(own));
     return { kind: 'connect', addresses: [...LOOPBACK, ...others] };
   }
   if (isIn(NOWHERE) || isIn(clusterNetworks)) return { kind: 'refuse', because: 'nowhere' };

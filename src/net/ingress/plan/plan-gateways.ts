@@ -7,6 +7,7 @@ import {
   type Route,
 } from '../../../api/gateway/gateway-resources.ts';
 import { fnv32 } from '../../../api/meta/fnv.ts';
+import { isIpv4Loopback } from '../../../api/meta/ip-address.ts';
 import { keyOf, namespaceOf, uidOf } from '../../../api/meta/object.ts';
 import { oldestFirst, type Facts, type Problem } from './facts.ts';
 import { bySpecificHost, commonHost } from './hostnames.ts';
@@ -80,7 +81,7 @@ function whyRefused({ spec }: Gateway): Problem | undefined {
       message: 'Gateways of this class do not accept parameters',
     };
   }
-  const unfit = spec.addresses?.find(({ value }) => value && !/^127(\.\d{1,3}){3}$/.test(value));
+  const unfit = spec.addresses?.find(({ value }) => value && !isIpv4Loopback(value));
   const message = `${unfit?.value} is not a loopback address (127.x.x.x)`;
   return unfit && { reason: 'UnsupportedAddress', message };
 }

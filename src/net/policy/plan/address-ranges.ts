@@ -1,6 +1,6 @@
 // Sets of IPv4 addresses as ranges of numbers: nothing that a user has written is left in them.
-import { isIpv4, parseIp } from '../../../api/core/service/ip-validation.ts';
 import type { IPBlock } from '../../../api/generated/types.ts';
+import { canonicalIp, ipv4Number } from '../../../api/meta/ip-address.ts';
 
 /** Both ends belong to it. */
 export type Range = readonly [first: number, last: number];
@@ -9,12 +9,7 @@ export const EVERY_ADDRESS: Range = [0, 2 ** 32 - 1];
 
 /** Undefined for what is no address of IPv4. */
 export function addressNumber(text: string): number | undefined {
-  const bytes = isIpv4(text) ? parseIp(text)?.slice(-4) : undefined;
-  return bytes?.reduce((sum, byte) => sum * 256 + byte, 0);
-}
-
-export function addressText(number: number): string {
-  return [24, 16, 8, 0].map((shift) => (number >>> shift) & 255).join('.');
+  return ipv4Number(canonicalIp(text));
 }
 
 /** Nothing for a block of IPv6. */

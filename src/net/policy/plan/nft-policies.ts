@@ -1,7 +1,8 @@
 // The plan of the policies as rules of the kernel (nftables). A text replaces all rules of ours
 // in one transaction. They come after those of Services, and so see the pod that has been chosen.
 import { prefixOf } from '../../../api/core/node/pod-network.ts';
-import { addressText, type Range } from './address-ranges.ts';
+import { ipv4Text } from '../../../api/meta/ip-address.ts';
+import type { Range } from './address-ranges.ts';
 import type { Passage, PolicyPlan } from './plan-policies.ts';
 
 export interface PolicyNetwork {
@@ -35,7 +36,7 @@ add chain ${BRIDGE_TABLE} forward { type filter hook forward priority 0; policy 
 /** For `nft --file`. */
 export function nftPolicies(plan: PolicyPlan, network: PolicyNetwork): string {
   const { egress, ingress } = plan;
-  const own = plan.own.map((pair) => pair.map(addressText).join(' . '));
+  const own = plan.own.map((pair) => pair.map(ipv4Text).join(' . '));
   // Pods with `hostNetwork` have such an address, and no policy isolates them.
   const isOfNode = `& 255.255.0.255 == ${prefixOf(network.pods)}0.1`;
   const first = [
@@ -78,11 +79,11 @@ export function nftPolicies(plan: PolicyPlan, network: PolicyNetwork): string {
 }
 
 function forAddresses(field: string, ranges: readonly Range[], verdict: string): string[] {
-  return ranges.length === 0 ? [] : [`ip ${field} ${setOf(ranges, addressText)} ${verdict}`];
+  return ranges.length === 0 ? [] : [`ip ${field} ${setOf(ranges, ipv4Text)} ${verdict}`];
 }
 
 function pass({ from, to, at }: Passage): string {
-  const ends = `ip saddr ${setOf(from, addressText)} ip daddr ${setOf(to, addressText)}`;
+  const ends = `ip saddr ${setOf(from, ipv4Text)} ip daddr ${setOf(to, ipv4Text)}`;
   if (!at) return `${ends} return`;
   const ports = `meta l4proto ${PROTOCOL_NUMBERS[at.protocol]} th dport ${setOf(at.ports, String)}`;
   return `${ends} ${ports} return`;

@@ -2,8 +2,9 @@
 // to the verdicts that `ordinal why` gives: both must say what is expected.
 import { describe, expect, test } from 'vitest';
 import type { NetworkPolicy } from '../../../api/generated/types.ts';
+import { ipv4Text } from '../../../api/meta/ip-address.ts';
 import { keyOf } from '../../../api/meta/object.ts';
-import { addressNumber, addressText, blockRanges, isInRanges } from './address-ranges.ts';
+import { addressNumber, blockRanges, isInRanges } from './address-ranges.ts';
 import { nftPolicies } from './nft-policies.ts';
 import { planPolicies, type DirectionPlan, type PolicyPlan } from './plan-policies.ts';
 import { DNS, MEMBERS, snapshotOf, testPod, testPolicy } from './policies.fixture.ts';
@@ -210,7 +211,7 @@ test.each([
   [block('10.0.0.0/33'), []],
   [block('10.0.0.0/8 accept'), []],
 ])('%j is %j', ({ ipBlock }, ranges) => {
-  expect(blockRanges(ipBlock).map((range) => range.map(addressText).join(' '))).toEqual(ranges);
+  expect(blockRanges(ipBlock).map((range) => range.map(ipv4Text).join(' '))).toEqual(ranges);
 });
 
 test('no text of a policy is in the rules', () => {

@@ -1,6 +1,7 @@
 // The traffic of one pod that asks for ports of its node (`hostPort`): they are the machine's too.
 import { lastingPorts } from '../../../api/core/pod/lasting-ports.ts';
 import type { Pod } from '../../../api/generated/types.ts';
+import { isIpv4Loopback } from '../../../api/meta/ip-address.ts';
 import { keyOf } from '../../../api/meta/object.ts';
 import { NO_TRAFFIC, type PortTraffic, type Traffic } from './traffic.ts';
 
@@ -19,7 +20,7 @@ export function planHostPorts(pod: Pod): Traffic {
     const isOfNode = hostIP !== '' && (isAnywhere || wanted === hostIP);
     const ofNode = isOfNode ? [{ address: hostIP, port: hostPort }] : [];
     const loopback = isAnywhere ? LOOPBACK : wanted;
-    const outside = loopback.startsWith('127.') ? [{ address: loopback, port: hostPort }] : [];
+    const outside = isIpv4Loopback(loopback) ? [{ address: loopback, port: hostPort }] : [];
     return [
       {
         name: `${keyOf(pod)}/${hostPort}`,

@@ -7,6 +7,7 @@ import {
   type Backend,
 } from '../../../api/discovery/slices-of-service.ts';
 import type { EndpointSlice, Service, ServicePort } from '../../../api/generated/types.ts';
+import { isDottedIpv4 } from '../../../api/meta/ip-address.ts';
 import { keyOf } from '../../../api/meta/object.ts';
 import { NO_TRAFFIC, type PortTraffic, type Target, type Traffic } from './traffic.ts';
 
@@ -38,7 +39,7 @@ export function planService(
 ): Traffic {
   const { type, clusterIP = '', clusterIPs = [clusterIP], ports = [] } = service.spec ?? {};
   if (type === 'ExternalName' || clusterIP === 'None' || clusterIP === '') return NO_TRAFFIC;
-  const isFree = (address: string) => isIpv4(address) && !surroundings.served.has(address);
+  const isFree = (address: string) => isDottedIpv4(address) && !surroundings.served.has(address);
   const cluster = clusterIPs.filter(isFree);
   const external = (service.spec?.externalIPs ?? []).filter(isFree);
   const labels = service.metadata.labels ?? {};
@@ -73,7 +74,7 @@ export function planService(
  */
 export function balancerAddress({ spec }: Service): string | undefined {
   const { type, clusterIP = '' } = spec ?? {};
-  if (type !== 'LoadBalancer' || !isIpv4(clusterIP) || spec?.loadBalancerClass) return undefined;
+  if (type !== 'LoadBalancer' || !isDottedIpv4(clusterIP) || spec?.loadBalancerClass) return undefined;
   return clusterIP.replace(/^\d+/, '127');
 }
 
@@ -141,6 +142,3 @@ function protocolOf({ protocol = 'TCP' }: ServicePort): PortTraffic['protocol'] 
   return protocol === 'UDP' ? 'udp' : undefined;
 }
 
-function isIpv4(address: string): boolean {
-  return /^\d+(\.\d+){3}$/.test(address);
-}

@@ -1,8 +1,8 @@
 // Where an image is looked for, in order: the mirrors of its registry, then the registry itself.
 // Pure; the semantics are those of k3s' registries.yaml.
+import { isLoopback } from '../../../api/meta/ip-address.ts';
 import { OrdinalError } from '../../../base/errors.ts';
 import { isRepository, type ImageReference } from '../reference.ts';
-import { isLoopback } from '../../../client/connection/loopback.ts';
 import type { TlsFiles } from './tls-context.ts';
 
 /** What registries.yaml says (registries-file.ts reads it). */

@@ -1,12 +1,12 @@
 // Reads registries.yaml as k3s has it: mirrors, rewrites, logins and certificates of registries.
 import { resolve } from 'node:path';
 import { RE2JS, type Matcher } from 're2js';
+import { isLoopback } from '../../../api/meta/ip-address.ts';
 import { errorMessage, OrdinalError } from '../../../base/errors.ts';
 import { decodeText } from '../../../api/meta/text-encoding.ts';
 import type { HostConfig, HostLogin, Mirror, MirrorEndpoint, Registries } from './endpoints.ts';
 import { DOCKER_HUB_HOST, hostName, isOwnEndpoint } from './endpoints.ts';
 import { parseLogin } from './docker-config.ts';
-import { isLoopback } from '../../../client/connection/loopback.ts';
 import type { TlsFiles } from './tls-context.ts';
 import { FieldError, parseYamlFields, type FieldPath, type YamlFields } from './yaml-fields.ts';
 

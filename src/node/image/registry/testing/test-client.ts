@@ -1,6 +1,7 @@
 // A client whose every host is one of the test's own servers. A host that is none of them does not
 // exist: no test ever leaves the machine.
 import { Agent } from 'undici';
+import { isLoopback } from '../../../../api/meta/ip-address.ts';
 import {
   createRegistryClient,
   type RegistryClient,
@@ -8,7 +9,6 @@ import {
 } from '../client.ts';
 import type { Connections } from '../connections.ts';
 import type { Credential, Keyring } from '../credentials.ts';
-import { isLoopback } from '../../../../client/connection/loopback.ts';
 import { HurriedClock } from './hurried-clock.ts';
 
 /** `routes`: host → URL of a server on loopback. The server sees the host as `x-host`. */

@@ -1,0 +1,42 @@
+import { expect, test } from 'vitest';
+import type { Clock } from '../base/clock.ts';
+import { poll, untilSeen } from './until-seen.ts';
+
+/** Time passes only in pauses, and at once. */
+function hastyClock(): Clock {
+  let nowMs = 0;
+  return {
+    now: () => nowMs,
+    schedule(delayMs, callback) {
+      nowMs += delayMs;
+      queueMicrotask(callback);
+      return { cancel() {} };
+    },
+  };
+}
+
+test('polling ends with the first answer that fits', async () => {
+  const clock = hastyClock();
+  const polling = { clock, timeoutMs: 1000, intervalMs: 100 };
+  const result = await poll(async () => clock.now(), (ms) => ms >= 300, polling);
+  expect(result).toEqual({ last: 300, timedOut: false });
+});
+
+test('polling looks once more after the deadline, and returns what it saw', async () => {
+  const clock = hastyClock();
+  const polling = { clock, timeoutMs: 250, intervalMs: 100 };
+  const result = await poll(async () => clock.now(), () => false, polling);
+  expect(result).toEqual({ last: 300, timedOut: true });
+});
+
+test('a timeout names what was awaited and what is in the way', async () => {
+  const waiting = { clock: hastyClock(), timeoutMs: 5000, what: 'it runs', reason: () => 'no node' };
+  await expect(untilSeen(async () => undefined, waiting)).rejects.toThrow(
+    'timed out after 5s waiting until it runs: no node',
+  );
+});
+
+test('an aborted wait throws the reason of the signal', async () => {
+  const signal = AbortSignal.abort(new Error('interrupted'));
+  await expect(poll(async () => 1, Boolean, { timeoutMs: 1, signal })).rejects.toThrow('interrupted');
+});
