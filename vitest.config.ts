@@ -16,7 +16,17 @@ const OWN_PROCESS = [
   'test/fuzz/fuzz.test.ts',
 ];
 
-export default defineConfig({
+/** They start pods, or create namespaces and devices as pods do. `npm run test:unit` omits them. */
+const WITH_PODS = [
+  'src/net/*/kernel-*.test.ts',
+  'src/node/process-agent.test.ts',
+  'src/node/runtime/process/process-runtime.test.ts',
+  'src/node/runtime/sandbox/{sandbox-runtime,sandbox-rootless,cut-off,*-namespace}.test.ts',
+  'src/node/volume/volume-disks.test.ts',
+  'test/*/**',
+];
+
+export default defineConfig(({ mode }) => ({
   // A type is called JSON, which an export of that name would hide.
   json: { namedExports: false },
   test: {
@@ -37,6 +47,7 @@ export default defineConfig({
           // Those need a JDK, a database or a real cluster, and have commands of their own.
           exclude: [
             ...OWN_PROCESS,
+            ...(mode === 'unit' ? WITH_PODS : []),
             'test/cassandra/real.test.ts',
             'test/mongodb/real.test.ts',
             'test/move/real.test.ts',
@@ -46,7 +57,7 @@ export default defineConfig({
           isolate: false,
         },
       },
-      { extends: true, test: { name: 'own process', include: OWN_PROCESS } },
+      { extends: true, test: { name: 'own process', include: OWN_PROCESS, exclude: mode === 'unit' ? WITH_PODS : [] } },
     ],
   },
-});
+}));

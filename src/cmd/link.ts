@@ -6,7 +6,7 @@ import { errorMessage, OrdinalError } from '../base/errors.ts';
 import { terminalLine } from '../base/terminal-text.ts';
 import { removeLink } from '../multicluster/link/link-account.ts';
 import { listLinks, type ListedLink } from '../multicluster/link/list-links.ts';
-import { makeLink, type LinkEnd } from '../multicluster/link/create-link.ts';
+import { createLink, type LinkEnd } from '../multicluster/link/create-link.ts';
 import { openCluster } from '../host/cluster/open-cluster.ts';
 import { ordinalCommand } from '../host/shell/printed-commands.ts';
 import { textTable } from './text-table.ts';
@@ -49,7 +49,7 @@ export async function link(name: string | undefined, options: LinkOptions): Prom
   const { address, server } = options;
   const other = { ...openOther(name, options), name, address, server };
   const wanted = options.allNamespaces ? 'all' : options.servicesOnly ? [] : options.namespaces;
-  const scope = await makeLink(own, other, wanted);
+  const scope = await createLink(own, other, wanted);
   const links = await listLinks(own.client);
   if (output === 'json') return listText(links, output);
   const made = links.find((one) => one.name === name);

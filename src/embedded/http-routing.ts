@@ -12,14 +12,14 @@ import { inSequence, type Runnable } from '../base/runnable.ts';
 import type { ControllerContext } from '../client/controller-context.ts';
 import { loadWhenNeeded, madeOnce } from '../client/load-when-needed.ts';
 import { createDefaultClassKeeper } from '../net/ingress/default-class.ts';
-import type { HttpFront } from '../net/ingress/http-listeners.ts';
+import type { HttpProxy } from '../net/ingress/http-listeners.ts';
 import type { HttpRoutingOptions } from '../net/ingress/http-routing.ts';
 
 export interface HttpSettings extends Pick<
   HttpRoutingOptions,
   'asked' | 'takenPorts' | 'portMappings' | 'arePodsPlain' | 'onPorts'
 > {
-  loadFront(issue: (names: readonly string[]) => KeyedCertificate): Promise<HttpFront>;
+  loadFront(issue: (names: readonly string[]) => KeyedCertificate): Promise<HttpProxy>;
 }
 
 export function createWaysIn(

@@ -11,7 +11,7 @@ import type { ControllerContext } from '../client/controller-context.ts';
 import { connectByHttp, followLinks, type LinkedClusters } from '../client/linked-clusters.ts';
 import { loadWhenNeeded, madeOnce } from '../client/load-when-needed.ts';
 import type { LinkCarrier } from '../multicluster/link/carrier.ts';
-import type { LinkKeeper, LinkKeeperOptions } from '../multicluster/link/link-controller.ts';
+import type { LinkController, LinkControllerOptions } from '../multicluster/link/link-controller.ts';
 
 export interface LinkSettings {
   readonly dialOutside?: OutsideDialer | undefined;
@@ -24,10 +24,10 @@ export interface LinkSettings {
 export function createLinks(
   settings: LinkSettings,
   context: ControllerContext,
-  api: LinkKeeperOptions['api'],
+  api: LinkControllerOptions['api'],
 ): { readonly links: LinkedClusters; readonly parts: readonly Runnable[] } {
   const { dialOutside, tunnels } = settings;
-  let keeper: LinkKeeper | undefined;
+  let keeper: LinkController | undefined;
   const wayTo = ({ name, api: { server }, tunnel }: Link) => {
     const down = () => Promise.reject(new Error('the link is down'));
     if (tunnel) return { dial: () => keeper?.openApi(name) ?? down(), tlsServerName: 'kubernetes' };
@@ -45,12 +45,12 @@ export function createLinks(
   ];
   if (!tunnels || !settings.controllers.has('serviceimport')) return { links, parts };
   const clusterSet = madeOnce(async () => {
-    const [{ LinkKeeper }, { createServiceImportController }, carrier] = await Promise.all([
+    const [{ LinkController }, { createServiceImportController }, carrier] = await Promise.all([
       import('../multicluster/link/link-controller.ts'),
       import('../multicluster/serviceimport/serviceimport-controller.ts'),
       tunnels.loadCarrier(),
     ]);
-    keeper = new LinkKeeper(context, { carrier, api, name: tunnels.name });
+    keeper = new LinkController(context, { carrier, api, name: tunnels.name });
     return inSequence([createServiceImportController(context, keeper), keeper]);
   });
   const when = <T extends KubernetesObject>(resource: ResourceDefinition<T>, selection = {}) =>

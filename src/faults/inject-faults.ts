@@ -1,5 +1,5 @@
-// Breaks and mends objects by the API: writes into them what is wanted, and waits until the server
-// has done it. For the command line, and for tests that use the library.
+// Injects and heals faults through the API: writes the request into an annotation, and waits until
+// the server has carried it out.
 import { nameOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
 import { ignoring, isNotFound } from '../api/meta/status-error.ts';
 import {

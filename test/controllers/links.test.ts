@@ -14,7 +14,7 @@ import { createInformerFactory } from '../../src/client/informer-factory.ts';
 import { createLinks } from '../../src/embedded/links.ts';
 import { removeLink } from '../../src/multicluster/link/link-account.ts';
 import { listLinks } from '../../src/multicluster/link/list-links.ts';
-import { makeLink } from '../../src/multicluster/link/create-link.ts';
+import { createLink } from '../../src/multicluster/link/create-link.ts';
 import { createLinkCarrier } from '../../src/multicluster/link/tunnel/tunnel-carrier.ts';
 import { startControlPlane } from '../../src/testing.ts';
 
@@ -48,8 +48,8 @@ test.each([
   [true, 'up'],
 ])('with tunnels %s each reaches the other API, with few rights', async (hasTunnels, state) => {
   const [a, b] = await startPair(hasTunnels);
-  await makeLink(a, b);
-  await makeLink(a, b);
+  await createLink(a, b);
+  await createLink(a, b);
   for (const [own, other] of [
     [a, b],
     [b, a],
@@ -74,15 +74,15 @@ test.each([
 
 test('a cluster is not linked to itself, nor under a second name', async () => {
   const [a, b] = await startPair(false);
-  await expect(makeLink(a, { ...a, name: 'again' })).rejects.toThrow('are the same cluster');
+  await expect(createLink(a, { ...a, name: 'again' })).rejects.toThrow('are the same cluster');
   expect(await listLinks(a.client)).toEqual([]);
-  await makeLink(a, b);
-  await expect(makeLink({ ...a, name: 'x' }, { ...b, name: 'y' })).rejects.toThrow('is called "a"');
+  await createLink(a, b);
+  await expect(createLink({ ...a, name: 'x' }, { ...b, name: 'y' })).rejects.toThrow('is called "a"');
 });
 
 test('exports that differ say so in both clusters, and an import waits for its namespace', async () => {
   const [a, b] = await startPair(true);
-  await makeLink(a, b);
+  await createLink(a, b);
   const metadata = { namespace: 'shop', name: 'db' };
   const make = ({ client }: typeof a) =>
     client
@@ -122,7 +122,7 @@ test('exports that differ say so in both clusters, and an import waits for its n
 
 test('a watch through a tunnel ends with it', async () => {
   const [a, b] = await startPair(true);
-  await makeLink(a, b);
+  await createLink(a, b);
   const rules = [{ apiGroups: [''], resources: ['namespaces'], verbs: ['watch'] }];
   await b.client
     .resource(clusterRoles)
@@ -163,17 +163,17 @@ test('a link reaches only the namespaces of its scope, and never the Secrets of 
       ),
     );
   const allowed = () => allowedAt(a, b, ['kube-system', 'ordinal-system', 'default', 'shop']);
-  await makeLink(a, b);
+  await createLink(a, b);
   await Promise.all(['ordinal-system', 'shop'].map(create));
   await expect.poll(allowed).toEqual(['default', 'shop']);
 
-  await makeLink(a, b, ['shop']);
+  await createLink(a, b, ['shop']);
   await expect.poll(allowed).toEqual(['shop']);
-  expect(await makeLink(b, a)).toEqual(['shop']);
-  await expect(makeLink(a, b, ['kube-system'])).rejects.toThrow('Secrets of other links');
-  await expect(makeLink(a, b, ['shpo'])).rejects.toThrow('has no namespace shpo');
+  expect(await createLink(b, a)).toEqual(['shop']);
+  await expect(createLink(a, b, ['kube-system'])).rejects.toThrow('Secrets of other links');
+  await expect(createLink(a, b, ['shpo'])).rejects.toThrow('has no namespace shpo');
   expect(await allowed()).toEqual(['shop']);
 
-  await makeLink(a, b, []);
+  await createLink(a, b, []);
   await expect.poll(allowed).toEqual([]);
 });

@@ -85,7 +85,7 @@ class ConnectionPool extends Agent {
   }
 }
 
-/** Hands over a connection in the way of Node.js. */
+/** PodOperations over a connection in the way of Node.js. */
 function opened(
   connection: Promise<Duplex>,
   callback: (error: Error | null, socket: Duplex) => void,

@@ -310,7 +310,7 @@ function parseObject(text: string): JsonObject | undefined {
   }
 }
 
-/** Hands one event a line to the handler (API-508) until end, stop or abort. */
+/** PodOperations one event a line to the handler (API-508) until end, stop or abort. */
 function readWatch(
   { body }: Response,
   handler: WatchHandler,

@@ -26,9 +26,9 @@ export function imageCommand(): Command {
 }
 
 /** Does not return if the cluster is in a container. */
-async function passOn(options: PlaceOptions, words: readonly string[]): Promise<void> {
+async function runInContainer(options: PlaceOptions, words: readonly string[]): Promise<void> {
   const container = await import('../../host/container/run-in-container.ts');
-  await container.passOn(resolvePlace(options).dataDir, ['image', ...words]);
+  await container.runInContainer(resolvePlace(options).dataDir, ['image', ...words]);
 }
 
 function list(): Command {
@@ -37,7 +37,7 @@ function list(): Command {
     .description('list the local images')
     .addOption(outputOption())
     .action(async (options: PlaceOptions & { output: 'text' | 'json' }) => {
-      await passOn(options, ['ls', `--output=${options.output}`]);
+      await runInContainer(options, ['ls', `--output=${options.output}`]);
       const { listImages } = await import('../image/image-list.ts');
       await listImages(resolvePlace(options).dataDir, options.output);
       process.exit();
@@ -49,7 +49,7 @@ function pull(): Command {
     .argument('<name...>', 'images to pull, such as postgres:17 or ghcr.io/owner/app@sha256:…')
     .description('pull images from their registries')
     .action(async (names: string[], options: PlaceOptions) => {
-      await passOn(options, ['pull', '--', ...names]);
+      await runInContainer(options, ['pull', '--', ...names]);
       const { pullImages } = await import('../image/image-pull.ts');
       process.exit(await pullImages(resolvePlace(options).dataDir, names));
     });
@@ -78,7 +78,7 @@ function remove(): Command {
     .argument('<name...>', 'names or IDs of the images')
     .description('remove images that no container uses')
     .action(async (names: string[], options: PlaceOptions) => {
-      await passOn(options, ['rm', '--', ...names]);
+      await runInContainer(options, ['rm', '--', ...names]);
       const { removeImages } = await import('../image/image-remove.ts');
       await removeImages(resolvePlace(options).dataDir, names);
       process.exit();
@@ -90,7 +90,7 @@ function prune(): Command {
     .description('remove untagged images that no container uses')
     .option('-a, --all', 'also remove tagged images that no container uses', false)
     .action(async (options: PlaceOptions & { all: boolean }) => {
-      await passOn(options, ['prune', ...(options.all ? ['--all'] : [])]);
+      await runInContainer(options, ['prune', ...(options.all ? ['--all'] : [])]);
       const { pruneImages } = await import('../image/image-remove.ts');
       await pruneImages(resolvePlace(options).dataDir, options.all);
       process.exit();

@@ -12,9 +12,9 @@ export function runCommand(): Command {
     .addOption(dataDirOption())
     .option('-n, --namespace <name>', 'namespace in which short DNS names are resolved', 'default')
     .action(async (argv: string[], options: PlaceOptions & { namespace: string }) => {
-      const { passOn } = await import('../../host/container/run-in-container.ts');
+      const { runInContainer } = await import('../../host/container/run-in-container.ts');
       const words = ['run', `--namespace=${options.namespace}`, '--', ...argv];
-      await passOn(resolvePlace(options).dataDir, words);
+      await runInContainer(resolvePlace(options).dataDir, words);
       const { run } = await import('../../host/network/run-in-network.ts');
       await run({ ...options, ...resolvePlace(options), argv });
     });

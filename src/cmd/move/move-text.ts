@@ -28,7 +28,7 @@ export function eventText(event: MoveEvent): string {
   if (event.type !== 'copied') {
     const words = {
       copies: 'copying',
-      'hands-over': 'hands over',
+      'operations-over': 'operations over',
       stops: 'stops',
       stays: 'restarts in its previous cluster',
     };

@@ -10,11 +10,11 @@ import type { KubeconfigConnection } from '../../client/connection/kubeconfig.ts
 import type { ClusterOptions } from '../../client/open-cluster.ts';
 import { openCluster } from '../../host/cluster/open-cluster.ts';
 import { programPath } from '../../host/program-path.ts';
-import type { Hands } from '../../multicluster/move/pod-operations.ts';
+import type { PodOperations } from '../../multicluster/move/pod-operations.ts';
 import { move } from '../../multicluster/move/move.ts';
 import { forecastOf } from '../../multicluster/move/plan/forecast.ts';
 import type { Wishes } from '../../multicluster/move/plan/obstacles.ts';
-import { podHands } from '../../multicluster/move/helper-pod-operations.ts';
+import { helperPodOperations } from '../../multicluster/move/helper-pod-operations.ts';
 import { preview } from '../../multicluster/move/preview.ts';
 import { readSide, type Site } from '../../multicluster/move/site.ts';
 import type { Journey } from '../../multicluster/move/situation.ts';
@@ -68,8 +68,8 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   const work = { signal: untilInterrupted(), warn: warnOnce, image, timeoutMs: options.timeout };
   const agent = readFileSync(programPath('move-agent'));
   const clusterOf = (site: Site) => (site === first ? here : there);
-  const hands = podHands({ ...work, clusterOf, set: name, agent, onPassed });
-  if (options.plan) return await printPlan(journey, wishes, hands);
+  const operations = helperPodOperations({ ...work, clusterOf, set: name, agent, onPassed });
+  if (options.plan) return await printPlan(journey, wishes, operations);
 
   // It also keeps the process alive, which timers of the system clock do not.
   setInterval(() => {
@@ -78,7 +78,7 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   const arrival = await move(journey, {
     ...work,
     ...wishes,
-    hands,
+    operations,
     clock: systemClock,
     mover: `${hostname()}-${process.pid}-${nameSuffix(systemRandom)}`,
     tell(event) {
@@ -90,8 +90,8 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   print(arrivalText(journey, left));
 }
 
-async function printPlan(journey: Journey, wishes: Wishes, hands: Hands): Promise<void> {
-  const seen = await preview(journey, wishes, hands);
+async function printPlan(journey: Journey, wishes: Wishes, operations: PodOperations): Promise<void> {
+  const seen = await preview(journey, wishes, operations);
   if (!seen)
     return print(
       `${journey.name.name} already runs in ${journey.to.name}; there is nothing to move\n`,

@@ -1,11 +1,11 @@
-// Who is let in: the browser that has opened a link of ours, from our own page, and nobody else.
+// Admits only the browser that has opened one of our links, and only from our own page.
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Random } from '../../base/random.ts';
 
 const COOKIE = 'ordinal-ui';
 
-export class Gate {
+export class Login {
   /**
    * Browsers send a cookie to every port of a host, also to a forwarded one of some pod. So the
    * page lives below a path that nobody guesses, and the cookie is for that path alone.

@@ -6,7 +6,7 @@ import type { Duplex } from 'node:stream';
 import { gunzipSync } from 'node:zlib';
 import { OrdinalError, systemErrorCode } from '../../base/errors.ts';
 import type { Random } from '../../base/random.ts';
-import { Gate, isOwnAddress } from './login.ts';
+import { Login, isOwnAddress } from './login.ts';
 
 export interface PageServerOptions {
   /** 0: any. */
@@ -48,7 +48,7 @@ const TYPES: Readonly<Record<string, string>> = {
 
 /** Throws OrdinalError `ORD_UI_PORT`. */
 export async function startPageServer(options: PageServerOptions): Promise<PageServer> {
-  const gate = new Gate(options.random);
+  const gate = new Login(options.random);
   const server = createServer((request, response) => answer(request, response, { gate, options }));
   let onSocket: PageServer['onSocket'] = () => {};
   const listener = new Promise<OnSocket>((resolve) => (onSocket = resolve));
@@ -86,7 +86,7 @@ export async function startPageServer(options: PageServerOptions): Promise<PageS
 function answer(
   { headers, method, url = '' }: IncomingMessage,
   response: ServerResponse,
-  { gate, options }: { gate: Gate; options: PageServerOptions },
+  { gate, options }: { gate: Login; options: PageServerOptions },
 ): void {
   const refuse = (code: number, text: string) => {
     response.writeHead(code, { ...HEADERS, 'content-type': 'text/plain' }).end(`${text}\n`);

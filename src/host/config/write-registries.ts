@@ -7,7 +7,7 @@ import type { DataDirectory } from '../directory/data-directory.ts';
 const MARK = '# Written by `ordinal up --config`, and replaced by the next one.\n';
 
 /** Empty: the file names none. Throws OrdinalError `ORD_CONFIG` where the user has written one. */
-export function placeRegistries({ root }: DataDirectory, text: string): void {
+export function writeRegistries({ root }: DataDirectory, text: string): void {
   const path = join(root, 'registries.yaml');
   if (!existsSync(path) || readFileSync(path, 'utf8').startsWith(MARK)) {
     if (text === '') rmSync(path, { force: true });

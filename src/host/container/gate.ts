@@ -28,14 +28,14 @@ export function createGate(options: GateOptions): Server {
     client.on('error', drop).on('end', drop).setTimeout(SILENCE_MS, drop);
     client.once('data', (first: Buffer) => {
       client.off('end', drop).pause().unshift(first);
-      if (first[0] === HANDSHAKE) return passOn(client, options.apiPort());
+      if (first[0] === HANDSHAKE) return runInContainer(client, options.apiPort());
       plain.emit('connection', client);
       client.resume();
     });
   });
 }
 
-function passOn(client: Socket, port: number | undefined): void {
+function runInContainer(client: Socket, port: number | undefined): void {
   if (port === undefined) return void client.destroy();
   const api = connect({ host: '127.0.0.1', port, allowHalfOpen: true, noDelay: true });
   api.on('error', () => client.destroy());

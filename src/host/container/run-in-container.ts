@@ -1,4 +1,4 @@
-// Commands that work on the files and the network of a cluster run where those are.
+// Runs the commands that need the files or the network of a cluster inside its container.
 import { once } from 'node:events';
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
@@ -31,7 +31,7 @@ async function runningContainer(dataDir: string): Promise<Running | undefined> {
 }
 
 /** For a cluster in a container: runs `ordinal WORDS` there, and ends this process as that ends. */
-export async function passOn(dataDir: string, words: readonly string[]): Promise<void> {
+export async function runInContainer(dataDir: string, words: readonly string[]): Promise<void> {
   const running = await runningContainer(dataDir);
   if (running) process.exit(await execute(running, words));
 }

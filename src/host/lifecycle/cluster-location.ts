@@ -1,4 +1,4 @@
-// Which cluster is meant: by its name, or by the folder of its data.
+// Finds the cluster that the user means, by its name or by its data directory.
 import { accessSync, constants } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { systemErrorCode } from '../../base/errors.ts';

@@ -4,7 +4,7 @@ import { readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { sleep, steadyMs, systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
-import { placeRegistries } from '../config/write-registries.ts';
+import { writeRegistries } from '../config/write-registries.ts';
 import { commandRunner } from '../../node/runtime/command-runner.ts';
 import { IS_LINUX, isRunning, signalProcess } from '../process/known-process.ts';
 import { removeClusterNamespace } from '../../node/runtime/sandbox/cluster-namespace.ts';
@@ -82,7 +82,7 @@ export async function down({ dataDir, wipe, now }: DownOptions): Promise<Stopped
   if (wipe) {
     await announceVolumes(directory);
     await wipePodFiles(directory);
-    placeRegistries(directory, '');
+    writeRegistries(directory, '');
     removeData(directory);
   }
   releaseDirectory(found.held);

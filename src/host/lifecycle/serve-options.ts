@@ -7,7 +7,7 @@ import type { Resolver } from '../../net/dns/forwarder.ts';
 import type { DnsListener } from '../../net/dns/server.ts';
 import type { HttpSettings } from '../../embedded/http-routing.ts';
 import type { Layout } from '../../embedded/layout.ts';
-import type { DoorSockets } from '../../net/services/listener-sockets.ts';
+import type { ListenerSockets } from '../../net/services/listener-sockets.ts';
 import type { MachineDns } from '../../net/control-channel.ts';
 import type { AccessPolicy } from '../../net/egress/plan/access.ts';
 import type { ImageChannel } from '../../node/image/image-messages.ts';
@@ -71,7 +71,7 @@ export interface ServeOptions {
 /** The machine's network, for a server that lives in the cluster's. */
 export interface Outside {
   readonly dial: OutsideDialer;
-  readonly listen: DoorSockets['listen'];
+  readonly listen: ListenerSockets['listen'];
   /** Has the network process started there. */
   startNetworkProcess(): void;
   /** To a program that pulls images there. */

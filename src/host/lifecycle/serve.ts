@@ -45,7 +45,7 @@ import {
 import { agentAddress, cutOffPods, rejoinPods } from '../../node/runtime/sandbox/cut-off.ts';
 import { createMachineHttp, type MachineHttp } from '../network/http-settings.ts';
 import type { createLinkCarrier } from '../../multicluster/link/tunnel/tunnel-carrier.ts';
-import { createPlainTraffic, PLAIN_POLICIES } from '../../net/services/process-node-ports.ts';
+import { createProcessNodePorts, PLAIN_POLICIES } from '../../net/services/process-node-ports.ts';
 import { createPodNetworking, type PodNetworking } from '../network/pod-networking.ts';
 import { endAbsentNodes } from './absent-nodes.ts';
 import { createAuditFile, type AuditFile } from './audit-file.ts';
@@ -130,7 +130,7 @@ export async function serve(
     dialOutside: outside?.dial,
     moreAuthorities: moreAuthorities(options.moreAuthorities),
     dns: { ...(await dnsSettings(options, outside)), ...network?.dns },
-    traffic: inNamespace || nodes.length === 0 ? network?.traffic : createPlainTraffic(),
+    traffic: inNamespace || nodes.length === 0 ? network?.traffic : createProcessNodePorts(),
     policies: inNamespace || nodes.length === 0 ? network?.policies : PLAIN_POLICIES,
     images: outside && nodeImages(options, { directory, outside, logger }),
     imageMode: options.images === 'host' ? 'machine' : 'images',

@@ -10,7 +10,7 @@ import {
 } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { ordinalCommand } from '../shell/printed-commands.ts';
 import { chooseRuntime } from '../machine/choose-runtime.ts';
-import { placeRegistries } from '../config/write-registries.ts';
+import { writeRegistries } from '../config/write-registries.ts';
 import type { Announcement } from './announcement.ts';
 import { applyAtLogin, assertStartsAtLogin } from './at-login.ts';
 import {
@@ -111,7 +111,7 @@ async function reportRunning(
     rememberAtLogin(directory, options.atLogin === true);
     applyAtLogin(directory, options.atLogin);
   }
-  if (options.registries !== undefined) placeRegistries(directory, options.registries);
+  if (options.registries !== undefined) writeRegistries(directory, options.registries);
   const known = record.options?.['emulatedVersion'];
   const version = typeof known === 'string' ? known : options.emulatedVersion;
   await report(readyMessage(record), { options, directory, version, isOld: true });
@@ -173,7 +173,7 @@ async function start({ options, directory, held, logger }: StartOptions): Promis
   const runtime = await chooseRuntime(options, directory, logger);
   if (runtime.name === 'sandbox') shareImages(directory, { isOwner: true });
   protectDirectory(directory, runtime.name === 'process' && process.geteuid?.() === 0);
-  if (options.registries !== undefined) placeRegistries(directory, options.registries);
+  if (options.registries !== undefined) writeRegistries(directory, options.registries);
   const { port, dnsPort } = await choosePorts(options, directory);
   const common = serveOptions({ options, directory, held, runtime });
   const version = options.emulatedVersion;

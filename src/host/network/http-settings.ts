@@ -40,9 +40,9 @@ export function createMachineHttp(
         tell();
       },
       async loadFront(issue) {
-        const { createHttpFront } = await import('../../net/ingress/proxy/http-proxy.ts');
+        const { createHttpProxy } = await import('../../net/ingress/proxy/http-proxy.ts');
         const { listen } = outside ?? machineSockets;
-        return createHttpFront({ listen, issue, resolve, clock: systemClock });
+        return createHttpProxy({ listen, issue, resolve, clock: systemClock });
       },
     },
     ports: () => ports,

@@ -31,7 +31,7 @@ import type {
 } from '../../net/services/traffic-feeder.ts';
 import { controlPath, endLostProcess } from './network-files.ts';
 
-export interface NetworkLinkOptions {
+export interface NetworkProcessClientOptions {
   /** Where the cluster namespace keeps its holder's identity. */
   readonly runtimeDir: string;
   /** Is this the build of the network process that would be started now? */
@@ -51,7 +51,7 @@ export interface NetworkLinkOptions {
   readonly logger: Logger;
 }
 
-export interface NetworkLink extends ZoneFollower, TrafficFollower {
+export interface NetworkProcessClient extends ZoneFollower, TrafficFollower {
   /** There is a pod, or will be: it needs names and the way out. */
   want(): void;
   /** Whether the kernel carries what pods ask Services for. */
@@ -72,12 +72,12 @@ const START_MS_MAX = 30_000;
 const STEADY_MS = 10_000;
 const AGAIN_MS = 1000;
 
-export function createNetworkLink(options: NetworkLinkOptions): NetworkLink {
+export function createNetworkProcessClient(options: NetworkProcessClientOptions): NetworkProcessClient {
   return new Link(options);
 }
 
-class Link implements NetworkLink {
-  readonly #options: NetworkLinkOptions;
+class Link implements NetworkProcessClient {
+  readonly #options: NetworkProcessClientOptions;
   readonly #path: string;
   #content: (() => ZoneContent) | undefined;
   #traffic: (() => TrafficContent) | undefined;
@@ -94,7 +94,7 @@ class Link implements NetworkLink {
   #servedMs = 0;
   #timer: Timer | undefined;
 
-  constructor(options: NetworkLinkOptions) {
+  constructor(options: NetworkProcessClientOptions) {
     this.#options = options;
     this.#path = controlPath(options.runtimeDir);
   }

@@ -8,7 +8,7 @@ import type { Logger } from '../../base/logger.ts';
 const FOLDER = 'wanted';
 
 /** Calls `want` for every wish. */
-export function heedWishes(runtimeDir: string, logger: Logger, want: () => void): void {
+export function watchNetworkRequests(runtimeDir: string, logger: Logger, want: () => void): void {
   const folder = join(runtimeDir, FOLDER);
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -23,7 +23,7 @@ export function heedWishes(runtimeDir: string, logger: Logger, want: () => void)
 }
 
 /** False: there was never a server that would heed it. */
-export function wishForNetwork(runtimeDir: string): boolean {
+export function requestNetwork(runtimeDir: string): boolean {
   const folder = join(runtimeDir, FOLDER);
   if (!existsSync(folder)) return false;
   const file = join(folder, `${process.pid}`);

@@ -15,12 +15,12 @@ import type { ResolveOptions } from '../../net/dns/resolve.ts';
 import { answerConnection, answerDatagrams } from '../../net/dns/server.ts';
 import { Zone } from '../../net/dns/zone.ts';
 import type { MachineDns, Orders } from '../../net/control-channel.ts';
-import type { DoorSockets } from '../../net/services/listener-sockets.ts';
-import { LINK_DOOR } from '../../net/transport/flow.ts';
+import type { ListenerSockets } from '../../net/services/listener-sockets.ts';
+import { LINK_LISTENER } from '../../net/transport/flow.ts';
 import { acceptForRelay } from '../../net/transport/relay.ts';
-import type { Services, ServicesOptions } from '../../net/services/service-proxy.ts';
-import { createSocksWay } from '../../net/services/socks-dialer.ts';
-import { openWayOut } from '../../net/egress/egress.ts';
+import type { Services, ServiceProxyOptions } from '../../net/services/service-proxy.ts';
+import { createSocksDialer } from '../../net/services/socks-dialer.ts';
+import { openEgress } from '../../net/egress/egress.ts';
 import { hostDns } from '../../node/host-files.ts';
 import { parseResolvConf } from '../../node/plan/pod-dns.ts';
 import { DNS_SERVICE_ADDRESS, WAY_OUT_ADDRESS } from '../../node/runtime/cluster-network.ts';
@@ -68,7 +68,7 @@ export function machineDns(): MachineDns {
 export async function openNetworkService(
   runtimeDir: string,
   orders: Orders,
-  report: ServicesOptions['report'],
+  report: ServiceProxyOptions['report'],
 ): Promise<NetworkService> {
   const enter = enterClusterNamespace(runtimeDir);
   if (!enter)
@@ -86,7 +86,7 @@ export async function openNetworkService(
   const resolving = resolvingBy(() => zone, orders.domain);
   answerDatagrams(dnsSocket, resolving);
   const links = linksBy(dialers, plan.gateway);
-  const wayOut = openWayOut({
+  const egress = openEgress({
     clock: systemClock,
     random: systemRandom,
     policy: orders.policy,
@@ -106,30 +106,30 @@ export async function openNetworkService(
     takes: (pod) => takesQuestions(pod, resolving),
   });
   // The second because nearly every pod that leaves asks for it, and the first time takes long.
-  await Promise.all([wayOut.listen(DNS_PORT), wayOut.listen(HTTPS_PORT)]);
-  const socks = createSocksWay({
+  await Promise.all([egress.listen(DNS_PORT), egress.listen(HTTPS_PORT)]);
+  const socks = createSocksDialer({
     zone: () => zone,
     isInside: (address) => plan.isClusterAddress(address) || links.isLinked(address),
-    services: wayOut.services,
+    services: egress.services,
     onError: (error) => report(SOCKS, [error.message]),
   });
   return {
     async serve(next) {
       zone = zoneOf(next);
-      wayOut.allow(next.policy);
-      wayOut.services.serve(next.traffic);
+      egress.allow(next.policy);
+      egress.services.serve(next.traffic);
       socks.listen(next.socksPort);
       await leadOut(runner, { packets: true, names: true });
       return machineDns();
     },
-    redirect: (owner, traffic) => wayOut.services.redirect(owner, traffic),
-    setCarrier: (isKernel) => wayOut.services.setCarrier(isKernel),
+    redirect: (owner, traffic) => egress.services.redirect(owner, traffic),
+    setCarrier: (isKernel) => egress.services.setCarrier(isKernel),
     setLinked: links.set,
     rename: (owner, records) => zone.replace(owner, records),
     async retire() {
       dnsSocket.close();
       socks.listen(0);
-      await wayOut.retire();
+      await egress.retire();
     },
   };
 }
@@ -148,13 +148,13 @@ function linksBy(dialers: ReturnType<typeof podDialers>, nodeAddress: string) {
   let networks = [STAND_IN_NETWORK];
   return {
     nodeAddress,
-    dialDoor: () => dialers.dial(OWN_NAMESPACE, LINK_DOOR.port, LINK_DOOR.address),
+    dialDoor: () => dialers.dial(OWN_NAMESPACE, LINK_LISTENER.port, LINK_LISTENER.address),
     isLinked: (address: string) => networks.some((one) => inNetwork(address, one)),
     set: (linked: readonly string[]) => void (networks = [STAND_IN_NETWORK, ...linked]),
   };
 }
 
-function socketsOfNodes(options: Omit<NamespaceSocketsOptions, 'namespace'>): DoorSockets {
+function socketsOfNodes(options: Omit<NamespaceSocketsOptions, 'namespace'>): ListenerSockets {
   const sockets = namespaceSockets({ ...options, namespace: OWN_NAMESPACE });
   return {
     listen: ({ address, port }) => sockets.listen(port, address),

@@ -18,8 +18,8 @@ import {
 } from '../../net/services/kernel-traffic.ts';
 import type { CarriedPods } from '../../multicluster/link/tunnel/tunnel-carrier.ts';
 import { machineFile, RESOLV_CONF } from './machine-files.ts';
-import { createNetworkLink } from './network-process-client.ts';
-import { heedWishes } from './network-request.ts';
+import { createNetworkProcessClient } from './network-process-client.ts';
+import { watchNetworkRequests } from './network-request.ts';
 import { isCurrentProgram } from '../program-path.ts';
 import type { Outside, ServeOptions } from '../lifecycle/serve-options.ts';
 
@@ -43,7 +43,7 @@ export function createPodNetworking(
   const runner = commandRunner();
   const runtimeDir = dataDirectory(options.dataDir).runtime;
   const plan = clusterAddressPlan(runtimeDir);
-  const link = createNetworkLink({
+  const link = createNetworkProcessClient({
     runtimeDir,
     plan,
     isCurrent: (build) => isCurrentProgram('network-process', build),
@@ -70,7 +70,7 @@ export function createPodNetworking(
     isWanted = true;
     carry();
   };
-  heedWishes(runtimeDir, logger, want);
+  watchNetworkRequests(runtimeDir, logger, want);
   const traffic: TrafficFollower = {
     followTraffic(all, report) {
       content = all;

@@ -11,7 +11,7 @@ import { TOOL_PATH } from '../../node/runtime/command-runner.ts';
 import { dnsFile, writePodPrograms } from '../../node/runtime/process/pod-programs.ts';
 import { enterClusterNetwork } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
-import { wishForNetwork } from './network-request.ts';
+import { requestNetwork } from './network-request.ts';
 import { ordinalCommand } from '../shell/printed-commands.ts';
 import { assertNotOfRoot } from '../lifecycle/root-cluster.ts';
 import { placeArguments } from '../lifecycle/cluster-location.ts';
@@ -60,7 +60,7 @@ export async function run({ dataDir, namespace, argv }: RunOptions): Promise<nev
   }
   const files = writeFiles(namespace);
   const ids = enter.isOtherUser ? [process.getuid?.(), process.getgid?.()] : ['', ''];
-  const tries = wishForNetwork(runtime) ? WAY_OUT_TRIES : 0;
+  const tries = requestNetwork(runtime) ? WAY_OUT_TRIES : 0;
   const settings = [files, ...ids, tries].map(String);
   const script = ['sh', '-c', SCRIPT, 'ordinal', ...settings, ...argv];
   const [command = '', ...args] = [...enter.argv, 'unshare', '--mount', ...script];

@@ -1,4 +1,4 @@
-// What carries the bytes of links, as those who decide about them see it.
+// The interface between the link controller and the tunnels that carry the traffic.
 import type { Duplex } from 'node:stream';
 import type { LinkTunnel, TunnelState } from '../../api/multicluster/link-tunnel.ts';
 import type { Flow } from '../../net/transport/flow.ts';

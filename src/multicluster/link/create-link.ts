@@ -1,5 +1,5 @@
-// Links two clusters by their APIs: an account in each for the other, and between two of ours the
-// keys of a tunnel. Making a link again mends it, and gives the tunnel new keys.
+// Links two clusters through their APIs: each gets an account for the other, and two embedded
+// clusters also get the keys of a tunnel. Linking again repairs the link and replaces the keys.
 import type { Secret } from '../../api/generated/types.ts';
 import { isLoopback } from '../../api/meta/ip-address.ts';
 import { isJsonObject, keyOf, splitKey, uidOf } from '../../api/meta/object.ts';
@@ -51,7 +51,7 @@ const UP_MS_MAX = 20_000;
  * Resolves with the scope when a tunnel is up. Without `wanted`, an existing link keeps its scope.
  * Throws OrdinalError `ORD_LINK`, and the errors of the APIs.
  */
-export async function makeLink(
+export async function createLink(
   ownEnd: LinkEnd,
   otherEnd: LinkEnd,
   wanted?: LinkScope,

@@ -1,4 +1,4 @@
-// Judges what linked clusters ask for, by the objects of this one.
+// Decides whether a linked cluster may open a connection, by the objects of this cluster.
 import { serviceKeyOf } from '../../api/discovery/slices-of-service.ts';
 import { splitKey } from '../../api/meta/object.ts';
 import { serviceExports } from '../../api/multicluster/service-resources.ts';
@@ -12,7 +12,7 @@ import type { Admission } from './carrier.ts';
 const BY_ADDRESS = 'link-address';
 
 /** The source of a flow is as this cluster knows it. */
-export function createLinkGate(informers: InformerFactory): (flow: Flow) => Admission {
+export function createFlowAdmission(informers: InformerFactory): (flow: Flow) => Admission {
   const slices = informers.informer(endpointSlices);
   const exports = informers.informer(serviceExports);
   const serviceInformer = informers.informer(services);

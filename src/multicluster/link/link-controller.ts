@@ -1,5 +1,5 @@
-// Keeps a tunnel for each link that has one, says its state on the link's Secret, and is the
-// cluster set that these tunnels make.
+// Keeps a tunnel for each link, reports its state on the link's Secret, and provides the cluster set
+// that these tunnels form.
 import type { Duplex } from 'node:stream';
 import { carriedOver } from '../../api/core/node/pod-network.ts';
 import type { Secret } from '../../api/generated/types.ts';
@@ -26,9 +26,9 @@ import { watchObjects } from '../../client/watches.ts';
 import type { Flow } from '../../net/transport/flow.ts';
 import { exportsHere, readPeerNews, type PeerNews } from './plan/peer-exports.ts';
 import type { Admission, LinkCarrier, Tunnel, TunnelOptions } from './carrier.ts';
-import { createLinkGate } from './flow-admission.ts';
+import { createFlowAdmission } from './flow-admission.ts';
 
-export interface LinkKeeperOptions extends Pick<TunnelOptions, 'api'> {
+export interface LinkControllerOptions extends Pick<TunnelOptions, 'api'> {
   readonly carrier: LinkCarrier;
   /** Of this cluster while it has no link. */
   readonly name: string;
@@ -50,9 +50,9 @@ interface Kept {
 /** Names outlast a connection that drops and comes back: programs remember that one was missing. */
 const ENDPOINTS_KEPT_MS = 5000;
 
-export class LinkKeeper implements ClusterSet, Runnable {
+export class LinkController implements ClusterSet, Runnable {
   readonly #context: ControllerContext;
-  readonly #options: LinkKeeperOptions;
+  readonly #options: LinkControllerOptions;
   readonly #secrets: Informer<Secret>;
   readonly #controller: Controller;
   readonly #admit: (flow: Flow) => Admission;
@@ -62,11 +62,11 @@ export class LinkKeeper implements ClusterSet, Runnable {
   readonly #listeners = new Set<(keys?: readonly string[]) => void>();
   #leaveFlows: (() => void) | undefined;
 
-  constructor(context: ControllerContext, options: LinkKeeperOptions) {
+  constructor(context: ControllerContext, options: LinkControllerOptions) {
     this.#context = context;
     this.#options = options;
     this.#secrets = context.informers.informer(secrets, LINK_SECRETS);
-    this.#admit = createLinkGate(context.informers);
+    this.#admit = createFlowAdmission(context.informers);
     this.#controller = createController({
       ...context,
       informers: [],

@@ -6,7 +6,7 @@ import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { bringObjects, portableOf } from './bring-objects.ts';
 import { copyOrderOf } from './copy-order.ts';
-import type { Hands } from './pod-operations.ts';
+import type { PodOperations } from './pod-operations.ts';
 import { heldOwnersOf } from './plan/held-owners.ts';
 import { emptyTwin } from './plan/new-objects.ts';
 import { obstaclesOf, remarksOn, sharedClaims } from './plan/obstacles.ts';
@@ -27,7 +27,7 @@ import { changeSet, placeOf, readSet, setsAt } from './site.ts';
 import { surveyOf, type Route } from './survey.ts';
 
 export interface Beginning extends Wishes {
-  readonly hands: Hands;
+  readonly operations: PodOperations;
   readonly mover: string;
   readonly warn: (message: string) => void;
 }
@@ -39,7 +39,7 @@ export function refuseObstacles(survey: Survey, wishes: Wishes): void {
 }
 
 /** Throws with the server's reason if either cluster would refuse a pod of the move. */
-export async function checkAdmission(route: Route, survey: Survey, hands: Hands): Promise<void> {
+export async function checkAdmission(route: Route, survey: Survey, operations: PodOperations): Promise<void> {
   const { source, target } = survey;
   const record = { own: heldFieldsOf(source.set), shared: sharedClaims(survey) };
   // The user may have prepared a set with another template there.
@@ -47,7 +47,7 @@ export async function checkAdmission(route: Route, survey: Survey, hands: Hands)
   const to = { site: route.to, set: (isPrepared && target.set) || source.set };
   const from = { ...source, site: route.from };
   for (const ordinal of membersOf(record)) {
-    await hands.checkAdmission(copyOrderOf({ from, to, record }, ordinal));
+    await operations.checkAdmission(copyOrderOf({ from, to, record }, ordinal));
   }
 }
 
@@ -56,7 +56,7 @@ export async function begin(route: Route, set: AnySet, options: Beginning): Prom
   const { from, to, name } = route;
   const survey = await surveyOf(route, set);
   refuseObstacles(survey, options);
-  await checkAdmission(route, survey, options.hands);
+  await checkAdmission(route, survey, options.operations);
   const there = survey.target.set;
   // A manifest that was applied there since the last move may have changed its template.
   const isReapplied = there && askedOf(there).length > 0;

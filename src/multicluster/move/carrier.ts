@@ -7,7 +7,7 @@ import { portable } from '../../backup/kept-objects.ts';
 import { steadyMs, type Clock } from '../../base/clock.ts';
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import { copyOrderOf, type CopyRoute } from './copy-order.ts';
-import type { Copy, Hands } from './pod-operations.ts';
+import type { Copy, PodOperations } from './pod-operations.ts';
 import { claimFor, roomOf } from './plan/new-objects.ts';
 import type { Passage, Progress, View } from './plan/view.ts';
 import { isCopyOf } from './plan/obstacles.ts';
@@ -22,7 +22,7 @@ const EARLY_PASSES_MAX = 6;
 const LAST_PASSES_MAX = 5;
 
 export interface CarrierOptions {
-  readonly hands: Hands;
+  readonly operations: PodOperations;
   readonly clock: Clock;
   readonly storageClass?: string | undefined;
   readonly warn: (message: string) => void;
@@ -58,7 +58,7 @@ export class Carrier {
       for (const claim of order.claims) {
         await this.#provide(claim, { site: sites[to], view, to, ordinal });
       }
-      this.#copies.push(await this.#options.hands.open(order));
+      this.#copies.push(await this.#options.operations.open(order));
     }
     this.state = 'open';
   }
@@ -67,7 +67,7 @@ export class Carrier {
   async tryOut(sites: Record<Side, Site>, view: View, { from, ordinals }: Passage): Promise<void> {
     const orders = ordinals.map((ordinal) => copyOrderOf(routeOf(sites, view, from), ordinal));
     for (const order of orders)
-      if (order.claims.length > 0) await this.#options.hands.tryOut(order);
+      if (order.claims.length > 0) await this.#options.operations.tryOut(order);
     this.isTriedOut = true;
   }
 

@@ -25,12 +25,12 @@ import { runningUserOf } from '../../volume-copy/running-user.ts';
 import { checkTools } from '../../volume-copy/volume-archive.ts';
 import type { Work } from '../../volume-copy/work.ts';
 import { runHook } from '../../workload/run-hook.ts';
-import type { Copy, CopyOrder, Hands } from './pod-operations.ts';
+import type { Copy, CopyOrder, PodOperations } from './pod-operations.ts';
 import { COPIES_FOR } from './plan/claim-users.ts';
 import type { Site } from './site.ts';
 import { checkTarget } from './target-admission.ts';
 
-export interface PodHandsOptions extends Work {
+export interface HelperPodOptions extends Work {
   readonly clusterOf: (site: Site) => OpenCluster;
   readonly set: SetName;
   /** The text of the bundled agent. */
@@ -48,7 +48,7 @@ type Role = 'send' | 'receive';
 
 const markOf = ({ kind, name }: SetName) => fnv32(`${kind}/${name}`).toString(16);
 
-export function podHands(options: PodHandsOptions): Hands {
+export function helperPodOperations(options: HelperPodOptions): PodOperations {
   const { clusterOf, set, signal } = options;
   const requestsOf = helperRequests(options);
   return {
@@ -91,7 +91,7 @@ export function podHands(options: PodHandsOptions): Hands {
   };
 }
 
-function helperRequests({ clusterOf, set }: PodHandsOptions) {
+function helperRequests({ clusterOf, set }: HelperPodOptions) {
   /** By member. One that has been stopped cannot be asked any more. */
   const users = new Map<string, ReturnType<typeof runningUserOf>>();
   return ({ claims, from, to }: CopyOrder): Record<Role, HelperRequest> => {
@@ -118,7 +118,7 @@ function helperRequests({ clusterOf, set }: PodHandsOptions) {
 
 async function openCopy(
   order: CopyOrder,
-  options: PodHandsOptions & { readonly requests: Record<Role, HelperRequest> },
+  options: HelperPodOptions & { readonly requests: Record<Role, HelperRequest> },
 ): Promise<Copy> {
   const closing = new AbortController();
   const work = { ...options, signal: AbortSignal.any([options.signal, closing.signal]) };
@@ -183,7 +183,7 @@ exec node --max-semi-space-size=4 -e '${load}' ${role} /volumes`;
 /** Starts both agents; returns what makes a pass. */
 function connect(
   ends: { sender: Helper; receiver: Helper; claims: readonly string[] },
-  { agent, onPassed }: PodHandsOptions,
+  { agent, onPassed }: HelperPodOptions,
 ): Copy['pass'] {
   const [toSender, toReceiver, answers] = [new PassThrough(), new PassThrough(), new PassThrough()];
   const into = (stream: PassThrough) => (piece: Buffer) => {
@@ -208,7 +208,7 @@ function connect(
   // The next pass is told.
   broken.catch(() => {});
   const frames = readFrames(answers);
-  /** Hands on what the receiver has, until it says something else. */
+  /** PodOperations on what the receiver has, until it says something else. */
   const answer = async (): Promise<PassResult | undefined> => {
     for (;;) {
       const next = await frames.next();

@@ -19,7 +19,7 @@ import { begin } from './begin.ts';
 import { bringObjects } from './bring-objects.ts';
 import { Carrier, type Pass } from './carrier.ts';
 import { end, endAtHome } from './end.ts';
-import type { Hands } from './pod-operations.ts';
+import type { PodOperations } from './pod-operations.ts';
 import { anotherMover, lock } from './lock.ts';
 import { drainHold } from './plan/new-objects.ts';
 import { nextStep } from './plan/next-step.ts';
@@ -43,12 +43,12 @@ import { surveyOf } from './survey.ts';
 export type MoveEvent =
   | { readonly type: 'waits'; readonly what: string }
   | ({ readonly type: 'copied'; readonly pods: string[]; readonly isLast: boolean } & Pass)
-  | { readonly type: 'copies' | 'hands-over' | 'stops' | 'stays'; readonly pods: string[] }
+  | { readonly type: 'copies' | 'operations-over' | 'stops' | 'stays'; readonly pods: string[] }
   | { readonly type: 'updated'; readonly fields: readonly string[]; readonly at: string }
   | { readonly type: 'starts'; readonly pods: string[]; readonly at: string };
 
 export interface MoveOptions extends Work, Wishes {
-  readonly hands: Hands;
+  readonly operations: PodOperations;
   readonly clock: Clock;
   /** Differs from that of any other command. */
   readonly mover: string;
@@ -187,8 +187,8 @@ class Mover {
       }
     }
     if (this.#isFenced) return true;
-    const { hands } = this.#options;
-    const answers = await Promise.all([hands.fence(sites.home), hands.fence(sites.away)]);
+    const { operations } = this.#options;
+    const answers = await Promise.all([operations.fence(sites.home), operations.fence(sites.away)]);
     this.#isFenced = answers.every(Boolean);
     if (!this.#isFenced)
       await this.#wait('the pods of an earlier copy are gone', { isUrgent: true });
@@ -348,11 +348,11 @@ class Mover {
     { sites, sets }: UnderWay,
     step: Extract<Step, { type: 'hand-over' }>,
   ): Promise<void> {
-    const { hands, clock, tell, warn } = this.#options;
+    const { operations, clock, tell, warn } = this.#options;
     const { side, pod, hook } = step;
-    tell({ type: 'hands-over', pods: [nameOf(pod)] });
+    tell({ type: 'operations-over', pods: [nameOf(pod)] });
     try {
-      await hands.runHook(sites[side], { set: sets[side], pod, hook });
+      await operations.runHook(sites[side], { set: sets[side], pod, hook });
       this.#handedOver = { uid: uidOf(pod), atMs: steadyMs(clock) };
     } catch (error) {
       this.#signal.throwIfAborted();

@@ -1,4 +1,4 @@
-// What a move does inside pods: the narrow waist between its decisions and real processes.
+// The operations that a move performs inside pods. The simulation replaces them.
 import type { PersistentVolumeClaim } from '../../api/generated/types.ts';
 import type { PassResult } from '../../volume-copy/agent/frames.ts';
 import type { Member } from '../../volume-copy/plan/member.ts';
@@ -27,7 +27,7 @@ export interface Copy {
   close(): Promise<void>;
 }
 
-export interface Hands {
+export interface PodOperations {
   /** Ends the copies of all earlier commands. False: one may still write. */
   fence(site: Site): Promise<boolean>;
   /** Asks by dry runs whether both clusters admit the pods. Throws with the server's reason. */

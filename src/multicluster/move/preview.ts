@@ -2,7 +2,7 @@
 import { nameOf } from '../../api/meta/object.ts';
 import { checkAdmission, refuseObstacles } from './begin.ts';
 import { copyOrderOf } from './copy-order.ts';
-import type { Hands } from './pod-operations.ts';
+import type { PodOperations } from './pod-operations.ts';
 import type { ForecastFacts } from './plan/forecast.ts';
 import { remarksOn, sharedClaims, type Wishes } from './plan/obstacles.ts';
 import { heldFieldsOf, membersAt, membersOf, otherSide } from '../../api/ordinal/move-record.ts';
@@ -20,7 +20,7 @@ export interface Preview extends Pick<ForecastFacts, 'side' | 'record' | 'ordina
 export async function preview(
   journey: Journey,
   wishes: Wishes,
-  hands: Hands,
+  operations: PodOperations,
 ): Promise<Preview | undefined> {
   const situation = await situationOf(journey);
   if (situation.type === 'under-way') {
@@ -30,7 +30,7 @@ export async function preview(
     const side = await readSide(sites[from], sets[from]);
     const to = { site: sites[goal], set: sets[goal] };
     for (const ordinal of left) {
-      await hands.checkAdmission(
+      await operations.checkAdmission(
         copyOrderOf({ from: { ...side, site: sites[from] }, to, record }, ordinal),
       );
     }
@@ -46,7 +46,7 @@ export async function preview(
   const { set } = situation;
   const survey = await surveyOf(journey, set);
   refuseObstacles(survey, wishes);
-  await checkAdmission(journey, survey, hands);
+  await checkAdmission(journey, survey, operations);
   const own = heldFieldsOf(set);
   const record = { own, shared: sharedClaims(survey), isAtOnce: wishes.isAtOnce === true };
   const service = survey.canExport && set.spec?.serviceName;

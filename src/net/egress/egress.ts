@@ -1,11 +1,11 @@
-// The way out of the cluster, for processes that live in the machine's network: joins the packets
-// of pods, the decision where they may go, and the sockets that carry them on.
+// Egress from pods, run in the machine's network. It receives their packets, decides where they
+// may go, and opens the sockets that carry them.
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import type { Server, Socket } from 'node:net';
 import { steadyMs, type Clock } from '../../base/clock.ts';
 import type { Random } from '../../base/random.ts';
 import { dialFirst } from '../transport/dial.ts';
-import { LinkedWay } from './linked-egress.ts';
+import { LinkedEgress } from './linked-egress.ts';
 import { createListeners } from './egress-listeners.ts';
 import { isFirst } from './packet.ts';
 import {
@@ -15,13 +15,13 @@ import {
   type AccessDecision,
   type Destination,
 } from './plan/access.ts';
-import { createServices, type Services, type ServicesOptions } from '../services/service-proxy.ts';
+import { createServiceProxy, type Services, type ServiceProxyOptions } from '../services/service-proxy.ts';
 import { createTcpGateway } from './tcp-gateway.ts';
 import { createUdpGateway } from './udp-gateway.ts';
 import { openWire, type WireAddresses } from './packet-socket.ts';
 
-export interface WayOutOptions extends Pick<
-  ServicesOptions,
+export interface EgressOptions extends Pick<
+  ServiceProxyOptions,
   'report' | 'nodeSockets' | 'isOfNode'
 > {
   readonly clock: Clock;
@@ -49,7 +49,7 @@ export interface WayOutOptions extends Pick<
   readonly takes: (pod: Socket) => boolean;
 }
 
-export interface WayOut {
+export interface Egress {
   readonly services: Pick<Services, 'serve' | 'redirect' | 'connect' | 'setCarrier'>;
   /** Accepts connections to `port` beforehand, which else begins with the first. */
   readonly listen: (port: number) => Promise<void>;
@@ -64,7 +64,7 @@ export interface WayOut {
 /** Interfaces come and go seldom, and asking for them costs more than a connection. */
 const ADDRESSES_MS = 1000;
 
-export function openWayOut(options: WayOutOptions): WayOut {
+export function openEgress(options: EgressOptions): Egress {
   const { clock } = options;
   let { policy } = options;
   const ownAddresses = remembered(options);
@@ -78,13 +78,13 @@ export function openWayOut(options: WayOutOptions): WayOut {
     else if (!services.takes(packet)) udp.onDatagram(packet);
   });
   const { hostAddress: address, links } = options;
-  const linked = new LinkedWay({ ...links, clock, wire });
+  const linked = new LinkedEgress({ ...links, clock, wire });
   const { isLinked } = links;
   const lead = (target: Destination, source = links.nodeAddress) =>
     isLinked(target.address)
       ? linked.connect({ ...target, protocol: 'tcp', source })
       : options.lead(target);
-  const services = createServices({ ...options, wire, address, connect: lead });
+  const services = createServiceProxy({ ...options, wire, address, connect: lead });
   const listeners = createListeners({
     open: (port) => options.listen(port),
     accept: (pod) => options.takes(pod) || tcp.accept(pod),
@@ -135,7 +135,7 @@ async function connectOutside(
   throw Object.assign(new Error('pods are not allowed to connect to the host'), { code: 'EACCES' });
 }
 
-function remembered({ clock, ownAddresses }: WayOutOptions): () => ReadonlySet<string> {
+function remembered({ clock, ownAddresses }: EgressOptions): () => ReadonlySet<string> {
   let known: ReadonlySet<string> = new Set();
   let readMs = -Infinity;
   return () => {

@@ -1,4 +1,4 @@
-// The network process's part in links: what pods send to other clusters goes to the server's door.
+// Sends the traffic for pods of linked clusters to the server, which has the tunnels.
 import type { Socket } from 'node:net';
 import { steadyMs, type Clock, type Timer } from '../../base/clock.ts';
 import { readMessages, withLength } from '../dns/tcp-messages.ts';
@@ -6,7 +6,7 @@ import { datagramOf, udpHeader, type Packet } from './packet.ts';
 import type { Wire } from './packet-socket.ts';
 import { askForFlow, failure, type Flow } from '../transport/flow.ts';
 
-export interface LinkedWayOptions {
+export interface LinkedEgressOptions {
   readonly clock: Clock;
   readonly wire: Pick<Wire, 'send'>;
   /** Connects to the door; throws Node's error. */
@@ -28,13 +28,13 @@ const FLOWS_MAX = 1024;
 /** More are dropped, as in a full queue. */
 const WAITING_BYTES_MAX = 256 * 1024;
 
-export class LinkedWay {
-  readonly #options: LinkedWayOptions;
+export class LinkedEgress {
+  readonly #options: LinkedEgressOptions;
   /** The longest silent first. */
   readonly #flows = new Map<string, Datagrams>();
   #sweep: Timer | undefined;
 
-  constructor(options: LinkedWayOptions) {
+  constructor(options: LinkedEgressOptions) {
     this.#options = options;
   }
 

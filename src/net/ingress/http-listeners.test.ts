@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { HttpDoors, type AskedPorts } from './http-listeners.ts';
+import { HttpListeners, type AskedPorts } from './http-listeners.ts';
 
 const ANY = 40_000;
 
@@ -14,7 +14,7 @@ function machine(asked: AskedPorts, taken: readonly number[] = []) {
     },
     stop: () => {},
   };
-  const doors = new HttpDoors({ front, asked, portMappings: [] }, (port) =>
+  const doors = new HttpListeners({ front, asked, portMappings: [] }, (port) =>
     claimed.has(port) ? 'a pod' : undefined,
   );
   return { doors, open, claimed };

@@ -2,13 +2,13 @@
 // by its number is opened with the first of them, and given up when a pod wants it.
 import { errorMessage, OrdinalError, systemErrorCode } from '../../base/errors.ts';
 import type { Entrance } from './plan/change-request.ts';
-import { LOOPBACK, type DoorPlan } from './plan/plan-ports.ts';
+import { LOOPBACK, type PortPlan } from './plan/plan-ports.ts';
 import { SCHEMES, usualPorts, type Scheme } from './plan/routes.ts';
 import type { PortMapping } from '../services/plan/map-ports.ts';
 
 export type Ports = Entrance['ports'];
 
-export interface HttpDoor {
+export interface HttpListener {
   readonly port: number;
   /** For all requests from now on. */
   serve(content: Pick<Entrance, 'site' | 'ports'>): void;
@@ -17,9 +17,9 @@ export interface HttpDoor {
 }
 
 /** Who carries the requests. */
-export interface HttpFront {
+export interface HttpProxy {
   /** Port 0 is any. Throws Node's error. */
-  open(at: Omit<DoorPlan, 'site'>): Promise<HttpDoor>;
+  open(at: Omit<PortPlan, 'site'>): Promise<HttpListener>;
   /** Ends all connections. */
   stop(): void;
 }
@@ -27,24 +27,24 @@ export interface HttpFront {
 /** Of each scheme the ports that the user has asked for: the first that is free, or none at all. */
 export type AskedPorts = Readonly<Partial<Record<Scheme, readonly number[] | undefined>>>;
 
-export interface DoorsOptions {
-  readonly front: HttpFront;
+export interface PortListenersOptions {
+  readonly front: HttpProxy;
   readonly asked: AskedPorts;
   readonly portMappings: readonly PortMapping[];
 }
 
-export class HttpDoors {
+export class HttpListeners {
   readonly #mappings: readonly PortMapping[];
-  readonly #front: HttpFront;
+  readonly #front: HttpProxy;
   readonly #asked: AskedPorts;
   /** Says who wants a port, if anybody does. */
   readonly #claimOn: (port: number) => string | undefined;
-  readonly #shared = new Map<Scheme, HttpDoor>();
-  readonly #own = new Map<string, HttpDoor>();
+  readonly #shared = new Map<Scheme, HttpListener>();
+  readonly #own = new Map<string, HttpListener>();
   readonly #closed = new Map<string, string>();
 
   constructor(
-    { front, asked, portMappings }: DoorsOptions,
+    { front, asked, portMappings }: PortListenersOptions,
     claimOn: (port: number) => string | undefined,
   ) {
     this.#mappings = portMappings;
@@ -89,8 +89,8 @@ export class HttpDoors {
   }
 
   /** Those at the own addresses of Gateways. False: some are to be tried again. */
-  async serveOwn(plans: readonly DoorPlan[]): Promise<boolean> {
-    const keyOf = ({ address, port, scheme }: DoorPlan) => `${scheme} ${address}:${port}`;
+  async serveOwn(plans: readonly PortPlan[]): Promise<boolean> {
+    const keyOf = ({ address, port, scheme }: PortPlan) => `${scheme} ${address}:${port}`;
     // Of two Gateways that ask for one address the older has it.
     const free = plans.filter(({ port }) => !this.#claimOn(port)).toReversed();
     const wanted = new Map(free.map((plan) => [keyOf(plan), plan]));

@@ -19,14 +19,14 @@ import { createController } from '../../client/controller.ts';
 import { createEventRecorder } from '../../client/event-recorder.ts';
 import { watchMapped } from '../../client/watches.ts';
 import { oldestFirst } from './plan/facts.ts';
-import { gatewayDoors, sharedSite } from './plan/plan-ports.ts';
+import { gatewayPorts, sharedSite } from './plan/plan-ports.ts';
 import { planGateways } from './plan/plan-gateways.ts';
 import { planIngress } from './plan/plan-ingress.ts';
-import { HttpDoors, type DoorsOptions, type Ports } from './http-listeners.ts';
+import { HttpListeners, type PortListenersOptions, type Ports } from './http-listeners.ts';
 import { createFactReader, type FactReader } from './read-facts.ts';
 import { StatusWriter, type Served } from './status-writer.ts';
 
-export interface HttpRoutingOptions extends DoorsOptions {
+export interface HttpRoutingOptions extends PortListenersOptions {
   /** Not to be had on the machine around a container. */
   readonly takenPorts: readonly number[];
   readonly arePodsPlain: boolean;
@@ -54,7 +54,7 @@ export function createHttpRouting(
   const facts = createFactReader(informers, { ...options, key: PLAN });
   const claimOn = (port: number) =>
     options.takenPorts.includes(port) ? 'the machine around the container' : facts.claimOn(port);
-  const doors = new HttpDoors(options, claimOn);
+  const doors = new HttpListeners(options, claimOn);
   const { watches, plan } = createPlanner(context, facts, options);
   let served: Served | undefined;
 
@@ -65,7 +65,7 @@ export function createHttpRouting(
     doors.serveShared((scheme) => sharedSite(scheme, next));
     options.onPorts(doors.ports);
     const areOpen = await doors.serveOwn(
-      next.gateways.flatMap((one) => gatewayDoors(one, doors.ports)),
+      next.gateways.flatMap((one) => gatewayPorts(one, doors.ports)),
     );
     served = next;
     controller.enqueue(STATUS);

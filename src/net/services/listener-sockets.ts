@@ -1,10 +1,10 @@
-// The sockets behind doors.ts: on the machine, or handed over from the network of the cluster.
+// The sockets of port-listeners.ts: on the machine, or passed in from the cluster's network.
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { Destination } from '../egress/plan/access.ts';
 
 /** Both throw Node's error. */
-export interface DoorSockets {
+export interface ListenerSockets {
   readonly listen: (at: Destination) => Promise<Server>;
   bind(at: Destination): Promise<UdpSocket>;
 }
@@ -17,7 +17,7 @@ export interface Datagram {
   readonly answer: (data: Buffer) => void;
 }
 
-export const machineSockets: DoorSockets = {
+export const machineSockets: ListenerSockets = {
   listen: ({ address, port }) =>
     new Promise((resolve, reject) => {
       const server = createServer().once('error', reject);
@@ -32,7 +32,7 @@ export const machineSockets: DoorSockets = {
 
 /** Returns how to close the port; throws Node's error. What it accepts is not read from yet. */
 export async function serveConnections(
-  sockets: DoorSockets,
+  sockets: ListenerSockets,
   at: Destination,
   onConnection: (client: Socket) => void,
 ): Promise<() => void> {
@@ -46,7 +46,7 @@ export async function serveConnections(
 
 /** The same for UDP. */
 export async function serveDatagrams(
-  sockets: DoorSockets,
+  sockets: ListenerSockets,
   at: Destination,
   onDatagram: (datagram: Datagram) => void,
 ): Promise<() => void> {

@@ -1,5 +1,5 @@
-// Ports of Services and pods where programs of the machine, or of the cluster's nodes, ask for
-// them: opened and closed as the plan changes. One that is taken is told, and tried again.
+// Opens and closes the ports of Services and pods on the machine and on the nodes. A port that is
+// in use is reported and tried again.
 import type { Socket } from 'node:net';
 import type { Clock, Timer } from '../../base/clock.ts';
 import { errorMessage, systemErrorCode } from '../../base/errors.ts';
@@ -8,14 +8,14 @@ import {
   serveConnections,
   serveDatagrams,
   type Datagram,
-  type DoorSockets,
+  type ListenerSockets,
 } from './listener-sockets.ts';
 import type { Destination } from '../egress/plan/access.ts';
 
-export interface DoorsOptions {
+export interface PortListenersOptions {
   readonly clock: Clock;
   /** Where they are opened. */
-  readonly sockets: DoorSockets;
+  readonly sockets: ListenerSockets;
   /** Which of a port's addresses are there. */
   readonly addressesOf: (port: PortTraffic) => readonly Destination[];
   /** The connection is not read from yet. */
@@ -36,13 +36,13 @@ interface Door {
 
 const AGAIN_MS = 15_000;
 
-export class Doors {
-  readonly #options: DoorsOptions;
+export class PortListeners {
+  readonly #options: PortListenersOptions;
   readonly #wanted = new Map<string, Traffic>();
   readonly #open = new Map<string, Door>();
   readonly #again = new Map<string, Timer>();
 
-  constructor(options: DoorsOptions) {
+  constructor(options: PortListenersOptions) {
     this.#options = options;
   }
 

@@ -1,5 +1,5 @@
-// Says in the API which ports of the machine are open: a LoadBalancer gets its address when all of
-// its ports are, and who asked for one that is not gets an event with the reason.
+// Reports which ports of the machine are open. A LoadBalancer gets its address when all its ports
+// are open; a port that cannot be opened causes an event.
 import type { Pod } from '../../api/generated/types.ts';
 import { jsonEqual } from '../../api/meta/json-equal.ts';
 import { keyOf, splitKey } from '../../api/meta/object.ts';
@@ -12,13 +12,13 @@ import { createEventRecorder } from '../../client/event-recorder.ts';
 import { balancerAddress } from './plan/plan-service.ts';
 import type { DoorReport } from './traffic-feeder.ts';
 
-export interface DoorReporter extends Runnable {
+export interface PortReporter extends Runnable {
   readonly report: DoorReport;
 }
 
 const SERVICE = 'Service ';
 
-export function createDoorReporter(context: ControllerContext): DoorReporter {
+export function createPortReporter(context: ControllerContext): PortReporter {
   const { client, informers, clock, logger } = context;
   const recorder = createEventRecorder({ ...context, component: 'service-proxy' });
   const serviceInformer = informers.informer(services);

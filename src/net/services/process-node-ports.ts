@@ -4,8 +4,8 @@ import { systemClock } from '../../base/clock.ts';
 import { systemRandom } from '../../base/random.ts';
 import { dialFirst } from '../transport/dial.ts';
 import { machineSockets } from './listener-sockets.ts';
-import { createServices } from './service-proxy.ts';
-import { plainTraffic } from './plan/process-traffic.ts';
+import { createServiceProxy } from './service-proxy.ts';
+import { processTraffic } from './plan/process-traffic.ts';
 import type { PolicyEnforcer } from '../policy/policy-feeder.ts';
 import type { DoorReport, TrafficFollower } from './traffic-feeder.ts';
 
@@ -13,11 +13,11 @@ export const PLAIN_POLICIES: PolicyEnforcer = {
   obstacle: () => 'pods run as plain processes in the host network',
 };
 
-export function createPlainTraffic(): TrafficFollower {
+export function createProcessNodePorts(): TrafficFollower {
   let report: DoorReport = () => {};
   /** Of each owner: ports that are not opened here. */
   const refused = new Map<string, readonly string[]>();
-  const services = createServices({
+  const services = createServiceProxy({
     clock: systemClock,
     random: systemRandom,
     connect: ({ address, port }) => dialFirst([address], port),
@@ -29,7 +29,7 @@ export function createPlainTraffic(): TrafficFollower {
     isOfNode: () => false,
   });
   const redirect: TrafficFollower['redirect'] = (owner, all) => {
-    const { traffic, problems } = plainTraffic(owner, all);
+    const { traffic, problems } = processTraffic(owner, all);
     if (problems.length > 0) refused.set(owner, problems);
     else refused.delete(owner);
     services.redirect(owner, traffic);

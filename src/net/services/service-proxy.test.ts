@@ -10,7 +10,7 @@ import { dialFirst } from '../transport/dial.ts';
 import { datagram, read } from '../egress/testing/packet-builder.ts';
 import { datagramOf } from '../egress/packet.ts';
 import { machineSockets } from './listener-sockets.ts';
-import { createServices, type Services } from './service-proxy.ts';
+import { createServiceProxy, type Services } from './service-proxy.ts';
 
 const OWNER = 'Service shop/web';
 const POD = { address: '10.244.0.2', port: 8080 };
@@ -26,7 +26,7 @@ beforeEach(async () => {
   await listening(pod);
   reports = [];
   packets = [];
-  services = createServices({
+  services = createServiceProxy({
     clock,
     random: seededRandom(1),
     wire: { send: (...parts) => packets.push(Buffer.concat(parts)) },

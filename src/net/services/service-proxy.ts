@@ -7,15 +7,15 @@ import type { Random } from '../../base/random.ts';
 import { everyTarget, NO_TRAFFIC, type PortTraffic, type Traffic } from './plan/traffic.ts';
 import type { TrafficContent } from './traffic-feeder.ts';
 import { ClusterDatagrams } from './cluster-datagrams.ts';
-import { machineSockets, type Datagram, type DoorSockets } from './listener-sockets.ts';
-import { Doors, type DoorsOptions } from './port-listeners.ts';
+import { machineSockets, type Datagram, type ListenerSockets } from './listener-sockets.ts';
+import { PortListeners, type PortListenersOptions } from './port-listeners.ts';
 import { datagramOf, udpHeader, unreachable, type Packet } from '../egress/packet.ts';
 import type { Decision, Destination } from '../egress/plan/access.ts';
 import { acceptForRelay, relay } from '../transport/relay.ts';
 import { ServiceTable } from './service-table.ts';
 import type { Wire } from '../egress/packet-socket.ts';
 
-export interface ServicesOptions extends Pick<DoorsOptions, 'report'> {
+export interface ServiceProxyOptions extends Pick<PortListenersOptions, 'report'> {
   readonly clock: Clock;
   readonly random: Random;
   readonly wire: Pick<Wire, 'send'>;
@@ -24,7 +24,7 @@ export interface ServicesOptions extends Pick<DoorsOptions, 'report'> {
   /** Connects in the cluster; throws Node's error. */
   readonly connect: (target: Destination) => Promise<Socket>;
   /** Of the network of the nodes. */
-  readonly nodeSockets: DoorSockets;
+  readonly nodeSockets: ListenerSockets;
   /** Is it an address that nodes have themselves? */
   readonly isOfNode: (address: string) => boolean;
 }
@@ -47,26 +47,26 @@ export interface Services {
   retire(): Promise<void>;
 }
 
-export function createServices(options: ServicesOptions): Services {
+export function createServiceProxy(options: ServiceProxyOptions): Services {
   return new Carrier(options);
 }
 
 class Carrier implements Services {
-  readonly #options: ServicesOptions;
+  readonly #options: ServiceProxyOptions;
   readonly #table: ServiceTable;
   readonly #datagrams: ClusterDatagrams;
-  readonly #doors: Doors;
+  readonly #doors: PortListeners;
   /** At addresses of nodes; undefined while the kernel leads from there. */
-  #nodeDoors: Doors | undefined;
+  #nodeDoors: PortListeners | undefined;
   readonly #traffic = new Map<string, Traffic>();
   readonly #open = new Set<Socket>();
   #onLast = () => {};
 
-  constructor(options: ServicesOptions) {
+  constructor(options: ServiceProxyOptions) {
     this.#options = options;
     this.#table = new ServiceTable(options);
     this.#datagrams = new ClusterDatagrams(options);
-    this.#doors = new Doors({
+    this.#doors = new PortListeners({
       ...this.#doorEvents,
       ...options,
       sockets: machineSockets,
@@ -74,7 +74,7 @@ class Carrier implements Services {
     });
   }
 
-  get #doorEvents(): Pick<DoorsOptions, 'onConnection' | 'onDatagram'> {
+  get #doorEvents(): Pick<PortListenersOptions, 'onConnection' | 'onDatagram'> {
     return {
       onConnection: (port, client) => void this.#accept(port, client),
       onDatagram: (port, datagram) => void this.#send(port, datagram),
@@ -107,7 +107,7 @@ class Carrier implements Services {
     }
     if (isKernel || this.#nodeDoors) return;
     const { clock, nodeSockets: sockets, isOfNode } = this.#options;
-    this.#nodeDoors = new Doors({
+    this.#nodeDoors = new PortListeners({
       ...this.#doorEvents,
       clock,
       sockets,

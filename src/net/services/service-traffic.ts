@@ -1,7 +1,7 @@
 // Connections to Services, from the API to those who carry them, and what they say back.
 import type { Runnable } from '../../base/runnable.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
-import { createDoorReporter } from './port-reporter.ts';
+import { createPortReporter } from './port-reporter.ts';
 import { createTrafficFeeder, type TrafficFeederOptions } from './traffic-feeder.ts';
 
 /** Follows the informers from now on; start it once they have synced. */
@@ -9,7 +9,7 @@ export function createServiceTraffic(
   context: ControllerContext,
   options: Pick<TrafficFeederOptions, 'served' | 'follower' | 'portMappings'>,
 ): Runnable {
-  const reporter = createDoorReporter(context);
+  const reporter = createPortReporter(context);
   const { report } = reporter;
   const feeder = createTrafficFeeder({ ...options, informers: context.informers, report });
   return {

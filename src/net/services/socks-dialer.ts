@@ -1,5 +1,4 @@
-// Where a program of the machine gets by SOCKS: into the cluster by its names and addresses, and
-// else where it would get by itself.
+// Connects SOCKS clients: to names and addresses of the cluster, and directly to all others.
 import type { Server, Socket } from 'node:net';
 import { isDottedIpv4 } from '../../api/meta/ip-address.ts';
 import { findInZone } from '../dns/search.ts';
@@ -8,7 +7,7 @@ import { dialFirst } from '../transport/dial.ts';
 import type { Services } from './service-proxy.ts';
 import { createSocksServer } from './socks-server.ts';
 
-export interface SocksWayOptions {
+export interface SocksDialerOptions {
   readonly zone: () => Zone;
   /** Of the cluster, or of one that it is linked to. */
   readonly isInside: (address: string) => boolean;
@@ -16,12 +15,12 @@ export interface SocksWayOptions {
   readonly onError: (error: Error) => void;
 }
 
-export interface SocksWay {
+export interface SocksDialer {
   /** 0: nowhere. Connections that are open stay. */
   listen(port: number): void;
 }
 
-export function createSocksWay(options: SocksWayOptions): SocksWay {
+export function createSocksDialer(options: SocksDialerOptions): SocksDialer {
   const { zone, isInside, services, onError } = options;
   const connect = async (host: string, port: number): Promise<Socket> => {
     const found = isDottedIpv4(host) ? [host] : findInZone(zone(), host);

@@ -1,5 +1,5 @@
-// How a flow begins, at the server's door and in a tunnel: who asks says where to, and gets one
-// byte that says whether it is open. Then come the bytes, or datagrams with their lengths.
+// Opens a flow over a stream: the client sends the destination, and one byte says whether it is
+// open. The data follows, as bytes or as datagrams with their lengths.
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { systemErrorCode } from '../../base/errors.ts';
@@ -14,7 +14,7 @@ export interface Flow {
 }
 
 /** Where the server takes flows from the network process: loopback of the cluster's network. */
-export const LINK_DOOR = { address: '127.242.0.1', port: 24_790 } as const;
+export const LINK_LISTENER = { address: '127.242.0.1', port: 24_790 } as const;
 
 /** Protocol, two addresses, port. */
 const REQUEST_BYTES = 11;

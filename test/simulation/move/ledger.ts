@@ -5,7 +5,7 @@ import { persistentVolumeClaims, pods } from '../../../src/api/resources.ts';
 import { sleep } from '../../../src/base/clock.ts';
 import { OrdinalError } from '../../../src/base/errors.ts';
 import type { Random } from '../../../src/base/random.ts';
-import type { Copy, CopyOrder, Hands } from '../../../src/multicluster/move/pod-operations.ts';
+import type { Copy, CopyOrder, PodOperations } from '../../../src/multicluster/move/pod-operations.ts';
 import { works } from '../../../src/multicluster/move/plan/budgets.ts';
 import type { Reality } from '../reality.ts';
 import type { SimulatedProcess } from '../simulated-process.ts';
@@ -83,7 +83,7 @@ export class Ledger {
     await this.lead(heir, LEADS.role);
   }
 
-  handsOf(process: SimulatedProcess): Hands {
+  operationsOf(process: SimulatedProcess): PodOperations {
     const pause = () => sleep(process.clock, 1 + this.#options.random.integer(400));
     return {
       fence: async ({ name }) => {

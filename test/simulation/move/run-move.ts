@@ -10,7 +10,7 @@ import { errorMessage, OrdinalError } from '../../../src/base/errors.ts';
 import { seededRandom, type Random } from '../../../src/base/random.ts';
 import { createClient } from '../../../src/client/create-client.ts';
 import type { TransportRequest } from '../../../src/client/transport.ts';
-import type { Hands } from '../../../src/multicluster/move/pod-operations.ts';
+import type { PodOperations } from '../../../src/multicluster/move/pod-operations.ts';
 import { move } from '../../../src/multicluster/move/move.ts';
 import { works } from '../../../src/multicluster/move/plan/budgets.ts';
 import { MOVE, MOVED_FROM, recordOf } from '../../../src/api/ordinal/move-record.ts';
@@ -248,7 +248,7 @@ class Run {
         resolve(complaint);
       };
       move(journey, {
-        hands: this.#hands(process),
+        operations: this.#operations(process),
         clock: process.clock,
         mover: process.name,
         signal: interruption.signal,
@@ -304,16 +304,16 @@ class Run {
     };
   }
 
-  #hands(process: SimulatedProcess): Hands {
-    const hands = this.#ledger.handsOf(process);
+  #operations(process: SimulatedProcess): PodOperations {
+    const operations = this.#ledger.operationsOf(process);
     const nothing = { sentBytes: 0, totalBytes: 0, isQuiet: true };
-    const open: Hands['open'] = async (order) => {
+    const open: PodOperations['open'] = async (order) => {
       if (this.#ledger.breaksOneIn > 0) this.#ail();
-      const copy = await hands.open(order);
+      const copy = await operations.open(order);
       if (this.#bug !== 'skips-last-pass') return copy;
       return { ...copy, pass: async (isLast) => (isLast ? nothing : await copy.pass(false)) };
     };
-    return { ...hands, open };
+    return { ...operations, open };
   }
 
   async #checkEnd(before: AnySet, isBack: boolean): Promise<void> {

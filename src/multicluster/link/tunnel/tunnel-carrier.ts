@@ -1,11 +1,11 @@
-// Carries links for a server: tunnels in the machine's network, and a door in the cluster's, to
-// which the network process brings what pods send to those of other clusters.
+// Opens the tunnels of a server in the machine's network, and a listener in the cluster's network.
+// The network process sends the traffic for linked clusters to that listener.
 import { createServer, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { systemClock, type Timer } from '../../../base/clock.ts';
 import type { Logger } from '../../../base/logger.ts';
-import { machineSockets, type DoorSockets } from '../../../net/services/listener-sockets.ts';
-import { answerFlow, LINK_DOOR } from '../../../net/transport/flow.ts';
+import { machineSockets, type ListenerSockets } from '../../../net/services/listener-sockets.ts';
+import { answerFlow, LINK_LISTENER } from '../../../net/transport/flow.ts';
 import { connectStream } from './pod-flows.ts';
 import { LinkTunnel } from './tunnel.ts';
 import type { LinkCarrier } from '../carrier.ts';
@@ -15,7 +15,7 @@ const AGAIN_MS = 15_000;
 /** The machine's network, for a server that runs in the cluster's. */
 interface Outside {
   readonly dial: (host: string, port: number) => (() => Promise<Duplex>) | undefined;
-  readonly listen: DoorSockets['listen'];
+  readonly listen: ListenerSockets['listen'];
 }
 
 export interface CarriedPods {
@@ -51,7 +51,7 @@ function openDoor(open: Parameters<LinkCarrier['takeFlows']>[0], logger: Logger)
     socket.on('error', () => {});
     void answerFlow(socket, open);
   });
-  const listen = () => void door.listen({ host: LINK_DOOR.address, port: LINK_DOOR.port });
+  const listen = () => void door.listen({ host: LINK_LISTENER.address, port: LINK_LISTENER.port });
   let again: Timer | undefined;
   door.on('error', ({ message }) => {
     logger.error('pods cannot reach linked clusters', { error: message });

@@ -12,7 +12,7 @@ import { present } from '../../../base/pure/assert.ts';
 import { changedPath, redirectLocation } from './change-request.ts';
 import { factsWith, gatewayWith, routeWith, to, whoGets } from './http.fixture.ts';
 import { chooseBackend } from './match-request.ts';
-import { gatewayDoors, sharedSite } from './plan-ports.ts';
+import { gatewayPorts, sharedSite } from './plan-ports.ts';
 import { planGateways } from './plan-gateways.ts';
 import { gatewayStatus, parentStatuses } from './plan-status.ts';
 import { NO_CHANGES } from './routes.ts';
@@ -152,7 +152,7 @@ test.each([
 
 test('a Gateway has an address of its own where its ports can be opened', () => {
   const { own } = plan(gatewayWith({}), []);
-  expect(gatewayDoors(own, opened.ports).map(({ port }) => port)).toEqual([80, 8080]);
+  expect(gatewayPorts(own, opened.ports).map(({ port }) => port)).toEqual([80, 8080]);
   const addresses = (whyClosed: () => string | undefined) =>
     gatewayStatus(own, { ...opened, whyClosed }).addresses?.map(({ value }) => value);
   expect(addresses(() => undefined)).toEqual([own.address, '127.0.0.1']);

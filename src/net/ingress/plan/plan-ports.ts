@@ -8,7 +8,7 @@ import { SCHEMES, type Scheme, type Site } from './routes.ts';
 
 export const LOOPBACK = '127.0.0.1';
 
-export interface DoorPlan {
+export interface PortPlan {
   readonly address: string;
   readonly port: number;
   readonly scheme: Scheme;
@@ -25,11 +25,11 @@ export function sharedSite(
 }
 
 /** At its own address: the ports that it names, and those that stand for 80 and 443 here. */
-export function gatewayDoors(
+export function gatewayPorts(
   { address, listeners }: GatewayPlan,
   shared: Readonly<Partial<Record<Scheme, number>>>,
-): DoorPlan[] {
-  const doors = new Map<number, DoorPlan>();
+): PortPlan[] {
+  const doors = new Map<number, PortPlan>();
   const add = (port: number | undefined, scheme: Scheme, sites: readonly { site: Site }[]) => {
     if (port === undefined || doors.has(port) || sites.length === 0) return;
     doors.set(port, { address, port, scheme, site: mergeSites(sites.map(({ site }) => site)) });
@@ -47,7 +47,7 @@ export function gatewayDoors(
       listeners.filter((one) => one.scheme === scheme),
     );
   }
-  const isShared = ({ port }: DoorPlan) =>
+  const isShared = ({ port }: PortPlan) =>
     address === LOOPBACK && Object.values(shared).includes(port);
   return [...doors.values()].filter((door) => !isShared(door));
 }

@@ -1,4 +1,4 @@
-// What the proxy answers itself: why nobody else does, and which hosts there are.
+// The responses that the proxy writes itself when no pod can answer.
 import type { Entrance } from '../plan/change-request.ts';
 import type { RequestFacts } from '../plan/match-request.ts';
 import { USUAL_PORT, type Refusal } from '../plan/routes.ts';

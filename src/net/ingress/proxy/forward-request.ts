@@ -1,4 +1,4 @@
-// The way of one request: finds its rule, has a pod answer, and passes the answer back.
+// Forwards one request: finds its rule, asks a pod, and returns the response.
 import type { Clock } from '../../../base/clock.ts';
 import { errorMessage } from '../../../base/errors.ts';
 import {
@@ -37,7 +37,7 @@ const TRIES_MAX = 3;
 const HOPS_MAX = 20;
 
 /** Never throws. */
-export async function passOn(
+export async function forwardRequest(
   exchange: Exchange,
   entrance: Entrance,
   carrier: Carrier,

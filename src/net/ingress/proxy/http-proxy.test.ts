@@ -29,7 +29,7 @@ import {
 import { ManualClock } from '../../../base/manual-clock.ts';
 import { NO_CHANGES, type Rule, type Scheme, type Site } from '../plan/routes.ts';
 import { machineSockets } from '../../services/listener-sockets.ts';
-import { createHttpFront } from './http-proxy.ts';
+import { createHttpProxy } from './http-proxy.ts';
 
 const ca = makeAuthority(0, 'test');
 const issue = (names: readonly string[]) => issueServer(ca, { names, nowMs: 0, subject: 'ours' });
@@ -68,7 +68,7 @@ async function doorTo(
   { scheme = 'http', certificates = [], ...more }: Setting = {},
 ) {
   const clock = new ManualClock();
-  const front = createHttpFront({ ...machineSockets, issue, clock, resolve: async () => address });
+  const front = createHttpProxy({ ...machineSockets, issue, clock, resolve: async () => address });
   const door = await front.open({ address, port: 0, scheme });
   onTestFinished(() => (door.close(), front.stop()));
   const to = {

@@ -4,17 +4,17 @@ import { createServer as createPlainServer, IncomingMessage } from 'node:http';
 import { createServer as createHttp2Server } from 'node:http2';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import type { Clock } from '../../../base/clock.ts';
-import type { HttpDoor, HttpFront } from '../http-listeners.ts';
+import type { HttpListener, HttpProxy } from '../http-listeners.ts';
 import type { Entrance } from '../plan/change-request.ts';
 import { NO_SITE } from '../plan/routes.ts';
-import type { DoorSockets } from '../../services/listener-sockets.ts';
+import type { ListenerSockets } from '../../services/listener-sockets.ts';
 import { BackendClient, HEADER_BYTES_MAX } from './backend-client.ts';
 import { plainExchange, streamExchange, upgradeExchange, type Exchange } from './exchange.ts';
-import { passOn } from './forward-request.ts';
-import { TlsEnds, type TlsEndsOptions } from './tls-termination.ts';
+import { forwardRequest } from './forward-request.ts';
+import { TlsTermination, type TlsTerminationOptions } from './tls-termination.ts';
 
-export interface HttpFrontOptions extends Pick<TlsEndsOptions, 'issue'> {
-  readonly listen: DoorSockets['listen'];
+export interface HttpProxyOptions extends Pick<TlsTerminationOptions, 'issue'> {
+  readonly listen: ListenerSockets['listen'];
   /** The address that the cluster has for a name. */
   readonly resolve: (name: string) => Promise<string>;
   readonly clock: Clock;
@@ -29,7 +29,7 @@ const TURNS_MAX = 10_000;
 /** How HTTP/2 begins where no TLS has agreed on it. */
 const PREFACE = 'PRI ';
 
-export function createHttpFront({ listen, issue, resolve, clock }: HttpFrontOptions): HttpFront {
+export function createHttpProxy({ listen, issue, resolve, clock }: HttpProxyOptions): HttpProxy {
   const client = new BackendClient(resolve);
   const sockets = new Set<Socket>();
   const turns = new Map<string, number>();
@@ -39,13 +39,13 @@ export function createHttpFront({ listen, issue, resolve, clock }: HttpFrontOpti
     turns.set(name, count + 1);
     return count;
   };
-  const openDoor = (server: Server, scheme: Entrance['scheme']): HttpDoor => {
+  const openDoor = (server: Server, scheme: Entrance['scheme']): HttpListener => {
     const { port } = server.address() as AddressInfo;
     let entrance: Entrance = { scheme, port, site: NO_SITE, ports: {} };
     const speak = createSpeaker(
-      (exchange) => void passOn(exchange, entrance, { client, clock, turn }),
+      (exchange) => void forwardRequest(exchange, entrance, { client, clock, turn }),
     );
-    const tls = new TlsEnds({
+    const tls = new TlsTermination({
       issue,
       site: () => entrance.site,
       onSecure: (socket) => speak(socket, socket.alpnProtocol === 'h2'),

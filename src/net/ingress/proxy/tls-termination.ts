@@ -9,7 +9,7 @@ import type { HostCertificate, Site } from '../plan/routes.ts';
 
 export type KeyPair = Omit<HostCertificate, 'hostname'>;
 
-export interface TlsEndsOptions {
+export interface TlsTerminationOptions {
   /** A certificate of the cluster's authority. */
   readonly issue: (names: readonly string[]) => KeyPair;
   readonly site: () => Site;
@@ -24,12 +24,12 @@ const HANDSHAKE = 0x16;
 const NOT_TLS =
   'HTTP/1.1 400 Bad Request\r\nconnection: close\r\n\r\nordinal: this port is for https\n';
 
-export class TlsEnds {
-  readonly #options: TlsEndsOptions;
+export class TlsTermination {
+  readonly #options: TlsTerminationOptions;
   readonly #servers = new Map<string, Server>();
   readonly #withoutCertificate = createSecureContext();
 
-  constructor(options: TlsEndsOptions) {
+  constructor(options: TlsTerminationOptions) {
     this.#options = options;
   }
 

@@ -1,16 +1,16 @@
-// What of an owner's traffic the machine can carry where pods are plain processes of it: a program
-// that listens on all addresses wants its port at each, so no door may be there before it.
+// The ports that can be forwarded when pods are plain processes. A process that listens on all
+// addresses needs its port on each of them, so no listener of ours may take that port first.
 import { NO_TRAFFIC, type Traffic } from './traffic.ts';
 
 const LOOPBACK = '127.0.0.1';
 
-export interface PlainTraffic {
+export interface ProcessTraffic {
   readonly traffic: Traffic;
   /** Why the others are closed. */
   readonly problems: readonly string[];
 }
 
-export function plainTraffic(owner: string, { ports }: Traffic): PlainTraffic {
+export function processTraffic(owner: string, { ports }: Traffic): ProcessTraffic {
   // A port that a pod wants of its node is opened by its own program.
   if (!owner.startsWith('Service ')) return { traffic: NO_TRAFFIC, problems: [] };
   const problems: string[] = [];
