@@ -57,7 +57,14 @@ export default defineConfig(({ mode }) => ({
           isolate: false,
         },
       },
-      { extends: true, test: { name: 'own process', include: OWN_PROCESS, exclude: mode === 'unit' ? WITH_PODS : [] } },
+      {
+        extends: true,
+        test: {
+          name: 'own process',
+          include: OWN_PROCESS,
+          exclude: mode === 'unit' ? WITH_PODS : [],
+        },
+      },
     ],
   },
 }));

@@ -4,8 +4,16 @@
 const CLIENT_LAYER = ['base', 'api', 'client'];
 const SERVER_PARTS = [
   ...CLIENT_LAYER,
-  ...['apiserver', 'controllers', 'faults', 'multicluster/link', 'multicluster/serviceimport'],
-  ...['net', 'node', 'pki', 'storage', 'workload'],
+  'apiserver',
+  'controllers',
+  'faults',
+  'multicluster/link',
+  'multicluster/serviceimport',
+  'net',
+  'node',
+  'pki',
+  'storage',
+  'workload',
 ];
 const EXPLAINERS = [...CLIENT_LAYER, 'workload', 'controllers'];
 
@@ -73,15 +81,30 @@ export const builtInRules: readonly BuiltInRule[] = [
   {
     modules: ['node:fs', 'node:fs/promises'],
     folders: [
-      ...['base', 'storage', 'node', 'host', 'backup', 'cmd', 'testing', 'client/connection'],
-      ...['net/policy', 'set-controller/fencing', 'volume-copy/agent'],
+      'base',
+      'storage',
+      'node',
+      'host',
+      'backup',
+      'cmd',
+      'testing',
+      'client/connection',
+      'net/policy',
+      'set-controller/fencing',
+      'volume-copy/agent',
     ],
   },
   {
     modules: ['node:net', 'node:dgram'],
     folders: [
-      ...['apiserver', 'client', 'net', 'node', 'host', 'cmd'],
-      ...['multicluster/link/tunnel', 'set-controller/fencing'],
+      'apiserver',
+      'client',
+      'net',
+      'node',
+      'host',
+      'cmd',
+      'multicluster/link/tunnel',
+      'set-controller/fencing',
     ],
   },
 ];

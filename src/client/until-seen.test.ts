@@ -18,19 +18,32 @@ function hastyClock(): Clock {
 test('polling ends with the first answer that fits', async () => {
   const clock = hastyClock();
   const polling = { clock, timeoutMs: 1000, intervalMs: 100 };
-  const result = await poll(async () => clock.now(), (ms) => ms >= 300, polling);
+  const result = await poll(
+    async () => clock.now(),
+    (ms) => ms >= 300,
+    polling,
+  );
   expect(result).toEqual({ last: 300, timedOut: false });
 });
 
 test('polling looks once more after the deadline, and returns what it saw', async () => {
   const clock = hastyClock();
   const polling = { clock, timeoutMs: 250, intervalMs: 100 };
-  const result = await poll(async () => clock.now(), () => false, polling);
+  const result = await poll(
+    async () => clock.now(),
+    () => false,
+    polling,
+  );
   expect(result).toEqual({ last: 300, timedOut: true });
 });
 
 test('a timeout names what was awaited and what is in the way', async () => {
-  const waiting = { clock: hastyClock(), timeoutMs: 5000, what: 'it runs', reason: () => 'no node' };
+  const waiting = {
+    clock: hastyClock(),
+    timeoutMs: 5000,
+    what: 'it runs',
+    reason: () => 'no node',
+  };
   await expect(untilSeen(async () => undefined, waiting)).rejects.toThrow(
     'timed out after 5s waiting until it runs: no node',
   );
@@ -38,5 +51,7 @@ test('a timeout names what was awaited and what is in the way', async () => {
 
 test('an aborted wait throws the reason of the signal', async () => {
   const signal = AbortSignal.abort(new Error('interrupted'));
-  await expect(poll(async () => 1, Boolean, { timeoutMs: 1, signal })).rejects.toThrow('interrupted');
+  await expect(poll(async () => 1, Boolean, { timeoutMs: 1, signal })).rejects.toThrow(
+    'interrupted',
+  );
 });

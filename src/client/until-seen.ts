@@ -38,7 +38,9 @@ export async function untilSeen<T>(
   throw new OrdinalError('ORD_TIMEOUT', cause ? `${message}: ${cause}` : message, { action });
 }
 
-/** Returns the last answer even after the deadline, for callers that report a timeout themselves. */
+/**
+ * Returns the last answer even after the deadline, for callers that report a timeout themselves.
+ */
 export async function poll<T>(
   look: () => Promise<T>,
   isDone: (seen: T) => boolean,

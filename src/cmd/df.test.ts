@@ -12,7 +12,10 @@ const claim = (name: string): PersistentVolumeClaim => ({
 test('a claim has the figures of its mount, and its pods; without one its size alone', () => {
   const pvcRef = { namespace: 'shop', name: 'data' };
   const volume = [{ pvcRef, capacityBytes: 100, usedBytes: 40, availableBytes: 50 }, {}];
-  const told = [{ pods: ['a', 'b'].map((name) => ({ podRef: { namespace: 'default', name }, volume })) }, {}];
+  const told = [
+    { pods: ['a', 'b'].map((name) => ({ podRef: { namespace: 'default', name }, volume })) },
+    {},
+  ];
   expect(fillOf([claim('data'), claim('unused')], told)).toEqual([
     {
       namespace: 'shop',

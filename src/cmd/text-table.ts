@@ -9,4 +9,3 @@ export function textTable(rows: readonly (readonly string[])[]): string {
     row.map((cell, column) => cell.padEnd(widths?.[column] ?? 0)).join('   ');
   return rows.map((row) => `${line(row).trimEnd()}\n`).join('');
 }
-

@@ -11,7 +11,10 @@ import type { ControllerContext } from '../client/controller-context.ts';
 import { connectByHttp, followLinks, type LinkedClusters } from '../client/linked-clusters.ts';
 import { loadWhenNeeded, madeOnce } from '../client/load-when-needed.ts';
 import type { LinkCarrier } from '../multicluster/link/carrier.ts';
-import type { LinkController, LinkControllerOptions } from '../multicluster/link/link-controller.ts';
+import type {
+  LinkController,
+  LinkControllerOptions,
+} from '../multicluster/link/link-controller.ts';
 
 export interface LinkSettings {
   readonly dialOutside?: OutsideDialer | undefined;

@@ -25,7 +25,9 @@ export async function readFills(
     .flatMap(({ spec }) => spec?.nodeName || []);
   const asked = [...new Set(names)].slice(0, NODES_MAX);
   const signal = AbortSignal.timeout(TIMEOUT_MS);
-  const summaries = await Promise.all(asked.map((name) => readNodeSummary(client, name, signal).catch(() => undefined)));
+  const summaries = await Promise.all(
+    asked.map((name) => readNodeSummary(client, name, signal).catch(() => undefined)),
+  );
   const fills = new Map<string, VolumeFill>();
   const volumes = summaries.flatMap((one) => one?.pods ?? []).flatMap((pod) => pod.volume ?? []);
   for (const { pvcRef, capacityBytes, availableBytes } of volumes) {
@@ -35,4 +37,3 @@ export async function readFills(
   }
   return fills;
 }
-

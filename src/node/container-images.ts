@@ -289,4 +289,3 @@ function megabytes(done: number, total: number): string {
   const [part, whole] = [done, total].map((bytes) => Math.round(bytes / 1_000_000));
   return `${part} of ${whole} MB`;
 }
-

@@ -77,7 +77,9 @@ test('a cluster is not linked to itself, nor under a second name', async () => {
   await expect(createLink(a, { ...a, name: 'again' })).rejects.toThrow('are the same cluster');
   expect(await listLinks(a.client)).toEqual([]);
   await createLink(a, b);
-  await expect(createLink({ ...a, name: 'x' }, { ...b, name: 'y' })).rejects.toThrow('is called "a"');
+  await expect(createLink({ ...a, name: 'x' }, { ...b, name: 'y' })).rejects.toThrow(
+    'is called "a"',
+  );
 });
 
 test('exports that differ say so in both clusters, and an import waits for its namespace', async () => {

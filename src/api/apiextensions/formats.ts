@@ -57,7 +57,9 @@ function isHostname(text: string): boolean {
 }
 
 function isDuration(text: string): boolean {
-  return text.length <= DURATION_MAX && (goDurationMs(text) !== undefined || WORDED_DURATION.test(text));
+  return (
+    text.length <= DURATION_MAX && (goDurationMs(text) !== undefined || WORDED_DURATION.test(text))
+  );
 }
 
 function isIpVersion(version: 4 | 6): Check {

@@ -16,7 +16,11 @@ import {
   qualifiedName,
   requiredOneOf,
 } from '../core/field-rules.ts';
-import { validateCanonicalIp, validateEndpointIp, validateIp } from '../core/service/ip-validation.ts';
+import {
+  validateCanonicalIp,
+  validateEndpointIp,
+  validateIp,
+} from '../core/service/ip-validation.ts';
 import { ipWarnings } from '../core/service/ip-warnings.ts';
 import { subdomainName, validateMetadata } from '../core/object-meta-validation.ts';
 import { defineKind } from '../define-kind.ts';

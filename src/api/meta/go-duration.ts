@@ -16,7 +16,9 @@ const DIGITS_MAX = 100;
 /** A number and whatever follows it, up to the next number. */
 const PART = /(?=\.?\d)(\d*)\.?(\d*)([^.\d]*)/gy;
 
-/** Returns nanoseconds, which may exceed 64 bits, or Go's message for a text that is no duration. */
+/**
+ * Returns nanoseconds, which may exceed 64 bits, or Go's message for a text that is no duration.
+ */
 export function parseGoDuration(text: string): bigint | string {
   const amount = text.replace(/^[-+]/, '');
   if (amount === '0') return 0n;

@@ -6,13 +6,21 @@ test.each(['localhost', 'LOCALHOST', '127.0.0.1', '127.9.8.7', '::1', '[::1]', '
   (host) => expect(isLoopback(host)).toBe(true),
 );
 
-test.each(['127.example.com', '127.0.0.1.example.com', '0127.0.0.1', '127.0.0.256', '::', '1::1', ''])(
-  '%j is not the loopback',
-  (host) => expect(isLoopback(host)).toBe(false),
-);
+test.each([
+  '127.example.com',
+  '127.0.0.1.example.com',
+  '0127.0.0.1',
+  '127.0.0.256',
+  '::',
+  '1::1',
+  '',
+])('%j is not the loopback', (host) => expect(isLoopback(host)).toBe(false));
 
 test('IPv4 addresses are numbers and members of networks', () => {
   expect(ipv4Text(ipv4Number('255.1.2.3')!)).toBe('255.1.2.3');
   const candidates = ['10.95.255.255', '10.96.0.0', '10.111.255.255', '10.112.0.0', '::1', 'x'];
-  expect(candidates.filter((one) => inNetwork(one, '10.96.0.0/12'))).toEqual(['10.96.0.0', '10.111.255.255']);
+  expect(candidates.filter((one) => inNetwork(one, '10.96.0.0/12'))).toEqual([
+    '10.96.0.0',
+    '10.111.255.255',
+  ]);
 });

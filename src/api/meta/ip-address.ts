@@ -113,7 +113,8 @@ export function inNetwork(address: string, network: string): boolean {
 }
 
 /** In 127.0.0.0/8. Resolvers read `0127.0.0.1` as octal, so that is not. */
-export const isIpv4Loopback = (text: string): boolean => text.startsWith('127.') && isDottedIpv4(text);
+export const isIpv4Loopback = (text: string): boolean =>
+  text.startsWith('127.') && isDottedIpv4(text);
 
 /** `localhost`, 127.0.0.0/8 and ::1, with or without brackets. */
 export function isLoopback(hostname: string): boolean {

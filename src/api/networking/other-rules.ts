@@ -17,7 +17,11 @@ import {
   IMMUTABLE,
   isBlank,
 } from '../core/field-rules.ts';
-import { parsesAsCidr, validateCanonicalCidr, validateCanonicalIp } from '../core/service/ip-validation.ts';
+import {
+  parsesAsCidr,
+  validateCanonicalCidr,
+  validateCanonicalIp,
+} from '../core/service/ip-validation.ts';
 import {
   subdomainName,
   validateMetadata,

@@ -10,7 +10,7 @@ import { formConversion } from '../../api/other-forms.ts';
 import { groupVersion, isCustom } from '../../api/resource-definition.ts';
 import type { CustomResource, ResourceDefinition } from '../../api/resource-definition.ts';
 import { builtinResources } from '../../api/resources.ts';
-import { present } from '../../base/assert.ts';
+import { present } from '../../base/pure/assert.ts';
 import { createWebhookConverter } from '../custom-resources/convert-by-webhook.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 

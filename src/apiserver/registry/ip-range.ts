@@ -17,4 +17,3 @@ export function parseRange(text: string): IpRange {
   assert(Number.isInteger(size) && base % size === 0, `${text} is a range of IPv4 addresses`);
   return { base, size };
 }
-

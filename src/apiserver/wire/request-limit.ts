@@ -22,6 +22,7 @@ function refusal(why: string) {
 function parseDuration(text: string): number {
   const nanoseconds = parseGoDuration(text);
   if (typeof nanoseconds === 'string') throw refusal(nanoseconds);
-  if (BigInt.asIntN(64, nanoseconds) !== nanoseconds) throw refusal(`invalid duration ${goQuote(text)}`);
+  if (BigInt.asIntN(64, nanoseconds) !== nanoseconds)
+    throw refusal(`invalid duration ${goQuote(text)}`);
   return Number(nanoseconds) / 1e6;
 }

@@ -90,7 +90,11 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   print(arrivalText(journey, left));
 }
 
-async function printPlan(journey: Journey, wishes: Wishes, operations: PodOperations): Promise<void> {
+async function printPlan(
+  journey: Journey,
+  wishes: Wishes,
+  operations: PodOperations,
+): Promise<void> {
   const seen = await preview(journey, wishes, operations);
   if (!seen)
     return print(

@@ -80,7 +80,11 @@ export class UsageHistory implements Usage {
   }
 
   async #askNode(name: string, note: Note): Promise<void> {
-    const { pods = [] } = await readNodeSummary(this.#tools.client, name, AbortSignal.timeout(PERIOD_MS));
+    const { pods = [] } = await readNodeSummary(
+      this.#tools.client,
+      name,
+      AbortSignal.timeout(PERIOD_MS),
+    );
     for (const { podRef, cpu, memory, volume = [] } of pods) {
       const key = `${podRef.namespace}/${podRef.name}`;
       const nanoCores = cpu?.usageNanoCores;

@@ -11,7 +11,8 @@ export function bytesText(bytes: number): string {
 
 /** Half as much again, as a Kubernetes quantity. */
 export function largerSize(bytes: number): string {
-  const { amount, unit } = bytes < MEBIBYTE ? { amount: bytes / MEBIBYTE, unit: 'Mi' } : inBinaryUnit(bytes);
+  const { amount, unit } =
+    bytes < MEBIBYTE ? { amount: bytes / MEBIBYTE, unit: 'Mi' } : inBinaryUnit(bytes);
   return `${Math.ceil(1.5 * amount)}${unit}`;
 }
 

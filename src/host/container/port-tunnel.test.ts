@@ -15,8 +15,8 @@ async function listening(onConnection: (socket: Socket) => void): Promise<number
   return (server.address() as AddressInfo).port;
 }
 
-  const wire = (readable: PassThrough, writable: PassThrough) =>
-    Duplex.from({ readable, writable }).on('error', () => {});
+const wire = (readable: PassThrough, writable: PassThrough) =>
+  Duplex.from({ readable, writable }).on('error', () => {});
 
 function tunnelWith(ports: string[]) {
   const [there, back] = [new PassThrough(), new PassThrough()];

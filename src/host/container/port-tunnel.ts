@@ -46,7 +46,10 @@ export function offerPorts(
     tell('');
   });
   return new Promise((resolve) => {
-    wire.on('end', resolve).on('close', resolve).on('error', () => resolve());
+    wire
+      .on('end', resolve)
+      .on('close', resolve)
+      .on('error', () => resolve());
   });
 }
 
@@ -74,4 +77,3 @@ export function openTunnel(wire: Duplex, onPorts: (ports: PortAddress[]) => void
     close: () => session.destroy(),
   };
 }
-

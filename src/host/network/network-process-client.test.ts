@@ -16,7 +16,10 @@ import {
 import { addressPlan } from '../../node/runtime/cluster-network.ts';
 import type { CommandRunner } from '../../node/runtime/command-runner.ts';
 import { controlPath } from './network-files.ts';
-import { createNetworkProcessClient, type NetworkProcessClientOptions } from './network-process-client.ts';
+import {
+  createNetworkProcessClient,
+  type NetworkProcessClientOptions,
+} from './network-process-client.ts';
 import { isCurrentProgram, programMark } from '../program-path.ts';
 
 /** Changes nothing in the machine's network. */
@@ -27,7 +30,9 @@ const runner: CommandRunner = {
 };
 
 /** The connection of a link to a process that a test plays. */
-async function connectedLink(options: Pick<NetworkProcessClientOptions, 'isCurrent' | 'onMachineDns'>) {
+async function connectedLink(
+  options: Pick<NetworkProcessClientOptions, 'isCurrent' | 'onMachineDns'>,
+) {
   const runtimeDir = mkdtempSync(join(tmpdir(), 'ordinal-link-'));
   const networkProcess = createServer().listen(controlPath(runtimeDir));
   const link = createNetworkProcessClient({

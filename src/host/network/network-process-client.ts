@@ -72,7 +72,9 @@ const START_MS_MAX = 30_000;
 const STEADY_MS = 10_000;
 const AGAIN_MS = 1000;
 
-export function createNetworkProcessClient(options: NetworkProcessClientOptions): NetworkProcessClient {
+export function createNetworkProcessClient(
+  options: NetworkProcessClientOptions,
+): NetworkProcessClient {
   return new Link(options);
 }
 

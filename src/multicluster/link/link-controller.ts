@@ -1,5 +1,5 @@
-// Keeps a tunnel for each link, reports its state on the link's Secret, and provides the cluster set
-// that these tunnels form.
+// Keeps a tunnel for each link, reports its state on the link's Secret, and provides the cluster
+// set that these tunnels form.
 import type { Duplex } from 'node:stream';
 import { carriedOver } from '../../api/core/node/pod-network.ts';
 import type { Secret } from '../../api/generated/types.ts';

@@ -39,7 +39,11 @@ export function refuseObstacles(survey: Survey, wishes: Wishes): void {
 }
 
 /** Throws with the server's reason if either cluster would refuse a pod of the move. */
-export async function checkAdmission(route: Route, survey: Survey, operations: PodOperations): Promise<void> {
+export async function checkAdmission(
+  route: Route,
+  survey: Survey,
+  operations: PodOperations,
+): Promise<void> {
   const { source, target } = survey;
   const record = { own: heldFieldsOf(source.set), shared: sharedClaims(survey) };
   // The user may have prepared a set with another template there.

@@ -50,4 +50,3 @@ function isOwn(name: string, domain: string): boolean {
     /(^|[.-])localhost$|^localhost\.|^ip6-/.test(name)
   );
 }
-

@@ -15,7 +15,11 @@ import {
   type AccessDecision,
   type Destination,
 } from './plan/access.ts';
-import { createServiceProxy, type Services, type ServiceProxyOptions } from '../services/service-proxy.ts';
+import {
+  createServiceProxy,
+  type Services,
+  type ServiceProxyOptions,
+} from '../services/service-proxy.ts';
 import { createTcpGateway } from './tcp-gateway.ts';
 import { createUdpGateway } from './udp-gateway.ts';
 import { openWire, type WireAddresses } from './packet-socket.ts';

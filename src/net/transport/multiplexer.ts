@@ -32,7 +32,10 @@ export function connectSession(wire: Duplex, options: SessionOptions = {}): Clie
   return session;
 }
 
-export function openStream(session: ClientHttp2Session, headers: OutgoingHttpHeaders): ClientHttp2Stream {
+export function openStream(
+  session: ClientHttp2Session,
+  headers: OutgoingHttpHeaders,
+): ClientHttp2Stream {
   const stream = session.request(headers);
   // An HTTP/2 server hangs up on a client that resets many streams, and pods may break off as
   // many connections as they like. So the server is asked to do the resetting.
@@ -40,9 +43,11 @@ export function openStream(session: ClientHttp2Session, headers: OutgoingHttpHea
     if (session.closed || session.destroyed) return;
     const asked = session.request({ ':path': BREAK, stream: stream.id }, { endStream: true });
     // The container of an earlier release does not know this request, and answers it with data.
-    asked.on('error', () => {}).once('data', () => {
-      for (const one of [asked, stream]) one.close(constants.NGHTTP2_CANCEL);
-    });
+    asked
+      .on('error', () => {})
+      .once('data', () => {
+        for (const one of [asked, stream]) one.close(constants.NGHTTP2_CANCEL);
+      });
     stream.unpipe().resume();
   });
   return stream.on('error', () => {});

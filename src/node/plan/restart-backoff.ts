@@ -35,4 +35,3 @@ export function restartGate(
     next: { delayMs: Math.min(backoff.delayMs * 2, maxMs), updatedAtMs: nowMs },
   };
 }
-

@@ -5,7 +5,11 @@ import { persistentVolumeClaims, pods } from '../../../src/api/resources.ts';
 import { sleep } from '../../../src/base/clock.ts';
 import { OrdinalError } from '../../../src/base/errors.ts';
 import type { Random } from '../../../src/base/random.ts';
-import type { Copy, CopyOrder, PodOperations } from '../../../src/multicluster/move/pod-operations.ts';
+import type {
+  Copy,
+  CopyOrder,
+  PodOperations,
+} from '../../../src/multicluster/move/pod-operations.ts';
 import { works } from '../../../src/multicluster/move/plan/budgets.ts';
 import type { Reality } from '../reality.ts';
 import type { SimulatedProcess } from '../simulated-process.ts';

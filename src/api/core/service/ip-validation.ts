@@ -3,7 +3,14 @@ import { addAll } from '../../meta/add-all.ts';
 import type { StatusCause } from '../../generated/types.ts';
 import type { FieldPath } from '../../meta/field-errors.ts';
 import { invalidValue } from '../../meta/field-errors.ts';
-import { canonicalIp, isIpv4, isIpv6, isMapped, parseIp, type Address } from '../../meta/ip-address.ts';
+import {
+  canonicalIp,
+  isIpv4,
+  isIpv6,
+  isMapped,
+  parseIp,
+  type Address,
+} from '../../meta/ip-address.ts';
 import type { Causes } from '../field-rules.ts';
 
 const BAD_IP = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';

@@ -26,8 +26,6 @@ import type { HandlerContext } from '../handler-context.ts';
 import { parseListOptions } from '../list-options.ts';
 import { parseSelection } from '../selection.ts';
 
-const MINUTE_MS = 60_000;
-
 /** Lists or gets what nodes or pods use. Throws 400, 404 and 405. */
 export async function handleMetrics(
   context: HandlerContext,
@@ -135,4 +133,3 @@ function quantities({ cpuNanoCores, memoryBytes }: Usage): ResourceUsage {
   const memory = formatQuantity(wholeQuantity(memoryBytes, 'BinarySI'));
   return { cpu: canonicalQuantity(`${cpuNanoCores}n`), memory };
 }
-

@@ -13,7 +13,9 @@ export const CLUSTERSET_ZONE = 'clusterset.local';
 /** The name under which an address is looked up backwards (RFC 1035 3.5, RFC 3596 2.5). */
 export function reverseName(address: string): string {
   if (!address.includes(':')) return `${address.split('.').reverse().join('.')}.in-addr.arpa`;
-  const digits = (parseIp(address) ?? []).map((byte) => byte.toString(16).padStart(2, '0')).join('');
+  const digits = (parseIp(address) ?? [])
+    .map((byte) => byte.toString(16).padStart(2, '0'))
+    .join('');
   return `${digits.split('').reverse().join('.')}.ip6.arpa`;
 }
 

@@ -74,7 +74,8 @@ export function planService(
  */
 export function balancerAddress({ spec }: Service): string | undefined {
   const { type, clusterIP = '' } = spec ?? {};
-  if (type !== 'LoadBalancer' || !isDottedIpv4(clusterIP) || spec?.loadBalancerClass) return undefined;
+  if (type !== 'LoadBalancer' || !isDottedIpv4(clusterIP) || spec?.loadBalancerClass)
+    return undefined;
   return clusterIP.replace(/^\d+/, '127');
 }
 
@@ -141,4 +142,3 @@ function protocolOf({ protocol = 'TCP' }: ServicePort): PortTraffic['protocol'] 
   if (protocol === 'TCP') return 'tcp';
   return protocol === 'UDP' ? 'udp' : undefined;
 }
-

@@ -18,7 +18,17 @@ import { commandRunner } from '../../command-runner.ts';
 import { shellRunner } from '../../shell-runner.ts';
 import { runtimeConformance } from '../../testing/runtime-conformance.ts';
 import type { ContainerConfig } from '../../runtime.ts';
-import { execOutput, logText, podConfig, runToEnd, shellContainer, temporaryDirectory, TEST_SERVICES, untilExited, waitFor } from '../../testing/runtime-test-kit.ts';
+import {
+  execOutput,
+  logText,
+  podConfig,
+  runToEnd,
+  shellContainer,
+  temporaryDirectory,
+  TEST_SERVICES,
+  untilExited,
+  waitFor,
+} from '../../testing/runtime-test-kit.ts';
 import {
   clusterNamespaceCommand,
   enterClusterNamespace,
