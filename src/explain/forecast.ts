@@ -12,6 +12,7 @@ import { notesOnDivided } from './plan/kinds/explain-divided.ts';
 import { KindFinder, type ServedKind } from '../client/kind-finder.ts';
 import { readFacts } from './read-facts.ts';
 import { tryApply } from './try-apply.ts';
+import { notesOnRollout } from './unfinished-rollout.ts';
 import { writeForecast, writeStep, type WriteStep } from './written.ts';
 
 export interface Forecast extends Partial<SetForecast<string>> {
@@ -62,7 +63,7 @@ export async function forecast(
     const known = { object: `${manifest.kind}/${nameOf(manifest)}` };
     if (kind) {
       const place = kind.namespaced ? { namespace: namespaceOf(manifest) || namespace } : {};
-      const target = { client, kind, ...place, nowMs: clock.now(), write, foresee };
+      const target = { client, kind, ...place, clock, write, foresee };
       const { sets = [], ...own } = await forecastOne(manifest, target);
       const ofSets = await forecast(client, sets, { ...options, ...place });
       forecasts.push(
@@ -87,15 +88,16 @@ interface Target {
   readonly kind: ServedKind;
   /** Absent for objects of the cluster. */
   readonly namespace?: string;
-  readonly nowMs: number;
+  readonly clock: Clock;
   readonly write: WriteStep;
   readonly foresee: ForecastOptions['foresee'];
 }
 
 async function forecastOne(
   manifest: KubernetesObject,
-  { client, kind, namespace, nowMs, write, foresee }: Target,
+  { client, kind, namespace, clock, write, foresee }: Target,
 ): Promise<Omit<Forecast, 'object' | 'namespace'> & Partial<Pick<Foreseen, 'sets'>>> {
+  const nowMs = clock.now();
   const place = namespace === undefined ? {} : { namespace };
   const placed = { ...manifest, metadata: { ...manifest.metadata, ...place } };
   const scope = namespace === undefined ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
@@ -116,7 +118,11 @@ async function forecastOne(
     ({ resource }) =>
       resource.kind === manifest.kind && groupVersion(resource) === manifest.apiVersion,
   );
-  if (!kindOfSet || namespace === undefined || known.change === 'none') return known;
+  if (!kindOfSet || namespace === undefined) return known;
+  if (live && known.change === 'none') {
+    const notes = await notesOnRollout(kindOfSet.read(live), { client, clock, write });
+    return notes.length > 0 ? { ...known, notes } : known;
+  }
   // There is no way around it, and it may not even have the form of a set.
   if (refusal !== undefined && kindOfSet !== STATEFUL_SETS) return known;
   const wantedSet = kindOfSet.read(wanted);

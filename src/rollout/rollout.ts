@@ -1,6 +1,6 @@
 // Follows and changes the rollout of a StatefulSet or an OrdinalSet, on any cluster.
 import type { ControllerRevision } from '../api/generated/types.ts';
-import { controllerOf, namespaceOf, uidOf } from '../api/meta/object.ts';
+import { controllerOf, nameOf, namespaceOf, uidOf } from '../api/meta/object.ts';
 import { isConflict, StatusError } from '../api/meta/status-error.ts';
 import type { AnySet } from '../api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
@@ -8,6 +8,7 @@ import { controllerRevisions } from '../api/resources.ts';
 import { sleep, type Clock } from '../base/clock.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
+import { recordedFailure } from '../controllers/statefulset/plan/revision-failure.ts';
 import { checkedState } from './checked-state.ts';
 import {
   hasTemplateOf,
@@ -29,12 +30,14 @@ export interface RolloutTarget {
   readonly name: string;
   /** Aborted when the command's time is up. */
   readonly signal: AbortSignal;
+  readonly warn: (message: string) => void;
 }
 
 /** What a command does to a set, and how it reports that. No patch: nothing is to be done. */
 interface Change {
   readonly patch?: SetPatch;
   readonly report: string;
+  readonly warning?: string | undefined;
 }
 
 const POLL_MS = 250;
@@ -129,10 +132,24 @@ export function undo(target: RolloutTarget, number: number | undefined): Promise
     const wanted = number ? revisionNumbered(history, number) : previousRevision(set, history);
     if (!wanted) throw refusal(target, 'it has no earlier revision');
     const revision = `revision ${wanted.revision}`;
-    if (hasTemplateOf(set, wanted)) return { report: `already has the template of ${revision}` };
+    const failure = failureOf(set, wanted);
+    const others = `ordinal rollout history ${labelOf(target)} -n ${target.namespace}`;
+    const warning =
+      failure &&
+      `the last rollout of ${revision} failed: ${failure}; ` +
+        `to choose another revision, run \`${others}\` and use --to-revision`;
+    if (hasTemplateOf(set, wanted)) {
+      return { report: `already has the template of ${revision}`, warning };
+    }
     const report = `rollback to ${revision} requested${manualNote(set)}`;
-    return { patch: undoPatch(set, wanted), report };
+    return { patch: undoPatch(set, wanted), report, warning };
   });
+}
+
+/** Why the last rollout of the revision failed, if it did. */
+export function failureOf({ status }: AnySet, revision: ControllerRevision): string | undefined {
+  const isUndone = status?.failedRevision === nameOf(revision);
+  return recordedFailure(revision) ?? (isUndone ? 'it was rolled back automatically' : undefined);
 }
 
 export function pause(target: RolloutTarget): Promise<string> {
@@ -161,11 +178,12 @@ async function change(
   for (let conflicts = 0; ; conflicts++) {
     const set = await readSet(target);
     assertAtHome(target, set);
-    const { patch, report } = await decide(set);
-    if (!patch) return report;
+    const { patch, report, warning } = await decide(set);
     try {
       const options = { signal, fieldManager: 'ordinal-rollout' };
-      await client.resource(resource).patch({ namespace, name }, atVersionOf(set, patch), options);
+      const api = client.resource(resource);
+      if (patch) await api.patch({ namespace, name }, atVersionOf(set, patch), options);
+      if (warning) target.warn(warning);
       return report;
     } catch (error) {
       if (!isConflict(error) || conflicts >= CONFLICTS_MAX) throw error;

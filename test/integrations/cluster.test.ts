@@ -33,6 +33,12 @@ function setOf(kind: string, name: string, more: object = {}): object {
   };
 }
 
+function unschedulable(kind: string, name: string, more: object = {}): object {
+  const spec = { nodeSelector: { disk: 'none' }, containers: [shell(WAIT_FOR_TERM)] };
+  const template = { metadata: { labels: { app: name } }, spec };
+  return setOf(kind, name, { replicas: 1, template, ...more });
+}
+
 function setInContainer(set: string, path: string, value: unknown) {
   const patch = [{ op: 'add', path: `/spec/template/spec/containers/0/${path}`, value }];
   return server.kubectl('patch', set, '--type=json', '-p', JSON.stringify(patch));
@@ -100,6 +106,47 @@ describeWithPods('the usual tools', () => {
     );
     expect(await ours('rollout', 'undo', 'oset', 'broken', '--wait')).toMatchObject({ code: 0 });
     expect(await podsOf('broken', '.metadata.uid')).toBe(before);
+  });
+
+  test('why, plan and undo report a rollout that has failed', async () => {
+    const healthy = setOf('OrdinalSet', 'failing', { replicas: 1 });
+    await server.apply(healthy);
+    await ours('rollout', 'status', 'oset/failing');
+    const plan = (set: object) =>
+      ordinal(['plan', '-f', '-'], { env: server.environment, stdin: JSON.stringify(set) });
+    expect((await plan(healthy)).stdout).toMatch(/^[^\n]* is unchanged\n$/);
+    expect((await ours('why', 'sts/failing')).stderr).toContain('use oset/failing');
+    const absent = await ours('why', 'sts/absent');
+    expect(absent).toMatchObject({ code: 1, stderr: expect.stringContaining('not found') });
+    expect(absent.stderr).not.toContain('oset');
+
+    const failing = unschedulable('OrdinalSet', 'failing', { progressDeadlineSeconds: 1 });
+    await server.apply(failing);
+    expect((await ours('rollout', 'status', 'oset/failing')).code).toBe(1);
+    expect(await plan(failing)).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('its rollout has failed (ProgressDeadlineExceeded)'),
+    });
+    await server.apply(healthy);
+    await ours('rollout', 'status', 'oset/failing');
+    expect((await ours('rollout', 'history', 'oset/failing')).stdout).toMatch(/^2 +failed /m);
+    expect(await ours('rollout', 'undo', 'oset/failing')).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('warning: the last rollout of revision 2 failed'),
+    });
+    expect(await ours('rollout', 'undo', 'oset/failing')).toMatchObject({ code: 0, stderr: '' });
+  });
+
+  test('plan reports that the rollout of an unchanged StatefulSet is stuck', async () => {
+    const stuck = unschedulable('StatefulSet', 'stuck');
+    await server.apply(stuck);
+    const options = { env: server.environment, stdin: JSON.stringify(stuck) };
+    await expect
+      .poll(async () => (await ordinal(['plan', '-f', '-'], options)).stdout, { timeout: 30_000 })
+      .toMatch(
+        /is unchanged\n +its rollout is stuck at pod\/stuck-0: .*\n.* why statefulset\/stuck/,
+      );
+    expect((await ours('why', 'oset/stuck')).stderr).toContain('use sts/stuck');
   });
 
   test('the role view includes our kinds, also in a data directory that lacked that', async () => {

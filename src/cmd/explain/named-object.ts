@@ -49,22 +49,29 @@ export async function customOf(
   return name === undefined ? { resource } : { resource, name };
 }
 
+/** False also if the kind is not served, or if the user may not read the object. */
+export async function exists(
+  client: Client,
+  kind: ExplainedKind,
+  { namespace, name }: { namespace: string; name: string },
+): Promise<boolean> {
+  const resource: ResourceDefinition = EXPLAINED_KINDS[kind];
+  try {
+    await client.resource(resource).get({ name, ...(resource.namespaced ? { namespace } : {}) });
+    return true;
+  } catch (error) {
+    if (isNotFound(error) || isForbidden(error)) return false;
+    throw error;
+  }
+}
+
 /** The object of the name, a set before all others; else all of the kind that has this name. */
 export async function findObject(
   client: Client,
   name: string,
   namespace: string,
 ): Promise<NonNullable<WhyOptions['object']>> {
-  const isThere = async (kind: ExplainedKind) => {
-    const resource: ResourceDefinition = EXPLAINED_KINDS[kind];
-    try {
-      await client.resource(resource).get({ name, ...(resource.namespaced ? { namespace } : {}) });
-      return true;
-    } catch (error) {
-      if (isNotFound(error) || isForbidden(error)) return false;
-      throw error;
-    }
-  };
+  const isThere = (kind: ExplainedKind) => exists(client, kind, { namespace, name });
   if (await isThere('StatefulSet')) return { kind: 'StatefulSet', name };
   const all = kindNamed(name);
   if (all) return { kind: all };

@@ -12,7 +12,7 @@ import type { Explanation } from '../../explain/written.ts';
 import { explanationText } from '../../explain/explanation-text.ts';
 import type { ClusterOptions } from '../../client/open-cluster.ts';
 import { openCluster } from '../../host/cluster/open-cluster.ts';
-import { customOf, findObject, objectOf } from './named-object.ts';
+import { customOf, exists, findObject, objectOf } from './named-object.ts';
 import { connectionText, destinationOf } from './why-to.ts';
 import { stepWriter } from '../../host/shell/write-step.ts';
 
@@ -43,17 +43,31 @@ export async function why(words: readonly string[], options: WhyCommandOptions):
   };
   const resource = object ? EXPLAINED_KINDS[object.kind] : custom?.resource;
   const show = printer(options, {
-    read: () => explain(client, wanted).catch((error: unknown) => withOtherKind(error, object)),
+    read: () =>
+      explain(client, wanted).catch((error: unknown) => withOtherKind(error, client, wanted)),
     text: (explanations) => textOf(explanations, resource),
   });
   await show();
   if (options.watch) await repeat(show, { client, namespace: place.namespace, kind: resource });
 }
 
+const OTHER_KINDS = {
+  StatefulSet: { kind: 'OrdinalSet', noun: 'an OrdinalSet', short: 'oset' },
+  OrdinalSet: { kind: 'StatefulSet', noun: 'a StatefulSet', short: 'sts' },
+} as const;
+
 /** After `ordinal adopt`, people still type the previous kind. */
-function withOtherKind(error: unknown, object: WhyOptions['object']): never {
-  if (!isNotFound(error) || object?.kind !== 'StatefulSet') throw error;
-  const action = `if it was converted to an OrdinalSet, use oset/${object.name}`;
+async function withOtherKind(
+  error: unknown,
+  client: Client,
+  { object, namespace }: WhyOptions,
+): Promise<never> {
+  const { kind, name } = object ?? {};
+  const isSet = kind === 'StatefulSet' || kind === 'OrdinalSet';
+  if (!isNotFound(error) || !isSet || name === undefined || namespace === undefined) throw error;
+  const other = OTHER_KINDS[kind];
+  if (!(await exists(client, other.kind, { namespace, name }))) throw error;
+  const action = `${other.noun} has this name; use ${other.short}/${name}`;
   throw new OrdinalError('ORD_WHY_WHAT', errorMessage(error), { action, cause: error });
 }
 

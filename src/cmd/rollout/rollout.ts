@@ -6,6 +6,7 @@ import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import { statefulSets } from '../../api/resources.ts';
 import { systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
+import { terminalLine } from '../../base/terminal-text.ts';
 import { objectsOf } from '../../client/object-words.ts';
 import type { ClusterOptions } from '../../client/open-cluster.ts';
 import { templateAtRevision } from '../../controllers/statefulset/plan/revisions.ts';
@@ -13,6 +14,7 @@ import { openCluster } from '../../host/cluster/open-cluster.ts';
 import { manifestText } from '../../operator/manifest-text.ts';
 import { checkedState } from '../../rollout/checked-state.ts';
 import {
+  failureOf,
   followRollout,
   labelOf,
   pause,
@@ -85,6 +87,7 @@ function targetOf(words: readonly string[], options: RolloutOptions): RolloutTar
     resource: named.resource as ResourceDefinition<AnySet>,
     name: named.name,
     signal: AbortSignal.timeout(Math.min(Math.ceil(options.timeout), TIMEOUT_MS_MAX)),
+    warn: (message) => process.stderr.write(`warning: ${terminalLine(message)}\n`),
   };
 }
 
@@ -103,9 +106,10 @@ async function historyText(target: RolloutTarget, number: number | undefined): P
   return textTable([['REVISION', 'STATE', 'IMAGES', 'CHANGE-CAUSE'], ...rows]);
 }
 
-function stateOf({ status }: AnySet, revision: ControllerRevision): string {
+function stateOf(set: AnySet, revision: ControllerRevision): string {
+  const { status } = set;
   const name = nameOf(revision);
-  if (name === status?.failedRevision) return 'failed';
+  if (failureOf(set, revision) !== undefined) return 'failed';
   if (name === status?.currentRevision) return 'current';
   return name === status?.updateRevision ? 'updating' : 'old';
 }

@@ -3,8 +3,10 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { findCondition } from '../../api/meta/conditions.ts';
 import { nameOf } from '../../api/meta/object.ts';
 import type { AnySet, AnySetSpec } from '../../api/ordinal/any-set.ts';
-import type { HookOutcome } from '../../workload/run-hook.ts';
+import { controllerRevisions, pods } from '../../api/resources.ts';
 import { namespace, useController } from './testing/controller-test-kit.ts';
+import type { HookOutcome } from './hook-runner.ts';
+import { recordedFailure } from './plan/revision-failure.ts';
 import { DEFAULT_OPTIONS } from './plan/testing/set-builder.ts';
 import { ordinalSetKind } from './set-kind.ts';
 
@@ -115,6 +117,81 @@ describe('OS-328: hooks.verify', () => {
     expect(condition('Ready')?.status).toBe('False');
     await answer('web-0', 0);
     expect(condition('Ready')?.status).toBe('True');
+  });
+});
+
+describe('OS-330: the message of Progressing', () => {
+  const message = () => condition('Progressing')?.message;
+
+  async function update(spec: Partial<AnySetSpec> = {}) {
+    await kit.create({ replicas: 2, ...spec });
+    await kit.ready('web-0', 'web-1');
+    await kit.change(toImage('next'));
+    await kit.pass(2000);
+  }
+
+  async function reportWaiting(reason: string) {
+    const container = { name: 'c', image: 'next', imageID: '', ready: false, restartCount: 0 };
+    const containerStatuses = [{ ...container, state: { waiting: { reason } } }];
+    const status = { phase: 'Pending', containerStatuses };
+    await kit.client.resource(pods).updateStatus({ ...kit.pod('web-1'), status });
+    await kit.pass(2000);
+  }
+
+  it('names the pod that the update waits for, and why', async () => {
+    await update({ hooks: { verify: { command: ['check'] } } });
+    expect(message()).toBe('waiting for pod web-1 to become ready');
+    await kit.ready('web-1');
+    expect(message()).toBe('waiting for hooks.verify to succeed in pod web-1');
+    await answer('web-1', 0);
+    await kit.pass(2000);
+    expect(message()).toBe('waiting for pod web-0 to become ready');
+    await kit.ready('web-0');
+    await answer('web-0', 0);
+    expect(message()).toBeUndefined();
+  });
+
+  it('causes a write only when the update is stuck, and not again for the same cause', async () => {
+    await update({ progressDeadlineSeconds: 20 });
+    kit.writes();
+    await reportWaiting('ErrImagePull');
+    expect(kit.writes()).toEqual([]);
+    await kit.pass(8000);
+    const awaited = 'pod web-1 to become ready (the image of container c cannot be pulled)';
+    expect(message()).toBe(`waiting for ${awaited}`);
+    await reportWaiting('ImagePullBackOff');
+    expect(kit.writes()).toEqual(['PUT ordinalsets/web/status']);
+    await kit.pass(8000);
+    expect(condition('Stalled')?.message).toContain(`no progress for 20 s: waiting for ${awaited}`);
+  });
+});
+
+describe('OS-331: the record of a failed rollout', () => {
+  const failures = () =>
+    kit.api.list(controllerRevisions, namespace).flatMap((one) => recordedFailure(one) ?? []);
+
+  it('stays on the revision until a rollout of that revision completes', async () => {
+    await kit.create({ replicas: 1, hooks: { verify: { command: ['check'] } }, ...undo });
+    await kit.ready('web-0');
+    const rollOut = async (image: string, exitCode: number) => {
+      await kit.change(toImage(image));
+      calls = [];
+      await kit.ready('web-0');
+      await answer('web-0', exitCode);
+      await kit.ready('web-0');
+    };
+    await rollOut('flaky', 1);
+    await rollOut('good', 0);
+    expect(failures()).toEqual([expect.stringContaining('hooks.verify failed in web-0')]);
+    await rollOut('flaky', 0);
+    expect(failures()).toEqual([]);
+  });
+
+  it('is not made when only scaling up passes the deadline', async () => {
+    await kit.create({ replicas: 2, progressDeadlineSeconds: 3 });
+    await kit.ready('web-0');
+    await kit.pass(5000);
+    expect([condition('Stalled')?.status, failures()]).toEqual(['True', []]);
   });
 });
 

@@ -21,6 +21,7 @@ import { hasOtherBudget, keepBudgets, leaderBudgetName } from './keep-budget.ts'
 import { parsedSelector } from '../../workload/plan/selector.ts';
 import type { WriteLog } from '../../workload/write-log.ts';
 import { adoptOrphans, claimDependents } from '../../workload/ownership.ts';
+import { messageDelayMs, withAwaitedPod } from './plan/awaited-pod.ts';
 import { guardFaults } from './plan/fence.ts';
 import { isMemberOf, keepsItsOwn, revisionOf } from './plan/identity.ts';
 import { startsRecreation } from './plan/plan-recreate.ts';
@@ -38,6 +39,7 @@ import {
   finishStatus,
   nextAvailabilityCheckMs,
   onlyCountsDiffer,
+  onlyMessageDiffers,
   recordAhead,
 } from './plan/status.ts';
 import { failedRevision, newFailures } from './plan/update-progress.ts';
@@ -53,7 +55,7 @@ import type { SetCaches, TrackedCache } from './set-caches.ts';
 import type { StatusPace } from './status-pace.ts';
 import type { SyncFailures } from './sync-failures.ts';
 import type { VolumeWatcher } from './volume-watcher.ts';
-import { ensureUpdateRevision } from './update-revision.ts';
+import { ensureUpdateRevision, recordFailure } from './update-revision.ts';
 import { writeStatus } from './write-status.ts';
 
 export interface SyncContext {
@@ -147,7 +149,7 @@ async function syncSelected(
   // A hook that has ended since the pods were read has marked its pod.
   requireOwnWrites(keyOf(set), { ...caches.versions(), pods: podsVersion }, context);
   const { pods, budget } = snapshot;
-  const decided = plan(snapshot);
+  const decided = withAwaitedPod(snapshot, plan(snapshot));
   context.onPlan(snapshot, decided);
   const budgetError = await keepBudgets(set, decided, {
     client,
@@ -165,6 +167,7 @@ async function syncSelected(
     { decided, budgetError },
     context,
   );
+  await recordFailure(history.wanted, status, context);
   await truncate(set, { ...history, pods }, context);
   if (error !== undefined) throw namespaceIsGoing(error) ? transient(error) : error;
   const checkMs = nextAvailabilityCheckMs(set, { status, pods, nowMs: clock.now() });
@@ -240,7 +243,7 @@ export async function settleRevisions(
     known: update.sorted,
     failed,
   };
-  return { revisions, sorted, live: [current, update.revision] };
+  return { revisions, sorted, live: [current, update.revision], wanted: update.revision };
 }
 
 /** True when all that failed was refused because the namespace is being deleted. */
@@ -304,6 +307,8 @@ async function carryOut(
   const status = withReadiness(set, finished, { nowMs: clock.now(), failure: lasting });
   for (const failure of newFailures(set, status)) events.failed(failure);
   const key = keyOf(set);
+  const messageDueMs = onlyMessageDiffers(set, status) ? messageDelayMs(status, clock.now()) : 0;
+  if (messageDueMs > 0) return { status, error, statusDueMs: messageDueMs };
   const isSettled = decided.stages.length === 0 && decided.waits.length === 0;
   if (!isSettled && onlyCountsDiffer(set, status)) {
     const statusDueMs = statusPace.waitMs(key, steadyMs(clock));

@@ -1,11 +1,15 @@
-// Makes sure that the update revision exists in the API (SS-517 … SS-526).
+// Makes sure that the update revision exists in the API (SS-517 … SS-526), and records a
+// failed rollout on it (OS-331).
 import type { ControllerRevision } from '../../api/generated/types.ts';
-import type { AnySet } from '../../api/ordinal/any-set.ts';
+import type { AnySet, AnySetStatus } from '../../api/ordinal/any-set.ts';
 import { nameOf, namespaceOf } from '../../api/meta/object.ts';
 import { isAlreadyExists } from '../../api/meta/status-error.ts';
 import { controllerRevisions } from '../../api/resources.ts';
+import { errorMessage } from '../../base/errors.ts';
+import type { Logger } from '../../base/logger.ts';
 import type { Client } from '../../client/client.ts';
 import { dataText, revisionHash } from '../../workload/plan/revision-data.ts';
+import { failurePatch } from './plan/revision-failure.ts';
 import { type decideUpdateRevision, revisionName } from './plan/revisions.ts';
 
 export interface UpdateRevision {
@@ -35,6 +39,23 @@ export async function ensureUpdateRevision(
       const created = await create(client, set, { candidate: decision.candidate, collisionCount });
       return { ...created, sorted: [...sorted, created.revision] };
     }
+  }
+}
+
+/** Never throws: the record only serves a warning, and the next sync tries again. */
+export async function recordFailure(
+  revision: ControllerRevision,
+  status: AnySetStatus,
+  { client, logger }: { client: Client; logger: Logger },
+): Promise<void> {
+  const body = failurePatch(revision, status);
+  if (!body) return;
+  const name = { namespace: namespaceOf(revision), name: nameOf(revision) };
+  try {
+    await client.resource(controllerRevisions).patch(name, { type: 'merge', body });
+  } catch (error) {
+    const details = { ...name, error: errorMessage(error) };
+    logger.warn('cannot record the result of the rollout on its ControllerRevision', details);
   }
 }
 

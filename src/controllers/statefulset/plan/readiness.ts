@@ -75,8 +75,10 @@ function obstacleOf(set: AnySet, status: AnySetStatus, failure: string | undefin
   if (failure !== undefined) return { reason: SYNC_FAILED, message: failure };
   // `Held` has no message when the set has reached what its partition, pause or strategy asks for.
   const isSettled = ['', 'Complete', 'Held', 'RecreateComplete'].includes(reason) && !message;
+  // The message of `Updating` changes with each pod, so only `Progressing` has it.
+  const lasting = reason === 'Updating' ? undefined : message;
   if (!isSettled)
-    return { reason, message: message ?? 'not all members are up to date and ready yet' };
+    return { reason, message: lasting ?? 'not all members are up to date and ready yet' };
   const { count } = placesOf(set);
   if ((status.availableReplicas ?? 0) < count) {
     return { reason: 'MembersUnavailable', message: 'some members are not available' };

@@ -5,6 +5,7 @@ import { jsonEqual } from '../../../api/meta/json-equal.ts';
 import { nameOf } from '../../../api/meta/object.ts';
 import { ownStatus } from '../../../api/ordinal/ordinalset-fields.ts';
 import { availableInMs, isRunningReady } from '../../../workload/plan/pod-state.ts';
+import { withStoredMessage } from './awaited-pod.ts';
 import { rosterOf } from './roster.ts';
 import type { EngineOptions, Plan, Snapshot } from './snapshot.ts';
 import { placesOf } from './places.ts';
@@ -112,11 +113,18 @@ export function countsDecide({ spec }: AnySet, status: AnySetStatus | undefined)
   return isUpdating && spec?.updateStrategy?.rollingUpdate === undefined;
 }
 
-/** True when something differs, and that is nothing but counts of pods that decide nothing. */
+/** True when only counts that decide nothing differ, or the pod that an update waits for. */
 export function onlyCountsDiffer(set: AnySet, status: AnySetStatus): boolean {
   if (countsDecide(set, status)) return false;
   const stored = Object.fromEntries(COUNTS.map((field) => [field, set.status?.[field] ?? 0]));
-  return statusDiffers(set, status) && !statusDiffers(set, { ...status, ...stored });
+  const rest = { ...withStoredMessage(set, status), ...stored };
+  return statusDiffers(set, status) && !statusDiffers(set, rest);
+}
+
+/** True when only the message that names the awaited pod differs (OS-330). */
+export function onlyMessageDiffers(set: AnySet, status: AnySetStatus): boolean {
+  const same = withStoredMessage(set, status);
+  return same !== status && !statusDiffers(set, same);
 }
 
 /**
