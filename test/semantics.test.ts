@@ -101,8 +101,8 @@ function indexText(): string {
 }
 
 const INTRODUCTION =
-  'Made of the titles of tests, which begin with the ids of the rules that they prove: ' +
-  '`npm run proofs`.';
+  '`npm run proofs` generates this page from the titles of the tests, which begin with the IDs ' +
+  'of the rules that they prove.';
 
 function linksOf(id: string): string {
   const links = Array.from(proofs.get(id) ?? [], (path) => {
