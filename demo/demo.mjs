@@ -1,5 +1,5 @@
-// The main job, end to end, on embedded defaults: a PostgreSQL cluster as a StatefulSet. Every
-// claim that is printed is checked; the first that fails ends the demo with exit code 1.
+// Runs a PostgreSQL cluster as a StatefulSet on an embedded cluster, end to end. Each result is
+// checked before it is printed, and the first failure ends the demo with exit code 1.
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { Resolver } from 'node:dns/promises';
@@ -138,7 +138,9 @@ async function volumesOf(names) {
 const members = ['pg-0', 'pg-1', 'pg-2'];
 
 async function startCluster() {
-  heading('1. A PostgreSQL cluster: headless Service and StatefulSet `pg` of three');
+  heading(
+    '1. Create a PostgreSQL cluster: a headless Service and the StatefulSet `pg` with three replicas',
+  );
   await client.resource(namespaces).create(namespace);
   await until('the namespace has its ServiceAccount', () =>
     client.resource(serviceAccounts).get(at('default')),
@@ -150,17 +152,17 @@ async function startCluster() {
   const paths = { postgresql: findPostgresql(), node: process.execPath };
   await client.resource(statefulSets).create(statefulSet({ ...paths, run, dns }));
   const list = await untilReady(members);
-  check('pods came up in order, each after the one before was Ready', {
+  check('the pods started in order, each after the previous one was Ready', {
     expected: members.flatMap((name) => [`create ${name}`, `ready ${name}`]),
     seen: record.stop(),
   });
   const volumes = await volumesOf(members);
   for (const [index, pod] of list.entries()) {
     const { name } = pod.metadata;
-    say(`  ${name}  ${pod.status.podIP.padEnd(13)} claim data-${name} → volume ${volumes[index]}`);
+    say(`  ${name}  ${pod.status.podIP.padEnd(13)} PVC data-${name} → volume ${volumes[index]}`);
   }
   const addresses = new Set(list.map((pod) => pod.status.podIP));
-  check('three addresses and three volumes', {
+  check('each pod has its own IP address and its own volume', {
     expected: [3, 3],
     seen: [addresses.size, new Set(volumes.filter(Boolean)).size],
   });
@@ -175,14 +177,14 @@ async function checkNames(list) {
     seen.push(...(await resolver.resolve4(`${name}.pg.${NAMESPACE}.svc.cluster.local`)));
   }
   const expected = list.map((pod) => pod.status.podIP);
-  check('every pod has its stable DNS name (asked from the host)', { expected, seen });
+  check('every pod has its stable DNS name (resolved from the host)', { expected, seen });
 }
 
 async function replicate() {
-  heading('2. One primary, two streaming replicas');
+  heading('2. Replicate from one primary to two streaming replicas');
   await sql('pg-0', 'create table ledger (id int primary key, note text)');
   await sql('pg-0', "insert into ledger select n, 'row ' || n from generate_series(1, 100) n");
-  check('rows written through pg-0 are read on both replicas', {
+  check('rows that were written to pg-0 can be read on both replicas', {
     expected: [100, 100],
     seen: [await rowsOn('pg-1', 100), await rowsOn('pg-2', 100)],
   });
@@ -190,7 +192,7 @@ async function replicate() {
   for (const name of members) {
     roles.push((await sql(name, 'select pg_is_in_recovery() as standby'))[0]?.standby);
   }
-  check('pg-0 is the primary, the others are standbys', {
+  check('pg-0 is the primary, and the others are standbys', {
     expected: [false, true, true],
     seen: roles,
   });
@@ -207,7 +209,7 @@ async function killMember(name) {
   const also = (pod) => pod.metadata.name !== name || restarts(pod) === count;
   const list = await untilReady(members, { also });
   const after = list.find((pod) => pod.metadata.name === name);
-  check(`${name} is back: the same pod, one restart more, the same volume and data`, {
+  check(`${name} restarted in the same pod, with the same volume and data`, {
     expected: [before.metadata.uid, count, volume, 100],
     seen: [
       after.metadata.uid,
@@ -226,7 +228,7 @@ async function deletePod() {
     also: (pod) => pod.metadata.uid !== before.metadata.uid,
   });
   const after = list.find((pod) => pod.metadata.name === 'pg-1');
-  check('deleted pg-1 came back as a new pod with the same name, volume and data', {
+  check('pg-1 was deleted and recreated with the same name, volume and data', {
     expected: ['pg-1', true, volume, 100],
     seen: [
       after.metadata.name,
@@ -238,24 +240,24 @@ async function deletePod() {
 }
 
 async function survive() {
-  heading('4. The server is killed');
+  heading('4. Kill the Ordinal server');
   const before = databases(run);
   process.kill(server.pid, 'SIGKILL');
   await new Promise((resolve) => server.child.once('exit', resolve));
-  check('without a server the pods go on running', {
+  check('the pods keep running while the server is down', {
     expected: [3, before],
     seen: [before.length, databases(run)],
   });
   const starts = (list) => list.map((pod) => pod.status.containerStatuses[0].containerID);
   const old = starts(await readPodsLater());
   const list = await untilReady(members);
-  check('a new server has adopted them: the same containers, no restart', {
+  check('a new server adopted the pods without restarting their containers', {
     expected: old,
     seen: starts(list),
   });
 }
 
-/** The pods as stored, read from the server that was started anew. */
+/** The pods as stored, read from the server that was restarted. */
 async function readPodsLater() {
   await connect();
   return await listPods();
@@ -270,25 +272,25 @@ async function scaleTo(replicas) {
 }
 
 async function scale() {
-  heading('5. Scaling 3 → 1 → 3');
+  heading('5. Scale from 3 to 1 and back to 3');
   const volumes = await volumesOf(members);
   const record = await recordPods();
   await scaleTo(1);
-  check('scaled down from the highest ordinal', {
+  check('the pods were deleted starting with the highest ordinal', {
     expected: ['delete pg-2', 'delete pg-1'],
     seen: record.stop().filter((line) => line.startsWith('delete')),
   });
-  check('the claims are kept', { expected: volumes, seen: await volumesOf(members) });
+  check('the PVCs were kept', { expected: volumes, seen: await volumesOf(members) });
   await sql('pg-0', "insert into ledger select n, 'row ' || n from generate_series(101, 150) n");
   await scaleTo(3);
-  check('scaled up again: the claims are re-attached, the replicas catch up', {
+  check('after scaling up, the replicas reused their PVCs and caught up', {
     expected: [volumes, 150, 150],
     seen: [await volumesOf(members), await rowsOn('pg-1', 150), await rowsOn('pg-2', 150)],
   });
 }
 
 async function update() {
-  heading('6. Rolling update');
+  heading('6. Run a rolling update');
   const set = await client.resource(statefulSets).get(at('pg'));
   const record = await recordPods();
   const annotations = { 'demo.ordinal.dev/change': 'second' };
@@ -300,23 +302,23 @@ async function update() {
   });
   const label = 'controller-revision-hash';
   await untilReady(members, { also: (pod) => pod.metadata.labels[label] === updated });
-  check('pods were replaced in reverse order, one at a time', {
+  check('the pods were replaced in reverse order, one at a time', {
     expected: members
       .toReversed()
       .flatMap((name) => [`delete ${name}`, `create ${name}`, `ready ${name}`]),
     seen: record.stop(),
   });
-  check('all data is there', { expected: 150, seen: await rowsOn('pg-2', 150) });
+  check('no data was lost', { expected: 150, seen: await rowsOn('pg-2', 150) });
 }
 
 async function remove() {
-  heading('7. Deleting everything');
+  heading('7. Delete the StatefulSet and its namespace');
   await client.resource(statefulSets).delete(at('pg'));
   await until(
     'the pods are gone',
     async () => ((await listPods()).length === 0 ? true : undefined),
     {
-      show: () => 'waiting for the pods to end',
+      show: () => 'waiting for the pods to terminate',
     },
   );
   await client.resource(namespaces).delete({ name: NAMESPACE });
@@ -333,17 +335,18 @@ async function remove() {
     const { items } = await client.resource(persistentVolumes).list();
     return items.length === 0 ? items.length : undefined;
   });
-  check('no pod, no claim and no volume is left', { expected: 0, seen: left });
+  check('all pods, PVCs and volumes were deleted', { expected: 0, seen: left });
 }
 
 async function story() {
-  heading('0. `ordinal up` on a fresh data directory');
+  heading('0. Start a cluster in a new data directory (`ordinal up`)');
   await connect();
   say(`ready after ${server.readyMs} ms: ${server.server}, runtime ${server.runtime}`);
-  if (server.runtime === 'process') say('pods are plain processes here: `ordinal doctor` says why');
+  if (server.runtime === 'process')
+    say('pods run as plain processes on this machine; `ordinal doctor` explains why');
   await startCluster();
   await replicate();
-  heading('3. Members die');
+  heading('3. Kill two pods and delete a third');
   await killMember('pg-2');
   await killMember('pg-0');
   await deletePod();
@@ -354,9 +357,9 @@ async function story() {
 }
 
 async function cleanUp() {
-  heading('8. `ordinal down --wipe`');
+  heading('8. Stop the cluster and delete its data (`ordinal down --wipe`)');
   const result = stopServer(dataDirectory);
-  check('nothing is left running and nothing behind', {
+  check('no processes and no data are left', {
     expected: { code: 0, processes: [], data: false },
     seen: { code: result.status, processes: podProcesses(run), data: existsSync(dataDirectory) },
   });
@@ -385,5 +388,5 @@ try {
 } catch (error) {
   report(error);
 }
-process.stdout.write(exitCode === 0 ? `\n${pc.green('The demo did all it claims.')}\n` : '\n');
+process.stdout.write(exitCode === 0 ? `\n${pc.green('All checks passed.')}\n` : '\n');
 process.exit(exitCode);

@@ -31,7 +31,7 @@ export function startServer(dataDirectory) {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   return new Promise((resolve, reject) => {
-    child.once('exit', (code) => reject(new Error(`ordinal up ended with code ${code}`)));
+    child.once('exit', (code) => reject(new Error(`ordinal up exited with code ${code}`)));
     let text = '';
     child.stdout.setEncoding('utf8').on('data', (chunk) => {
       text += chunk;

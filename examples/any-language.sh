@@ -1,10 +1,10 @@
 #!/bin/sh
 # For tests in Go, Python or any other language: starts a control plane in memory on a free port,
-# runs the given command with KUBECONFIG set, and ends the control plane, whatever became of it.
+# runs the given command with KUBECONFIG set, and stops the control plane even if the command fails.
 #
 #   examples/any-language.sh go test ./...
 #
-# ORDINAL names the command to start it with; the default is that beside this file, or in the PATH.
+# ORDINAL is the path of the ordinal command. It defaults to the one in this package, or in the PATH.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 beside=$here/../bin/ordinal.js

@@ -1,12 +1,12 @@
-# Cassandra that grows and shrinks by an edit of `replicas`: a node hands its data to the others before it
-# goes, and its volume goes after it. Keyspaces need NetworkTopologyStrategy, dc1, with 3 copies.
+# A Cassandra cluster that you scale by changing `replicas`. A node streams its data to the others before it is
+# removed, and its PVC is deleted afterwards. Keyspaces need NetworkTopologyStrategy with 3 replicas in dc1.
 apiVersion: v1
 kind: Service
 metadata:
   name: cassandra
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true # nodes that all start at once find the seed
+  publishNotReadyAddresses: true # so that nodes find the seed when all start at once
   selector: { app: cassandra }
   ports:
     - { name: cql, port: 9042 }
@@ -18,14 +18,14 @@ metadata:
 spec:
   serviceName: cassandra
   replicas: 3
-  minAvailable: Majority # with more than 4 nodes: one less than there are
+  minAvailable: Majority # with more than 4 nodes, use the number of nodes minus one
   selector:
     matchLabels: { app: cassandra }
   hooks:
-    # nodetool succeeds also while an earlier call goes on, so the node itself is asked whether it has left.
+    # nodetool also succeeds while an earlier call is still running, so the hook checks that the node has left.
     leave:
       command: [sh, -c, 'nodetool decommission; nodetool netstats | grep "^Mode: DECOMMISSIONED"']
-  persistentVolumeClaimRetentionPolicy: { whenScaled: Delete } # a node that left can't join with its old data
+  persistentVolumeClaimRetentionPolicy: { whenScaled: Delete } # a node that has left cannot rejoin with its old data
   template:
     metadata:
       labels: { app: cassandra }

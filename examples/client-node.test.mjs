@@ -1,6 +1,6 @@
-// The official JavaScript client against Ordinal: run it with `node --test`. An informer works
-// with the control plane in this process; exec and port-forward need pods that run, so a node, so
-// the command.
+// Uses the official JavaScript client with Ordinal. Run it with `node --test`. The informer test
+// uses a control plane in this process. exec and port-forward need running pods, so those tests
+// start a cluster with the `ordinal` command.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,7 +16,7 @@ import { startControlPlane } from 'ordinalset/testing';
 
 const namespace = 'default';
 
-/** Resolves with what `find` gives as soon as that is something. */
+/** Polls `find` until it returns a value. */
 async function until(find) {
   const deadlineMs = Date.now() + 20_000;
   for (;;) {

@@ -1,4 +1,4 @@
-# A cluster as a file: ordinal up --detach --config cluster.yaml
+# A cluster configuration. Use it with: ordinal up --detach --config cluster.yaml
 apiVersion: ordinal.dev/v1alpha1
 kind: Cluster
 name: shop

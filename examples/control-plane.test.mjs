@@ -1,5 +1,5 @@
-// A test of your own with `ordinalset/testing`: run it with `node --test`. No cluster, no images,
-// no pods: the API server and the controllers are in this process, on a store in memory.
+// A test that uses `ordinalset/testing`. Run it with `node --test`. It needs no cluster or images:
+// the API server and the controllers run in this process, with an in-memory store.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { pods, statefulSets } from 'ordinalset';
@@ -12,7 +12,7 @@ let plane;
 before(async () => void (plane = await startControlPlane()));
 after(() => plane.stop());
 
-/** What a kubelet would do. */
+/** Reports the pod as ready, as a kubelet would. */
 async function reportReady(name) {
   const conditions = [{ type: 'Ready', status: 'True' }];
   const body = { status: { phase: 'Running', conditions } };
@@ -31,7 +31,7 @@ async function podNames(count) {
   }
 }
 
-await test('db-1 is made when db-0 is ready', async () => {
+await test('db-1 is created when db-0 is ready', async () => {
   await plane.client.resource(statefulSets).create({
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',

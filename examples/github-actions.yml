@@ -1,5 +1,5 @@
-# A cluster in a job of GitHub Actions, as .github/workflows/test.yml. The project has ordinalset
-# among its devDependencies, a Dockerfile, and manifests in deploy/ that run localhost:5001/app:ci.
+# Runs a cluster in a GitHub Actions job. Save it as .github/workflows/test.yml. The project needs
+# ordinalset in its devDependencies, a Dockerfile, and manifests in deploy/ that use localhost:5001/app:ci.
 on: [push, pull_request]
 permissions:
   contents: read
@@ -13,7 +13,7 @@ jobs:
       - run: npm ci
       - name: Start the cluster
         run: |
-          # Ubuntu gives ordinary users no namespaces; this machine is thrown away after the job.
+          # Ubuntu blocks user namespaces for non-root users. Allow them: the runner is discarded after the job.
           sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
           npx ordinalset up --detach --runtime sandbox --registry-port 5001 --http-port 8080
       - name: Deploy

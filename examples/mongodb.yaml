@@ -1,5 +1,5 @@
-# A replica set of MongoDB, kept by the operator that comes with Ordinal. The password of its user
-# is in the Secret shop-user-app, the address in `kubectl get mongodb shop -o yaml`.
+# A MongoDB replica set, managed by Ordinal's MongoDB operator. The user's password is in the Secret
+# shop-user-app, and `kubectl get mongodb shop -o yaml` shows the address.
 apiVersion: databases.ordinal.dev/v1alpha1
 kind: MongoDB
 metadata:

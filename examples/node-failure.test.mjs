@@ -1,5 +1,5 @@
-// What your operator sees when a node dies: nodes made by hand that live by their leases, as those
-// of a real cluster do. Run it with `node --test`; docs/guides/nodes.md says what happens.
+// Shows what your operator sees when a node fails. The test registers nodes and renews their
+// Leases, as kubelets do. Run it with `node --test`; docs/guides/nodes.md has the details.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { leases, nodes, pods } from 'ordinalset';
@@ -8,14 +8,14 @@ import { startControlPlane } from 'ordinalset/testing';
 const BEAT_MS = 200;
 const namespace = 'default';
 let plane;
-/** Stop these, and their nodes fall silent. */
+/** Stopping one of these timers stops the heartbeats of its node. */
 const heartbeats = new Map();
 
 before(async () => {
   plane = await startControlPlane({
-    // The scheduler is only on by itself when nodes of ours run.
+    // By default the scheduler runs only if the control plane has its own nodes.
     controllers: '*,scheduler',
-    // As in a real cluster, but 50 s would be long for a test.
+    // The default of 50 s would be too long for a test.
     nodeMonitor: { periodMs: 100, graceMs: 2000 },
   });
 });
@@ -24,7 +24,7 @@ after(async () => {
   await plane.stop();
 });
 
-/** A node as a kubelet registers it: object, status and lease. */
+/** Registers a node as a kubelet does, with a Node object, a status and a Lease. */
 async function startNode(name) {
   const metadata = { name, labels: { 'kubernetes.io/hostname': name } };
   await plane.client.resource(nodes).create({
@@ -44,7 +44,7 @@ async function startNode(name) {
     spec: { holderIdentity: name, leaseDurationSeconds: 40 },
   });
   const beat = async () => {
-    // Times of leases have six digits behind the point.
+    // Lease timestamps have six fractional digits.
     const renewTime = new Date().toISOString().replace('Z', '000Z');
     const body = { spec: { renewTime } };
     await plane.client.resource(leases).patch(lease, { type: 'merge', body });
@@ -54,7 +54,7 @@ async function startNode(name) {
   heartbeats.set(name, heartbeat);
 }
 
-/** Resolves with what `look` answers as soon as that is something. */
+/** Polls `look` until it returns a value. */
 async function eventually(look) {
   const deadlineMs = Date.now() + 20_000;
   for (;;) {
@@ -77,7 +77,7 @@ await test('a pod of a dead node is not ready, then evicted', async () => {
     metadata: { name: 'db', namespace },
     spec: {
       containers: [{ name: 'db', image: 'db:1' }],
-      // 300 s if it says nothing.
+      // The default is 300 s.
       tolerations: [{ ...unreachable, effect: 'NoExecute', tolerationSeconds: 1 }],
     },
   });

@@ -1,4 +1,4 @@
-# A test in Python with Kubernetes' own client (pip: kubernetes; Debian: python3-kubernetes):
+# A test in Python with the official Kubernetes client (pip: kubernetes; Debian: python3-kubernetes):
 #
 #   examples/any-language.sh python3 examples/operator_test.py
 import os
@@ -30,7 +30,7 @@ class GarbageCollection(unittest.TestCase):
         maps = self.core.list_namespaced_config_map("default").items
         return [item.metadata.name for item in maps if item.metadata.name.startswith("app")]
 
-    def test_what_belonged_to_an_owner_goes_with_it(self):
+    def test_dependents_are_deleted_with_their_owner(self):
         self.create("app-child", owner=self.create("app"))
         self.assertEqual(self.names(), ["app", "app-child"])
         self.core.delete_namespaced_config_map("app", "default")

@@ -1,5 +1,5 @@
-# Three members of PostgreSQL that Patroni replicates. An update takes the replicas first; then the primary hands
-# over and is updated as the last. Clients write to the Service `postgresql`, which is the primary, whoever that is.
+# Three PostgreSQL members, replicated by Patroni. An update replaces the replicas first. The primary then hands
+# over and is updated last. Clients write to the Service `postgresql`, which always points to the current primary.
 apiVersion: v1
 kind: Service
 metadata:
@@ -19,7 +19,7 @@ data:
     kubernetes:
       labels: { app: postgresql }
       scope_label: app
-      leader_label_value: master # the only one that Patroni 3.0 knows
+      leader_label_value: master # the only value that Patroni 3.0 supports
     restapi: { listen: '0.0.0.0:8008' }
     postgresql:
       listen: '0.0.0.0:5432'
@@ -40,7 +40,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: postgresql
-stringData: # take others
+stringData: # change these passwords
   superuser: change-me
   replication: change-me-too
 ---
@@ -81,7 +81,7 @@ spec:
     matchLabels: { app: postgresql }
   leader: { selector: { matchLabels: { role: master } } }
   hooks:
-    # patronictl ends with 0 also when the switchover failed.
+    # patronictl exits with 0 even if the switchover has failed.
     handOver:
       command: [sh, -c, 'patronictl -c /config/patroni.yaml switchover --force | grep Successfully']
   template:
@@ -89,18 +89,18 @@ spec:
       labels: { app: postgresql }
     spec:
       serviceAccountName: postgresql
-      # As process 1 Patroni 3.0 logs from a signal handler, and now and then hangs there for good.
+      # As PID 1, Patroni 3.0 logs from a signal handler and can deadlock there.
       shareProcessNamespace: true
-      securityContext: # with that of the container, it passes Pod Security `restricted`
+      securityContext: # together with the container's, this passes Pod Security `restricted`
         runAsNonRoot: true
         runAsUser: 65534
         runAsGroup: 65534
         fsGroup: 65534
-        fsGroupChangePolicy: OnRootMismatch # PostgreSQL refuses data that its group may write
+        fsGroupChangePolicy: OnRootMismatch # PostgreSQL refuses a group-writable data directory
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: postgresql
-          image: ghcr.io/zalando/spilo-17:4.0-p3 # or another with Patroni and PostgreSQL
+          image: ghcr.io/zalando/spilo-17:4.0-p3 # or any image with Patroni and PostgreSQL
           command:
             - sh
             - -c

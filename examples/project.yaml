@@ -1,5 +1,5 @@
-# A project folder as a Deployment, without an image: what you save answers half a second later.
-# Put your folder in the place of /my/project: ordinal example project | sed "s|/my/project|$PWD|" | kubectl apply -f -
+# Runs a project folder as a Deployment, without an image. A saved change is served half a second later.
+# Replace /my/project with your folder: ordinal example project | sed "s|/my/project|$PWD|" | kubectl apply -f -
 apiVersion: v1
 kind: Service
 metadata:
@@ -27,7 +27,7 @@ spec:
     spec:
       containers:
         - name: app
-          image: host # the programs of this machine
+          image: host # uses the programs of this machine
           command: [node, --watch, server.js]
           workingDir: /my/project
           env:

@@ -33,7 +33,7 @@ spec:
       containers:
         - name: nginx
           image: registry.k8s.io/nginx-slim:0.24
-          # Without images the host's own programs run: here Node.js serves the volume.
+          # Without an image, the container runs the host's programs. Here Node.js serves the volume.
           command: [node, -e]
           args:
             - |

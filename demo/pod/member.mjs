@@ -13,7 +13,7 @@ const member = process.env.POD_NAME;
 const isPrimary = member.endsWith('-0');
 
 if (existsSync(join(dataDirectory, 'PG_VERSION'))) {
-  console.log(`${member}: found the data of an earlier start`);
+  console.log(`${member}: found existing data`);
 } else if (isPrimary) {
   initialise();
 } else {

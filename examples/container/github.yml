@@ -1,5 +1,5 @@
-# A cluster as a service of GitHub Actions. Push the image of `ordinal container build` to a
-# registry of yours first.
+# Runs a cluster as a service container in GitHub Actions. First push the image that
+# `ordinal container build` creates to your registry.
 on: push
 jobs:
   test:

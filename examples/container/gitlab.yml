@@ -1,5 +1,5 @@
-# A cluster as a service of GitLab CI. Push the image of `ordinal container build` to a registry of
-# yours first. Pods are plain processes unless the runner gives services all rights.
+# Runs a cluster as a service in GitLab CI. First push the image that `ordinal container build` creates
+# to your registry. Pods run as plain processes unless the runner starts services in privileged mode.
 test:
   image: registry.example.com/you/with-curl-and-kubectl
   services:

@@ -1,4 +1,4 @@
-// Runs the operator against the cluster of kubectl, or prints its manifests: see `--help`.
+// Runs the operator in the current kubectl context, or prints its manifests. See `--help`.
 import { runOperator } from 'ordinalset/program';
 import { redisOperator } from './operator.ts';
 

@@ -1,4 +1,4 @@
-// The operator against a control plane in this process, and with real members.
+// Tests the operator against a control plane in this process, and with running pods.
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { isConditionTrue, pods, statefulSets } from 'ordinalset';
@@ -9,7 +9,7 @@ import { redises, redisOperator } from './operator.ts';
 const name = { name: 'cache', namespace: 'default' };
 const cache = { resource: redises, ...name, timeoutMs: 60_000 };
 
-/** A control plane and the operator, with its own rights; both end with the test. */
+/** Starts a control plane and the operator, with its own permissions. Both stop with the test. */
 async function start(context: TestContext, options?: ControlPlaneOptions): Promise<ControlPlane> {
   const plane = await startControlPlane(options);
   const started = await startOperator(plane, redisOperator);
@@ -23,7 +23,7 @@ async function start(context: TestContext, options?: ControlPlaneOptions): Promi
   return plane;
 }
 
-await test('makes a set and tells how it is', async (context) => {
+await test('creates a StatefulSet and reports its status', async (context) => {
   const plane = await start(context);
   await plane.client.resource(redises).create(redises.object(name, {}));
   const redis = await waitFor(plane, { ...cache, until: (one) => one?.status !== undefined });
@@ -32,7 +32,7 @@ await test('makes a set and tells how it is', async (context) => {
   assert.equal(set.metadata.ownerReferences?.[0]?.kind, 'Redis');
 });
 
-await test('members copy the first, and end in order', async (context) => {
+await test('replicas follow the primary, and stop in order', async (context) => {
   const images = process.env['IMAGES'] === 'host' ? 'host' : 'registry';
   const plane = await start(context, { nodes: 1, runtime: 'sandbox', images });
   const api = plane.client.resource(redises);

@@ -1,5 +1,5 @@
-// An operator for Redis: of each object it makes a StatefulSet whose first member is the primary,
-// which the others copy. It says when all are in step, and ends them in good order.
+// An operator for Redis. For each object it creates a StatefulSet whose first pod is the primary.
+// It reports when all replicas are in sync, and stops the pods in order.
 import {
   controllerFor,
   defineCustomKind,
@@ -59,7 +59,7 @@ async function reconcile(redis: Redis, { own, writeStatus, recorder }: Context):
   if (isReady && conditions !== before) recorder.event(redis, 'Normal', { reason, message });
 }
 
-/** A set that is deleted ends all pods at once. Scaled down, the primary goes last. */
+/** Deleting a set stops all pods at once. Scaling it down stops the primary last. */
 async function end(redis: Redis, { own }: Context): Promise<boolean> {
   const { metadata, status } = await own(statefulSets, setFor(redis, 0));
   return status?.replicas === 0 && status.observedGeneration === metadata.generation;

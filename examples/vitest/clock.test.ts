@@ -1,4 +1,4 @@
-// Time in a test: fake timers move the whole control plane, so a nightly job runs in a second.
+// Fake timers control the clock of the whole control plane, so a nightly job runs in a second.
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { cronJobs, jobs } from 'ordinalset';
 import { startControlPlane, type ControlPlane } from 'ordinalset/testing';
@@ -7,7 +7,7 @@ const namespace = 'default';
 let plane: ControlPlane;
 
 beforeAll(async () => {
-  // Time goes on by itself, too: the control plane starts and stops as ever.
+  // Time also advances by itself, so that the control plane starts and stops normally.
   vi.useFakeTimers({ now: new Date('2026-01-01T02:28:00Z'), shouldAdvanceTime: true });
   plane = await startControlPlane();
 });
@@ -16,7 +16,7 @@ afterAll(async () => {
   vi.useRealTimers();
 });
 
-test('the backup is made every night', async () => {
+test('the backup runs every night', async () => {
   const template = {
     spec: { restartPolicy: 'Never', containers: [{ name: 'c', image: 'backup' }] },
   };

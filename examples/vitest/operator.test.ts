@@ -1,5 +1,5 @@
-// Tests of an operator with vitest and `ordinalset/testing`: each file has a control plane of its
-// own, each test a namespace of its own.
+// Tests an operator with vitest and `ordinalset/testing`. Each file has its own control plane, and
+// each test has its own namespace.
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { configMaps, namespaces } from 'ordinalset';
 import { startControlPlane, type ControlPlane } from 'ordinalset/testing';
@@ -16,7 +16,7 @@ beforeEach(async () => {
   await plane.client.resource(namespaces).create({ apiVersion: 'v1', kind: 'Namespace', metadata });
 });
 
-/** Your operator: keeps a ConfigMap for an owner. */
+/** A minimal operator, which maintains a ConfigMap for an owner. */
 async function reconcile(ownerName: string): Promise<void> {
   const owner = await plane.client.resource(configMaps).get({ name: ownerName, namespace });
   const { uid = '' } = owner.metadata;
@@ -34,7 +34,7 @@ const listConfigMaps = async () => {
   return items.map(({ metadata }) => metadata.name).filter((name) => name?.startsWith('app'));
 };
 
-test('the garbage collector removes what belonged to an owner', async () => {
+test('the garbage collector deletes the dependents of an owner', async () => {
   const metadata = { name: 'app', namespace };
   await plane.client.resource(configMaps).create({ apiVersion: 'v1', kind: 'ConfigMap', metadata });
   await reconcile('app');
@@ -43,7 +43,7 @@ test('the garbage collector removes what belonged to an owner', async () => {
   await vi.waitFor(async () => expect(await listConfigMaps()).toEqual([]), 10_000);
 });
 
-test('a namespace goes with everything in it', async () => {
+test('deleting a namespace deletes everything in it', async () => {
   const metadata = { name: 'app', namespace };
   await plane.client.resource(configMaps).create({ apiVersion: 'v1', kind: 'ConfigMap', metadata });
   await plane.client.resource(namespaces).delete({ name: namespace });

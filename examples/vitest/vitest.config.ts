@@ -1,4 +1,4 @@
-// Stands in for the configuration of your own project.
+// Replace this with the configuration of your own project.
 import { defineConfig } from 'vitest/config';
 
 export default defineConfig({});

@@ -304,7 +304,7 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
         if (error instanceof StatusError) audited.error = error;
         info = infoOrNothing(exchange);
         await fail(exchange, error).catch((failure: unknown) => {
-          logger.error('reply failed', { error: errorMessage(failure) });
+          logger.error('cannot send the response', { error: errorMessage(failure) });
           exchange.reply.destroy();
         });
       }

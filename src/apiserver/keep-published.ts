@@ -32,7 +32,7 @@ export function keepPublished(options: KeepOptions): Runnable {
     try {
       await publishServer(options);
     } catch (error) {
-      logger.warn('the Service kubernetes could not be published', { error: errorMessage(error) });
+      logger.warn('cannot publish the Service "kubernetes"', { error: errorMessage(error) });
       publishIn(RETRY_MS);
     }
   };

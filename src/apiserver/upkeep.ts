@@ -60,7 +60,8 @@ class TaskRunner {
       await this.#task.run();
     } catch (error) {
       const fields = { task: this.#task.name, error: errorMessage(error) };
-      if (!this.#isStopped) this.#options.logger.warn('upkeep failed', fields);
+      if (!this.#isStopped)
+        this.#options.logger.warn('a periodic maintenance task of the API server failed', fields);
     }
     this.schedule();
   }

@@ -120,10 +120,12 @@ class QueuedRecorder implements EventRecorder, Runnable {
         return await this.#send(correlated);
       } catch (error) {
         const fields = { reason, message, error: errorMessage(error) };
-        if (isNamespaceTerminating(error)) return logger.debug('event refused', fields);
-        if (isFinal(error)) return logger.warn('event refused', fields);
+        if (isNamespaceTerminating(error))
+          return logger.debug('the API server rejected an event', fields);
+        if (isFinal(error)) return logger.warn('the API server rejected an event', fields);
         const { signal } = this.#stopping;
-        if (tries >= TRIES_MAX || signal.aborted) return logger.warn('event lost', fields);
+        if (tries >= TRIES_MAX || signal.aborted)
+          return logger.warn('cannot record an event', fields);
         // The first wait is random, so that clients do not come back all at once.
         const delayMs = tries === 1 ? random.integer(RETRY_MS) : RETRY_MS;
         await sleep(clock, delayMs, signal);

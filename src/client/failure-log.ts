@@ -30,13 +30,14 @@ export function createFailureLog(logger: Logger, tracesAll = false): FailureLog 
     failed(key, error, failures) {
       const fields = { key, error: errorMessage(error), failures };
       // Conflicts come from caches that lag behind: normal, and gone with the next try.
-      if (isConflict(error)) logger.debug('conflict, trying again', fields);
-      else if (error instanceof TransientError) logger.debug('not yet, trying again', fields);
-      else logger.warn('reconcile failed, trying again', { ...fields, ...traced(key, error) });
+      if (isConflict(error)) logger.debug('reconcile hit a conflict, retrying', fields);
+      else if (error instanceof TransientError)
+        logger.debug('reconcile is waiting for a temporary condition, retrying', fields);
+      else logger.warn('reconcile failed, retrying', { ...fields, ...traced(key, error) });
     },
     gaveUp(key, error) {
       const fields = { key, error: errorMessage(error), ...traced(key, error) };
-      logger.error('giving up until the next event', fields);
+      logger.error('reconcile keeps failing, and is not retried until the next change', fields);
       known.delete(key);
     },
   };

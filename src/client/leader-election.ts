@@ -200,7 +200,9 @@ class LeaseElector implements LeaderElector {
       await this.#options.onStartedLeading(signal);
       return true;
     } catch (error) {
-      this.#options.logger.error('the work of the leader failed', { error: errorMessage(error) });
+      this.#options.logger.error('the task that runs under the leader Lease failed', {
+        error: errorMessage(error),
+      });
       return false;
     }
   }

@@ -122,8 +122,8 @@ export class Reflector<T extends KubernetesObject> implements Runnable {
       if (failure === undefined || this.#stopping.signal.aborted) continue;
       const delayMs = this.#nextDelayMs(failure);
       const fields = { resource: resource.resource, error: errorMessage(failure), delayMs };
-      if (this.#failures > 1) logger.warn('watch failed, trying again', fields);
-      else logger.debug('watch ended, trying again', fields);
+      if (this.#failures > 1) logger.warn('watch failed, retrying', fields);
+      else logger.debug('watch ended, retrying', fields);
       await sleep(clock, delayMs, this.#stopping.signal);
     }
   }

@@ -191,7 +191,7 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
     return { server: urlOf(server), certificates, dnsPorts, client: admin, prepare, stop };
   } catch (error) {
     await stop().catch((cause: unknown) =>
-      logger.error('stopping failed', { cause: String(cause) }),
+      logger.error('the cluster did not stop cleanly', { cause: String(cause) }),
     );
     throw error;
   }

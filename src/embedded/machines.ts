@@ -185,7 +185,7 @@ export class Machine implements Runnable {
     }
     // It can't register before its cable is mended.
     started.catch((error: unknown) =>
-      logger.error('the agent of a node did not start', { error: errorMessage(error) }),
+      logger.error('the kubelet of a node did not start', { error: errorMessage(error) }),
     );
   }
 

@@ -73,7 +73,7 @@ export class AgentLife implements Runnable {
     await this.#orphans.start();
     await this.#parts.garbage?.start();
     await this.#parts.guard.start();
-    logger.info('node agent started', { node: nodeName, runtime: runtime.name });
+    logger.info('kubelet started', { node: nodeName, runtime: runtime.name });
   }
 
   async stop(): Promise<void> {

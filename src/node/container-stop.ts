@@ -70,7 +70,7 @@ export class ContainerStop {
       return;
     }
     runtime.stopContainer(this.#request.containerId, graceSeconds).catch((error: unknown) => {
-      logger.warn('container not stopped', { error: errorMessage(error) });
+      logger.warn('cannot stop the container', { error: errorMessage(error) });
     });
   }
 

@@ -62,11 +62,14 @@ export class NodeStatusKeeper implements Runnable {
 
   async start(): Promise<void> {
     const { signal } = this.#abort;
-    while (!signal.aborted && !(await this.#try('node not registered', () => this.#register()))) {
+    while (
+      !signal.aborted &&
+      !(await this.#try('cannot register the node', () => this.#register()))
+    ) {
       await sleep(this.#options.clock, RETRY_MS, signal);
     }
-    const lease = () => this.#try('node lease not renewed', () => this.#renewLease());
-    const status = () => this.#try('node status not written', () => this.#checkStatus());
+    const lease = () => this.#try('cannot renew the node Lease', () => this.#renewLease());
+    const status = () => this.#try('cannot update the node status', () => this.#checkStatus());
     await lease();
     this.#flights = [this.#repeat(LEASE_RENEW_MS, lease), this.#repeat(STATUS_CHECK_MS, status)];
   }

@@ -57,7 +57,10 @@ export class OrphanCleaner implements Runnable {
         await directories.remove(uid);
       } catch (error) {
         isLeft = true;
-        logger.debug('a pod that is gone has volumes left', { uid, error: errorMessage(error) });
+        logger.debug('cannot clean up the volumes of a deleted pod', {
+          uid,
+          error: errorMessage(error),
+        });
       }
     }
     if (!isLeft || this.#isStopped) return;

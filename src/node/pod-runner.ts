@@ -176,7 +176,9 @@ export class PodRunner {
         events.normal('BackOff', `Back-off pulling image "${container.image}"`);
         this.#notePullFailure(container, error);
       })
-      .catch((error: unknown) => logger.error('pull failed', { error: errorMessage(error) }))
+      .catch((error: unknown) =>
+        logger.error('cannot pull the image', { error: errorMessage(error) }),
+      )
       .finally(poke);
   }
 
@@ -319,14 +321,17 @@ export class PodRunner {
     this.#stops.set(containerId, stop);
     this.#options.report({ type: 'stop-begun', containerId });
     this.#runStop(stop, containerId).catch((error: unknown) => {
-      this.#options.logger.error('stop failed', { containerId, error: errorMessage(error) });
+      this.#options.logger.error('cannot stop the container', {
+        containerId,
+        error: errorMessage(error),
+      });
     });
   }
 
   async #runStop(stop: ContainerStop, containerId: string): Promise<void> {
     const { logger, clock, runtime, report, poke } = this.#options;
     await stop.run().catch((error: unknown) => {
-      logger.warn('container not stopped', { containerId, error: errorMessage(error) });
+      logger.warn('cannot stop the container', { containerId, error: errorMessage(error) });
     });
     const status = runtime.findContainer(containerId);
     if (status !== undefined && status.state !== 'exited') await sleep(clock, STOP_RETRY_MS);

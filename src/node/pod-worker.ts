@@ -171,7 +171,7 @@ export class PodWorker {
         await this.#sync();
       } catch (error) {
         const pod = podText(this.#pod);
-        this.#options.logger.warn('pod not synced', { pod, error: errorMessage(error) });
+        this.#options.logger.warn('cannot sync the pod', { pod, error: errorMessage(error) });
         this.#wakeAt(steadyMs(this.#options.clock) + RETRY_MS);
       }
     }

@@ -130,7 +130,7 @@ export class StatusManager {
         failures = 0;
       } catch (error) {
         const pod = `${namespaceOf(task.pod)}/${nameOf(task.pod)}`;
-        logger.debug('pod status not written', { pod, error: errorMessage(error) });
+        logger.debug('cannot update the pod status', { pod, error: errorMessage(error) });
         // The first conflict is expected: another has written, and the object was read anew.
         const isExpected = isConflict(error) && failures === 0;
         failures++;

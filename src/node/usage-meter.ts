@@ -137,7 +137,10 @@ export class UsageMeter {
       const usage = this.#figures(samples, { id, startedAtMs: startedAtMs ?? clock.now() }, stats);
       return { name, id, ...usage, details: stats.details };
     } catch (error) {
-      logger.debug('container not measured', { container: id, error: errorMessage(error) });
+      logger.debug('cannot measure the resource usage of the container', {
+        container: id,
+        error: errorMessage(error),
+      });
       return undefined;
     }
   }

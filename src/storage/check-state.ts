@@ -22,14 +22,17 @@ export function checkState(input: CheckInput): void {
   checkOrder(index);
   const records = neededRecords(index, events);
   const replayed = replay({ head, records });
-  ensure(replayed.entries.length === index.size, 'the index has entries that no write made');
+  ensure(replayed.entries.length === index.size, 'the index has entries that are not in the log');
   const wrong = [...index].find((entry, number) => replayed.entries[number] !== entry);
-  ensure(!wrong, `the index is wrong about ${wrong?.key}`);
-  ensure(replayed.events.length === events.length, 'the history has events outside of its window');
+  ensure(!wrong, `the index entry for ${wrong?.key} does not match the log`);
+  ensure(replayed.events.length === events.length, 'the history has events outside its window');
   const orphan = events.find(
     ({ previous }, number) => replayed.events[number]?.previous !== previous,
   );
-  ensure(!orphan, `the history is wrong about what revision ${orphan?.entry.revision} replaced`);
+  ensure(
+    !orphan,
+    `the history has the wrong previous value for revision ${orphan?.entry.revision}`,
+  );
   for (const [key, { entry }] of pending) {
     ensure(entry.key === key && entry.revision > head.revision, `${key} should not be pending`);
   }
@@ -51,8 +54,11 @@ function checkStored(
 ): void {
   // A group can be durable a moment before the store hears of it.
   if (committing && isSameHead(stored.head, committing.after)) return;
-  ensure(isSameHead(stored.head, head), 'memory and disk differ in their revision');
-  ensure(stored.records.length === records.length, 'memory and disk differ in their records');
+  ensure(isSameHead(stored.head, head), 'the revision in memory differs from the one on disk');
+  ensure(
+    stored.records.length === records.length,
+    'the number of records in memory differs from that on disk',
+  );
   const wrong = records.find((record, number) => !isSameRecord(stored.records[number], record));
   ensure(!wrong, `memory and disk differ at revision ${wrong?.entry.revision}`);
 }

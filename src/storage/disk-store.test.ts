@@ -81,7 +81,7 @@ describe('corrupt data is refused by name and left as it is', () => {
 
   test('a file that is no log', async () => {
     writeFileSync(join(directory, 'log.1'), 'something else entirely '.repeat(1000));
-    await expectRefused(corrupt, /head of .*log\.1 is broken/);
+    await expectRefused(corrupt, /header of .*log\.1 is damaged/);
   });
 
   test('a log that was cut short, wherever', async () => {
@@ -92,7 +92,7 @@ describe('corrupt data is refused by name and left as it is', () => {
     for (let part = 0; part < 20; part++) {
       writeFileSync(last, whole);
       truncateSync(last, Math.floor((used * part) / 20));
-      await expectRefused(corrupt, /lost|broken/);
+      await expectRefused(corrupt, /missing|damaged/);
     }
   });
 
@@ -124,7 +124,7 @@ describe('corrupt data is refused by name and left as it is', () => {
     for (const file of [files.at(-1)!, files.at(-2)!, files[5]!, files[0]!]) {
       const bytes = readFileSync(file);
       rmSync(file);
-      await expectRefused(corrupt, /lost|records, not/);
+      await expectRefused(corrupt, /missing|records, but should have/);
       writeFileSync(file, bytes);
     }
   });

@@ -88,7 +88,7 @@ function readMeta(path: string, descriptor: number, offset: number): Meta {
     page.readUInt16LE(28) === LMDB_DATA_VERSION &&
     pageBytes >= PAGE_BYTES_MIN &&
     pageBytes <= PAGE_BYTES_MAX;
-  if (!isMeta) throw new StoreCorruptError(`${path} is not an LMDB file of this version`);
+  if (!isMeta) throw new StoreCorruptError(`${path} is not an LMDB file of a supported version`);
   const lastPage = readUInt64(page, 144);
   return { pageBytes, root: readUInt64(page, 136), lastPage, transaction: readUInt64(page, 152) };
 }
@@ -164,7 +164,7 @@ function use(file: DataFile, first: number, count: number): void {
 }
 
 function broken({ path }: DataFile, number: number): StoreCorruptError {
-  return new StoreCorruptError(`page ${number} of ${path} is broken`);
+  return new StoreCorruptError(`page ${number} of ${path} is damaged`);
 }
 
 /** Exact below 2^53; what is larger is beyond every file anyway. */

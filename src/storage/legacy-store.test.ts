@@ -68,7 +68,7 @@ describe('data of format 1', () => {
   test('is still refused by versions that know no other, once it was taken over', async () => {
     await (await started()).stop();
     expect(readFileSync(file, 'utf8')).toMatch(/^The store is in the files log/);
-    expect(() => readLegacyStore(file)).toThrow('is not an LMDB file of this version');
+    expect(() => readLegacyStore(file)).toThrow('is not an LMDB file of a supported version');
   });
 
   test('is taken over again when the machine died in between', async () => {
@@ -83,7 +83,7 @@ describe('data of format 1', () => {
     writeFileSync(file, data);
     await expect(started()).rejects.toMatchObject({
       code: 'ORD_STORE_CORRUPT',
-      message: expect.stringContaining('holds two stores'),
+      message: expect.stringContaining('contains two stores'),
     });
   });
 

@@ -28,7 +28,8 @@ export function readLegacyStore(path: string): StoreContents {
     if (isHead(value)) head = decodeHead(path, value);
     else records.push(decodeRecord(path, value));
   }
-  if (!head && records.length > 0) throw new StoreCorruptError(`${path} has records and no head`);
+  if (!head && records.length > 0)
+    throw new StoreCorruptError(`${path} has records but no header record`);
   records.sort((a, b) => a.entry.revision - b.entry.revision);
   return { head: head ?? EMPTY_HEAD, records };
 }
@@ -44,7 +45,7 @@ function decodeRecord(path: string, bytes: Buffer): StoreRecord {
   const valueStart = isSealed ? RECORD_HEADER_BYTES + bytes.readUInt16BE(13) : 0;
   const valueEnd = bytes.length - CRC_BYTES;
   if (!isSealed || !type || valueStart > valueEnd) {
-    throw new StoreCorruptError(`${path} has a record that is broken`);
+    throw new StoreCorruptError(`${path} has a damaged record`);
   }
   const key = bytes.toString('utf8', RECORD_HEADER_BYTES, valueStart);
   const value = bytes.subarray(valueStart, valueEnd);
@@ -54,12 +55,14 @@ function decodeRecord(path: string, bytes: Buffer): StoreRecord {
 
 function decodeHead(path: string, bytes: Buffer): StoreHead {
   if (bytes.length < 8 + CRC_BYTES || crc32(bytes) !== CRC_RESIDUE) {
-    throw new StoreCorruptError(`the checksum of the head of ${path} is wrong`);
+    throw new StoreCorruptError(`the header record of ${path} has a wrong checksum`);
   }
   const format = bytes.readUInt32BE(4);
   if (format !== FORMAT_VERSION) throw new StoreFormatError(path, format, FORMAT_VERSION);
   if (bytes.length !== HEAD_BYTES) {
-    throw new StoreCorruptError(`the head of ${path} has ${bytes.length} bytes`);
+    throw new StoreCorruptError(
+      `the header record of ${path} has an invalid size of ${bytes.length} bytes`,
+    );
   }
   return {
     revision: bytes.readUIntBE(8, 6),

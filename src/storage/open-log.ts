@@ -46,7 +46,7 @@ export async function openLog(place: LogPlace): Promise<LogState> {
   const found = readLog(directory);
   if (legacy && found && !isSameHead(legacy.head, found.head)) {
     const action = `remove ${notice} or the files log.*, whichever is older`;
-    throw new StoreCorruptError(`${directory} holds two stores: ${action}`);
+    throw new StoreCorruptError(`${directory} contains two stores; ${action}`);
   }
   const created = found ?? createLog(place, legacy ?? { head: EMPTY_HEAD, records: [] });
   // It takes the place of old data: not before the log has them.

@@ -74,7 +74,7 @@ class LogReader {
     // It was begun, and no frame was written into it: it holds nothing, or what it held before. If
     // it has lost something, the next one tells.
     if ((isLast && !this.#mark) || this.#hasNewer(opened, 0)) {
-      throw new StoreCorruptError(`the head of ${path} is broken`);
+      throw new StoreCorruptError(`the header of ${path} is damaged`);
     }
     this.#segments.push({ number, end: 0, records: 0, bytes: 0 });
   }
@@ -82,12 +82,12 @@ class LogReader {
   result(): LogState {
     const closedAt = readEndMark(this.#directory);
     if (this.#last < closedAt) {
-      throw new StoreCorruptError(`${this.#directory} has lost the end of its log`);
+      throw new StoreCorruptError(`the end of the log in ${this.#directory} is missing`);
     }
     const { recordCount } = this.#head;
     if (this.#kept.size !== recordCount) {
       throw new StoreCorruptError(
-        `${this.#directory} has ${this.#kept.size} records, not ${recordCount}`,
+        `${this.#directory} has ${this.#kept.size} records, but should have ${recordCount}`,
       );
     }
     return {
@@ -104,7 +104,7 @@ class LogReader {
     if (!this.#mark) this.#last = header.sequenceBefore;
     this.#mark ??= header.mark;
     const isNext = header.sequenceBefore === this.#last && header.mark.equals(this.#mark);
-    if (!isNext) throw new StoreCorruptError(`what is before ${path} has lost its end`);
+    if (!isNext) throw new StoreCorruptError(`the log file before ${path} is truncated or missing`);
     const segment = { number: header.number, end: SEGMENT_HEADER_BYTES, records: 0, bytes: 0 };
     this.#segments.push(segment);
     const frames: ReadFrame[] = [];
@@ -118,7 +118,7 @@ class LogReader {
     }
     this.#keep(frames, segment);
     if (isLast && this.#hasNewer(opened, segment.end)) {
-      throw new StoreCorruptError(`${path} is broken at byte ${segment.end}`);
+      throw new StoreCorruptError(`${path} is damaged at byte ${segment.end}`);
     }
   }
 

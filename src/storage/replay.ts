@@ -22,7 +22,9 @@ export function replay({ head, records }: StoreContents): ReplayedState {
     const isHistory = entry.revision > head.compactedRevision;
     const violation = isHistory ? eventViolation(event) : baseViolation(event);
     if (violation || entry.revision <= lastRevision) {
-      throw new StoreCorruptError(`revision ${entry.revision}: ${violation ?? 'out of order'}`);
+      throw new StoreCorruptError(
+        `revision ${entry.revision}: ${violation ?? 'it is out of order'}`,
+      );
     }
     lastRevision = entry.revision;
     if (isHistory) events.push(event);
@@ -60,10 +62,14 @@ export function forgottenRevisions(events: readonly StoreEvent[]): number[] {
 function checkHead(head: StoreHead, records: readonly StoreRecord[]): void {
   const newest = records.at(-1)?.entry.revision ?? 0;
   if (head.compactedRevision > head.revision || newest > head.revision) {
-    throw new StoreCorruptError(`it has revisions newer than its newest, ${head.revision}`);
+    throw new StoreCorruptError(
+      `it has records that are newer than its latest revision, ${head.revision}`,
+    );
   }
   if (records.length !== head.recordCount) {
-    throw new StoreCorruptError(`it has ${records.length} records, not ${head.recordCount}`);
+    throw new StoreCorruptError(
+      `it has ${records.length} records, but should have ${head.recordCount}`,
+    );
   }
 }
 
@@ -72,12 +78,14 @@ function eventViolation({ type, entry, previous }: StoreEvent): string | undefin
   if (type === 'delete' && !previous) return `it deletes ${entry.key}, which does not exist`;
   const createRevision = previous?.createRevision ?? entry.revision;
   if (entry.createRevision === createRevision) return undefined;
-  return `it says ${entry.key} was made at ${entry.createRevision}, not ${createRevision}`;
+  return `it gives ${entry.key} the creation revision ${entry.createRevision} instead of ${createRevision}`;
 }
 
 /** What is wrong with a record older than the history, if anything. */
 function baseViolation({ type, entry, previous }: StoreEvent): string | undefined {
-  return type === 'put' && !previous ? undefined : `it keeps compacted history of ${entry.key}`;
+  return type === 'put' && !previous
+    ? undefined
+    : `it holds history of ${entry.key} that should have been compacted`;
 }
 
 function byKey(a: StoredEntry, b: StoredEntry): number {

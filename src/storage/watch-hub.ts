@@ -69,7 +69,7 @@ export class WatchHub {
     try {
       watcher.sink.events(events);
     } catch (error) {
-      this.#logger.error('a watch failed and was ended', {
+      this.#logger.error('a watch handler failed, so the watch was closed', {
         prefix: watcher.prefix,
         error: errorMessage(error),
       });
@@ -83,7 +83,7 @@ export class WatchHub {
     try {
       watcher.sink.end(error);
     } catch (endError) {
-      this.#logger.error('a watch failed while it was ended', {
+      this.#logger.error('a watch handler failed while the watch was closing', {
         prefix: watcher.prefix,
         error: errorMessage(endError),
       });

@@ -62,7 +62,7 @@ describeWithKubectl('kubectl', () => {
     expect((await server.run(['get', 'configmap', 'quick'])).code).toBe(1);
   });
 
-  test('API-1302: apply --prune removes what the files no longer have', async () => {
+  test('API-1302: apply --prune deletes objects that are no longer in the files', async () => {
     const prune = ['--prune', '-l', 'part=of-it', '--prune-allowlist=core/v1/ConfigMap'];
     await server.apply(list(configMap('one'), configMap('two')), ...prune);
     expect(await names()).toEqual(['configmap/one', 'configmap/two']);

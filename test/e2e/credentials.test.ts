@@ -40,7 +40,7 @@ describeWithKubectl('credentials', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  test('API-709, API-1102: an approved request becomes a certificate that is known', async () => {
+  test('API-709, API-1102: an approved request yields a certificate that authenticates', async () => {
     const { request, key } = signingRequest({ commonName: 'jane', organizations: ['team'] });
     await server.apply({
       apiVersion: 'certificates.k8s.io/v1',

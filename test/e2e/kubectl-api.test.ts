@@ -42,7 +42,7 @@ describeWithKubectl('kubectl against the API', () => {
     await server.dispose();
   });
 
-  test('version and api-resources tell what is served', async () => {
+  test('version and api-resources report what is served', async () => {
     const version = JSON.parse(await server.kubectl('version', '-o', 'json')) as {
       serverVersion: { major: string; minor: string };
     };
@@ -112,7 +112,7 @@ describeWithKubectl('kubectl against the API', () => {
     });
   });
 
-  test('get -w goes on telling of changes', async () => {
+  test('get -w keeps printing changes', async () => {
     const watch = server.following('get', 'configmaps', '-w', '-o', 'name', '--watch-only');
     await until('the watch tells of a new object', async () => {
       await server.apply(configMap('watched', { at: `${performance.now()}` }));
@@ -151,7 +151,7 @@ describeWithKubectl('kubectl against the API', () => {
     expect(forbidden.stderr).toContain('is invalid: \n* spec.containers: ');
   });
 
-  test('edit changes what the editor changed', async () => {
+  test('edit saves the changes from the editor', async () => {
     await server.apply(configMap('edited', { k: 'before' }));
     const editor = file('editor.sh', '#!/bin/sh\nsed -i s/before/after/ "$1"\n');
     const result = await server.run(['edit', 'configmap', 'edited'], {

@@ -57,7 +57,7 @@ describeWithKubectl('kubectl create', () => {
     };
     const inside = (...args: string[]) => run(['-n', namespace, ...args]);
 
-    test(`API-1203: ${basename(path)} ${version} creates what it can`, async () => {
+    test(`API-1203: ${basename(path)} ${version} creates every kind that it has a subcommand for`, async () => {
       await run(['create', 'namespace', namespace]);
       for (const [command, jsonPath, value] of creations) {
         const args = words(command);

@@ -66,20 +66,20 @@ describeWithKubectl('kubectl and what is gone', () => {
     const env = { HOME: home, KUBECONFIG: join(home, 'none') };
     const run = (...args: string[]) => runCommand([kubectl, ...flags, ...args], { env });
 
-    test('API-504: get --chunk-size says that the rest of the list is gone', async () => {
+    test('API-504: get --chunk-size reports an expired continue token', async () => {
       forgets.continued = 1;
       const list = await run('get', 'cm', '-l', 'seen', '--chunk-size=1', '-o', 'name');
       expect(list.code).toBe(1);
       expect(list.stderr).toContain('Error from server (Expired): The provided continue parameter');
     });
 
-    test('API-514: get -w tells that the past is gone, and ends', async () => {
+    test('API-514: get -w reports an expired resource version and exits', async () => {
       forgets.watch = 1;
       const watch = await run('get', 'cm', '-l', 'seen', '-w');
       expect(watch.stdout).toMatch(/\nFailure +Expired +too old resource version: \d+ \(\d+\)\n$/);
     });
 
-    test('API-514: wait lists anew when the past is gone', async () => {
+    test('API-514: wait lists again when its resource version has expired', async () => {
       forgets.watch = 1;
       const name = `waited-${kubectls.indexOf(kubectl)}`;
       await api.ok(`POST ${CONFIG_MAPS}`, { metadata: { name } });

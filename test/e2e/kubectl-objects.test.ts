@@ -72,7 +72,7 @@ describeWithKubectl('kubectl and objects', () => {
     await server.dispose();
   });
 
-  test('API-204: a client that knows nothing yet finds everything', async () => {
+  test('API-204: a client with an empty cache discovers all resources', async () => {
     const cold = ['--cache-dir', join(scratch, 'cold'), 'get'];
     expect(await server.kubectl(...cold, 'pods')).toBe('');
     expect(await server.kubectl(...cold, 'all', '-A')).toContain('service/kubernetes');
@@ -88,7 +88,7 @@ describeWithKubectl('kubectl and objects', () => {
     expect(await server.kubectl('config', 'view')).toContain('server: https://127.0.0.1:');
   });
 
-  test('API-801: get prints columns, templates, paths, names and in order', async () => {
+  test('API-801: get prints custom columns, templates, JSONPath and names, and sorts', async () => {
     await server.apply(configMap('b', { k: 'two' }, { set: 'shown' }));
     await server.apply(configMap('a', { k: 'one' }, { set: 'shown' }));
     const get = (...args: string[]) => server.kubectl('get', 'cm', '-l', 'set=shown', ...args);
@@ -109,7 +109,7 @@ describeWithKubectl('kubectl and objects', () => {
     );
   });
 
-  test('API-801: get prints kinds, what the client finds itself, and lists of paths', async () => {
+  test('API-801: get prints kinds, client-side tables and JSONPath lists', async () => {
     await server.apply(configMap('a-plain', {}, { set: 'plain' }));
     const get = (...args: string[]) => server.kubectl('get', 'cm', '-l', 'set=plain', ...args);
     expect(await get('--show-kind', '--no-headers')).toMatch(/^configmap\/a-plain +0 /);
@@ -123,7 +123,7 @@ describeWithKubectl('kubectl and objects', () => {
     expect(wrong.stderr).toContain('"data.k" is not a known field selector');
   });
 
-  test('API-504: get --chunk-size reads a list in pieces', async () => {
+  test('API-504: get --chunk-size reads a list in pages', async () => {
     for (const name of ['c1', 'c2', 'c3'])
       await server.apply(configMap(name, {}, { set: 'chunks' }));
     const list = ['get', 'cm', '-l', 'set=chunks', '--chunk-size=1', '-o', 'name', '-v=6'];
@@ -132,7 +132,7 @@ describeWithKubectl('kubectl and objects', () => {
     expect(stderr.match(/continue=[^ ]+/g)?.length).toBeGreaterThanOrEqual(2);
   });
 
-  test('API-805: get -w tells what happened', async () => {
+  test('API-805: get -w prints watch events', async () => {
     const watch = server.following('get', 'cm', '-l', 'set=seen', '-w', '--output-watch-events');
     await until('the watch stands', async () => {
       await server.apply(configMap('seen', { at: `${performance.now()}` }, { set: 'seen' }));
@@ -144,7 +144,7 @@ describeWithKubectl('kubectl and objects', () => {
     await watch.stop();
   });
 
-  test('diff: 0 without a difference, 1 with one, and nothing is changed', async () => {
+  test('diff exits with 1 only for a difference, and changes nothing', async () => {
     const same = file('same.json', configMap('compared', { k: 'v' }));
     expect((await server.run(['diff', '-f', same])).code).toBe(1);
     await server.kubectl('apply', '-f', same);
@@ -156,7 +156,7 @@ describeWithKubectl('kubectl and objects', () => {
     expect(await server.field('cm compared', '{.data.k}')).toBe('v');
   });
 
-  test('API-231: explain has every field and its text', async () => {
+  test('API-231: explain shows every field and its description', async () => {
     const set = await server.kubectl('explain', 'statefulset.spec');
     expect(set).toMatch(/volumeClaimTemplates\t<\[\]PersistentVolumeClaim>\n +\S/);
     const all = await server.kubectl('explain', 'sts', '--recursive');
@@ -175,7 +175,7 @@ describeWithKubectl('kubectl and objects', () => {
     expect(missing.stderr).toContain('field "nothing" does not exist');
   });
 
-  test('explain knows custom resources as soon as they are served', async () => {
+  test('explain describes custom resources as soon as they are served', async () => {
     await server.apply({
       apiVersion: 'apiextensions.k8s.io/v1',
       kind: 'CustomResourceDefinition',
@@ -193,7 +193,7 @@ describeWithKubectl('kubectl and objects', () => {
     expect(text).toMatch(/sail\t<string>\n +enum: red, white\n +the colour of its sail\n/);
   });
 
-  test('edit opens again what was invalid, and gives up what stays so', async () => {
+  test('edit reopens an invalid object, and fails if it stays invalid', async () => {
     await server.kubectl('create', 'service', 'clusterip', 'edited', '--tcp=80:80');
     const seen = join(scratch, 'seen');
     const edit = (script: string, ...args: string[]) =>
@@ -218,7 +218,7 @@ describeWithKubectl('kubectl and objects', () => {
     expect(await server.field('service edited', path)).toBe('192.0.2.7');
   });
 
-  test('API-1302: apply --applyset removes what the set no longer has', async () => {
+  test('API-1302: apply --applyset deletes objects that are no longer in the ApplySet', async () => {
     const env = { KUBECTL_APPLYSET: 'true' };
     const apply = (...names: string[]) =>
       server.run(['apply', '-n', 'default', '--prune', '--applyset=parent', '-f', '-'], {
@@ -235,7 +235,7 @@ describeWithKubectl('kubectl and objects', () => {
     expect(await server.field('secret parent', kinds)).toBe('ConfigMap');
   });
 
-  test('describe has something to say about every kind', async () => {
+  test('describe works for every kind', async () => {
     const namespace = ['-n', 'told'];
     await server.kubectl('create', 'namespace', 'told');
     for (const line of DESCRIBED) {
@@ -273,7 +273,7 @@ describeWithKubectl('kubectl and objects', () => {
     expect(await server.kubectl('delete', '-k', scratch)).toBe('configmap "my-base" deleted\n');
   });
 
-  test('replace --force makes the object anew', async () => {
+  test('replace --force recreates the object', async () => {
     const path = file('forced.json', configMap('forced', { k: 'v' }));
     await server.kubectl('create', '-f', path);
     const before = await server.field('cm forced', '{.metadata.uid}');
@@ -283,7 +283,7 @@ describeWithKubectl('kubectl and objects', () => {
     expect(await server.field('cm forced', '{.metadata.uid}')).not.toBe(before);
   });
 
-  test('API-701: --subresource=status shows and changes the status alone', async () => {
+  test('API-701: --subresource=status shows and changes only the status', async () => {
     await server.kubectl('create', 'ingress', 'door', '--class=a', '--rule=a.example/=web:80');
     const loadBalancer = { ingress: [{ ip: '192.0.2.7' }] };
     const status = JSON.stringify({ spec: { ingressClassName: 'b' }, status: { loadBalancer } });
@@ -301,7 +301,7 @@ describeWithKubectl('kubectl and objects', () => {
     expect(await server.field('ingress door', path, '--subresource=status')).toBe('a 192.0.2.7');
   });
 
-  test('API-110: warnings of the server are shown', async () => {
+  test('API-110: API warnings are printed', async () => {
     const deprecated = {
       apiVersion: 'v1',
       kind: 'Endpoints',

@@ -97,7 +97,7 @@ describeWithPods('kubectl and running containers', () => {
     const following = (...args: readonly string[]) =>
       follow([kubectl, ...args], server.environment);
 
-    test('API-730, API-734: exec has output, errors, input to its end, and the exit code', async () => {
+    test('API-730, API-734: exec forwards stdout, stderr, stdin and the exit code', async () => {
       const script = 'cat; echo oops >&2; exit 7';
       const result = await run(['exec', '-i', 'tool', '-c', 'main', '--', 'sh', '-c', script], {
         stdin: 'in\n',
@@ -120,7 +120,7 @@ describeWithPods('kubectl and running containers', () => {
       );
     });
 
-    test('API-732: exec -it has a terminal of the size of ours, also when that changes', async () => {
+    test('API-732: exec -it follows the size of the local terminal', async () => {
       const script =
         'tty; until stty size | grep "^33 101"; do sleep 0.05; done; ' +
         'until stty size | grep "^44 122"; do sleep 0.05; done; read line; echo "<$line>"; exit 5';
@@ -134,7 +134,7 @@ describeWithPods('kubectl and running containers', () => {
       expect(await screen.ended()).toBe(5);
     });
 
-    test('API-738: attach -i talks to the program of the container', async () => {
+    test('API-738: attach -i connects to the container process', async () => {
       const attached = following('attach', '-i', 'answers');
       await until('an answer', () => {
         attached.child.stdin.write(`${version}\n`);
@@ -144,7 +144,7 @@ describeWithPods('kubectl and running containers', () => {
       expect(await server.field('pod answers', '{.status.phase}')).toBe('Running');
     });
 
-    test('API-738: attach -it has a terminal of the size of ours, also when that changes', async () => {
+    test('API-738: attach -it follows the size of the local terminal', async () => {
       const screen = terminal([kubectl, 'attach', '-it', 'repeats']);
       await until('an answer', () => {
         screen.type(`${version}\n`);
@@ -166,7 +166,7 @@ describeWithPods('kubectl and running containers', () => {
       await screen.following.stop();
     });
 
-    test('API-740: cp takes files and folders both ways', async () => {
+    test('API-740: cp copies files and directories in both directions', async () => {
       const folder = join(scratch, version);
       mkdirSync(join(folder, 'deep'), { recursive: true });
       const content = Buffer.from(Array.from({ length: 300_000 }, (_, index) => index % 251));
@@ -209,7 +209,7 @@ describeWithPods('kubectl and running containers', () => {
       }
     });
 
-    test('API-752: port-forward to localhost of the pod, until both sides are done', async () => {
+    test('API-752: port-forward reaches localhost in the pod until both sides close', async () => {
       const forward = following('port-forward', 'pod/pair-0', '0:8082');
       const port = await until(
         'the port is open',
@@ -225,7 +225,7 @@ describeWithPods('kubectl and running containers', () => {
       await forward.stop();
     });
 
-    test('API-752: port-forward to a closed port says why', async () => {
+    test('API-752: port-forward to a closed port reports the error', async () => {
       const forward = following('port-forward', 'pod/pair-0', '0:9');
       const port = await until(
         'the port is open',
@@ -240,7 +240,7 @@ describeWithPods('kubectl and running containers', () => {
       await forward.stop();
     });
 
-    test('API-738: run -i --rm hands on input and the exit code, and removes its pod', async () => {
+    test('API-738: run -i --rm forwards stdin and the exit code, and deletes its pod', async () => {
       const name = `run-${version}`;
       const start = ['run', name, '-i', '--rm', '--quiet', '--restart=Never', '--image=host'];
       const cat = await run([...start, '--command', '--', 'cat'], { stdin: 'typed\n' });
@@ -256,7 +256,7 @@ describeWithPods('kubectl and running containers', () => {
       expect(await screen.ended()).toBe(0);
     });
 
-    test('API-705: debug puts a container into a running pod, or makes a copy of the pod', async () => {
+    test('API-705: debug adds a container to a running pod, or copies the pod', async () => {
       const name = `debug-${version}`;
       const ask = ['debug', 'tool', '-it', '--image=host', '-c', name, '--target=main', '--'];
       const script = 'hostname; tr "\\0" " " </proc/1/cmdline; read line; echo "<$line>"';
@@ -278,7 +278,7 @@ describeWithPods('kubectl and running containers', () => {
     });
   });
 
-  test('debug --copy-to --share-processes: all see all processes of the pod', async () => {
+  test('debug --copy-to --share-processes shares the process namespace', async () => {
     const copy = ['debug', 'tool', '--copy-to=shared', '--share-processes', '--image=host'];
     await server.kubectl(...copy, '-c', 'beside', '--', 'sh', '-c', 'exec sleep 1234');
     await server.kubectl('wait', '--for=condition=Ready', 'pod/shared', '--timeout=20s');
@@ -289,7 +289,7 @@ describeWithPods('kubectl and running containers', () => {
     await server.kubectl('delete', 'pod', 'shared', '--now', '--wait=false');
   });
 
-  test('API-736: 100 MiB through exec, both ways, in little memory', async () => {
+  test('API-736: exec streams 100 MiB in both directions with little memory', async () => {
     const peak = () => {
       const status = readFileSync(`/proc/${server.ready.pid}/status`, 'utf8');
       return Number(/^VmHWM:\s+(\d+) kB/m.exec(status)?.[1]) * 1024;
@@ -305,7 +305,7 @@ describeWithPods('kubectl and running containers', () => {
     expect(peak() - before).toBeLessThan(size);
   });
 
-  test('API-720, API-721: logs of what ran before, and of several at once', async () => {
+  test('API-720, API-721: logs of a previous container, and of several containers at once', async () => {
     const failing = 'echo "run of $HOSTNAME"; sleep 0.1; exit 1';
     const labels = { restarts: 'yes' };
     for (const name of ['fails-0', 'fails-1']) {

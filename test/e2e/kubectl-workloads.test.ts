@@ -44,7 +44,7 @@ describeWithPods('kubectl and workloads', () => {
     await server.dispose();
   });
 
-  test('API-622: set image, env and resources roll the set out anew', async () => {
+  test('API-622: set image, env and resources start a rollout', async () => {
     const container = '{.spec.template.spec.containers[0]';
     expect(await server.kubectl('set', 'image', 'sts/web', 'main=other:2')).toBe(
       'statefulset.apps/web image updated\n',
@@ -58,7 +58,7 @@ describeWithPods('kubectl and workloads', () => {
     expect(await server.kubectl('exec', 'web-0', '--', 'sh', '-c', 'echo $COLOR')).toBe('blue\n');
   });
 
-  test('SS-746: rollout history, undo, restart; a set can not be paused', async () => {
+  test('SS-746: rollout history, undo and restart; a StatefulSet cannot be paused', async () => {
     const history = await server.kubectl('rollout', 'history', 'sts/web');
     expect(history).toMatch(/REVISION +CHANGE-CAUSE\n1 .*\n2 .*\n3 .*\n4 /);
     const first = await server.kubectl('rollout', 'history', 'sts/web', '--revision=1');
@@ -73,7 +73,7 @@ describeWithPods('kubectl and workloads', () => {
     expect(await refused('rollout', 'pause', 'sts/web')).toContain('pausing is not supported');
   });
 
-  test('API-702: scale, with and without a condition', async () => {
+  test('API-702: scale, with and without a precondition', async () => {
     const wrong = ['scale', 'sts/web', '--current-replicas=5', '--replicas=1'];
     expect(await refused(...wrong)).toContain('Expected replicas to be 5, was 2');
     expect(await server.kubectl('scale', 'sts/web', '--current-replicas=2', '--replicas=1')).toBe(
@@ -100,7 +100,7 @@ describeWithPods('kubectl and workloads', () => {
     await server.kubectl('delete', 'hpa,svc', 'web', 'first', '--ignore-not-found');
   });
 
-  test('events, of everything and of one pod', async () => {
+  test('events, for all objects and for one pod', async () => {
     expect(await server.kubectl('events')).toMatch(/^LAST SEEN +TYPE +REASON +OBJECT +MESSAGE\n/);
     const own = await server.kubectl('events', '--for', 'pod/web-0', '--types=Normal');
     expect(own).toMatch(/Normal +Started +Pod\/web-0 +Container started/);
@@ -192,7 +192,7 @@ describeWithPods('kubectl and workloads', () => {
     await server.kubectl('delete', 'pod', 'kept-off', '--now');
   });
 
-  test('API-703: drain waits for a disruption budget and goes on when that allows it', async () => {
+  test('API-703: drain waits until a PodDisruptionBudget allows the eviction', async () => {
     await server.kubectl('create', 'pdb', 'keep', '--selector=app=web', '--min-available=2');
     const allowed = '{.status.disruptionsAllowed}{.status.currentHealthy}';
     await until('the numbers', async () => /^0?2$/.test(await server.field('pdb keep', allowed)));

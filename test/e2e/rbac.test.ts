@@ -44,7 +44,7 @@ describeWithKubectl('kubectl and rights', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  test('API-1106: auth whoami and can-i answer the administrator', async () => {
+  test('API-1106: auth whoami and can-i work for the administrator', async () => {
     const whoami = await server.kubectl('auth', 'whoami');
     expect(whoami).toMatch(/Username +kubernetes-admin/);
     expect(whoami).toMatch(/Groups +\[system:masters system:authenticated\]/);
@@ -54,7 +54,7 @@ describeWithKubectl('kubectl and rights', () => {
     );
   });
 
-  test('API-707, API-1105: a token may do what its account may', async () => {
+  test('API-707, API-1105: a token has the permissions of its ServiceAccount', async () => {
     const token = (await server.kubectl('create', 'token', 'robot', '--duration=10m')).trim();
     expect((await withToken(token, 'get', 'pods')).code).toBe(0);
     const secrets = await withToken(token, 'get', 'secrets');
@@ -101,7 +101,7 @@ describeWithKubectl('kubectl and rights', () => {
     expect(gone.stderr).toContain('You must be logged in to the server');
   });
 
-  test('API-1107: --as and --as-group act as others', async () => {
+  test('API-1107: --as and --as-group impersonate users and groups', async () => {
     const asJane = await server.run(['get', 'pods', '--as', 'jane']);
     expect(asJane.stderr).toContain('User "jane" cannot list resource "pods"');
     await server.kubectl('get', 'pods', '--as', 'jane', '--as-group', 'team');
@@ -125,7 +125,7 @@ describeWithKubectl('kubectl and rights', () => {
     expect(wide).toMatch(/^reader +Role\/reader +\S+ +team +default\/robot$/m);
   });
 
-  test('API-1105: admin, edit and view gather their rights, and auth reconcile adds to roles', async () => {
+  test('API-1105: admin, edit and view aggregate rules, and auth reconcile extends roles', async () => {
     await server.untilField('clusterrole view', '{.rules[*].resources}', { is: /"pods"/ });
     await server.untilField('clusterrole edit', '{.rules[*].resources}', { is: /"pods"/ });
     await server.kubectl('create', 'rolebinding', 'v', '--clusterrole=view', '--user=vic');

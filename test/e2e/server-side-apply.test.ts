@@ -52,7 +52,7 @@ describeWithKubectl('kubectl apply --server-side', () => {
     await server.dispose();
   });
 
-  test('API-640: creates, changes, and says nothing changed', async () => {
+  test('API-640: creates and updates an object, and detects an unchanged one', async () => {
     const applied = 'configmap/one serverside-applied\n';
     expect(await serverSide(configMap('one', { a: '1', b: '1' }))).toBe(applied);
     const version = await server.field('cm one', '{.metadata.resourceVersion}');
@@ -63,7 +63,7 @@ describeWithKubectl('kubectl apply --server-side', () => {
     expect(await managers('cm one')).toEqual(['kubectl Apply ']);
   });
 
-  test('API-313: a conflict is explained, and --force-conflicts ends it', async () => {
+  test('API-313: a conflict is explained, and --force-conflicts resolves it', async () => {
     await serverSide(configMap('two', { a: '1' }), '--field-manager=first');
     const stderr = await refused(configMap('two', { a: '2' }), '--field-manager=second');
     expect(stderr).toContain(
@@ -105,7 +105,7 @@ describeWithKubectl('kubectl apply --server-side', () => {
     expect(await server.field('sts scaled', '{.spec.replicas}')).toBe('3');
   });
 
-  test('API-653: diff and dry run show what an apply would do, and do nothing', async () => {
+  test('API-653: diff and dry run preview an apply without changing anything', async () => {
     await serverSide(configMap('seen', { a: '1' }));
     const stdin = JSON.stringify(configMap('seen', { a: '2' }));
     const diff = await server.run(['diff', '--server-side', '-f', '-'], { stdin });
@@ -122,7 +122,7 @@ describeWithKubectl('kubectl apply --server-side', () => {
     expect(await server.field('cm seen', '{.data.a}')).toBe('1');
   });
 
-  test('API-406: owners are shown when asked for, and last-applied can be viewed', async () => {
+  test('API-406: field managers are shown on request, and last-applied can be viewed', async () => {
     await server.apply(configMap('shown', { a: '1' }));
     expect(await server.kubectl('get', 'cm', 'shown', '-o', 'yaml')).not.toContain('managedFields');
     const shown = await server.kubectl('get', 'cm', 'shown', ...SHOWN, '-o', 'yaml');

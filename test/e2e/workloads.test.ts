@@ -15,7 +15,7 @@ describeWithPods('workloads besides sets', () => {
     await server.dispose();
   });
 
-  test('a deployment rolls out, is scaled and restarted, and goes back', async () => {
+  test('a deployment rolls out, scales, restarts and rolls back', async () => {
     const labels = { app: 'web' };
     const spec = { terminationGracePeriodSeconds: 5, containers: [shell(WAIT_FOR_TERM)] };
     await server.apply({
@@ -45,7 +45,7 @@ describeWithPods('workloads besides sets', () => {
     expect(await server.field('pods', '{.items[*].metadata.name}')).toBe('');
   });
 
-  test('a job completes, also one made of a cron job, and its log can be read', async () => {
+  test('a job completes, also when created from a CronJob, and its log can be read', async () => {
     const template = { spec: { restartPolicy: 'Never', containers: [shell('echo done')] } };
     const job = { spec: { template, completions: 2, parallelism: 2 } };
     await server.apply({ apiVersion: 'batch/v1', kind: 'Job', metadata: { name: 'once' }, ...job });

@@ -1,4 +1,4 @@
-// The rules without a server, the operator against a control plane, and with real members.
+// Tests the validation rules without a server, and the operator with and without running pods.
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { isConditionTrue, statefulSets } from 'ordinalset';
@@ -7,7 +7,7 @@ import type { ControlPlane, ControlPlaneOptions } from 'ordinalset/testing';
 import { kind } from './kind.ts';
 import { operator } from './operator.ts';
 
-/** The operator has the rights of its manifests only: the test fails if it needs more. */
+/** The operator has only the permissions in its manifests. The test fails if it needs more. */
 async function start(context: TestContext, options?: ControlPlaneOptions): Promise<ControlPlane> {
   const plane = await startControlPlane(options);
   const started = startOperator(plane, operator);
@@ -27,7 +27,7 @@ await test('the kind has defaults and rules', async () => {
   await assert.rejects(admit(kind, { spec: { storage: '2Gi' } }, { spec: {} }), /keeps the size/);
 });
 
-await test('makes a set of what it admits', async (context) => {
+await test('creates a StatefulSet for a valid object', async (context) => {
   const plane = await start(context);
   const api = plane.client.resource(kind);
   await assert.rejects(api.create(kind.object({ name: 'a' }, { image: 'a:latest' })), /version/);
@@ -40,7 +40,7 @@ await test('makes a set of what it admits', async (context) => {
 });
 
 await test('members become ready', { skip: process.platform !== 'linux' }, async (context) => {
-  // `host`: the members run this machine's `sh`. Without it their image is pulled.
+  // With `host`, the pods run this machine's `sh`. Without it, their image is pulled.
   const plane = await start(context, { nodes: 1, images: 'host' });
   await plane.client.resource(kind).create(kind.object({ name: 'a' }, { replicas: 2 }));
   await waitFor(plane, {

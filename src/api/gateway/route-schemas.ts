@@ -34,7 +34,7 @@ function union(fields: Readonly<Record<string, readonly [type: string, schema: S
   const entries = Object.entries(fields);
   const members = Object.fromEntries(entries.map(([field, [, schema]]) => [field, schema]));
   const rules = entries.map(([field, [type]]) => [
-    `${field} goes with the type ${type}, and only with it`,
+    `${field} must be set if and only if the type is ${type}`,
     `has(self.${field}) == (self.type == '${type}')`,
   ]);
   const type = oneOf(...entries.map(([, [word]]) => word));

@@ -59,6 +59,9 @@ function write({ context }: AdmissionRequest, { entry, quota }: Payment): void {
   const written = context.store.put(entry.key, encode, { ifRevision: entry.revision });
   written.catch((error: unknown) => {
     const name = quota.metadata.name;
-    context.logger.warn('quota not charged', { quota: name, error: errorMessage(error) });
+    context.logger.warn('cannot update the usage of a ResourceQuota', {
+      quota: name,
+      error: errorMessage(error),
+    });
   });
 }

@@ -47,7 +47,10 @@ export function createSettling(options: SettleOptions): SettleDefinitions {
   let failures = 0;
   let timer: Timer | undefined;
   const failed = (name: string, error: unknown) => {
-    logger.warn('custom resource definition not settled', { name, error: errorMessage(error) });
+    logger.warn('cannot update the status of a CustomResourceDefinition', {
+      name,
+      error: errorMessage(error),
+    });
     if (timer || failures >= TRIES_MAX) return;
     timer = clock.schedule(backoffMs(failures++, BACKOFF), () => void again());
   };

@@ -50,7 +50,7 @@ export class KubeletPorts implements Runnable {
       await listen(KUBELET_PORT).catch(() => listen(0));
     } catch (error) {
       const facts = { node: node.name, error: errorMessage(error) };
-      this.#options.logger.warn('a node has no port of its own', facts);
+      this.#options.logger.warn('cannot open a kubelet port for a node', facts);
     }
     return listener;
   }
@@ -68,7 +68,9 @@ export class KubeletPorts implements Runnable {
       (await server).accept(socket);
     } catch (error) {
       socket.destroy();
-      this.#options.logger.error('a node does not answer', { error: errorMessage(error) });
+      this.#options.logger.error('cannot start the kubelet server of a node', {
+        error: errorMessage(error),
+      });
     }
   }
 }

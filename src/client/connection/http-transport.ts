@@ -129,7 +129,12 @@ export function createHttpTransport(options: HttpTransportOptions): Transport {
       const waitMs = retryAfterMs(response);
       if (waitMs === undefined || tries >= TRIES_MAX) throw await failureOf(response);
       await response.body.dump();
-      options.logger.debug('the server asks to retry', { method, path, statusCode, waitMs });
+      options.logger.debug('retrying the request as the server has asked', {
+        method,
+        path,
+        statusCode,
+        waitMs,
+      });
       watch?.wait?.(waitMs);
       await sleep(options.clock, waitMs, signal);
       signal?.throwIfAborted();

@@ -196,7 +196,7 @@ export class NodeMonitor {
     for (const [zone, rate] of rates) this.#tainterOf(zone).setRate(rate);
     const { logger, clock } = this.#options;
     if (turn === 'enter') {
-      logger.info('no node is ready: nothing is evicted', { nodes: all.length });
+      logger.info('no node is ready, so no pods are evicted', { nodes: all.length });
       for (const node of all) await this.#attempt(node, () => this.#markReachable(node));
     } else if (turn === 'leave') {
       logger.info('nodes are ready again');
@@ -223,7 +223,7 @@ export class NodeMonitor {
       return await action();
     } catch (error) {
       const fields = { node: nameOf(node), error: errorMessage(error) };
-      this.#options.logger.warn('node not followed up', fields);
+      this.#options.logger.warn('cannot update a node or its pods after a health check', fields);
       return undefined;
     }
   }

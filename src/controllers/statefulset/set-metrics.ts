@@ -28,7 +28,7 @@ const UNAVAILABLE: Metric = {
 const STALE_SKIPS: Metric = {
   name: 'statefulset_controller_stale_sync_skips_total',
   type: 'counter',
-  help: 'Syncs of StatefulSets skipped because a cache was older than an own write',
+  help: 'Number of StatefulSet syncs that were skipped because a cache was stale',
 };
 
 const RESOURCES = {

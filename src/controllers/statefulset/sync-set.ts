@@ -111,7 +111,7 @@ export async function syncSet(key: string, context: SyncContext): Promise<Reconc
   }
   const selector = parsedSelector(set.spec?.selector);
   if (!selector) {
-    logger.error('the selector of the set can not be parsed', { set: key }); // SS-839: no retry
+    logger.error('cannot parse the selector of the set', { set: key }); // SS-839: no retry
     return;
   }
   return await syncSelected(set, selector, context);

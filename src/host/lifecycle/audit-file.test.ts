@@ -40,7 +40,7 @@ it('API-117: says what it could not write, and goes on', async () => {
   const file = createAuditFile({ path: join(folder, 'none', 'audit.log'), logger });
   file.write({});
   await file.flush();
-  expect(errors).toEqual(['audit events lost']);
+  expect(errors).toEqual(['cannot write to the audit log, so audit events were lost']);
 });
 
 it('API-117: what cannot be written down is no fault of the server', async () => {

@@ -40,7 +40,11 @@ export function createAuditFile(options: AuditFileOptions): AuditFile {
         await appendFile(path, lines.join(''), { mode: 0o600 });
       } catch (error) {
         lost += lines.length;
-        logger.error('audit events lost', { path, lost, error: errorMessage(error) });
+        logger.error('cannot write to the audit log, so audit events were lost', {
+          path,
+          lost,
+          error: errorMessage(error),
+        });
       }
     }
     writing = undefined;

@@ -178,7 +178,8 @@ class Link implements NetworkProcessClient {
       if (message.kind === 'hello') void this.#greet(socket, message.build);
       else if (message.kind === 'doors') {
         const { owner, problems } = message;
-        if (owner === 'SOCKS') this.#options.logger.error('no SOCKS', { error: problems.join() });
+        if (owner === 'SOCKS')
+          this.#options.logger.error('cannot start the SOCKS proxy', { error: problems.join() });
         else this.#report(owner, problems);
       } else if (message.kind === 'dns') {
         this.#options.onMachineDns(message.dns);

@@ -100,7 +100,9 @@ async function bindUdp(options: DnsServerOptions, listener: DnsListener): Promis
     socket.close();
     throw bindError(listener, error);
   }
-  return socket.on('error', (error) => options.logger.warn('dns socket', { error: error.message }));
+  return socket.on('error', (error) =>
+    options.logger.warn('the DNS socket reported an error', { error: error.message }),
+  );
 }
 
 /** Answers what comes to a socket that is bound, or will be. */

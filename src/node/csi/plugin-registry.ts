@@ -153,7 +153,7 @@ export class PluginRegistry implements Runnable {
       logger.info('storage driver registered', { driver: name });
     } catch (error) {
       plugin.retryAtMs = steadyMs(clock) + backoffMs(plugin.failures++, RETRY);
-      logger.debug('storage driver not registered', { path, error: errorMessage(error) });
+      logger.debug('cannot register the storage driver', { path, error: errorMessage(error) });
     }
   }
 

@@ -83,7 +83,9 @@ export class NodeLogs implements Runnable {
     try {
       work();
     } catch (error) {
-      this.#options.logger.warn('logs are not shown in /var/log', { error: errorMessage(error) });
+      this.#options.logger.warn('cannot link container logs into /var/log', {
+        error: errorMessage(error),
+      });
     }
   }
 

@@ -117,7 +117,7 @@ export class ContainerLog {
     } catch (error) {
       // A full disk: the raw files keep what is missing.
       const { logger, clock, logPath } = this.#options;
-      logger.warn('container log not written', { logPath, error: errorMessage(error) });
+      logger.warn('cannot write the container log', { logPath, error: errorMessage(error) });
       clock.schedule(RETRY_DELAY_MS, () => this.pump());
     }
   }
@@ -152,7 +152,10 @@ export class ContainerLog {
       for (const raw of this.#streams) rmSync(raw.path, { force: true });
     } catch (error) {
       const { logger, logPath } = this.#options;
-      logger.warn('end of container log not written', { logPath, error: errorMessage(error) });
+      logger.warn('cannot write the end of the container log', {
+        logPath,
+        error: errorMessage(error),
+      });
     }
     this.#release();
   }
@@ -257,8 +260,13 @@ export class ContainerLog {
     raw.punched = raw.offset;
     const { runner, logger } = this.#options;
     runner.run(['fallocate', '--punch-hole', ...range, raw.path]).then(
-      ({ exitCode, stderr }) => exitCode !== 0 && logger.debug('raw log not trimmed', { stderr }),
-      (error: unknown) => logger.debug('raw log not trimmed', { error: errorMessage(error) }),
+      ({ exitCode, stderr }) =>
+        exitCode !== 0 &&
+        logger.debug('cannot free the disk space of a raw container log', { stderr }),
+      (error: unknown) =>
+        logger.debug('cannot free the disk space of a raw container log', {
+          error: errorMessage(error),
+        }),
     );
   }
 

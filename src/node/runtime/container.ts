@@ -241,7 +241,7 @@ export class Container {
       this.#watcher.on('error', () => (this.#watcher = undefined));
     } catch (error) {
       // Out of inotify watches: the timer below still notices everything, only later.
-      this.#options.logger.warn('container directory not watched', { error: String(error) });
+      this.#options.logger.warn('cannot watch the container directory', { error: String(error) });
     }
     this.#timer = this.#options.ticker.every(() => this.#look());
     this.#check();
@@ -271,7 +271,7 @@ export class Container {
     if (outcome) {
       const { logger } = this.#options;
       this.#end(outcome).catch((error: unknown) => {
-        logger.error('end of container not recorded', { error: errorMessage(error) });
+        logger.error('cannot record the exit of the container', { error: errorMessage(error) });
       });
     }
   }
@@ -335,7 +335,7 @@ export class Container {
       recordOutcome(this.dir, outcome);
     } catch (error) {
       const { logger, clock } = this.#options;
-      logger.error('end of container not recorded', { error: errorMessage(error) });
+      logger.error('cannot record the exit of the container', { error: errorMessage(error) });
       const isThere = existsSync(this.dir) && this.#phase === 'ending';
       if (isThere)
         this.#timer = clock.schedule(LIVENESS_CHECK_MS, () => this.#saveOutcome(outcome));

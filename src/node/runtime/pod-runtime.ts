@@ -252,7 +252,7 @@ export class PodRuntime implements ContainerRuntime {
       this.#notify(containerId, sandboxId);
     } catch (error) {
       const { logger } = this.#options;
-      logger.error('container not removed', { id: containerId, error: errorMessage(error) });
+      logger.error('cannot remove the container', { id: containerId, error: errorMessage(error) });
     }
   }
 
@@ -416,7 +416,7 @@ export class PodRuntime implements ContainerRuntime {
     const list = this.#newCallList();
     writeResizeCalls(list, { terminal, size });
     const result = await this.#driver.runner.run([this.#caller, list]);
-    if (result.exitCode !== 0) logger.debug('terminal not resized', { error: result.stderr });
+    if (result.exitCode !== 0) logger.debug('cannot resize the terminal', { error: result.stderr });
   }
 
   /**
@@ -426,7 +426,7 @@ export class PodRuntime implements ContainerRuntime {
   #resizer(container: Container, tty: boolean): (pid: number, size: TerminalSize) => void {
     const resize = latestInTurn(([pid, size]: readonly [number, TerminalSize]) =>
       this.#resize(container, pid, size).catch((error: unknown) => {
-        this.#options.logger.debug('terminal not resized', { error: errorMessage(error) });
+        this.#options.logger.debug('cannot resize the terminal', { error: errorMessage(error) });
       }),
     );
     return (pid, size) => {
