@@ -5,7 +5,7 @@ import { nameOf } from '../../api/meta/object.ts';
 import type { AnySet, AnySetSpec } from '../../api/ordinal/any-set.ts';
 import { controllerRevisions, pods } from '../../api/resources.ts';
 import { namespace, useController } from './testing/controller-test-kit.ts';
-import type { HookOutcome } from './hook-runner.ts';
+import type { HookOutcome } from '../../workload/run-hook.ts';
 import { recordedFailure } from './plan/revision-failure.ts';
 import { DEFAULT_OPTIONS } from './plan/testing/set-builder.ts';
 import { ordinalSetKind } from './set-kind.ts';
