@@ -2,6 +2,7 @@
 import { keyOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
 import { AWAITS_RESTORE, type AnySet } from '../api/ordinal/any-set.ts';
 import { OrdinalError } from '../base/errors.ts';
+import { assert } from '../base/pure/assert.ts';
 import type { VolumeFiles } from './backup-format.ts';
 import { isClaim, isRecreated, isVolume } from './kept-objects.ts';
 import { isRestoredWith, namedObjects, ownerOfSets, renameOperated } from './operated-objects.ts';
@@ -55,13 +56,36 @@ export function selectObjects(backup: ReadBackup, choice: Choice): Wanted[] {
   const objects = rename(versions.map(({ wanted }) => wanted));
   const earlier = rename(versions.map((one) => ('earlier' in one && one.earlier) || one.wanted));
   const data = dataOf(backup);
-  return originals.map((original, index) => ({
+  const wanted = originals.map((original, index) => ({
     object: awaitingOtherClusters(objects[index]!),
     volume: isClaim(original) ? data.get(keyOf(original)) : undefined,
     earlier: 'earlier' in versions[index]! ? (earlier[index] as AnySet) : undefined,
     skipped: skippedOf(original, { backup, owner, data }),
     obstacle: obstacleOf(original, backup),
   }));
+  assertKeepsData(originals, wanted);
+  return wanted;
+}
+
+/** The rules on which data depends. A selection that breaks one is not restored. */
+export function assertKeepsData(
+  originals: readonly KubernetesObject[],
+  wanted: readonly Wanted[],
+): void {
+  const filled = new Set<string>();
+  for (const [index, { object, volume }] of wanted.entries()) {
+    if (!volume) continue;
+    const source = `${volume.namespace}/${volume.claim}`;
+    const isOwnData = isClaim(object) && keyOf(originals[index]!) === source;
+    assert(isOwnData, `the data of PVC ${source} goes into the copy of that PVC`);
+    assert(!filled.has(keyOf(object)), `PVC ${keyOf(object)} gets the data of one volume only`);
+    filled.add(keyOf(object));
+  }
+  for (const { object, skipped } of wanted) {
+    if (skipped || !isVolume(object)) continue;
+    const claim = keyOf({ metadata: { ...object.spec?.claimRef } });
+    assert(!filled.has(claim), `nothing is written to the original volume of PVC ${claim}`);
+  }
 }
 
 /** The backup of one operator's object can be restored without naming the object. -1: none. */

@@ -8,6 +8,7 @@ import { planDrain } from './drain.ts';
 import { releaseOverdue, withSuccessors } from './fence.ts';
 import { forgetHandOvers } from './hooks.ts';
 import { ordinalOf } from './identity.ts';
+import { assertKeepsData } from './invariants.ts';
 import type { Slot } from './member.ts';
 import {
   condemnedWaits,
@@ -33,7 +34,9 @@ import { hookWaits, ownWait, setObject, type Blocker } from './waits.ts';
 
 /** The plan of one sync. Same snapshot, same plan. */
 export function plan(snapshot: Snapshot): Plan {
-  return releaseOverdue(snapshot, withSuccessors(snapshot, planSurged(snapshot)));
+  const decided = releaseOverdue(snapshot, withSuccessors(snapshot, planSurged(snapshot)));
+  assertKeepsData(snapshot, decided);
+  return decided;
 }
 
 /** OS-320: more members while it is updated, which go when the others are available. */

@@ -24,6 +24,7 @@ import {
   podNameOf,
 } from '../../../api/ordinal/move-record.ts';
 import { runningAt, type Side } from '../../../api/ordinal/move-record.ts';
+import { assertKeepsData } from './invariants.ts';
 import { hasShape, shapeOf } from './shape.ts';
 import { followUpdates, isOutOfStep, isRollingOut } from './updates.ts';
 import type { Passage, Progress, SideView, Step, View } from './view.ts';
@@ -33,6 +34,12 @@ const wait = (what: string): Step => ({ type: 'wait', what });
 
 /** `goal` undefined: no member is to move, and none to stay stopped. */
 export function nextStep(view: View, goal: Side | undefined, progress: Progress): Step {
+  const step = chooseStep(view, goal, progress);
+  assertKeepsData(view, step);
+  return step;
+}
+
+function chooseStep(view: View, goal: Side | undefined, progress: Progress): Step {
   const { record } = view;
   if (record.isEnding) return { type: goal ? 'end' : 'rest' };
   const { stopped } = record;

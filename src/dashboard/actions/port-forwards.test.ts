@@ -1,0 +1,27 @@
+import { once } from 'node:events';
+import { expect, test } from 'vitest';
+import type { Programs } from './job.ts';
+import { PortForwards } from './port-forwards.ts';
+
+function forwardWith(run: Programs['run']) {
+  const options = { signal: new AbortController().signal, onChange() {} };
+  const forwards = new PortForwards({ run } as Programs, options);
+  const target = { kind: 'Pod', namespace: 'shop', name: 'db-0', port: 80 };
+  return { forwards, opening: forwards.open(target, { program: 'kubectl', args: [] }) };
+}
+
+test('a forwarded port is listed from when kubectl names it until it is stopped', async () => {
+  const { forwards, opening } = forwardWith(async (_command, { onOutput, signal }) => {
+    for (const piece of ['Forwarding from 127.0.0.1:41', '234 -> 80\n']) onOutput(piece);
+    await once(signal, 'abort');
+  });
+  const { url } = await opening;
+  expect(forwards.list()).toMatchObject([{ url: 'http://127.0.0.1:41234/' }]);
+  forwards.stop(url);
+  await expect.poll(() => forwards.list()).toEqual([]);
+});
+
+test("a failure has kubectl's words", async () => {
+  const { opening } = forwardWith(async (_command, { onOutput }) => onOutput('pod not found\n'));
+  await expect(opening).rejects.toThrow('pod not found');
+});
