@@ -16,7 +16,7 @@ import { noSnapshot, type OnFailure } from './snapshots.ts';
 /** Failures of one volume. Any other failure, such as a full target, ends the backup. */
 const VOLUME_ERRORS = ['ORD_SNAPSHOT', 'ORD_HELPER_POD', 'ORD_VOLUME_DATA', 'ORD_TIMEOUT'];
 
-export interface ClaimsBackup extends Pick<NamespaceBackup, 'objects' | 'output'> {
+export interface ClaimsBackup extends Pick<NamespaceBackup, 'objects' | 'output' | 'mayOmit'> {
   readonly withoutSnapshots: boolean;
   /** False for the backup of one set, which is of no use without the set's data. */
   readonly continuesAfterFailure: boolean;
@@ -25,7 +25,7 @@ export interface ClaimsBackup extends Pick<NamespaceBackup, 'objects' | 'output'
 /** Returns the reason for each PVC, by `namespace/name`, whose data is not in the backup. */
 export async function backUpClaims(
   cluster: OpenCluster,
-  { objects, output, withoutSnapshots, continuesAfterFailure }: ClaimsBackup,
+  { objects, output, mayOmit, withoutSnapshots, continuesAfterFailure }: ClaimsBackup,
   work: Work,
 ): Promise<Map<string, string>> {
   const missing = new Map<string, string>();
@@ -44,7 +44,7 @@ export async function backUpClaims(
     else readable.push(claim);
   }
   for (const claims of byNamespace(readable)) {
-    const namespace = { claims, objects, output, onFailure };
+    const namespace = { claims, objects, output, onFailure, mayOmit };
     if (withoutSnapshots) await backUpWithoutSnapshots(cluster, namespace, work);
     else await backUpRunning(cluster, namespace, work).catch((error) => onFailure(claims, error));
   }

@@ -11,6 +11,7 @@ import type { Work } from '../volume-copy/work.ts';
 import { claimGroups } from './claim-groups.ts';
 import { claimUsers, mountsOf, type ClaimUser } from './claim-users.ts';
 import { listPods } from './list-pods.ts';
+import { omissionTime } from './omitted-files.ts';
 import type { PartWriterOptions } from './part-writer.ts';
 import { copyOf, planSnapshots, takeSnapshots, type ClaimSnapshot } from './snapshots.ts';
 import type { OnFailure } from './snapshots.ts';
@@ -22,11 +23,13 @@ export interface NamespaceBackup {
   readonly objects: readonly KubernetesObject[];
   readonly output: PartWriterOptions;
   readonly onFailure: OnFailure;
+  /** Snapshots may omit files that the last backup has. Then it may throw OmittedFileNeeded. */
+  readonly mayOmit: boolean;
 }
 
 export async function backUpFromSnapshots(
   cluster: OpenCluster,
-  { claims, objects, output, onFailure }: NamespaceBackup,
+  { claims, objects, output, onFailure, mayOmit }: NamespaceBackup,
   work: Work,
 ): Promise<void> {
   const { client } = cluster;
@@ -35,6 +38,7 @@ export async function backUpFromSnapshots(
   const [first] = users.map((user) => readerOf(cluster, user));
   if (!first) return;
   const plan = await planSnapshots(client, claimGroups(claims, objects));
+  const omitsUnchangedSince = mayOmit ? await omissionTime(claims, output.earlier) : undefined;
   const template = await planHelper(client, first, work);
   // This Job has no pod. It owns the snapshots, which outlive the helpers of single members.
   const request = { namespace, name: newJobName(), template, parallelism: 0 };
@@ -47,7 +51,8 @@ export async function backUpFromSnapshots(
       ? undefined
       : withHelper(cluster, { request: { ...first, owner: job.owner }, work: untilFailure }, skip);
   try {
-    const taking = takeSnapshots(client, { plan, owner: job.owner, onFailure }, untilFailure);
+    const wanted = { plan, owner: job.owner, omitsUnchangedSince, onFailure };
+    const taking = takeSnapshots(client, wanted, untilFailure);
     const [snapshots] = await Promise.all([
       taking,
       trial?.catch((error: unknown) => onFailure([], error)),
@@ -59,7 +64,8 @@ export async function backUpFromSnapshots(
       );
       const readable = { ...user, claims: own.map(({ claim }) => claim) };
       if (own.length === 0) continue;
-      const member = { user: readable, snapshots: own, job, index, output };
+      const isLast = index === users.length - 1;
+      const member = { user: readable, snapshots: own, job, index, isLast, omitsUnchangedSince, output };
       await readSnapshots(cluster, member, work).catch((error: unknown) => {
         onFailure(readable.claims, error);
       });
@@ -90,12 +96,14 @@ interface MemberSnapshots {
   readonly job: LeasedJob;
   /** Tells the members of one backup apart. */
   readonly index: number;
+  readonly isLast: boolean;
+  readonly omitsUnchangedSince: number | undefined;
   readonly output: PartWriterOptions;
 }
 
 async function readSnapshots(
   cluster: OpenCluster,
-  { user, snapshots, job, index, output }: MemberSnapshots,
+  { user, snapshots, job, index, isLast, omitsUnchangedSince, output }: MemberSnapshots,
   work: Work,
 ): Promise<void> {
   const name = `${job.owner.name}-${index}`;
@@ -111,9 +119,11 @@ async function readSnapshots(
       await cluster.client.resource(persistentVolumeClaims).create(copy);
     }
     await helper.start();
-    await writeVolumes(helper, { claims: user.claims, snapshotMs: job.createdMs, output }, work);
+    const mounted = { claims: user.claims, snapshotMs: job.createdMs, omitsUnchangedSince, output };
+    await writeVolumes(helper, mounted, work);
   } finally {
-    await helper.remove();
+    // The snapshots are no longer needed after the last member, so both are deleted at once.
+    await Promise.all([helper.remove(), isLast && job.remove()]);
   }
 }
 

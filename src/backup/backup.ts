@@ -8,9 +8,11 @@ import { backUpClaims } from './backup-claims.ts';
 import type { LeftOut } from './backup-format.ts';
 import { backupObjects } from './backup-objects.ts';
 import type { EncryptionOptions } from './encryption.ts';
+import { withFullSnapshotsIfNeeded } from './omitted-files.ts';
 import { openPlace } from './open-place.ts';
+import type { PartWriterOptions } from './part-writer.ts';
 import { readSetName, setKeyOf } from './set-name.ts';
-import { writeBackup, type NewBackup } from './write-backup.ts';
+import { writeBackup, type BackupContent } from './write-backup.ts';
 
 export interface BackupOptions extends Partial<Work>, EncryptionOptions {
   /** A file, a folder, or `s3://bucket/prefix`. */
@@ -40,7 +42,7 @@ export interface BackupResult {
 /** Throws OrdinalError, and then leaves nothing behind. A partial backup does not throw. */
 export async function backup(cluster: OpenCluster, options: BackupOptions): Promise<BackupResult> {
   const { to: target, set: words, keep, recipients, recipientsFiles, environment = {} } = options;
-  const work = workOf(options);
+  const work = withoutRepeatedWarnings(workOf(options));
   const set = words === undefined ? undefined : await readSetName(words, cluster);
   const { place, backup: named } = await openPlace(target, environment);
   if (named !== undefined) {
@@ -52,9 +54,9 @@ export async function backup(cluster: OpenCluster, options: BackupOptions): Prom
   for (const { what, reason } of notes) work.warn(`${what}: ${reason}`);
   const startMs = steadyMs(systemClock);
   const leftOut = [...read.leftOut];
-  const collect: NewBackup['collect'] = async (output) => {
+  const collect = async (output: PartWriterOptions, mayOmit: boolean): Promise<BackupContent> => {
     const withoutSnapshots = options.withoutSnapshots === true;
-    const claims = { objects, output, withoutSnapshots, continuesAfterFailure: !set };
+    const claims = { objects, output, mayOmit, withoutSnapshots, continuesAfterFailure: !set };
     const missing = await backUpClaims(cluster, claims, work);
     for (const [key, reason] of missing) leftOut.push({ what: `data of PVC ${key}`, reason });
     for (const { what, reason } of leftOut) work.warn(`left out: ${what}: ${reason}`);
@@ -65,11 +67,20 @@ export async function backup(cluster: OpenCluster, options: BackupOptions): Prom
     };
     return { objects, leftOut, details };
   };
-  const written = await writeBackup(
-    place,
-    { cluster, set: set && setKeyOf(set), keep, collect, recipients, recipientsFiles },
-    work,
+  const wanted = { cluster, set: set && setKeyOf(set), keep, recipients, recipientsFiles };
+  const written = await withFullSnapshotsIfNeeded(({ mayOmit }) =>
+    writeBackup(place, { ...wanted, collect: (output) => collect(output, mayOmit) }, work),
   );
   const seconds = (steadyMs(systemClock) - startMs) / 1000;
   return { ...written, objects: objects.length, seconds, leftOut };
+}
+
+/** A backup that starts again would print its warnings again. */
+function withoutRepeatedWarnings(work: Work): Work {
+  const printed = new Set<string>();
+  const warn = (message: string) => {
+    if (!printed.has(message)) work.warn(message);
+    printed.add(message);
+  };
+  return { ...work, warn };
 }

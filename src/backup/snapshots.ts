@@ -15,7 +15,7 @@ import {
   volumeSnapshots,
   type VolumeSnapshot,
 } from '../api/snapshot/snapshot-resources.ts';
-import { LOCAL_PROVISIONER } from '../api/storage/volume-disk.ts';
+import { LOCAL_PROVISIONER, OMIT_UNCHANGED_SINCE } from '../api/storage/volume-disk.ts';
 import { steadyMs, systemClock } from '../base/clock.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
@@ -77,6 +77,8 @@ export type OnFailure = (claims: readonly PersistentVolumeClaim[], error: unknow
 interface SnapshotRequest {
   readonly plan: SnapshotPlan;
   readonly owner: OwnerReference;
+  /** See `OMIT_UNCHANGED_SINCE`. */
+  readonly omitsUnchangedSince: number | undefined;
   /** Called with OrdinalError `ORD_SNAPSHOT`. */
   readonly onFailure: OnFailure;
 }
@@ -84,7 +86,7 @@ interface SnapshotRequest {
 /** Resolves when all are ready or have failed. They belong to `owner`. */
 export async function takeSnapshots(
   client: Client,
-  { plan, owner, onFailure }: SnapshotRequest,
+  { plan, owner, omitsUnchangedSince, onFailure }: SnapshotRequest,
   work: Work,
 ): Promise<ClaimSnapshot[]> {
   const namespace = namespaceOf(plan.groups[0]?.claims[0] ?? {});
@@ -93,6 +95,7 @@ export async function takeSnapshots(
     namespace,
     name: `${owner.name}-${count++}`,
     ownerReferences: [owner],
+    ...(omitsUnchangedSince !== undefined && { annotations: { [OMIT_UNCHANGED_SINCE]: `${omitsUnchangedSince}` } }),
   });
   const takeOne = async (claim: PersistentVolumeClaim): Promise<ClaimSnapshot> => {
     const wanted = snapshotOf(claim, newMetadata(), plan.classes.get(claim));

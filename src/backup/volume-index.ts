@@ -8,6 +8,8 @@ import { readIntact, type BackupPlace, type StoredFile } from './backup-place.ts
 export interface Earlier {
   readonly place: BackupPlace;
   readonly backup: string;
+  /** By the clock of the command that wrote it, shortly before its snapshots. */
+  readonly createdMs: number;
   readonly sums: Sums;
   /** Its files by digest. */
   readonly files: ReadonlyMap<string, string>;
@@ -53,19 +55,40 @@ export async function readIndex(
   volume: VolumeName,
   isEncrypted: boolean,
 ): Promise<EarlierSegment[]> {
-  const digest = earlier?.sums.get(indexFile(volume));
-  if (!earlier || digest === undefined) return [];
-  const { place, backup, sums } = earlier;
-  const content = await readIntact(place, { backup, file: indexFile(volume), digest });
+  if (!earlier) return [];
+  const { backup, sums } = earlier;
   let count = 0;
   const located = (part: IndexedPart) => {
     const file = partFile(volume, count++) + (isEncrypted ? ENCRYPTED : '');
     return { id: part.id, bytes: Number(part.bytes), backup, file, digest: sums.get(file) ?? '' };
   };
+  const segments = await storedSegments(earlier, indexFile(volume));
+  const all = segments.map((segment) => ({ ...segment, parts: segment.parts.map(located) }));
+  return all.filter(({ parts }) => parts.length > 0);
+}
+
+/** False if the volume was read as a whole, or is not in the backup. */
+export async function hasSegments(
+  earlier: Earlier,
+  volume: Pick<VolumeName, 'namespace' | 'claim'>,
+): Promise<boolean> {
+  const segments = await storedSegments(earlier, indexFile(volume));
+  return segments.some(({ listing }) => listing !== undefined);
+}
+
+async function storedSegments(
+  { place, backup, sums }: Earlier,
+  file: string,
+): Promise<IndexedSegment[]> {
+  const digest = sums.get(file);
+  if (digest === undefined) return [];
+  const content = await readIntact(place, { backup, file, digest });
   try {
     const segments = JSON.parse(content?.toString() ?? '[]') as IndexedSegment[];
-    const all = segments.map((segment) => ({ ...segment, parts: segment.parts.map(located) }));
-    return all.filter(({ parts }) => parts.length > 0);
+    return segments.map((segment) => ({
+      ...segment,
+      parts: segment.parts.map(({ id, bytes }) => ({ id, bytes })),
+    }));
   } catch {
     return [];
   }

@@ -1,14 +1,19 @@
 // Groups the files of a volume into segments, each of which is archived and compressed by itself.
 // The next backup reuses the parts of every segment whose files have not changed.
 import { createHash } from 'node:crypto';
+import { OMITTED_FILE_BYTES } from '../api/storage/volume-disk.ts';
 import type { Selection } from '../volume-copy/archive-scripts.ts';
 
-/**
- * A file of this size is a segment by itself, and smaller ones fill segments of about this size.
- */
+/** A large file is a segment by itself, and smaller ones fill segments of about this size. */
 const SEGMENT_BYTES = 32 * 2 ** 20;
 /** What a file costs apart from its data, so that a segment has about 8,000 tiny files. */
 const ENTRY_BYTES = 4096;
+
+/** Some file systems keep whole seconds only, so a later change could get the same time. */
+const SETTLED_SECONDS = 2;
+
+/** In a snapshot of this moment, change times before the result can be relied on. */
+export const settledSecondsAt = (frozenMs: number) => Math.floor(frozenMs / 1000) - SETTLED_SECONDS;
 
 export interface Segment extends Selection {
   /** The size of its files. */
@@ -19,6 +24,8 @@ export interface Segment extends Selection {
   readonly stamps: string;
   /** The latest change time of its files, in seconds. */
   readonly changedSeconds: number;
+  /** It is a single file, whose data a snapshot may omit if it is old enough. */
+  readonly isLargeFile: boolean;
 }
 
 interface Entry {
@@ -73,8 +80,9 @@ export class SegmentPlanner {
       const others = this.#linked.get(inode);
       if (others) others.push({ ...entry, bytes: 0 });
       else this.#linked.set(inode, [entry]);
-    } else if (bytes >= SEGMENT_BYTES / 2) this.#large.push(segmentOf([entry]));
-    else this.#small.add([entry]);
+    } else if (bytes >= OMITTED_FILE_BYTES) {
+ this.#large.push({ ...segmentOf([entry]), isLargeFile: true });
+} else this.#small.add([entry]);
   }
 }
 
@@ -107,6 +115,7 @@ function segmentOf(entries: readonly Entry[]): Segment {
   return {
     names: joined(({ name }) => `${name}\0`),
     isLast: false,
+    isLargeFile: false,
     bytes: entries.reduce((sum, { bytes }) => sum + bytes, 0),
     listing: digest(joined(({ listing }) => listing)),
     stamps: digest(joined(({ listing, stamp }) => listing + stamp)),

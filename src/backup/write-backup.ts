@@ -165,9 +165,9 @@ async function findEarlier(
     if (description && (isOwn || !found)) found = { ...description, place, backup };
     if (isOwn) break;
   }
-  return (
-    found && { ...found, files: new Map([...found.sums].map(([file, digest]) => [digest, file])) }
-  );
+  if (!found) return undefined;
+  const files = new Map([...found.sums].map(([file, digest]) => [digest, file]));
+  return { ...found, files, createdMs: Date.parse(found.info.created) };
 }
 
 /** Uses the time until the snapshots are mounted to check the parts that may be reused. */

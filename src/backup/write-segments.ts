@@ -2,12 +2,10 @@
 import type { Shell } from '../volume-copy/helper-job.ts';
 import { listFiles, readSelection, type MountedVolume } from '../volume-copy/volume-archive.ts';
 import type { Work } from '../volume-copy/work.ts';
+import { OmittedFileNeeded } from './omitted-files.ts';
 import type { PartWriter } from './part-writer.ts';
 import type { EarlierSegment, Fingerprint, IndexedSegment } from './volume-index.ts';
-import { SegmentPlanner, type Segment } from './volume-segments.ts';
-
-/** Some file systems keep whole seconds only, so a later change could get the same time. */
-const SETTLED_SECONDS = 2;
+import { SegmentPlanner, settledSecondsAt, type Segment } from './volume-segments.ts';
 
 export interface VolumeSource {
   readonly shell: Shell;
@@ -17,6 +15,8 @@ export interface VolumeSource {
   readonly earlierSegments: readonly EarlierSegment[];
   /** When the file system was frozen for its snapshot. Undefined: change times prove nothing. */
   readonly frozenMs: number | undefined;
+  /** The snapshot may lack the data of large files that have no later change time. */
+  readonly omitsUnchangedSince: number | undefined;
 }
 
 interface PlannedSegment extends Omit<Segment, 'stamps'> {
@@ -25,12 +25,15 @@ interface PlannedSegment extends Omit<Segment, 'stamps'> {
   readonly earlier: EarlierSegment | undefined;
   /** Its change times prove that it is unchanged, so it need not be read. */
   readonly isUnchanged: boolean;
+  /** Its data may be missing from the snapshot, so it must not be read. */
+  readonly isOmitted: boolean;
   /** The next backup will have to compare the content, because it cannot use change times. */
   readonly withContentDigest: boolean;
 }
 
 export async function writeSegments(source: VolumeSource, work: Work): Promise<IndexedSegment[]> {
   const segments = await planSegments(source, work);
+  if (segments.some((one) => one.isOmitted && !one.isUnchanged)) throw new OmittedFileNeeded();
   const sizeOf = ({ isUnchanged, bytes }: PlannedSegment) => (isUnchanged ? 0 : bytes);
   const totalBytes = segments.reduce((sum, segment) => sum + sizeOf(segment), 0);
   const what = `reading PVC ${source.mounted.claim}`;
@@ -49,10 +52,10 @@ export async function writeSegments(source: VolumeSource, work: Work): Promise<I
 }
 
 async function planSegments(source: VolumeSource, work: Work): Promise<PlannedSegment[]> {
-  const { shell, mounted, fingerprint, frozenMs = -Infinity } = source;
+  const { shell, mounted, fingerprint, frozenMs = -Infinity, omitsUnchangedSince = -Infinity } = source;
   const planner = new SegmentPlanner();
   await listFiles(shell, { ...mounted, onData: (piece) => planner.push(piece) }, work);
-  const settledSeconds = Math.floor(frozenMs / 1000) - SETTLED_SECONDS;
+  const settledSeconds = settledSecondsAt(frozenMs);
   // In a snapshot that is a copy of a directory, every file has a new change time.
   const withContentDigest = planner.oldestSeconds >= settledSeconds;
   const byListing = new Map(source.earlierSegments.map((segment) => [segment.listing, segment]));
@@ -62,7 +65,8 @@ async function planSegments(source: VolumeSource, work: Work): Promise<PlannedSe
       segment.changedSeconds < settledSeconds ? fingerprint(segment.stamps) : undefined;
     const earlier = byListing.get(listing);
     const isUnchanged = stamps !== undefined && stamps === earlier?.stamps;
-    return { ...segment, listing, stamps, earlier, isUnchanged, withContentDigest };
+    const isOmitted = segment.isLargeFile && segment.changedSeconds <= omitsUnchangedSince;
+    return { ...segment, listing, stamps, earlier, isUnchanged, isOmitted, withContentDigest };
   });
 }
 
@@ -83,6 +87,7 @@ async function storeSegment(
     const parts = await writer.reuseSegment(earlier);
     if (parts) return { content: earlier.content, parts };
   }
+  if (segment.isOmitted) throw new OmittedFileNeeded();
   const digest = await readSelection(shell, reader, work);
   return { content: digest ? fingerprint(digest) : undefined, parts: await writer.endSegment() };
 }

@@ -6,6 +6,7 @@ import { mountPathOf, type Shell } from '../volume-copy/helper-job.ts';
 import { checkTools, readArchive } from '../volume-copy/volume-archive.ts';
 import type { Work } from '../volume-copy/work.ts';
 import { dataKindOf } from './claim-users.ts';
+import { OmittedFileNeeded } from './omitted-files.ts';
 import { PartWriter, type PartWriterOptions } from './part-writer.ts';
 import { driverOf } from './snapshot-classes.ts';
 import { fingerprinter, readIndex, type IndexedSegment } from './volume-index.ts';
@@ -16,13 +17,15 @@ export interface MountedClaims {
   readonly claims: readonly PersistentVolumeClaim[];
   /** By the cluster's clock, not later than their snapshots. Absent: they are the live volumes. */
   readonly snapshotMs?: number;
+  /** What the snapshots were requested with. */
+  readonly omitsUnchangedSince?: number | undefined;
   readonly output: PartWriterOptions;
 }
 
 /** A volume that fails leaves nothing in the backup. */
 export async function writeVolumes(
   shell: Shell,
-  { claims, snapshotMs, output }: MountedClaims,
+  { claims, snapshotMs, omitsUnchangedSince, output }: MountedClaims,
   work: Work,
 ): Promise<void> {
   const { earlier, encryption } = output;
@@ -41,7 +44,7 @@ export async function writeVolumes(
     // Ordinal's driver freezes the file system. The snapshots of others may contain data whose
     // change time was still in memory, or the reverse.
     const frozenMs = driverOf(claim) === LOCAL_PROVISIONER ? snapshotMs : undefined;
-    const source = { shell, mounted, writer, fingerprint, earlierSegments, frozenMs };
+    const source = { shell, mounted, writer, fingerprint, earlierSegments, frozenMs, omitsUnchangedSince };
     const write = canSelect && packing.kind === 'tar' ? writeSegments : writeWhole;
     try {
       await writer.finish(await write(source, work));
@@ -61,9 +64,10 @@ export async function writeVolumes(
 }
 
 async function writeWhole(
-  { shell, mounted, writer }: VolumeSource,
+  { shell, mounted, writer, omitsUnchangedSince }: VolumeSource,
   work: Work,
 ): Promise<IndexedSegment[]> {
+  if (mounted.kind === 'tar' && omitsUnchangedSince !== undefined) throw new OmittedFileNeeded();
   let bytes = 0;
   const onData = async (piece: Buffer) => {
     bytes += piece.length;

@@ -58,19 +58,21 @@ export async function createLeasedJob(
     const look = async () => void (await api.get({ namespace, name }));
     await untilSeen(look, { timeoutMs, what: `Job ${name} is deleted`, isEager: true });
   };
+  const removeOrWarn = async () => {
+    endLease();
+    // A slow cleanup must not undo work that is complete, or hide the error that ended it.
+    await remove()
+      .catch(ignoring(isNotFound))
+      .catch(() => {
+        const left = `kubectl get job,pod,pvc -n ${namespace}`;
+        work.warn(`Job ${name} has not been deleted yet; see ${left}`);
+      });
+  };
+  let removal: Promise<void> | undefined;
   return {
     owner: { apiVersion: 'batch/v1', kind: 'Job', name, uid: uidOf(job), blockOwnerDeletion: true },
     createdMs: Date.parse(job.metadata.creationTimestamp ?? ''),
-    async remove() {
-      endLease();
-      // A slow cleanup must not undo work that is complete, or hide the error that ended it.
-      await remove()
-        .catch(ignoring(isNotFound))
-        .catch(() => {
-          const left = `kubectl get job,pod,pvc -n ${namespace}`;
-          work.warn(`Job ${name} has not been deleted yet; see ${left}`);
-        });
-    },
+    remove: () => (removal ??= removeOrWarn()),
   };
 }
 

@@ -1,11 +1,25 @@
 // Which volumes are ours, and which of them have a disk of their own: a file with a file system in
 // it, or for raw block volumes without, so that the size of the volume is real.
-import type { PersistentVolume, PersistentVolumeClaim } from '../generated/types.ts';
+import type { ObjectMeta, PersistentVolume, PersistentVolumeClaim } from '../generated/types.ts';
 
 export const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by';
 export const STORAGE_PROVISIONER = 'volume.kubernetes.io/storage-provisioner';
 /** The provisioner of the class `local`: volumes on this machine. */
 export const LOCAL_PROVISIONER = 'ordinal.dev/local';
+
+/**
+ * On a VolumeSnapshot or VolumeGroupSnapshot: a time in seconds since 1970. The driver may omit the
+ * data of files that have one name, more than `OMITTED_FILE_BYTES`, and no later change time.
+ */
+export const OMIT_UNCHANGED_SINCE = 'ordinal.dev/omit-files-unchanged-since';
+/** Never lower this: the backup commands of other versions rely on it. */
+export const OMITTED_FILE_BYTES = 16 * 2 ** 20;
+
+/** Undefined if the snapshot has to be complete. */
+export function omitsUnchangedSince(metadata: ObjectMeta | undefined): number | undefined {
+  const seconds = metadata?.annotations?.[OMIT_UNCHANGED_SINCE] ?? '';
+  return /^\d{1,11}$/.test(seconds) ? Number(seconds) : undefined;
+}
 
 /** True when this machine made the volume and may remove it. */
 export function isOurs({ metadata }: PersistentVolume): boolean {

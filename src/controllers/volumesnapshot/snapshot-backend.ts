@@ -7,6 +7,11 @@ export interface SnapshotSource {
   readonly handle: string;
 }
 
+export interface SnapshotOptions {
+  /** See `OMIT_UNCHANGED_SINCE`. */
+  readonly omitUnchangedSince?: number | undefined;
+}
+
 export interface TakenSnapshots {
   readonly takenAtMs: number;
   /** How long the writers stood still. */
@@ -15,7 +20,7 @@ export interface TakenSnapshots {
 
 export interface SnapshotBackend {
   /** Takes snapshots of one moment; those that are there already stay as they are. Throws Error. */
-  take(sources: readonly SnapshotSource[]): Promise<TakenSnapshots>;
+  take(sources: readonly SnapshotSource[], options?: SnapshotOptions): Promise<TakenSnapshots>;
   /** Nothing to remove is fine. */
   delete(handle: string): Promise<void>;
 }

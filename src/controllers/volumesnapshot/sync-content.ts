@@ -4,7 +4,7 @@ import {
   volumeSnapshotContents,
   type VolumeSnapshotContent,
 } from '../../api/snapshot/snapshot-resources.ts';
-import { LOCAL_PROVISIONER } from '../../api/storage/volume-disk.ts';
+import { LOCAL_PROVISIONER, omitsUnchangedSince } from '../../api/storage/volume-disk.ts';
 import { errorMessage } from '../../base/errors.ts';
 import { formatTime } from '../../base/pure/time.ts';
 import type { ReconcileResult } from '../../client/controller-context.ts';
@@ -50,7 +50,10 @@ async function take(
   try {
     const volume = await store.volume(volumeName);
     if (!volume) throw new Error(`there is no volume ${volumeName}`);
-    const { takenAtMs, frozenMs } = await backend.take([{ volume, handle: snapshotHandle }]);
+    const isOwn = snapshot && uidOf(snapshot) === content.spec.volumeSnapshotRef.uid;
+    const omitUnchangedSince = isOwn ? omitsUnchangedSince(snapshot.metadata) : undefined;
+    const sources = [{ volume, handle: snapshotHandle }];
+    const { takenAtMs, frozenMs } = await backend.take(sources, { omitUnchangedSince });
     const creationTime = Math.round(takenAtMs) * NANOSECONDS;
     const restoreSize = bytesOf(volume);
     const status = { snapshotHandle, creationTime, readyToUse: true, restoreSize };

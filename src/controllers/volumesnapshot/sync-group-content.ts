@@ -8,7 +8,7 @@ import {
   type VolumeGroupSnapshotContent,
 } from '../../api/snapshot/group-snapshot-resources.ts';
 import { volumeSnapshotContents } from '../../api/snapshot/snapshot-resources.ts';
-import { LOCAL_PROVISIONER } from '../../api/storage/volume-disk.ts';
+import { LOCAL_PROVISIONER, omitsUnchangedSince } from '../../api/storage/volume-disk.ts';
 import { errorMessage } from '../../base/errors.ts';
 import { formatTime } from '../../base/pure/time.ts';
 import type { ReconcileResult } from '../../client/controller-context.ts';
@@ -61,7 +61,9 @@ async function take(
       volume,
       handle: memberHandle(groupUid, nameOf(volume)),
     }));
-    const { takenAtMs, frozenMs } = await backend.take(sources);
+    const isOwn = group && uidOf(group) === groupUid;
+    const omitUnchangedSince = isOwn ? omitsUnchangedSince(group.metadata) : undefined;
+    const { takenAtMs, frozenMs } = await backend.take(sources, { omitUnchangedSince });
     const status = {
       volumeGroupSnapshotHandle: groupUid,
       creationTime: formatTime(takenAtMs),

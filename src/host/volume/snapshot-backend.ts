@@ -29,7 +29,7 @@ export function createSnapshotBackend({
   copy,
 }: SnapshotBackendOptions): SnapshotBackend {
   return {
-    async take(sources) {
+    async take(sources, options) {
       if (!copy) throw new OrdinalError('ORD_SNAPSHOT', NO_SNAPSHOTS);
       await mkdir(join(directory, 'snapshots'), { recursive: true, mode: 0o700 });
       const copies = sources.map(({ volume, handle }) => ({
@@ -43,7 +43,7 @@ export function createSnapshotBackend({
         return { takenAtMs: first, frozenMs: 0 };
       for (const { volume } of sources) await provideVolume(volume);
       const takenAtMs = systemClock.now();
-      return { takenAtMs, ...(await copy(copies)) };
+      return { takenAtMs, ...(await copy(copies, options?.omitUnchangedSince)) };
     },
     delete: (handle) => removeCopy(snapshotPath(directory, handle)),
   };

@@ -5,6 +5,7 @@ import { rm } from 'node:fs/promises';
 import { OrdinalError } from '../../base/errors.ts';
 import { exists } from '../../base/path-exists.ts';
 import { runOrThrow, type CommandRunner } from '../runtime/command-runner.ts';
+import { COPY_CHANGED } from './omit-unchanged.ts';
 import { diskFile } from './volume-disks.ts';
 
 export interface VolumeCopy {
@@ -20,12 +21,15 @@ interface CopyReport {
 
 /**
  * One process that goes on when the server is killed: whatever stands still must go on. The next
- * server waits for it, and finds its copies. For each copy it gets `disk` or `directory`, the
+ * server waits for it, and finds its copies. It gets the time for `copy_changed`, which may be empty, and for each copy `disk` or `directory`, the
  * volume's path, the source and the target. A target has its own name only when it is whole and on
  * the disk.
  */
 const COPY_SCRIPT = `
 trap '' PIPE
+unchanged_since=$1
+shift
+${COPY_CHANGED}
 each() { act=$1; shift; while [ $# -gt 0 ]; do "$act" "$1" "$2" "$3" "$4" || return 1; shift 4; done; }
 writers() { grep -lF -- "/\${1##*/}" /proc/[0-9]*/mountinfo 2>/dev/null | cut -d / -f 3; }
 stop() {
@@ -89,7 +93,14 @@ has_room() {
   echo "it takes $((needed / 1024)) MiB, and the machine's disk has only $((free / 1024)) MiB left" >&2
   return 1
 }
-copy() { rm -rf "$4.new" && cp -a --reflink=auto "$3" "$4.new"; }
+copy() {
+  rm -rf "$4.new" || return 1
+  if [ "$1" = disk ] && [ -n "$unchanged_since" ]; then
+    copy_changed "$2" "$3" "$4.new" "$unchanged_since" 2>/dev/null && return
+    rm -rf "$4.new" || return 1
+  fi
+  cp -a --reflink=auto "$3" "$4.new"
+}
 keep() { if [ -d "$4.new" ]; then sync -f "$4.new"; else sync "$4.new"; fi && mv -T "$4.new" "$4"; }
 is_there() { [ -e "$4" ]; }
 drop() { rm -rf "$4"; }
@@ -105,16 +116,18 @@ each thaw "$@"
 ended=$(now_ms)
 each keep "$@" && echo $((ended - began))`;
 
-export type CopyVolumes = (copies: readonly VolumeCopy[]) => Promise<CopyReport>;
+/** For `omitUnchangedSince`, see `OMIT_UNCHANGED_SINCE`. */
+export type CopyVolumes = (copies: readonly VolumeCopy[], omitUnchangedSince?: number) => Promise<CopyReport>;
 
 /** Throws OrdinalError `ORD_VOLUME_COPY`; no target is there then. */
 export function volumeCopier(runner: CommandRunner): CopyVolumes {
-  return async (copies) => {
+  return async (copies, omitUnchangedSince) => {
     const words = await Promise.all(copies.map(wordsOf));
     // Two at once would let each other's writers go on. Sorted, so that none waits for another's.
     const sources = [...new Set(words.map(([_kind, _path, source = '/']) => source))].toSorted();
     const locks = sources.flatMap((source) => ['flock', source]);
-    const argv = [...locks, 'sh', '-c', COPY_SCRIPT, 'copy', ...words.flat()];
+    const since = `${omitUnchangedSince ?? ''}`;
+    const argv = [...locks, 'sh', '-c', COPY_SCRIPT, 'copy', since, ...words.flat()];
     try {
       const what = 'cannot copy the volume';
       const report = await runOrThrow(runner, argv, { code: 'ORD_VOLUME_COPY', what });
