@@ -130,7 +130,8 @@ export function partFile(
 }
 
 /** Tells the next backup which parts it can reuse. A restore does not need it. */
-export const indexFile = ({ namespace, claim }: Pick<VolumeName, 'namespace' | 'claim'>) => `index/${namespace}/${claim}.json`;
+export const indexFile = ({ namespace, claim }: Pick<VolumeName, 'namespace' | 'claim'>) =>
+  `index/${namespace}/${claim}.json`;
 
 export function volumesOf(sums: Sums): VolumeFiles[] {
   const volumes = new Map<string, VolumeFiles & { files: string[] }>();

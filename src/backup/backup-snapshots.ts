@@ -65,7 +65,15 @@ export async function backUpFromSnapshots(
       const readable = { ...user, claims: own.map(({ claim }) => claim) };
       if (own.length === 0) continue;
       const isLast = index === users.length - 1;
-      const member = { user: readable, snapshots: own, job, index, isLast, omitsUnchangedSince, output };
+      const member = {
+        user: readable,
+        snapshots: own,
+        job,
+        index,
+        isLast,
+        omitsUnchangedSince,
+        output,
+      };
       await readSnapshots(cluster, member, work).catch((error: unknown) => {
         onFailure(readable.claims, error);
       });

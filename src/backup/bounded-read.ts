@@ -1,4 +1,5 @@
 // Reads files and streams whose size and type cannot be trusted.
+import { createHash } from 'node:crypto';
 import { constants, open, stat, type FileHandle } from 'node:fs/promises';
 
 /** Returns undefined for a device, a FIFO or a directory, which could block or never end. */
@@ -25,6 +26,31 @@ export async function readRange(
   }
   return buffer.subarray(0, length);
 }
+
+/**
+ * The SHA-256 digest of a regular file of at most `bytesMax`, which is never in memory as a whole.
+ */
+export async function digestOfFile(path: string, bytesMax: number): Promise<string | undefined> {
+  const opened = await openRegularFile(path);
+  if (!opened) return undefined;
+  const buffer = spareBuffers.pop() ?? Buffer.allocUnsafe(2 ** 21);
+  try {
+    const hash = createHash('sha256');
+    for (let bytes = 0; bytes <= bytesMax;) {
+      const { bytesRead } = await opened.handle.read(buffer, 0, buffer.length, bytes);
+      if (bytesRead === 0) return hash.digest('hex');
+      hash.update(buffer.subarray(0, bytesRead));
+      bytes += bytesRead;
+    }
+    return undefined;
+  } finally {
+    spareBuffers.push(buffer);
+    await opened.handle.close();
+  }
+}
+
+/** New memory for each file costs half as much time as its digest. */
+const spareBuffers: Buffer[] = [];
 
 /** Returns undefined, and closes the stream, as soon as it has more than `bytesMax`. */
 export async function readUpTo(

@@ -6,7 +6,7 @@ import { systemErrorCode } from '../base/errors.ts';
 import { exists } from '../base/path-exists.ts';
 import { bytesMaxOf, damaged, isBackupName, SUMS_FILE, tooLarge } from './backup-format.ts';
 import { readIntact, type BackupDraft, type BackupPlace, type StoredFile } from './backup-place.ts';
-import { openRegularFile, readRange } from './bounded-read.ts';
+import { digestOfFile, openRegularFile, readRange } from './bounded-read.ts';
 import { removeAtTheEnd } from './cleanup/unfinished-files.ts';
 
 /** `.NAME.part`, or `.web.tar.NAME.part` of a file: being written, or being removed. */
@@ -17,9 +17,14 @@ const DRAFT_MS_MAX = 24 * 3600 * 1000;
 export function folderPlace(root: string, nowMs: () => number): BackupPlace {
   const draftOf = (backup: string) => join(root, `.${backup}.part`);
   const checks = new Map<string, Promise<boolean>>();
-  const isIntact = (stored: StoredFile) => {
-    const key = `${stored.backup}/${stored.file} ${stored.digest}`;
-    const check = checks.get(key) ?? readIntact(place, stored).then(Boolean, () => false);
+  const isIntact = ({ backup, file, digest }: StoredFile) => {
+    const key = `${backup}/${file} ${digest}`;
+    const check =
+      checks.get(key) ??
+      digestOfFile(join(root, backup, file), bytesMaxOf(file)).then(
+        (found) => found === digest,
+        () => false,
+      );
     checks.set(key, check);
     return check;
   };

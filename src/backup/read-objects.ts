@@ -30,6 +30,9 @@ const SET_KINDS = [
   roleBindings,
 ] as readonly ResourceDefinition[];
 
+/** Each needs a connection of its own, whose TLS handshake takes longer than a small list. */
+const LISTS_AT_ONCE = 3;
+
 /** These APIs compute their answers and store nothing, so a backup loses nothing without them. */
 const METRICS_GROUPS = /^((custom|external)\.)?metrics\.k8s\.io\//;
 
@@ -67,7 +70,10 @@ export async function readAround(client: Client, set: SetName): Promise<Reading>
     ),
   );
   const account = ownAccountOf(lists.flat(), set);
-  const outcomes = await Promise.allSettled(SET_KINDS.map(list));
+  const outcomes: PromiseSettledResult<KubernetesObject[]>[] = [];
+  for (let at = 0; at < SET_KINDS.length; at += LISTS_AT_ONCE) {
+    outcomes.push(...(await Promise.allSettled(SET_KINDS.slice(at, at + LISTS_AT_ONCE).map(list))));
+  }
   const leftOut = SET_KINDS.flatMap((kind, index) => {
     const outcome = outcomes[index]!;
     if (outcome.status === 'fulfilled') return [];

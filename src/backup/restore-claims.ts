@@ -40,6 +40,8 @@ export interface NamespaceRestore {
   readonly ignorePlacement: boolean;
   /** Receives each PVC as soon as its data is complete. */
   readonly filled: Set<PersistentVolumeClaim>;
+  /** Holds a PVC while its data is written, so that a failure can be attributed to it. */
+  readonly writing: Set<PersistentVolumeClaim>;
 }
 
 interface Filling extends ClaimUser {
@@ -158,6 +160,7 @@ async function fill(
   for (const [index, claim] of filling.missing.entries()) {
     const volume = volumes.get(claim)!;
     const mounted = { ...volume, claim: keyOf(claim), path: mountPathOf(index), tools };
+    restore.writing.add(claim);
     if (volume.kind === 'raw') await emptyVolume(helper, mounted);
     await writeArchive(helper, { ...mounted, data: backup.data(volume) }, work);
     const metadata = { ownerReferences: null };
@@ -168,6 +171,7 @@ async function fill(
       const message = `PVC ${keyOf(claim)} was deleted while it was restored`;
       throw new OrdinalError('ORD_RESTORE', message);
     }
+    restore.writing.delete(claim);
     restore.filled.add(claim);
   }
 }

@@ -111,27 +111,34 @@ async function createNamespaces({ client }: OpenCluster, objects: readonly Kuber
 /** If the PVCs of a namespace cannot be filled together, each application is tried by itself. */
 async function fillClaims(
   cluster: OpenCluster,
-  restore: Omit<NamespaceRestore, 'claims' | 'filled'>,
+  restore: Omit<NamespaceRestore, 'claims' | 'filled' | 'writing'>,
   work: Work,
 ) {
   const filled = new Set<PersistentVolumeClaim>();
   const failures = new Map<PersistentVolumeClaim, unknown>();
   const fill = async (claims: readonly PersistentVolumeClaim[]): Promise<void> => {
+    const writing = new Set<PersistentVolumeClaim>();
     try {
-      await restoreClaims(cluster, { ...restore, claims, filled }, work);
+      await restoreClaims(cluster, { ...restore, claims, filled, writing }, work);
     } catch (error) {
       work.signal.throwIfAborted();
       if (!(error instanceof OrdinalError || error instanceof StatusError)) throw error;
       const applications = byApplication(claims, restore.objects);
       const isLeft = (claim: PersistentVolumeClaim) => !filled.has(claim);
       if (applications.length === 1) {
-        for (const claim of claims.filter(isLeft)) failures.set(claim, error);
+        const [failed] = writing;
+        if (failed) failures.set(failed, error);
+        const others = claims.filter((claim) => isLeft(claim) && claim !== failed);
+        for (const claim of others) failures.set(claim, failed ? stoppedAt(failed) : error);
       } else for (const own of applications) if (own.some(isLeft)) await fill(own);
     }
   };
   for (const claims of byNamespace([...restore.volumes.keys()])) await fill(claims);
   return { filled, failures };
 }
+
+const stoppedAt = (claim: PersistentVolumeClaim) =>
+  new Error(`the restore of its application stopped at PVC ${keyOf(claim)}`);
 
 /** The sets of one operator's object count as one application. */
 function byApplication(

@@ -95,7 +95,9 @@ export async function takeSnapshots(
     namespace,
     name: `${owner.name}-${count++}`,
     ownerReferences: [owner],
-    ...(omitsUnchangedSince !== undefined && { annotations: { [OMIT_UNCHANGED_SINCE]: `${omitsUnchangedSince}` } }),
+    ...(omitsUnchangedSince !== undefined && {
+      annotations: { [OMIT_UNCHANGED_SINCE]: `${omitsUnchangedSince}` },
+    }),
   });
   const takeOne = async (claim: PersistentVolumeClaim): Promise<ClaimSnapshot> => {
     const wanted = snapshotOf(claim, newMetadata(), plan.classes.get(claim));

@@ -81,8 +81,8 @@ export class SegmentPlanner {
       if (others) others.push({ ...entry, bytes: 0 });
       else this.#linked.set(inode, [entry]);
     } else if (bytes >= OMITTED_FILE_BYTES) {
- this.#large.push({ ...segmentOf([entry]), isLargeFile: true });
-} else this.#small.add([entry]);
+      this.#large.push({ ...segmentOf([entry]), isLargeFile: true });
+    } else this.#small.add([entry]);
   }
 }
 

@@ -15,6 +15,7 @@ import { localShell } from '../volume-copy/local-shell.fixture.ts';
 import { checkTools, writeArchive } from '../volume-copy/volume-archive.ts';
 import { workOf } from '../volume-copy/work.ts';
 import { folderPlace } from './folder-place.ts';
+import { OmittedFileNeeded } from './omitted-files.ts';
 import { listBackups, readBackup, type ReadOptions } from './read-backup.ts';
 import { writeBackup, type NewBackup } from './write-backup.ts';
 import { writeVolumes } from './write-volumes.ts';
@@ -36,10 +37,13 @@ afterEach(() => rmSync(root, { recursive: true }));
 
 const shell: Shell = {
   async exec(script, streams) {
-    const [name] =
-      /^\.\/large-\w+/.exec(Buffer.isBuffer(streams?.stdin) ? streams.stdin.toString() : '') ?? [];
-    if (name) seen[/zstd|gzip/.test(script) ? 'sent' : 'hashed'].push(name.slice(2));
-    return await localShell().exec(script.replaceAll('/volumes/0', join(root, 'volume')), streams);
+    const alter = (piece: Buffer) => {
+      const [, name] = /^\.\/(large-\w+)\0\.\//.exec(piece.toString('latin1', 0, 100)) ?? [];
+      if (name) seen[/zstd|gzip/.test(script) ? 'sent' : 'hashed'].push(name);
+      return piece;
+    };
+    const local = script.replaceAll('/volumes/0', join(root, 'volume'));
+    return await localShell({ alter }).exec(local, streams);
   },
 };
 
@@ -66,6 +70,7 @@ interface Options extends Partial<NewBackup> {
   readonly objects?: readonly KubernetesObject[];
   /** How long after the last change the snapshot is taken. */
   readonly laterMs?: number;
+  readonly omitsUnchangedSince?: number;
 }
 
 async function backUp({
@@ -73,13 +78,18 @@ async function backUp({
   isPartial,
   objects = [],
   laterMs = 60_000,
+  omitsUnchangedSince,
   ...rest
 }: Options = {}) {
   seen = { sent: [], hashed: [] };
   const claims = driver ? [claimOf(driver)] : [];
   const collect: NewBackup['collect'] = async (output) => {
     if (driver)
-      await writeVolumes(shell, { claims, snapshotMs: Date.now() + laterMs, output }, work);
+      await writeVolumes(
+        shell,
+        { claims, snapshotMs: Date.now() + laterMs, omitsUnchangedSince, output },
+        work,
+      );
     const leftOut = isPartial ? [{ what: 'a kind', reason: 'forbidden' }] : [];
     return { objects: [secret, ...claims, ...objects], leftOut };
   };
@@ -162,6 +172,19 @@ describe.skipIf(noGnuPrograms)('incremental backups', () => {
     await backUp({ ...local, keep: 1 });
     expect(warnings).toEqual([expect.stringContaining('is damaged or unavailable')]);
     await expectRestorable();
+  });
+
+  it.for([
+    ['a renamed directory', 'mv volume/deep volume/moved'],
+    ['a damaged part', 'for part in backups/*/volumes/shop/*; do echo x 1<>$part; done'],
+  ])('never read a file that the snapshot may omit: %s', async ([, script]) => {
+    await backUp(local);
+    const omitting = { ...local, omitsUnchangedSince: Date.now() / 1000 + 1 };
+    expect(await backUp(omitting)).toMatchObject({ newBytes: 0 });
+    sh(script!);
+    await expect(backUp(omitting)).rejects.toThrow(OmittedFileNeeded);
+    expect(seen).toEqual({ sent: [], hashed: [] });
+    expect(await place().list()).toHaveLength(2);
   });
 
   it('are one archive that tar alone can read', async () => {

@@ -1,11 +1,19 @@
 // Backs up the files of a volume, and transfers only the segments that have changed.
 import type { Shell } from '../volume-copy/helper-job.ts';
-import { listFiles, readSelection, type MountedVolume } from '../volume-copy/volume-archive.ts';
+import { listFiles, prepareSelection } from '../volume-copy/volume-archive.ts';
+import type {
+  MountedVolume,
+  PreparedSelection,
+  VolumeReader,
+} from '../volume-copy/volume-archive.ts';
 import type { Work } from '../volume-copy/work.ts';
 import { OmittedFileNeeded } from './omitted-files.ts';
 import type { PartWriter } from './part-writer.ts';
 import type { EarlierSegment, Fingerprint, IndexedSegment } from './volume-index.ts';
 import { SegmentPlanner, settledSecondsAt, type Segment } from './volume-segments.ts';
+
+/** The script of the next segment is started when this much of a segment is left to read. */
+const PREPARE_BYTES = 48 * 2 ** 20;
 
 export interface VolumeSource {
   readonly shell: Shell;
@@ -38,21 +46,60 @@ export async function writeSegments(source: VolumeSource, work: Work): Promise<I
   const totalBytes = segments.reduce((sum, segment) => sum + sizeOf(segment), 0);
   const what = `reading PVC ${source.mounted.claim}`;
   const indexed: IndexedSegment[] = [];
+  const prepared = new Map<PlannedSegment, PreparedSelection>();
   let doneBytes = 0;
-  for (const segment of segments) {
-    work.signal.throwIfAborted();
-    const onRead = (bytes: number) =>
-      work.onProgress?.({ what, bytes: doneBytes + Math.min(bytes, sizeOf(segment)), totalBytes });
-    const stored = await storeSegment(source, { ...segment, onRead }, work);
-    indexed.push({ listing: segment.listing, stamps: segment.stamps, ...stored });
-    onRead(segment.bytes);
-    doneBytes += sizeOf(segment);
+  const onRead = (index: number, bytes: number) => {
+    const [segment, next] = [segments[index]!, segments[index + 1]];
+    const size = sizeOf(segment);
+    work.onProgress?.({ what, bytes: doneBytes + Math.min(bytes, size), totalBytes });
+    const isAlmostRead = prepared.has(segment) && size - bytes <= PREPARE_BYTES;
+    if (isAlmostRead && next && isCertainToBeRead(next)) prepare(index + 1);
+  };
+  const readerOf = (index: number) => ({
+    ...source.mounted,
+    ...segments[index]!,
+    onData: source.writer.push,
+    onRead: (bytes: number) => onRead(index, bytes),
+  });
+  const prepare = (index: number) => {
+    const segment = segments[index]!;
+    const selection =
+      prepared.get(segment) ?? prepareSelection(source.shell, readerOf(index), work);
+    prepared.set(segment, selection);
+    return selection;
+  };
+  try {
+    for (const [index, segment] of segments.entries()) {
+      work.signal.throwIfAborted();
+      let stored = await reuseSegment(source, readerOf(index), work);
+      if (!stored) {
+        if (segment.isOmitted) throw new OmittedFileNeeded();
+        const digest = await prepare(index).read();
+        prepared.delete(segment);
+        const content = digest ? source.fingerprint(digest) : undefined;
+        stored = { content, parts: await source.writer.endSegment() };
+      }
+      indexed.push({ listing: segment.listing, stamps: segment.stamps, ...stored });
+      onRead(index, segment.bytes);
+      doneBytes += sizeOf(segment);
+    }
+  } finally {
+    for (const selection of prepared.values()) await selection.cancel();
   }
   return indexed;
 }
 
+const isCertainToBeRead = ({ isUnchanged, earlier }: PlannedSegment) =>
+  !isUnchanged && earlier?.content === undefined;
+
 async function planSegments(source: VolumeSource, work: Work): Promise<PlannedSegment[]> {
-  const { shell, mounted, fingerprint, frozenMs = -Infinity, omitsUnchangedSince = -Infinity } = source;
+  const {
+    shell,
+    mounted,
+    fingerprint,
+    frozenMs = -Infinity,
+    omitsUnchangedSince = -Infinity,
+  } = source;
   const planner = new SegmentPlanner();
   await listFiles(shell, { ...mounted, onData: (piece) => planner.push(piece) }, work);
   const settledSeconds = settledSecondsAt(frozenMs);
@@ -70,24 +117,19 @@ async function planSegments(source: VolumeSource, work: Work): Promise<PlannedSe
   });
 }
 
-async function storeSegment(
-  { shell, mounted, writer, fingerprint }: VolumeSource,
-  segment: PlannedSegment & { readonly onRead: (bytes: number) => void },
+/** Takes the segment from the last backup. Undefined: it has changed, or a part is damaged. */
+async function reuseSegment(
+  { shell, writer, fingerprint }: VolumeSource,
+  reader: PlannedSegment & VolumeReader,
   work: Work,
-): Promise<Pick<IndexedSegment, 'content' | 'parts'>> {
-  const { earlier } = segment;
-  const reader = { ...mounted, ...segment, onData: writer.push };
-  const hasSameContent = async () => {
-    if (earlier?.content === undefined) return false;
+): Promise<Pick<IndexedSegment, 'content' | 'parts'> | undefined> {
+  const { earlier } = reader;
+  if (!earlier || isCertainToBeRead(reader)) return undefined;
+  if (!reader.isUnchanged) {
     const digestOnly = { ...reader, compression: undefined, withContentDigest: true };
-    const digest = await readSelection(shell, digestOnly, work);
-    return digest !== undefined && fingerprint(digest) === earlier.content;
-  };
-  if (earlier && (segment.isUnchanged || (await hasSameContent()))) {
-    const parts = await writer.reuseSegment(earlier);
-    if (parts) return { content: earlier.content, parts };
+    const digest = await prepareSelection(shell, digestOnly, work).read();
+    if (digest === undefined || fingerprint(digest) !== earlier.content) return undefined;
   }
-  if (segment.isOmitted) throw new OmittedFileNeeded();
-  const digest = await readSelection(shell, reader, work);
-  return { content: digest ? fingerprint(digest) : undefined, parts: await writer.endSegment() };
+  const parts = await writer.reuseSegment(earlier);
+  return parts && { content: earlier.content, parts };
 }

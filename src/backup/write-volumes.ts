@@ -44,7 +44,15 @@ export async function writeVolumes(
     // Ordinal's driver freezes the file system. The snapshots of others may contain data whose
     // change time was still in memory, or the reverse.
     const frozenMs = driverOf(claim) === LOCAL_PROVISIONER ? snapshotMs : undefined;
-    const source = { shell, mounted, writer, fingerprint, earlierSegments, frozenMs, omitsUnchangedSince };
+    const source = {
+      shell,
+      mounted,
+      writer,
+      fingerprint,
+      earlierSegments,
+      frozenMs,
+      omitsUnchangedSince,
+    };
     const write = canSelect && packing.kind === 'tar' ? writeSegments : writeWhole;
     try {
       await writer.finish(await write(source, work));

@@ -164,10 +164,14 @@ async function sendInput(
   socket: WebSocket,
   stdin: NonNullable<ExecCommand['stdin']>,
 ): Promise<void> {
+  // One message is in flight at a time, so they all use this buffer.
+  const message = Buffer.allocUnsafe(1 + MESSAGE_BYTES);
   const send = (channel: number, bytes: Buffer) =>
     new Promise<void>((resolve) => {
+      message[0] = channel;
+      const length = 1 + bytes.copy(message, 1);
       // What is wrong with the connection, its other events say.
-      socket.send(Buffer.concat([Buffer.of(channel), bytes]), () => resolve());
+      socket.send(message.subarray(0, length), () => resolve());
     });
   const isWhole = typeof stdin === 'string' || Buffer.isBuffer(stdin);
   for await (const piece of isWhole ? [Buffer.from(stdin)] : stdin) {

@@ -136,6 +136,8 @@ root=$(LC_ALL=C ${tar} --file=- . 2>/dev/null | ${copy('512')} | sha1sum)`;
     withContentDigest && withDigest(CONTENT),
     compress(compression) ?? 'cat >/dev/null',
     withDigest(DIGEST),
+    // tee writes 8 KiB at a time, and each write may become a message through the API server.
+    step('dd', 'dd bs=256K iflag=fullblock status=none'),
   );
   return {
     script: `cd ${path} || exit\n${isLast ? '' : measure}\n${script}`,
@@ -147,14 +149,27 @@ const FROM_INPUT = `${IN_RECORDS} --read-full-records ${EXCLUSIONS} --file=-`;
 /** tar stops at the end of the archive, and the programs before it must not find a closed pipe. */
 const drained = (script: string) => `{ ${script}; cat >/dev/null; }`;
 
+/**
+ * Flushes again and again while `script` runs, so that the disk works meanwhile. Linux reports a
+ * write error to only one flush, so each has to finish and report its result.
+ */
+const whileFlushing = (flush: string, script: string) => `{ trap 'ended=1' TERM
+  while sleep 0.1 2>/dev/null && [ -z "$ended" ] && kill -0 $$; do ${flush}; done; } </dev/null &
+${script}
+kill $! 2>/dev/null`;
+
 /** Fills an empty volume with the archive on standard input, and flushes it. */
-export function unpackScript(path: string, { kind, compression }: Packing): string {
+export function unpackScript(
+  path: string,
+  { kind, compression, flushesEarly }: Packing & { readonly flushesEarly: boolean },
+): string {
   const write =
     kind === 'raw'
       ? step(kind, `dd bs=1M iflag=fullblock conv=sparse,notrunc status=none of=${path}`)
       : drained(step(kind, `${TAR_EXTRACT} ${FROM_INPUT} --directory=${path}`));
-  return `${pipeline(withDigest(DIGEST), decompress(compression), write)}
-${step('sync', kind === 'raw' ? `sync ${path}` : `sync -f ${path}`)}`;
+  const unpack = pipeline(withDigest(DIGEST), decompress(compression), write);
+  const flush = step('sync', kind === 'raw' ? `sync ${path}` : `sync -f ${path}`);
+  return `${flushesEarly ? whileFlushing(flush, unpack) : unpack}\n${flush}\nwait`;
 }
 
 /** Reads the archive on standard input, and prints its entries or, for a raw volume, its size. */

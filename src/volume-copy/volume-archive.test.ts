@@ -1,7 +1,7 @@
 // Archives written and read by the scripts of the helper pod, run on this machine.
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -150,6 +150,23 @@ describe.skipIf(noGnuPrograms)('archives', () => {
     // tar does not miss the padding at the end of an archive.
     const plain = await read(shell, { kind: 'tar' });
     await expect(write(lossy, plain, { kind: 'tar' })).rejects.toThrow('the stream was cut off');
+  });
+
+  it('a write error that only an early flush reports fails a large restore', async () => {
+    const archive = await read(shell);
+    const flushed = at('from/flushed');
+    const failsOnce = `#!/bin/sh\n[ -e ${flushed} ] || { : >${flushed}; exit 1; }`;
+    writeFileSync(at('from/sync'), failsOnce, { mode: 0o755 });
+    async function* data() {
+      await expect.poll(() => existsSync(flushed), { timeout: 10_000 }).toBe(true);
+      yield archive;
+    }
+    const tools = await checkTools(shell, ['tar']);
+    const volume = { ...GZIP, path: at('to'), claim: 'data', tools, bytes: 2 ** 30 };
+    const restore = () =>
+      writeArchive(localShell({ path: at('from') }), { ...volume, data: data() }, work);
+    await expect(restore()).rejects.toThrow('sync failed');
+    await restore();
   });
 
   it('an image without GNU tar is refused', async () => {

@@ -11,7 +11,7 @@ import { packSelection, undeletableScript, unpackScript } from './archive-script
 import type { Compression, DataKind, Packing } from './archive-scripts.ts';
 import type { Selection, SelectionOutput } from './archive-scripts.ts';
 import { decompress } from './decompress.ts';
-import { outputOf, type Shell } from './helper-job.ts';
+import { outputOf, type Shell, type Streams } from './helper-job.ts';
 import { listOf, summarizeExtraction } from './plan/tar-messages.ts';
 import { timeoutOf, type Work } from './work.ts';
 
@@ -26,7 +26,7 @@ export interface ImageTools {
   readonly compression: Compression;
   readonly lacksGzip: boolean;
   readonly isRoot: boolean;
-  /** It has the programs that `listFiles` and `readSelection` need. */
+  /** It has the programs that `listFiles` and `prepareSelection` need. */
   readonly canSelect: boolean;
 }
 
@@ -61,30 +61,75 @@ export interface VolumeReader extends MountedVolume {
 }
 
 export async function readArchive(shell: Shell, volume: VolumeReader, work: Work): Promise<void> {
-  await readOutput(shell, { ...volume, script: packScript(volume.path, volume) }, work);
+  await readOutput(
+    shell,
+    { ...volume, script: packScript(volume.path, volume) },
+    watchReading(volume, work),
+  );
 }
 
 /** Passes the records of `listScript` to `onData`. */
 export async function listFiles(shell: Shell, volume: VolumeReader, work: Work): Promise<void> {
-  await readOutput(shell, { ...volume, script: listScript(volume.path) }, work);
+  await readOutput(
+    shell,
+    { ...volume, script: listScript(volume.path) },
+    watchReading(volume, work),
+  );
 }
 
-/** Returns the digest of the uncompressed archive, if it was asked for. */
-export async function readSelection(
+export interface PreparedSelection {
+  /** Returns the digest of the uncompressed archive, if it was asked for. */
+  read(): Promise<string | undefined>;
+  /** Ends the script if it has not been read. */
+  cancel(): Promise<void>;
+}
+
+/**
+ * Starts the script, which waits for its input until `read` is called. Connecting to the pod takes
+ * as long as reading several MiB, so it is best done while the selection before is still read.
+ */
+export function prepareSelection(
   shell: Shell,
   volume: VolumeReader & Selection & SelectionOutput,
   work: Work,
-): Promise<string | undefined> {
-  const program = packSelection(volume.path, volume, volume);
-  return (await readOutput(shell, { ...volume, ...program }, work)).content;
+): PreparedSelection {
+  const { script, input } = packSelection(volume.path, volume, volume);
+  let decide = (_isWanted: boolean) => {};
+  const decision = new Promise<boolean>((resolve) => (decide = resolve));
+  async function* stdin() {
+    if (await decision) yield input;
+  }
+  const onData = async (piece: Buffer) => {
+    if (await decision) await volume.onData(piece);
+  };
+  const transfer = watchReading(volume, work);
+  // The time without data counts from `read`.
+  transfer.end();
+  const reading = readOutput(shell, { ...volume, script, input: stdin(), onData }, transfer);
+  const ended = reading.then(ignore, ignore);
+  return {
+    async read() {
+      transfer.extend();
+      decide(true);
+      return (await reading.finally(transfer.end)).content;
+    },
+    async cancel() {
+      decide(false);
+      transfer.abort();
+      await ended;
+    },
+  };
 }
+
+const ignore = () => {};
+const watchReading = ({ claim }: MountedVolume, work: Work) =>
+  watchTransfer(`reading PVC ${claim}`, work);
 
 async function readOutput(
   shell: Shell,
-  reader: VolumeReader & { readonly script: string; readonly input?: Buffer },
-  work: Work,
+  reader: VolumeReader & { readonly script: string; readonly input?: Streams['stdin'] },
+  transfer: ReturnType<typeof watchTransfer>,
 ): Promise<Report> {
-  const transfer = watchTransfer(`reading PVC ${reader.claim}`, work);
   const onStdout = async (piece: Buffer) => {
     transfer.add(piece);
     await reader.onData(piece);
@@ -115,13 +160,17 @@ export interface IncomingArchive extends MountedVolume {
   readonly tools: ImageTools;
 }
 
+/** A smaller archive is written before a second flush could start. */
+const EARLY_FLUSH_BYTES = 16 * 2 ** 20;
+
 export async function writeArchive(
   shell: Shell,
   volume: IncomingArchive,
   work: Work,
 ): Promise<void> {
   const { path, claim, tools } = volume;
-  const scriptFor = (packing: Packing) => unpackScript(path, packing);
+  const flushesEarly = (volume.bytes ?? 0) > EARLY_FLUSH_BYTES;
+  const scriptFor = (packing: Packing) => unpackScript(path, { ...packing, flushesEarly });
   const sending = { ...volume, scriptFor, what: `writing PVC ${claim}` };
   const { transfer, report } = await sendArchive(shell, sending, work);
   const { errors, warnings } = summarizeExtraction(report.messages, tools);
@@ -244,6 +293,7 @@ function watchTransfer(what: string, work: Work) {
     signal: stall.signal,
     failure,
     end: () => timer.cancel(),
+    abort: () => stall.abort(),
     add(piece: Buffer) {
       hash.update(piece);
       bytes += piece.length;

@@ -147,7 +147,30 @@ describeWithPods('backups', () => {
     const rewrite = 'cp -p rows /tmp && echo new 1<>rows && touch -r /tmp/rows rows';
     await inPod('calm-0', `cd /data && ${rewrite} && sleep 3`);
     expect(await inBackup(`${hasStamps} && tar -xOf ${part} ./rows`)).toBe('new\n');
+
+    // Snapshots omit this file, until its new path makes a backup read it again.
+    const create = 'mkdir /data/a && yes | head -c 17M | tee /data/a/large | cksum && sleep 3';
+    const sum = await inPod('calm-0', create);
+    const large = (parent: string) =>
+      `cat volumes/default/* >../all && tar -xOf ../all ./${parent}/large | cksum && rm ../all`;
+    rmSync(folder, { recursive: true });
+    for (const _ of ['read', 'reused']) expect((await inBackup(large('a'))).trim()).toBe(sum);
+    await inPod('calm-0', 'mv /data/a /data/b');
+    expect((await inBackup(large('b'))).trim()).toBe(sum);
+    expect(await leftovers()).toBe('');
     await server.kubectl('delete', 'sts/calm', 'pvc/data-calm-0');
+  });
+
+  test('a damaged part is reported for its own PVC only', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'ordinal-backups-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const damage =
+      'cp -r "$1"/* "$2" && for part in "$2"/*/volumes/*/data-web-0.*; do echo x >>$part; done';
+    await runCommand(['sh', '-c', damage, 'sh', place, folder], {});
+    const { stderr } = await run('restore', folder, 'sts/web', '--new-namespace', 'damaged');
+    expect(stderr).toMatch(/not restored: \S+ damaged\/data-web-0: the backup \S+ is damaged/);
+    expect(stderr).toMatch(/damaged\/data-web-1: .* stopped at PVC damaged\/data-web-0/);
+    await server.kubectl('delete', 'namespace', 'damaged', '--wait=false');
   });
 
   test('data are never written over', async () => {

@@ -43,13 +43,16 @@ export function chooseProtocol(offered: ReadonlySet<string>): ChannelProtocol | 
   return CHANNEL_PROTOCOLS.find(({ name }) => offered.has(name));
 }
 
-/** A message to send: bytes, or text in the base64 variants. */
+/** A message to send: bytes, which are in `reused` if they fit, or text in the base64 variants. */
 export function encodeMessage(
   { base64 }: ChannelProtocol,
   { channel, payload }: ChannelMessage,
+  reused?: Buffer,
 ): Buffer | string {
   if (base64) return String.fromCharCode(ZERO + channel) + payload.toString('base64');
-  const bytes = Buffer.allocUnsafe(payload.length + 1);
+  const length = payload.length + 1;
+  const bytes =
+    reused && length <= reused.length ? reused.subarray(0, length) : Buffer.allocUnsafe(length);
   bytes[0] = channel;
   payload.copy(bytes, 1);
   return bytes;

@@ -22,6 +22,9 @@ import { statusText } from './process-status.ts';
 /** WebSocket close codes. */
 const NORMAL_CLOSURE = 1000;
 
+/** Node.js reads at most this much from a pipe at once. */
+const CHUNK_BYTES = 64 * 1024;
+
 type Wanted = ProcessResponse['request'];
 
 export interface WebSocketClient {
@@ -34,10 +37,13 @@ export interface WebSocketClient {
 async function sendMessage(
   { socket, protocol, ready }: WebSocketClient,
   message: ChannelMessage,
+  reused?: Buffer,
 ): Promise<void> {
   await ready;
   return new Promise((resolve, reject) => {
-    socket.send(encodeMessage(protocol, message), (error) => (error ? reject(error) : resolve()));
+    socket.send(encodeMessage(protocol, message, reused), (error) =>
+      error ? reject(error) : resolve(),
+    );
   });
 }
 
@@ -45,9 +51,11 @@ async function sendMessage(
  * A channel that waits for the socket to take each chunk, so that a slow client slows the process.
  */
 function outputChannel(client: WebSocketClient, channel: number): Writable {
+  // A new buffer for each message of a large transfer keeps the garbage collector busy.
+  const reused = Buffer.allocUnsafe(1 + CHUNK_BYTES);
   return new Writable({
     write(payload: Buffer, _encoding, callback) {
-      sendMessage(client, { channel, payload }).then(() => callback(), callback);
+      sendMessage(client, { channel, payload }, reused).then(() => callback(), callback);
     },
   });
 }

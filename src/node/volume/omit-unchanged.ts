@@ -2,7 +2,9 @@
 // reflinks, this is what lets an incremental backup cost only what has changed.
 import { OMITTED_FILE_BYTES } from '../../api/storage/volume-disk.ts';
 
-/** Writers wait during the search. On Linux before 6.12, closing a file on a frozen xfs can block. */
+/**
+ * Writers wait during the search. On Linux before 6.12, closing a file on a frozen xfs can block.
+ */
 const SEARCH_SECONDS_MAX = 3;
 /** Starting `dd` again costs about as much as copying a gap of this size. */
 const GAP_KIB_MAX = 1024;
@@ -55,6 +57,6 @@ copy_changed() {
   (umask 077 && truncate --reference="$2" "$3") || return 1
   echo "$ranges" | while read -r offset length; do
     dd if="$2" of="$3" bs=256K skip="$offset" seek="$offset" count="$length" status=none \\
-      iflag=skip_bytes,count_bytes,fullblock oflag=seek_bytes conv=notrunc || exit 1
+      iflag=skip_bytes,count_bytes,fullblock oflag=seek_bytes conv=sparse,notrunc || exit 1
   done
 }`;

@@ -21,9 +21,9 @@ interface CopyReport {
 
 /**
  * One process that goes on when the server is killed: whatever stands still must go on. The next
- * server waits for it, and finds its copies. It gets the time for `copy_changed`, which may be empty, and for each copy `disk` or `directory`, the
- * volume's path, the source and the target. A target has its own name only when it is whole and on
- * the disk.
+ * server waits for it, and finds its copies. It gets the time for `copy_changed`, which may be
+ * empty, and for each copy `disk` or `directory`, the volume's path, the source and the target. A
+ * target has its own name only when it is whole and on the disk.
  */
 const COPY_SCRIPT = `
 trap '' PIPE
@@ -117,7 +117,10 @@ ended=$(now_ms)
 each keep "$@" && echo $((ended - began))`;
 
 /** For `omitUnchangedSince`, see `OMIT_UNCHANGED_SINCE`. */
-export type CopyVolumes = (copies: readonly VolumeCopy[], omitUnchangedSince?: number) => Promise<CopyReport>;
+export type CopyVolumes = (
+  copies: readonly VolumeCopy[],
+  omitUnchangedSince?: number,
+) => Promise<CopyReport>;
 
 /** Throws OrdinalError `ORD_VOLUME_COPY`; no target is there then. */
 export function volumeCopier(runner: CommandRunner): CopyVolumes {

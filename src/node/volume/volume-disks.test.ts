@@ -6,6 +6,7 @@ import {
   mkdtempSync,
   readdirSync,
   rmSync,
+  statfsSync,
   statSync,
   truncateSync,
 } from 'node:fs';
@@ -15,9 +16,11 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { commandRunner, missingTools, type CommandRunner } from '../runtime/command-runner.ts';
 import { probeSandbox } from '../runtime/sandbox/probe-sandbox.ts';
 import { chooseFormat } from './disk-format.ts';
+import { volumeCopier } from './volume-copies.ts';
 import { createVolumeDisks, diskFile, type VolumeDisks } from './volume-disks.ts';
 
 const MIB = 2 ** 20;
+const EXT4_MAGIC = 0xef53;
 const { volumeSizes } = (await probeSandbox()).runtime;
 const hasXfs = missingTools(['mkfs.xfs', 'xfs_growfs']).length === 0;
 
@@ -185,6 +188,39 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
     expect(await inside(`touch ${path}/new && cat ${path}/file`)).toBe('kept');
     await disks.remove(path);
   });
+
+  test.for(['ext4', 'xfs'])(
+    'a copy of %s omits the data of old, large files, and of no other',
+    async (format, { skip }) => {
+      if (statfsSync(root).type !== EXT4_MAGIC || (format === 'xfs' && !hasXfs)) skip();
+      const [path = '', copy = '', shared = ''] = ['f', 'f-copy', 'f-shared'].map((name) =>
+        join(root, name),
+      );
+      const own = createVolumeDisks({ runner, growsMountedExt4: format === 'ext4', hasXfs });
+      await own.create(path, 300 * MIB);
+      await own.attach(path, format, 'one');
+      const since = await inside(`cd ${path}; head -c 1M /dev/urandom >small
+        for name in old changed linked cloned "line$(printf '\\nb')reak"; do
+          yes "$name" | head -c 17M >"$name"
+        done
+        ln linked twin; since=$(($(date +%s) + 1))
+        until [ "$(date +%s%N)" -gt "\${since}050000000" ]; do sleep 0.05; done
+        echo x 1<>changed; cp --reflink=auto cloned clone; echo $since`);
+      const sums = async (folder: string) =>
+        (await inside(`cd ${folder} && sha1sum *`)).split('\n');
+      const before = await sums(path);
+      await volumeCopier(runner)([{ from: path, to: copy }], Number(since));
+      await own.share(copy, shared, 0);
+      await own.attach(shared, format, 'one');
+      const after = await sums(shared);
+      const differing = before
+        .filter((line) => !after.includes(line))
+        .map((line) => line.slice(42));
+      // Only on xfs does the clone share its blocks with the old file.
+      expect(differing).toEqual(format === 'xfs' ? ['old'] : ['cloned', 'old']);
+      for (const one of [path, copy, shared]) await own.remove(one);
+    },
+  );
 
   test('a disk that is gone is an error, not an empty volume', async () => {
     const path = join(root, 'd');
