@@ -128,6 +128,7 @@ try {
   runProgram('planning.mjs', { flags: ['--max-semi-space-size=256'] });
   runProgram('resting-sets.mjs');
   runProgram('start.mjs', { words: against });
+  runProgram('envtest.mjs');
   runProgram('many-pods.mjs');
   runProgram('library.mjs');
   runProgram('sets.mjs', { words: against });

@@ -19,4 +19,6 @@ trap finish EXIT
 trap 'exit 130' INT TERM
 $ordinal up --data-dir "$data" --port 0 --nodes 0 --durability memory --detach >/dev/null
 export KUBECONFIG="$data/kubeconfig"
+# Tells envtest to use this cluster. `ordinal envtest` gives each Go package its own instead.
+export USE_EXISTING_CLUSTER=true
 "$@"

@@ -128,6 +128,7 @@ await build({
     'host-dialer': 'src/host/network/host-dialer.ts',
     'network-process': 'src/host/network/network-process.ts',
     'move-agent': 'src/volume-copy/agent/move-agent.ts',
+    'envtest-etcd': 'src/envtest/etcd-program.ts',
   },
   banner: { js: ownUrl },
 });
@@ -174,7 +175,7 @@ for (const name of ['programs', 'launcher', 'ui-program']) {
   hash.update(readFileSync(join(root, staging, `${name}.cjs`)));
 }
 const mark = hash.digest('hex').slice(0, 16);
-for (const name of ['ordinal', 'inner-server', 'image-program']) {
+for (const name of ['ordinal', 'inner-server', 'image-program', 'envtest-api-server']) {
   const call = `require('./run-program.cjs').runProgram('${name}', { folder: __dirname, mark: '${mark}' });\n`;
   writeFileSync(join(root, staging, `${name}.cjs`), call);
 }

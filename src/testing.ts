@@ -14,9 +14,9 @@ import {
   NODE_MONITOR_PERIODS,
   type NodeMonitorPeriods,
 } from './controllers/nodelifecycle/nodelifecycle-controller.ts';
-import { noVolumeBackend } from './controllers/persistentvolume/volume-backend.ts';
 import { selectControllers } from './embedded/controllers.ts';
 import { startEmbedded } from './embedded/embedded.ts';
+import { withoutNodes } from './embedded/without-nodes.ts';
 import type { OperatorDefinition } from './operator/define-operator.ts';
 import type { StartedOperator, TrialOptions } from './operator/harness/start-operator.ts';
 import { createMemoryStore } from './storage/memory-store.ts';
@@ -59,9 +59,6 @@ export interface ControlPlane {
   /** Ends everything; nothing is left behind. */
   stop(): Promise<void>;
 }
-
-/** Where volumes are said to be; without nodes nobody goes there. */
-const VOLUMES_DIRECTORY = '/var/lib/ordinal/volumes';
 
 /**
  * Starts an API server and the controllers on a free port of loopback. Throws OrdinalError where
@@ -114,23 +111,13 @@ function argumentsFor(options: WithNodes): string[] {
 }
 
 async function startInProcess(options: ControlPlaneOptions, logger: Logger): Promise<ControlPlane> {
-  const files = new Map<string, string>();
   const embedded = await startEmbedded({
+    ...withoutNodes(),
     clock: systemClock,
     random: systemRandom,
     logger,
     store: createMemoryStore({ logger }),
-    certificateFiles: {
-      read: (name) => Promise.resolve(files.get(name)),
-      write: async (name, text) => void files.set(name, text),
-    },
-    hostNames: [],
     listen: { host: '127.0.0.1', port: 0 },
-    podListen: undefined,
-    nodes: [],
-    dns: { listeners: [], forwarder: undefined, podAddress: '127.0.0.1' },
-    volumesDirectory: VOLUMES_DIRECTORY,
-    volumeBackend: noVolumeBackend,
     controllers: selectControllers(options.controllers ?? '*', { hasNodes: false }),
     nodeMonitor: { ...NODE_MONITOR_PERIODS, ...options.nodeMonitor },
     featureGates: new Map(Object.entries(options.featureGates ?? {})),

@@ -49,6 +49,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   'operator/harness': [...CLIENT_LAYER, 'operator', 'apiserver'],
   embedded: SERVER_PARTS,
   host: [...SERVER_PARTS, 'archive', 'embedded', 'dashboard', 'explain', 'lesson'],
+  envtest: ['base', 'api', 'apiserver', 'embedded', 'host', 'pki', 'storage'],
   'set-controller': [...CLIENT_LAYER, 'workload', 'controllers', 'operator', 'host'],
   integrations: [...CLIENT_LAYER, 'apiserver', 'operator', 'set-controller'],
 };
@@ -87,6 +88,7 @@ export const builtInRules: readonly BuiltInRule[] = [
       'host',
       'backup',
       'cmd',
+      'envtest',
       'testing',
       'client/connection',
       'net/policy',
@@ -103,6 +105,7 @@ export const builtInRules: readonly BuiltInRule[] = [
       'node',
       'host',
       'cmd',
+      'envtest',
       'multicluster/link/tunnel',
       'set-controller/fencing',
     ],
@@ -132,6 +135,7 @@ export const bannedCallsAllowed = [
   'base',
   'host',
   'cmd',
+  'envtest',
   'set-controller/fencing',
   'dashboard/page/browser',
 ];

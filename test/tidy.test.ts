@@ -42,6 +42,7 @@ const entryPoints = [
   'src/cmd/dashboard/ui-program.ts',
   'src/host/network/network-process.ts',
   'src/cmd/programs.ts',
+  'src/envtest/etcd-program.ts',
   'src/host/run-program.ts',
   'src/index.ts',
   'src/volume-copy/agent/move-agent.ts',

@@ -18,8 +18,10 @@ import { createMetrics } from './metrics.ts';
 import { createLiveOpenApi } from './openapi/openapi.ts';
 
 /** An address to bind, or the descriptor of a socket that somebody else has bound. */
-export type ListenAddress =
-  { readonly host: string; readonly port: number } | { readonly fd: number };
+type OwnAddress = { readonly host: string; readonly port: number } | { readonly fd: number };
+
+/** `external`: the caller listens there, and passes each connection to `accept`. */
+export type ListenAddress = OwnAddress | { readonly external: AddressInfo };
 
 export type ServerOptions = Pick<
   DispatcherOptions,
@@ -35,6 +37,8 @@ export type ServerOptions = Pick<
   | 'aggregation'
 > & {
   readonly tls: Tls;
+  /** For the connections that are passed to `accept`; default: `tls`. */
+  readonly externalTls?: Tls | undefined;
   readonly listen: ListenAddress;
   /** Default: all built-in ones. */
   readonly resources?: readonly ResourceDefinition[];
@@ -48,12 +52,14 @@ export interface ApiServer extends Runnable {
   /** Where the first listener listens. Throws before start. */
   address(): AddressInfo;
   /** Opens one more listener. Throws OrdinalError when the address is not to be had. */
-  listen(address: ListenAddress): Promise<AddressInfo>;
+  listen(address: OwnAddress): Promise<AddressInfo>;
   /** Does what the first connection waits for otherwise. */
-  prepare(): void;
+  readonly prepare: () => void;
+  /** Serves a connection that the caller has accepted. */
+  readonly accept: (socket: Socket) => void;
 }
 
-function listenError(address: ListenAddress, cause: Error): OrdinalError {
+function listenError(address: OwnAddress, cause: Error): OrdinalError {
   const where = 'fd' in address ? `descriptor ${address.fd}` : `${address.host}:${address.port}`;
   const busy = systemErrorCode(cause) === 'EADDRINUSE';
   return new OrdinalError('ORD_LISTEN', `cannot listen on ${where}: ${cause.message}`, {
@@ -64,7 +70,7 @@ function listenError(address: ListenAddress, cause: Error): OrdinalError {
   });
 }
 
-function openListener(address: ListenAddress, onSocket: (socket: Socket) => void) {
+function openListener(address: OwnAddress, onSocket: (socket: Socket) => void) {
   const listener = createTcpServer({ noDelay: true }, onSocket);
   return new Promise<TcpServer>((resolve, reject) => {
     listener.once('error', (error) => reject(listenError(address, error)));
@@ -114,9 +120,16 @@ function dispatcherOf(options: ServerOptions): Dispatcher {
 /** Makes a server; nothing listens before `start`. */
 export function createServer(options: ServerOptions): ApiServer {
   const listeners: TcpServer[] = [];
-  const edge = createHttpsEdge({ ...options, dispatcher: () => dispatcherOf(options) });
+  let shared: Dispatcher | undefined;
+  const dispatcher = () => (shared ??= dispatcherOf(options));
+  const edge = createHttpsEdge({ ...options, dispatcher });
+  const external = createHttpsEdge({
+    ...options,
+    dispatcher,
+    tls: options.externalTls ?? options.tls,
+  });
 
-  const listen = async (address: ListenAddress) => {
+  const listen = async (address: OwnAddress) => {
     const listener = await openListener(address, (socket) => edge.accept(socket));
     listeners.push(listener);
     return listener.address() as AddressInfo;
@@ -125,15 +138,19 @@ export function createServer(options: ServerOptions): ApiServer {
   let stopping: Promise<void> | undefined;
   const stop = async () => {
     for (const listener of listeners) listener.close();
-    await edge.stop();
+    await Promise.all([edge.stop(), external.stop()]);
   };
 
   return {
     listen,
     prepare: () => edge.prepare(),
-    start: async () => void (await listen(options.listen)),
+    accept: (socket) => external.accept(socket),
+    async start() {
+      if (!('external' in options.listen)) await listen(options.listen);
+    },
     stop: () => (stopping ??= stop()),
     address() {
+      if ('external' in options.listen) return options.listen.external;
       const [first] = listeners;
       if (!first) throw new Error('the server has not been started');
       return first.address() as AddressInfo;

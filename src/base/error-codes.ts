@@ -41,6 +41,12 @@ export const ERRORS_BY_TOPIC = {
       cause: 'The pods that an earlier server left running could not be stopped.',
       remedy: 'Check `ordinal logs`, then run `ordinal down` again.',
     },
+    ORD_ENVTEST: {
+      cause:
+        '`ordinal envtest` cannot write its folder, or one of its programs got an invalid flag or environment variable.',
+      remedy:
+        'Correct what the message names. `KUBEBUILDER_ATTACH_CONTROL_PLANE_OUTPUT=true` makes envtest show the output of the programs.',
+    },
     ORD_FEATURE_GATE: {
       cause: 'The emulated Kubernetes version has no feature gate with this name.',
       remedy: 'Use one of the feature gates that the message lists.',

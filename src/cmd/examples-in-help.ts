@@ -60,6 +60,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   learn: ['ordinal learn', 'ordinal learn --terminal --step 3'],
   operator: ['ordinal operator new message-queue'],
   'operator new': ['ordinal operator new message-queue --group example.com'],
+  envtest: ['KUBEBUILDER_ASSETS=$(ordinal envtest) go test ./...'],
   completion: ['ordinal completion fish | source'],
 };
 

@@ -12,6 +12,7 @@ import { dfCommand } from './commands/df.ts';
 import { doctorCommand } from './commands/doctor.ts';
 import { downCommand } from './commands/down.ts';
 import { drainCommand } from './commands/drain.ts';
+import { envtestCommand } from './commands/envtest.ts';
 import { exampleCommand } from './commands/example.ts';
 import { guardCommand } from './commands/guard.ts';
 import { healCommand } from './commands/heal.ts';
@@ -74,6 +75,7 @@ export function visibleCommands(): Command[] {
       exampleCommand,
       learnCommand,
       operatorCommand,
+      envtestCommand,
       breakCommand,
       healCommand,
     ],

@@ -5,5 +5,7 @@ export const programs = {
   ordinal: async () => (await import('./main.ts')).main(),
   'inner-server': async (host: ProgramHost) =>
     (await import('../host/lifecycle/inner-server.ts')).main(host),
+  'envtest-api-server': async (host: ProgramHost) =>
+    (await import('../envtest/api-server-program.ts')).main(host),
   'image-program': () => import('../host/image/image-program.ts'),
 };

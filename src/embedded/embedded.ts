@@ -1,25 +1,8 @@
 // The composition root: store → API server → controllers → nodes → DNS, joined in one process.
 // Every part sees the world through the API server only; here is the one place that knows them all.
-import type { RuleContext } from '../api/kind-rules.ts';
-import { builtinResources, nodes, pods } from '../api/resources.ts';
-import { metricsResources } from '../api/metrics/metrics-resources.ts';
-import { notFound, statusError } from '../api/meta/status-error.ts';
-import { createAggregation, type Aggregation } from '../apiserver/aggregation/aggregation.ts';
-import { createApiHandler, DEFAULT_CLUSTER_IP_RANGE } from '../apiserver/api-handler.ts';
-import type { ComponentName } from '../apiserver/handlers/handler-context.ts';
+import { builtinResources } from '../api/resources.ts';
 import { MASTERS_GROUP, type ApiHandler, type UserInfo } from '../apiserver/api-request.ts';
-import {
-  createAuthenticator,
-  createTokenReviewer,
-  type Authenticator,
-} from '../apiserver/identity/authentication.ts';
-import type { AuditLog } from '../apiserver/audit/audit.ts';
-import { createAuthorizer, type Authorizer } from '../apiserver/authorization/authorizer.ts';
 import { bootstrapPolicy } from '../apiserver/authorization/bootstrap-policy.ts';
-import {
-  createCustomResources,
-  type CustomResources,
-} from '../apiserver/custom-resources/custom-registry.ts';
 import {
   registerBuiltinServices,
   registerCustomServices,
@@ -29,7 +12,6 @@ import { bootstrapDefaults } from '../apiserver/defaults/bootstrap-defaults.ts';
 import { bootstrapObjects, type BootstrapOptions } from '../apiserver/bootstrap.ts';
 import {
   ensureCertificates,
-  FRONT_PROXY,
   type CertificateFiles,
   type Certificates,
 } from '../apiserver/identity/certificates.ts';
@@ -38,17 +20,10 @@ import type { HealthChecks } from '../apiserver/health.ts';
 import { KubeletPorts } from '../apiserver/kubelet/kubelet-ports.ts';
 import { keepPublished } from '../apiserver/keep-published.ts';
 import type { NodeConnection } from '../base/node-connection.ts';
-import type { OutsideDialer } from '../apiserver/dialers.ts';
 import { expireEvents } from '../apiserver/registry/expire-events.ts';
-import { expirePages, type PageExpiry } from '../apiserver/registry/expire-pages.ts';
-import { getObject } from '../apiserver/registry/object-store.ts';
-import { createServer, type ApiServer, type ListenAddress } from '../apiserver/server.ts';
-import { createServiceAccountReviewer } from '../apiserver/identity/service-account-review.ts';
-import {
-  createServiceAccountTokenIssuer,
-  type ServiceAccountTokenIssuer,
-} from '../apiserver/identity/service-account-tokens.ts';
-import type { MoreAuthorities } from '../apiserver/identity/trust.ts';
+import { expirePages } from '../apiserver/registry/expire-pages.ts';
+import { firstAddressOf } from '../apiserver/registry/ip-range.ts';
+import type { ApiServer } from '../apiserver/server.ts';
 import { createUpkeep } from '../apiserver/upkeep.ts';
 import { versionInfo, type VersionInfo } from '../apiserver/version.ts';
 import { MetricRegistry } from '../base/metric-registry.ts';
@@ -62,6 +37,13 @@ import type { SnapshotBackend } from '../controllers/volumesnapshot/snapshot-bac
 import type { GuardProgram } from '../controllers/statefulset/plan/snapshot.ts';
 import type { NodeMonitorPeriods } from '../controllers/nodelifecycle/nodelifecycle-controller.ts';
 import { createAvailabilityController } from '../controllers/apiserviceavailability/availability-controller.ts';
+import {
+  clusterIpRangeOf,
+  createApi,
+  createApiServer,
+  type Api,
+  type ApiOptions,
+} from './create-api.ts';
 import { createControllers } from './controllers.ts';
 import { createDefaultObjects, definitionsFor, OUR_AGENT, updateDefinition } from './defaults.ts';
 import { createWaysIn, type HttpSettings } from './http-routing.ts';
@@ -69,27 +51,17 @@ import { measureOnNodes, runThroughNodes } from './hooks.ts';
 import { layOutNodes } from './lay-out-nodes.ts';
 import { createLinks, type LinkSettings } from './links.ts';
 import { createDns, createPolicies, createTraffic } from './network.ts';
-import { breakMachines, createMachines, type Machine, type MachineSettings } from './machines.ts';
+import { breakMachines, createMachines, type Machine } from './machines.ts';
 import { labelControlPlane, settleNodes } from './nodes.ts';
 import { createOperators, type EmbeddedOperator } from './operators.ts';
 import { settleVolumes } from '../apiserver/registry/settle-volumes.ts';
 import { createInProcessTransport } from './in-process-transport.ts';
-import { KUBERNETES_SERVICE_ADDRESS } from '../node/runtime/cluster-network.ts';
 import type { Store } from '../storage/store.ts';
 
-const TOKEN_ISSUER = 'https://kubernetes.default.svc';
-
-export interface EmbeddedOptions extends MachineSettings, Pick<LinkSettings, 'tunnels'> {
-  /** Not started. */
-  readonly store: Store;
+export interface EmbeddedOptions extends ApiOptions, Pick<LinkSettings, 'tunnels'> {
   readonly certificateFiles: CertificateFiles;
   /** Names of the machine that the server's certificate carries besides the standard ones. */
   readonly hostNames: readonly string[];
-  readonly listen: ListenAddress;
-  /** Connects to webhooks that are not in the cluster; default: directly. */
-  readonly dialOutside?: OutsideDialer | undefined;
-  /** Trusted besides those of Node.js, by clients of webhooks and other API servers. */
-  readonly moreAuthorities?: MoreAuthorities | undefined;
   /** Directory of the `local` storage class. */
   readonly volumesDirectory: string;
   /** Makes a directory of a volume's disk; absent: disks are mounted here, or stay as they are. */
@@ -98,18 +70,13 @@ export interface EmbeddedOptions extends MachineSettings, Pick<LinkSettings, 'tu
   readonly volumeBackend: VolumeBackend;
   /** Takes and removes snapshots of volumes; absent: there are none. */
   readonly snapshotBackend?: SnapshotBackend | undefined;
-  /** Names of the controllers to run (selectControllers). */
-  readonly controllers: ReadonlySet<string>;
   readonly operators?: readonly EmbeddedOperator[];
   /** When silent nodes are given up. */
   readonly nodeMonitor: NodeMonitorPeriods;
-  readonly featureGates: RuleContext['featureGates'];
   /** Runs beside fenced members; absent: there can be none. */
   readonly guard?: GuardProgram | undefined;
   /** For Ingresses and Gateways; absent: nobody serves them. */
   readonly http?: HttpSettings | undefined;
-  /** Told of every request from outside; absent: nobody is. */
-  readonly auditLog?: Omit<AuditLog, 'random'> | undefined;
 }
 
 export interface Embedded {
@@ -122,6 +89,8 @@ export interface Embedded {
   readonly client: Client;
   /** Does what the first connection waits for otherwise. */
   prepare(): void;
+  /** Serves a connection to the address in `apiServer`, with the certificate given there. */
+  readonly accept: ApiServer['accept'];
   /** Lets go of everything; pods go on running. */
   stop(): Promise<void>;
 }
@@ -156,7 +125,7 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
       bootstrapObjects(publishedBy(options, api, certificates)),
       bootstrapPolicy(options),
       bootstrapServices(options),
-      bootstrapDefaults(options, DEFAULT_CLUSTER_IP_RANGE),
+      bootstrapDefaults(options, clusterIpRangeOf(options)),
     ]);
     if (isNew) await store.compact(store.revision);
     await start(keepPublished({ ...options, ...publishedBy(options, api, certificates) }));
@@ -187,8 +156,8 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
     await Promise.all([...controllers, ...machines.values()].map((part) => start(part)));
     await markNodes(options, admin);
     state.isReady = true;
-    const [dnsPorts, prepare] = [dns?.ports ?? [], () => server.prepare()];
-    return { server: urlOf(server), certificates, dnsPorts, client: admin, prepare, stop };
+    const [dnsPorts, { prepare, accept }] = [dns?.ports ?? [], server];
+    return { server: urlOf(server), certificates, dnsPorts, client: admin, prepare, accept, stop };
   } catch (error) {
     await stop().catch((cause: unknown) =>
       logger.error('the cluster did not stop cleanly', { cause: String(cause) }),
@@ -244,9 +213,6 @@ function checksOf(state: StartState, store: Store): HealthChecks {
   };
 }
 
-/** Served until somebody installs metrics-server, and so without an API service in its way. */
-const standInsOf = ({ nodes }: EmbeddedOptions) => (nodes.length > 0 ? metricsResources : []);
-
 async function bootstrapServices(options: EmbeddedOptions): Promise<void> {
   await Promise.all([
     registerBuiltinServices(options, builtinResources),
@@ -264,129 +230,18 @@ async function settleOldData(options: EmbeddedOptions, client: Client): Promise<
 }
 
 function publishedBy(
-  { podListen }: EmbeddedOptions,
+  options: EmbeddedOptions,
   { handler }: Api,
   { ca, frontProxyCa }: Certificates,
 ): BootstrapOptions {
+  const { podListen, apiServer } = options;
   return {
     handler,
-    apiServerIp: KUBERNETES_SERVICE_ADDRESS,
-    targetPort: podListen?.port ?? 443,
+    apiServerIp: firstAddressOf(clusterIpRangeOf(options)),
+    targetPort: podListen?.port ?? apiServer?.address.port ?? 443,
     endpoint: podListen,
-    authorities: { clientCa: ca, frontProxyCa },
+    authorities: { clientCa: ca + (apiServer?.clientCa ?? ''), frontProxyCa },
   };
-}
-
-/** The reference has the scheduler in a process of its own. */
-function componentsOf(controllers: EmbeddedOptions['controllers']): ReadonlySet<ComponentName> {
-  const others = [...controllers].filter((name) => name !== 'scheduler');
-  return new Set<ComponentName>([
-    ...(others.length > 0 ? (['controller-manager'] as const) : []),
-    ...(controllers.has('scheduler') ? (['scheduler'] as const) : []),
-  ]);
-}
-
-interface Api {
-  readonly handler: ApiHandler;
-  readonly authorizer: Authorizer;
-  readonly issuer: ServiceAccountTokenIssuer;
-  readonly authenticator: Authenticator;
-  readonly customResources: CustomResources;
-  readonly aggregation: Aggregation;
-}
-
-function createApi(
-  options: EmbeddedOptions & { readonly pages: PageExpiry },
-  certificates: Certificates,
-  connections: ReadonlyMap<string, NodeConnection>,
-): Api {
-  const { store, clock, random, logger, featureGates, emulatedVersion } = options;
-  const key = certificates.serviceAccountKey;
-  const issuer = createServiceAccountTokenIssuer({ key, issuer: TOKEN_ISSUER, clock, random });
-  const authorizer = createAuthorizer(store);
-  const admin: UserInfo = { name: 'kubernetes-admin', uid: '', groups: [MASTERS_GROUP] };
-  const reviewToken = createTokenReviewer({
-    tokens: new Map([[certificates.adminToken, admin]]),
-    audiences: issuer.audiences,
-    reviewToken: createServiceAccountReviewer({ issuer, store, clock }),
-  });
-  const customResources = createCustomResources(store);
-  const network = {
-    dialOutside: options.dialOutside,
-    moreAuthorities: options.moreAuthorities,
-    dialNode(name: string) {
-      const connection = connections.get(name);
-      if (connection) return connection;
-      // In the reference's words, which speak of pods here, too.
-      if (!getObject(store, { resource: nodes, namespace: '', name })) throw notFound(pods, name);
-      throw statusError('ServiceUnavailable', `the agent of node "${name}" is not connected`);
-    },
-  };
-  const { frontProxyCertificate, frontProxyKey } = certificates;
-  const identity = { certificate: frontProxyCertificate, key: frontProxyKey };
-  const aggregation = createAggregation({
-    ...network,
-    store,
-    clock,
-    identity,
-    standIns: standInsOf(options),
-  });
-  const handler = createApiHandler({
-    store,
-    customResources,
-    clock,
-    random,
-    logger,
-    featureGates,
-    emulatedVersion,
-    tokenIssuer: issuer,
-    authorizer,
-    reviewToken,
-    nodesHaveMetrics: options.nodes.length > 0,
-    components: componentsOf(options.controllers),
-    policies: options.policies,
-    admission: options.layout?.admission,
-    aggregation,
-    pages: options.pages,
-    ...network,
-  });
-  const frontProxy = { ca: certificates.frontProxyCa, names: [FRONT_PROXY] };
-  const authenticator = createAuthenticator({ reviewToken, clock, frontProxy });
-  return { handler, authorizer, issuer, authenticator, customResources, aggregation };
-}
-
-function createApiServer(
-  options: EmbeddedOptions,
-  parts: {
-    api: Api;
-    certificates: Certificates;
-    healthChecks: HealthChecks;
-    metrics: MetricRegistry;
-  },
-) {
-  const { api, certificates, healthChecks, metrics } = parts;
-  const { clock, random, logger, auditLog } = options;
-  return createServer({
-    handler: api.handler,
-    authenticator: api.authenticator,
-    authorizer: api.authorizer,
-    tokenKeys: api.issuer,
-    aggregation: api.aggregation,
-    audit: auditLog && { ...auditLog, random },
-    version: versionInfo(options.emulatedVersion),
-    customResources: () => api.customResources.resources(),
-    resources: [...builtinResources, ...standInsOf(options)],
-    healthChecks,
-    componentMetrics: metrics,
-    tls: {
-      key: certificates.serverKey,
-      cert: certificates.serverCertificate,
-      ca: [certificates.ca, certificates.frontProxyCa],
-    },
-    listen: options.listen,
-    logger,
-    clock,
-  });
 }
 
 interface ClientParts {

@@ -15,4 +15,6 @@ export interface Layout {
   readonly nodes: readonly NodeLayout[];
   readonly ports: readonly PortMapping[];
   readonly admission: AdmissionSettings;
+  /** A JSON file with ApiServerSettings, for a cluster of `ordinal envtest`. It is read once. */
+  readonly apiServerFile?: string;
 }

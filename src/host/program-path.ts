@@ -10,6 +10,8 @@ const SOURCES = {
   'network-process': 'network/network-process.ts',
   'move-agent': '../volume-copy/agent/move-agent.ts',
   'image-program': 'image/image-program.ts',
+  'envtest-etcd': '../envtest/etcd-program.ts',
+  'envtest-api-server': '../envtest/api-server-program.ts',
 } as const;
 
 export type ProgramName = keyof typeof SOURCES;

@@ -45,6 +45,7 @@ export const NOTES: Readonly<Record<string, string>> = {
     `no cluster. ${see('Restore', 'backup.md#restore')}`,
   move: `\`--context\` and \`-n\` select the source. ${see('Moving a set', 'move.md')}`,
   link: `\`--remove\` also works if the other cluster is unreachable. ${see('Links', 'link.md')}`,
+  envtest: see('Testing with envtest', 'testing.md#in-go-with-envtest'),
   install: see('Running the controller on Kubernetes', 'controller.md'),
   uninstall: see('Uninstall', 'controller.md#uninstall'),
   adopt: see('Converting a running StatefulSet', 'ordinalset.md#converting-a-running-statefulset'),

@@ -39,11 +39,22 @@ export interface Authorizer {
   rulesOf(roleRef: RoleRef, namespace: string): readonly PolicyRule[];
 }
 
+/** The values of kube-apiserver's `--authorization-mode` that are supported. */
+export const AUTHORIZATION_MODES = ['AlwaysAllow', 'AlwaysDeny', 'Node', 'RBAC'] as const;
+export type AuthorizationMode = (typeof AUTHORIZATION_MODES)[number];
+
+const NO_OPINION: Decision = { allowed: false, reason: '' };
 const ALLOWED: Decision = { allowed: true, reason: '' };
 const NO_NODE_RULES = 'node authorizer does not support user rule resolution';
 
 /** An authorizer over the roles and bindings of a store; the store must be started when asked. */
-export function createAuthorizer(store: Store): Authorizer {
+export function createAuthorizer(
+  store: Store,
+  modes: readonly AuthorizationMode[] = ['Node', 'RBAC'],
+): Authorizer {
+  const allowsAll = modes.includes('AlwaysAllow');
+  const [usesRoles, usesNodes] = [modes.includes('RBAC'), modes.includes('Node')];
+  const nodeOf = (user: UserInfo) => (usesNodes ? nodeOfUser(user) : undefined);
   const index = createRbacIndex(store);
   const decideForNode = createNodeAuthorizer(store);
 
@@ -53,6 +64,7 @@ export function createAuthorizer(store: Store): Authorizer {
   ];
 
   const decideByRoles = (user: UserInfo, attributes: Attributes): Decision => {
+    if (!usesRoles) return NO_OPINION;
     const allows = (rule: PolicyRule) =>
       'path' in attributes
         ? allowsPath(rule, attributes.verb, attributes.path)
@@ -67,8 +79,8 @@ export function createAuthorizer(store: Store): Authorizer {
 
   return {
     decide(user, attributes) {
-      if (user.groups.includes(MASTERS_GROUP)) return ALLOWED;
-      const node = 'path' in attributes ? undefined : nodeOfUser(user);
+      if (allowsAll || user.groups.includes(MASTERS_GROUP)) return ALLOWED;
+      const node = 'path' in attributes ? undefined : nodeOf(user);
       if (node === undefined) return decideByRoles(user, attributes);
       const verdict = decideForNode(node, attributes as ResourceAttributes);
       if (verdict === true) return ALLOWED;
@@ -78,7 +90,7 @@ export function createAuthorizer(store: Store): Authorizer {
     },
     rulesFor(user, namespace) {
       const errors = new Set<string>();
-      if (nodeOfUser(user) !== undefined) errors.add(NO_NODE_RULES);
+      if (nodeOf(user) !== undefined) errors.add(NO_NODE_RULES);
       const rules = bindings(user, namespace).flatMap((applied) =>
         boundRules(store, applied, (error) => errors.add(error)),
       );

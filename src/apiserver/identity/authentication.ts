@@ -107,6 +107,8 @@ export interface AuthenticatorOptions {
   readonly clock: Pick<Clock, 'now'>;
   /** Absent: nobody speaks for others. */
   readonly frontProxy?: FrontProxy;
+  /** Whether requests without credentials are accepted; default: true. */
+  readonly allowsAnonymous?: boolean | undefined;
 }
 
 /**
@@ -114,7 +116,7 @@ export interface AuthenticatorOptions {
  * without credentials, or of schemes that aren't known, are anonymous.
  */
 export function createAuthenticator(options: AuthenticatorOptions): Authenticator {
-  const { reviewToken, clock, frontProxy } = options;
+  const { reviewToken, clock, frontProxy, allowsAnonymous = true } = options;
   const readPeer = createPeerReader(frontProxy);
   // Async, so that a refusal is a rejection.
   return async ({ headers, socket }) => {
@@ -126,7 +128,7 @@ export function createAuthenticator(options: AuthenticatorOptions): Authenticato
     if (named) return named;
     const token = bearerToken(headers);
     if (token === undefined) {
-      if (peer.kind !== 'none') throw unauthorized();
+      if (peer.kind !== 'none' || !allowsAnonymous) throw unauthorized();
       return ANONYMOUS;
     }
     const result = reviewToken(token);

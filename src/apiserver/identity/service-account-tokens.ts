@@ -207,8 +207,10 @@ function verifyLasting(
 export interface TokenIssuerOptions {
   /** PEM of an RSA or P-256 private key. */
   readonly key: string;
-  /** The `iss` claim, also the default audience. */
+  /** The `iss` claim. */
   readonly issuer: string;
+  /** The audiences of the API server itself; default: the issuer. */
+  readonly audiences?: readonly string[] | undefined;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -225,13 +227,13 @@ export function createServiceAccountTokenIssuer(
   const signer = createSigner(options.key);
   const payloadOfToken = createPayloadReader(signer);
   const header = encode({ alg: signer.algorithm, kid: signer.keyId });
-  const own = [issuer];
+  const own = options.audiences ?? [issuer];
   return {
     issuer,
     audiences: own,
     issue(request) {
       const iat = Math.floor(clock.now() / 1000);
-      const payload = newPayload(request, { iat, issuer, jti: random.uuid() });
+      const payload = newPayload(request, { iat, issuer, own, jti: random.uuid() });
       const text = `${header}.${encode(payload)}`;
       const expiresMs = (iat + request.expirationSeconds) * 1000;
       return { token: `${text}.${signer.sign(text)}`, expiresMs };
@@ -272,14 +274,14 @@ export function createServiceAccountTokenIssuer(
 
 function newPayload(
   request: TokenRequestOptions,
-  { iat, issuer, jti }: { iat: number; issuer: string; jti: string },
+  { iat, issuer, own, jti }: { iat: number; issuer: string; own: readonly string[]; jti: string },
 ): Payload {
   const { namespace, serviceAccount, expirationSeconds, pod, secret, node } = request;
-  const audiences = request.audiences.length > 0 ? request.audiences : [issuer];
+  const audiences = request.audiences.length > 0 ? request.audiences : own;
   const isExtended =
     pod !== undefined &&
     expirationSeconds === PROJECTED_SECONDS &&
-    audiences.every((audience) => audience === issuer);
+    audiences.every((audience) => own.includes(audience));
   return {
     aud: [...audiences],
     exp: iat + (isExtended ? EXTENDED_SECONDS : expirationSeconds),

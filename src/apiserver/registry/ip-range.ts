@@ -1,5 +1,5 @@
 // Ranges of IPv4 addresses as numbers.
-import { ipv4Number } from '../../api/meta/ip-address.ts';
+import { ipv4Number, ipv4Text } from '../../api/meta/ip-address.ts';
 import { assert, present } from '../../base/pure/assert.ts';
 
 export interface IpRange {
@@ -16,4 +16,9 @@ export function parseRange(text: string): IpRange {
   const size = 2 ** (32 - Number(bits));
   assert(Number.isInteger(size) && base % size === 0, `${text} is a range of IPv4 addresses`);
   return { base, size };
+}
+
+/** The address of the Service `kubernetes` in a range. */
+export function firstAddressOf(cidr: string): string {
+  return ipv4Text(parseRange(cidr).base + 1);
 }

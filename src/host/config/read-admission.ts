@@ -36,7 +36,7 @@ export function readAdmission(field: Field, plugins: Record<string, boolean>): A
 }
 
 /** In the words of upstream's PodSecurityConfiguration. */
-function readPodSecurity(field: Field): NonNullable<AdmissionSettings['podSecurity']> {
+export function readPodSecurity(field: Field): NonNullable<AdmissionSettings['podSecurity']> {
   const { defaults, exemptions } = field.members('defaults', 'exemptions');
   defaults.members(...['enforce', 'audit', 'warn'].flatMap((mode) => [mode, `${mode}-version`]));
   const labels = defaults.entries().map(([name, value]) => {

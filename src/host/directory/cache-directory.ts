@@ -25,7 +25,8 @@ const OTHERS_MAY_WRITE = 0o022;
 /** Enough for all commands of two releases; each build has its own. */
 const FILES_MAX = 32;
 
-function cacheDirectory(): string | undefined {
+/** Undefined for a user without a home directory. */
+export function cacheDirectory(): string | undefined {
   const xdg = process.env['XDG_CACHE_HOME'] ?? '';
   if (isAbsolute(xdg) && !isOfCaller(xdg)) return join(xdg, 'ordinal');
   const local = windowsData(process.env);
@@ -93,7 +94,9 @@ function remove(path: string): void {
 }
 
 function removeOldest(folder: string): void {
-  const files = readdirSync(folder).map((name) => {
+  // The folders of `ordinal envtest` stay, because tests may be using them.
+  const entries = readdirSync(folder, { withFileTypes: true }).filter((entry) => entry.isFile());
+  const files = entries.map(({ name }) => {
     const path = join(folder, name);
     return { path, writtenMs: statSync(path).mtimeMs };
   });

@@ -1,7 +1,8 @@
 // The audit log as a file of JSON lines. A full file is put aside; only so many are kept.
-import { appendFile, rename, stat } from 'node:fs/promises';
+import { appendFile, readFile, rename, stat } from 'node:fs/promises';
 import { jsonText } from '../../api/meta/exact-json.ts';
-import { errorMessage } from '../../base/errors.ts';
+import { readAuditPolicy, type AuditPolicy } from '../../apiserver/audit/audit-policy.ts';
+import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 
 export interface AuditFile {
@@ -86,4 +87,19 @@ async function rotate(path: string, bytesMax: number): Promise<void> {
     await rename(`${path}.${index}`, `${path}.${index + 1}`).catch(() => {});
   }
   await rename(path, `${path}.1`);
+}
+
+/** Throws OrdinalError `ORD_AUDIT_POLICY`. */
+export async function readAuditPolicyFile(
+  path: string | undefined,
+): Promise<AuditPolicy | undefined> {
+  if (path === undefined) return undefined;
+  try {
+    const { parseYaml } = await import('../../api/meta/parse-yaml.ts');
+    return readAuditPolicy(parseYaml(await readFile(path)).value);
+  } catch (cause) {
+    if (cause instanceof OrdinalError) throw cause;
+    const message = `the audit policy ${path} cannot be read: ${errorMessage(cause)}`;
+    throw new OrdinalError('ORD_AUDIT_POLICY', message, { cause });
+  }
 }

@@ -9,15 +9,13 @@ import {
   statfsSync,
   writeFileSync,
 } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { pods } from '../../api/resources.ts';
-import { readAuditPolicy, type AuditPolicy } from '../../apiserver/audit/audit-policy.ts';
 import type { CertificateFiles, Certificates } from '../../apiserver/identity/certificates.ts';
 import { kubeconfigText } from '../../apiserver/identity/kubeconfig-file.ts';
 import { systemClock } from '../../base/clock.ts';
-import { errorMessage, OrdinalError, systemErrorCode } from '../../base/errors.ts';
+import { errorMessage, systemErrorCode } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { systemRandom } from '../../base/random.ts';
 import { createForwarder, type Forwarder } from '../../net/dns/forwarder.ts';
@@ -48,7 +46,7 @@ import type { createLinkCarrier } from '../../multicluster/link/tunnel/tunnel-ca
 import { createProcessNodePorts, PLAIN_POLICIES } from '../../net/services/process-node-ports.ts';
 import { createPodNetworking, type PodNetworking } from '../network/pod-networking.ts';
 import { endAbsentNodes } from './absent-nodes.ts';
-import { createAuditFile, type AuditFile } from './audit-file.ts';
+import { createAuditFile, readAuditPolicyFile, type AuditFile } from './audit-file.ts';
 import { operatorsAmong } from '../bundled-operators.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
 import { hostResolvers } from '../network/host-resolvers.ts';
@@ -69,6 +67,7 @@ import { lockIdentities, thisProcess } from '../process/known-process.ts';
 import { replaceFile } from '../directory/replace-file.ts';
 import { announceShutdown } from './announce-shutdown.ts';
 import { heedStopRequests } from './stop-request.ts';
+import { openSecurePort, readApiServerFile } from './secure-port.ts';
 import { stopPods, type StopPodsOptions } from './stop-pods.ts';
 import { VERSION } from '../../base/version.ts';
 import { volumeStorage } from '../volume/volume-storage.ts';
@@ -107,7 +106,7 @@ export async function serve(
     onLost: (successor) => leaveDirectory(successor, { directory, inNamespace, logger }),
   });
   const nodes = await createNodes(options, directory, logger);
-  const policy = await readPolicy(options.auditPolicy);
+  const policy = await readAuditPolicyFile(options.auditPolicy);
   const { auditLog: path } = options;
   const auditLog = path === undefined ? undefined : createAuditFile({ path, logger });
   const network =
@@ -117,6 +116,7 @@ export async function serve(
   const { registryFd } = options;
   const registry =
     registryFd === undefined ? undefined : await startRegistry(registryFd, directory);
+  const apiServer = readApiServerFile(options.layout?.apiServerFile);
   const embedded = await startEmbedded({
     clock: systemClock,
     random: systemRandom,
@@ -125,6 +125,7 @@ export async function serve(
     certificateFiles: certificateFiles(directory.pki),
     hostNames: [hostname()],
     listen: options.listen,
+    apiServer,
     podListen: inNamespace ? { host: KUBERNETES_SERVICE_ADDRESS, port: POD_API_PORT } : undefined,
     nodes,
     dialOutside: outside?.dial,
@@ -151,6 +152,7 @@ export async function serve(
       error: errorMessage(error),
     });
   });
+  if (apiServer) await openSecurePort(embedded, apiServer.address, outside);
   const parts = { embedded, nodes, network, http, registry, auditLog, keeper };
   return watchOver({ ...parts, directory, options, logger });
 }
@@ -293,19 +295,6 @@ function recordWriter(directory: DataDirectory, record: ServerRecord, logger: Lo
       logger.error('cannot write the server record', { error: errorMessage(error) });
     }
   };
-}
-
-/** Throws OrdinalError `ORD_AUDIT_POLICY`. */
-async function readPolicy(path: string | undefined): Promise<AuditPolicy | undefined> {
-  if (path === undefined) return undefined;
-  try {
-    const { parseYaml } = await import('../../api/meta/parse-yaml.ts');
-    return readAuditPolicy(parseYaml(await readFile(path)).value);
-  } catch (cause) {
-    if (cause instanceof OrdinalError) throw cause;
-    const message = `the audit policy ${path} cannot be read: ${errorMessage(cause)}`;
-    throw new OrdinalError('ORD_AUDIT_POLICY', message, { cause });
-  }
 }
 
 async function createStore(

@@ -1,0 +1,27 @@
+// Listens before the API server is ready, and keeps the connections until it is. envtest waits for
+// the answer to a health check that has connected, but sleeps 100 ms after one that was refused.
+import { createServer, type AddressInfo, type Socket } from 'node:net';
+import { listen } from './listen.ts';
+
+export interface HeldPort {
+  readonly address: AddressInfo;
+  /** Passes the waiting connections, and all later ones, to the server. */
+  handTo(accept: (socket: Socket) => void): void;
+  close(): void;
+}
+
+/** Throws OrdinalError `ORD_LISTEN`. */
+export async function holdPort(at: { host: string; port: number }): Promise<HeldPort> {
+  const waiting: Socket[] = [];
+  let accept = (socket: Socket) => void waiting.push(socket.on('error', () => {}));
+  const server = createServer({ noDelay: true, pauseOnConnect: true }, (socket) => accept(socket));
+  await listen(server, at);
+  return {
+    address: server.address() as AddressInfo,
+    handTo(ready) {
+      accept = (socket) => void ready(socket);
+      for (const socket of waiting.splice(0)) if (!socket.destroyed) ready(socket);
+    },
+    close: () => void server.close(),
+  };
+}
