@@ -13,13 +13,13 @@ export interface HeldPort {
 /** Throws OrdinalError `ORD_LISTEN`. */
 export async function holdPort(at: { host: string; port: number }): Promise<HeldPort> {
   const waiting: Socket[] = [];
-  let accept = (socket: Socket) => void waiting.push(socket.on('error', () => {}));
+  let accept = (socket: Socket): void => void waiting.push(socket.on('error', () => {}));
   const server = createServer({ noDelay: true, pauseOnConnect: true }, (socket) => accept(socket));
   await listen(server, at);
   return {
     address: server.address() as AddressInfo,
     handTo(ready) {
-      accept = (socket) => void ready(socket);
+      accept = ready;
       for (const socket of waiting.splice(0)) if (!socket.destroyed) ready(socket);
     },
     close: () => void server.close(),

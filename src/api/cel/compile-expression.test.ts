@@ -97,6 +97,11 @@ describe('API-1010: schemas as types', () => {
     expect(valueOf('self.__if__ == "x" && self.x__dash__y == 1', { if: 'x', 'x-y': 1 })).toBe(true);
   });
 
+  test('a reserved word needs no escaping as the name of a field', () => {
+    expect(valueOf('has(self.if) && self.if == "x" && self.?if.hasValue()', { if: 'x' })).toBe(true);
+    expect(valueOf('has(self.if)', {})).toBe(false);
+  });
+
   test('numbers, texts, times and maps have types; a number or a text is either', () => {
     expect(valueOf('self.either == "5%"', { either: '5%' })).toBe(true);
     expect(valueOf('self.either == 5', { either: 5 })).toBe(true);

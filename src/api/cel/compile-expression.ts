@@ -30,7 +30,7 @@ import type { Range } from './language/range.ts';
 import { DYN, optionalOf, showType } from './language/types.ts';
 import type { CelType } from './language/types.ts';
 import { CelOptional, CelRunError } from './language/values.ts';
-import { declareType, dynamicValue, structsIn } from './schema-types.ts';
+import { fieldNamed, declareType, dynamicValue, structsIn } from './schema-types.ts';
 import type { DeclaredType } from './schema-types.ts';
 
 /** Cost that one evaluation may have. */
@@ -202,7 +202,7 @@ function declarationsOf(
     variables: new Map(Array.from(known, ([name, { type }]) => [name, type])),
     hasFields: (struct) => declared.has(struct) || structs?.hasFields(struct) === true,
     fieldType: (struct, field) =>
-      declared.get(struct)?.fields?.get(field)?.declared.type ?? structs?.fieldType(struct, field),
+      fieldNamed(declared.get(struct)?.fields, field)?.declared.type ?? structs?.fieldType(struct, field),
     canMake: (struct) => structs?.canMake(struct) ?? false,
   };
 }

@@ -37,6 +37,17 @@ describe('API-1010: evaluation', () => {
     expect(causes(schema, { a: 2 })).toEqual([]);
   });
 
+  test('an embedded resource that declares its metadata shows all of it to rules', () => {
+    const text: Schema = { type: 'string' };
+    const names = { name: text, generateName: text, namespace: text };
+    const properties = { apiVersion: text, kind: text, metadata: { type: 'object', properties: names } };
+    const child = { type: 'object', 'x-kubernetes-embedded-resource': true, properties };
+    const schema = schemaOf([{ rule: '!has(self.child.metadata.namespace)' }], { child });
+    expect(faults(schema)).toEqual([]);
+    expect(causes(schema, { child: { metadata: {} } })).toEqual([]);
+    expect(causes(schema, { child: { metadata: { namespace: 'a' } } })).toHaveLength(1);
+  });
+
   test('what fails while it runs is a cause', () => {
     const schema = schemaOf([{ rule: 'self.a > 1' }], { a: integer });
     expect(causes(schema, {})).toEqual([

@@ -38,6 +38,11 @@ interface Field {
   readonly declared: DeclaredType;
 }
 
+/** A field whose name is a reserved word can be written both ways: `namespace`, `__namespace__`. */
+export function fieldNamed(fields: DeclaredType['fields'], name: string): Field | undefined {
+  return fields?.get(name) ?? (RESERVED.has(name) ? fields?.get(`__${name}__`) : undefined);
+}
+
 /** Bytes of the largest request. */
 export const REQUEST_BYTES_MAX = 3 * 1024 * 1024;
 const NAME_TYPE_SIZE_MAX = REQUEST_BYTES_MAX - 2;
@@ -96,7 +101,7 @@ class JsonStruct extends CelMap {
   }
 
   get(key: unknown): unknown {
-    const field = typeof key === 'string' ? this.#fields.get(key) : undefined;
+    const field = typeof key === 'string' ? fieldNamed(this.#fields, key) : undefined;
     if (!field || !Object.hasOwn(this.#json, field.property)) return undefined;
     const known = this.#known.get(field.property);
     if (known !== undefined) return known;
@@ -232,8 +237,14 @@ const metaProperties: Readonly<Record<string, Schema>> = {
   },
 };
 
+/** An embedded resource that declares all of these itself keeps the rest of its metadata too. */
+function declaresMeta({ properties: { apiVersion, kind, metadata } = {} }: Schema): boolean {
+  const { name, generateName } = metadata?.properties ?? {};
+  return [apiVersion, kind, name, generateName].every((field) => field?.type === 'string');
+}
+
 function structType(schema: Schema, { name, isRoot, isPlain = false }: Naming): DeclaredType {
-  const properties = { ...schema.properties, ...(isRoot ? metaProperties : {}) };
+  const properties = { ...schema.properties, ...(isRoot && !declaresMeta(schema) ? metaProperties : {}) };
   const required = new Set(schema.required ?? []);
   const fields = new Map<string, Field>();
   let bytesMin = 2;
