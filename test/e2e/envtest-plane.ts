@@ -53,7 +53,9 @@ function startProgram(path: string, words: readonly string[], env: Environment =
   return { child, stderr: () => stderr, exited, stop };
 }
 
-export type Credentials = Pick<RequestOptions, 'cert' | 'key'> & { readonly headers?: Readonly<Record<string, string>> };
+export type Credentials = Pick<RequestOptions, 'cert' | 'key'> & {
+  readonly headers?: Readonly<Record<string, string>>;
+};
 
 export interface Reply {
   readonly code: number;
@@ -64,7 +66,10 @@ export interface Reply {
 /** `line` is a method and a path. */
 function send(
   line: string,
-  { body, ...options }: Omit<RequestOptions, 'headers'> & Credentials & { body?: object | undefined },
+  {
+    body,
+    ...options
+  }: Omit<RequestOptions, 'headers'> & Credentials & { body?: object | undefined },
 ): Promise<Reply> {
   const [method, path] = line.split(' ');
   const headers = { 'content-type': 'application/json', ...options.headers };

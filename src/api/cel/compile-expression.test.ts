@@ -98,7 +98,9 @@ describe('API-1010: schemas as types', () => {
   });
 
   test('a reserved word needs no escaping as the name of a field', () => {
-    expect(valueOf('has(self.if) && self.if == "x" && self.?if.hasValue()', { if: 'x' })).toBe(true);
+    expect(valueOf('has(self.if) && self.if == "x" && self.?if.hasValue()', { if: 'x' })).toBe(
+      true,
+    );
     expect(valueOf('has(self.if)', {})).toBe(false);
   });
 

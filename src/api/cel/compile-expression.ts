@@ -202,7 +202,8 @@ function declarationsOf(
     variables: new Map(Array.from(known, ([name, { type }]) => [name, type])),
     hasFields: (struct) => declared.has(struct) || structs?.hasFields(struct) === true,
     fieldType: (struct, field) =>
-      fieldNamed(declared.get(struct)?.fields, field)?.declared.type ?? structs?.fieldType(struct, field),
+      fieldNamed(declared.get(struct)?.fields, field)?.declared.type ??
+      structs?.fieldType(struct, field),
     canMake: (struct) => structs?.canMake(struct) ?? false,
   };
 }

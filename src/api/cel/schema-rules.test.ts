@@ -40,7 +40,11 @@ describe('API-1010: evaluation', () => {
   test('an embedded resource that declares its metadata shows all of it to rules', () => {
     const text: Schema = { type: 'string' };
     const names = { name: text, generateName: text, namespace: text };
-    const properties = { apiVersion: text, kind: text, metadata: { type: 'object', properties: names } };
+    const properties = {
+      apiVersion: text,
+      kind: text,
+      metadata: { type: 'object', properties: names },
+    };
     const child = { type: 'object', 'x-kubernetes-embedded-resource': true, properties };
     const schema = schemaOf([{ rule: '!has(self.child.metadata.namespace)' }], { child });
     expect(faults(schema)).toEqual([]);

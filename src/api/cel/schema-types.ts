@@ -244,7 +244,10 @@ function declaresMeta({ properties: { apiVersion, kind, metadata } = {} }: Schem
 }
 
 function structType(schema: Schema, { name, isRoot, isPlain = false }: Naming): DeclaredType {
-  const properties = { ...schema.properties, ...(isRoot && !declaresMeta(schema) ? metaProperties : {}) };
+  const properties = {
+    ...schema.properties,
+    ...(isRoot && !declaresMeta(schema) ? metaProperties : {}),
+  };
   const required = new Set(schema.required ?? []);
   const fields = new Map<string, Field>();
   let bytesMin = 2;

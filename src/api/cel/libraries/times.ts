@@ -1,7 +1,7 @@
 // Durations and timestamps as CEL writes and reads them.
 import { parseGoDuration } from '../../meta/go-duration.ts';
 import type { CelHandler, Declaration } from '../language/declarations.ts';
-import { CelDuration, CelRunError, CelTimestamp } from '../language/values.ts';
+import { CelRunError, CelTimestamp, type CelDuration } from '../language/values.ts';
 import { checkedDuration, checkedTimestamp } from './operators.ts';
 
 const SECOND = 1_000_000_000n;
