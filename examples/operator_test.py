@@ -1,4 +1,4 @@
-# A test in Python with the official Kubernetes client (pip: kubernetes; Debian: python3-kubernetes):
+# A test in Python with the official Kubernetes client. Install `kubernetes` with pip, or python3-kubernetes:
 #
 #   examples/any-language.sh python3 examples/operator_test.py
 import os

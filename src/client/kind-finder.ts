@@ -22,11 +22,8 @@ export class KindFinder {
   }
 
   async find({ apiVersion, kind }: KubernetesObject): Promise<ServedKind | undefined> {
-    const words = apiVersion.split('/').map(encodeURIComponent);
-    const root = `/${words.length > 1 ? 'apis' : 'api'}/${words.join('/')}`;
-    const list = this.#resources.get(root) ?? this.#read(root);
-    this.#resources.set(root, list);
-    for (const entry of await list) {
+    const root = rootOf(apiVersion);
+    for (const entry of await this.#list(root)) {
       if (!isJsonObject(entry) || entry['kind'] !== kind) continue;
       const { name, namespaced } = entry;
       if (typeof name !== 'string' || name.includes('/')) continue;
@@ -39,6 +36,18 @@ export class KindFinder {
     return known && { root, name: known.resource, namespaced: known.namespaced };
   }
 
+  /** Empty if the API version is not served. */
+  async kindsIn(apiVersion: string): Promise<string[]> {
+    const entries = (await this.#list(rootOf(apiVersion))).filter(isJsonObject);
+    return entries.flatMap(({ kind }) => (typeof kind === 'string' ? kind : []));
+  }
+
+  #list(root: string): Promise<readonly unknown[]> {
+    const list = this.#resources.get(root) ?? this.#read(root);
+    this.#resources.set(root, list);
+    return list;
+  }
+
   async #read(path: string): Promise<readonly unknown[]> {
     try {
       const answer = await this.#client.transport.request({ method: 'GET', path });
@@ -49,4 +58,9 @@ export class KindFinder {
       throw error;
     }
   }
+}
+
+function rootOf(apiVersion: string): string {
+  const words = apiVersion.split('/').map(encodeURIComponent);
+  return `/${words.length > 1 ? 'apis' : 'api'}/${words.join('/')}`;
 }

@@ -39,5 +39,5 @@ function firstComment(text: string): string {
     lines.findIndex((line) => !line.startsWith('#')),
   );
   const words = comment.map((line) => line.slice(1).trim()).join(' ');
-  return words.replace(/(?<=[^.]{20}[.:;]).*/s, '').replace(/[.:;]$/, '');
+  return words.replace(/(?<=[^.]{20}[.:;])\s.*/s, '').replace(/[.:;]$/, '');
 }

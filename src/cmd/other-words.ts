@@ -1,5 +1,6 @@
 // What people type who know other tools: the command of ours that does it.
 const WORDS: Readonly<Record<string, readonly string[]>> = {
+  '--version': ['version', '-v'],
   up: ['start', 'create', 'launch', 'serve', 'init', 'new'],
   down: ['stop', 'delete', 'destroy', 'halt', 'shutdown', 'kill', 'remove'],
   ls: ['list', 'clusters'],

@@ -1,15 +1,18 @@
 // What would happen if manifests were applied: nothing is changed for it.
 import { DEFAULT_VERSION } from '../api/emulated-version.ts';
-import { nameOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
-import { isDivided } from '../api/ordinal/any-set.ts';
+import type { Pod } from '../api/generated/types.ts';
+import { nameOf, namespaceOf, type KubernetesObject, controllerOf } from '../api/meta/object.ts';
+import { isDivided, type AnySet } from '../api/ordinal/any-set.ts';
 import { groupVersion } from '../api/resource-definition.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Client } from '../client/client.ts';
 import { ordinalSetKind, STATEFUL_SETS } from '../controllers/statefulset/set-kind.ts';
 import { changedFields, type FieldChange } from './plan/changed-fields.ts';
+import { wordsFor } from './plan/command.ts';
 import { forecastSet, type SetForecast } from './plan/forecast-set.ts';
 import { notesOnDivided } from './plan/kinds/explain-divided.ts';
 import { KindFinder, type ServedKind } from '../client/kind-finder.ts';
+import { refusalOfUnserved } from './plan/unserved-kind.ts';
 import { readFacts } from './read-facts.ts';
 import { tryApply } from './try-apply.ts';
 import { notesOnRollout } from './unfinished-rollout.ts';
@@ -72,8 +75,13 @@ export async function forecast(
       );
       continue;
     }
+    const served = await kinds.kindsIn(manifest.apiVersion);
+    const refusal = refusalOfUnserved(manifest, { served, manifests });
     const untried = `the API server does not serve ${manifest.kind} in ${manifest.apiVersion} yet`;
-    forecasts.push({ ...known, change: 'create', fields: [], untried });
+    const verdict = refusal
+      ? ({ change: 'refused', refusal } as const)
+      : ({ change: 'create', untried } as const);
+    forecasts.push({ ...known, ...verdict, fields: [] });
   }
   return forecasts;
 }
@@ -132,10 +140,30 @@ async function forecastOne(
     return { ...known, notes: notesOnDivided(live, wantedSet) };
   }
   const { facts } = await readFacts({ client, namespace, nowMs, forPodsToCome: true });
+  const taken = live ? undefined : notesOnNamesake(wantedSet, facts.pods, write);
+  if (taken) return { ...known, notes: taken };
   const foretold = forecastSet({ live: live && kindOfSet.read(live), wanted: wantedSet }, facts);
   // What is not valid has no future.
   const isValid = refusal === undefined || foretold.immutable.length > 0;
   return isValid ? { ...known, ...writeForecast(foretold, write) } : known;
+}
+
+/** A set of the other kind with the same name has the pods that this one would need. */
+function notesOnNamesake(
+  set: AnySet,
+  pods: readonly Pod[],
+  write: WriteStep,
+): string[] | undefined {
+  const kind = set.kind === 'OrdinalSet' ? 'StatefulSet' : 'OrdinalSet';
+  const isOfNamesake = (pod: Pod) =>
+    controllerOf(pod)?.kind === kind && controllerOf(pod)?.name === nameOf(set);
+  if (!pods.some(isOfNamesake)) return undefined;
+  const args = ['adopt', ...wordsFor({ ...set, kind })];
+  const [command] = write({ how: '', commands: [{ program: 'ordinal', args }] }).commands;
+  return [
+    `it will start no pods, because the ${kind} ${nameOf(set)} owns the pods with these names`,
+    `to convert that set without a restart, run \`${command}\` before you apply this`,
+  ];
 }
 
 function changeOf(found: {

@@ -41,7 +41,11 @@ export async function tryApply(manifest: KubernetesObject, target: Target): Prom
   const { transport } = client;
   const object = `${path}/${encodeURIComponent(nameOf(manifest))}`;
   const live = await orNothing(transport.request({ method: 'GET', path: object }));
-  const query = { dryRun: 'All', fieldManager: 'kubectl-client-side-apply' };
+  const query = {
+    dryRun: 'All',
+    fieldValidation: 'Strict',
+    fieldManager: 'kubectl-client-side-apply',
+  };
   const type = builtinTypes.type(manifest.kind) && isBuiltin(manifest) ? manifest.kind : undefined;
   const schema = {
     model: builtinTypes,

@@ -111,7 +111,7 @@ describe('the server', () => {
     const path = new URL(page).pathname;
     expect([statusCode, headers.location]).toEqual([303, path]);
     const [first = '', ...flags] = headers['set-cookie']?.[0]?.split('; ') ?? [];
-    expect(flags).toEqual([`Path=${path}`, 'HttpOnly', 'SameSite=Strict']);
+    expect(flags).toEqual([`Path=${path}`, 'HttpOnly', 'SameSite=Lax']);
     cookie = first;
     expect(await codeOf(ui.link)).toBe(401);
     expect(await codeOf(page, { cookie })).toBe(200);

@@ -163,6 +163,13 @@ function waysInOptions(): Option[] {
     )
       .argParser((text) => (text === 'none' ? text : wholeNumber(65_535)(text)))
       .env('ORDINAL_REGISTRY_PORT'),
+    new Option(
+      '--registry-access <access>',
+      'whether pods may push to the local registry; their images are pulled either way',
+    )
+      .choices(['all', 'none'])
+      .default('all')
+      .env('ORDINAL_REGISTRY_ACCESS'),
     // For the `up` in a container.
     new Option('--layout <json>').argParser((text): unknown => JSON.parse(text)).hideHelp(),
     new Option('--taken-ports <list>').argParser((text) => text.split(',').map(Number)).hideHelp(),
@@ -215,7 +222,7 @@ function controllerOptions(): Option[] {
 /** What is told, to whom. */
 function outputOptions(): Option[] {
   return [
-    new Option('--detach', 'run in the background, and return when the cluster is ready')
+    new Option('-d, --detach', 'run in the background, and return when the cluster is ready')
       .default(false)
       .env('ORDINAL_DETACH'),
     new Option('--at-login', 'start the cluster whenever you log in, until `ordinal down`').env(

@@ -2,6 +2,7 @@
 import { stringify } from 'yaml';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import { isNotFound } from '../../api/meta/status-error.ts';
+import { namespaces } from '../../api/resources.ts';
 import { systemClock } from '../../base/clock.ts';
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import type { Client } from '../../client/client.ts';
@@ -33,6 +34,8 @@ export async function why(words: readonly string[], options: WhyCommandOptions):
   const object = typeof named === 'string' ? await findObject(client, named, namespace) : named;
   const place =
     options.allNamespaces && (object ?? custom)?.name === undefined ? {} : { namespace };
+  if (place.namespace !== undefined && options.namespace !== undefined)
+    await assertNamespace(client, namespace);
   const wanted: WhyOptions = {
     clock: systemClock,
     withOthers: true,
@@ -49,6 +52,18 @@ export async function why(words: readonly string[], options: WhyCommandOptions):
   });
   await show();
   if (options.watch) await repeat(show, { client, namespace: place.namespace, kind: resource });
+}
+
+/** A misspelt namespace would look like one in which all is well. */
+async function assertNamespace(client: Client, name: string): Promise<void> {
+  await client
+    .resource(namespaces)
+    .get({ name })
+    .catch((error: unknown) => {
+      if (!isNotFound(error)) return;
+      const action = 'see `kubectl get namespaces`';
+      throw new OrdinalError('ORD_WHY_WHAT', `the namespace ${name} does not exist`, { action });
+    });
 }
 
 const OTHER_KINDS = {

@@ -31,7 +31,9 @@ export class Login {
   redeem(token: string): string | undefined {
     if (this.#token === undefined || !isSame(token, this.#token)) return undefined;
     this.#token = undefined;
-    return `${COOKIE}=${this.#session}; Path=${this.path}; HttpOnly; SameSite=Strict`;
+    // The browser comes from a local file, so it would not send a Strict cookie after the redirect.
+    // Requests for pages change nothing, and the socket checks the origin.
+    return `${COOKIE}=${this.#session}; Path=${this.path}; HttpOnly; SameSite=Lax`;
   }
 
   knows({ cookie = '' }: IncomingHttpHeaders): boolean {

@@ -1,5 +1,5 @@
 // The topics that change a cluster, and those that say beforehand what that would come to.
-import { isJsonObject, type JsonObject, type KubernetesObject } from '../../api/meta/object.ts';
+import type { JsonObject, KubernetesObject } from '../../api/meta/object.ts';
 import { resourcePath } from '../../api/resource-definition.ts';
 import { errorMessage } from '../../base/errors.ts';
 import type { OpenCluster } from '../../client/open-cluster.ts';
@@ -155,11 +155,15 @@ async function checkEdit(action: Action, tools: ActionTools): Promise<Forecast[]
   return [{ ...known, change: fields.length > 0 ? 'update' : 'none', fields, ...ofSet }];
 }
 
-/** As somebody would apply it: what was applied last, else the object without the server's part. */
+/** The live object without the server's part. The last applied manifest may be out of date. */
 function manifestOf(object: KubernetesObject): object {
   const { apiVersion, kind, metadata, spec } = object as KubernetesObject & { spec?: JsonObject };
-  const applied = lastApplied(object);
-  if (isJsonObject(applied) && applied['kind'] === kind) return applied;
   const { name, namespace, labels } = metadata;
-  return { apiVersion, kind, metadata: { name, namespace, labels }, spec };
+  // Applying removes the annotations that the last manifest had and this one lacks.
+  const applied = lastApplied(object) as Partial<KubernetesObject> | undefined;
+  const kept = Object.entries(metadata.annotations ?? {}).filter(([key]) =>
+    Object.hasOwn(applied?.metadata?.annotations ?? {}, key),
+  );
+  const annotations = kept.length > 0 ? Object.fromEntries(kept) : undefined;
+  return { apiVersion, kind, metadata: { name, namespace, labels, annotations }, spec };
 }

@@ -130,6 +130,10 @@ const RUNNABLE = [
   'heal',
 ];
 
+/** Any other word with a dash in front may come from somebody's spec, and could name a server. */
+const OPTION =
+  /^(-[Acnop]|--(all-namespaces|from|namespace|overwrite|previous|replicas|requests|show-labels|to-revision|type|wait)(=.*)?)$/;
+
 /**
  * It needs no terminal, no file, and nothing to be filled in, which is written in capitals. What
  * may cost data is left to be typed: deleting anything but a pod, or that by force.
@@ -137,6 +141,7 @@ const RUNNABLE = [
 export function canRun({ args, ordinals }: Command): boolean {
   const hasBlank = args.some((word) => /\b[A-Z]{3,}\b/.test(word));
   const [verb = '', object = ''] = args;
+  if (args.some((word) => word.startsWith('-') && !OPTION.test(word))) return false;
   if (verb === 'delete' && (!object.startsWith('pod/') || args.includes('--force'))) return false;
   return ordinals === undefined && !hasBlank && RUNNABLE.includes(verb);
 }

@@ -15,6 +15,12 @@ export function kubectlWords(...args: readonly string[]): Command {
   return { program: 'kubectl', args };
 }
 
+/**
+ * A name from somebody's spec, as an argument of its own. No object has a name that starts with a
+ * dash, and kubectl would take it for an option.
+ */
+export const nameWord = (name: string): string => (name.startsWith('-') ? 'NAME' : name);
+
 /** `kubectl VERB KIND/NAME -n NAMESPACE REST`. */
 export function kubectl(verb: string, object: KubernetesObject, ...rest: string[]): Command {
   return kubectlWords(verb, ...wordsFor(object), ...rest);

@@ -11,7 +11,15 @@ import { claimNames } from '../../api/core/volume/claims-of-pod.ts';
 import { defaultClassOf } from '../../controllers/persistentvolume/plan/plan-claim.ts';
 import { SELECTED_NODE } from '../../controllers/scheduler/plan/pod-volumes.ts';
 import { newestWarning, type Facts } from './facts.ts';
-import { type Command, kubectl, kubectlWords, patchCommand, unfinalizeCommand } from './command.ts';
+import {
+  type Command,
+  kubectl,
+  kubectlWords,
+  patchCommand,
+  unfinalizeCommand,
+  nameWord,
+} from './command.ts';
+import { pendingResize } from './pending-resize.ts';
 import { makeReason, type Reason } from './reason.ts';
 
 /** What the claim itself waits for; nothing when it is bound, or waits for its pod only. */
@@ -42,7 +50,7 @@ function explainUnbound(claim: PersistentVolumeClaim, facts: Facts): Reason | un
       message: `PVC ${nameOf(claim)} refers to the volume ${volume}, which is not bound to it${said}`,
       since,
       opens: 'check that this volume exists, is available and matches the PVC:',
-      commands: [kubectlWords('describe', 'pv', volume)],
+      commands: [kubectlWords('describe', 'pv', nameWord(volume))],
     });
   }
   const className = classOf(claim);
@@ -190,16 +198,18 @@ function explainGrowth(claim: PersistentVolumeClaim, facts: Facts): Reason | und
   }
   const needsPod = condition.type === 'FileSystemResizePending';
   const warning = newestWarning(facts, claim);
+  const resize = pendingResize(claim, facts);
   const said = warning?.message ?? (needsPod ? undefined : condition.message);
   return makeReason('VolumeGrows', {
     message:
       `the volume of PVC ${nameOf(claim)} is being expanded ` +
       `to ${wanted}${said ? `: ${said}` : ''}`,
     since: condition.lastTransitionTime,
-    opens: needsPod
-      ? 'wait for the node to resize the file system; some volumes require a restart of the pod'
-      : 'wait for the provisioner',
-    byItself: warning === undefined,
+    opens: resize
+      ? 'restart the pod, unless the storage driver can expand a mounted volume:'
+      : `wait for the ${needsPod ? 'node to resize the file system' : 'provisioner'}`,
+    commands: resize?.restarts ?? [],
+    byItself: warning === undefined && !resize?.isOverdue,
   });
 }
 

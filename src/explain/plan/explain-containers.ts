@@ -3,7 +3,7 @@ import type { ContainerStatus, Pod } from '../../api/generated/types.ts';
 import { findCondition } from '../../api/meta/conditions.ts';
 import { explainCrash, shortened } from './explain-crash.ts';
 import { newestEvent, newestWarning, type Facts } from './facts.ts';
-import { kubectl, kubectlWords, logsCommand } from './command.ts';
+import { kubectl, kubectlWords, logsCommand, nameWord } from './command.ts';
 import { suspectMachine } from './plain-process.ts';
 import { containerOf, otherPort, probeCause, probeFailure } from './failed-probe.ts';
 import { makeReason, type Reason } from './reason.ts';
@@ -89,7 +89,9 @@ function missingConfig(pod: Pod, { kind, name }: { kind: string; name: string })
   return makeReason('ConfigMissing', {
     message: `the ${type} ${name} does not exist`,
     opens: 'create it; the pod then starts automatically:',
-    commands: [kubectlWords('create', ...how, name, '-n', namespace, '--from-literal=KEY=VALUE')],
+    commands: [
+      kubectlWords('create', ...how, nameWord(name), '-n', namespace, '--from-literal=KEY=VALUE'),
+    ],
   });
 }
 

@@ -9,7 +9,7 @@ import type { QuotaEvaluator } from '../../api/quota/quota-evaluator.ts';
 import type { Snapshot } from '../../controllers/statefulset/plan/snapshot.ts';
 import { explainSilence, isObserved } from './controller-silence.ts';
 import { eventTime, newestEvent, type Facts } from './facts.ts';
-import { kubectl, kubectlWords } from './command.ts';
+import { kubectl, kubectlWords, nameWord } from './command.ts';
 import { makeReason, type Reason } from './reason.ts';
 
 /** What the engine would create now. */
@@ -121,7 +121,9 @@ export function explainRefusal(
       message: `its ServiceAccount ${account} does not exist`,
       since,
       opens: 'create it; the controller retries automatically:',
-      commands: [kubectlWords('create', 'serviceaccount', account, '-n', namespaceOf(set))],
+      commands: [
+        kubectlWords('create', 'serviceaccount', nameWord(account), '-n', namespaceOf(set)),
+      ],
     });
   }
   return makeReason('CreationRefused', {

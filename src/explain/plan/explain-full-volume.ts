@@ -3,14 +3,17 @@ import { claimNames } from '../../api/core/volume/claims-of-pod.ts';
 import type { PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf } from '../../api/meta/object.ts';
 import { parseQuantity, quantityToNumber } from '../../api/meta/quantity.ts';
-import { patchCommand } from './command.ts';
+import { patchCommand, kubectl } from './command.ts';
 import { explainBreakage } from './explain-breakage.ts';
 import type { Facts, VolumeFill } from './facts.ts';
+import { pendingResize } from './pending-resize.ts';
 import { makeReason, type Reason } from './reason.ts';
 
 const MIB = 2 ** 20;
 /** A file system refuses before its last block is used; of a large one, a share is still much. */
 const FULL = { share: 0.02, bytes: 16 * MIB };
+
+const bytesOf = (quantity: string) => quantityToNumber(parseQuantity(quantity));
 
 function isFull(fill: VolumeFill | undefined): boolean {
   if (!fill || fill.capacityBytes === 0) return false;
@@ -21,16 +24,26 @@ function isFull(fill: VolumeFill | undefined): boolean {
 export function explainFullClaim(
   claim: PersistentVolumeClaim,
   what: string,
-  { fills }: Pick<Facts, 'fills'>,
+  facts: Facts,
 ): Reason[] {
   const broken = explainBreakage(claim, what);
-  if (broken.length > 0 || !isFull(fills?.get(keyOf(claim)))) return broken;
+  if (broken.length > 0 || !isFull(facts.fills?.get(keyOf(claim)))) return broken;
   const size = claim.status?.capacity?.['storage'] ?? '0';
-  const twiceMib = Math.ceil((2 * quantityToNumber(parseQuantity(size))) / MIB);
+  const message = `${what} is full: all of its ${size} are used`;
+  const requested = claim.spec?.resources?.requests?.['storage'] ?? size;
+  if (bytesOf(requested) > bytesOf(size)) {
+    const resize = pendingResize(claim, facts);
+    const opens = resize
+      ? `restart the pod, so that the file system is expanded to ${requested}:`
+      : `an expansion to ${requested} has been requested; see its progress:`;
+    const commands = resize?.restarts ?? [kubectl('describe', claim)];
+    return [makeReason('VolumeFull', { message, opens, commands })];
+  }
+  const twiceMib = Math.ceil((2 * bytesOf(size)) / MIB);
   const storage = twiceMib % 1024 === 0 ? `${twiceMib / 1024}Gi` : `${twiceMib}Mi`;
   return [
     makeReason('VolumeFull', {
-      message: `${what} is full: all of its ${size} are used`,
+      message,
       opens: 'free up space, or expand the volume:',
       commands: [patchCommand(claim, { spec: { resources: { requests: { storage } } } })],
     }),

@@ -6,7 +6,7 @@ import { controllerOf, nameOf } from '../../api/meta/object.ts';
 import { POD_NAME_LABEL } from '../../controllers/statefulset/plan/identity.ts';
 import { fencedSecondsOf } from '../../controllers/statefulset/plan/guard-container.ts';
 import type { Facts } from './facts.ts';
-import { kubectl, kubectlWords } from './command.ts';
+import { kubectl, kubectlWords, nameWord } from './command.ts';
 import { counted, makeReason, type Reason } from './reason.ts';
 
 /** The node that the pod is on, if it is known. */
@@ -48,7 +48,7 @@ export function explainLostNode(pod: Pod, facts: Facts): Reason | undefined {
         'permanently off, release the pod and its volumes:'
       : 'find out why the node is not ready:',
     commands: isSilent
-      ? [kubectlWords('taint', 'node', name, OUT_OF_SERVICE)]
+      ? [kubectlWords('taint', 'node', nameWord(name), OUT_OF_SERVICE)]
       : [kubectl('describe', node)],
   });
 }

@@ -50,7 +50,11 @@ export function explainClaimObject(claim: PersistentVolumeClaim, facts: Facts): 
         ? `${phase.toLowerCase()}${own ? '' : `; it gets a volume when ${users.map(nameOf).join(', ')} is scheduled`}`
         : nobody,
     waits: [
-      ...explainFullClaim(claim, 'its volume', users.length > 0 ? facts : {}),
+      ...explainFullClaim(
+        claim,
+        'its volume',
+        users.length > 0 ? facts : { ...facts, fills: new Map() },
+      ),
       ...(own ? [own] : ofUsers),
     ],
     works: isBound,

@@ -1,13 +1,16 @@
 // Manifests as `kubectl apply -f` takes them: files, folders and standard input, with several
 // documents each, and lists.
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import type { KubernetesObject } from '../../api/meta/object.ts';
 import { errorMessage, systemErrorCode } from '../../base/errors.ts';
 import { isGivenText } from '../../base/given-text.ts';
+import { readUpTo } from '../../base/read-up-to.ts';
 import { manifestError, objectsOf } from '../../client/manifest-objects.ts';
 
 const EXTENSIONS = ['.json', '.yaml', '.yml'];
+/** The largest charts render a few MiB, most of it CRDs. */
+const FILE_MIB_MAX = 64;
 
 /** Throws OrdinalError `ORD_MANIFEST`. `-` is standard input; a text stands for itself. */
 export function readManifests(paths: readonly string[], recursive: boolean): KubernetesObject[] {
@@ -35,7 +38,7 @@ function isFolder(path: string): boolean {
 
 function read(source: string | 0, name: string): string {
   try {
-    return readFileSync(source, 'utf8');
+    return readUpTo(source, FILE_MIB_MAX).toString();
   } catch (cause) {
     throw manifestError(
       `cannot read ${name}: ${systemErrorCode(cause) ?? errorMessage(cause)}`,

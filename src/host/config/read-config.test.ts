@@ -3,7 +3,11 @@ import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { readConfig } from './read-config.ts';
 
-const read = (text: string) => readConfig(text, 'c.yaml');
+const read = (text: string) =>
+  readConfig(text, 'c.yaml', {
+    env: { NAME: 'lab' },
+    readFile: (path) => `mirrors: { ${path}: {} }`,
+  });
 const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 
 const OF_KIND = `kind: Cluster
@@ -108,4 +112,33 @@ test.each([
   ['a: [', 'not valid YAML'],
 ])('%j is refused', (text, message) => {
   expect(() => read(text)).toThrow(message);
+});
+
+const k3d = (text: string) => read(`apiVersion: k3d.io/v1alpha3\nkind: Simple\n${text}`);
+
+test("variables are expanded in k3d's files only", () => {
+  const { name, layout } = k3d('name: ${NAME}\nvolumes: ["/$NAME${UNSET}:/data"]').options;
+  expect([name, layout?.nodes[0]?.mounts[0]?.hostPath]).toEqual(['lab', resolve('/lab')]);
+  expect(() => read('name: ${NAME}')).toThrow('must consist of lower-case letters');
+});
+
+test('ranges of ports are mapped one by one, unless they keep their numbers', () => {
+  const portsOf = (port: string) => k3d(`ports: [{ port: "${port}" }]`).options.layout?.ports;
+  expect(portsOf('8000-8001:30000-30001')).toMatchObject([
+    { nodePort: 30_000, at: { port: 8000 } },
+    { nodePort: 30_001, at: { port: 8001 } },
+  ]);
+  expect(portsOf('30000-32767:30000-32767')).toEqual([]);
+  expect(() => portsOf('8000-8002:30000-30001')).toThrow('ranges of the same length');
+});
+
+test('registries come from a file, and the built-in one answers to its name', () => {
+  const { registries } = k3d(
+    'registries: { config: my.yaml, create: { name: reg, hostPort: 5111 } }',
+  );
+  expect(registries).toMatch(/k3d-reg:5000:\s+endpoint:\s+- http:\/\/localhost:5111\s+my.yaml:/);
+});
+
+test('what only containers need is named and ignored', () => {
+  expect(k3d('subnet: 172.28.0.0/16\ntoken: a\nfiles: []\nhostAliases: []').notes).toHaveLength(4);
 });

@@ -1,5 +1,4 @@
 // A cluster as a file: kind's configuration as it is, with k3d's words and some of ours beside it.
-import { stringify } from 'yaml';
 import { isPodNetwork, POD_NETWORK_RULE } from '../../api/core/node/pod-network.ts';
 import { EMULATED_VERSIONS, type EmulatedVersion } from '../../api/emulated-version.ts';
 import { gatesOf } from '../../api/feature-gates.ts';
@@ -9,6 +8,7 @@ import { Field } from './field.ts';
 import { applyPatch } from './kubeadm-patches.ts';
 import { readAdmission } from './read-admission.ts';
 import { addLabel, addTaint, newNode, readMount, readPort, type NodeDraft } from './read-nodes.ts';
+import { readRegistries, registryPortOf } from './read-registries.ts';
 
 type Said = 'name' | 'port' | 'emulatedVersion' | 'httpPort' | 'httpsPort' | 'registryPort';
 
@@ -23,7 +23,14 @@ export interface ClusterConfig {
 }
 
 const KIND = 'kind.x-k8s.io/v1alpha4';
-const VERSIONS = ['ordinal.dev/v1alpha1', KIND, 'k3d.io/v1alpha5', 'k3d.io/v1alpha4'];
+const VERSIONS = [
+  'ordinal.dev/v1alpha1',
+  KIND,
+  'k3d.io/v1alpha5',
+  'k3d.io/v1alpha4',
+  'k3d.io/v1alpha3',
+];
+const OF_K3D = /^\s*"?apiVersion"?:\s*["']?k3d\.io\//m;
 const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 
 /** Of kind and k3d, for what is not there here. */
@@ -35,6 +42,10 @@ const IDLE = {
   options: 'Ordinal does not use k3s',
   env: 'nodes do not run as containers',
   network: 'nodes do not run as containers',
+  subnet: 'nodes do not run as containers',
+  files: 'nodes do not run as containers; use `volumes`',
+  token: 'nodes need no token to join',
+  hostAliases: "pods resolve the names in this machine's /etc/hosts",
 } as const;
 
 // prettier-ignore
@@ -44,16 +55,26 @@ const FIELDS = [
 ] as const;
 type Fields = Record<(typeof FIELDS)[number], Field>;
 
+export interface Surroundings {
+  readonly env: Readonly<Record<string, string | undefined>>;
+  /** Reads a file that the configuration names. */
+  readonly readFile: (path: string) => string;
+}
+
 /** `name` is the file's. Throws OrdinalError `ORD_CONFIG` that names line and field. */
-export function readConfig(text: string, name: string): ClusterConfig {
+export function readConfig(
+  text: string,
+  name: string,
+  { env, readFile }: Surroundings,
+): ClusterConfig {
   const notes: string[] = [];
-  const root = Field.parse(text, { name, notes });
+  const root = Field.parse(OF_K3D.test(text) ? withVariables(text, env) : text, { name, notes });
   const isOfKind = root.at('apiVersion').oneOf(...VERSIONS) === KIND;
   root.at('kind').oneOf('Cluster', 'Simple');
   const fields = root.members(...FIELDS, ...(Object.keys(IDLE) as (keyof typeof IDLE)[]));
   for (const [idle, why] of Object.entries(IDLE)) root.at(idle).noEffect(why);
   const { layout, images } = readLayout(fields, isOfKind);
-  const registries = readRegistries(fields.registries);
+  const registries = readRegistries(fields.registries, readFile);
   const emulatedVersion = versionOf([fields.image, ...images]);
   const options = {
     name: readName(fields),
@@ -65,6 +86,16 @@ export function readConfig(text: string, name: string): ClusterConfig {
     registryPort: registryPortOf(fields.registries.at('create')),
   };
   return { options, registries, notes };
+}
+
+/**
+ * k3d replaces `$NAME` and `${NAME}` in the whole text, and a variable that is not set by nothing.
+ */
+function withVariables(text: string, env: Surroundings['env']): string {
+  return text.replaceAll(
+    /\$(?:\{(\w+)\}|(\w+))/g,
+    (_, braced?: string, bare?: string) => env[braced ?? bare ?? ''] ?? '',
+  );
 }
 
 function readName({ name, metadata }: Fields): string | undefined {
@@ -177,37 +208,4 @@ function readNetworking({ networking, kubeAPI }: Fields) {
   const podNetwork = isPodNetwork(podSubnet.value) ? podSubnet.value : undefined;
   if (!podNetwork) podSubnet.noEffect(`it must be ${POD_NETWORK_RULE}`);
   return { port, podNetwork, httpPort: httpPort.port(), httpsPort: httpsPort.port() };
-}
-
-function registryPortOf(create: Field): UpOptions['registryPort'] {
-  if (typeof create.value === 'boolean') return create.value ? undefined : 'none';
-  const { hostPort, ...others } = create.members(
-    'hostPort',
-    'name',
-    'host',
-    'image',
-    'proxy',
-    'volumes',
-  );
-  for (const field of Object.values(others))
-    field.noEffect('the built-in registry always listens on localhost');
-  return hostPort.value === 'random' ? 0 : hostPort.port();
-}
-
-/** k3d has the text of k3s' file in `config`; its two fields may stand here themselves. */
-function readRegistries(field: Field): string | undefined {
-  const { config, use } = field.members('create', 'mirrors', 'configs', 'config', 'use');
-  use.noEffect("pods reach the machine's registries at localhost");
-  const source = config.isThere ? config.document() : field;
-  if (config.isThere) source.members('mirrors', 'configs');
-  const [mirrors, configs] = [source.at('mirrors'), source.at('configs')];
-  for (const [, mirror] of mirrors.entries()) mirror.members('endpoint', 'rewrite');
-  for (const [, host] of configs.entries()) {
-    const { auth, tls } = host.members('auth', 'tls');
-    auth.members('username', 'password', 'auth', 'identity_token');
-    tls.members('ca_file', 'cert_file', 'key_file', 'insecure_skip_verify');
-  }
-  if (config.isThere) return config.required();
-  const isSaid = mirrors.isThere || configs.isThere;
-  return isSaid ? stringify({ mirrors: mirrors.value, configs: configs.value }) : undefined;
 }

@@ -77,8 +77,12 @@ function mountOf(host: Field, node: Field, readOnly: boolean): NodeMount {
 /** As kind has it, or as k3d: `{ port: "127.0.0.1:8080:80/tcp" }`. None: it keeps its number. */
 export function readPort(field: Field): PortMapping[] {
   const { containerPort, hostPort, listenAddress, protocol } = portFields(field);
-  const nodePort = containerPort.port();
-  if (!nodePort) throw containerPort.error('must be a port number');
+  // Node ports are published under their own numbers anyway.
+  const isSameRange =
+    containerPort.text()?.includes('-') && containerPort.text() === hostPort.text();
+  if (isSameRange) return [];
+  const nodePorts = portRange(containerPort);
+  if (!nodePorts[0]) throw containerPort.error('must be a port number');
   const word = protocol.part(protocol.text()?.toUpperCase()).oneOf('TCP', 'UDP', 'SCTP');
   const address = listenAddress.text() ?? '127.0.0.1';
   const isLoopback = isIpv4Loopback(address);
@@ -86,10 +90,29 @@ export function readPort(field: Field): PortMapping[] {
     listenAddress.noEffect('ports are published only on the loopback address of this machine');
   if (word === 'SCTP') protocol.noEffect('SCTP is not supported');
   // kind takes 0 and -1 for any port.
-  const port = hostPort.value === -1 ? 0 : hostPort.port();
-  if (!port || word === 'SCTP') return [];
-  const at = { address: isLoopback ? address : '127.0.0.1', port };
-  return [{ protocol: word === 'UDP' ? 'udp' : 'tcp', nodePort, at }];
+  const ports = hostPort.value === -1 ? [] : portRange(hostPort);
+  if (!ports[0] || word === 'SCTP') return [];
+  if (ports.length !== nodePorts.length)
+    throw hostPort.error('must have ranges of the same length');
+  return nodePorts.map((nodePort, index) => ({
+    protocol: word === 'UDP' ? 'udp' : 'tcp',
+    nodePort,
+    at: { address: isLoopback ? address : '127.0.0.1', port: ports[index]! },
+  }));
+}
+
+/** The mappings reach the server in an environment variable, which may have 128 KiB. */
+const RANGE_PORTS_MAX = 500;
+
+/** `80`, or `30000-30010`. */
+function portRange(field: Field): number[] {
+  const [, from, to] = /^(\d+)-(\d+)$/.exec(field.text() ?? '') ?? [];
+  if (from === undefined) return [field.port() ?? 0];
+  const [first = 0, last = 0] = [field.part(from).port(), field.part(to).port()];
+  const length = last - first + 1;
+  if (length < 1 || length > RANGE_PORTS_MAX)
+    throw field.error(`must be a range of 1 to ${RANGE_PORTS_MAX} ports`);
+  return Array.from({ length }, (_, index) => first + index);
 }
 
 function portFields(field: Field) {

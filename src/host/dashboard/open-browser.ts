@@ -1,12 +1,18 @@
 // Opens a link in the user's browser.
 import { spawn } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { isInPath } from './cluster-programs.ts';
 
-/** Where there is none, the link has been printed. */
+/** Does nothing where there is no browser; the link has been printed. */
 export function openBrowser(link: string): void {
   const [opener, ...args] = browserOpener();
   if (opener === undefined) return;
-  spawn(opener, [...args, link], { detached: true, stdio: 'ignore' })
+  // On Windows, users cannot read each other's command lines.
+  const target = process.platform === 'win32' ? link : redirectTo(link);
+  spawn(opener, [...args, target], { detached: true, stdio: 'ignore' })
     .on('error', () =>
       process.stderr.write(`Cannot start ${opener}. Open the link in your browser.\n`),
     )
@@ -23,4 +29,16 @@ function browserOpener(): readonly string[] {
   // Without a screen it would start a browser for terminals, which uses the link up.
   const all = [...known, ...(DISPLAY || WAYLAND_DISPLAY ? ['xdg-open'] : [])];
   return all.filter(isInPath).slice(0, 1);
+}
+
+/**
+ * Every user of the machine can read a program's arguments, so the token goes into a private file.
+ */
+function redirectTo(link: string): string {
+  const folder = mkdtempSync(join(tmpdir(), 'ordinal-ui-'));
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+  const path = join(folder, 'open.html');
+  const page = `<!doctype html><title>Ordinal</title><meta http-equiv="refresh" content="0;url=${link}">\n`;
+  writeFileSync(path, page, { mode: 0o600 });
+  return pathToFileURL(path).href;
 }

@@ -25,12 +25,12 @@ import { VERSION } from '../../base/version.ts';
  */
 export function machineImages(
   directory: DataDirectory,
-  { rootless, ids }: Pick<SandboxAbilities, 'rootless' | 'ids'>,
+  { rootless, keepsUsers, ids }: Pick<SandboxAbilities, 'rootless' | 'keepsUsers' | 'ids'>,
 ): MachineImagesOptions {
   return {
     directory: join(directory.images, ids),
     ids,
-    prefix: rootless ? enterUsers(directory, ids) : [],
+    prefix: rootless && !keepsUsers ? enterUsers(directory, ids) : [],
     registriesFile: join(directory.root, 'registries.yaml'),
     userAgent: `ordinal/${VERSION}`,
   };

@@ -18,6 +18,9 @@ export function splice(text: string, splices: readonly Splice[]): string {
   );
 }
 
+/** kubectl reads YAML 1.1, in which `on`, `no` and `y` are booleans unless they are quoted. */
+const FOR_KUBECTL = { version: '1.1' } as const;
+
 type RootPair = Pair<unknown, unknown>;
 
 /** A text in block style; for others the splices make no sense, which the caller has to check. */
@@ -66,7 +69,7 @@ export class YamlText {
   }
 
   setCurrent(name: string): Splice[] {
-    const value = name === '' ? '""' : stringify(name).trim();
+    const value = name === '' ? '""' : stringify(name, FOR_KUBECTL).trim();
     const pair = this.#pair('current-context');
     if (pair) return [{ ...this.#valueRange(pair), text: ` ${value}` }];
     return [this.#insert(this.#end(), `current-context: ${value}\n`)];
@@ -134,6 +137,8 @@ interface SeqToken {
 
 /** As kubectl writes lists: the dash stands below the name of the list. */
 function itemText(item: Readonly<Record<string, unknown>>, indent: number): string {
-  const lines = stringify([item], { lineWidth: 0, indentSeq: false }).trimEnd().split('\n');
+  const lines = stringify([item], { ...FOR_KUBECTL, lineWidth: 0, indentSeq: false })
+    .trimEnd()
+    .split('\n');
   return lines.map((line) => `${' '.repeat(indent)}${line}\n`).join('');
 }

@@ -54,6 +54,7 @@ export interface LaunchOptions {
   /** Of that namespace, if it is created. */
   readonly podNetwork: string;
   readonly rootless: boolean;
+  readonly keepsUsers: boolean;
   readonly ids: 'all' | 'single';
   readonly host: string;
   readonly port: number;
@@ -195,10 +196,18 @@ function startDialer(
 }
 
 function outerCommand(options: LaunchOptions): { command: string; args: string[] } {
-  const { namespaceDir: stateDir, rootless, ids, podNetwork } = options;
+  const { namespaceDir: stateDir, rootless, keepsUsers, ids, podNetwork } = options;
   const argv = innerCommand(options);
   if (stateDir !== undefined)
-    return clusterNamespaceCommand({ stateDir, rootless, ids, podNetwork, argv, cwd: '/' });
+    return clusterNamespaceCommand({
+      stateDir,
+      rootless,
+      keepsUsers,
+      ids,
+      podNetwork,
+      argv,
+      cwd: '/',
+    });
   const [command = '', ...args] = argv;
   return { command, args };
 }

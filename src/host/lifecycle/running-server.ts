@@ -23,6 +23,7 @@ const COMPARED: Readonly<Record<string, string>> = {
   podNetwork: '--pod-network',
   hostAccess: '--host-access',
   linkLocalAccess: '--link-local-access',
+  registryAccess: '--registry-access',
   durability: '--durability',
   controllers: '--controllers',
   nodeMonitorPeriod: '--node-monitor-period',
@@ -44,7 +45,7 @@ const ANY: Readonly<Record<string, unknown>> = {
 };
 
 /** What pods must not reach is never taken for granted. */
-const ACCESS: ReadonlySet<string> = new Set(['hostAccess', 'linkLocalAccess']);
+const ACCESS: ReadonlySet<string> = new Set(['hostAccess', 'linkLocalAccess', 'registryAccess']);
 
 export interface Call {
   /** All options, by their names in UpOptions. */

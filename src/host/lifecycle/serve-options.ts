@@ -9,7 +9,7 @@ import type { HttpSettings } from '../../embedded/http-routing.ts';
 import type { Layout } from '../../embedded/layout.ts';
 import type { ListenerSockets } from '../../net/services/listener-sockets.ts';
 import type { MachineDns } from '../../net/control-channel.ts';
-import type { AccessPolicy } from '../../net/egress/plan/access.ts';
+import type { AccessPolicy, Access } from '../../net/egress/plan/access.ts';
 import type { ImageChannel } from '../../node/image/image-messages.ts';
 import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
 import type { Ownership } from '../directory/directory-owner.ts';
@@ -57,6 +57,8 @@ export interface ServeOptions {
   readonly isOfSudo: boolean;
   /** What pods reach beside the cluster and other networks. */
   readonly access: AccessPolicy;
+  /** Whether pods may connect to the local registry, and so push to it. */
+  readonly registryAccess: Access;
   /** On the machine's loopback; 0: none. */
   readonly socksPort: number;
   /** Ports of Ingresses and Gateways. */

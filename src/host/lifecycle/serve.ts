@@ -109,14 +109,18 @@ export async function serve(
   const policy = await readAuditPolicyFile(options.auditPolicy);
   const { auditLog: path } = options;
   const auditLog = path === undefined ? undefined : createAuditFile({ path, logger });
-  const network =
-    outside && inNamespace ? createPodNetworking(options, outside, logger) : undefined;
-  const controllers = selectControllers(options.controllers, { hasNodes: nodes.length > 0 });
-  const http = createMachineHttp(options, outside);
   const { registryFd } = options;
   const registry =
     registryFd === undefined ? undefined : await startRegistry(registryFd, directory);
   const apiServer = readApiServerFile(options.layout?.apiServerFile);
+  const closedPort = options.registryAccess === 'none' ? registry?.port : undefined;
+  const access = { ...options.access, closedPort };
+  const network =
+    outside && inNamespace
+      ? createPodNetworking({ ...options, access }, outside, logger)
+      : undefined;
+  const controllers = selectControllers(options.controllers, { hasNodes: nodes.length > 0 });
+  const http = createMachineHttp(options, outside);
   const embedded = await startEmbedded({
     clock: systemClock,
     random: systemRandom,

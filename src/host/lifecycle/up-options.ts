@@ -32,6 +32,7 @@ export interface UpOptions extends PortOptions {
   readonly dnsPort: number;
   readonly hostAccess: Access;
   readonly linkLocalAccess: Access;
+  readonly registryAccess: Access;
   readonly socksPort: number;
   readonly podNetwork: string;
   /** For registries.yaml, of `--config`; empty: it names none. */

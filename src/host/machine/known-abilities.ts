@@ -17,7 +17,7 @@ interface KnownAbilities {
 }
 
 /** Number of the probe: what is known changes also between releases. */
-const PROBE = 6;
+const PROBE = 7;
 
 /** What the sandbox can do: remembered, or probed now. The data directory must exist. */
 export async function sandboxAbilities(directory: DataDirectory): Promise<SandboxAbilities> {

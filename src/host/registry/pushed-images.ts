@@ -13,10 +13,12 @@ import {
   stat,
   utimes,
   writeFile,
+  statfs,
 } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { formatBinary } from '../../api/meta/byte-size.ts';
 import { systemErrorCode } from '../../base/errors.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 
@@ -57,11 +59,20 @@ export function partsOf(content: Buffer): string[] {
 }
 
 /** Names, tags, digests and ids must have been checked: they are parts of paths. */
+/** The largest layer that hosted registries take, and what the cluster's store needs to go on. */
+const LIMITS = { blobBytes: 10 * 2 ** 30, reserveBytes: 2 ** 30 };
+
+export class UploadTooLarge extends Error {
+  override name = 'UploadTooLarge';
+}
+
 export class PushedImages {
   readonly #root: string;
+  readonly #limits: typeof LIMITS;
 
-  constructor({ images }: Pick<DataDirectory, 'images'>) {
+  constructor({ images }: Pick<DataDirectory, 'images'>, limits = LIMITS) {
     this.#root = join(images, 'registry');
+    this.#limits = limits;
   }
 
   blobPath(digest: string): string {
@@ -86,8 +97,34 @@ export class PushedImages {
     return (await unlessMissing(stat(this.#upload(id))))?.size;
   }
 
-  async append(id: string, chunk: Readable): Promise<void> {
-    await pipeline(chunk, createWriteStream(this.#upload(id), { flags: 'a' }));
+  /** Throws UploadTooLarge, after it has deleted the upload. */
+  async append(id: string, request: Readable): Promise<void> {
+    const { bavail, bsize } = await statfs(this.#root);
+    const limits = this.#limits;
+    let blobRoom = limits.blobBytes - ((await this.uploadSize(id)) ?? 0);
+    let diskRoom = bavail * bsize - limits.reserveBytes;
+    // The request stays open, so that the client gets the reason.
+    async function* limited() {
+      for await (const chunk of request.iterator({
+        destroyOnReturn: false,
+      }) as AsyncIterable<Buffer>) {
+        if ((blobRoom -= chunk.length) < 0)
+          throw new UploadTooLarge(
+            `a layer must not be larger than ${formatBinary(limits.blobBytes)}`,
+          );
+        if ((diskRoom -= chunk.length) < 0)
+          throw new UploadTooLarge(
+            `the upload would leave less than ${formatBinary(limits.reserveBytes)} of disk space; run \`ordinal image prune\``,
+          );
+        yield chunk;
+      }
+    }
+    try {
+      await pipeline(limited, createWriteStream(this.#upload(id), { flags: 'a' }));
+    } catch (error) {
+      if (error instanceof UploadTooLarge) await this.cancelUpload(id);
+      throw error;
+    }
   }
 
   /** False: it has another digest, and is thrown away. */

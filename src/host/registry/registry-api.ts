@@ -4,7 +4,7 @@ import type { IncomingMessage, OutgoingHttpHeaders, RequestListener } from 'node
 import { pipeline } from 'node:stream/promises';
 import { errorMessage } from '../../base/errors.ts';
 import { isHostName } from '../../net/dns/machine-names.ts';
-import { digestOf, isDigest, partsOf, type PushedImages } from './pushed-images.ts';
+import { digestOf, isDigest, partsOf, type PushedImages, UploadTooLarge } from './pushed-images.ts';
 
 interface Call {
   readonly images: PushedImages;
@@ -52,7 +52,15 @@ export function createRegistryApi(images: PushedImages): RequestListener {
       else await pipeline(createReadStream(file.path, file), response);
     };
     void answer(images, request)
-      .catch((error: unknown) => failure(500, 'UNKNOWN', errorMessage(error)))
+      .catch((error: unknown) => {
+        request.resume();
+        const isTooLarge = error instanceof UploadTooLarge;
+        return failure(
+          isTooLarge ? 413 : 500,
+          isTooLarge ? 'SIZE_INVALID' : 'UNKNOWN',
+          errorMessage(error),
+        );
+      })
       .then(send)
       .catch(() => response.destroy());
   };

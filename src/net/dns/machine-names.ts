@@ -4,7 +4,12 @@ import { isLoopback } from '../../api/meta/ip-address.ts';
 import { addressRecord, type DnsRecord } from './plan/record.ts';
 
 /** Ours, and what other tools call the same, so that what was written for them works. */
-const HOST_NAMES = ['host.ordinal.internal', 'host.docker.internal', 'host.minikube.internal'];
+const HOST_NAMES = [
+  'host.ordinal.internal',
+  'host.docker.internal',
+  'host.k3d.internal',
+  'host.minikube.internal',
+];
 
 /** True for a name by which pods, and nobody else, know the machine. */
 export function isHostName(name: string): boolean {

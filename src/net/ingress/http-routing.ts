@@ -1,5 +1,5 @@
-// Serves Ingresses and Gateways of our classes: one plan of them all, told to the doors and then
-// to the objects.
+// Serves Ingresses and Gateways of our classes: one plan of them all, told to the listeners and
+// then to the objects.
 import {
   gatewayClasses,
   gateways,
@@ -25,6 +25,7 @@ import { planIngress } from './plan/plan-ingress.ts';
 import { HttpListeners, type PortListenersOptions, type Ports } from './http-listeners.ts';
 import { createFactReader, type FactReader } from './read-facts.ts';
 import { StatusWriter, type Served } from './status-writer.ts';
+import { WorkShare } from './work-share.ts';
 
 export interface HttpRoutingOptions extends PortListenersOptions {
   /** Not to be had on the machine around a container. */
@@ -54,27 +55,29 @@ export function createHttpRouting(
   const facts = createFactReader(informers, { ...options, key: PLAN });
   const claimOn = (port: number) =>
     options.takenPorts.includes(port) ? 'the machine around the container' : facts.claimOn(port);
-  const doors = new HttpListeners(options, claimOn);
+  const listeners = new HttpListeners(options, claimOn);
   const { watches, plan } = createPlanner(context, facts, options);
+  const share = new WorkShare(clock);
   let served: Served | undefined;
 
   const serve = async () => {
-    const next = plan();
-    served = undefined; // the doors are about to change
-    await doors.settleShared(next.ingresses.length + next.gateways.length > 0);
-    doors.serveShared((scheme) => sharedSite(scheme, next));
-    options.onPorts(doors.ports);
-    const areOpen = await doors.serveOwn(
-      next.gateways.flatMap((one) => gatewayPorts(one, doors.ports)),
+    if (share.waitMs > 0) return { requeueAfterMs: share.waitMs };
+    const next = share.count(plan);
+    served = undefined; // the listeners are about to change
+    await listeners.settleShared(next.ingresses.length + next.gateways.length > 0);
+    share.count(() => listeners.serveShared((scheme) => sharedSite(scheme, next)));
+    options.onPorts(listeners.ports);
+    const areOpen = await listeners.serveOwn(
+      next.gateways.flatMap((one) => gatewayPorts(one, listeners.ports)),
     );
     served = next;
     controller.enqueue(STATUS);
     return areOpen ? {} : { requeueAfterMs: AGAIN_MS };
   };
   const tell = async () => {
-    const whyClosed = doors.whyClosed.bind(doors);
-    if (served)
-      await writer.write(served, { ports: doors.ports, whyClosed, now: formatTime(clock.now()) });
+    const whyClosed = listeners.whyClosed.bind(listeners);
+    const opened = { ports: listeners.ports, whyClosed, now: formatTime(clock.now()) };
+    await share.count(() => served && writer.write(served, opened));
   };
   const controller = createController({
     name: 'http-routing',
@@ -85,15 +88,15 @@ export function createHttpRouting(
   });
   return {
     async start() {
-      await doors.openAsked();
-      options.onPorts(doors.ports);
+      await listeners.openAsked();
+      options.onPorts(listeners.ports);
       await recorder.start();
       controller.enqueue(PLAN);
       await controller.start();
     },
     async stop() {
       await controller.stop();
-      doors.stop();
+      listeners.stop();
       await recorder.stop();
     },
   };

@@ -1,8 +1,9 @@
 // Why requests to an Ingress reach nobody: no controller takes it, or its Services lead nowhere.
 import type { Ingress, IngressServiceBackend } from '../../../api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../api/meta/object.ts';
-import { classOf, wantedClass } from '../../../api/networking/own-classes.ts';
-import { kubectl, kubectlWords, patchCommand } from '../command.ts';
+import { ignoredAnnotations } from '../../../api/networking/nginx-annotations.ts';
+import { classOf, wantedClass, isOwnIngress } from '../../../api/networking/own-classes.ts';
+import { kubectl, kubectlWords, patchCommand, nameWord } from '../command.ts';
 import { explainDeletion } from './explain-controller.ts';
 import { explainService } from './explain-service.ts';
 import type { Facts } from '../facts.ts';
@@ -32,6 +33,7 @@ export function explainIngress(ingress: Ingress, facts: Facts): Explained {
       ...explainDeletion(ingress),
       ...reasons.values(),
       ...explainTls(ingress, facts),
+      ...explainAnnotations(ingress, facts),
       ...untaken,
     ],
     works: addresses.length > 0 && (routes.length === 0 || routes.some((one) => one.length === 0)),
@@ -90,16 +92,24 @@ function explainTls(ingress: Ingress, { unfitSecrets }: Facts): Reason[] {
     const unfit = unfitSecrets?.get(`${namespace}/${name}`);
     if (!unfit) return [];
     const files = ['--cert=tls.crt', '--key=tls.key', `--namespace=${namespace}`];
-    const remove = kubectlWords('delete', 'secret', name, `--namespace=${namespace}`);
+    const remove = kubectlWords('delete', 'secret', nameWord(name), `--namespace=${namespace}`);
     return makeReason(unfit.reason, {
       message: `${unfit.message}; clients receive a different certificate`,
       opens: 'create the Secret from a certificate and its key, or let an issuer create it:',
       commands: [
         ...(unfit.reason === 'SecretNotFound' ? [] : [remove]),
-        kubectlWords('create', 'secret', 'tls', name, ...files),
+        kubectlWords('create', 'secret', 'tls', nameWord(name), ...files),
       ],
     });
   });
+}
+
+function explainAnnotations(ingress: Ingress, { ingressClasses = [] }: Facts): Reason[] {
+  if (ingressClasses.length === 0 || !isOwnIngress(ingress, ingressClasses)) return [];
+  const opens = 'remove these annotations, or install ingress-nginx and use its class:';
+  return ignoredAnnotations(ingress).map(({ reason, message }) =>
+    makeReason(reason, { message, opens, commands: [kubectl('edit', ingress)] }),
+  );
 }
 
 function explainController(ingress: Ingress, { ingressClasses: classes }: Facts): Reason {

@@ -54,3 +54,15 @@ describe('where a connection of a pod goes', () => {
     expect(decide('169.254.169.254', OPEN)).toEqual(['169.254.169.254']);
   });
 });
+
+test('one port of the machine can be closed while the others stay open', () => {
+  const policy = { host: 'all', linkLocal: 'none', closedPort: 5001 } as const;
+  const machine = {
+    policy,
+    hostAddress: '192.0.2.1',
+    clusterNetworks: [],
+    ownAddresses: new Set<string>(),
+  };
+  const kindAt = (port: number) => decideAccess({ address: '192.0.2.1', port }, machine).kind;
+  expect([5001, 5002].map(kindAt)).toEqual(['refuse', 'connect']);
+});

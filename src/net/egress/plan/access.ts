@@ -10,6 +10,8 @@ export interface AccessPolicy {
   readonly host: Access;
   /** `--link-local-access`: addresses at which clouds keep a machine's credentials. */
   readonly linkLocal: Access;
+  /** `--registry-access none`: a port of the machine that is closed even if the others are open. */
+  readonly closedPort?: number | undefined;
 }
 
 export interface AccessSnapshot {
@@ -56,7 +58,8 @@ export function decideAccess(
   const { policy, hostAddress, clusterNetworks, ownAddresses } = snapshot;
   const isIn = (networks: readonly string[]) => networks.some((one) => inNetwork(address, one));
   if (address === hostAddress) {
-    if (policy.host === 'none') return { kind: 'refuse', because: 'closed' };
+    if (policy.host === 'none' || port === policy.closedPort)
+      return { kind: 'refuse', because: 'closed' };
     // A program may listen on one address only; on loopback is where most do.
     const others = [...ownAddresses].filter((own) => isDottedIpv4(own) && !isIpv4Loopback(own));
     return { kind: 'connect', addresses: [...LOOPBACK, ...others] };

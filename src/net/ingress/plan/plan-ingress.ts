@@ -1,6 +1,7 @@
 // The rules and certificates of an Ingress, and what is wrong with it.
 import type { Ingress, IngressBackend } from '../../../api/generated/types.ts';
 import { keyOf, namespaceOf } from '../../../api/meta/object.ts';
+import { BACKEND_PROTOCOL, ignoredAnnotations } from '../../../api/networking/nginx-annotations.ts';
 import type { Facts, Problem } from './facts.ts';
 import { findUpstream } from './find-upstream.ts';
 import { NO_CHANGES, type HostCertificate, type Match, type Rule, type Site } from './routes.ts';
@@ -14,8 +15,6 @@ export interface IngressPlan {
   readonly tlsProblems: readonly Problem[];
 }
 
-const OF_NGINX = 'nginx.ingress.kubernetes.io/';
-const BACKEND_PROTOCOL = `${OF_NGINX}backend-protocol`;
 const PATH_TYPES: Readonly<Record<string, Match['pathType']>> = {
   Exact: 'exact',
   Prefix: 'prefix',
@@ -79,13 +78,4 @@ function certificatesOf(ingress: Ingress, facts: Facts) {
     for (const hostname of hosts.length > 0 ? hosts : own) certificates.push({ ...pair, hostname });
   }
   return { certificates, tlsProblems };
-}
-
-/** Whoever has written them counts on them, and some close a door. */
-function ignoredAnnotations({ metadata }: Ingress): Problem[] {
-  const names = Object.keys(metadata.annotations ?? {}).filter(
-    (name) => name.startsWith(OF_NGINX) && name !== BACKEND_PROTOCOL,
-  );
-  const message = `only ingress-nginx supports ${names.join(', ')}; use an HTTPRoute for rewrites and redirects`;
-  return names.length > 0 ? [{ reason: 'AnnotationsIgnored', message }] : [];
 }

@@ -10,6 +10,7 @@ import type { Headers } from '../plan/change-request.ts';
 import type { Upstream } from '../plan/routes.ts';
 import type { Target } from '../../services/plan/traffic.ts';
 import type { Content } from './exchange.ts';
+import { sendHeadersNow, withLengthLast, withSeparateChallenges } from './node-headers.ts';
 
 export interface Question {
   readonly method: string;
@@ -153,7 +154,7 @@ export class BackendClient {
 function plainHeaders({ headers, authority, body, upgrade }: Question) {
   return {
     host: authority,
-    ...Object.fromEntries(headers),
+    ...withLengthLast(headers),
     ...(body && !headers.has('content-length') && { 'transfer-encoding': 'chunked' }),
     ...(upgrade && { connection: 'Upgrade', upgrade }),
   };
@@ -172,13 +173,17 @@ function answerTo(sent: ClientRequest, { body, signal, onBroken }: Question): Pr
     sent.once('response', (reply) => {
       reply.on('error', onBroken);
       const content = { body: reply, trailers: () => reply.trailers };
-      resolve({ status: reply.statusCode ?? 502, headers: reply.headers, content });
+      resolve({
+        status: reply.statusCode ?? 502,
+        headers: withSeparateChallenges(reply.headers, reply.rawHeaders),
+        content,
+      });
     });
     sent.once('upgrade', ({ headers }, socket, head) =>
       resolve({ status: 101, headers, tunnel: { socket, head } }),
     );
     // Not before there is a connection: the body can be read only once.
-    if (body) sent.once('socket', () => (sent.flushHeaders(), body.pipe(sent)));
+    if (body) sent.once('socket', () => (sendHeadersNow(sent), body.pipe(sent)));
     else sent.end();
   });
 }
@@ -194,7 +199,7 @@ function askOnSession(session: ClientHttp2Session, question: Question): Promise<
   stream.once('trailers', (all: IncomingHttpHeaders) => (trailers = all));
   return new Promise((resolve, reject) => {
     stream.on('error', reject).once('close', () => reject(new Error('the stream has ended')));
-    stream.once('response', (all, flags) => {
+    stream.once('response', (all, flags, raw: string[] = []) => {
       // Node ends a stream that was cut as it ends a whole one.
       const check = () => void (stream.rstCode && onBroken());
       stream.once('error', onBroken).prependOnceListener('end', check).once('close', check);
@@ -202,7 +207,11 @@ function askOnSession(session: ClientHttp2Session, question: Question): Promise<
       const isEnd = (flags & constants.NGHTTP2_FLAG_END_STREAM) !== 0;
       if (isEnd) stream.resume();
       const content = isEnd ? undefined : { body: stream, trailers: () => trailers };
-      resolve({ status: all[':status'] ?? 502, headers: all, content });
+      resolve({
+        status: all[':status'] ?? 502,
+        headers: withSeparateChallenges(all, raw),
+        content,
+      });
     });
   });
 }

@@ -1,4 +1,5 @@
 // The responses that the proxy writes itself when no pod can answer.
+import { isLoopback } from '../../../api/meta/ip-address.ts';
 import type { Entrance } from '../plan/change-request.ts';
 import type { RequestFacts } from '../plan/match-request.ts';
 import { USUAL_PORT, type Refusal } from '../plan/routes.ts';
@@ -38,6 +39,11 @@ const LISTED_MAX = 200;
 
 export function answerUnknown(exchange: Exchange, request: RequestFacts, entrance: Entrance): void {
   const { site, scheme, port } = entrance;
+  const title = `No Ingress or route serves ${request.host}${request.path}`;
+  // Any web page can point a name of its own at this machine, and must not learn what runs here.
+  if (!isLoopback(request.host) && !request.host.endsWith('.localhost')) {
+    return refuse(exchange, { status: 404, message: title });
+  }
   const suffix = port === USUAL_PORT[scheme] ? '' : `:${port}`;
   const known = new Map(
     site.rules.map(({ hostname, match, source }) => {
@@ -51,7 +57,6 @@ export function answerUnknown(exchange: Exchange, request: RequestFacts, entranc
   const rows = [...known.values()]
     .toSorted((one, other) => (one.url < other.url ? -1 : 1))
     .slice(0, LISTED_MAX);
-  const title = `No Ingress or route serves ${request.host}${request.path}`;
   const lead =
     rows.length > 0 ? 'These addresses are served:' : 'No Ingress or route is served yet.';
   if (!exchange.headers.accept?.includes('text/html')) {

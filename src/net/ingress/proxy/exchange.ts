@@ -4,6 +4,7 @@ import { constants, type ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 import type { Headers } from '../plan/change-request.ts';
+import { sendHeadersNow, withLengthLast } from './node-headers.ts';
 
 /** What an answer has besides its status and headers. */
 export interface Content {
@@ -55,10 +56,10 @@ export function plainExchange(request: IncomingMessage, response: ServerResponse
     ended: closing(response),
     isAnswered: () => response.headersSent,
     answer(status, own, content) {
-      response.writeHead(status, Object.fromEntries(own));
+      response.writeHead(status, withLengthLast(own));
       if (typeof content !== 'object') return void response.end(content);
       // Who waits for events must know at once that they will come.
-      if (!own.has('content-length')) response.flushHeaders();
+      if (!own.has('content-length')) sendHeadersNow(response);
       content.body.pipe(response, { end: false });
       content.body.once('end', () => {
         response.addTrailers(content.trailers());

@@ -9,7 +9,12 @@ import {
   type RequestOptions,
 } from 'node:http';
 import { connect, createServer as createHttp2Server, type ServerHttp2Stream } from 'node:http2';
-import type { AddressInfo, Server } from 'node:net';
+import {
+  type AddressInfo,
+  type Server,
+  connect as connectTcp,
+  createServer as createTcpServer,
+} from 'node:net';
 import { text } from 'node:stream/consumers';
 import { connect as connectTls } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
@@ -269,4 +274,35 @@ test('an unknown host gets the known ones, and names stay text', async () => {
   expect(page.text).toContain(`<a href="http://web.localhost:${port}/">`);
   expect(page.text).not.toContain('<b>');
   expect((await ask(port)).text).toContain(`http://web.localhost:${port}/  (Ingress shop/web)`);
+});
+
+test.each(['Content-Length: 2', 'X-Length: unknown'])(
+  'headers pass byte for byte after %s',
+  async (first) => {
+    const headers = [
+      'content-disposition: attachment; filename="日本 é.pdf"',
+      'www-authenticate: Negotiate',
+      'www-authenticate: Basic realm="x"',
+    ];
+    const reply = [
+      'HTTP/1.1 401 Unauthorized',
+      first,
+      ...headers,
+      'Connection: close',
+      '',
+      'ok',
+    ].join('\r\n');
+    const backend = createTcpServer((socket) => socket.once('data', () => socket.end(reply)));
+    const { port } = await doorTo([await portOf(backend)]);
+    const client = connectTcp(port, address);
+    client.write('GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n');
+    expect((await text(client)).split('\r\n')).toEqual(expect.arrayContaining(headers));
+  },
+);
+
+test('only local names are told which hosts are served', async () => {
+  const { port } = await doorFor(echo, { hostname: 'shop.localhost' });
+  const answerFor = async (host: string) => (await ask(port, { headers: { host } })).text;
+  expect(await answerFor('other.localhost')).toContain('shop.localhost');
+  expect(await answerFor('example.com')).not.toContain('shop.localhost');
 });

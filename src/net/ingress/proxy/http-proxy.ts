@@ -42,7 +42,7 @@ export function createHttpProxy({ listen, issue, resolve, clock }: HttpProxyOpti
   const openDoor = (server: Server, scheme: Entrance['scheme']): HttpListener => {
     const { port } = server.address() as AddressInfo;
     let entrance: Entrance = { scheme, port, site: NO_SITE, ports: {} };
-    const speak = createSpeaker(
+    const { speak, stop } = createSpeaker(
       (exchange) => void forwardRequest(exchange, entrance, { client, clock, turn }),
     );
     const tls = new TlsTermination({
@@ -69,6 +69,7 @@ export function createHttpProxy({ listen, issue, resolve, clock }: HttpProxyOpti
       close() {
         entrance = { ...entrance, site: NO_SITE };
         server.close();
+        stop();
       },
     };
   };
@@ -95,22 +96,29 @@ class Request extends IncomingMessage {
 }
 
 /** Takes connections whose protocol is known. */
-function createSpeaker(
-  onExchange: (exchange: Exchange) => void,
-): (socket: Socket, isHttp2: boolean) => void {
+function createSpeaker(onExchange: (exchange: Exchange) => void) {
   const plain = createPlainServer({
     IncomingMessage: Request,
     maxHeaderSize: HEADER_BYTES_MAX,
     keepAliveTimeout: KEEP_ALIVE_MS,
+    headersTimeout: SILENCE_MS,
+    // An upload takes as long as it takes.
+    requestTimeout: 0,
+    connectionsCheckingInterval: SILENCE_MS / 6,
   });
+  // Node enforces its timeouts only on a server that listens, and this one is given connections.
+  plain.emit('listening');
   plain.on('request', (request, response) => onExchange(plainExchange(request, response)));
   plain.on('upgrade', (request, socket, head) =>
     onExchange(upgradeExchange(request, socket as Socket, head)),
   );
   const http2 = createHttp2Server();
   http2.on('stream', (stream, headers) => onExchange(streamExchange(stream, headers)));
-  return (socket, isHttp2) => {
+  // Streams that are open go on.
+  http2.on('session', (session) => session.setTimeout(KEEP_ALIVE_MS, () => session.close()));
+  const speak = (socket: Socket, isHttp2: boolean) => {
     (isHttp2 ? http2 : plain).emit('connection', socket);
     if (!isHttp2) socket.resume();
   };
+  return { speak, stop: () => void plain.close() };
 }

@@ -113,6 +113,10 @@ function entryOf<T>(entries: ReadonlyMap<string, T>, registry: string): T | unde
 function ownEndpoint(registry: string, registries: Registries): MirrorEndpoint {
   const host = registry === 'docker.io' ? DOCKER_HUB_HOST : registry;
   const [, hostname = '', port] = /^(.*?)(?::(\d+))?$/.exec(host) ?? [];
+  // Many resolvers do not know that these names are the machine (RFC 6761).
+  if (hostname.endsWith('.localhost') && port !== '443' && !configOf(host, registries)) {
+    return { protocol: 'http:', host: host.replace(hostname, 'localhost'), path: '/v2' };
+  }
   // Registries that people start on their own machine rarely have certificates.
   const isPlain =
     isLoopback(hostname) && port !== '443' && configOf(host, registries)?.tls === undefined;

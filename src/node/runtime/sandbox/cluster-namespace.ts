@@ -112,6 +112,8 @@ export interface ClusterNamespaceOptions {
   readonly rootless: boolean;
   /** `all`: with the ids that /etc/subuid gives the user. */
   readonly ids?: SandboxAbilities['ids'];
+  /** Creates no user namespace although `rootless` is true. */
+  readonly keepsUsers?: boolean | undefined;
   /** Of a namespace that is created; default: the usual one. */
   readonly podNetwork?: string | undefined;
   /** What to run inside, e.g. `[process.execPath, 'server.js']`. */
@@ -136,7 +138,7 @@ export function clusterNamespaceCommand(options: ClusterNamespaceOptions): {
   const plan = addressPlan(options.podNetwork);
   writeFileSync(join(stateDir, POD_NETWORK_FILE), plan.podNetwork);
   const users = ['--user', '--map-root-user', ...(ids === 'all' ? ['--map-auto'] : [])];
-  const create = ['unshare', ...(rootless ? users : [])];
+  const create = ['unshare', ...(rootless && !options.keepsUsers ? users : [])];
   const script = ['sh', '-c', setUpScript(plan), 'ordinal', stateDir, cwd, ...argv];
   return commandLine([...create, '--net', '--mount', ...script]);
 }

@@ -17,6 +17,10 @@ export interface SandboxAbilities {
   readonly refusal: string | undefined;
   /** Works through a user namespace because we are not the machine's root. */
   readonly rootless: boolean;
+  /**
+   * We are root of a user namespace with many ids already, as in rootless Podman, and use that one.
+   */
+  readonly keepsUsers?: boolean;
   readonly rootLevel: RootLevel;
   /** Where containers keep what they change: not on an overlay, such as a container's own disk. */
   readonly changes: 'disk' | 'memory';
@@ -112,7 +116,8 @@ export async function probeSandbox(options: ProbeOptions = {}): Promise<SandboxA
     return abilities({ refusal, rootless, missing, steps: new Map() });
   }
   const steps = await runProbe(runner, { scratchDir, newUsers });
-  return abilities({ refusal: refusalOf(steps), rootless, missing, steps });
+  const found = abilities({ refusal: refusalOf(steps), rootless, missing, steps });
+  return { ...found, keepsUsers: rootless && !newUsers && found.ids === 'all' };
 }
 
 /** With the ids that /etc/subuid gives this user; needs util-linux 2.38 and newuidmap. */

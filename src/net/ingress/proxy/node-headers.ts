@@ -1,0 +1,25 @@
+// Makes Node's HTTP/1.1 modules pass headers on byte for byte.
+import type { IncomingHttpHeaders, OutgoingHttpHeaders, OutgoingMessage } from 'node:http';
+import type { Headers } from '../plan/change-request.ts';
+
+/** Node decodes a Content-Disposition that follows Content-Length (nodejs/node#58240). */
+export function withLengthLast(headers: Headers): OutgoingHttpHeaders {
+  const { 'content-length': length, ...others } = Object.fromEntries(headers);
+  return length === undefined ? others : { ...others, 'content-length': String(length) };
+}
+
+/** `flushHeaders()` would encode bytes above 127 as UTF-8 a second time. */
+export function sendHeadersNow(message: OutgoingMessage): void {
+  message.write(Buffer.alloc(0));
+}
+
+/** Node joins repeated headers with commas, and browsers cannot split these again. */
+export function withSeparateChallenges<T extends IncomingHttpHeaders>(
+  headers: T,
+  raw: readonly string[],
+): T {
+  if (headers['www-authenticate'] === undefined) return headers;
+  const isChallenge = (index: number) =>
+    index % 2 === 1 && raw[index - 1]?.toLowerCase() === 'www-authenticate';
+  return { ...headers, 'www-authenticate': raw.filter((_, index) => isChallenge(index)) };
+}
