@@ -129,6 +129,7 @@ try {
   runProgram('resting-sets.mjs');
   runProgram('start.mjs', { words: against });
   runProgram('envtest.mjs');
+  runProgram('checkpoint.mjs');
   runProgram('many-pods.mjs');
   runProgram('library.mjs');
   runProgram('sets.mjs', { words: against });

@@ -58,12 +58,15 @@ const onDemand = {
   },
 };
 
-/** The launcher of a detached server never serves itself. */
+/** The launcher of a detached server never serves itself, and loads no checkpoint. */
 const withoutServer = {
   name: 'without-server',
   setup({ onLoad }) {
     onLoad({ filter: /src\/host\/serve\.ts$/ }, () => ({
       contents: "export const serve = () => Promise.reject(new Error('--detach was no option'));",
+    }));
+    onLoad({ filter: /src\/checkpoint\/load\.ts$/ }, () => ({
+      contents: "export const seedCluster = () => Promise.reject(new Error('--from was given'));",
     }));
   },
 };

@@ -1,4 +1,5 @@
 // `ordinalset/testing`: a whole control plane for tests, in memory, or with nodes that run pods.
+import { resolve } from 'node:path';
 import type { CustomObject, DefinedKind } from './api/custom/define-custom-kind.ts';
 import { DEFAULT_VERSION, type EmulatedVersion } from './api/emulated-version.ts';
 import type { KubernetesObject } from './api/meta/object.ts';
@@ -29,6 +30,11 @@ export interface ControlPlaneOptions {
    * process of its own, which ends with this one.
    */
   readonly nodes?: number;
+  /**
+   * A checkpoint that `ordinal save` has written. The cluster runs in a process of its own, and has
+   * the checkpoint's nodes and settings unless you give others.
+   */
+  readonly from?: string;
   /** Of nodes: how pods are run; default `auto`. */
   readonly runtime?: 'auto' | 'sandbox' | 'process';
   /** Of nodes: `host` for containers that have the programs of this machine only. */
@@ -67,9 +73,9 @@ export interface ControlPlane {
 export async function startControlPlane(options: ControlPlaneOptions = {}): Promise<ControlPlane> {
   const { nodes = 0, manifests = [], logger = silentLogger } = options;
   const plane =
-    nodes === 0
+    nodes === 0 && options.from === undefined
       ? await startInProcess(options, logger)
-      : await startWithNodes({ ...options, nodes }, logger);
+      : await startInOwnProcess(options, logger);
   if (manifests.length === 0) return plane;
   try {
     const { applyManifests } = await import('./client/apply-manifests.ts');
@@ -82,32 +88,36 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
   return plane;
 }
 
-type WithNodes = ControlPlaneOptions & { readonly nodes: number };
-
-async function startWithNodes(options: WithNodes, logger: Logger): Promise<ControlPlane> {
+async function startInOwnProcess(
+  options: ControlPlaneOptions,
+  logger: Logger,
+): Promise<ControlPlane> {
   const { startTiedCluster } = await import('./host/lifecycle/tied-cluster.ts');
   return await startTiedCluster(argumentsFor(options), logger);
 }
 
-/** The same options in the words of `ordinal up`. */
-function argumentsFor(options: WithNodes): string[] {
-  const { periodMs, graceMs, startupGraceMs } = { ...NODE_MONITOR_PERIODS, ...options.nodeMonitor };
+/** The same options in the words of `ordinal up`, which has the same defaults. */
+function argumentsFor(options: ControlPlaneOptions): string[] {
+  const { from, nodeMonitor = {} } = options;
+  const duration = (ms: number | undefined) => (ms === undefined ? undefined : `${ms}ms`);
   const gates = Object.entries(options.featureGates ?? {}).map(([name, on]) => `${name}=${on}`);
   const words = {
+    ...(from === undefined ? { durability: 'memory' } : { from: resolve(from) }),
     nodes: options.nodes,
     port: 0,
-    durability: 'memory',
-    runtime: options.runtime ?? 'auto',
-    images: options.images ?? 'registry',
-    controllers: options.controllers ?? '*',
-    'node-monitor-period': `${periodMs}ms`,
-    'node-monitor-grace-period': `${graceMs}ms`,
-    'node-startup-grace-period': `${startupGraceMs}ms`,
-    'emulated-version': options.emulatedVersion ?? DEFAULT_VERSION,
+    runtime: options.runtime,
+    images: options.images,
+    controllers: options.controllers,
+    'node-monitor-period': duration(nodeMonitor.periodMs),
+    'node-monitor-grace-period': duration(nodeMonitor.graceMs),
+    'node-startup-grace-period': duration(nodeMonitor.startupGraceMs),
+    'emulated-version': options.emulatedVersion,
     'log-level': options.logger ? 'debug' : 'warn',
-    ...(gates.length > 0 && { 'feature-gates': gates.join() }),
+    'feature-gates': gates.join() || undefined,
   };
-  return Object.entries(words).map(([name, value]) => `--${name}=${value}`);
+  return Object.entries(words).flatMap(([name, value]) =>
+    value === undefined ? [] : `--${name}=${value}`,
+  );
 }
 
 async function startInProcess(options: ControlPlaneOptions, logger: Logger): Promise<ControlPlane> {

@@ -50,6 +50,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   embedded: SERVER_PARTS,
   host: [...SERVER_PARTS, 'archive', 'embedded', 'dashboard', 'explain', 'lesson'],
   envtest: ['base', 'api', 'apiserver', 'embedded', 'host', 'pki', 'storage'],
+  checkpoint: ['base', 'api', 'apiserver', 'storage', 'node', 'host'],
   'set-controller': [...CLIENT_LAYER, 'workload', 'controllers', 'operator', 'host'],
   integrations: [...CLIENT_LAYER, 'apiserver', 'operator', 'set-controller'],
 };
@@ -87,6 +88,7 @@ export const builtInRules: readonly BuiltInRule[] = [
       'node',
       'host',
       'backup',
+      'checkpoint',
       'cmd',
       'envtest',
       'testing',

@@ -19,6 +19,17 @@ export const ERRORS_BY_TOPIC = {
         'The audit policy cannot be read or is invalid, or it was specified without an audit log.',
       remedy: 'Correct the policy file, and specify `--audit-log` together with it.',
     },
+    ORD_CHECKPOINT: {
+      cause:
+        'A checkpoint cannot be saved or loaded for this cluster, or the target already has a cluster.',
+      remedy:
+        'Follow the message. Checkpoints need a cluster that runs outside a container and stores its objects on disk.',
+    },
+    ORD_CHECKPOINT_FILE: {
+      cause:
+        'The file is not a checkpoint, is truncated or damaged, or has a newer format. Nothing was changed.',
+      remedy: 'Check the path, copy or save the checkpoint again, or upgrade Ordinal.',
+    },
     ORD_CONFIG: {
       cause:
         'The cluster configuration file cannot be read or has an invalid field, or registries are configured both there and in registries.yaml.',

@@ -3,8 +3,14 @@ import type { Command } from 'commander';
 
 /** The key is the command without `ordinal`. */
 export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
-  up: ['ordinal up --detach', 'ordinal up --detach --name two --nodes 3'],
+  up: [
+    'ordinal up --detach',
+    'ordinal up --detach --name two --nodes 3',
+    'ordinal up --detach --name copy --from seeded.checkpoint',
+  ],
   down: ['ordinal down', 'ordinal down --name two --wipe'],
+  save: ['ordinal save seeded.checkpoint', 'ordinal save --images seeded.checkpoint'],
+  reset: ['ordinal reset --to seeded.checkpoint'],
   status: ['ordinal status --output json'],
   ls: ['ordinal ls'],
   logs: ['ordinal logs --follow --tail 100'],

@@ -28,9 +28,11 @@ import { moveCommand } from './commands/move.ts';
 import { operatorCommand } from './commands/operator.ts';
 import { planCommand } from './commands/plan.ts';
 import { postRenderCommand } from './commands/post-render.ts';
+import { resetCommand } from './commands/reset.ts';
 import { restoreCommand } from './commands/restore.ts';
 import { rolloutCommand } from './commands/rollout.ts';
 import { runCommand } from './commands/run.ts';
+import { saveCommand } from './commands/save.ts';
 import { seeRootClusterCommand } from './commands/see-root-cluster.ts';
 import { statusCommand } from './commands/status.ts';
 import { uiCommand } from './commands/ui.ts';
@@ -45,6 +47,8 @@ export function visibleCommands(): Command[] {
     'Run a local cluster:': [
       upCommand,
       downCommand,
+      saveCommand,
+      resetCommand,
       statusCommand,
       lsCommand,
       logsCommand,

@@ -20,7 +20,9 @@ type Bundle = (
 function partOf(program: string): readonly [bundle: string, part: string] {
   if (program !== 'ordinal') return ['programs', program];
   const [command = '', ...words] = process.argv.slice(2);
-  if (command === 'up' && words.includes('--detach')) return ['launcher', 'launcher'];
+  const isDetached = words.includes('--detach') || words.includes('-d');
+  const hasCheckpoint = words.some((word) => word.startsWith('--from'));
+  if (command === 'up' && isDetached && !hasCheckpoint) return ['launcher', 'launcher'];
   if (command === 'ui') return ['ui-program', 'ui'];
   return ['programs', `ordinal${/^[a-z]+$/.exec(command)?.[0] ?? ''}`];
 }

@@ -83,15 +83,18 @@ async function createLog(
   { directory, segmentBytes, random }: LogPlace,
   contents: StoreContents,
 ): Promise<void> {
-  const mark = Buffer.from(random.uuid().replaceAll('-', ''), 'hex').subarray(0, MARK_BYTES);
-  const encoder = new FrameEncoder(mark);
   await replaceFile(segmentPath(directory, 1), async (file) => {
-    await file.writeFile(encodeSegmentHeader({ mark, number: 1, sequenceBefore: 0 }));
-    for (const frame of framesOf(contents)) {
-      for (const piece of encoder.encode(frame)) await file.writeFile(piece);
-    }
+    for (const piece of encodeLog(contents, random)) await file.writeFile(piece);
     await takeSpace(file, segmentBytes);
   });
+}
+
+/** The first segment of a new log. Write each piece before taking the next. */
+export function* encodeLog(contents: StoreContents, random: Random): Generator<Buffer> {
+  const mark = Buffer.from(random.uuid().replaceAll('-', ''), 'hex').subarray(0, MARK_BYTES);
+  const encoder = new FrameEncoder(mark);
+  yield encodeSegmentHeader({ mark, number: 1, sequenceBefore: 0 });
+  for (const frame of framesOf(contents)) yield* encoder.encode(frame);
 }
 
 /** Writes zeros up to the size of a segment, if there is so much room. */

@@ -186,6 +186,12 @@ export class TestServer {
     await until('the killed server has ended', () => !isRunning(pid) && !isRunning(this.ready.pid));
   }
 
+  /** Another command of `ordinal` for this cluster. */
+  async command(...args: readonly string[]): Promise<CommandResult> {
+    const argv = [...this.#ordinal, ...args, '--data-dir', this.dataDir];
+    return await runCommand(argv, { env: { ...NO_REGISTRIES, ...this.#userData } });
+  }
+
   /** `ordinal down`. */
   async down(...args: readonly string[]): Promise<CommandResult> {
     const argv = [...this.#ordinal, 'down', '--data-dir', this.dataDir, ...args];

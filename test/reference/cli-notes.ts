@@ -15,6 +15,8 @@ export const NOTES: Readonly<Record<string, string>> = {
     '`StaleControllerConsistencyStatefulSet`. Without a policy, the audit log has all requests ' +
     `without their bodies. ${see('Managing local clusters', 'local-clusters.md')}`,
   down: see('Stopping a cluster', 'local-clusters.md#stopping-a-cluster'),
+  save: see('Checkpoints', 'checkpoints.md'),
+  reset: see('Checkpoints', 'checkpoints.md#resetting-a-cluster'),
   ls: 'The list includes clusters that have their own `--data-dir`.',
   run:
     'The program has the same files, user, terminal, signals and exit code as without `ordinal`. ' +

@@ -100,9 +100,12 @@ export function dataDirectory(path: string): DataDirectory {
   };
 }
 
+/** Where a checkpoint is put together or unpacked. */
+export const CHECKPOINT_STAGING = 'checkpoint.new';
+
 /** What a process of ours that was killed, or a log that was full, has left beside the rest. */
 const REMAINS =
-  /^((server|container|container-ports)\.json\.new|server\.log\.1|kubeconfig\.\d+\.new|owner\.(lock|json\.[0-9a-f-]{36})|last-up\.json\.tmp|probe-\w{6})$/;
+  /^((server|container|container-ports)\.json\.new|server\.log\.1|checkpoint\.new|kubeconfig\.\d+\.new|owner\.(lock|json\.[0-9a-f-]{36})|last-up\.json\.tmp|probe-\w{6})$/;
 
 /** True for names in the root of a data directory that we give; others are the user's. */
 export function isOurName({ root, ...parts }: DataDirectory, name: string): boolean {

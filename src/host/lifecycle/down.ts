@@ -34,6 +34,8 @@ export interface DownOptions {
   readonly wipe: boolean;
   /** Kills the pods instead of waiting for their grace periods. */
   readonly now: boolean;
+  /** `up` follows at once, so the cluster keeps its contexts and its start at login. */
+  readonly isRestart?: boolean;
 }
 
 /** Time to end for the server itself, and for pods that it says nothing of, in milliseconds. */
@@ -45,7 +47,7 @@ export interface Stopped {
   readonly isWiped: boolean;
 }
 
-export async function down({ dataDir, wipe, now }: DownOptions): Promise<Stopped> {
+export async function down({ dataDir, wipe, now, isRestart }: DownOptions): Promise<Stopped> {
   const directory = dataDirectory(dataDir);
   if (!isOurs(directory)) return leaveAlone(directory, wipe);
   let wasThere = false;
@@ -72,9 +74,9 @@ export async function down({ dataDir, wipe, now }: DownOptions): Promise<Stopped
   // Mounts go with the namespace, the devices of raw volumes do not.
   if (IS_LINUX && process.geteuid?.() === 0)
     await detachDevices(commandRunner(), directory.volumes);
-  await takeContextsOut(directory);
+  if (!isRestart) await takeContextsOut(directory);
   hideFromCaller(directory);
-  if (endAtLogin(directory) && !wipe) {
+  if (!isRestart && endAtLogin(directory) && !wipe) {
     process.stderr.write(
       'ordinal: the cluster will not start at login until you run `ordinal up` again\n',
     );

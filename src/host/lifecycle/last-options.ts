@@ -95,6 +95,10 @@ export function rememberAtLogin(directory: DataDirectory, atLogin: boolean): voi
   writeRecord(directory.lastFile, { ...last, options: { ...last.options, atLogin } });
 }
 
+export function rememberOptions(directory: DataDirectory, options: LastStart['options']): void {
+  writeRecord(directory.lastFile, { ...readLastStart(directory), options });
+}
+
 /** For a copy: its original has the addresses, and is what starts at login. */
 export function rememberForCopy(directory: DataDirectory, { options }: LastStart): void {
   const { atLogin: _, ...others } = options;

@@ -25,6 +25,7 @@ import {
   readLayer,
   readTree,
   syncLayers,
+  adoptLayer,
 } from './layer-store.ts';
 import { applyLayer, DEFAULT_ATTRIBUTES, DirectoryNode, formatListing } from './layer-tree.ts';
 import { DOWNLOADS, importsOf, removeTrees, type StoreContext } from './store-context.ts';
@@ -104,6 +105,11 @@ export class ImageImport {
     if (!(await this.hasLayer(id))) await this.#unpack(id, layer);
     else if (typeof layer.source !== 'string') layer.source.destroy();
     return id;
+  }
+
+  /** Takes over the directory of a layer that another store has written. */
+  adoptLayer(id: string, tree: string): void {
+    adoptLayer(this.#context, tree, digestName(id));
   }
 
   /** The image is there with its names from now on; after close() also when the power fails. */

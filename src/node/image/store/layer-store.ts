@@ -8,6 +8,7 @@ import {
   renameSync,
   symlinkSync,
   writeFileSync,
+  rmSync,
 } from 'node:fs';
 import { join } from 'node:path';
 import { OrdinalError, systemErrorCode } from '../../../base/errors.ts';
@@ -69,6 +70,18 @@ export function installLayer(
     if (exists) return false;
     throw error;
   }
+}
+
+/** As `installLayer`, for a whole layer directory of another store, which is not on disk yet. */
+export function adoptLayer(context: StoreContext, tree: string, name: string): void {
+  const record = readRecord<LayerRecord>(join(tree, RECORD));
+  if (!record) throw new OrdinalError('ORD_IMAGE_STORE', `the layer ${name} has no record`);
+  rmSync(join(tree, DURABLE), { force: true });
+  installLayer(context, tree, {
+    ...record,
+    name,
+    listing: readFileSync(join(tree, LISTING), 'utf8'),
+  });
 }
 
 /** The chain ids from the lowest layer up to this one. */

@@ -1,0 +1,66 @@
+// Stops processes for a moment. A shell sends the signals and continues the processes when its
+// input ends, so they go on even if this command is killed.
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { partsOf } from '../host/directory/copied-traces.ts';
+import type { DataDirectory } from '../host/directory/data-directory.ts';
+import type { ServerRecord } from '../host/directory/server-record.ts';
+import { isRunning } from '../host/process/known-process.ts';
+import { commandRunner } from '../node/runtime/command-runner.ts';
+import {
+  descendantPids,
+  isAlive,
+  processStat,
+  readIdentity,
+} from '../node/runtime/process-identity.ts';
+
+const SCRIPT = `trap '' PIPE HUP INT TERM
+stopped=
+while read -r pids; do
+  stopped="$stopped $pids"
+  kill -STOP $pids 2>/dev/null
+  echo
+done
+kill -CONT $stopped 2>/dev/null`;
+
+/**
+ * Runs `work` while the server changes nothing. Pods that are plain processes stop too; in a
+ * sandbox, the copy of a volume stops its writers.
+ */
+export async function whilePaused<T>(
+  directory: DataDirectory,
+  server: ServerRecord | undefined,
+  work: () => Promise<T>,
+): Promise<T> {
+  // Windows has no such signals, and no pods.
+  if (!server || process.platform === 'win32') return await work();
+  const shell = commandRunner().spawn(['sh', '-c', SCRIPT], ['pipe', 'pipe', 'ignore']);
+  const ended = once(shell, 'exit');
+  const stop = async (pids: readonly number[]) => {
+    shell.stdin!.write(`${pids.join(' ')}\n`);
+    await Promise.race([once(shell.stdout!, 'data'), ended]);
+  };
+  try {
+    if (isRunning(server.process)) await stop([server.process.pid]);
+    const known = new Set<number>();
+    // A process may have started another just before it stopped.
+    while (server.runtime === 'process') {
+      const fresh = runningPodProcesses(directory).filter((pid) => !known.has(pid));
+      if (fresh.length === 0) break;
+      for (const pid of fresh) known.add(pid);
+      await stop(fresh);
+    }
+    return await work();
+  } finally {
+    shell.stdin!.end();
+    await ended;
+  }
+}
+
+/** A pod that `ordinal break` has frozen stays so afterwards. */
+function runningPodProcesses(directory: DataDirectory): number[] {
+  return partsOf(directory, 'c')
+    .map((path) => readIdentity(join(path, 'shim')))
+    .flatMap((shim) => (shim && isAlive(shim) ? descendantPids(shim.pid) : []))
+    .filter((pid) => processStat(pid)?.state !== 'T');
+}

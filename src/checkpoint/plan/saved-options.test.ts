@@ -1,0 +1,8 @@
+import { expect, test } from 'vitest';
+import { optionsAfterLoad } from './saved-options.ts';
+
+test("a cluster takes the checkpoint's shape, and keeps its own ports and restrictions", () => {
+  const own = { port: 7000, nodes: 1, controllers: 'job', hostAccess: 'none' };
+  const saved = { port: 6443, nodes: 3, hostAccess: 'all', linkLocalAccess: 'all', auditLog: '/x' };
+  expect(optionsAfterLoad(own, saved)).toEqual({ port: 7000, nodes: 3, hostAccess: 'none' });
+});

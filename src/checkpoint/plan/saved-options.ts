@@ -1,0 +1,32 @@
+// Which options of `ordinal up` belong to a checkpoint, and which to the cluster that starts from
+// it.
+
+/** They describe the cluster. Its name, ports, logs and runtime depend on where it runs. */
+const SAVED = [
+  'nodes',
+  'layout',
+  'images',
+  'podNetwork',
+  'hostAccess',
+  'registryAccess',
+  'controllers',
+  'nodeMonitorPeriod',
+  'nodeMonitorGracePeriod',
+  'nodeStartupGracePeriod',
+  'featureGates',
+  'emulatedVersion',
+];
+
+type Options = Readonly<Record<string, unknown>>;
+
+const only = (options: Options, isWanted: (name: string) => boolean) =>
+  Object.fromEntries(Object.entries(options).filter(([name]) => isWanted(name)));
+
+export const savedOptions = (options: Options): Options =>
+  only(options, (name) => SAVED.includes(name));
+
+/** A checkpoint never gives pods access that the cluster has denied them. */
+export function optionsAfterLoad(own: Options, saved: Options): Options {
+  const denied = only(own, (name) => name.endsWith('Access') && own[name] === 'none');
+  return { ...only(own, (name) => !SAVED.includes(name)), ...savedOptions(saved), ...denied };
+}

@@ -1,0 +1,25 @@
+// Which files of `volumes/` belong in a checkpoint, and how they are copied.
+
+/** Beside a volume; see node/volume/volume-disks.ts. */
+const MARKER = /\.(growing|full|shared)$/;
+/** What is not finished, and the disks of volumes that have become directories. */
+const LEFT_OUT = /\.(new|unpacked)$/;
+
+export interface VolumeFiles {
+  /** The volumes that pods may write to, without `.disk`. */
+  readonly live: readonly string[];
+  /** Snapshots, the disks of read-only volumes, and markers. Hard links are as good as copies. */
+  readonly unchanging: readonly string[];
+}
+
+export function sortVolumeFiles(names: readonly string[]): VolumeFiles {
+  const live = new Set<string>();
+  const unchanging: string[] = [];
+  for (const name of names.filter((one) => !LEFT_OUT.test(one))) {
+    const volume = name.replace(/\.disk$/, '');
+    if (name === 'snapshots' || MARKER.test(name)) unchanging.push(name);
+    else if (!names.includes(`${volume}.shared`)) live.add(volume);
+    else if (name !== volume) unchanging.push(name);
+  }
+  return { live: [...live], unchanging };
+}

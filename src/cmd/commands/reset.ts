@@ -1,0 +1,29 @@
+// Declares the arguments and options of `ordinal reset`.
+import { Command } from 'commander';
+import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';
+import { dataDirOption, nameOption, nonEmpty, outputOption } from '../options.ts';
+import { warn } from '../until-interrupted.ts';
+import { upCommand } from './up.ts';
+
+export function resetCommand(): Command {
+  return new Command('reset')
+    .description("replace a cluster's objects and volumes with those of a checkpoint, and start it")
+    .requiredOption('--to <file>', 'a checkpoint that `ordinal save` has written', nonEmpty)
+    .addOption(nameOption())
+    .addOption(dataDirOption())
+    .addOption(outputOption())
+    .action(async (options: PlaceOptions & { to: string; output: string }) => {
+      const { resetCluster } = await import('../../checkpoint/load.ts');
+      const { kubeconfig } = await resetCluster(options.to, { ...resolvePlace(options), warn });
+      const given = {
+        name: options.name,
+        'data-dir': options.dataDir,
+        output: options.output,
+        kubeconfig,
+      };
+      const words = Object.entries(given).flatMap(([name, value]) =>
+        value ? `--${name}=${value}` : [],
+      );
+      await upCommand().parseAsync(['--detach', ...words], { from: 'user' });
+    });
+}

@@ -1,0 +1,40 @@
+// Declares the arguments and options of `ordinal save`, and prints its result.
+import { Command } from 'commander';
+import { formatBytes } from '../../api/meta/byte-size.ts';
+import { terminalLine } from '../../base/terminal-text.ts';
+import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';
+import { dataDirOption, nameOption, nonEmpty } from '../options.ts';
+import { untilInterrupted, warn } from '../until-interrupted.ts';
+
+const counted = (count: number, noun: string) => `${count} ${noun}${count === 1 ? '' : 's'}`;
+
+export function saveCommand(): Command {
+  return new Command('save')
+    .description('save a cluster with its volumes as a checkpoint, for `up --from` and `reset`')
+    .argument(
+      '<file>',
+      'the checkpoint to write; it contains the keys and Secrets of the cluster',
+      nonEmpty,
+    )
+    .addOption(nameOption())
+    .addOption(dataDirOption())
+    .option('--images', 'include the images of the pods', false)
+    .action(async (file: string, options: PlaceOptions & { images: boolean }) => {
+      const { saveCheckpoint } = await import('../../checkpoint/save.ts');
+      const { dataDir } = resolvePlace(options);
+      const how = { dataDir, withImages: options.images, signal: untilInterrupted(), warn };
+      const { bytes, volumes, imageNames, includedImages } = await saveCheckpoint(file, how);
+      const images = options.images ? ` and ${counted(includedImages, 'image')}` : '';
+      const lines = [
+        `saved the cluster with ${counted(volumes, 'volume')}${images} to ${file} (${formatBytes(bytes)})`,
+      ];
+      if (!options.images && imageNames.length > 0) {
+        lines.push(
+          terminalLine(
+            `its pods need these images, which --images would include: ${imageNames.join(', ')}`,
+          ),
+        );
+      }
+      process.stdout.write(`${lines.join('\n')}\n`, () => process.exit());
+    });
+}
