@@ -53,7 +53,8 @@ export async function saveCheckpoint(file: string, options: SaveOptions): Promis
       return await writeCheckpoint(opened, { directory, staging }, options);
     });
     options.signal.throwIfAborted();
-    writer = void opened.close();
+    writer = undefined;
+    opened.close();
     replaceFile(draft, path);
     return saved;
   } catch (cause) {

@@ -16,7 +16,7 @@ function setUp() {
   return {
     holders: () => api.list(leases).map(({ spec }) => spec?.holderIdentity),
     take: (mover: string, own = clock) => lock(site, set, { mover, clock: own, signal }),
-    async pass(ms: number) {
+    pass: async (ms: number) => {
       for (let passed = 0; passed < ms; passed += 250) {
         await settle();
         clock.advance(250);
