@@ -10,7 +10,7 @@ import { groupKindOf, isClaim, isKept, isOfUser, isVolume, titleOf } from './kep
 import { namedObjects } from './operated-objects.ts';
 import { readAround, readEverything, type Reading } from './read-objects.ts';
 import { readRollouts } from './rollouts.ts';
-import type { SetName } from './set-name.ts';
+import { otherKindHint, type SetName } from './set-name.ts';
 import { isMemberClaim, isSet } from './set-objects.ts';
 
 /** Annotations that `ordinal move` writes on the sets at both ends. */
@@ -47,7 +47,7 @@ export async function backupObjects(
   const objects = select([...candidates, ...rollouts.objects]).filter((one) => !isMoved(one));
   if (named && objects.length === 0) {
     const message = `there is no ${named.kind} ${named.name} in namespace ${named.namespace}`;
-    const action = `see \`kubectl get ${named.kind.toLowerCase()} -A\``;
+    const action = (await otherKindHint(cluster.client, named)) ?? `see \`kubectl get ${named.kind.toLowerCase()} -A\``;
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
   const movedSets = moved.map(({ set, reason, action }) => {

@@ -36,7 +36,7 @@ export async function backUpWithoutSnapshots(
   for (const set of new Set(users.map((user) => user.set))) {
     if (!set || users.filter((user) => user.set === set).length < 2) continue;
     work.warn(
-      `the volumes of ${set.kind} ${keyOf(set)} are not from one moment: its members are copied one after the other`,
+      `warning: the volumes of ${set.kind} ${keyOf(set)} are not from one moment: its members are copied one after the other`,
     );
   }
   for (let left = claims; left.length > 0;) {

@@ -31,7 +31,7 @@ export async function restoreObjects(
   cluster: OpenCluster,
   { backup, wanted: all, ignorePlacement, owners = [] }: ObjectsRestore,
   work: Work,
-): Promise<{ made: number; kept: number }> {
+): Promise<{ made: number; kept: number; volumes: number }> {
   const { client } = cluster;
   const wanted = all.filter(({ skipped }) => !skipped);
   refuseConflicts(await conflictsOf(cluster, wanted, backup.name));
@@ -59,7 +59,7 @@ export async function restoreObjects(
   reportOmissions(all, maker.differing, work);
   const { left } = queue;
   const made = [...new Set([...maker.created, ...filled])].filter((one) => !left.has(one)).length;
-  if (left.size === 0) return { made, kept: wanted.length - made };
+  if (left.size === 0) return { made, kept: wanted.length - made, volumes: [...filled].length };
   for (const [object, reason] of left) work.warn(`not restored: ${titleOf(object)}: ${reason}`);
   throw incomplete(left, { total: wanted.length, cause: [...failures.values()][0] });
 }

@@ -9,7 +9,7 @@ import { isRestoredWith, namedObjects, ownerOfSets, renameOperated } from './ope
 import type { ReadBackup } from './read-backup.ts';
 import { inNamespace, renameSet } from './renamed-objects.ts';
 import { versionsOf } from './rollouts.ts';
-import type { SetName } from './set-name.ts';
+import { kindHint, withOtherKind, type SetName } from './set-name.ts';
 import { isRevision, isSet } from './set-objects.ts';
 
 export interface Choice {
@@ -41,7 +41,9 @@ export function selectObjects(backup: ReadBackup, choice: Choice): Wanted[] {
   const found = set ? namedObjects(backup.objects, set) : backup.objects;
   if (found.length === 0) {
     const what = set ? `no ${set.kind} ${set.name} of namespace ${set.namespace}` : 'no objects';
-    throw new OrdinalError('ORD_BACKUP_WHAT', `the backup ${backup.name} contains ${what}`);
+    const other = set && withOtherKind(set);
+    const hint = other && namedObjects(backup.objects, other).length > 0 ? { action: kindHint(other) } : {};
+    throw new OrdinalError('ORD_BACKUP_WHAT', `the backup ${backup.name} contains ${what}`, hint);
   }
   // Backups of earlier versions have the PVCs of generic ephemeral volumes.
   let originals = found.filter((object) => !isRevision(object) && !isRecreated(object));

@@ -31,6 +31,8 @@ export interface RestoreResult {
   readonly made: number;
   /** How many objects already existed. */
   readonly kept: number;
+  /** How many of the created PVCs were filled with data. */
+  readonly volumes: number;
 }
 
 /**
@@ -49,7 +51,7 @@ export async function restore(
   if (set && ordinal !== undefined) {
     const own = setOfMember(backup, set, ordinal);
     const member = await restoreMember(cluster, backup, { set: own, ordinal, ...work });
-    return { backup: backup.name, member, made: 0, kept: 0 };
+    return { backup: backup.name, member, made: 0, kept: 0, volumes: 0 };
   }
   const wanted = selectObjects(backup, { ...options, set });
   const ignorePlacement = options.ignorePlacement === true;

@@ -388,6 +388,10 @@ export const ERRORS_BY_TOPIC = {
       remedy:
         'Check the name, the namespace and your RBAC permissions. Specify the backup by name if the message lists several.',
     },
+    ORD_FORBIDDEN: {
+      cause: 'The API server refused a request of `backup`, `restore` or `move`: RBAC, a policy or a quota forbids it.',
+      remedy: 'Grant the permission that the message names, or change the policy or quota. Then run the command again.',
+    },
     ORD_HELPER_POD: {
       cause: 'The pod that copies volume data was rejected or cannot start.',
       remedy:
@@ -433,7 +437,7 @@ export const ERRORS_BY_TOPIC = {
     ORD_VERIFY_ISOLATION: {
       cause: 'The copy that `--verify` starts would not be isolated from the original.',
       remedy:
-        'Verify in a cluster that enforces NetworkPolicies, or add `--without-isolation` in one that cannot reach the original.',
+        'Verify in a cluster that enforces NetworkPolicies. Add `--without-isolation` only if the copy cannot reach the original or never connects to it.',
     },
     ORD_VOLUME_DATA: {
       cause:

@@ -20,11 +20,13 @@ export async function adopt(set: string, options: ClusterOptions): Promise<void>
   const { client, namespace } = openCluster(options);
   const adopted = await adoptSet({ client, clock: systemClock, namespace, name, from });
   process.stdout.write(`${name} is now of kind ${adopted.kind}; its pods keep running\n`);
+  const [before, after] = from === 'StatefulSet' ? ['sts', 'oset'] : ['oset', 'sts'];
+  process.stdout.write(`Change ${before}/${name} to ${after}/${name} in scripts and CronJobs, such as backups.\n`);
   const warning = helmWarning(adopted, from);
-  if (warning !== undefined) process.stderr.write(`ordinal: ${warning}\n`);
+  if (warning !== undefined) process.stderr.write(`ordinal: warning: ${warning}\n`);
 }
 
-/** Helm makes again what its chart has: a second set of the old kind, whose pods can't be made. */
+/** Helm would recreate the set with its old kind, and that set could not create its pods. */
 export function helmWarning(
   { apiVersion, kind, metadata }: AnySet,
   from: AdoptOptions['from'],
@@ -32,18 +34,17 @@ export function helmWarning(
   const release = metadata.annotations?.['meta.helm.sh/release-name'];
   const isHelms = metadata.labels?.['app.kubernetes.io/managed-by'] === 'Helm';
   if (release === undefined && !isHelms) return undefined;
-  const whose =
-    release === undefined
-      ? 'the set is managed by Helm'
-      : `the set belongs to the Helm release ${release}`;
-  const wanted = `apiVersion: ${apiVersion} and kind: ${kind}`;
-  const another = from === 'OrdinalSet' ? 'an OrdinalSet' : 'a StatefulSet';
-  const upgrade = `and the next upgrade will create ${another} beside it unless the chart has ${wanted}`;
-  const warning = `${whose}, ${upgrade}`;
-  if (from === 'OrdinalSet') return warning;
+  const whose = release === undefined ? 'The Helm release' : `Helm release ${release}`;
+  const change = `Change the chart to apiVersion: ${apiVersion} and kind: ${kind}`;
+  if (from === 'OrdinalSet') {
+    return (
+      `${whose} still describes an OrdinalSet. ${change}, or omit \`--post-renderer ordinal\` ` +
+      'from now on. Otherwise the next upgrade creates an OrdinalSet beside this set.'
+    );
+  }
   return (
-    `${warning}; for a chart that you cannot change, pass \`--post-renderer ordinal\` to every ` +
-    'upgrade, because one without it deletes the set (see `ordinal post-render --help`)'
+    `${whose} still describes a StatefulSet. ${change}, or pass \`--post-renderer ordinal\` to ` +
+    'every later upgrade. Once you have used it, an upgrade without it deletes the set and stops all pods.'
   );
 }
 

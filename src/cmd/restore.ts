@@ -51,9 +51,9 @@ export async function restoreFrom(
   const cluster = openCluster(options);
   if (options.plan) return await printPlan(cluster, wanted);
   if (options.verify) return await verify(cluster, wanted);
-  const { backup, member, made, kept } = await restore(cluster, wanted);
+  const { backup, member, made, kept, volumes } = await restore(cluster, wanted);
   const existing = kept === 0 ? '' : `; ${kept} already existed`;
-  const what = member === undefined ? `${made} objects` : `the data of ${member}`;
+  const what = member === undefined ? `${made} objects and ${count(volumes, 'volume')}` : `the data of ${member}`;
   print(`restored ${what} of ${backup}${existing}\n`);
 }
 

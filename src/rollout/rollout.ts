@@ -1,5 +1,6 @@
 // Follows and changes the rollout of a StatefulSet or an OrdinalSet, on any cluster.
 import type { ControllerRevision } from '../api/generated/types.ts';
+import { helmReleaseOf, helmRollbackText } from '../api/meta/helm-release.ts';
 import { controllerOf, nameOf, namespaceOf, uidOf } from '../api/meta/object.ts';
 import { isConflict, StatusError } from '../api/meta/status-error.ts';
 import type { AnySet } from '../api/ordinal/any-set.ts';
@@ -37,7 +38,7 @@ export interface RolloutTarget {
 interface Change {
   readonly patch?: SetPatch;
   readonly report: string;
-  readonly warning?: string | undefined;
+  readonly warnings?: readonly (string | undefined)[];
 }
 
 const POLL_MS = 250;
@@ -139,11 +140,20 @@ export function undo(target: RolloutTarget, number: number | undefined): Promise
       `the last rollout of ${revision} failed: ${failure}; ` +
         `to choose another revision, run \`${others}\` and use --to-revision`;
     if (hasTemplateOf(set, wanted)) {
-      return { report: `already has the template of ${revision}`, warning };
+      return { report: `already has the template of ${revision}`, warnings: [warning] };
     }
     const report = `rollback to ${revision} requested${manualNote(set)}`;
-    return { patch: undoPatch(set, wanted), report, warning };
+    return { patch: undoPatch(set, wanted), report, warnings: [warning, helmWarning(set)] };
   });
+}
+
+function helmWarning(set: AnySet): string | undefined {
+  const release = helmReleaseOf(set);
+  if (release === undefined) return undefined;
+  return (
+    `Helm release ${release} does not record this rollback. Prefer ${helmRollbackText(set, release)}. ` +
+    'The next `helm upgrade` may need --force-conflicts.'
+  );
 }
 
 /** Why the last rollout of the revision failed, if it did. */
@@ -178,12 +188,12 @@ async function change(
   for (let conflicts = 0; ; conflicts++) {
     const set = await readSet(target);
     assertAtHome(target, set);
-    const { patch, report, warning } = await decide(set);
+    const { patch, report, warnings = [] } = await decide(set);
     try {
       const options = { signal, fieldManager: 'ordinal-rollout' };
       const api = client.resource(resource);
       if (patch) await api.patch({ namespace, name }, atVersionOf(set, patch), options);
-      if (warning) target.warn(warning);
+      for (const warning of warnings) if (warning) target.warn(warning);
       return report;
     } catch (error) {
       if (!isConflict(error) || conflicts >= CONFLICTS_MAX) throw error;

@@ -9,6 +9,7 @@ import { controllerReference } from '../../src/api/meta/object.ts';
 import { ordinalSetDefinition } from '../../src/api/ordinal/ordinalset-definition.ts';
 import { customResourceDefinitions } from '../../src/api/other-resources.ts';
 import { startControlPlane } from '../../src/testing.ts';
+import { undo } from '../../src/rollout/rollout.ts';
 import { adoptSet } from '../../src/controllers/statefulset/adopt-set.ts';
 import { useCluster } from './control-plane.ts';
 import { createRunningSet } from './running-set.ts';
@@ -90,6 +91,36 @@ test('OS-504: who applied a set goes on with its manifest, and can take out fiel
   });
   await adoptSet({ client: cluster.client, clock, ...name, from: 'OrdinalSet' });
   expect((await apply(statefulSets, manifest(statefulSets, 0))).spec?.replicas).toBe(0);
+});
+
+test('OS-108: several managers share a pod template, also after an undo', async () => {
+  const name = { namespace: await cluster.namespace('shared'), name: 'web' };
+  const api = cluster.client.resource(ordinalSets);
+  const apply = async (fieldManager: string, spec: object) => {
+    const body = { apiVersion: groupVersion(ordinalSets), kind: 'OrdinalSet', metadata: name, spec };
+    const set = await api.patch(name, { type: 'apply', body }, { fieldManager });
+    const observed = async () => (await api.get(name)).status?.observedGeneration;
+    await cluster.eventually(observed, set.metadata.generation);
+    return set.spec?.template.spec?.containers;
+  };
+  const pod = { name: 'POD', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } };
+  const release = async (value: string) => {
+    const env = [pod, pod, { name: 'VERSION', value }];
+    const containers = [{ name: 'db', image: 'db:1', env, ports: [{ containerPort: 80 }] }];
+    const template = { metadata: { labels: { app: 'web' } }, spec: { containers } };
+    return await apply('helm', { replicas: 0, selector: { matchLabels: { app: 'web' } }, template });
+  };
+  await release('1');
+  const resources = { limits: { memory: '1Gi' } };
+  const containers = [{ name: 'db', resources }, { name: 'sidecar', image: 'sidecar:1' }];
+  await apply('other', { template: { spec: { containers } } });
+  const good = await release('1');
+  expect(good).toMatchObject([{ image: 'db:1', resources }, { name: 'sidecar' }]);
+  await release('2');
+  const { signal } = new AbortController();
+  await undo({ client: cluster.client, clock, resource: ordinalSets, ...name, signal, warn() {} }, undefined);
+  expect((await api.get(name)).spec?.template.spec?.containers).toEqual(good);
+  expect(await release('1')).toEqual(good);
 });
 
 test('OS-503: what a StatefulSet can not do is not lost silently', async () => {

@@ -57,6 +57,24 @@ it('OS-106: a set that was stored without that schema has the same templates wit
   expect(templatesOf(served)).toEqual(templatesOf(stored));
 });
 
+it('OS-108: only lists in which a pod may not repeat a key are merged by key', () => {
+  const keyed = new Set<string>();
+  JSON.stringify(schema.properties?.['spec']?.properties?.['template'], (name, value: unknown) => {
+    if ((value as typeof schema)['x-kubernetes-list-type']) keyed.add(name);
+    return value;
+  });
+  expect([...keyed].toSorted()).toEqual([
+    'containers',
+    'initContainers',
+    'resourceClaims',
+    'schedulingGates',
+    'topologySpreadConstraints',
+    'volumeDevices',
+    'volumeMounts',
+    'volumes',
+  ]);
+});
+
 it('OS-106: the CRD fits twice into the annotation that kubectl apply writes', () => {
   expect(JSON.stringify(definition).length).toBeLessThan(128 * 1024);
 });

@@ -51,9 +51,10 @@ function specField(): Field {
   );
   return object({
     replicas: defaulted(count('The number of members.'), 1),
-    selector: required(
-      labelSelector('Selects the pods. It must match the labels of the template.').schema,
-    ),
+    selector: required({
+      ...labelSelector('Selects the pods. It must match the labels of the template.').schema,
+      'x-kubernetes-map-type': 'atomic',
+    }),
     serviceName: text('The headless Service that gives the pods their DNS names.'),
     template: required({
       description: 'The template of the pods, as in a StatefulSet.',

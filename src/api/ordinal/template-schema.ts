@@ -1,9 +1,11 @@
 // The schemas of pod and claim templates (OS-106). They name every field, so that the API server
-// reports unknown ones and `kubectl explain` finds them. They check nothing but types and add no
-// defaults: the controller does both as for a StatefulSet, and stored sets keep their revisions.
+// reports unknown ones and `kubectl explain` finds them. They check only types and list keys, and
+// add no defaults: the controller does both as for a StatefulSet, and stored sets keep their
+// revisions. Server-side apply merges them as it does in a StatefulSet (OS-108).
 import summaries from '../generated/template-docs.json' with { type: 'json' };
 import type { JSONSchemaProps } from '../generated/types.ts';
 import { holdsQuantity } from '../meta/go-shape.ts';
+import { associativeLists, atomicExceptions, atomicMaps, atomicTypes } from '../meta/merge-keys.ts';
 import { builtinTypes, type Scalar, type TypeRef } from '../meta/type-model.ts';
 
 const ANY = { 'x-kubernetes-preserve-unknown-fields': true };
@@ -27,6 +29,18 @@ const NOT_SPELLED_OUT = new Set([
   'ObjectMeta.ownerReferences',
 ]);
 
+/**
+ * A pod may repeat a key in these lists, but a custom resource may not in a list of type `map`.
+ * They stay atomic, as do the lists of type `set`, so that a StatefulSet's manifest is accepted.
+ */
+const KEYS_MAY_REPEAT = new Set([
+  'Container.env',
+  'Container.ports',
+  'PodSpec.hostAliases',
+  'PodSpec.imagePullSecrets',
+  'ResourceRequirements.claims',
+]);
+
 const DESCRIPTIONS: Readonly<Record<string, string | undefined>> = summaries;
 
 /** The schema of a built-in type. */
@@ -34,11 +48,25 @@ export function templateSchema(typeName: string): JSONSchemaProps {
   const fields = [...(builtinTypes.type(typeName)?.fields.values() ?? [])];
   const properties = fields.map(({ name, type }) => {
     const place = `${typeName}.${name}`;
-    const schema = NOT_SPELLED_OUT.has(place) ? ANY : schemaOf(type, holdsQuantity(typeName, name));
+    const schema = NOT_SPELLED_OUT.has(place) ? ANY : withMergeType(schemaOf(type, holdsQuantity(typeName, name)), place, type);
     const description = DESCRIPTIONS[place];
     return [name, description === undefined ? schema : { description, ...schema }];
   });
   return { type: 'object', properties: Object.fromEntries(properties) };
+}
+
+function withMergeType(schema: JSONSchemaProps, place: string, type: TypeRef): JSONSchemaProps {
+  const keys = KEYS_MAY_REPEAT.has(place) ? undefined : associativeLists.get(place);
+  if (keys && type.form === 'list') {
+    // A pod is invalid without these keys, so requiring them rejects no working set.
+    const items = { ...schemaOf(type.item, false), required: [...keys] };
+    return { ...schema, items, 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': [...keys] };
+  }
+  const isAtomic =
+    type.form === 'object'
+      ? atomicTypes.has(type.name) && !atomicExceptions.has(place)
+      : atomicMaps.has(place);
+  return isAtomic ? { ...schema, 'x-kubernetes-map-type': 'atomic' } : schema;
 }
 
 function schemaOf(type: TypeRef, isQuantity: boolean): JSONSchemaProps {

@@ -221,6 +221,6 @@ const failed = ({ name }: ReadBackup, reason: string) =>
 function notIsolated(reason: string): OrdinalError {
   const message = `the copy would not be isolated from the original: ${reason}`;
   const action =
-    'add --without-isolation if the application never contacts its peers, or in a cluster that cannot reach the original';
+    'add --without-isolation only if the copy cannot reach the original or never connects to it';
   return new OrdinalError('ORD_VERIFY_ISOLATION', message, { action });
 }

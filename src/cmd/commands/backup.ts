@@ -38,7 +38,8 @@ export function backupCommand(): Command {
     )
     .action(async (target: string, set: string | undefined, options: BackupCommandOptions) => {
       const { backupTo } = await import('../backup.ts');
-      process.exit(await backupTo(target, set, options));
+      const { explainForbidden } = await import('../forbidden.ts');
+      process.exit(await backupTo(target, set, options).catch(explainForbidden));
     });
 }
 

@@ -36,7 +36,8 @@ export function moveCommand(): Command {
     .addOption(durationOption('--timeout', 'how long to wait for any single step', '10m'))
     .action(async (set: string, options: MoveCommandOptions) => {
       const { moveSet } = await import('../move/move.ts');
-      await moveSet(set, options);
+      const { explainForbidden } = await import('../forbidden.ts');
+      await moveSet(set, options).catch(explainForbidden);
       process.exit();
     });
 }

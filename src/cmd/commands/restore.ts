@@ -66,7 +66,8 @@ export function restoreCommand(): Command {
     )
     .action(async (source: string, set: string | undefined, options: RestoreCommandOptions) => {
       const { restoreFrom } = await import('../restore.ts');
-      await restoreFrom(source, set, options);
+      const { explainForbidden } = await import('../forbidden.ts');
+      await restoreFrom(source, set, options).catch(explainForbidden);
       process.exit();
     });
 }

@@ -18,6 +18,7 @@ import { explainOthers } from './explain-others.ts';
 import { explainService } from './kinds/explain-service.ts';
 import { explainSet } from './explain-set.ts';
 import type { Facts } from './facts.ts';
+import { withHelmRemedies } from './helm-remedies.ts';
 import { SEVERITIES, type Explained } from './reason.ts';
 
 /** Causes before what they cause: in this order objects that are equally bad are told of. */
@@ -47,7 +48,8 @@ interface KindRow {
 const row = <T extends KubernetesObject>(
   objects: (facts: Facts) => readonly T[] | undefined,
   explain: (object: T, facts: Facts) => Explained,
-): KindRow => ({ objects, explain });
+): KindRow => ({
+ objects, explain: (object: T, facts) => withHelmRemedies(object, explain(object, facts)) });
 
 const setRow = (kind: AnySet['kind']) =>
   row(({ sets }) => sets?.filter((set) => set.kind === kind), explainSet);

@@ -5,7 +5,7 @@ import { explainCrash, shortened } from './explain-crash.ts';
 import { newestEvent, newestWarning, type Facts } from './facts.ts';
 import { kubectl, kubectlWords, logsCommand, nameWord } from './command.ts';
 import { suspectMachine } from './plain-process.ts';
-import { containerOf, otherPort, probeCause, probeFailure } from './failed-probe.ts';
+import { containerOf, otherPort, probeCause, probeFailure, probeTarget } from './failed-probe.ts';
 import { makeReason, type Reason } from './reason.ts';
 
 /** One reason for each container that is in trouble; the pod's own when none is. */
@@ -156,7 +156,7 @@ function explainProbe(pod: Pod, { name, state, started }: ContainerStatus, facts
   const cause =
     probeCause(shortened(said ?? ''), port) || (command ? `it runs ${shortened(command)}` : '');
   return makeReason('ProbeFails', {
-    message: `the ${probe} probe of container ${name} has not succeeded${cause && `: ${cause}`}`,
+    message: `the ${probe} probe of container ${name} has not succeeded${probeTarget(pod, name, probe)}${cause && `: ${cause}`}`,
     since: state?.running?.startedAt,
     opens:
       `${port ? `${port.remedy}, or ` : ''}check why the ` +

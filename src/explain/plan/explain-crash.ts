@@ -3,7 +3,7 @@ import type { ContainerStatus, Pod } from '../../api/generated/types.ts';
 import { goDurationMs } from '../../api/meta/go-duration.ts';
 import { formatTime, parseTime } from '../../base/pure/time.ts';
 import { suspectedClaims } from './explain-full-volume.ts';
-import { containerOf, deadlyProbe, otherPort, probeCause } from './failed-probe.ts';
+import { containerOf, deadlyProbe, otherPort, probeCause, probeTarget } from './failed-probe.ts';
 import { logKey, type Facts } from './facts.ts';
 import { kubectl, logsCommand } from './command.ts';
 import { makeReason, type Reason } from './reason.ts';
@@ -67,7 +67,7 @@ export function howItEnded(pod: Pod, status: ContainerStatus, facts: Facts): str
   const deadly = deadlyProbe(pod, status, facts);
   if (deadly) {
     const cause = probeCause(shortened(deadly.said), otherPort(pod, status.name, deadly));
-    return `was killed because its ${deadly.probe} probe failed${cause && `: ${cause}`}`;
+    return `was killed because its ${deadly.probe} probe failed${probeTarget(pod, status.name, deadly.probe)}${cause && `: ${cause}`}`;
   }
   const said = message.trim() || (lastLinesOf(pod, status, facts).lastLines?.at(-1) ?? '');
   return `exited with code ${exitCode ?? '?'}${said && `: ${shortened(said)}`}`;
@@ -87,7 +87,11 @@ export function lastLinesOf(
   return last.length > 0 ? { lastLines: last.map((line) => cut(line.trimEnd())) } : {};
 }
 
-const cut = (line: string) => (line.length > MESSAGE_MAX ? `${line.slice(0, MESSAGE_MAX)}…` : line);
+/** Removes the middle of a long line, because an error has its cause at the end. */
+function cut(line: string): string {
+  if (line.length <= MESSAGE_MAX) return line;
+  return `${line.slice(0, MESSAGE_MAX / 2)} … ${line.slice(-MESSAGE_MAX / 2)}`;
+}
 
 /** What programs say whose fault lies outside of them, and what helps. */
 const OUTSIDE: readonly [RegExp, (suspects: () => string[]) => string][] = [

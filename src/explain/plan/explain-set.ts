@@ -3,6 +3,7 @@
 import type { Pod } from '../../api/generated/types.ts';
 import { type AnySet, isDivided } from '../../api/ordinal/any-set.ts';
 import { findCondition } from '../../api/meta/conditions.ts';
+import { helmReleaseOf, helmRollbackText } from '../../api/meta/helm-release.ts';
 import { nameOf, namespaceOf } from '../../api/meta/object.ts';
 import { faultsOf } from '../../api/ordinal/ordinalset-validation.ts';
 import {
@@ -23,6 +24,7 @@ import { explainPod, stateOf, stateSince } from './explain-pod.ts';
 import { explainSetService } from './explain-set-service.ts';
 import { explainWhole } from './explain-whole.ts';
 import type { Facts } from './facts.ts';
+import { withHelmRemedies } from './helm-remedies.ts';
 import { explainDivided } from './kinds/explain-divided.ts';
 import { mergeMembers } from './merge-members.ts';
 import { explainReplacement, isStuck } from './replacement.ts';
@@ -37,7 +39,13 @@ import { kubectl } from './command.ts';
 import { placesOf } from '../../controllers/statefulset/plan/places.ts';
 
 /** All members with what they wait for; pure. */
-export function explainSet(set: AnySet, facts: Facts): Explained & { readonly isSettled: boolean } {
+export function explainSet(set: AnySet, facts: Facts): ExplainedSet {
+  return withHelmRemedies(set, explainMembers(set, facts));
+}
+
+type ExplainedSet = Explained & { readonly isSettled: boolean };
+
+function explainMembers(set: AnySet, facts: Facts): ExplainedSet {
   const faults = [...faultsOf(set), ...(set.kind === 'OrdinalSet' ? claimFaults(set, facts) : [])];
   if (faults.length > 0) return explainInvalid(set, faults, facts);
   if (isDivided(set)) return explainDivided(set, facts);
@@ -79,10 +87,12 @@ export function explainSet(set: AnySet, facts: Facts): Explained & { readonly is
 }
 
 /** The members have the cause, so the failure of the rollout as a whole is only a note. */
-function notesOnFailure({ status }: AnySet): { notes?: string[] } {
-  const progress = findCondition(status?.conditions, 'Progressing');
+function notesOnFailure(set: AnySet): { notes?: string[] } {
+  const progress = findCondition(set.status?.conditions, 'Progressing');
   if (progress?.reason !== 'ProgressDeadlineExceeded') return {};
-  const remedy = 'fix the cause, or roll back with `ordinal rollout undo`';
+  const release = helmReleaseOf(set);
+  const rollback = release ? helmRollbackText(set, release) : '`ordinal rollout undo`';
+  const remedy = `fix the cause, or roll back with ${rollback}`;
   return { notes: [`the rollout has failed, because ${progress.message}; ${remedy}`] };
 }
 

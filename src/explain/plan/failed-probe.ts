@@ -87,3 +87,11 @@ export function probeCause(said: string, port: OtherPort | undefined): string {
   if (!port) return said;
   return said === '' ? port.text : `${port.text}; ${said}`;
 }
+
+/** ` (GET /ready on port 8080)`; empty for a probe that runs a command. */
+export function probeTarget(pod: Pod, name: string, probe: ProbeName): string {
+  const { httpGet, tcpSocket, grpc } = containerOf(pod, name)?.[`${probe}Probe`] ?? {};
+  if (httpGet) return ` (GET ${httpGet.path ?? '/'} on port ${httpGet.port})`;
+  if (tcpSocket) return ` (TCP port ${tcpSocket.port})`;
+  return grpc ? ` (gRPC port ${grpc.port})` : '';
+}

@@ -225,15 +225,18 @@ function storageClassNote({ field }: FieldChange, { kind }: AnySet): string | un
   );
 }
 
+/** A note that begins with this is printed before the rest of the forecast. */
+export const WARNING = 'Warning: ';
+
 /** After `ordinal adopt`, a manifest or a chart may still have the previous kind. */
 function notesOnOtherKind(wanted: AnySet, { pods }: Facts): string[] {
   const other = wanted.kind === 'OrdinalSet' ? 'StatefulSet' : 'OrdinalSet';
   const owners = pods.map(controllerOf);
   if (!owners.some((owner) => owner?.kind === other && owner.name === nameOf(wanted))) return [];
   return [
-    `The ${other} ${nameOf(wanted)} already owns pods with these names, so the new set cannot ` +
-      'create them. Helm and tools that prune would delete the running set. Correct the kind ' +
-      'in the manifest, or convert the set with `ordinal adopt` first.',
+    `${WARNING}Helm and tools that prune would delete the running ${other} ${nameOf(wanted)}. ` +
+      'It already owns pods with these names, so the new set cannot create them. Correct the ' +
+      'kind in the manifest, or convert the set with `ordinal adopt` first.',
   ];
 }
 

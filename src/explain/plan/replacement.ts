@@ -1,13 +1,13 @@
 // The oldest wound of StatefulSets: a pod that is not ready is not replaced when its template is
 // corrected, because the set waits for this very pod. Whether that is so is asked of the engine.
 import type { Pod } from '../../api/generated/types.ts';
-import { nameOf } from '../../api/meta/object.ts';
+import { controllerOf, nameOf } from '../../api/meta/object.ts';
 import { revisionForNewPod } from '../../controllers/statefulset/plan/new-pod.ts';
 import { ordinalOf, revisionOf } from '../../controllers/statefulset/plan/identity.ts';
 import { plan } from '../../controllers/statefulset/plan/plan.ts';
 import type { Snapshot, Wait } from '../../controllers/statefulset/plan/snapshot.ts';
 import { podObject } from '../../controllers/statefulset/plan/waits.ts';
-import { kubectl, kubectlWords, wordsFor } from './command.ts';
+import { kubectl, wordsFor } from './command.ts';
 import { makeReason, type Reason, type Step } from './reason.ts';
 
 const STUCK = 'StuckRollout';
@@ -43,14 +43,14 @@ export const isStuck = ({ reason }: Reason) => reason === STUCK;
 function stepsAfter(pod: Pod, snapshot: Snapshot): Step[] {
   const { set, revisions } = snapshot;
   const { current, update } = revisions;
-  // kubectl can't undo the rollout of a custom kind.
   const isRolling =
-    set.kind === 'StatefulSet' &&
     nameOf(current) !== nameOf(update) &&
     revisionOf(pod) === nameOf(update);
-  const undo = {
+  // kubectl cannot undo the rollout of a custom kind.
+  const program = set.kind === 'StatefulSet' ? 'kubectl' : 'ordinal';
+  const undo: Step = {
     how: 'or roll back to the previous template:',
-    commands: [kubectlWords('rollout', 'undo', ...wordsFor(set))],
+    commands: [{ program, args: ['rollout', 'undo', ...wordsFor(set)] }],
   };
   const deletion = {
     how:
@@ -59,7 +59,9 @@ function stepsAfter(pod: Pod, snapshot: Snapshot): Step[] {
     commands: [kubectl('delete', pod)],
   };
   const needsHand = holdsItself(pod, withNextTemplate(snapshot));
-  return [...(isRolling ? [undo] : []), ...(needsHand ? [deletion] : [])];
+  // An operator would restore its template.
+  const canUndo = isRolling && !controllerOf(set);
+  return [...(canUndo ? [undo] : []), ...(needsHand ? [deletion] : [])];
 }
 
 /** True when the pod would come back from another template than it has. */

@@ -8,6 +8,7 @@ import { isControlledBy, type Json } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { templateAtRevision } from '../../controllers/statefulset/plan/revisions.ts';
 import { dataText, sortRevisions } from '../../workload/plan/revision-data.ts';
+import { asWritten } from './as-written.ts';
 
 export interface SetPatch {
   readonly type: 'merge' | 'json';
@@ -25,8 +26,17 @@ export function restartPatch(time: string): SetPatch {
   return merge({ spec: { template: { metadata: { annotations } } } });
 }
 
+/** It changes only the fields that differ, so that the others keep their field managers. */
 export function undoPatch(set: AnySet, revision: ControllerRevision): SetPatch {
-  const value = templateAtRevision(set, revision);
+  const wanted = templateAtRevision(set, revision);
+  const written = set.spec?.template;
+  const minimal = asWritten(
+    withDefaults(wanted) as Json,
+    written as Json,
+    withDefaults(written) as Json,
+  ) as PodTemplateSpec | undefined;
+  // A default may depend on a field that changes, as imagePullPolicy does on the image.
+  const value = normalText(minimal) === normalText(wanted) ? minimal : wanted;
   return { type: 'json', body: [{ op: 'replace', path: '/spec/template', value }] };
 }
 
@@ -50,17 +60,19 @@ export function hasTemplateOf(set: AnySet, revision: ControllerRevision): boolea
   return normalText(set.spec?.template) === normalText(templateAtRevision(set, revision));
 }
 
+const normalText = (template?: PodTemplateSpec) => dataText(withDefaults(template));
+
 /** An OrdinalSet stores its template as written, but revisions have the defaults filled in. */
-function normalText(template: PodTemplateSpec = {}): string {
+function withDefaults(template: PodTemplateSpec = {}): PodTemplateSpec {
   try {
     const written = { apiVersion: 'v1', kind: 'PodTemplate', metadata: {}, template };
     const { object, problems } = decodeObject(written as unknown as Json, { type: 'PodTemplate' });
-    if (problems.length > 0) return dataText(template);
+    if (problems.length > 0) return template;
     const filled = structuredClone(object['template'] ?? {}) as PodTemplateSpec;
     templateDefaults(filled);
-    return dataText(filled);
+    return filled;
   } catch (error) {
-    if (error instanceof DecodeError) return dataText(template);
+    if (error instanceof DecodeError) return template;
     throw error;
   }
 }

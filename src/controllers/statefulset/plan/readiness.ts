@@ -65,6 +65,8 @@ export function withReadiness(
   return { ...status, conditions: [...others, ...summary] };
 }
 
+const SEE_WHY = '`ordinal why` names the pod that the set is waiting for';
+
 const READY = { status: 'True', reason: 'Ready', message: 'all members are available' };
 
 /** Why the set is not ready. Messages have no counts: each change would be written at once. */
@@ -78,10 +80,10 @@ function obstacleOf(set: AnySet, status: AnySetStatus, failure: string | undefin
   // The message of `Updating` changes with each pod, so only `Progressing` has it.
   const lasting = reason === 'Updating' ? undefined : message;
   if (!isSettled)
-    return { reason, message: lasting ?? 'not all members are up to date and ready yet' };
+    return { reason, message: lasting ?? `not all members are up to date and ready yet; ${SEE_WHY}` };
   const { count } = placesOf(set);
   if ((status.availableReplicas ?? 0) < count) {
-    return { reason: 'MembersUnavailable', message: 'some members are not available' };
+    return { reason: 'MembersUnavailable', message: `some members are not available; ${SEE_WHY}` };
   }
   if (status.unverifiedMembers !== undefined) {
     return { reason: 'Verifying', message: 'hooks.verify has yet to succeed in some members' };

@@ -89,7 +89,7 @@ function goesOn(job: Job, living: readonly Pod[]): Reason {
 function explainFailure(job: Job, end: JobCondition, pods: readonly Pod[]): Reason {
   const { backoffLimit = 6, activeDeadlineSeconds, template } = job.spec ?? {};
   const causes: Readonly<Record<string, string>> = {
-    BackoffLimitExceeded: `it has failed more often than its backoffLimit of ${backoffLimit} allows`,
+    BackoffLimitExceeded: `its pod failed, and no retries are left (backoffLimit: ${backoffLimit})`,
     DeadlineExceeded: `it took longer than its activeDeadlineSeconds of ${activeDeadlineSeconds}`,
   };
   const isWiped = pods.length === 0 && template?.spec?.restartPolicy === 'OnFailure';

@@ -1,0 +1,16 @@
+// Adds a code and a next step to the API server's refusal of a command that copies data.
+import { isForbidden } from '../api/meta/status-error.ts';
+import { errorMessage, OrdinalError } from '../base/errors.ts';
+
+/** Admission answers with the same status, and more permissions would not help there. */
+const RBAC_DENIAL = / cannot \w+ resource "/;
+
+/** Throws OrdinalError `ORD_FORBIDDEN` for a Forbidden error, and any other error unchanged. */
+export function explainForbidden(cause: unknown): never {
+  if (!isForbidden(cause)) throw cause;
+  const message = errorMessage(cause);
+  const action = RBAC_DENIAL.test(message)
+    ? 'grant this permission, or bind the ClusterRole admin in that namespace, and run the command again; see "Permissions" in docs/guides/helper-pods.md'
+    : 'change the policy or quota that the message names, and run the command again';
+  throw new OrdinalError('ORD_FORBIDDEN', message, { action, cause });
+}
