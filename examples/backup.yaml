@@ -1,9 +1,9 @@
 # Backs up the StatefulSet `web` every night, and verifies the backup by starting a copy of the set.
-# It expects the set in the namespace `default`. Build the image with
-# `ordinal image controller --tag localhost/ordinal:backup`, and load it or push it to your registry.
+# Replace the namespace `default` everywhere, and check the lines marked CHANGE.
 apiVersion: v1
 kind: ServiceAccount
 metadata: { name: backup, namespace: default }
+imagePullSecrets: [] # CHANGE for a private registry: [{ name: SECRET }]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -57,7 +57,7 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: backup-
 subjects: [{ kind: ServiceAccount, name: backup, namespace: default }]
 ---
 # The copy runs here. The label allows the verification to empty this namespace.
-# Give it the same Pod Security labels as the namespace of the set.
+# CHANGE: add the Pod Security labels of the set's namespace.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -76,7 +76,7 @@ kind: PersistentVolumeClaim
 metadata: { name: backups, namespace: default }
 spec:
   accessModes: [ReadWriteOnce]
-  resources: { requests: { storage: 2Gi } }
+  resources: { requests: { storage: 2Gi } } # CHANGE: room for eight backups
 ---
 apiVersion: batch/v1
 kind: CronJob
@@ -101,8 +101,10 @@ spec:
             seccompProfile: { type: RuntimeDefault }
           initContainers:
             - name: backup
-              image: localhost/ordinal:backup
-              args: [backup, /backups/web/, sts/web, --keep, '7']
+              image: &image localhost/ordinal:backup # CHANGE: the controller's image
+              env: &env
+                - { name: SET, value: sts/web } # CHANGE: sts/NAME or oset/NAME
+              args: [backup, /backups/nightly/, $(SET), --keep, '7']
               resources: &resources
                 requests: { cpu: 100m, memory: 256Mi }
                 limits: { cpu: '2', memory: 1Gi }
@@ -111,17 +113,18 @@ spec:
                 capabilities: { drop: [ALL] }
               volumeMounts: [{ name: backups, mountPath: /backups }]
           containers:
-            # This needs a cluster that enforces NetworkPolicies. Elsewhere, add --without-isolation,
-            # but only if a copy of the application cannot contact the original.
+            # This needs a cluster that enforces NetworkPolicies. Add --without-isolation
+            # only if the copy cannot reach the original or never connects to it.
             - name: verify
-              image: localhost/ordinal:backup
+              image: *image
+              env: *env
               args:
                 - restore
-                - /backups/web/
-                - sts/web
+                - /backups/nightly/
+                - $(SET)
                 - --verify
                 - --new-namespace=backup-verify
-                - --run=true # replace `true` with a command that checks your data
+                - --run=true # CHANGE: a command that checks your data; `true` checks only readiness
               resources: *resources
               securityContext: *security
               volumeMounts: [{ name: backups, mountPath: /backups }]

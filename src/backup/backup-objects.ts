@@ -47,7 +47,9 @@ export async function backupObjects(
   const objects = select([...candidates, ...rollouts.objects]).filter((one) => !isMoved(one));
   if (named && objects.length === 0) {
     const message = `there is no ${named.kind} ${named.name} in namespace ${named.namespace}`;
-    const action = (await otherKindHint(cluster.client, named)) ?? `see \`kubectl get ${named.kind.toLowerCase()} -A\``;
+    const action =
+      (await otherKindHint(cluster.client, named)) ??
+      `see \`kubectl get ${named.kind.toLowerCase()} -A\``;
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
   const movedSets = moved.map(({ set, reason, action }) => {

@@ -42,7 +42,8 @@ export function selectObjects(backup: ReadBackup, choice: Choice): Wanted[] {
   if (found.length === 0) {
     const what = set ? `no ${set.kind} ${set.name} of namespace ${set.namespace}` : 'no objects';
     const other = set && withOtherKind(set);
-    const hint = other && namedObjects(backup.objects, other).length > 0 ? { action: kindHint(other) } : {};
+    const hint =
+      other && namedObjects(backup.objects, other).length > 0 ? { action: kindHint(other) } : {};
     throw new OrdinalError('ORD_BACKUP_WHAT', `the backup ${backup.name} contains ${what}`, hint);
   }
   // Backups of earlier versions have the PVCs of generic ephemeral volumes.

@@ -57,7 +57,8 @@ export function kindHint({ kind, name }: SetName): string {
 export async function otherKindHint(client: Client, set: SetName): Promise<string | undefined> {
   const other = withOtherKind(set);
   if (!other) return undefined;
-  const resource: ResourceDefinition<AnySet> = other.kind === 'OrdinalSet' ? ordinalSets : statefulSets;
+  const resource: ResourceDefinition<AnySet> =
+    other.kind === 'OrdinalSet' ? ordinalSets : statefulSets;
   const isHidden = (error: unknown) => isNotFound(error) || isForbidden(error);
   const { namespace, name } = set;
   const found = await client.resource(resource).get({ namespace, name }).catch(ignoring(isHidden));

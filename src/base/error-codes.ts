@@ -389,8 +389,10 @@ export const ERRORS_BY_TOPIC = {
         'Check the name, the namespace and your RBAC permissions. Specify the backup by name if the message lists several.',
     },
     ORD_FORBIDDEN: {
-      cause: 'The API server refused a request of `backup`, `restore` or `move`: RBAC, a policy or a quota forbids it.',
-      remedy: 'Grant the permission that the message names, or change the policy or quota. Then run the command again.',
+      cause:
+        'The API server refused a request of `backup`, `restore` or `move`: RBAC, a policy or a quota forbids it.',
+      remedy:
+        'Grant the permission that the message names, or change the policy or quota. Then run the command again.',
     },
     ORD_HELPER_POD: {
       cause: 'The pod that copies volume data was rejected or cannot start.',

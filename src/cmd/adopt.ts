@@ -21,7 +21,9 @@ export async function adopt(set: string, options: ClusterOptions): Promise<void>
   const adopted = await adoptSet({ client, clock: systemClock, namespace, name, from });
   process.stdout.write(`${name} is now of kind ${adopted.kind}; its pods keep running\n`);
   const [before, after] = from === 'StatefulSet' ? ['sts', 'oset'] : ['oset', 'sts'];
-  process.stdout.write(`Change ${before}/${name} to ${after}/${name} in scripts and CronJobs, such as backups.\n`);
+  process.stdout.write(
+    `Change ${before}/${name} to ${after}/${name} in scripts and CronJobs, such as backups.\n`,
+  );
   const warning = helmWarning(adopted, from);
   if (warning !== undefined) process.stderr.write(`ordinal: warning: ${warning}\n`);
 }

@@ -53,7 +53,10 @@ export async function restoreFrom(
   if (options.verify) return await verify(cluster, wanted);
   const { backup, member, made, kept, volumes } = await restore(cluster, wanted);
   const existing = kept === 0 ? '' : `; ${kept} already existed`;
-  const what = member === undefined ? `${made} objects and ${count(volumes, 'volume')}` : `the data of ${member}`;
+  const what =
+    member === undefined
+      ? `${made} objects and ${count(volumes, 'volume')}`
+      : `the data of ${member}`;
   print(`restored ${what} of ${backup}${existing}\n`);
 }
 

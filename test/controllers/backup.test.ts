@@ -119,3 +119,16 @@ test('cluster-scoped objects in the backup of a set are shown by the plan, and n
     expect(await cluster.get(clusterRoles, { name })).toBeUndefined();
   }
 });
+
+test('a set that is named with the wrong kind is pointed out', async () => {
+  const namespace = await cluster.namespace('converted');
+  const labels = { app: 'db' };
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'db' }] } };
+  const spec = { replicas: 0, selector: { matchLabels: labels }, template };
+  await cluster.create(ordinalSets, { metadata: { namespace, name: 'db' }, spec });
+  const open = openCluster({ kubeconfig: cluster.kubeconfig, namespace });
+  const hint = { code: 'ORD_BACKUP_WHAT', action: 'an OrdinalSet has this name; specify oset/db' };
+  await expect(backup(open, { to, set: 'sts/db' })).rejects.toMatchObject(hint);
+  await backup(open, { to, set: 'oset/db' });
+  await expect(restore(open, { from: to, set: 'sts/db' })).rejects.toMatchObject(hint);
+});

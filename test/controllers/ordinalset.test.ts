@@ -97,7 +97,12 @@ test('OS-108: several managers share a pod template, also after an undo', async 
   const name = { namespace: await cluster.namespace('shared'), name: 'web' };
   const api = cluster.client.resource(ordinalSets);
   const apply = async (fieldManager: string, spec: object) => {
-    const body = { apiVersion: groupVersion(ordinalSets), kind: 'OrdinalSet', metadata: name, spec };
+    const body = {
+      apiVersion: groupVersion(ordinalSets),
+      kind: 'OrdinalSet',
+      metadata: name,
+      spec,
+    };
     const set = await api.patch(name, { type: 'apply', body }, { fieldManager });
     const observed = async () => (await api.get(name)).status?.observedGeneration;
     await cluster.eventually(observed, set.metadata.generation);
@@ -108,17 +113,27 @@ test('OS-108: several managers share a pod template, also after an undo', async 
     const env = [pod, pod, { name: 'VERSION', value }];
     const containers = [{ name: 'db', image: 'db:1', env, ports: [{ containerPort: 80 }] }];
     const template = { metadata: { labels: { app: 'web' } }, spec: { containers } };
-    return await apply('helm', { replicas: 0, selector: { matchLabels: { app: 'web' } }, template });
+    return await apply('helm', {
+      replicas: 0,
+      selector: { matchLabels: { app: 'web' } },
+      template,
+    });
   };
   await release('1');
   const resources = { limits: { memory: '1Gi' } };
-  const containers = [{ name: 'db', resources }, { name: 'sidecar', image: 'sidecar:1' }];
+  const containers = [
+    { name: 'db', resources },
+    { name: 'sidecar', image: 'sidecar:1' },
+  ];
   await apply('other', { template: { spec: { containers } } });
   const good = await release('1');
   expect(good).toMatchObject([{ image: 'db:1', resources }, { name: 'sidecar' }]);
   await release('2');
   const { signal } = new AbortController();
-  await undo({ client: cluster.client, clock, resource: ordinalSets, ...name, signal, warn() {} }, undefined);
+  await undo(
+    { client: cluster.client, clock, resource: ordinalSets, ...name, signal, warn() {} },
+    undefined,
+  );
   expect((await api.get(name)).spec?.template.spec?.containers).toEqual(good);
   expect(await release('1')).toEqual(good);
 });

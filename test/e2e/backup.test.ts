@@ -307,7 +307,7 @@ describeWithPods('backups', () => {
     };
     await server.apply(
       manifest
-        .replaceAll('image: localhost/ordinal:backup', command)
+        .replaceAll(/image: [&*]image.*/g, command)
         .replaceAll('volumeMounts: [', `volumeMounts: [${lines(mounts)}, `)
         .replace(/ volumes:.*/s, ` volumes: [${lines([...volumes, nightly])}]`)
         // Only root may write to that folder.
@@ -316,7 +316,7 @@ describeWithPods('backups', () => {
     );
     await server.kubectl('create', 'job', 'now', '--from=cronjob/backup');
     await server.untilField('job now', '{.status.succeeded}', { is: '1', seconds: 90 });
-    expect(readdirSync(join(place, 'nightly', 'web'))).toEqual([
+    expect(readdirSync(join(place, 'nightly', 'nightly'))).toEqual([
       expect.stringMatching(/-default\.web$/),
     ]);
     expect(await server.kubectl('logs', 'job/now', '-c', 'verify')).toMatch(

@@ -5,7 +5,6 @@ import { expect } from 'vitest';
 import { TIMEOUT } from './backups.ts';
 import type { Scenario } from './scenario.ts';
 
-const EXAMPLE = new URL('../../examples/backup.yaml', import.meta.url);
 const SCRATCH = 'ordinal.dev/scratch';
 const HAS_ROW = 'grep -q kept /data/row';
 
@@ -62,26 +61,47 @@ export const verificationScenarios: readonly Scenario[] = [
       await db.shell(0, 'echo kept >/data/row; sync /data/row');
       const scratch = await otherNamespace();
       const isolation = cluster.kind === 'real' ? '\n                - --without-isolation' : '';
-      await cluster.api.apply(
-        readFileSync(EXAMPLE, 'utf8')
+      const example = (name: string) =>
+        readFileSync(new URL(`../../examples/${name}.yaml`, import.meta.url), 'utf8')
           .replaceAll('namespace: default', `namespace: ${namespace.name}`)
+          .replaceAll('localhost/ordinal:backup', 'localhost/ordinal:test')
+          .replaceAll('sts/web', 'oset/db');
+      /** `succeeded/failed` and the log of a Job, which is then deleted. */
+      const resultOf = async (job: string) => {
+        const outcome = await namespace.until(`the Job ${job} has a result`, async () => {
+          const path = 'jsonpath={.status.succeeded}/{.status.failed}';
+          const counts = await namespace.kubectl('get', 'job', job, '-o', path);
+          return counts !== '/' && counts;
+        });
+        const selector = ['-l', `job-name=${job}`, '--all-containers', '--ignore-errors'];
+        const log = await namespace.kubectl('logs', ...selector);
+        await namespace.kubectl('delete', 'job', job, '--cascade=foreground');
+        return `${outcome} ${log}`;
+      };
+      await cluster.api.apply(
+        example('backup')
           .replaceAll('backup-verify', scratch.name)
           .replaceAll('backup-classes', namespace.name)
-          .replaceAll('localhost/ordinal:backup', 'localhost/ordinal:test')
-          .replaceAll('sts/web', 'oset/db')
           .replace('--run=true', `--run=${HAS_ROW}${isolation}`),
       );
       await namespace.kubectl('create', 'job', 'now', '--from=cronjob/backup');
-      const outcome = await namespace.until('the Job has a result', async () => {
-        const path = 'jsonpath={.status.succeeded}/{.status.failed}';
-        const counts = await namespace.kubectl('get', 'job', 'now', '-o', path);
-        return counts !== '/' && counts;
-      });
-      const selector = ['-l', 'job-name=now', '--all-containers', '--ignore-errors'];
-      const log = await namespace.kubectl('logs', ...selector);
-      expect(log).toMatch(/db-0 is ready, and the command succeeded\nverified /);
-      expect(outcome).toBe('1/');
+      expect(await resultOf('now')).toMatch(/^1\/ .*db-0 is ready, and the command succeeded\nverified /s);
       expect(await scratch.kubectl('get', 'oset,pods,pvc,jobs,netpol', '-o', 'name')).toBe('');
+
+      const restore = async (option: string, account = 'restore') => {
+        await cluster.api.apply(
+          example('restore')
+            .replace('- --list', `- ${option}`)
+            .replace('serviceAccountName: restore', `serviceAccountName: ${account}`),
+        );
+        return await resultOf('restore');
+      };
+      expect(await restore('--list')).toMatch(/^1\/ NAME.*\.db .* complete/s);
+      await db.shell(0, 'echo lost >/data/row; sync /data/row');
+      expect(await restore('--ordinal=0', 'backup')).toMatch(/^\/1 .*grant this permission.*\[ORD_FORBIDDEN]/s);
+      expect(await restore('--ordinal=0')).toMatch(/^1\/ .*restored the data of db-0 /s);
+      await db.running([0]);
+      expect(await db.shell(0, 'cat /data/row')).toBe('kept');
     },
   },
 ];

@@ -48,7 +48,9 @@ export function templateSchema(typeName: string): JSONSchemaProps {
   const fields = [...(builtinTypes.type(typeName)?.fields.values() ?? [])];
   const properties = fields.map(({ name, type }) => {
     const place = `${typeName}.${name}`;
-    const schema = NOT_SPELLED_OUT.has(place) ? ANY : withMergeType(schemaOf(type, holdsQuantity(typeName, name)), place, type);
+    const schema = NOT_SPELLED_OUT.has(place)
+      ? ANY
+      : withMergeType(schemaOf(type, holdsQuantity(typeName, name)), place, type);
     const description = DESCRIPTIONS[place];
     return [name, description === undefined ? schema : { description, ...schema }];
   });
@@ -60,7 +62,12 @@ function withMergeType(schema: JSONSchemaProps, place: string, type: TypeRef): J
   if (keys && type.form === 'list') {
     // A pod is invalid without these keys, so requiring them rejects no working set.
     const items = { ...schemaOf(type.item, false), required: [...keys] };
-    return { ...schema, items, 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': [...keys] };
+    return {
+      ...schema,
+      items,
+      'x-kubernetes-list-type': 'map',
+      'x-kubernetes-list-map-keys': [...keys],
+    };
   }
   const isAtomic =
     type.form === 'object'

@@ -32,7 +32,7 @@ describe('a pod', () => {
       warningAbout(pod, 'Killing', 'Container c failed liveness probe, will be restarted'),
     ];
     expect(textAbout(pod, { events })).toContain(
-      'was killed because its liveness probe failed: it checks port 80',
+      'was killed because its liveness probe failed (GET / on port 80): it checks port 80',
     );
   });
 

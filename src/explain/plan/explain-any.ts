@@ -49,7 +49,9 @@ const row = <T extends KubernetesObject>(
   objects: (facts: Facts) => readonly T[] | undefined,
   explain: (object: T, facts: Facts) => Explained,
 ): KindRow => ({
- objects, explain: (object: T, facts) => withHelmRemedies(object, explain(object, facts)) });
+  objects,
+  explain: (object: T, facts) => withHelmRemedies(object, explain(object, facts)),
+});
 
 const setRow = (kind: AnySet['kind']) =>
   row(({ sets }) => sets?.filter((set) => set.kind === kind), explainSet);

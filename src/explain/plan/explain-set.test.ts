@@ -202,6 +202,16 @@ it('an update that was undone is told of, as nothing else happens', () => {
   expect(waits).toMatchObject([{ reason: 'UpdateUndone', byItself: false }]);
 });
 
+it('a set of a Helm release is corrected through Helm', () => {
+  const conditions = [{ type: 'Progressing', status: 'False', reason: 'UpdateUndone' }];
+  const fill = withDefaults({ featureGates: new Map(), emulatedVersion: '1.36' });
+  const metadata = { ...web.metadata, annotations: { 'meta.helm.sh/release-name': 'shop' } };
+  const set = fill({ ...web, metadata, kind: 'OrdinalSet', status: { ...web.status!, conditions } });
+  const { waits } = explainSet(set, buildFacts({ pods: members('ready', 'ready', 'ready') }));
+  const how = expect.stringMatching(/chart or values.*helm rollback shop REVISION/) as string;
+  expect(waits[0]?.opens).toEqual([{ how, commands: [] }]);
+});
+
 it('a rollout that has passed its deadline is reported as failed', () => {
   const failed = { type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' };
   const conditions = [{ ...failed, message: 'it is late' }];

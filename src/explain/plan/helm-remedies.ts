@@ -15,7 +15,9 @@ export function withHelmRemedies<T extends Explained>(object: KubernetesObject, 
       step.commands.some(({ args }) => words.every((word, at) => args[at] === word));
     if (!runs('edit', target) && !runs('rollout', 'undo', target)) return step;
     const advice = `change the chart or values of Helm release ${release} and upgrade it, or run ${helmRollbackText(object, release)}`;
-    const how = runs('edit') ? `${step.how} ${advice}` : `if the new template is at fault, ${advice}`;
+    const how = runs('edit')
+      ? `${step.how} ${advice}`
+      : `if the new template is at fault, ${advice}`;
     return { how, commands: step.commands.filter(({ args }) => !args.includes(target ?? '')) };
   };
   const revised = (reasons: readonly Reason[]) =>

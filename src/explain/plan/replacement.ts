@@ -43,9 +43,7 @@ export const isStuck = ({ reason }: Reason) => reason === STUCK;
 function stepsAfter(pod: Pod, snapshot: Snapshot): Step[] {
   const { set, revisions } = snapshot;
   const { current, update } = revisions;
-  const isRolling =
-    nameOf(current) !== nameOf(update) &&
-    revisionOf(pod) === nameOf(update);
+  const isRolling = nameOf(current) !== nameOf(update) && revisionOf(pod) === nameOf(update);
   // kubectl cannot undo the rollout of a custom kind.
   const program = set.kind === 'StatefulSet' ? 'kubectl' : 'ordinal';
   const undo: Step = {

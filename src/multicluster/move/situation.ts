@@ -1,4 +1,5 @@
 // Where a move stands, by its two sets.
+import { otherKindHint } from '../../backup/set-name.ts';
 import { uidOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { OrdinalError } from '../../base/errors.ts';
@@ -82,5 +83,6 @@ export async function situationOf({ from, to, name, isBack }: Journey): Promise<
     );
   }
   const where = `namespace ${name.namespace} of ${isBack ? to.name : from.name}`;
-  throw refusal(`there is no ${name.kind} ${name.name} in ${where}`, 'check -n and --context');
+  const hint = await otherKindHint((isBack ? to : from).client, name);
+  throw refusal(`there is no ${name.kind} ${name.name} in ${where}`, hint ?? 'check -n and --context');
 }

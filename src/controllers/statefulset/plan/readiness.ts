@@ -80,7 +80,10 @@ function obstacleOf(set: AnySet, status: AnySetStatus, failure: string | undefin
   // The message of `Updating` changes with each pod, so only `Progressing` has it.
   const lasting = reason === 'Updating' ? undefined : message;
   if (!isSettled)
-    return { reason, message: lasting ?? `not all members are up to date and ready yet; ${SEE_WHY}` };
+    return {
+      reason,
+      message: lasting ?? `not all members are up to date and ready yet; ${SEE_WHY}`,
+    };
   const { count } = placesOf(set);
   if ((status.availableReplicas ?? 0) < count) {
     return { reason: 'MembersUnavailable', message: `some members are not available; ${SEE_WHY}` };
