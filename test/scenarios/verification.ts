@@ -85,7 +85,9 @@ export const verificationScenarios: readonly Scenario[] = [
           .replace('--run=true', `--run=${HAS_ROW}${isolation}`),
       );
       await namespace.kubectl('create', 'job', 'now', '--from=cronjob/backup');
-      expect(await resultOf('now')).toMatch(/^1\/ .*db-0 is ready, and the command succeeded\nverified /s);
+      expect(await resultOf('now')).toMatch(
+        /^1\/ .*db-0 is ready, and the command succeeded\nverified /s,
+      );
       expect(await scratch.kubectl('get', 'oset,pods,pvc,jobs,netpol', '-o', 'name')).toBe('');
 
       const restore = async (option: string, account = 'restore') => {
@@ -98,7 +100,9 @@ export const verificationScenarios: readonly Scenario[] = [
       };
       expect(await restore('--list')).toMatch(/^1\/ NAME.*\.db .* complete/s);
       await db.shell(0, 'echo lost >/data/row; sync /data/row');
-      expect(await restore('--ordinal=0', 'backup')).toMatch(/^\/1 .*grant this permission.*\[ORD_FORBIDDEN]/s);
+      expect(await restore('--ordinal=0', 'backup')).toMatch(
+        /^\/1 .*grant this permission.*\[ORD_FORBIDDEN]/s,
+      );
       expect(await restore('--ordinal=0')).toMatch(/^1\/ .*restored the data of db-0 /s);
       await db.running([0]);
       expect(await db.shell(0, 'cat /data/row')).toBe('kept');

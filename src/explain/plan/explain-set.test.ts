@@ -206,7 +206,12 @@ it('a set of a Helm release is corrected through Helm', () => {
   const conditions = [{ type: 'Progressing', status: 'False', reason: 'UpdateUndone' }];
   const fill = withDefaults({ featureGates: new Map(), emulatedVersion: '1.36' });
   const metadata = { ...web.metadata, annotations: { 'meta.helm.sh/release-name': 'shop' } };
-  const set = fill({ ...web, metadata, kind: 'OrdinalSet', status: { ...web.status!, conditions } });
+  const set = fill({
+    ...web,
+    metadata,
+    kind: 'OrdinalSet',
+    status: { ...web.status!, conditions },
+  });
   const { waits } = explainSet(set, buildFacts({ pods: members('ready', 'ready', 'ready') }));
   const how = expect.stringMatching(/chart or values.*helm rollback shop REVISION/) as string;
   expect(waits[0]?.opens).toEqual([{ how, commands: [] }]);

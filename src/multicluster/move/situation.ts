@@ -84,5 +84,8 @@ export async function situationOf({ from, to, name, isBack }: Journey): Promise<
   }
   const where = `namespace ${name.namespace} of ${isBack ? to.name : from.name}`;
   const hint = await otherKindHint((isBack ? to : from).client, name);
-  throw refusal(`there is no ${name.kind} ${name.name} in ${where}`, hint ?? 'check -n and --context');
+  throw refusal(
+    `there is no ${name.kind} ${name.name} in ${where}`,
+    hint ?? 'check -n and --context',
+  );
 }
