@@ -149,7 +149,7 @@ async function forecastOne(
 }
 
 /** A set of the other kind with the same name has the pods that this one would need. */
-function notesOnNamesake(
+export function notesOnNamesake(
   set: AnySet,
   pods: readonly Pod[],
   write: WriteStep,
@@ -161,7 +161,8 @@ function notesOnNamesake(
   const args = ['adopt', ...wordsFor({ ...set, kind })];
   const [command] = write({ how: '', commands: [{ program: 'ordinal', args }] }).commands;
   return [
-    `it will start no pods, because the ${kind} ${nameOf(set)} owns the pods with these names`,
+    `warning: Helm and tools that prune would delete the running ${kind}; check the kind in the manifest`,
+    `the new set will start no pods, because the ${kind} ${nameOf(set)} owns the pods with these names`,
     `to convert that set without a restart, run \`${command}\` before you apply this`,
   ];
 }

@@ -1,5 +1,4 @@
 // Forecasts for a terminal: what changes, then the pods in the order in which they are touched.
-import { WARNING } from '../../explain/plan/forecast-set.ts';
 import type { Json } from '../../api/meta/object.ts';
 import { terminalLine } from '../../base/terminal-text.ts';
 import type { Forecast } from '../../explain/forecast.ts';
@@ -23,9 +22,6 @@ function textOf(forecast: Forecast): string {
   const { object, namespace, change, fields, refusal, immutable = [], rollout } = forecast;
   const place = namespace === undefined ? '' : ` in ${namespace}`;
   const lines = [`${object.toLowerCase()}${place} ${CHANGES[change]}`];
-  const notes = forecast.notes ?? [];
-  const isWarning = (note: string) => note.startsWith(WARNING);
-  lines.push(...notes.filter(isWarning).map((note) => `  ${note}`));
   lines.push(...fields.slice(0, FIELDS_MAX).map((field) => `  ${fieldText(field, immutable)}`));
   if (fields.length > FIELDS_MAX) lines.push(`  and ${fields.length - FIELDS_MAX} more fields`);
   // An immutable field is marked, which says more than the server does; of several causes it has a
@@ -38,7 +34,7 @@ function textOf(forecast: Forecast): string {
     lines.push(`  → ${how}`, ...commands.map((command) => `      ${command}`));
   }
   if (rollout) lines.push(...rolloutLines(rollout, immutable.length > 0));
-  lines.push(...notes.filter((note) => !isWarning(note)).map((note) => `  ${note}`));
+  lines.push(...(forecast.notes ?? []).map((note) => `  ${note}`));
   return `${lines.map(terminalLine).join('\n')}\n`;
 }
 

@@ -227,18 +227,6 @@ describe('of an OrdinalSet', () => {
     status: { phase: 'Bound', capacity: { storage: '1Gi' } },
   }));
 
-  it('a manifest that still has the kind StatefulSet gets a warning', () => {
-    const wanted = { ...set, apiVersion: 'apps/v1', kind: 'StatefulSet' };
-    const notesWith = (kind: string) => {
-      const owner = { apiVersion: 'v1', kind, name: 'web', uid: 'other', controller: true };
-      const pod = memberOf(set, 0);
-      const pods = [{ ...pod, metadata: { ...pod.metadata, ownerReferences: [owner] } }];
-      return forecastSet({ live: undefined, wanted }, buildFacts({ pods })).notes;
-    };
-    expect(notesWith('OrdinalSet')).toEqual([expect.stringContaining('already owns pods')]);
-    expect(notesWith('ReplicaSet')).toEqual([]);
-  });
-
   it('any field can change, and claims grow', () => {
     const change = { ...withSize(set, '2Gi'), serviceName: 'other' };
     const { immutable, wayAround, rollout } = forecast(set, change, { claims });

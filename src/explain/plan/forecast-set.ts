@@ -1,6 +1,6 @@
 // What a manifest would do to a set: which fields and pods, in which order, at what price.
 import type { Pod } from '../../api/generated/types.ts';
-import { controllerOf, nameOf } from '../../api/meta/object.ts';
+import { nameOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { unknownOverrideFields } from '../../api/ordinal/overrides.ts';
 import { limitFaults } from '../../api/ordinal/set-limits.ts';
@@ -225,26 +225,11 @@ function storageClassNote({ field }: FieldChange, { kind }: AnySet): string | un
   );
 }
 
-/** A note that begins with this is printed before the rest of the forecast. */
-export const WARNING = 'Warning: ';
-
-/** After `ordinal adopt`, a manifest or a chart may still have the previous kind. */
-function notesOnOtherKind(wanted: AnySet, { pods }: Facts): string[] {
-  const other = wanted.kind === 'OrdinalSet' ? 'StatefulSet' : 'OrdinalSet';
-  const owners = pods.map(controllerOf);
-  if (!owners.some((owner) => owner?.kind === other && owner.name === nameOf(wanted))) return [];
-  return [
-    `${WARNING}Helm and tools that prune would delete the running ${other} ${nameOf(wanted)}. ` +
-      'It already owns pods with these names, so the new set cannot create them. Correct the ' +
-      'kind in the manifest, or convert the set with `ordinal adopt` first.',
-  ];
-}
-
 /** What users are surprised by. */
 function notesOn({ live, wanted, fields, facts }: Change): string[] {
   const ofTemplate = fields.filter(({ field }) => field.startsWith('spec.template'));
   const isMetadata = ({ field }: FieldChange) => field.startsWith('spec.template.metadata');
-  const notes = live ? [] : notesOnOtherKind(wanted, facts);
+  const notes: string[] = [];
   if (ofTemplate.length > 0 && ofTemplate.every(isMetadata) && !losesPods(fields)) {
     notes.push(
       'The pods restart only because their labels or annotations ' +
