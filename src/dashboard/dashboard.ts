@@ -1,58 +1,69 @@
-// The process behind the page: joins what is known of a cluster, the topics, and the server.
+// The process behind the page: it serves each page from the session of the page's context.
 import type { Clock } from '../base/clock.ts';
-import { silentLogger } from '../base/logger.ts';
+import { errorMessage } from '../base/errors.ts';
 import type { Random } from '../base/random.ts';
-import type { OpenCluster } from '../client/open-cluster.ts';
-import type { WriteStep } from '../explain/written.ts';
-import type { Programs } from './actions/job.ts';
-import { ClusterState } from './cluster/cluster-state.ts';
+import type { ClusterView } from './protocol.ts';
 import type { PageServer } from './server/page-server.ts';
 import { servePages } from './server/page-socket.ts';
-import { actionTopics } from './topics/action-topics.ts';
-import { lessonTopics, type LessonOnPage } from './topics/lesson-topics.ts';
-import { streamTopics } from './topics/stream-topics.ts';
-import { viewTopics } from './topics/view-topics.ts';
+import { startSession, type ContextAccess, type Session } from './session.ts';
+import type { LessonOnPage } from './topics/lesson-topics.ts';
+import type { Handlers } from './topics/topic.ts';
 
 export interface DashboardOptions {
   /** Stopped with the dashboard. */
   readonly server: PageServer;
   readonly random: Random;
-  readonly cluster: OpenCluster;
-  /** What the cluster is called on the page. */
-  readonly context: string;
+  readonly clock: Clock;
+  /** The cluster that a page shows unless it names another context. */
+  readonly first: ContextAccess;
+  /** The contexts that the user can choose from. */
+  readonly contexts: readonly string[];
+  readonly openContext: (name: string) => ContextAccess;
   /** Only the cluster's `namespace` is shown. */
   readonly isOneNamespace: boolean;
-  readonly clock: Clock;
-  readonly programs: Programs;
-  readonly write: WriteStep;
   /** Only where the cluster is the lesson's own. */
   readonly lesson: LessonOnPage | undefined;
 }
 
-/** Resolves when the cluster has answered. Throws when the cluster does not answer. */
+/** Resolves when the first cluster has answered. Throws when it does not answer. */
 export async function startDashboard(options: DashboardOptions): Promise<Pick<PageServer, 'stop'>> {
-  const { server, cluster, context, isOneNamespace, clock, random, programs, write } = options;
-  const { client, connection, namespace } = cluster;
-  const logger = silentLogger;
-  const state = new ClusterState({ client, clock, random, logger, namespace, isOneNamespace });
-  const stopping = new AbortController();
-  const { signal } = stopping;
-  const handlers = {
-    ...viewTopics(state, { write, context, hasLesson: options.lesson !== undefined }),
-    ...actionTopics({ state, cluster, isOneNamespace, programs, write, signal }),
-    ...streamTopics(state, connection),
-    ...lessonTopics(options.lesson),
-  };
+  const { server, first, contexts, openContext } = options;
+  // A session outlives its pages, because its backups and forwarded ports do.
+  const sessions = new Map<string, Promise<Session>>();
   const stop = async () => {
-    stopping.abort();
-    await Promise.all([server.stop(), state.stop()]);
+    const stopping = [...sessions.values()].map(async (session) => (await session).stop());
+    await Promise.all([server.stop(), Promise.allSettled(stopping)]);
+  };
+  const start = async (name: string) =>
+    await startSession(name === first.context ? first : openContext(name), options);
+  const sessionOf = (name: string) => {
+    const session = sessions.get(name) ?? start(name);
+    sessions.set(name, session);
+    // The next page tries again.
+    session.catch(() => sessions.delete(name));
+    return session;
   };
   try {
-    await state.start();
+    await sessionOf(first.context);
   } catch (error) {
     await stop();
     throw error;
   }
-  server.onSocket(servePages(handlers));
+  const handlersOf = async (context = first.context) => {
+    try {
+      return (await sessionOf(context)).handlers;
+    } catch (error) {
+      return unavailable({ context, contexts, unavailable: errorMessage(error) });
+    }
+  };
+  server.onSocket(servePages(handlersOf));
   return { stop };
+}
+
+/** Such a page shows the reason and lets the user choose another context. */
+function unavailable(
+  view: Pick<ClusterView, 'context' | 'contexts' | 'unavailable'>,
+): Partial<Handlers> {
+  const nothing = { namespace: undefined, namespaces: [], lost: undefined, unread: [] };
+  return { cluster: (_, channel) => channel.send({ ...view, ...nothing, hasLesson: false }) };
 }

@@ -13,6 +13,12 @@ export type Tone = 'ok' | 'wait' | 'bad' | 'rest';
 
 export interface ClusterView {
   readonly context: string;
+  /** Those that the user can choose from. */
+  readonly contexts: readonly string[];
+  /** Why this context could not be opened. Nothing else is served then. */
+  readonly unavailable?: string;
+  /** Those that have something to show. */
+  readonly namespaces: readonly string[];
   /** Set when only this one is shown. */
   readonly namespace: string | undefined;
   /** Why the API server does not answer. */
@@ -76,6 +82,8 @@ export interface ClaimView {
   readonly usedBytes: number | undefined;
   /** Of what programs can use, in percent. */
   readonly full: number | undefined;
+  /** The requested size, while the volume is still smaller. */
+  readonly growsToBytes: number | undefined;
   /** At the pace of the last minutes. */
   readonly fullInMs: number | undefined;
   readonly isBroken: boolean;
@@ -225,6 +233,30 @@ export interface ServiceRow extends Ref {
   readonly notes: readonly string[];
 }
 
+export interface NodeRow extends Ref {
+  readonly tone: Tone;
+  readonly summary: string;
+  readonly zone: string | undefined;
+  readonly version: string | undefined;
+  readonly cores: number;
+  readonly memoryBytes: number;
+  readonly waits: readonly WaitView[];
+}
+
+export interface SnapshotRow extends Ref {
+  readonly claim: string | undefined;
+  readonly createdMs: number | undefined;
+  readonly sizeBytes: number;
+  /** Why it cannot be restored now. */
+  readonly problem: string | undefined;
+}
+
+export interface Filter {
+  readonly search: string;
+  /** Empty or absent for all namespaces. */
+  readonly namespace?: string;
+}
+
 /** Of a list that may be long: the first ones. */
 export interface Listed<T> {
   readonly rows: readonly T[];
@@ -274,6 +306,7 @@ export type ActionType =
   | 'renew'
   | 'grow'
   | 'snapshot'
+  | 'restoreSnapshot'
   | 'backup'
   | 'restore'
   | 'break'
@@ -351,8 +384,10 @@ export interface Topics {
   readonly figures: Topic<Ref, FiguresView | null>;
   readonly events: Topic<Ref, readonly EventView[]>;
   readonly happenings: Topic<Ref, readonly HappeningView[]>;
-  readonly volumes: Topic<{ readonly search: string }, Listed<VolumeRow>>;
-  readonly services: Topic<{ readonly search: string }, Listed<ServiceRow>>;
+  readonly volumes: Topic<Filter, Listed<VolumeRow>>;
+  readonly snapshots: Topic<Filter, Listed<SnapshotRow>>;
+  readonly services: Topic<Filter, Listed<ServiceRow>>;
+  readonly nodes: Topic<Filter, Listed<NodeRow>>;
   readonly logs: Topic<Ref & { readonly previous: boolean }, LogBatch>;
   /** The output is in base64. */
   readonly shell: Topic<Ref & { readonly container: string }, string, ShellInput>;

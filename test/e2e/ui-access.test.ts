@@ -218,6 +218,29 @@ describeUnless(noBrowser ?? noKubectl, 'the page', () => {
     await at.sees(reason, at.page.getByRole('status'));
   });
 
+  test('another context is shown and acted on; a broken one says why', async () => {
+    const file = changedKubeconfig('contexts', {});
+    const config = parse(readFileSync(file, 'utf8'));
+    const [{ name, context }] = config.contexts;
+    config.contexts.push(
+      { name: 'second/one', context },
+      { name: 'broken', context: { ...context, cluster: 'missing' } },
+    );
+    writeFileSync(file, JSON.stringify(config));
+    const at = await TestPage.open(browser, (await started(file)).link);
+    const first = at.page.url();
+    await at.page.getByLabel('Context').selectOption('broken');
+    await at.sees(/The context broken cannot be opened: .*missing/);
+    await at.page.getByLabel('Context').selectOption('second/one');
+    await at.sees('web default');
+    for (const shown of ['second/one', name]) {
+      await at.go('StatefulSet/default/web');
+      await at.button('Scale').click();
+      await at.sees(`--context ${shown} scale`, at.page.getByRole('dialog'));
+      await at.page.goto(first);
+    }
+  });
+
   test('a lost connection shows and heals, to the cluster and to the process', async () => {
     const toCluster = await startRelay(plane.server);
     const ui = await started(

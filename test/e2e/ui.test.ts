@@ -257,6 +257,21 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     expect(await server.field('pvc/data-db-0', '{.spec.resources.requests.storage}')).toBe('80Mi');
   });
 
+  test('snapshots are listed, restored as a new PVC, and deleted', async () => {
+    const back = new URL(at.page.url()).hash.slice(2);
+    await at.go('volumes');
+    const list = at.page.getByRole('region', { name: 'Snapshots' });
+    await at.sees(/one default data-db-0 .* 64 Mi/, list);
+    await at.isAccessible();
+    await at.act(at.button('Restore', list), /name: one-restored .*kind: VolumeSnapshot name: one/);
+    expect(await server.field('pvc/one-restored', '{.spec.dataSource.name}')).toBe('one');
+    await server.kubectl('delete', 'pvc/one-restored');
+    await at.act(at.button('Delete', list), /delete volumesnapshot\S*\/one /, { confirm: 'one' });
+    await at.sees(/^$/, list);
+    await at.go(back);
+    await at.mailbox('db-0').getByRole('button').click();
+  });
+
   test('a member gets empty volumes; its node is cut off and mended', async () => {
     const before = await uidOf('pvc/data-db-0');
     await at.act(at.button('Replace with empty volumes'), /delete pvc\/data-db-0/, {
@@ -342,5 +357,24 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     expect(await other.text()).toBe('cookie: undefined');
     await at.button('Stop').click();
     await at.sees(/^$/, at.page.locator('.banner'));
+  });
+
+  test('nodes and CronJobs are listed, and a namespace can be chosen', async () => {
+    await server.kubectl('cordon', 'ordinal-0');
+    await at.go('nodes');
+    await at.sees(/ordinal-0 .*ready, \d+ pods .*uncordon/);
+    await at.isAccessible();
+    await server.kubectl('create', 'namespace', 'shop');
+    await server.kubectl(
+      ...'create cronjob nightly -n shop --image=host --schedule=@yearly'.split(' '),
+    );
+    await at.go('');
+    await at.sees(/ db .*nightly shop · CronJob .*the next is due/);
+    await at.page.getByLabel('Namespace').selectOption('shop');
+    await at.sees(/^All workloads are healthy 1 workload.* nightly/);
+    await at.page.reload();
+    await at.sees(/^All workloads are healthy 1 workload/);
+    await at.go('services');
+    await at.sees('Services 0 in total');
   });
 });

@@ -20,6 +20,8 @@ export interface KubeconfigConnection extends HttpConnection {
   readonly namespace: string;
   /** Its name; a pod's service account has none. */
   readonly context?: string;
+  /** The names of all contexts in the kubeconfig. */
+  readonly contexts?: readonly string[];
 }
 
 /** A named entry with the folder that its relative file names start from. */
@@ -72,6 +74,7 @@ export function loadKubeconfig({
       : userConnection(entryOf(config.users, 'user', user), { cluster, exec })),
     namespace: text(chosen, 'namespace') ?? 'default',
     context: name,
+    contexts: [...config.contexts.keys()],
   };
 }
 

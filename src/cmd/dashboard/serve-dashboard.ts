@@ -29,11 +29,14 @@ export async function servePage(
   options: UiOptions,
   { lesson, place = '' }: { lesson?: LessonOnPage; place?: string } = {},
 ): Promise<void> {
-  const cluster = openCluster(options);
-  // By its name: the current context may become another one while the page is open.
-  const { context } = cluster.connection as KubeconfigConnection;
-  const pinned = { ...options, ...(context === undefined ? {} : { context }) };
-  const programs = clusterPrograms(pinned);
+  const opened: ReturnType<typeof openContext>[] = [];
+  const open = (context = options.context) => {
+    const access = openContext(context === undefined ? options : { ...options, context });
+    opened.push(access);
+    return access;
+  };
+  const first = open();
+  const { cluster } = first;
   const interrupted = once(untilInterrupted(), 'abort').then(() => undefined);
   const server = await startPageServer({
     port: options.port,
@@ -46,14 +49,13 @@ export async function servePage(
   const { startDashboard } = await import('../../dashboard/dashboard.ts');
   const starting = startDashboard({
     server,
-    cluster,
-    programs,
+    first: lesson ? { ...first, context: 'your lesson' } : first,
+    contexts: lesson ? [] : first.contexts,
+    openContext: open,
     clock: systemClock,
     random: systemRandom,
-    context: lesson ? 'your lesson' : (context ?? 'this cluster'),
     lesson,
     isOneNamespace: options.namespace !== undefined,
-    write: stepWriter(pinned),
   });
   const dashboard = await Promise.race([starting, interrupted]);
   if (!dashboard) return;
@@ -68,7 +70,21 @@ export async function servePage(
   if (options.open) openBrowser(link);
   await interrupted;
   await dashboard.stop();
-  await programs.ended();
+  await Promise.all(opened.map(({ programs }) => programs.ended()));
+}
+
+function openContext(options: ClusterOptions) {
+  const cluster = openCluster(options);
+  // By its name: the current context may become another one while the page is open.
+  const { context, contexts = [] } = cluster.connection as KubeconfigConnection;
+  const pinned = { ...options, ...(context === undefined ? {} : { context }) };
+  return {
+    context: context ?? 'this cluster',
+    contexts,
+    cluster,
+    programs: clusterPrograms(pinned),
+    write: stepWriter(pinned),
+  };
 }
 
 function printLink(invite: () => string): string {

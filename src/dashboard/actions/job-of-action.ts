@@ -7,6 +7,7 @@ import { parseYaml } from '../../api/meta/parse-yaml.ts';
 import { createMergePatch } from '../../api/meta/patch/merge-patch.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { BREAKAGES, BROKEN_TEXT, breakageNames } from '../../api/ordinal/breakage.ts';
+import type { VolumeSnapshot } from '../../api/snapshot/snapshot-resources.ts';
 import { claimNames } from '../../controllers/statefulset/plan/claims.ts';
 import { ordinalOf } from '../../controllers/statefulset/plan/identity.ts';
 import { kubectl, kubectlWords, wordsFor, type Command } from '../../explain/plan/command.ts';
@@ -22,12 +23,15 @@ import type { Workload } from '../cluster/workloads.ts';
 import type { Action, ActionType } from '../protocol.ts';
 import { canRun } from '../views/diagnosis.ts';
 import { revisionsOf, yamlOf } from '../views/revision-views.ts';
+import { snapshotProblem } from '../views/snapshot-rows.ts';
 import type { Job } from './job.ts';
 
 export interface Situation {
   readonly object: KubernetesObject;
   /** The one that the object is, or is a pod of. */
   readonly workload: Workload | undefined;
+  /** A PVC in the object's namespace. */
+  readonly findClaim: (name: string) => PersistentVolumeClaim | undefined;
   /** What the object waits for now. */
   readonly reasons: () => readonly Reason[];
   readonly textOf: (command: Command) => string;
@@ -154,6 +158,45 @@ const snapshot: Maker = ({ object }, value) => {
   return { commands: [{ ...kubectlWords('create', '-f', '-'), stdin }], note };
 };
 
+const restoreSnapshot: Maker = ({ object, findClaim }, value) => {
+  const problem = snapshotProblem(object as VolumeSnapshot);
+  demand(problem === undefined, `The snapshot is ${problem}.`);
+  demand(NAME.test(value), NAME_RULE);
+  demand(!findClaim(value), `The PVC ${value} already exists.`);
+  const { spec, status } = object as VolumeSnapshot;
+  const source = findClaim(spec.source.persistentVolumeClaimName ?? '')?.spec;
+  const storage = status?.restoreSize ?? source?.resources?.requests?.['storage'];
+  demand(storage, 'The snapshot does not report its size.');
+  const stdin = yamlOf({
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: value, namespace: namespaceOf(object) },
+    spec: {
+      accessModes: source?.accessModes ?? ['ReadWriteOnce'],
+      storageClassName: source?.storageClassName,
+      volumeMode: source?.volumeMode,
+      resources: { requests: { storage } },
+      dataSource: {
+        apiGroup: 'snapshot.storage.k8s.io',
+        kind: 'VolumeSnapshot',
+        name: nameOf(object),
+      },
+    },
+  });
+  const note =
+    'No existing PVC is changed. Keep the snapshot until the new PVC is bound, ' +
+    'which may happen only when a pod uses it.';
+  return { commands: [{ ...kubectlWords('create', '-f', '-'), stdin }], note };
+};
+
+const DISCARD_NOTES: Readonly<Record<string, string>> = {
+  PersistentVolume:
+    'The PersistentVolume is deleted. You may have to remove its underlying storage yourself.',
+  PersistentVolumeClaim:
+    'Unless the reclaim policy of its volume is Retain, the data is permanently lost.',
+  VolumeSnapshot: 'Unless its deletion policy is Retain, the snapshot is permanently lost.',
+};
+
 function placeOf(value: string): string {
   demand(value !== '', 'Enter a file, a directory, or s3://bucket/prefix.');
   demand(!value.startsWith('~'), 'Enter the full path, because ~ is not expanded here.');
@@ -238,6 +281,7 @@ const MAKERS: Partial<Record<ActionType, Maker>> = {
   renew,
   grow,
   snapshot,
+  restoreSnapshot,
   backup,
   restore,
   edit,
@@ -247,10 +291,6 @@ const MAKERS: Partial<Record<ActionType, Maker>> = {
   mend: ({ object }) => ({ commands: [ordinal('heal', ...wordsFor(object))], note: '' }),
   discard: ({ object }) => ({
     commands: [kubectl('delete', object, '--wait=false')],
-    note:
-      object.kind === 'PersistentVolume'
-        ? 'The PersistentVolume is deleted. You may have to ' +
-          'remove its underlying storage yourself.'
-        : 'Unless the reclaim policy of its volume is Retain, the data is permanently lost.',
+    note: DISCARD_NOTES[object.kind] ?? '',
   }),
 };

@@ -36,6 +36,8 @@ export function neededRights(
       return [...itself('delete'), on(persistentVolumeClaims, 'delete')];
     case 'snapshot':
       return [on(volumeSnapshots, 'create')];
+    case 'restoreSnapshot':
+      return [on(persistentVolumeClaims, 'create')];
     case 'backup':
       return volumePod;
     case 'restore':

@@ -7,7 +7,7 @@ function forwardWith(run: Programs['run']) {
   const options = { signal: new AbortController().signal, onChange() {} };
   const forwards = new PortForwards({ run } as Programs, options);
   const target = { kind: 'Pod', namespace: 'shop', name: 'db-0', port: 80 };
-  return { forwards, opening: forwards.open(target, { program: 'kubectl', args: [] }) };
+  return { forwards, opening: forwards.open(target, { program: 'kubectl', args: [] }, ['uid-1']) };
 }
 
 test('a forwarded port is listed from when kubectl names it until it is stopped', async () => {
@@ -19,6 +19,20 @@ test('a forwarded port is listed from when kubectl names it until it is stopped'
   expect(forwards.list()).toMatchObject([{ url: 'http://127.0.0.1:41234/' }]);
   forwards.stop(url);
   await expect.poll(() => forwards.list()).toEqual([]);
+});
+
+test('a forwarded port ends with its pod', async () => {
+  let isStopped = () => false;
+  const { forwards, opening } = forwardWith(async (_command, { onOutput, signal }) => {
+    isStopped = () => signal.aborted;
+    onOutput('Forwarding from 127.0.0.1:41234 -> 80\n');
+    await once(signal, 'abort');
+  });
+  await opening;
+  forwards.forgetPod('another');
+  expect(isStopped()).toBe(false);
+  forwards.forgetPod('uid-1');
+  expect(isStopped()).toBe(true);
 });
 
 test("a failure has kubectl's words", async () => {

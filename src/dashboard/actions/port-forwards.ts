@@ -3,7 +3,7 @@ import type { Forward, Ref } from '../protocol.ts';
 import type { Invocation, Programs } from './job.ts';
 
 export class PortForwards {
-  readonly #open = new Map<Forward, AbortController>();
+  readonly #open = new Map<Forward, { stopping: AbortController; pods: Set<string> }>();
   readonly #programs: Programs;
   readonly #signal: AbortSignal;
   readonly #onChange: () => void;
@@ -19,7 +19,11 @@ export class PortForwards {
   }
 
   /** Resolves when the port is open, and throws with what kubectl says when it is not. */
-  open(target: Ref & { readonly port: number }, command: Invocation): Promise<Forward> {
+  open(
+    target: Ref & { readonly port: number },
+    command: Invocation,
+    podUids: readonly string[],
+  ): Promise<Forward> {
     const stopping = new AbortController();
     const signal = AbortSignal.any([stopping.signal, this.#signal]);
     return new Promise((resolve, reject) => {
@@ -31,7 +35,7 @@ export class PortForwards {
         const address = /Forwarding from (127\.0\.0\.1:\d+) /.exec(said)?.[1];
         if (address === undefined) return;
         forward = { ...target, url: `http://${address}/` };
-        this.#open.set(forward, stopping);
+        this.#open.set(forward, { stopping, pods: new Set(podUids) });
         this.#onChange();
         resolve(forward);
       };
@@ -45,6 +49,12 @@ export class PortForwards {
   }
 
   stop(url: string): void {
-    for (const [forward, stopping] of this.#open) if (forward.url === url) stopping.abort();
+    for (const [forward, { stopping }] of this.#open) if (forward.url === url) stopping.abort();
+  }
+
+  /** kubectl would notice that its pod is gone only when the next connection fails. */
+  forgetPod(uid: string): void {
+    for (const { stopping, pods } of this.#open.values())
+      if (pods.delete(uid) && pods.size === 0) stopping.abort();
   }
 }

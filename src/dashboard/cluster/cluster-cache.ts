@@ -6,6 +6,7 @@ import { ordinalSets } from '../../api/ordinal/any-set.ts';
 import * as other from '../../api/other-resources.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import * as builtin from '../../api/resources.ts';
+import { volumeSnapshots } from '../../api/snapshot/snapshot-resources.ts';
 import { sleep } from '../../base/clock.ts';
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import { unlessAborted } from '../../client/abort.ts';
@@ -32,10 +33,12 @@ function watchedKinds(options: WatchOptions) {
     replicaSets: watch(builtin.replicaSets),
     daemonSets: watch(other.daemonSets),
     jobs: watch(other.jobs),
+    cronJobs: watch(other.cronJobs),
     networkPolicies: watch(other.networkPolicies),
     revisions: watch(builtin.controllerRevisions),
     claims: watch(builtin.persistentVolumeClaims),
     volumes: watch(builtin.persistentVolumes),
+    snapshots: watch(volumeSnapshots),
     storageClasses: watch(builtin.storageClasses),
     nodes: watch(builtin.nodes),
     services: watch(builtin.services),
@@ -61,11 +64,11 @@ export class ClusterCache {
     this.#options = options;
     this.kinds = watchedKinds(options);
     this.all = Object.values(this.kinds) as unknown as WatchedKind<KubernetesObject>[];
-    const { pods, replicaSets, revisions, claims, events } = this.kinds;
+    const { pods, replicaSets, jobs, revisions, claims, events } = this.kinds;
     const byOwner = (object: KubernetesObject) => [
       controllerOf(object)?.uid ?? `none/${namespaceOf(object)}`,
     ];
-    for (const kind of [pods, replicaSets, revisions]) kind.addIndex('owner', byOwner);
+    for (const kind of [pods, replicaSets, jobs, revisions]) kind.addIndex('owner', byOwner);
     claims.addIndex('stem', (claim) => [
       `${namespaceOf(claim)}/${parsePodName(nameOf(claim)).parent}`,
     ]);

@@ -10,7 +10,14 @@ import { withSetDefaults } from '../../explain/read-for-kind.ts';
 import type { Ref } from '../protocol.ts';
 import type { ClusterCache } from './cluster-cache.ts';
 
-export const OWNER_KINDS = ['StatefulSet', 'OrdinalSet', 'Deployment', 'DaemonSet', 'Job'];
+export const OWNER_KINDS = [
+  'StatefulSet',
+  'OrdinalSet',
+  'Deployment',
+  'DaemonSet',
+  'Job',
+  'CronJob',
+];
 
 export interface Workload {
   readonly ref: Ref;
@@ -77,12 +84,13 @@ export function findWorkload(
 }
 
 function podsOf(cache: ClusterCache, object: KubernetesObject, set: AnySet | undefined): Pod[] {
-  const { pods, replicaSets } = cache.kinds;
+  const { pods, replicaSets, jobs } = cache.kinds;
   const owned = (owner: KubernetesObject) => pods.lister.byIndex('owner', uidOf(owner));
   if (object.kind === 'Pod') return [object as Pod];
   if (object.kind === 'Deployment') {
     return replicaSets.lister.byIndex('owner', uidOf(object)).flatMap(owned);
   }
+  if (object.kind === 'CronJob') return jobs.lister.byIndex('owner', uidOf(object)).flatMap(owned);
   if (!set) return owned(object);
   const orphans = pods.lister.byIndex('owner', `none/${namespaceOf(set)}`);
   return [...owned(set), ...membersOf(set, orphans)];
@@ -133,6 +141,7 @@ export function factsIn(
     deployments: kinds.deployments.known(namespace),
     daemonSets: kinds.daemonSets.known(namespace),
     jobs: kinds.jobs.known(namespace),
+    cronJobs: kinds.cronJobs.known(namespace),
     networkPolicies: kinds.networkPolicies.known(namespace),
     nodes: kinds.nodes.known(),
     allPods: kinds.pods.known(),

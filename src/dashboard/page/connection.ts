@@ -3,6 +3,7 @@ import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import type { PageMessage, ProcessMessage, TopicName, Topics } from '../protocol.ts';
 import { later } from './browser/browser-clock.ts';
+import { chosenContext } from './place.ts';
 
 type Params<Name extends TopicName> = Topics[Name]['params'];
 type Data<Name extends TopicName> = Topics[Name]['data'];
@@ -29,7 +30,9 @@ let lastId = 0;
 let socket = connect();
 
 function connect(): WebSocket {
-  const next = new WebSocket(new URL('socket', location.href).href.replace(/^http/, 'ws'));
+  const url = new URL('socket', location.href);
+  if (chosenContext !== null) url.searchParams.set('context', chosenContext);
+  const next = new WebSocket(url.href.replace(/^http/, 'ws'));
   next.onopen = () => {
     isConnected.value = true;
     for (const [id, { name, params }] of topics) send({ id, open: name, params });

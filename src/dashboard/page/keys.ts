@@ -18,6 +18,7 @@ export const KEYS: readonly (readonly [key: string, does: string, act: () => voi
   ['a', 'All sets', () => go('')],
   ['v', 'Volumes', () => go('volumes')],
   ['s', 'Services', () => go('services')],
+  ['n', 'Nodes', () => go('nodes')],
   ['p', 'Plan a manifest', () => go('plan')],
   ['t', 'Switch between the dark and light themes', switchTheme],
   ['?', 'Show this help', () => (showsHelp.value = true)],

@@ -4,6 +4,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import type { ClusterView } from '../protocol.ts';
 import { isConnected, useTopic } from './connection.ts';
 import { KEYS, onKey, showsHelp } from './keys.ts';
+import { NodesPage } from './overview/nodes-page.tsx';
 import { OverviewPage } from './overview/overview-page.tsx';
 import { ServicesPage } from './overview/services-page.tsx';
 import { VolumesPage } from './overview/volumes-page.tsx';
@@ -11,6 +12,7 @@ import { ActionDialog } from './parts/action-dialog.tsx';
 import { Forwards } from './parts/forwards.tsx';
 import { Modal } from './parts/modal.tsx';
 import { onDemand } from './parts/on-demand.tsx';
+import { ContextPicker, NamespacePicker } from './parts/pickers.tsx';
 import { go, linkTo, place, search } from './place.ts';
 import { PlanPage } from './plan/plan-page.tsx';
 import { switchTheme, theme } from './theme.ts';
@@ -23,6 +25,7 @@ const PAGES = {
   '': 'Sets',
   volumes: 'Volumes',
   services: 'Services',
+  nodes: 'Nodes',
   plan: 'Plan',
 };
 
@@ -46,7 +49,7 @@ function App() {
       <main ref={main} tabIndex={-1}>
         <Troubles cluster={cluster} />
         <Forwards />
-        <Page />
+        {cluster?.unavailable === undefined && <Page />}
         <ActionDialog />
       </main>
       {showsHelp.value && <Help />}
@@ -59,6 +62,7 @@ function Page() {
   if (kind === 'learn') return <LearnPage />;
   if (kind === 'volumes') return <VolumesPage />;
   if (kind === 'services') return <ServicesPage />;
+  if (kind === 'nodes') return <NodesPage />;
   if (kind === 'plan') return <PlanPage key={place.value.join('/')} />;
   if (name === undefined) return <OverviewPage />;
   const key = `${kind}/${namespace}/${name}`;
@@ -72,7 +76,7 @@ function Header({ cluster }: { cluster: ClusterView | undefined }) {
   const [first = ''] = place.value;
   if (first === 'learn') lessonLink = linkTo(...place.value);
   const onInput = (text: string) => {
-    if (!['', 'volumes', 'services'].includes(first)) go('');
+    if (!['', 'volumes', 'services', 'nodes'].includes(first)) go('');
     search.value = text;
   };
   const onKeyDown = ({ key }: KeyboardEvent) => {
@@ -82,10 +86,8 @@ function Header({ cluster }: { cluster: ClusterView | undefined }) {
   return (
     <header class="top">
       <b class="brand">Ordinal</b>
-      {cluster && <span class="chip">{cluster.context}</span>}
-      {cluster && !cluster.hasLesson && (
-        <span class="chip wide">{cluster.namespace ?? 'all namespaces'}</span>
-      )}
+      {cluster && <ContextPicker cluster={cluster} />}
+      {cluster && !cluster.hasLesson && <NamespacePicker cluster={cluster} />}
       <nav aria-label="Pages">
         {Object.entries(PAGES)
           .filter(([word]) => word !== 'learn' || cluster?.hasLesson)
@@ -129,6 +131,14 @@ function Troubles({ cluster }: { cluster: ClusterView | undefined }) {
       <p class="banner bad" role="alert">
         <b>The connection to Ordinal is lost.</b> {again} If you have stopped Ordinal, start it
         again and open the new link.
+      </p>
+    );
+  }
+  if (cluster?.unavailable !== undefined) {
+    return (
+      <p class="banner bad" role="alert">
+        <b>The context {cluster.context} cannot be opened:</b> {cluster.unavailable}. Reload the
+        page to try again, or choose another context.
       </p>
     );
   }

@@ -1,6 +1,6 @@
 // Where on the page one is, kept after the # of its address: back, forward and reload work.
 import { signal } from '@preact/signals';
-import type { Ref } from '../protocol.ts';
+import type { Filter, Ref } from '../protocol.ts';
 
 function read(): readonly string[] {
   try {
@@ -16,6 +16,29 @@ addEventListener('hashchange', () => (place.value = read()));
 
 /** What is typed into the search field. */
 export const search = signal('');
+
+const asked = new URLSearchParams(location.search);
+
+/** A page keeps its context for as long as it is open, so no action can reach another cluster. */
+export const chosenContext = asked.get('context');
+
+export function chooseContext(context: string): void {
+  location.assign(`?${new URLSearchParams({ context })}`);
+}
+
+/** Empty for all namespaces. */
+export const chosenNamespace = signal(asked.get('namespace') ?? '');
+
+export function chooseNamespace(namespace: string): void {
+  chosenNamespace.value = namespace;
+  if (namespace === '') asked.delete('namespace');
+  else asked.set('namespace', namespace);
+  history.replaceState(null, '', `?${asked}${location.hash}`);
+  // The page of a workload would not change.
+  if (place.value.length > 2) go('');
+}
+
+export const filter = (): Filter => ({ search: search.value, namespace: chosenNamespace.value });
 
 export const linkTo = (...words: readonly string[]): string =>
   `#/${words.map(encodeURIComponent).join('/')}`;

@@ -54,10 +54,10 @@ export async function startPageServer(options: PageServerOptions): Promise<PageS
   const listener = new Promise<OnSocket>((resolve) => (onSocket = resolve));
   const sockets = new Set<Duplex>();
   server.on('upgrade', (request: IncomingMessage, socket, head: Buffer) => {
-    const { headers, url } = request;
+    const { headers, url = '' } = request;
     const isOwn = headers.origin !== undefined && isOwnAddress(headers) && gate.knows(headers);
     socket.on('error', () => {});
-    if (isOwn && url === `${gate.path}socket`) {
+    if (isOwn && url.split('?')[0] === `${gate.path}socket`) {
       sockets.add(socket.once('close', () => sockets.delete(socket)));
       return void listener.then((accept) => accept(request, socket, head));
     }

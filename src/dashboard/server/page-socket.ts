@@ -16,13 +16,20 @@ type AnyHandler = (params: unknown, channel: Channel<unknown, unknown>) => Promi
 /** Several manifests of the largest size that a server takes. */
 const MESSAGE_BYTES_MAX = 16 * 2 ** 20;
 
-export function servePages(handlers: Handlers): OnSocket {
+/** `handlersOf` gets the context that the page has asked for, if any, and must not throw. */
+export function servePages(
+  handlersOf: (context: string | undefined) => Promise<Partial<Handlers>>,
+): OnSocket {
   const sockets = new WebSocketServer({ noServer: true, maxPayload: MESSAGE_BYTES_MAX });
-  return (request, socket, head) =>
-    sockets.handleUpgrade(request, socket, head, (page) => servePage(page, handlers));
+  return (request, socket, head) => {
+    const context = new URLSearchParams(request.url?.split('?')[1]).get('context') ?? undefined;
+    void handlersOf(context).then((handlers) =>
+      sockets.handleUpgrade(request, socket, head, (page) => servePage(page, handlers)),
+    );
+  };
 }
 
-function servePage(socket: WebSocket, handlers: Handlers): void {
+function servePage(socket: WebSocket, handlers: Partial<Handlers>): void {
   const topics = new Map<number, Open>();
   const send = (message: ProcessMessage) =>
     new Promise<void>((resolve) => socket.send(JSON.stringify(message), () => resolve()));

@@ -1,5 +1,6 @@
 // The topics that change a cluster, and those that say beforehand what that would come to.
-import type { JsonObject, KubernetesObject } from '../../api/meta/object.ts';
+import type { Service } from '../../api/generated/types.ts';
+import { uidOf, type JsonObject, type KubernetesObject } from '../../api/meta/object.ts';
 import { resourcePath } from '../../api/resource-definition.ts';
 import { errorMessage } from '../../base/errors.ts';
 import type { OpenCluster } from '../../client/open-cluster.ts';
@@ -21,6 +22,7 @@ import type { Action, Ref } from '../protocol.ts';
 import { diagnose } from '../views/diagnosis.ts';
 import { plannedObject } from '../views/planned-object.ts';
 import { yamlOf } from '../views/revision-views.ts';
+import { selectedPods } from '../views/service-rows.ts';
 import { keepFresh, type Handlers } from './topic.ts';
 
 export interface ActionTools {
@@ -40,6 +42,9 @@ export function actionTopics(tools: ActionTools): Handlers<Names> {
   const { state, cluster, programs, signal } = tools;
   const rights = new Rights({ client: cluster.client, clock: state.clock });
   const forwards = new PortForwards(programs, { signal, onChange: () => state.cache.changed() });
+  state.cache.kinds.pods.listen(({ object, isGone }) => {
+    if (isGone) forwards.forgetPod(uidOf(object));
+  });
   const refusalOf = async (action: Action) =>
     (action.type === 'break' && !state.cache.server.isOrdinal ? NOT_OURS : undefined) ??
     (BY_OURSELVES.includes(action.type) ? undefined : programs.missing('kubectl')) ??
@@ -64,10 +69,8 @@ export function actionTopics(tools: ActionTools): Handlers<Names> {
       const onOutput = (text: string) => void channel.send(text);
       for (const command of jobOf(action, tools).commands) {
         if (action.type === 'forward') {
-          const { url } = await forwards.open(
-            { ...action.target, port: Number(action.value) },
-            command,
-          );
+          const target = { ...action.target, port: Number(action.value) };
+          const { url } = await forwards.open(target, command, podsBehind(state, target));
           onOutput(url);
         } else await programs.run(command, { onOutput, signal });
       }
@@ -98,6 +101,13 @@ function objectOf({ cache }: ClusterState, ref: Ref): KubernetesObject {
   return object;
 }
 
+/** The UIDs of the pods of which kubectl forwards to one. */
+function podsBehind(state: ClusterState, ref: Ref): string[] {
+  const object = objectOf(state, ref);
+  if (ref.kind !== 'Service') return [uidOf(object)];
+  return selectedPods(object as Service, state.cache.kinds.pods.list(ref.namespace)).map(uidOf);
+}
+
 function jobOf(action: Action, { state, cluster, programs, isOneNamespace }: ActionTools): Job {
   if (action.type === 'apply') {
     const place = isOneNamespace ? ['-n', cluster.namespace] : [];
@@ -113,7 +123,9 @@ function jobOf(action: Action, { state, cluster, programs, isOneNamespace }: Act
       ? diagnose(workload).findings.map(({ reason }) => reason)
       : (explainObject(object, factsIn(state.cache, ref.namespace, state.circumstances()))?.waits ??
         []);
-  return jobOfAction(action, { object, workload, reasons, textOf });
+  const findClaim = (name: string) =>
+    state.cache.kinds.claims.lister.get({ namespace: action.target.namespace, name });
+  return jobOfAction(action, { object, workload, findClaim, reasons, textOf });
 }
 
 const cleaned = (text = '') => text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n');

@@ -1,14 +1,16 @@
 // The topics that only look: each is a pure view of what is known, sent again when it differs.
-import { keyOf, nameOf, namespaceOf } from '../../api/meta/object.ts';
+import { keyOf, nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
 import type { WriteStep } from '../../explain/written.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
-import { amountOf, sum } from '../cluster/usage-history.ts';
-import { factsIn, setsIn, type Workload } from '../cluster/workloads.ts';
-import type { ClusterView, Listed, MetersView, Ref, VolumeRow } from '../protocol.ts';
+import { sum } from '../cluster/usage-history.ts';
+import { factsIn, OWNER_KINDS, refOf, setsIn, type Workload } from '../cluster/workloads.ts';
+import type { ClusterView, Filter, Listed, MetersView, Ref, Tone, VolumeRow } from '../protocol.ts';
 import { eventViews } from '../views/event-views.ts';
 import { figuresView } from '../views/figures-view.ts';
 import { filmView } from '../views/film-view.ts';
+import { allocatableOf, nodeRow } from '../views/node-rows.ts';
 import { serviceRow } from '../views/service-rows.ts';
+import { snapshotRows } from '../views/snapshot-rows.ts';
 import { volumeRows } from '../views/volume-rows.ts';
 import { workloadView } from '../views/workload-view.ts';
 import { Overview } from './overview.ts';
@@ -18,11 +20,18 @@ import { keepFresh, type Channel, type Handlers } from './topic.ts';
 const LISTED_MAX = 200;
 
 type Names = 'cluster' | 'rows' | 'meters' | 'workload' | 'film' | 'figures' | 'events';
+type Lists = 'volumes' | 'snapshots' | 'services' | 'nodes';
+
+/** Many clusters do not have these kinds, and then nobody has a permission for them either. */
+const OPTIONAL_KINDS = ['OrdinalSet', 'VolumeSnapshot'];
 
 export function viewTopics(
   state: ClusterState,
-  { write, ...about }: Pick<ClusterView, 'context' | 'hasLesson'> & { write: WriteStep },
-): Handlers<Names | 'happenings' | 'volumes' | 'services'> {
+  {
+    write,
+    ...about
+  }: Pick<ClusterView, 'context' | 'contexts' | 'hasLesson'> & { write: WriteStep },
+): Handlers<Names | 'happenings' | Lists> {
   const { cache, usage } = state;
   const overview = new Overview(state);
   const show = <Data>(channel: Channel<Data>, view: () => Data) =>
@@ -37,10 +46,13 @@ export function viewTopics(
       keepFresh(state, channel, () => ({
         ...about,
         namespace: cache.kinds.pods.namespace,
+        namespaces: namespacesIn(state),
         lost: cache.lost,
         unread: cache.all
-          // Most clusters have no OrdinalSets, and then no right to them either.
-          .filter(({ access, resource }) => access === 'refused' && resource.kind !== 'OrdinalSet')
+          .filter(
+            ({ access, resource }) =>
+              access === 'refused' && !OPTIONAL_KINDS.includes(resource.kind),
+          )
           .map(({ resource }) => resource.resource),
       })),
     rows: (_, channel) => overview.tell(channel),
@@ -52,26 +64,51 @@ export function viewTopics(
     figures: (ref, channel) => showOf(ref, channel, (workload) => figuresView(workload, usage)),
     events: (ref, channel) => show(channel, () => eventViews(eventsOf(state, ref))),
     happenings: (ref, channel) => show(channel, () => state.chronicle.of(ref)),
-    volumes: ({ search }, channel) =>
-      show(channel, () =>
-        listed(allVolumes(state).filter((row) => has(`${row.namespace}/${row.name}`, search))),
-      ),
-    services: ({ search }, channel) =>
-      show(channel, () => {
-        const rows = cache.kinds.services
-          .list()
-          .filter((service) => has(keyOf(service), search))
-          .toSorted((left, right) => (keyOf(left) < keyOf(right) ? -1 : 1))
-          .map((one) =>
-            serviceRow(one, factsIn(cache, namespaceOf(one), state.circumstances()), write),
-          );
-        const isBad = ({ tone }: (typeof rows)[number]) => Number(tone === 'bad');
-        return listed(rows.toSorted((left, right) => isBad(right) - isBad(left)));
-      }),
+    ...listTopics(state, write),
   };
 }
 
-const has = (text: string, search: string) => text.includes(search.trim().toLowerCase());
+function listTopics(state: ClusterState, write: WriteStep): Handlers<Lists> {
+  const { cache } = state;
+  const { snapshots, services, nodes } = cache.kinds;
+  const show = <Row>(channel: Channel<Listed<Row>>, rows: () => Row[]) =>
+    keepFresh(state, channel, () => (cache.hasSynced ? listed(rows()) : undefined));
+  const factsOf = (object: KubernetesObject) =>
+    factsIn(cache, namespaceOf(object), state.circumstances());
+  return {
+    volumes: (filter, channel) =>
+      show(channel, () => allVolumes(state).filter((row) => passes(row, filter))),
+    snapshots: (filter, channel) =>
+      show(channel, () => snapshotRows(found(snapshots.list(), filter))),
+    services: (filter, channel) =>
+      show(channel, () =>
+        badFirst(found(services.list(), filter).map((one) => serviceRow(one, factsOf(one), write))),
+      ),
+    nodes: (filter, channel) =>
+      show(channel, () =>
+        badFirst(found(nodes.list(), filter).map((one) => nodeRow(one, factsOf(one), write))),
+      ),
+  };
+}
+
+const passes = (ref: Ref, { search, namespace = '' }: Filter) =>
+  (namespace === '' || namespace === ref.namespace) &&
+  `${ref.namespace}/${ref.name}`.includes(search.trim().toLowerCase());
+
+const found = <T extends KubernetesObject>(objects: readonly T[], filter: Filter): T[] =>
+  objects
+    .filter((object) => passes(refOf(object), filter))
+    .sort((left, right) => (keyOf(left) < keyOf(right) ? -1 : 1));
+
+const badFirst = <T extends { readonly tone: Tone }>(rows: T[]): T[] =>
+  rows.sort((left, right) => Number(right.tone === 'bad') - Number(left.tone === 'bad'));
+
+function namespacesIn({ cache }: ClusterState): string[] {
+  const names = new Set<string>();
+  for (const kind of [...OWNER_KINDS, 'Pod', 'Service', 'PersistentVolumeClaim', 'VolumeSnapshot'])
+    for (const object of cache.kindOf(kind)?.list() ?? []) names.add(namespaceOf(object));
+  return [...names].sort();
+}
 
 const listed = <T>(rows: readonly T[]): Listed<T> => ({
   rows: rows.slice(0, LISTED_MAX),
@@ -97,7 +134,7 @@ function meters(state: ClusterState): MetersView {
   const nodes = state.cache.kinds.nodes.list();
   const meter = (resource: 'cpu' | 'memory') => ({
     values: state.usage.totals[resource],
-    capacity: sum(nodes.map(({ status }) => amountOf(status?.allocatable?.[resource]))),
+    capacity: allocatableOf(nodes, resource),
   });
   const rows = allVolumes(state);
   const left = rows.filter(({ isLeft }) => isLeft);

@@ -7,9 +7,8 @@ import type { ClaimView } from '../protocol.ts';
 
 export function claimView(claim: PersistentVolumeClaim, usage: Usage): ClaimView {
   const { spec, status } = claim;
-  const capacityBytes = amountOf(
-    status?.capacity?.['storage'] ?? spec?.resources?.requests?.['storage'],
-  );
+  const requested = spec?.resources?.requests?.['storage'];
+  const capacityBytes = amountOf(status?.capacity?.['storage'] ?? requested);
   const used = usage.values('disk', keyOf(claim));
   const usedBytes = lastOf(used);
   const room = lastOf(usage.values('room', keyOf(claim))) ?? Infinity;
@@ -21,6 +20,7 @@ export function claimView(claim: PersistentVolumeClaim, usage: Usage): ClaimView
     name: nameOf(claim),
     phase: claim.metadata.deletionTimestamp ? 'Terminating' : (status?.phase ?? 'Pending'),
     capacityBytes,
+    growsToBytes: amountOf(requested) > capacityBytes ? amountOf(requested) : undefined,
     usedBytes,
     full:
       usedBytes === undefined

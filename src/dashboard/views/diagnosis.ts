@@ -1,5 +1,5 @@
 // What a workload waits for, in the sentences of `ordinal why`, the worst first.
-import type { DaemonSet, Deployment, Job, Pod } from '../../api/generated/types.ts';
+import type { CronJob, DaemonSet, Deployment, Job, Pod } from '../../api/generated/types.ts';
 import { isConditionTrue } from '../../api/meta/conditions.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { parseTime } from '../../base/pure/time.ts';
@@ -13,6 +13,13 @@ import type { WriteStep } from '../../explain/written.ts';
 import { isRunningReady, isTerminating } from '../../workload/plan/pod-state.ts';
 import type { Workload } from '../cluster/workloads.ts';
 import type { Advice, Tone, WaitView } from '../protocol.ts';
+
+export const TONE_OF_SEVERITY = {
+  down: 'bad',
+  degraded: 'bad',
+  waiting: 'wait',
+  well: 'ok',
+} as const;
 
 export interface Finding {
   /** `web-2`, `web-3…9`; empty for the workload itself. */
@@ -56,6 +63,11 @@ function diagnoseOther({ object, facts }: Workload, ready: number): Diagnosis {
     (object.kind === 'Pod' ? explainLonePod(object as Pod, facts) : explainObject(object, facts)) ??
     {};
   const findings = worstFirst(waits.map((reason) => ({ who: '', reason })));
+  if (object.kind === 'CronJob') {
+    const isSuspended = (object as CronJob).spec?.suspend === true;
+    const tone = isSuspended ? 'rest' : toneOf(findings, { ready: 1, wanted: 1 });
+    return { tone, summary, ready, wanted: 0, findings, reports: [] };
+  }
   const wanted = wantedOf(object);
   return {
     tone: toneOf(findings, { ready, wanted }),

@@ -7,15 +7,14 @@ import type { WriteStep } from '../../explain/written.ts';
 import { isRunningReady, isTerminal } from '../../workload/plan/pod-state.ts';
 import { refOf } from '../cluster/workloads.ts';
 import type { ServiceRow } from '../protocol.ts';
-import { waitView } from './diagnosis.ts';
+import { TONE_OF_SEVERITY, waitView } from './diagnosis.ts';
 import { podsInOrder } from './workload-view.ts';
 
 const BEHIND_MAX = 8;
-const TONES = { down: 'bad', degraded: 'bad', waiting: 'wait', well: 'ok' } as const;
 
 export function serviceRow(service: Service, facts: Facts, write: WriteStep): ServiceRow {
   const { clusterIP = '', externalName, ports = [] } = service.spec ?? {};
-  const pods = selected(service, facts.pods);
+  const pods = selectedPods(service, facts.pods);
   // Who is meant by a selector that matches nothing is looked for among all.
   const {
     summary,
@@ -25,7 +24,7 @@ export function serviceRow(service: Service, facts: Facts, write: WriteStep): Se
   } = explainService(service, pods.length > 0 ? { ...facts, pods } : facts);
   return {
     ...refOf(service),
-    tone: TONES[severity],
+    tone: TONE_OF_SEVERITY[severity],
     summary,
     notes,
     address: externalName ?? (clusterIP === 'None' ? 'headless' : clusterIP),
@@ -55,7 +54,7 @@ function indexOf(pods: readonly Pod[]): Map<string, Pod[]> {
   return index;
 }
 
-function selected({ spec }: Service, pods: readonly Pod[]): Pod[] {
+export function selectedPods({ spec }: Service, pods: readonly Pod[]): Pod[] {
   const index = indexes.get(pods) ?? indexOf(pods);
   indexes.set(pods, index);
   const selector = Object.entries(spec?.selector ?? {});

@@ -81,6 +81,7 @@ function releasedRow(volume: PersistentVolume): VolumeRow {
     ...refOf(volume),
     phase: 'Released',
     capacityBytes: amountOf(volume.spec?.capacity?.['storage']),
+    growsToBytes: undefined,
     usedBytes: undefined,
     full: undefined,
     fullInMs: undefined,

@@ -1,7 +1,7 @@
 // All sets on one page: what is wrong first, each with its reason in a line.
 import type { Mini, Row } from '../../protocol.ts';
 import { Age, CommandLine, State } from '../parts/marks.tsx';
-import { linkTo, search, wordsOf } from '../place.ts';
+import { chosenNamespace, linkTo, search, wordsOf } from '../place.ts';
 import { counted } from '../words.ts';
 import { LongList } from './long-list.tsx';
 import { Meters } from './meters.tsx';
@@ -21,7 +21,10 @@ function found(rows: readonly Row[], text: string): readonly Row[] {
 const SHORT_LIST_MAX = 8;
 
 export function OverviewPage() {
-  const { rows: all, isComplete } = sorted.value;
+  const { rows: everywhere, isComplete } = sorted.value;
+  const chosen = chosenNamespace.value;
+  const all =
+    chosen === '' ? everywhere : everywhere.filter(({ namespace }) => namespace === chosen);
   const rows = found(all, search.value);
   const troubled = rows.filter(({ tone }) => TONES[tone] < TONES.ok);
   const well = rows.slice(troubled.length);
@@ -29,7 +32,10 @@ export function OverviewPage() {
     items.length > 0 && (
       <LongList key={label} {...{ label, items, keyOf }} draw={(row) => <SetRow row={row} />} />
     );
-  const parts = [list('Healthy workloads', well), isComplete && <Meters key="meters" />];
+  const parts = [
+    list('Healthy workloads', well),
+    isComplete && chosen === '' && <Meters key="meters" />,
+  ];
   const pods = all.reduce((sum, { ready }) => sum + ready, 0);
   return (
     <>

@@ -2,14 +2,14 @@
 import type { ServiceRow } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { ForwardButton } from '../parts/forwards.tsx';
-import { Failure, State } from '../parts/marks.tsx';
+import { Failure, State, Total } from '../parts/marks.tsx';
 import { Reason } from '../parts/reasons.tsx';
-import { linkTo, refOf, search } from '../place.ts';
+import { filter, linkTo, refOf } from '../place.ts';
 import { counted } from '../words.ts';
 
 export function ServicesPage() {
-  const { data, error } = useTopic('services', { search: search.value });
-  const { rows = [], total = 0 } = data ?? {};
+  const { data, error } = useTopic('services', filter());
+  const { rows = [] } = data ?? {};
   const bad = rows.filter(({ tone }) => tone === 'bad').length;
   return (
     <>
@@ -17,12 +17,7 @@ export function ServicesPage() {
         {bad === 0
           ? 'Services'
           : `${counted(bad, 'Service')} ${bad === 1 ? 'needs' : 'need'} attention`}
-        <small>
-          {' '}
-          {total > rows.length
-            ? `the first ${rows.length} of ${total}; search to find the others`
-            : `${total} in total`}
-        </small>
+        <Total list={data} />
       </h1>
       <Failure error={error} />
       {rows.length > 0 && (

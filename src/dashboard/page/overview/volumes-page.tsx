@@ -3,30 +3,31 @@ import type { VolumeRow } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
 import { ClaimButtons } from '../parts/claim-buttons.tsx';
-import { Age, Failure, Fill } from '../parts/marks.tsx';
-import { linkTo, refOf, search, wordsOf } from '../place.ts';
+import { Age, Failure, Fill, HIGH_PERCENT, Total } from '../parts/marks.tsx';
+import { filter, linkTo, refOf, wordsOf } from '../place.ts';
 import { bytesText, counted } from '../words.ts';
+import { Snapshots } from './snapshots.tsx';
 
 export function VolumesPage() {
-  const { data, error } = useTopic('volumes', { search: search.value });
-  const { rows = [], total = 0 } = data ?? {};
+  const { data, error } = useTopic('volumes', filter());
+  const { rows = [] } = data ?? {};
   const left = rows.filter(({ isLeft }) => isLeft);
   const bytes = left.reduce((sum, { capacityBytes }) => sum + capacityBytes, 0);
-  const verdict = `${counted(left.length, 'volume')} unused, ${bytesText(bytes)}`;
+  const high = rows.filter(({ full = 0 }) => full >= HIGH_PERCENT);
+  const verdicts = [
+    high.length > 0 && `${counted(high.length, 'volume')} full or almost full`,
+    left.length > 0 && `${counted(left.length, 'volume')} unused, ${bytesText(bytes)}`,
+  ].filter(Boolean);
   return (
     <>
       <h1>
-        {!data ? 'Volumes' : left.length === 0 ? 'There are no unused volumes' : verdict}
-        <small>
-          {' '}
-          {total > rows.length
-            ? `the first ${rows.length} of ${total}; search to find the others`
-            : `${total} in total`}
-        </small>
+        {verdicts.join('; ') || (data ? 'There are no unused volumes' : 'Volumes')}
+        <Total list={data} />
       </h1>
       <Failure error={error} />
       <Table title="Unused" rows={left} />
       <Table title="In use" rows={rows.slice(left.length)} />
+      <Snapshots />
     </>
   );
 }

@@ -1,6 +1,6 @@
 // The small things that mean the same on every page. Colour never stands alone in them.
 import { useState } from 'preact/hooks';
-import type { ClaimView, Tone } from '../../protocol.ts';
+import type { ClaimView, Listed, Tone } from '../../protocol.ts';
 import { later, second } from '../browser/browser-clock.ts';
 import { bytesText, durationText } from '../words.ts';
 
@@ -12,11 +12,23 @@ export function Age({ sinceMs }: { sinceMs: number }) {
   return <>{durationText(second.value - sinceMs)}</>;
 }
 
+export function Total({ list }: { list: Listed<unknown> | undefined }) {
+  const { rows = [], total = 0 } = list ?? {};
+  return (
+    <small>
+      {' '}
+      {total > rows.length
+        ? `the first ${rows.length} of ${total}; search to find the others`
+        : `${total} in total`}
+    </small>
+  );
+}
+
 /** From here on a volume is worth a look. */
-const HIGH_PERCENT = 85;
+export const HIGH_PERCENT = 85;
 
 export function Fill({ claim }: { claim: ClaimView }) {
-  const { usedBytes, capacityBytes, full, fullInMs, phase } = claim;
+  const { usedBytes, capacityBytes, growsToBytes, full, fullInMs, phase } = claim;
   const isHigh = (full ?? 0) >= HIGH_PERCENT;
   const size = bytesText(capacityBytes);
   return (
@@ -29,6 +41,9 @@ export function Fill({ claim }: { claim: ClaimView }) {
       <span class="disk">
         <i class={isHigh ? 'high' : undefined} style={{ width: `${full ?? 0}%` }} />
       </span>
+      {growsToBytes !== undefined && (
+        <span class="soft">waiting to expand to {bytesText(growsToBytes)}</span>
+      )}
       {fullInMs !== undefined && (
         <span class="soft">full in {durationText(fullInMs)} at this rate</span>
       )}

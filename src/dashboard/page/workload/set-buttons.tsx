@@ -7,7 +7,7 @@ import { linkTo, refOf, wordsOf } from '../place.ts';
 export function SetButtons({ view }: { view: WorkloadView }) {
   const { name, kind, isSet, wanted } = view;
   const target = refOf(view);
-  if (kind === 'Job' || kind === 'Pod') return null;
+  if (['Job', 'CronJob', 'Pod'].includes(kind)) return null;
   return (
     <span class="tools">
       {kind !== 'DaemonSet' && (

@@ -52,6 +52,7 @@ function Screen({ target }: { target: Ref & { container: string } }) {
   const screen = useRef<HTMLDivElement>(null);
   const [end, setEnd] = useState<string>();
   useEffect(() => (screen.current ? attach(screen.current, target, setEnd) : undefined), []);
+  useEffect(() => screen.current?.scrollIntoView({ block: 'nearest' }), []);
   return (
     <>
       <div ref={screen} class="screen" />

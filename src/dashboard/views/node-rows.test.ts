@@ -1,0 +1,15 @@
+import { expect, test } from 'vitest';
+import { allocatableOf } from './node-rows.ts';
+
+const node = (name: string, bootID: string) => ({
+  apiVersion: 'v1',
+  kind: 'Node',
+  metadata: { name },
+  status: { capacity: { cpu: '2' }, allocatable: { cpu: '1500m' }, nodeInfo: { bootID } },
+});
+
+test('nodes on one machine offer no more than that machine has', () => {
+  const total = (...ids: string[]) =>
+    allocatableOf(ids.map((id, at) => node(`node-${at}`, id)) as never, 'cpu');
+  expect([total('a', 'a', 'a'), total('a', 'b'), total('', '')]).toEqual([2, 3, 3]);
+});
