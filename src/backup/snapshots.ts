@@ -15,7 +15,11 @@ import {
   volumeSnapshots,
   type VolumeSnapshot,
 } from '../api/snapshot/snapshot-resources.ts';
-import { LOCAL_PROVISIONER, OMIT_UNCHANGED_SINCE } from '../api/storage/volume-disk.ts';
+import {
+  LOCAL_PROVISIONER,
+  OMIT_UNCHANGED_SINCE,
+  withOmissionOf,
+} from '../api/storage/volume-disk.ts';
 import { steadyMs, systemClock } from '../base/clock.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
@@ -231,7 +235,7 @@ export function copyOf(
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
-    metadata,
+    metadata: withOmissionOf(snapshot.metadata, metadata),
     spec: {
       accessModes: [accessMode],
       ...(storageClassName === undefined ? {} : { storageClassName }),

@@ -10,6 +10,7 @@ export const LOCAL_PROVISIONER = 'ordinal.dev/local';
 /**
  * On a VolumeSnapshot or VolumeGroupSnapshot: a time in seconds since 1970. The driver may omit the
  * data of files that have one name, more than `OMITTED_FILE_BYTES`, and no later change time.
+ * A PVC can be created from such a snapshot only if it has this annotation too.
  */
 export const OMIT_UNCHANGED_SINCE = 'ordinal.dev/omit-files-unchanged-since';
 /** Never lower this: the backup commands of other versions rely on it. */
@@ -19,6 +20,16 @@ export const OMITTED_FILE_BYTES = 16 * 2 ** 20;
 export function omitsUnchangedSince(metadata: ObjectMeta | undefined): number | undefined {
   const seconds = metadata?.annotations?.[OMIT_UNCHANGED_SINCE] ?? '';
   return /^\d{1,11}$/.test(seconds) ? Number(seconds) : undefined;
+}
+
+/** The metadata of an object that is derived from a snapshot, with that snapshot's annotation. */
+export function withOmissionOf(snapshot: ObjectMeta, metadata: ObjectMeta): ObjectMeta {
+  const since = omitsUnchangedSince(snapshot);
+  if (since === undefined) return metadata;
+  return {
+    ...metadata,
+    annotations: { ...metadata.annotations, [OMIT_UNCHANGED_SINCE]: `${since}` },
+  };
 }
 
 /** True when this machine made the volume and may remove it. */

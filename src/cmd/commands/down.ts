@@ -15,7 +15,10 @@ export function downCommand(): Command {
       const { down } = await import('../../host/lifecycle/down.ts');
       const { wasRunning, isWiped } = await down({ ...options, ...resolvePlace(options) });
       const state = wasRunning ? 'stopped' : 'was not running';
-      process.stdout.write(`ordinal ${state}${isWiped ? '; its data was deleted' : ''}\n`);
+      // Without its name, the line would seem to be about the default cluster.
+      const subject =
+        wasRunning || options.name === undefined ? 'ordinal' : `the cluster ${options.name}`;
+      process.stdout.write(`${subject} ${state}${isWiped ? '; its data was deleted' : ''}\n`);
       process.exit();
     });
 }

@@ -82,3 +82,13 @@ test('the other way round a snapshot needs the permission of an administrator', 
   const cloned = claim('new', { volumeMode: 'Block', dataSource: fromClaim });
   await expect(originOf(cloned, allowed)).rejects.toThrow('must have the same volume mode');
 });
+
+test("a backup's incomplete snapshot is only for a PVC that asks for one", async () => {
+  const annotations = { 'ordinal.dev/omit-files-unchanged-since': '1700000000' };
+  const incomplete = { ...snapshot, metadata: { ...snapshot.metadata, annotations } };
+  const store = { ...storeWith('Filesystem'), liveSnapshot: () => Promise.resolve(incomplete) };
+  const restored = claim('new', { dataSource: fromSnapshot });
+  await expect(originOf(restored, store)).rejects.toThrow('is an incomplete copy');
+  const ofBackup = { ...restored, metadata: { ...restored.metadata, annotations } };
+  expect(await originOf(ofBackup, store)).toEqual({ snapshotHandle: 'h' });
+});

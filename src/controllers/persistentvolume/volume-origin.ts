@@ -4,7 +4,7 @@ import { keyOf, namespaceOf } from '../../api/meta/object.ts';
 import { isNotFound } from '../../api/meta/status-error.ts';
 import { parseQuantity, quantityToNumber } from '../../api/meta/quantity.ts';
 import type { VolumeSnapshot } from '../../api/snapshot/snapshot-resources.ts';
-import { isOurs, LOCAL_PROVISIONER } from '../../api/storage/volume-disk.ts';
+import { isOurs, LOCAL_PROVISIONER, omitsUnchangedSince } from '../../api/storage/volume-disk.ts';
 import { errorMessage } from '../../base/errors.ts';
 import { requestedStorage } from './plan/local-volume.ts';
 import type { VolumeOrigin } from './volume-backend.ts';
@@ -58,6 +58,12 @@ async function fromSnapshot(
   }
   if (spec.driver !== LOCAL_PROVISIONER) {
     throw new OriginError(`it belongs to the driver ${spec.driver}`);
+  }
+  const omittedSince = omitsUnchangedSince(snapshot.metadata);
+  if (omittedSince !== undefined && omittedSince !== omitsUnchangedSince(claim.metadata)) {
+    throw new OriginError(
+      `snapshot ${name} is an incomplete copy for a backup; restore the backup`,
+    );
   }
   requireRoom(claim, restoreSize, `snapshot ${name}`);
   const mode = modeOf(claim);

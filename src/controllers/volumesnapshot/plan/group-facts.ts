@@ -11,6 +11,7 @@ import type {
   VolumeSnapshot,
   VolumeSnapshotContent,
 } from '../../../api/snapshot/snapshot-resources.ts';
+import { withOmissionOf } from '../../../api/storage/volume-disk.ts';
 import { CONTENT_FINALIZER, MEMBER_FINALIZER, SNAPSHOT_FINALIZERS } from './snapshot-facts.ts';
 
 export const GROUP_FINALIZER =
@@ -112,12 +113,12 @@ export function memberSnapshot({ group, info }: Member, claimName: string): Volu
   return {
     apiVersion: 'snapshot.storage.k8s.io/v1',
     kind: 'VolumeSnapshot',
-    metadata: {
+    metadata: withOmissionOf(group.metadata, {
       namespace: namespaceOf(group),
       name: memberName({ info }),
       ownerReferences: [{ apiVersion, kind, name: nameOf(group), uid: uidOf(group) }],
       finalizers: [MEMBER_FINALIZER, ...SNAPSHOT_FINALIZERS],
-    },
+    }),
     spec: { source: { persistentVolumeClaimName: claimName } },
   };
 }
