@@ -113,12 +113,12 @@ async function measureStart(assets, tls) {
 }
 
 async function compare() {
-  const words = [command, 'envtest', '--dir', join(folder, 'assets')];
-  const ownAssets = execFileSync(process.execPath, words, { encoding: 'utf8' }).trim();
-  const tls = createCertificate();
-  // The first start fills Ordinal's cache of compiled code, which a new CI machine lacks.
+  // A new CI machine has no compiled code in Ordinal's cache, and the command puts it there.
   process.env.XDG_CACHE_HOME = join(folder, 'cache');
-  const first = await measureStart(ownAssets, tls);
+  const startMs = performance.now();
+  const ownAssets = execFileSync(process.execPath, [command, 'envtest']).toString().trim();
+  const commandMs = performance.now() - startMs;
+  const tls = createCertificate();
   const [own, real] = [[], []];
   for (let round = 0; round < Number(options.rounds); round++) {
     real.push(await measureStart(realAssets, tls));
@@ -130,7 +130,8 @@ async function compare() {
     `${(realMs / ms).toFixed(1)} × as fast as the real programs ` +
     `(${ms.toFixed(0)} against ${realMs.toFixed(0)} ms)`;
   row(NAME, against(ownMs));
-  row(`${NAME}, first on a machine`, against(first.elapsedMs));
+  row(`${NAME}, first on a machine`, against(own[0].elapsedMs));
+  row('envtest: the first `ordinal envtest` on a machine', `${commandMs.toFixed(0)} ms`);
   const [ownMiB, realMiB] = medians('mebibytes').map((value) => value.toFixed(0));
   row('envtest: resident memory of both programs', `${ownMiB} against ${realMiB} MiB`);
 }

@@ -97,6 +97,7 @@ export interface ApiHandlerOptions {
   /** Who enforces NetworkPolicies; default: nobody. */
   readonly policies?: HandlerContext['policies'];
   readonly admission?: HandlerContext['admission'];
+  readonly removalDelayMs?: HandlerContext['removalDelayMs'];
   /** Default: those of the definitions in the store. */
   readonly customResources?: CustomResources;
   /** Other API servers behind this one; default: none. */
@@ -141,6 +142,7 @@ export function createApiHandler(options: ApiHandlerOptions): ApiHandler {
     components: options.components ?? new Set(),
     policies: options.policies,
     admission: options.admission,
+    removalDelayMs: options.removalDelayMs,
     authorizer: options.authorizer ?? createAuthorizer(store),
     webhooks: createWebhookClient({
       store,

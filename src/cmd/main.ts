@@ -1,6 +1,7 @@
 // The command line: argv in, exit code out. Each command has its file in commands/; what it does is
 // loaded when it is called.
 import type { Command } from 'commander';
+import type { ProgramHost } from '../host/run-program.ts';
 import { runCommandLine } from './command-line.ts';
 import { adoptCommand } from './commands/adopt.ts';
 import { backupCommand } from './commands/backup.ts';
@@ -42,7 +43,7 @@ import { watchCommand } from './commands/watch.ts';
 import { whyCommand } from './commands/why.ts';
 
 /** In the order and the groups of `ordinal --help`. */
-export function visibleCommands(): Command[] {
+export function visibleCommands(host?: ProgramHost): Command[] {
   const groups = {
     'Run a local cluster:': [
       upCommand,
@@ -79,7 +80,7 @@ export function visibleCommands(): Command[] {
       exampleCommand,
       learnCommand,
       operatorCommand,
-      envtestCommand,
+      () => envtestCommand(host),
       breakCommand,
       healCommand,
     ],
@@ -90,7 +91,7 @@ export function visibleCommands(): Command[] {
   );
 }
 
-export function main(): Promise<void> {
+export function main(host: ProgramHost): Promise<void> {
   const hidden = [drainCommand(), guardCommand(), seeRootClusterCommand()];
-  return runCommandLine(visibleCommands(), hidden);
+  return runCommandLine(visibleCommands(host), hidden);
 }

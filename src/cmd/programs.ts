@@ -2,7 +2,7 @@
 import type { ProgramHost } from '../host/run-program.ts';
 
 export const programs = {
-  ordinal: async () => (await import('./main.ts')).main(),
+  ordinal: async (host: ProgramHost) => (await import('./main.ts')).main(host),
   'inner-server': async (host: ProgramHost) =>
     (await import('../host/lifecycle/inner-server.ts')).main(host),
   'envtest-api-server': async (host: ProgramHost) =>

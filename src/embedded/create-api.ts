@@ -56,6 +56,12 @@ export interface ApiOptions extends MachineSettings {
 
 const TOKEN_ISSUER = 'https://kubernetes.default.svc';
 
+/**
+ * An unscheduled pod is marked as deleted and then removed. With etcd some milliseconds pass in
+ * between, and envtest suites rely on their controller seeing the pod in that state.
+ */
+const ENVTEST_REMOVAL_DELAY_MS = 10;
+
 export const clusterIpRangeOf = ({ apiServer }: ApiOptions) =>
   apiServer?.clusterIpRange ?? DEFAULT_CLUSTER_IP_RANGE;
 
@@ -152,6 +158,7 @@ export function createApi(
     components: componentsOf(options.controllers),
     policies: options.policies,
     admission: options.layout?.admission,
+    removalDelayMs: options.apiServer && ENVTEST_REMOVAL_DELAY_MS,
     aggregation,
     pages: options.pages,
     ...network,

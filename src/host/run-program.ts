@@ -9,6 +9,10 @@ import { readCache, writeCache } from './directory/cache-directory.ts';
 export interface ProgramHost {
   /** To be called when the program has started: what it runs later need not be quick at once. */
   readonly keepCompiledCode: () => void;
+  /**
+   * Unless another program of this bundle has cached code, caches what `warmUp` compiles for it.
+   */
+  readonly precompile: (program: string, warmUp: () => Promise<void>) => Promise<void>;
 }
 
 type Bundle = (
@@ -31,7 +35,8 @@ function partOf(program: string): readonly [bundle: string, part: string] {
 export function runProgram(name: string, { folder, mark }: { folder: string; mark: string }): void {
   const [bundleName, part] = partOf(name);
   const filename = join(folder, `${bundleName}.cjs`);
-  const key = `${part}-${mark}-${process.version}-${process.arch}`;
+  const keyOf = (owner: string) => `${owner}-${mark}-${process.version}-${process.arch}`;
+  const key = keyOf(part);
   // The bundle is ASCII: as Latin-1 it takes half the memory, and no decoding.
   const source = readFileSync(filename, 'latin1');
   const cachedData = readCache(key);
@@ -42,9 +47,16 @@ export function runProgram(name: string, { folder, mark }: { folder: string; mar
     isKept = true;
     writeCache(key, script.createCachedData());
   };
+  const precompile: ProgramHost['precompile'] = async (program, warmUp) => {
+    if (readCache(keyOf(program))) return;
+    await warmUp();
+    writeCache(keyOf(program), script.createCachedData());
+    // This program's own cache would get all of that code too.
+    isKept = true;
+  };
   process.once('exit', (code) => {
     if (code === 0) keepCompiledCode();
   });
   const bundle = script.runInThisContext() as Bundle;
-  void bundle(createRequire(filename), filename).programs[name]?.({ keepCompiledCode });
+  void bundle(createRequire(filename), filename).programs[name]?.({ keepCompiledCode, precompile });
 }

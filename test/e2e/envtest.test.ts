@@ -34,6 +34,8 @@ describe('the command', () => {
     );
     expect(plain).toContain(`${XDG_CACHE_HOME}/ordinal/envtest/`);
     expect([again === plain, other === plain]).toEqual([true, false]);
+    const cached = readdirSync(join(XDG_CACHE_HOME, 'ordinal'));
+    expect(cached).toContainEqual(expect.stringMatching(/^envtest-api-server-/));
   });
 
   test('rejects a wrong variable, and does not replace other programs', () => {

@@ -1,6 +1,7 @@
 // Deletes one object: runs the deletion plan against the store until it waits or is gone.
 import type { KubernetesObject } from '../../api/meta/object.ts';
 import { isNotFound } from '../../api/meta/status-error.ts';
+import { sleep } from '../../base/clock.ts';
 import { admit, mutate } from '../admission/admission.ts';
 import { admissionRequest } from '../admission/admission-request.ts';
 import { whenDone } from '../admission/when-done.ts';
@@ -54,6 +55,7 @@ export async function deleteObject(
   const result = await changeObject(store, targetOf(target), { decide, dryRun });
   const gone = result.deleted || thenRemove;
   if (thenRemove && !dryRun) {
+    if (context.removalDelayMs) await sleep(context.clock, context.removalDelayMs);
     await remove(context, targetOf(target), uidOnly(result.stored, preconditions));
   }
   if (gone && !dryRun) await behaviour.follow?.(context, { before: result.stored.object });

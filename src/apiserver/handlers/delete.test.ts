@@ -209,6 +209,17 @@ describe('grace of pods', () => {
     expect(await api.fails(`GET ${PODS}/p`)).toMatchObject({ code: 404 });
   });
 
+  it('API-907: the removal can be delayed, so that controllers see the marked pod', async () => {
+    await api.store.stop();
+    api = await createTestApi({ removalDelayMs: 10 });
+    await pod('p', {});
+    const reply = api.ok(`DELETE ${PODS}/p`);
+    await expect.poll(async () => grace(await api.ok<Pod>(`GET ${PODS}/p`))).toBe(0);
+    api.clock.advance(10);
+    await reply;
+    expect(await api.fails(`GET ${PODS}/p`)).toMatchObject({ code: 404 });
+  });
+
   it('API-907: a repeated delete is answered when the first one is durable', async () => {
     await pod('p');
     const first = api.ok<Pod>(`DELETE ${PODS}/p`);

@@ -42,6 +42,8 @@ export interface HandlerContext {
   readonly policies?: { obstacle(): string | undefined } | undefined;
   /** Absent: as upstream's defaults. */
   readonly admission?: AdmissionSettings | undefined;
+  /** The pause between the two writes of a deletion without a grace period; absent: none. */
+  readonly removalDelayMs?: number | undefined;
   /** Absent: `serviceaccounts/token` answers 503. */
   readonly tokenIssuer: TokenIssuer | undefined;
   /** Absent: lists in pages go on as long as the store remembers. */

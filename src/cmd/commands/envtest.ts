@@ -1,5 +1,6 @@
 // `ordinal envtest`: its options. The folder and its programs are in envtest/.
 import { Command } from 'commander';
+import type { ProgramHost } from '../../host/run-program.ts';
 import { nonEmpty } from '../options.ts';
 
 const VARIABLES = `
@@ -10,7 +11,7 @@ Environment variables that the programs read when a test starts them:
   ORDINAL_EMULATED_VERSION, ORDINAL_IMAGES, ORDINAL_RUNTIME, ORDINAL_LOG_LEVEL
                             as for \`ordinal up\``;
 
-export function envtestCommand(): Command {
+export function envtestCommand(host: ProgramHost | undefined): Command {
   return new Command('envtest')
     .description("print a folder for KUBEBUILDER_ASSETS, to run envtest's suites on Ordinal")
     .option(
@@ -21,6 +22,10 @@ export function envtestCommand(): Command {
     .addHelpText('after', VARIABLES)
     .action(async ({ dir }: { dir?: string }) => {
       const { writeAssets } = await import('../../envtest/write-assets.ts');
-      process.stdout.write(`${await writeAssets(dir)}\n`, () => process.exit());
+      const folder = await writeAssets(dir);
+      await host?.precompile('envtest-api-server', async () => {
+        await (await import('../../envtest/warm-up.ts')).warmUp();
+      });
+      process.stdout.write(`${folder}\n`, () => process.exit());
     });
 }
