@@ -86,7 +86,7 @@ spec:
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
-      # A retry would take another backup, which counts towards --keep.
+      # A retry would take another backup.
       backoffLimit: 0
       template:
         spec:
@@ -99,12 +99,13 @@ spec:
             fsGroup: 65534
             fsGroupChangePolicy: OnRootMismatch
             seccompProfile: { type: RuntimeDefault }
+          # CHANGE without access to Docker Hub: add --image=HELPER_IMAGE to both containers.
           initContainers:
             - name: backup
               image: &image localhost/ordinal:backup # CHANGE: the controller's image
               env: &env
                 - { name: SET, value: sts/web } # CHANGE: sts/NAME or oset/NAME
-              args: [backup, /backups/nightly/, $(SET), --keep, '7']
+              args: [backup, /backups/nightly/, $(SET)]
               resources: &resources
                 requests: { cpu: 100m, memory: 256Mi }
                 limits: { cpu: '2', memory: 1Gi }
@@ -124,6 +125,7 @@ spec:
                 - $(SET)
                 - --verify
                 - --new-namespace=backup-verify
+                - --keep=7 # old backups are deleted only if the new one passes
                 - --run=true # CHANGE: a command that checks your data; `true` checks only readiness
               resources: *resources
               securityContext: *security

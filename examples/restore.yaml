@@ -35,6 +35,7 @@ spec:
             - /backups/nightly/ # the latest backup; append a name for another one
             - sts/web # CHANGE: sts/NAME or oset/NAME
             - --list # CHANGE: remove it to restore what is missing, or use --ordinal=N
+            # CHANGE without access to Docker Hub: add --image=HELPER_IMAGE
           resources:
             requests: { cpu: 100m, memory: 256Mi }
             limits: { cpu: '2', memory: 1Gi }

@@ -154,7 +154,7 @@ function warnOfMoments(
   for (const [application, { size }] of moments) {
     if (size < 2) continue;
     warn(
-      `warning: the volumes of ${application} are not from one moment: no group snapshot covers them, so each has its own snapshot`,
+      `warning: the volumes of ${application} were snapshotted separately, so they are not from one moment; that needs a VolumeGroupSnapshotClass`,
     );
   }
 }

@@ -23,6 +23,7 @@ export interface BackupSource extends Partial<Work>, DecryptionOptions {
 }
 
 export interface OpenBackup {
+  readonly place: OpenPlace['place'];
   readonly backup: ReadBackup;
   readonly set: SetName | undefined;
 }
@@ -38,7 +39,7 @@ export async function openBackup(cluster: OpenCluster, source: BackupSource): Pr
     isOperated: set && (set.custom !== undefined || scope !== scopeName(setKeyOf(set))),
     narrow: (backups) => backupsForThisCluster(cluster, backups),
   });
-  return { backup, set };
+  return { backup, set, place: open.place };
 }
 
 /** The set `shop` or `shop-rack1` may be in the backup of an operator's object `shop`. */

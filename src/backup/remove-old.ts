@@ -7,7 +7,7 @@ import { scopeOf, type BackupInfo } from './backup-format.ts';
 import { readIntact, type BackupPlace } from './backup-place.ts';
 
 export interface Retention {
-  /** The backup that was just written, each part of which was either stored or checked. */
+  /** The backup that was just written or verified, each part of which was stored or checked. */
   readonly name: string;
   readonly info: BackupInfo;
   readonly clusterIds: readonly string[];

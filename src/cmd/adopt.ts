@@ -46,7 +46,9 @@ export function helmWarning(
   }
   return (
     `${whose} still describes a StatefulSet. ${change}, or pass \`--post-renderer ordinal\` to ` +
-    'every later upgrade. Once you have used it, an upgrade without it deletes the set and stops all pods.'
+    'every later upgrade. After the first upgrade with the post-renderer, any upgrade without it ' +
+    'deletes the set and stops all pods. To prevent that, run: ' +
+    `kubectl annotate oset ${metadata.name} -n ${metadata.namespace} helm.sh/resource-policy=keep`
   );
 }
 

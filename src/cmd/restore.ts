@@ -18,7 +18,7 @@ export interface RestoreCommandOptions
   extends
     ClusterOptions,
     Pick<RestoreOptions, 'newName' | 'newNamespace' | 'ordinal' | 'image' | 'ignorePlacement'>,
-    Pick<VerifyOptions, 'run' | 'withoutIsolation'> {
+    Pick<VerifyOptions, 'run' | 'withoutIsolation' | 'keep'> {
   readonly timeout?: number;
   readonly identity?: readonly string[];
   readonly list?: boolean;
@@ -35,8 +35,11 @@ export async function restoreFrom(
   set: string | undefined,
   { timeout: timeoutMs, ...options }: RestoreCommandOptions,
 ): Promise<void> {
-  if (!options.verify && (options.run !== undefined || options.withoutIsolation)) {
-    throw new OrdinalError('ORD_VERIFY', '--run and --without-isolation are options of --verify');
+  if (!options.verify && (options.run !== undefined || options.withoutIsolation || options.keep)) {
+    throw new OrdinalError(
+      'ORD_VERIFY',
+      '--run, --keep and --without-isolation are options of --verify',
+    );
   }
   if (options.list) return await printBackups(from, set, options.namespace);
   const work = { signal: untilInterrupted(), warn, environment: process.env, timeoutMs };
@@ -57,7 +60,7 @@ export async function restoreFrom(
     member === undefined
       ? `${made} objects and ${count(volumes, 'volume')}`
       : `the data of ${member}`;
-  print(`restored ${what} of ${backup}${existing}\n`);
+  print(`restored ${what} from backup ${backup}${existing}\n`);
 }
 
 /** Needs no cluster. With a set: its own backups, and those of everything. */

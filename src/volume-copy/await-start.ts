@@ -66,7 +66,13 @@ class HelperWatch {
       const progress = progressOf(pod, container);
       if (progress.state === 'running') return pod;
       if (progress.state === 'succeeded') throw this.#failure('exited unexpectedly');
-      if (progress.state === 'failed') throw this.#failure(`failed: ${progress.reason}`);
+      if (progress.state === 'failed') {
+        const lacksShell = progress.reason.includes('executable file not found');
+        const action = lacksShell
+          ? 'use --image to choose an image with sh and GNU tar'
+          : undefined;
+        throw this.#failure(`failed: ${progress.reason}`, action);
+      }
       if (progress.state === 'refused') {
         const action = 'use --image to choose an image that the cluster can pull and run';
         throw this.#failure(`cannot start: ${progress.reason}`, action);

@@ -224,7 +224,7 @@ describeWithPods('backups', () => {
     await until('its job is gone', async () => (await leftovers()) === '');
     expect(await uidOf('web-1')).toBe(before[1]);
     expect(await held()).toContain('deletionTimestamp');
-    expect(await succeed(...words)).toMatch(/^restored the data of web-1 of /);
+    expect(await succeed(...words)).toMatch(/^restored the data of web-1 from backup /);
     await until('it is another pod', async () => (await uidOf('web-1')) !== before[1]);
     await server.kubectl('rollout', 'status', 'sts/web', '--timeout=60s');
     expect(await inPod('web-1', LISTING)).toBe(listing);
@@ -312,10 +312,13 @@ describeWithPods('backups', () => {
         .replace(/ volumes:.*/s, ` volumes: [${lines([...volumes, nightly])}]`)
         // Only root may write to that folder.
         .replace(/runAsNonRoot: true\s+runAsUser: \d+/, 'runAsUser: 0')
+        .replace('--keep=7', '--keep=1')
         .replace('--run=true', '--run=test -s /data/first'),
     );
-    await server.kubectl('create', 'job', 'now', '--from=cronjob/backup');
-    await server.untilField('job now', '{.status.succeeded}', { is: '1', seconds: 90 });
+    for (const job of ['earlier', 'now']) {
+      await server.kubectl('create', 'job', job, '--from=cronjob/backup');
+      await server.untilField(`job ${job}`, '{.status.succeeded}', { is: '1', seconds: 90 });
+    }
     expect(readdirSync(join(place, 'nightly', 'nightly'))).toEqual([
       expect.stringMatching(/-default\.web$/),
     ]);

@@ -1,6 +1,6 @@
 // Scenarios of `ordinal restore --verify`. The embedded cluster enforces NetworkPolicies and the
 // real one does not, so together they cover both answers of the isolation check.
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { TIMEOUT } from './backups.ts';
 import type { Scenario } from './scenario.ts';
@@ -30,10 +30,10 @@ export const verificationScenarios: readonly Scenario[] = [
         () => namespace.set('db')?.status?.updatedReplicas === 1,
       );
       await db.running([0, 1]);
-      await namespace.ordinal('backup', directory, 'oset/db', ...TIMEOUT);
+      for (const _ of [1, 2]) await namespace.ordinal('backup', directory, 'oset/db', ...TIMEOUT);
       const before = db.identities([0, 1]);
 
-      const verify = ['restore', directory, 'oset/db', '--verify', ...TIMEOUT];
+      const verify = ['restore', directory, 'oset/db', '--verify', '--keep=1', ...TIMEOUT];
       if (cluster.kind === 'real') {
         await expect(namespace.ordinal(...verify)).rejects.toThrow(
           'does not enforce NetworkPolicies',
@@ -45,6 +45,7 @@ export const verificationScenarios: readonly Scenario[] = [
       await expect(namespace.ordinal(...verify, '--run', run)).rejects.toThrow(
         /db-0 is ready, and the command succeeded.*the command failed in db-1 /s,
       );
+      expect(readdirSync(directory)).toHaveLength(2);
       expect(db.identities([0, 1])).toEqual(before);
       expect(await namespace.kubectl('get', 'ns', '-l', `${SCRATCH}=temporary`, '-o', 'name')).toBe(
         '',

@@ -14,6 +14,9 @@ export const helmReleaseOf = (object: KubernetesObject) => helmAnnotation(object
 /** How to roll the release back. A revision with another kind would delete an OrdinalSet. */
 export function helmRollbackText(object: KubernetesObject, release: string): string {
   const namespace = helmAnnotation(object, 'release-namespace') ?? namespaceOf(object);
-  const limit = object.kind === 'OrdinalSet' ? ' (never to a revision with a StatefulSet)' : '';
+  const limit =
+    object.kind === 'OrdinalSet'
+      ? ' (`helm get manifest --revision` must show an OrdinalSet for it)'
+      : '';
   return `\`helm rollback ${release} REVISION -n ${namespace}\`${limit}`;
 }

@@ -19,6 +19,7 @@ import { ownerOfSets } from '../operated-objects.ts';
 import { works } from '../plan-stop.ts';
 import type { ReadBackup } from '../read-backup.ts';
 import { restoreObjects } from '../restore-objects.ts';
+import { removeOld } from '../remove-old.ts';
 import { selectObjects, type Wanted } from '../restore-selection.ts';
 import type { SetName } from '../set-name.ts';
 import { isSet } from '../set-objects.ts';
@@ -35,6 +36,8 @@ export interface VerifyOptions extends BackupSource {
   readonly newNamespace?: string | undefined;
   /** Start the copy even if it might reach the original. */
   readonly withoutIsolation?: boolean | undefined;
+  /** After a success, how many backups of the set remain, counting back from the verified one. */
+  readonly keep?: number | undefined;
   /** Receives each member's result as soon as it is known. */
   readonly onMember?: (result: MemberResult) => void;
 }
@@ -62,7 +65,25 @@ export async function verifyBackup(
   options: VerifyOptions,
 ): Promise<VerifyResult> {
   const work = workOf(options);
-  const { backup, set: named } = await openBackup(cluster, options);
+  const { backup, set, place } = await openBackup(cluster, options);
+  const { name, info } = backup;
+  const { keep } = options;
+  if (keep !== undefined && info.set === undefined) {
+    const message = `--keep needs the backup of one set, and ${name} covers the whole cluster`;
+    throw new OrdinalError('ORD_VERIFY', message, { action: 'use `ordinal backup --keep`' });
+  }
+  const result = await verifySet(cluster, { ...options, backup, named: set }, work);
+  const clusterIds = info.cluster === undefined ? [] : [info.cluster];
+  if (keep !== undefined) await removeOld(place, { name, info, clusterIds, keep }, work);
+  return result;
+}
+
+async function verifySet(
+  cluster: OpenCluster,
+  options: VerifyOptions & { readonly backup: ReadBackup; readonly named: SetName | undefined },
+  work: Work,
+): Promise<VerifyResult> {
+  const { backup, named } = options;
   warnOfGaps(backup, work);
   const set = named ?? (await onlySetOf(cluster, backup));
   const name = options.newNamespace ?? newScratchName();

@@ -20,7 +20,7 @@ export function backupCommand(): Command {
       new Option(
         '--keep <n>',
         'afterwards, delete all but the last n backups of the same set and cluster',
-      ).argParser(count),
+      ).argParser(backupCount),
     )
     .option(
       '--recipient <key>',
@@ -43,7 +43,7 @@ export function backupCommand(): Command {
     });
 }
 
-function count(text: string): number {
+export function backupCount(text: string): number {
   if (/^[1-9]\d{0,5}$/.test(text)) return Number(text);
   throw new InvalidArgumentError('must be a whole number of at least 1');
 }

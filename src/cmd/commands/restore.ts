@@ -8,6 +8,7 @@ import {
   repeatable,
   wholeNumber,
 } from '../options.ts';
+import { backupCount } from './backup.ts';
 
 /** As in Kubernetes: an int32. */
 const ORDINAL_MAX = 2 ** 31 - 1;
@@ -59,6 +60,11 @@ export function restoreCommand(): Command {
       '--run <command>',
       'with --verify: a shell command that must succeed in every member',
       nonEmpty,
+    )
+    .option(
+      '--keep <n>',
+      'with --verify: if it succeeds, delete all but the last n backups of the set',
+      backupCount,
     )
     .option(
       '--without-isolation',

@@ -132,7 +132,7 @@ function explainPreparation(pod: Pod, { name }: ContainerStatus, facts: Facts): 
       ? `the image of container ${name} is being pulled`
       : `container ${name} is starting`,
     since: isPulling ? pulls.lastTimestamp : undefined,
-    opens: 'wait for the node',
+    opens: 'no action is needed',
     byItself: true,
   });
 }

@@ -49,8 +49,7 @@ export function explainCreation(snapshot: Snapshot, creation: Creation, facts: F
 function explainRival(set: AnySet, { kind, name }: OwnerReference): Reason {
   return makeReason('NameTaken', {
     message: `the pod with this name belongs to ${kind.toLowerCase()}/${name}`,
-    opens:
-      'delete one of the two owners. This command deletes the set and keeps all pods and PVCs:',
+    opens: `two objects want this pod, so delete one. This command deletes the ${set.kind} and keeps all pods and PVCs:`,
     commands: [kubectl('delete', set, '--cascade=orphan')],
   });
 }
