@@ -29,7 +29,9 @@ test('every command has examples, and every example has a command', () => {
 test('the command line accepts every example', () => {
   for (const [path, examples] of Object.entries(EXAMPLES)) {
     for (const example of examples) {
-      const call = example.split(/ \| | >|\$\(|\)/).find((part) => part.startsWith(`ordinal ${path}`));
+      const call = example
+        .split(/ \| | >|\$\(|\)/)
+        .find((part) => part.startsWith(`ordinal ${path}`));
       const [, ...words] = call?.split(' ') ?? [];
       expect(words, example).not.toEqual([]);
       expect(() => program().parse(words, { from: 'user' }), example).not.toThrow();
