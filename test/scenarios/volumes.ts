@@ -14,7 +14,7 @@ async function megabytes(db: TestSet, ordinal: number): Promise<number> {
 export const volumeScenarios: readonly Scenario[] = [
   {
     name: 'larger-volumes',
-    rows: ['Expand the volumes'],
+    rows: ['Expand (resize) the volumes'],
     async run({ cluster, db, namespace }) {
       await db.start(1);
       const [before, volume] = [db.identities([0]), namespace.claim('data-db-0')?.spec?.volumeName];
