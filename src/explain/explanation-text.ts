@@ -29,7 +29,11 @@ function textOf(explanation: Explanation, nowMs: number): string {
     const how = `${member.state}${ageText(member.since, nowMs)}`;
     lines.push(`  ${nameOf(member).padEnd(width)}  ${how}`);
     const indent = ' '.repeat(width + 4);
-    lines.push(...member.waits.flatMap((reason) => reasonLines(reason, nowMs, indent)));
+    const isRange = member.ordinals.last > member.ordinals.first;
+    for (const reason of member.waits) {
+      const message = isRange ? reason.message.replace(/^it will /, 'they will ') : reason.message;
+      lines.push(...reasonLines({ ...reason, message }, nowMs, indent));
+    }
   }
   return `${lines.map(terminalLine).join('\n')}\n`;
 }
