@@ -82,7 +82,7 @@ apiVersion: batch/v1
 kind: CronJob
 metadata: { name: backup, namespace: default }
 spec:
-  schedule: '30 2 * * *'
+  schedule: '30 2 * * *' # in the control plane's time zone, unless you add timeZone
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:

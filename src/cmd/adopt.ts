@@ -44,11 +44,13 @@ export function helmWarning(
       'from now on. Otherwise the next upgrade creates an OrdinalSet beside this set.'
     );
   }
+  const protection =
+    release === undefined
+      ? 'Otherwise Helm deletes the set and stops all pods.'
+      : 'The set now has the annotation helm.sh/resource-policy=keep, so that such a mistake does not delete it.';
   return (
     `${whose} still describes a StatefulSet. ${change}, or pass \`--post-renderer ordinal\` to ` +
-    'every later upgrade. After the first upgrade with the post-renderer, any upgrade without it ' +
-    'deletes the set and stops all pods. To prevent that, run: ' +
-    `kubectl annotate oset ${metadata.name} -n ${metadata.namespace} helm.sh/resource-policy=keep`
+    `every later upgrade. Do not roll back to an earlier revision. ${protection}`
   );
 }
 

@@ -212,6 +212,14 @@ describeWithPods('the usual tools', () => {
         expect(await server.kubectl('get', 'sts', '-o', 'name')).not.toContain('/old');
       });
 
+      test('a rollback to the StatefulSet does not delete the converted set', async () => {
+        const before = await server.field('oset old', '{.metadata.uid}');
+        expect(await helm('rollback', 'old', '1')).toMatchObject({ code: 0 });
+        const state = '{.metadata.uid}{.metadata.deletionTimestamp}';
+        expect(await server.field('oset old', state)).toBe(before);
+        expect(await helm('upgrade', 'old', chart, ...renderer)).toMatchObject({ code: 0 });
+      });
+
       // Helm 3 waits for no custom resource.
       test.skipIf(isHelm3)(
         '--wait returns when the set is ready, and fails otherwise',

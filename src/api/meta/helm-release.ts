@@ -11,12 +11,21 @@ function helmAnnotation({ metadata }: KubernetesObject, key: string): string | u
 
 export const helmReleaseOf = (object: KubernetesObject) => helmAnnotation(object, 'release-name');
 
+/**
+ * The annotation for a set that changes its kind. Without it, Helm deletes the set when an upgrade
+ * or a rollback has the other kind.
+ */
+export function keptByHelm({ annotations }: KubernetesObject['metadata']): Record<string, string> {
+  return annotations?.['meta.helm.sh/release-name'] ? { 'helm.sh/resource-policy': 'keep' } : {};
+}
+
 /** How to roll the release back. A revision with another kind would delete an OrdinalSet. */
 export function helmRollbackText(object: KubernetesObject, release: string): string {
   const namespace = helmAnnotation(object, 'release-namespace') ?? namespaceOf(object);
   const limit =
     object.kind === 'OrdinalSet'
-      ? ' (`helm get manifest --revision` must show an OrdinalSet for it)'
+      ? '. A revision with a StatefulSet can delete this set, so take REVISION from `helm history`, and check that ' +
+        `\`helm get manifest ${release} -n ${namespace} --revision REVISION\` contains kind: OrdinalSet`
       : '';
   return `\`helm rollback ${release} REVISION -n ${namespace}\`${limit}`;
 }

@@ -2,6 +2,7 @@
 // moment there is a set for them: the new one is there before the old one goes.
 import type { DeleteOptions } from '../../api/generated/types.ts';
 import { findCondition } from '../../api/meta/conditions.ts';
+import { keptByHelm } from '../../api/meta/helm-release.ts';
 import { controllerOf, nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import { ignoring, isAlreadyExists, isForbidden, isNotFound } from '../../api/meta/status-error.ts';
 import { type AnySet, isDivided, ordinalSets } from '../../api/ordinal/any-set.ts';
@@ -103,7 +104,12 @@ async function createAdopter(
       name,
       ...(labels ? { labels } : {}),
       ...(ownerReferences ? { ownerReferences } : {}),
-      annotations: { ...annotations, ...appliedAs(type, applied), [ADOPTS]: uid },
+      annotations: {
+        ...annotations,
+        ...keptByHelm(metadata),
+        ...appliedAs(type, applied),
+        [ADOPTS]: uid,
+      },
     },
     spec,
   };
