@@ -1,4 +1,5 @@
 // `ordinal adopt`: a StatefulSet becomes an OrdinalSet, or back, without a restart.
+import { helmReleaseOf } from '../api/meta/helm-release.ts';
 import { ordinalSets, type AnySet } from '../api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { statefulSets } from '../api/resources.ts';
@@ -29,11 +30,9 @@ export async function adopt(set: string, options: ClusterOptions): Promise<void>
 }
 
 /** Helm would recreate the set with its old kind, and that set could not create its pods. */
-export function helmWarning(
-  { apiVersion, kind, metadata }: AnySet,
-  from: AdoptOptions['from'],
-): string | undefined {
-  const release = metadata.annotations?.['meta.helm.sh/release-name'];
+export function helmWarning(set: AnySet, from: AdoptOptions['from']): string | undefined {
+  const { apiVersion, kind, metadata } = set;
+  const release = helmReleaseOf(set);
   const isHelms = metadata.labels?.['app.kubernetes.io/managed-by'] === 'Helm';
   if (release === undefined && !isHelms) return undefined;
   const whose = release === undefined ? 'The Helm release' : `Helm release ${release}`;

@@ -1,5 +1,6 @@
 // The shell scripts that envtest runs as `etcd`, `kube-apiserver` and `kubectl`. They answer
 // `--help` themselves, because envtest asks for it before every start.
+import { shellQuote } from '../base/shell-words.ts';
 import { MORE_AUTHORITIES } from '../host/network/more-authorities.ts';
 
 /** The second line of each script. */
@@ -48,17 +49,15 @@ const API_SERVER_HELP = `Ordinal's replacement for kube-apiserver in envtest. Th
 
 Every other flag is ignored with a warning. "ordinal envtest --help" lists the environment variables.`;
 
-const quoted = (word: string) => `'${word.replaceAll("'", `'\\''`)}'`;
-
 function serverScript(help: string, command: readonly string[]): string {
   return `#!/bin/sh
 ${SCRIPT_MARK}
 for word; do
-  case $word in -h | --help) printf '%s\\n' ${quoted(help)}; exit 0 ;; esac
+  case $word in -h | --help) printf '%s\\n' ${shellQuote(help)}; exit 0 ;; esac
 done
 export ${SAVED_AUTHORITIES}="\${${MORE_AUTHORITIES}-}"
 unset ${MORE_AUTHORITIES}
-exec ${command.map(quoted).join(' ')} "$@"
+exec ${command.map(shellQuote).join(' ')} "$@"
 `;
 }
 
@@ -70,7 +69,7 @@ IFS=:
 for folder in $PATH; do
   file=$folder/kubectl
   [ -f "$file" ] && [ -x "$file" ] || continue
-  head -c 64 "$file" | grep -qF ${quoted(SCRIPT_MARK)} || exec "$file" "$@"
+  head -c 64 "$file" | grep -qF ${shellQuote(SCRIPT_MARK)} || exec "$file" "$@"
 done
 echo 'kubectl (Ordinal): there is no kubectl on the PATH; install it, or set TEST_ASSET_KUBECTL' >&2
 exit 127

@@ -293,6 +293,13 @@ describeWithPods('backups', () => {
     await until('its objects are gone', async () => (await leftovers()) === '');
   });
 
+  test('verifying one set of a whole backup deletes no backups', async () => {
+    const whole = join(place, 'whole-for-keep');
+    await succeed('backup', whole);
+    const refused = await run('restore', whole, 'sts/web', '--verify', '--keep=1');
+    expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('the whole backup') });
+  });
+
   test('the CronJob of the examples backs it up and verifies the backup', async () => {
     const manifest = readFileSync(new URL('../../examples/backup.yaml', import.meta.url), 'utf8');
     const root = fileURLToPath(new URL('../..', import.meta.url)).replace(/\/$/, '');

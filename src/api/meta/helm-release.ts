@@ -15,8 +15,8 @@ export const helmReleaseOf = (object: KubernetesObject) => helmAnnotation(object
  * The annotation for a set that changes its kind. Without it, Helm deletes the set when an upgrade
  * or a rollback has the other kind.
  */
-export function keptByHelm({ annotations }: KubernetesObject['metadata']): Record<string, string> {
-  return annotations?.['meta.helm.sh/release-name'] ? { 'helm.sh/resource-policy': 'keep' } : {};
+export function keptByHelm(object: KubernetesObject): Record<string, string> {
+  return helmReleaseOf(object) ? { 'helm.sh/resource-policy': 'keep' } : {};
 }
 
 /** How to roll the release back. A revision with another kind would delete an OrdinalSet. */

@@ -21,7 +21,7 @@ import type { ReadBackup } from '../read-backup.ts';
 import { restoreObjects } from '../restore-objects.ts';
 import { removeOld } from '../remove-old.ts';
 import { selectObjects, type Wanted } from '../restore-selection.ts';
-import type { SetName } from '../set-name.ts';
+import { setKeyOf, type SetName } from '../set-name.ts';
 import { isSet } from '../set-objects.ts';
 import { isolate, isolateAndCheck, type Isolation } from './isolation.ts';
 import { newScratchName, withScratchNamespace } from './scratch-namespace.ts';
@@ -68,9 +68,12 @@ export async function verifyBackup(
   const { backup, set, place } = await openBackup(cluster, options);
   const { name, info } = backup;
   const { keep } = options;
-  if (keep !== undefined && info.set === undefined) {
-    const message = `--keep needs the backup of one set, and ${name} covers the whole cluster`;
-    throw new OrdinalError('ORD_VERIFY', message, { action: 'use `ordinal backup --keep`' });
+  // A success for one set says nothing about the other sets in the same backup.
+  const isWhole = info.set !== undefined && (!set || setKeyOf(set) === info.set);
+  if (keep !== undefined && !isWhole) {
+    const message = `--keep needs a verification of the whole backup, and ${name} covers ${info.set ?? 'the whole cluster'}`;
+    const action = 'omit --keep, or verify the set or database that was backed up';
+    throw new OrdinalError('ORD_VERIFY', message, { action });
   }
   const result = await verifySet(cluster, { ...options, backup, named: set }, work);
   const clusterIds = info.cluster === undefined ? [] : [info.cluster];

@@ -90,10 +90,11 @@ async function requireController(
 }
 
 async function createAdopter(
-  { metadata, spec }: AnySet,
+  old: AnySet,
   resource: ResourceDefinition<AnySet>,
   client: Client,
 ): Promise<AnySet> {
+  const { metadata, spec } = old;
   const { namespace = '', name = '', uid = '', labels, ownerReferences } = metadata;
   const { [LAST_APPLIED]: applied, ...annotations } = metadata.annotations ?? {};
   const type = { apiVersion: groupVersion(resource), kind: resource.kind };
@@ -106,7 +107,7 @@ async function createAdopter(
       ...(ownerReferences ? { ownerReferences } : {}),
       annotations: {
         ...annotations,
-        ...keptByHelm(metadata),
+        ...keptByHelm(old),
         ...appliedAs(type, applied),
         [ADOPTS]: uid,
       },
