@@ -2,6 +2,7 @@
 // Each part may be done again; the record, written last, says that the move has begun.
 import { semanticEqual } from '../../api/meta/json-equal.ts';
 import { isTerminating, nameOf, uidOf } from '../../api/meta/object.ts';
+import { ignoring, isNotFound } from '../../api/meta/status-error.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { bringObjects, portableOf } from './bring-objects.ts';
@@ -23,7 +24,7 @@ import { MOVE, MOVER, STANDS_FOR, type MoveRecord } from '../../api/ordinal/move
 import { hasShape, patchTo, shapeOf } from './plan/shape.ts';
 import { gatePatch } from './plan/placeholders.ts';
 import { hashesOf } from './plan/updates.ts';
-import { changeSet, placeOf, readSet, setsAt } from './site.ts';
+import { changeSet, patchSet, placeOf, readSet, setsAt } from './site.ts';
 import { surveyOf, type Route } from './survey.ts';
 
 export interface Beginning extends Wishes {
@@ -67,7 +68,10 @@ export async function begin(route: Route, set: AnySet, options: Beginning): Prom
   if (there && (isTerminating(there) || isOutdated(there, set) || isReapplied)) {
     // Much of a StatefulSet can't be changed.
     const preconditions = { uid: uidOf(there), resourceVersion: there.metadata.resourceVersion };
-    await setsAt(to, name).delete(placeOf(name), { preconditions, propagationPolicy: 'Orphan' });
+    await setsAt(to, name)
+      .delete(placeOf(name), { preconditions, propagationPolicy: 'Orphan' })
+      // The garbage collector may have finished an earlier deletion since the survey.
+      .catch(ignoring(isNotFound));
     return false;
   }
   for (const remark of remarksOn(survey, options)) options.warn(remark);
@@ -111,7 +115,7 @@ async function makeTwin({ to, name }: Route, survey: Survey, wishes: Wishes): Pr
     twin = await setsAt(to, name).create({ ...rest, metadata });
     // A list that comes with a new object is not taken as it is.
     const body = { metadata: { managedFields } };
-    if (managedFields) await setsAt(to, name).patch(placeOf(name), { type: 'merge', body });
+    if (managedFields) await patchSet(to, twin, { body });
   }
   if (isStandIn(twin, set) && hasShape(twin, shape)) return twin;
   throw new OrdinalError(

@@ -69,6 +69,9 @@ async function markClaims(
     if (!names.has(nameOf(claim)) || (annotationOf(claim, COPY_OF) ?? null) === copyOf) continue;
     const name = { namespace: namespaceOf(claim), name: nameOf(claim) };
     const body = { metadata: { uid: uidOf(claim), annotations: { [COPY_OF]: copyOf } } };
-    await client.resource(persistentVolumeClaims).patch(name, { type: 'merge', body });
+    await client
+      .resource(persistentVolumeClaims)
+      .patch(name, { type: 'merge', body })
+      .catch(ignoring(isNotFound));
   }
 }

@@ -36,7 +36,7 @@ import {
 } from '../../api/ordinal/move-record.ts';
 import { placeholderFor } from './plan/placeholders.ts';
 import { patchOfFields, patchTo } from './plan/shape.ts';
-import { changeSet, deletePod, placeOf, readSide, setsAt } from './site.ts';
+import { changeSet, deletePod, patchSet, readSide } from './site.ts';
 import { situationOf, type Journey, type Situation, type UnderWay } from './situation.ts';
 import { surveyOf } from './survey.ts';
 
@@ -228,7 +228,6 @@ class Mover {
 
   async #carryOut({ sites }: UnderWay, view: View, step: Step): Promise<void> {
     const { carrier } = this;
-    const { name } = this.#journey;
     // A pod at the end that is written to may have changed what the copy believes to be there.
     if (step.type === 'shape' || step.type === 'delete-pod') {
       if (step.side !== carrier.from) {
@@ -252,8 +251,7 @@ class Mover {
     } else if (step.type === 'tell-joined') {
       const { resourceVersion } = view.away.set.metadata;
       const body = { metadata: { resourceVersion }, status: { members: step.members } };
-      const status = { ...placeOf(name), subresource: 'status' };
-      await setsAt(sites.away, name).patch(status, { type: 'merge', body });
+      await patchSet(sites.away, view.away.set, { body, subresource: 'status' });
     } else if (step.type === 'delete-pod') await deletePod(sites[step.side], step.pod);
     else if ('record' in step) await this.#write(sites, view, step);
   }

@@ -1,7 +1,7 @@
 // One of the two clusters of a move, and what is read there.
 import type { ManagedFieldsEntry, Node, Pod } from '../../api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
-import { ignoring, isForbidden, isNotFound } from '../../api/meta/status-error.ts';
+import { conflict, ignoring, isForbidden, isNotFound } from '../../api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../../api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import { nodes, persistentVolumeClaims, podDisruptionBudgets } from '../../api/resources.ts';
@@ -42,10 +42,29 @@ interface SetChange {
  */
 export async function changeSet(site: Site, set: AnySet, change: SetChange): Promise<AnySet> {
   const { annotations = {}, spec = {}, managedFields = [] } = change;
-  const { namespace = '', name = '', uid, resourceVersion } = set.metadata;
+  const { uid, resourceVersion } = set.metadata;
   const managers = managedFields.length > 0 && { managedFields };
   const body = { metadata: { uid, resourceVersion, annotations, ...managers }, spec };
-  return await setsAt(site, set).patch({ namespace, name }, { type: 'merge', body });
+  return await patchSet(site, set, { body });
+}
+
+/**
+ * A set that was deleted since it was read is reported as a conflict, like any other change, so
+ * that the move reads both clusters again.
+ */
+export async function patchSet(
+  site: Site,
+  set: AnySet,
+  { body, subresource }: { body: object; subresource?: 'status' },
+): Promise<AnySet> {
+  const name = { namespace: namespaceOf(set), name: nameOf(set) };
+  const target = subresource ? { ...name, subresource } : name;
+  try {
+    return await setsAt(site, set).patch(target, { type: 'merge', body });
+  } catch (error) {
+    const kind = set.kind === 'OrdinalSet' ? ordinalSets : statefulSets;
+    throw isNotFound(error) ? conflict(kind, name.name, 'the object has been deleted') : error;
+  }
 }
 
 export async function deletePod({ client }: Site, pod: Pod): Promise<void> {
