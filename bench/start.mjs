@@ -1,7 +1,7 @@
 // What a developer waits for: the start of a cluster from nothing, the start and end of pods that
 // do little; and what the cluster takes when nobody asks for anything. `--against REV` runs that
 // build in turns with this one. Run by bench.mjs; alone: `node bench/start.mjs [--against REV]`,
-// with `--rounds N`.
+// with `--rounds N`. `--only-start` measures the start of the cluster and nothing else.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,7 +25,11 @@ const PODS = 60;
 const IDLE_PODS = 100;
 const IDLE_SECONDS = 20;
 const { values } = parseArgs({
-  options: { against: { type: 'string' }, rounds: { type: 'string', default: '5' } },
+  options: {
+    against: { type: 'string' },
+    rounds: { type: 'string', default: '5' },
+    'only-start': { type: 'boolean' },
+  },
 });
 const builds = buildsToMeasure();
 const seconds = (count) => new Promise((resolve) => setTimeout(resolve, count * 1000));
@@ -61,7 +65,11 @@ async function start() {
   }
   const ratio = (median(times[0]) / median(bare)).toFixed(1);
   const text = `${median(times[0]).toFixed(0)} ms = ${ratio} × a bare Node.js start`;
-  row('ordinal up --detach, from nothing', text + comparison(builds, times.map(median)));
+  row('ordinal up --detach, from nothing', text);
+  const [, other] = builds;
+  if (!other) return;
+  const share = (median(times[0]) / median(times[1])).toFixed(2);
+  row('ordinal up --detach, in turns', `${share} × the time of ${other.name}`);
 }
 
 async function idle() {
@@ -144,7 +152,9 @@ async function smallPods() {
 }
 
 await start();
-await idle();
-await idleWithPods();
-await smallPods();
+if (!values['only-start']) {
+  await idle();
+  await idleWithPods();
+  await smallPods();
+}
 process.exit();
