@@ -58,15 +58,12 @@ const onDemand = {
   },
 };
 
-/** The launcher of a detached server never serves itself, and loads no checkpoint. */
+/** The launcher of a detached server never serves itself. */
 const withoutServer = {
   name: 'without-server',
   setup({ onLoad }) {
-    onLoad({ filter: /src\/host\/serve\.ts$/ }, () => ({
+    onLoad({ filter: /src\/host\/lifecycle\/serve\.ts$/ }, () => ({
       contents: "export const serve = () => Promise.reject(new Error('--detach was no option'));",
-    }));
-    onLoad({ filter: /src\/checkpoint\/load\.ts$/ }, () => ({
-      contents: "export const seedCluster = () => Promise.reject(new Error('--from was given'));",
     }));
   },
 };

@@ -21,7 +21,6 @@ import { assertUsable } from '../host/directory/directory-mark.ts';
 import { markDirectory, releaseDirectory } from '../host/directory/directory-owner.ts';
 import { readServerRecord } from '../host/directory/server-record.ts';
 import { placeArguments } from '../host/lifecycle/cluster-location.ts';
-import { down } from '../host/lifecycle/down.ts';
 import { readLastStart, rememberOptions } from '../host/lifecycle/last-options.ts';
 import { assertNotOfRoot } from '../host/lifecycle/root-cluster.ts';
 import { takeDirectory } from '../host/lifecycle/take-directory.ts';
@@ -29,7 +28,7 @@ import type { UpOptions } from '../host/lifecycle/up-options.ts';
 import { ordinalCommand } from '../host/shell/printed-commands.ts';
 import { importedLogPath } from '../storage/copy-store.ts';
 import { openCheckpoint, readPart, verifyBody, type Checkpoint } from './checkpoint-file.ts';
-import { hasStore, localCluster, needsDisk, notInContainer } from './local-cluster.ts';
+import { hasStore, needsDisk, notInContainer } from './local-cluster.ts';
 import { optionsAfterLoad, savedOptions } from './plan/saved-options.ts';
 import { removeTree, withStaging, type Staging } from './staging.ts';
 
@@ -79,31 +78,12 @@ function clusterExists({ root }: DataDirectory, file: string): OrdinalError {
   );
 }
 
-/**
- * Stops a cluster and replaces its data; `up` then starts it. Returns the file that was given to
- * `up --kubeconfig`, if any. Throws OrdinalError.
- */
-export async function resetCluster(
-  file: string,
-  { dataDir, warn }: LoadOptions,
-): Promise<{ kubeconfig?: string }> {
-  const checkpoint = openCheckpoint(resolve(file));
-  const directory = localCluster(dataDir, 'reset');
-  const { kubeconfig = directory.kubeconfig } = readServerRecord(directory)?.record ?? {};
-  await withStaging(directory, async (staging) => {
-    await unpack(checkpoint, { directory, staging, warn });
-    await down({ dataDir, now: true, wipe: false, isRestart: true });
-    await replaceData(checkpoint, { directory, staging }, () => {});
-  });
-  return kubeconfig === directory.kubeconfig ? {} : { kubeconfig };
-}
-
 interface Target {
   readonly directory: DataDirectory;
   readonly staging: Staging;
 }
 
-async function unpack(
+export async function unpack(
   checkpoint: Checkpoint,
   target: Target & Pick<LoadOptions, 'warn'>,
 ): Promise<void> {
@@ -152,7 +132,7 @@ async function unpackImages(
 }
 
 /** The store goes first and comes last: without one, the directory is not taken for a cluster. */
-async function replaceData(
+export async function replaceData(
   checkpoint: Checkpoint,
   { directory, staging }: Target,
   check: () => void,

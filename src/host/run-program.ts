@@ -26,7 +26,8 @@ function partOf(program: string): readonly [bundle: string, part: string] {
   const [command = '', ...words] = process.argv.slice(2);
   const isDetached = words.includes('--detach') || words.includes('-d');
   const hasCheckpoint = words.some((word) => word.startsWith('--from'));
-  if (command === 'up' && isDetached && !hasCheckpoint) return ['launcher', 'launcher'];
+  if (command === 'up' && isDetached)
+    return ['launcher', hasCheckpoint ? 'launcher-from' : 'launcher'];
   if (command === 'ui') return ['ui-program', 'ui'];
   return ['programs', `ordinal${/^[a-z]+$/.exec(command)?.[0] ?? ''}`];
 }

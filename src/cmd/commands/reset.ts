@@ -13,7 +13,7 @@ export function resetCommand(): Command {
     .addOption(dataDirOption())
     .addOption(outputOption())
     .action(async (options: PlaceOptions & { to: string; output: string }) => {
-      const { resetCluster } = await import('../../checkpoint/load.ts');
+      const { resetCluster } = await import('../../checkpoint/reset.ts');
       const { kubeconfig } = await resetCluster(options.to, { ...resolvePlace(options), warn });
       const given = {
         name: options.name,

@@ -1,0 +1,28 @@
+// `ordinal reset`. It is separate from load.ts because stopping a cluster needs much of the server,
+// which the launcher of `ordinal up --from` must not contain.
+import { resolve } from 'node:path';
+import { readServerRecord } from '../host/directory/server-record.ts';
+import { down } from '../host/lifecycle/down.ts';
+import { openCheckpoint } from './checkpoint-file.ts';
+import { replaceData, unpack, type LoadOptions } from './load.ts';
+import { localCluster } from './local-cluster.ts';
+import { withStaging } from './staging.ts';
+
+/**
+ * Stops a cluster and replaces its data; `up` then starts it. Returns the file that was given to
+ * `up --kubeconfig`, if any. Throws OrdinalError.
+ */
+export async function resetCluster(
+  file: string,
+  { dataDir, warn }: LoadOptions,
+): Promise<{ kubeconfig?: string }> {
+  const checkpoint = openCheckpoint(resolve(file));
+  const directory = localCluster(dataDir, 'reset');
+  const { kubeconfig = directory.kubeconfig } = readServerRecord(directory)?.record ?? {};
+  await withStaging(directory, async (staging) => {
+    await unpack(checkpoint, { directory, staging, warn });
+    await down({ dataDir, now: true, wipe: false, isRestart: true });
+    await replaceData(checkpoint, { directory, staging }, () => {});
+  });
+  return kubeconfig === directory.kubeconfig ? {} : { kubeconfig };
+}
