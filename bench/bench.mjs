@@ -22,6 +22,8 @@ import { median, residentMiB, row } from './measures.mjs';
 import { setOf } from './stateful-set.mjs';
 
 const ROUNDS = 5;
+/** The release with which the start of a cluster is compared, unless `--against` names another. */
+const START_BASELINE = '99df2cd5';
 const command = fileURLToPath(new URL('../bin/ordinal.js', import.meta.url));
 const dataDirectory = mkdtempSync(join(tmpdir(), 'ordinal-bench-'));
 
@@ -128,6 +130,7 @@ try {
   runProgram('planning.mjs', { flags: ['--max-semi-space-size=256'] });
   runProgram('resting-sets.mjs');
   runProgram('start.mjs', { words: against });
+  if (!other) runProgram('start.mjs', { words: ['--only-start', '--against', START_BASELINE] });
   runProgram('envtest.mjs');
   runProgram('checkpoint.mjs');
   runProgram('many-pods.mjs');
