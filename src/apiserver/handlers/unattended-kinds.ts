@@ -1,7 +1,8 @@
 // What is stored here and nobody acts on says so when it is made: kubectl prints such warnings.
 import { gatewayClasses, gateways, type Gateway } from '../../api/gateway/gateway-resources.ts';
 import { nameOf, type KubernetesObject } from '../../api/meta/object.ts';
-import { wantedClass } from '../../api/networking/own-classes.ts';
+import { ignoredAnnotations } from '../../api/networking/nginx-annotations.ts';
+import { isOwnIngress, wantedClass } from '../../api/networking/own-classes.ts';
 import {
   flowSchemas,
   ingressClasses,
@@ -42,6 +43,8 @@ export function unattendedWarnings(
   if (resource === ingresses) {
     const classes = listObjects(store, ingressClasses, '');
     if (classes.length === 0) return [NO_INGRESS];
+    if (isOwnIngress(object, classes))
+      return ignoredAnnotations(object).map(({ message }) => message);
     return missingClass(wantedClass(object), { kind: 'IngressClass', classes });
   }
   if (resource.group === gateways.group && resource.kind === gateways.kind) {
