@@ -50,6 +50,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   embedded: SERVER_PARTS,
   host: [...SERVER_PARTS, 'archive', 'embedded', 'dashboard', 'explain', 'lesson'],
   envtest: ['base', 'api', 'apiserver', 'embedded', 'host', 'pki', 'storage'],
+  check: CLIENT_LAYER,
   checkpoint: ['base', 'api', 'apiserver', 'storage', 'node', 'host'],
   'set-controller': [...CLIENT_LAYER, 'workload', 'controllers', 'operator', 'host'],
   integrations: [...CLIENT_LAYER, 'apiserver', 'operator', 'set-controller'],
