@@ -49,6 +49,7 @@ export default defineConfig(({ mode }) => ({
             ...OWN_PROCESS,
             ...(mode === 'unit' ? WITH_PODS : []),
             'test/cassandra/real.test.ts',
+            'test/check/suite.test.ts',
             'test/mongodb/real.test.ts',
             'test/move/real.test.ts',
             'test/real/suite.test.ts',

@@ -53,6 +53,8 @@ const entryPoints = [
   'test/cassandra/stand-in.mjs',
   'test/cassandra/vitest.config.ts',
   'test/cassandra/writer.ts',
+  'test/check/run.mjs',
+  'test/check/vitest.config.ts',
   'test/mongodb/vitest.config.ts',
   'test/move/vitest.config.ts',
   'test/real/run.mjs',

@@ -9,6 +9,10 @@
 #   node-zstd    localhost/node-zstd:1                     the same with zstd, which the official image lacks
 #   postgresql   ghcr.io/zalando/spilo-17:4.0-p3           Debian's PostgreSQL and Patroni, for examples/postgresql.yaml
 #   mongodb      docker.io/library/mongo:8.0               the mongod on the PATH, or MONGOD=FILE
+#   mongosh      localhost/mongosh:1                       MongoDB's shell, from npm
+#   redis        localhost/redis:1                         Debian's Redis and curl, with the VOLUME /srv/redis/data
+#   etcd         localhost/etcd:1                          etcd and etcdctl from K8S_BIN or the PATH, and curl
+#   mariadb      localhost/mariadb:1                       Debian's mariadb-server with galera-4, rsync and socat
 #   controller   localhost/ordinal:test                    the controller of this checkout, as last built
 #
 # An image with a public name is a stand-in, so that manifests and defaults work unchanged. Its versions differ.
@@ -18,6 +22,7 @@ name=$1 dir=
 source "$(dirname "$(realpath "$0")")/shell-library.sh"
 project=$(realpath "$here/../..")
 mongod=${MONGOD:-$(command -v mongod || true)}
+etcd=$(PATH=${K8S_BIN:+$K8S_BIN:}$PATH command -v etcd || true)
 
 # Copies files to the same paths in the image, with the contents of symbolic links.
 add_files() { xargs --no-run-if-empty -d '\n' cp --parents --dereference --no-clobber -t "$root"; }
@@ -105,6 +110,39 @@ build_mongodb() {
     "GLIBC_TUNABLES=glibc.pthread.rseq=0", "MONGO_MAJOR=8.0", "MONGO_PACKAGE=mongodb-org"] }'
 }
 
+build_mongosh() {
+  build_node
+  npm install --prefix "$root/opt/mongosh" --ignore-scripts --no-audit --no-fund mongosh@2.12.0 >&2
+  printf '%s\n' '#!/bin/sh' 'NODE_COMPILE_CACHE=/tmp/mongosh-cache exec /opt/mongosh/node_modules/.bin/mongosh "$@"' \
+    >"$root/usr/bin/mongosh"
+  chmod 755 "$root/usr/bin/mongosh"
+  echo 'mongosh: { forceDisableTelemetry: true }' >"$root/etc/mongosh.conf"
+  echo mongodb:x:999:999::/tmp:/bin/sh >>"$root/etc/passwd"
+}
+
+build_redis() {
+  add_debian_base
+  add_programs_of redis-server redis-tools curl
+  mkdir -p "$root/srv/redis/data"
+  config='{ "Cmd": ["redis-server"], "Volumes": { "/srv/redis/data": {} } }'
+}
+
+build_etcd() {
+  [ -x "$etcd" ] || fail 'there is no etcd: put it on the PATH, or set K8S_BIN'
+  add_debian_base
+  add_programs_of curl
+  cp "$etcd" "${etcd}ctl" "$root/usr/bin"
+  add_libraries "$etcd" "${etcd}ctl"
+}
+
+build_mariadb() {
+  add_debian_base
+  add_programs_of mariadb-server mariadb-server-core mariadb-client-core rsync socat procps iproute2 mawk
+  ln -s mawk "$root/usr/bin/awk"
+  tar -C / -c usr/share/mysql usr/lib/galera usr/lib/libgalera_smm.so | tar -C "$root" -x
+  add_libraries /usr/lib/libgalera_smm.so
+}
+
 # Writes the format of `docker save`. The layer is not compressed, because every node has to unpack it.
 write_archive() { # FILE
   local digest architecture
@@ -119,7 +157,7 @@ write_archive() { # FILE
 }
 
 case $name in
-  pause | busybox | node-zstd) tag=localhost/$name:1 ;;
+  pause | busybox | node-zstd | mongosh | redis | etcd | mariadb) tag=localhost/$name:1 ;;
   node) tag=docker.io/library/node:22-bookworm-slim ;;
   postgresql) tag=$(sed -n 's/^ *image: \([^ ]*\).*/\1/p' "$project/examples/postgresql.yaml") ;;
   mongodb) tag=docker.io/library/mongo:8.0 ;;
@@ -132,7 +170,8 @@ if [ "$name" = controller ]; then
   # There is one archive for each checkout, and it is always rebuilt.
   archive=$cache/images/controller-$(sha256sum <<<"$project" | cut -c1-12).tar
 else
-  inputs=$(cat "$0"; echo "$tag"; node --version; dpkg-query --show; [ "$name" != mongodb ] || stat -Lc '%s %Y' "$mongod" 2>&1 || true)
+  inputs=$(cat "$0"; echo "$tag"; node --version; dpkg-query --show; [ "$name" != mongodb ] || stat -Lc '%s %Y' "$mongod" 2>&1 || true
+    [ "$name" != etcd ] || stat -Lc '%s %Y' "$etcd" 2>&1 || true)
   archive=$cache/images/$name-$(sha256sum <<<"$inputs" | cut -c1-12).tar
   [ ! -e "$archive" ] || { touch "$archive"; echo "$archive"; exit; }
 fi

@@ -49,9 +49,11 @@ within() {
 }`;
 
 const POSTGRES = `
-setting POSTGRES_USER POSTGRESQL_USERNAME POSTGRESQL_USER PATRONI_SUPERUSER_USERNAME PGUSER_SUPERUSER PGUSER
+setting POSTGRES_USER POSTGRESQL_USERNAME POSTGRESQL_USER \\
+  PATRONI_SUPERUSER_USERNAME PGUSER_SUPERUSER PGUSER
 export PGUSER="\${value:-postgres}"
-setting POSTGRES_PASSWORD POSTGRESQL_PASSWORD PATRONI_SUPERUSER_PASSWORD PGPASSWORD_SUPERUSER PGPASSWORD
+setting POSTGRES_PASSWORD POSTGRESQL_PASSWORD \\
+  PATRONI_SUPERUSER_PASSWORD PGPASSWORD_SUPERUSER PGPASSWORD
 export PGPASSWORD="$value"
 setting POSTGRES_DB POSTGRES_DATABASE POSTGRESQL_DATABASE PGDATABASE POSTGRES_USER
 export PGDATABASE="\${value:-postgres}" PGCONNECT_TIMEOUT=2 PGTARGETSESSIONATTRS=read-write
@@ -117,7 +119,7 @@ if ! setting MONGO_INITDB_ROOT_PASSWORD MONGODB_INITDB_ROOT_PASSWORD MONGODB_ROO
   user=__system source=local value=$(tr -d ' \\t\\r\\n' </etc/mongodb/key)
 fi
 password=$value
-export HOME="\${TMPDIR:-/tmp}"
+export HOME="\${TMPDIR:-/tmp}" MONGOSH_FORCE_DISABLE_TELEMETRY_FOR_TESTING=1
 evaluate() {
   set -- "mongodb://$1/ordinal_check?serverSelectionTimeoutMS=3000&connectTimeoutMS=2000" --eval "$2"
   [ -z "$password" ] || set -- "$@" --username="$user" --password="$password" --authenticationDatabase="$source"

@@ -1,0 +1,20 @@
+# A member that stops looks up whether the set was scaled down.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: db
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: db
+rules:
+  - { apiGroups: [apps], resources: [statefulsets/scale], verbs: [get] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: db
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: db }
+subjects:
+  - { kind: ServiceAccount, name: db }

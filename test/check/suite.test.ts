@@ -1,0 +1,63 @@
+// The cases that run.mjs has selected.
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { APPLICATIONS, type Bug } from './catalog.ts';
+import { applicationArguments, bugArguments, checkOnEmbeddedCluster } from './embedded-check.ts';
+import { RECOVERY_SECONDS, type Report } from './embedded-check.ts';
+import { selectApplications, selectBugs, type Selection } from './selection.ts';
+
+const options = JSON.parse(process.env['CHECK_OPTIONS'] ?? '') as Selection & {
+  runs: number;
+  reports?: string;
+};
+const SCENARIO_COUNT = 10;
+
+const scratch = mkdtempSync(join(tmpdir(), 'ordinal-check-charts-'));
+afterAll(() => rmSync(scratch, { recursive: true }));
+
+function save(name: string, report: Report): Report {
+  if (options.reports) {
+    mkdirSync(options.reports, { recursive: true });
+    writeFileSync(join(options.reports, `${name}.json`), JSON.stringify(report, undefined, 2));
+  }
+  return report;
+}
+
+async function checkBug(bug: Bug, version: 'broken' | 'corrected') {
+  const { images } = APPLICATIONS[bug.application];
+  const args = [...bugArguments(bug, version, scratch), '--timeout', `${RECOVERY_SECONDS}s`];
+  const report = save(`${bug.name}-${version}`, await checkOnEmbeddedCluster(images, args));
+  return report.scenarios.find(({ name }) => name === bug.scenario);
+}
+
+for (const bug of selectBugs(options)) {
+  test(`${bug.name} fails ${bug.scenario} with ${bug.reason}`, async () => {
+    const scenario = await checkBug(bug, 'broken');
+    const failure = scenario?.failures.find(({ reason }) => reason === bug.reason);
+    expect(failure, JSON.stringify(scenario?.failures)).toBeDefined();
+    // The usual fix is general advice, which could match by accident.
+    expect(JSON.stringify({ ...failure, fix: undefined })).toMatch(bug.shows);
+    expect(scenario?.result).toBe('failed');
+  });
+
+  test(`${bug.name} passes ${bug.scenario} when it is corrected`, async () => {
+    const scenario = await checkBug(bug, 'corrected');
+    expect(scenario?.failures).toEqual([]);
+    expect(scenario?.result).toBe('passed');
+  });
+}
+
+for (const application of selectApplications(options)) {
+  for (let run = 1; run <= options.runs; run++) {
+    test(`${application.name} passes all scenarios, run ${run}`, async () => {
+      const args = applicationArguments(application);
+      const report = await checkOnEmbeddedCluster(application.images, args);
+      const { scenarios } = save(`${application.name}-${run}`, report);
+      expect(scenarios).toHaveLength(SCENARIO_COUNT);
+      expect(scenarios.filter(({ result }) => result !== 'passed')).toEqual([]);
+      expect(scenarios.filter(({ acknowledgedWrites }) => !acknowledgedWrites)).toEqual([]);
+    });
+  }
+}

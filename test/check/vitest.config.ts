@@ -1,0 +1,11 @@
+import { defineConfig } from 'vitest/config';
+
+export default defineConfig({
+  json: { namedExports: false },
+  test: {
+    include: ['test/check/suite.test.ts'],
+    testTimeout: 1_900_000,
+    hookTimeout: 900_000,
+    reporters: ['verbose'],
+  },
+});
