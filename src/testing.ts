@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import type { CustomObject, DefinedKind } from './api/custom/define-custom-kind.ts';
 import { DEFAULT_VERSION, type EmulatedVersion } from './api/emulated-version.ts';
 import type { KubernetesObject } from './api/meta/object.ts';
-import { breakageNames, type Breakage } from './api/ordinal/breakage.ts';
+import { selectedBreakages, type BreakageFlags } from './api/ordinal/breakage.ts';
 import { systemClock } from './base/clock.ts';
 import { silentLogger, type Logger } from './base/logger.ts';
 import { systemRandom } from './base/random.ts';
@@ -198,7 +198,7 @@ export async function waitFor<T extends KubernetesObject>(
   return await waitForObject(client, awaited, complaints);
 }
 
-type Breaking = Partial<Record<Breakage, boolean>> & { readonly namespace?: string };
+type Breaking = BreakageFlags & { readonly namespace?: string };
 
 /**
  * As `ordinal break`: `breakObject(plane, 'pod/web-1', { freeze: true })`. Resolves when it is so;
@@ -211,7 +211,7 @@ export async function breakObject(
   { namespace = 'default', ...how }: Breaking,
 ): Promise<void> {
   const { breakTargets, targetsOf } = await import('./faults/inject-faults.ts');
-  const wanted = breakageNames.filter((name) => how[name]);
+  const wanted = selectedBreakages(how);
   await breakTargets(client, targetsOf([object], namespace), wanted);
 }
 

@@ -155,4 +155,6 @@ export interface NodeConnection {
   probes(): readonly ProbeCount[];
   /** Reads whole directories. */
   storage(): Promise<StorageUsage>;
+  /** See api/ordinal/written-files.ts. Undefined: the runtime cannot tell. */
+  writtenFiles(pod: { namespace: string; pod: string }): Promise<object | undefined>;
 }

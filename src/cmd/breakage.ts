@@ -1,5 +1,5 @@
 // `ordinal break` and `ordinal mend`: what they say about what is done by the API.
-import { BROKEN_TEXT, breakageNames, type Breakage } from '../api/ordinal/breakage.ts';
+import { BROKEN_TEXT, selectedBreakages, type BreakageFlags } from '../api/ordinal/breakage.ts';
 import { systemClock } from '../base/clock.ts';
 import { parseTime } from '../base/pure/time.ts';
 import {
@@ -18,22 +18,24 @@ import { openCluster } from '../host/cluster/open-cluster.ts';
 import { ordinalCommand } from '../host/shell/printed-commands.ts';
 import { textTable } from './text-table.ts';
 
-export interface BreakOptions extends ClusterOptions, Partial<Record<Breakage, boolean>> {
+export interface BreakOptions extends ClusterOptions, BreakageFlags {
   readonly output: 'text' | 'json';
 }
 
 /** Throws StatusError for what is not there, and OrdinalError for what can't be broken. */
 export async function breakObjects(words: readonly string[], options: BreakOptions): Promise<void> {
   const { client, namespace } = openCluster(options);
-  const wanted = breakageNames.filter((name) => options[name]);
+  const wanted = selectedBreakages(options);
   if (words.length === 0 && wanted.length === 0) {
     return printBroken(await findBroken(client), options);
   }
   const targets = targetsOf(words, namespace);
   await breakTargets(client, targets, wanted);
   const what = wanted.map((breakage) => BROKEN_TEXT[breakage]).join(' and ');
+  const lasts = wanted.some((breakage) => breakage !== 'kill');
   for (const target of targets) {
-    say(`${textOf(target)} ${what}; to heal it, run: ${mendCommandOf(target, options)}`);
+    const cure = lasts ? `; to heal it, run: ${mendCommandOf(target, options)}` : '';
+    say(`${textOf(target)} ${what}${cure}`);
     const isNode = target.resource.kind === 'Node';
     if (isNode) (await foretellLoss(client, target.name)).forEach(say);
   }

@@ -1,5 +1,6 @@
 // The controllers of embedded mode by name, and which of them a `--controllers` list asks for.
 // Part of the composition root.
+import type { DiskAttacher } from '../controllers/attachdetach/disk-attacher.ts';
 import { createApprovingController } from '../controllers/certificates/approving-controller.ts';
 import { createCleanerController } from '../controllers/certificates/cleaner-controller.ts';
 import {
@@ -62,6 +63,7 @@ import { OPERATOR_NAMES } from '../api/ordinal/operator-names.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { deployments, persistentVolumes, replicaSets } from '../api/resources.ts';
 import { volumeGroupSnapshots } from '../api/snapshot/group-snapshot-resources.ts';
+import { isCloudDisk } from '../api/storage/cloud-disk.ts';
 import { OrdinalError } from '../base/errors.ts';
 import { inSequence, type Runnable } from '../base/runnable.ts';
 import type { ControllerContext, RemoteTypes } from '../client/controller-context.ts';
@@ -82,6 +84,8 @@ export interface ControllerSettings extends Pick<RuleContext, 'featureGates' | '
   readonly nodeMonitor: NodeMonitorPeriods;
   /** Absent: nothing can be broken. */
   readonly breakageBackend?: BreakageBackend;
+  /** Absent: no node runs here that could still have a cloud disk. */
+  readonly attachDisk?: DiskAttacher;
   /** For the hooks of OrdinalSets; absent: they have none. */
   readonly runInPod?: RunInPod;
   /** Absent: the members of sets are asked how full their volumes are. */
@@ -109,12 +113,13 @@ const FACTORIES: Readonly<Record<string, Factory>> = {
   scheduler: createScheduler,
   'persistentvolume-binder': (context, { volumesDirectory, volumeBackend }) =>
     createPersistentVolumeController(context, { volumesDirectory, backend: volumeBackend }),
-  'persistentvolume-attach-detach': (context) => {
+  'persistentvolume-attach-detach': (context, { attachDisk }) => {
     const load = async () => {
       const module = await import('../controllers/attachdetach/attachdetach-controller.ts');
-      return module.createAttachDetachController;
+      return (parts: ControllerContext) => module.createAttachDetachController(parts, attachDisk);
     };
-    const concerns = ({ spec }: PersistentVolume) => spec?.csi !== undefined;
+    const concerns = (volume: PersistentVolume) =>
+      volume.spec?.csi !== undefined || isCloudDisk(volume);
     return loadWhenNeeded({ resource: persistentVolumes, concerns, load }, context);
   },
   volumesnapshot: (context, { snapshotBackend: backend }) =>

@@ -35,7 +35,6 @@ import type { InformerFactory } from '../client/informer.ts';
 import type { VolumeBackend } from '../controllers/persistentvolume/volume-backend.ts';
 import type { SnapshotBackend } from '../controllers/volumesnapshot/snapshot-backend.ts';
 import type { GuardProgram } from '../controllers/statefulset/plan/snapshot.ts';
-import type { NodeMonitorPeriods } from '../controllers/nodelifecycle/nodelifecycle-controller.ts';
 import { createAvailabilityController } from '../controllers/apiserviceavailability/availability-controller.ts';
 import {
   clusterIpRangeOf,
@@ -51,7 +50,7 @@ import { measureOnNodes, runThroughNodes } from './hooks.ts';
 import { layOutNodes } from './lay-out-nodes.ts';
 import { createLinks, type LinkSettings } from './links.ts';
 import { createDns, createPolicies, createTraffic } from './network.ts';
-import { breakMachines, createMachines, type Machine } from './machines.ts';
+import { attachToMachines, breakMachines, createMachines, type Machine } from './machines.ts';
 import { labelControlPlane, settleNodes } from './nodes.ts';
 import { createOperators, type EmbeddedOperator } from './operators.ts';
 import { settleVolumes } from '../apiserver/registry/settle-volumes.ts';
@@ -71,8 +70,6 @@ export interface EmbeddedOptions extends ApiOptions, Pick<LinkSettings, 'tunnels
   /** Takes and removes snapshots of volumes; absent: there are none. */
   readonly snapshotBackend?: SnapshotBackend | undefined;
   readonly operators?: readonly EmbeddedOperator[];
-  /** When silent nodes are given up. */
-  readonly nodeMonitor: NodeMonitorPeriods;
   /** Runs beside fenced members; absent: there can be none. */
   readonly guard?: GuardProgram | undefined;
   /** For Ingresses and Gateways; absent: nobody serves them. */
@@ -301,6 +298,7 @@ function createComponents(
     runInPod: runThroughNodes(connections),
     measureVolumes: measureOnNodes(connections),
     breakageBackend: breakMachines(machines, options.volumeDisks),
+    attachDisk: attachToMachines(machines),
     rootCa: certificates.ca,
     signCertificate: createCertificateSigner(
       { certificate: certificates.ca, key: certificates.caKey },

@@ -1,8 +1,8 @@
 // Nodes as machines of their own, each with an agent, a cable and a switch: users cut them off and
 // turn them off on purpose. Part of the composition root.
 import { gitVersion } from '../api/emulated-version.ts';
-import type { Pod } from '../api/generated/types.ts';
-import { breakagesOf, type Breakage } from '../api/ordinal/breakage.ts';
+import type { PersistentVolume, Pod } from '../api/generated/types.ts';
+import { breakagesOf } from '../api/ordinal/breakage.ts';
 import { uidOf } from '../api/meta/object.ts';
 import type { RuleContext } from '../api/kind-rules.ts';
 import { ignoring, isNotFound } from '../api/meta/status-error.ts';
@@ -21,14 +21,20 @@ import { createClient } from '../client/create-client.ts';
 import { createInformerFactory } from '../client/informer-factory.ts';
 import type { InformerFactory } from '../client/informer.ts';
 import type { Transport } from '../client/transport.ts';
-import type { BreakageBackend } from '../faults/breakage-backend.ts';
+import type { NodeMonitorPeriods } from '../controllers/nodelifecycle/nodelifecycle-controller.ts';
+import type { DiskAttacher } from '../controllers/attachdetach/disk-attacher.ts';
+import type { BreakageBackend, NodeBreakage } from '../faults/breakage-backend.ts';
+import { requireOwnDisks } from '../faults/require-own-disks.ts';
 import { CLUSTER_DOMAIN, type ClusterNetworkOptions } from './network.ts';
 import { createInProcessTransport } from './in-process-transport.ts';
 import { connectionUntil } from '../node/connection-until.ts';
 import type { ImageService } from '../node/image/image-service.ts';
-import type { NodeAgent, NodeAgentOptions } from '../node/kubelet.ts';
+import type { KubeletSettings, NodeAgent, NodeAgentOptions } from '../node/kubelet.ts';
+import { podDirectories } from '../node/pod-directories.ts';
 import type { ContainerRuntime } from '../node/runtime/runtime.ts';
+import { holdersOf } from '../node/volume/disk-holders.ts';
 import type { VolumeDisks } from '../node/volume/volume-disks.ts';
+import { linkedVolumes } from '../node/volume/volume-users.ts';
 
 export interface EmbeddedNode {
   readonly name: string;
@@ -61,6 +67,9 @@ export interface MachineSettings extends ClusterNetworkOptions {
   /** Of volumes whose size is enforced; absent: none is. */
   readonly volumeDisks?: VolumeDisks | undefined;
   readonly emulatedVersion: RuleContext['emulatedVersion'];
+  /** When silent nodes are given up. */
+  readonly nodeMonitor: NodeMonitorPeriods;
+  readonly kubelet?: KubeletSettings | undefined;
 }
 
 interface MachineOptions {
@@ -71,6 +80,7 @@ interface MachineOptions {
   readonly admin: Client;
   /** By name of the node, for the API server: those that it reaches. */
   readonly connections: Map<string, NodeConnection>;
+  readonly disks: VolumeDisks | undefined;
   readonly createAgent: (parts: AgentParts) => NodeAgent;
   readonly createInformers: (client: Client) => InformerFactory;
   readonly clock: Clock;
@@ -80,14 +90,19 @@ interface MachineOptions {
 /** What an agent has as long as its machine has power. */
 type AgentParts = Pick<NodeAgentOptions, 'client' | 'informers' | 'agentAddress'>;
 
-type NodeBreakage = Extract<Breakage, 'cut' | 'stop'>;
+type PowerFault = Exclude<NodeBreakage, 'cut'>;
+
+/** As upstream's defaults have it: a Lease is renewed every 10 s, and a node given up after 50. */
+const HEARTBEATS_PER_GRACE_PERIOD = 5;
 
 export class Machine implements Runnable {
   readonly #options: MachineOptions;
   #cable: Cable;
   #running: { readonly agent: NodeAgent; readonly informers: InformerFactory } | undefined;
   #isCut = false;
-  #isOff = false;
+  /** The machine is off while it has any of them. */
+  readonly #powerFaults = new Set<PowerFault>();
+  #started: Promise<void> | undefined;
   /** Aborted when the API server loses its connection to the agent. */
   #connected = new AbortController();
   /** One change after the other. */
@@ -99,12 +114,20 @@ export class Machine implements Runnable {
   }
 
   /** As it was left: what is broken stays so until it is mended. */
-  async start(): Promise<void> {
+  start(): Promise<void> {
+    return (this.#started = this.#start());
+  }
+
+  async #start(): Promise<void> {
     const { admin, node } = this.#options;
     const object = await admin.resource(nodes).get({ name: node.name }).catch(ignoring(isNotFound));
-    const broken = object ? breakagesOf(object).map(({ breakage }) => breakage) : [];
-    if (broken.includes('cut')) await this.break('cut', true);
-    this.#isOff = broken.includes('stop');
+    for (const { breakage, phase } of object ? breakagesOf(object) : []) {
+      if (breakage === 'cut') await this.break('cut', true);
+      // A power loss that the previous server did not finish is carried out again.
+      else if (breakage === 'stop' || (breakage === 'power-loss' && phase === 'broken')) {
+        this.#powerFaults.add(breakage);
+      }
+    }
     if (!this.#isOff) await this.#inTurn(() => this.#turnOn());
   }
 
@@ -115,7 +138,7 @@ export class Machine implements Runnable {
   /** Throws Error when it can't be done. */
   async break(breakage: NodeBreakage, isBroken: boolean): Promise<void> {
     await this.#inTurn(() =>
-      breakage === 'cut' ? this.#setCable(isBroken) : this.#setPower(!isBroken),
+      breakage === 'cut' ? this.#setCable(isBroken) : this.#setPowerFault(breakage, isBroken),
     );
   }
 
@@ -134,6 +157,44 @@ export class Machine implements Runnable {
       await runtime.freezeContainer(id, isOld(startedAtMs));
     }
     return containers.some(({ startedAtMs }) => isOld(startedAtMs));
+  }
+
+  /** Throws Error if none of its containers is running. */
+  async kill(pod: Pod): Promise<void> {
+    if ((await this.#killContainers(uidOf(pod))) > 0) return;
+    throw new Error('none of its containers is running');
+  }
+
+  /**
+   * Takes a cloud disk away from the pods that still have it, because the node was unreachable when
+   * it was detached. Their containers are killed, and cannot start again without the disk.
+   */
+  async revokeDisk(volume: PersistentVolume): Promise<void> {
+    const { node, disks } = this.#options;
+    for (const { podUid, revoke } of await holdersOf(podDirectories(node.stateDir), volume)) {
+      // A server that is starting does not know yet which containers are running.
+      if (!this.#started) throw new Error(`node ${node.name} has not started yet`);
+      await this.#started;
+      await this.#inTurn(async () => {
+        await this.#running?.agent.adopted;
+        await revoke(async () => {
+          await this.#killContainers(podUid);
+          await disks?.release(podUid, volume.spec?.local?.path);
+        });
+      });
+    }
+  }
+
+  get #isOff(): boolean {
+    return this.#powerFaults.size > 0;
+  }
+
+  /** Resolves with their number, once they have ended. */
+  async #killContainers(podUid: string): Promise<number> {
+    const { runtime } = this.#options.node;
+    const alive = runtime.listContainers(podUid).filter(({ state }) => state !== 'exited');
+    await Promise.all(alive.map(({ id }) => runtime.stopContainer(id, 0)));
+    return alive.length;
   }
 
   #inTurn(work: () => Promise<void>): Promise<void> {
@@ -157,15 +218,46 @@ export class Machine implements Runnable {
     }
   }
 
-  async #setPower(isOn: boolean): Promise<void> {
-    if (isOn !== this.#isOff) return;
-    this.#isOff = !isOn;
-    if (isOn) return await this.#turnOn();
+  async #setPowerFault(fault: PowerFault, isBroken: boolean): Promise<void> {
+    const { admin, node } = this.#options;
+    if (isBroken === this.#powerFaults.has(fault)) return;
+    if (!isBroken) {
+      this.#powerFaults.delete(fault);
+      if (!this.#isOff) await this.#turnOn();
+      return;
+    }
+    if (fault === 'power-loss') await requireOwnDisks(admin, node.name);
+    this.#powerFaults.add(fault);
     await this.#letGo();
+    await node.runtime.start();
+    try {
+      await (fault === 'power-loss' ? this.#losePower() : this.#stopPods());
+    } finally {
+      await node.runtime.stop();
+    }
+  }
+
+  async #stopPods(): Promise<void> {
     const { runtime } = this.#options.node;
-    await runtime.start();
     await Promise.all(runtime.listPodSandboxes().map(({ id }) => runtime.stopPodSandbox(id)));
-    await runtime.stop();
+  }
+
+  /**
+   * The processes are suspended first, so that none acknowledges a write after the cut. They are
+   * killed after it, because closing a file can flush it.
+   */
+  async #losePower(): Promise<void> {
+    const { node, disks } = this.#options;
+    const { runtime } = node;
+    const linked = await linkedVolumes(podDirectories(node.stateDir).podsDirectory);
+    const paths = [...new Set(linked.map(({ path }) => path))];
+    const running = runtime.listContainers().filter(({ state }) => state === 'running');
+    // One that has just ended cannot be suspended, and need not be.
+    await Promise.allSettled(running.map(({ id }) => runtime.freezeContainer(id, true)));
+    const cuts = await Promise.allSettled(paths.map(async (path) => disks?.cutPower(path)));
+    await this.#stopPods();
+    await Promise.all(paths.map(async (path) => disks?.recover(path)));
+    for (const cut of cuts) if (cut.status === 'rejected') throw cut.reason;
   }
 
   async #turnOn(): Promise<void> {
@@ -242,11 +334,14 @@ export async function createMachines(options: MachineSettings, parts: MachinePar
       node,
       clock,
       logger,
+      disks: options.volumeDisks,
       transport: createInProcessTransport({ handler, user, userAgent: 'kubelet' }),
       createInformers: (client) => createInformerFactory({ client, clock, random, logger }),
       createAgent: (own) =>
         createNodeAgent({
           ...own,
+          ...options.kubelet,
+          heartbeatMs: options.nodeMonitor.graceMs / HEARTBEATS_PER_GRACE_PERIOD,
           nodeName: node.name,
           runtime: node.runtime,
           clock,
@@ -284,6 +379,7 @@ export function breakMachines(
     async breakNode(name, breakage, isBroken) {
       if (isBroken || machines.has(name)) await machineOf(name).break(breakage, isBroken);
     },
+    killPod: async (pod) => await machineOf(pod.spec?.nodeName ?? '').kill(pod),
     async freezePod(pod, sinceMs) {
       const name = pod.spec?.nodeName ?? '';
       if (sinceMs === undefined && !machines.has(name)) return false;
@@ -294,5 +390,12 @@ export function breakMachines(
       const { path = '', fsType = '' } = spec?.local ?? {};
       await disks.fill(path, fsType, isFull);
     },
+  };
+}
+
+/** Whatever the API shows, only one node at a time has a cloud disk. */
+export function attachToMachines(machines: ReadonlyMap<string, Machine>): DiskAttacher {
+  return async (volume, nodeName) => {
+    for (const [name, machine] of machines) if (name !== nodeName) await machine.revokeDisk(volume);
   };
 }

@@ -4,12 +4,7 @@ import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../api/genera
 import { keyOf, nameOf, namespaceOf, splitKey } from '../api/meta/object.ts';
 import type { KubernetesObject } from '../api/meta/object.ts';
 import { isNotFound } from '../api/meta/status-error.ts';
-import {
-  BREAKAGES,
-  breakageAnnotation,
-  breakageNames,
-  type Breakage,
-} from '../api/ordinal/breakage.ts';
+import { breakageAnnotation, breakageNames, type Breakage } from '../api/ordinal/breakage.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes, pods } from '../api/resources.ts';
 import { hasOwnDisk, isBlock } from '../api/storage/volume-disk.ts';
@@ -18,7 +13,8 @@ import { inSequence, type Runnable } from '../base/runnable.ts';
 import type { ControllerContext, ReconcileResult } from '../client/controller-context.ts';
 import { createController } from '../client/controller.ts';
 import { watchMapped } from '../client/watches.ts';
-import type { BreakageBackend } from './breakage-backend.ts';
+import type { BreakageBackend, NodeBreakage } from './breakage-backend.ts';
+import { createKillController } from './kill-controller.ts';
 import { annotationAfter, planBreakage, type BreakageOutcome } from './plan/plan-breakage.ts';
 
 /** A snapshot may have set a frozen process going again. */
@@ -33,7 +29,7 @@ export function createBreakageController(
 ): Runnable {
   const volumes = context.informers.informer(persistentVolumes);
   const nodeAct =
-    (breakage: 'cut' | 'stop'): Act<KubernetesObject> =>
+    (breakage: NodeBreakage): Act<KubernetesObject> =>
     async (_node, name, sinceMs) => {
       await backend.breakNode(name, breakage, sinceMs !== undefined);
       return sinceMs !== undefined;
@@ -48,7 +44,12 @@ export function createBreakageController(
     return sinceMs !== undefined;
   };
   return inSequence([
-    keeper(context, nodes, { cut: nodeAct('cut'), stop: nodeAct('stop') }),
+    keeper(context, nodes, {
+      cut: nodeAct('cut'),
+      stop: nodeAct('stop'),
+      'power-loss': nodeAct('power-loss'),
+    }),
+    createKillController(context, backend),
     keeper(context, pods, { freeze }),
     keeper(context, persistentVolumeClaims, { full: fill }, [volumes]),
   ]);
@@ -70,7 +71,7 @@ function keeper<T extends KubernetesObject>(
 ): Runnable {
   const { client, informers, clock, logger, metrics } = context;
   const informer = informers.informer(resource);
-  const own = breakageNames.filter((name) => BREAKAGES[name] === resource.kind);
+  const own = breakageNames.filter((name) => name in acts);
   const concerns = ({ metadata }: T) =>
     own.some((name) => metadata.annotations?.[breakageAnnotation(name)] !== undefined);
 

@@ -55,7 +55,7 @@ export async function breakTargets(
 async function breakTarget(client: Client, target: Target, breakage: Breakage): Promise<void> {
   await write(client, target, { [breakageAnnotation(breakage)]: ASKED });
   const state = await settled(client, target, breakage);
-  if (state?.phase === 'broken') return;
+  if (breakage === 'kill' ? state === undefined : state?.phase === 'broken') return;
   await write(client, target, { [breakageAnnotation(breakage)]: null });
   const why = state?.refusal ?? 'the fault was removed in the meantime';
   throw new OrdinalError('ORD_BREAK', `cannot inject the fault into ${textOf(target)}: ${why}`);

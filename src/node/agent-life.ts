@@ -41,7 +41,10 @@ export interface AgentParts {
 export class AgentLife implements Runnable {
   /** Resolves when the pods of the node are known, or never will be. */
   readonly known: Promise<void>;
+  /** Resolves when the runtime has found its containers again, or never will. */
+  readonly adopted: Promise<void>;
   readonly #parts: AgentParts;
+  #resolveAdopted = () => {};
   #resolveKnown = () => {};
   #keeper: Runnable | undefined;
   #orphans: OrphanCleaner | undefined;
@@ -51,12 +54,14 @@ export class AgentLife implements Runnable {
   constructor(parts: AgentParts) {
     this.#parts = parts;
     this.known = new Promise((resolve) => (this.#resolveKnown = resolve));
+    this.adopted = new Promise((resolve) => (this.#resolveAdopted = resolve));
   }
 
   async start(): Promise<void> {
     const { nodeName, stateDir, runtime, logger, recorder, pods, services } = this.#parts;
-    await mkdir(stateDir, { recursive: true });
-    await runtime.start();
+    await mkdir(stateDir, { recursive: true })
+      .then(() => runtime.start())
+      .finally(this.#resolveAdopted);
     await this.#parts.logs?.start();
     await recorder.start();
     const capacity = { ...(await machineCapacity(stateDir)), ...this.#parts.capacity };

@@ -87,6 +87,10 @@ export function createNodeConnection(options: ConnectionOptions): NodeConnection
     usage: () => meter.usage(),
     storage: options.storage,
     probes: options.probes,
+    async writtenFiles({ namespace, pod: name }) {
+      const { writtenFiles } = await import('./written-files.ts');
+      return await writtenFiles(runtime, (await podOf(namespace, name)).pod);
+    },
     async containerLogs(address, logOptions) {
       const { status } = await podOf(address.namespace, address.pod);
       const id = logContainerId(status, address, logOptions.previous);

@@ -16,6 +16,7 @@ import { containerUser, type UserDefaults } from './plan/container-user.ts';
 import { ConfigError, containerEnvironment, environmentReferences } from './plan/environment.ts';
 import type { EnvironmentSources } from './plan/environment.ts';
 import type { PodFacts } from './plan/field-ref.ts';
+import { hiddenClaims } from './plan/hidden-claims.ts';
 import { groupsOf, imageUser } from './plan/image-user.ts';
 import { oomScoreAdjust } from './plan/oom-score.ts';
 import { apiServerService, serviceEnvironment } from './plan/service-environment.ts';
@@ -39,6 +40,7 @@ export interface LauncherOptions {
   readonly events: PodEvents;
   /** Services of a namespace, from the cache. */
   readonly services: (namespace: string) => readonly Service[];
+  readonly imageVolumes?: 'ignore' | 'anonymous' | undefined;
   /** Where pods find the API server. */
   readonly apiServerAddress: { readonly host: string; readonly port: number };
 }
@@ -71,6 +73,10 @@ export function createContainerLauncher(options: LauncherOptions): ContainerLaun
     }
     tellStandIn(events, container, root);
     const config = await configOf(options, request, root);
+    const anonymous = config.anonymousVolumes ? (config.imageVolumes ?? []) : [];
+    for (const message of hiddenClaims(pod, container, anonymous)) {
+      events.warning('ImageVolumeHidesClaim', message);
+    }
     const tellsFolders = root.image && runtime.abilities.ownFilesAreRoots;
     if (tellsFolders) await tellClosedFolders(events, request, config);
     try {
@@ -160,9 +166,11 @@ function startError(error: unknown): ContainerStartError {
 
 async function start(
   { runtime, events }: LauncherOptions,
-  { pod, container, sandboxId }: LaunchRequest,
+  { pod, container, sandboxId, volumes }: LaunchRequest,
   config: ContainerConfig,
 ): Promise<ContainerStatus> {
+  // Nothing may be awaited between this check and the start, or another node could take the disk.
+  for (const volume of volumes.values()) volume.requireAttached?.();
   const about = events.about(pod, container.name);
   about.normal('Created', 'Container created');
   try {
@@ -202,7 +210,9 @@ async function configOf(
   await makeTerminationMessageFile(file);
   options.logs?.prepare(pod);
   await mkdir(dirname(config.logPath), { recursive: true });
-  return config;
+  return image && options.imageVolumes === 'anonymous'
+    ? { ...config, anonymousVolumes: true }
+    : config;
 }
 
 function userDefaults(runtime: ContainerRuntime, image: NodeImage | undefined): UserDefaults {

@@ -36,13 +36,22 @@ import type { ContainerRuntime } from './runtime/runtime.ts';
 import { commandRunner } from './runtime/command-runner.ts';
 import { StatusManager } from './status-manager.ts';
 import { nodeStorage } from './node-storage.ts';
+import { CloudDisks } from './volume/cloud-disks.ts';
 import { createObjectReader } from './volume/object-reader.ts';
 import { createTokenSource } from './volume/token-source.ts';
 import type { VolumeDisks } from './volume/volume-disks.ts';
 import type { NodeMount } from './volume/node-mounts.ts';
 import { createVolumeManager, type VolumeManager } from './volume/volume-manager.ts';
 
-export interface NodeAgentOptions {
+/** What users configure for all kubelets; see `ordinal up --help`. */
+export interface KubeletSettings {
+  /** The longest delay of CrashLoopBackOff; default: 5 minutes. */
+  readonly maxRestartDelayMs?: number | undefined;
+  /** `anonymous`: each VOLUME of an image gets a directory of its own. Default: `ignore`. */
+  readonly imageVolumes?: 'ignore' | 'anonymous' | undefined;
+}
+
+export interface NodeAgentOptions extends KubeletSettings {
   readonly nodeName: string;
   readonly client: Client;
   /** Started by whoever made it, before or while the agent starts. */
@@ -69,6 +78,8 @@ export interface NodeAgentOptions {
   readonly agentAddress?: (() => string | undefined) | undefined;
   /** Told of a pod's address before each start of a container, which waits for its policies. */
   readonly guardPod?: PodWorkerOptions['guardPod'];
+  /** Has the node send heartbeats more often than every 10 s. */
+  readonly heartbeatMs?: number;
   /** Version shown by `kubectl get nodes`: `v1.36.0`. */
   readonly version: string;
   /** Undefined: containers have the machine's own files only. */
@@ -84,6 +95,8 @@ export interface NodeAgentOptions {
 export interface NodeAgent extends Runnable {
   /** For the API server: logs, exec, attach, port-forward. */
   readonly connection: NodeConnection;
+  /** Resolves when the runtime knows the containers that were running before the start. */
+  readonly adopted: Promise<void>;
 }
 
 /** See AgentLife for its start and its end. */
@@ -124,7 +137,7 @@ export function createNodeAgent(options: NodeAgentOptions): NodeAgent {
       return pod && { pod, status: statuses.current(pod) };
     },
   });
-  return { connection, start: () => life.start(), stop: () => life.stop() };
+  return { connection, adopted: life.adopted, start: () => life.start(), stop: () => life.stop() };
 }
 
 /** The pod as it is in the cache, unless that is another one of its name. */
@@ -159,18 +172,16 @@ function createSharedParts(
     pods: () => workers.occupying(),
   });
   let keeper: NodeStatusKeeper | undefined;
+  const reportInUse = async () => keeper?.report();
+  const cloud = new CloudDisks({ nodeName, directories: storage.directories, reader, reportInUse });
   const csi = runtime.abilities.mounts
-    ? createCsi({
-        ...options,
-        directory: stateDir,
-        reader,
-        tokens,
-        events,
-        reportInUse: async () => keeper?.report(),
-      })
+    ? createCsi({ ...options, directory: stateDir, reader, tokens, events, reportInUse })
     : undefined;
   const makeKeeper = (capacity: Record<string, string>) => {
-    const volumesInUse = async () => (await csi?.volumes.inUse()) ?? [];
+    const volumesInUse = async () => [
+      ...((await csi?.volumes.inUse()) ?? []),
+      ...(await cloud.inUse()),
+    ];
     const own = { capacity, info: nodeInfo(version, runtime), room, volumesInUse };
     return (keeper = new NodeStatusKeeper({ ...options, ...own }));
   };
@@ -186,6 +197,7 @@ function createSharedParts(
     garbage,
     guard,
     csi,
+    cloud,
     makeKeeper,
     userAgent,
     probes,
@@ -254,7 +266,7 @@ function workerOptions(options: NodeAgentOptions, parts: WorkerParts): PodWorker
 
 function podVolumes(
   options: NodeAgentOptions,
-  { reader, tokens, csi, storage }: SharedParts,
+  { reader, tokens, csi, cloud, storage }: SharedParts,
   images: ContainerImages,
 ): VolumeManager {
   const { nodeName, clock, random, runtime, stateDir, disks } = options;
@@ -268,6 +280,7 @@ function podVolumes(
     mayChangeOwner: mayChangeOwner(),
     mayMount: runtime.abilities.mounts,
     disks,
+    cloud,
     directory: runtime.abilities.mounts ? stateDir : undefined,
     mounts: options.mounts,
     csi: csi?.volumes,

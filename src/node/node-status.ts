@@ -31,6 +31,8 @@ export interface NodeStatusOptions {
   readonly capacity: Readonly<Record<string, string>>;
   readonly info: NodeSystemInfo;
   readonly room: RoomReader;
+  /** Shortens the intervals of the Lease and of the status check. */
+  readonly heartbeatMs?: number;
   /** Attached volumes that pods of the node have. */
   readonly volumesInUse: () => Promise<string[]>;
   /** Undefined: there are none. */
@@ -44,6 +46,8 @@ const LEASE_RENEW_MS = 10_000;
 const STATUS_CHECK_MS = 10_000;
 /** A status that has not changed is written so often. */
 const STATUS_REPORT_MS = 300_000;
+/** Each heartbeat is a write to the store. */
+const HEARTBEAT_MS_MIN = 100;
 const RETRY_MS = 1000;
 const CONFLICT_TRIES_MAX = 5;
 
@@ -79,13 +83,15 @@ export class NodeStatusKeeper implements Runnable {
     await Promise.all(this.#flights);
   }
 
-  async #repeat(periodMs: number, action: () => Promise<boolean>): Promise<void> {
+  async #repeat(usualMs: number, action: () => Promise<boolean>): Promise<void> {
     const { signal } = this.#abort;
+    const { heartbeatMs = usualMs } = this.#options;
+    const periodMs = Math.min(usualMs, Math.max(heartbeatMs, HEARTBEAT_MS_MIN));
     let delayMs = periodMs;
     for (;;) {
       await sleep(this.#options.clock, delayMs, signal);
       if (signal.aborted) return;
-      delayMs = (await action()) ? periodMs : RETRY_MS;
+      delayMs = (await action()) ? periodMs : Math.min(periodMs, RETRY_MS);
     }
   }
 

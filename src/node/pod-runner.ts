@@ -22,7 +22,7 @@ import type {
   PodActions,
 } from './plan/pod-actions.ts';
 import { allContainers } from './plan/pod-snapshot.ts';
-import { RESTART_BACKOFF } from './plan/restart-backoff.ts';
+import { RESTART_BACKOFF, restartDelays } from './plan/restart-backoff.ts';
 import type { PodDirectories } from './pod-directories.ts';
 import type { PodEvents } from './pod-events.ts';
 import { podSandboxConfig } from './pod-sandbox-config.ts';
@@ -39,6 +39,7 @@ export interface PodRunnerOptions {
   readonly userAgent: string;
   readonly agentAddress?: ProbeTools['agentAddress'];
   readonly guardPod?: ((pod: Pod, address: string) => Promise<void> | undefined) | undefined;
+  readonly maxRestartDelayMs?: number | undefined;
   readonly dns: DnsContext;
   readonly runtime: ContainerRuntime;
   readonly volumes: VolumeManager;
@@ -56,6 +57,10 @@ export interface PodRunnerOptions {
 const VOLUME_RETRY = { initialMs: 250, maxMs: 10_000 };
 /** About a quarter of a minute. */
 const PATIENT_TRIES = 6;
+/** Nothing wakes a pod when its cloud disk arrives, and looking for it costs little. */
+const ATTACH_RETRY = { initialMs: 25, maxMs: 500 };
+/** About two minutes, after which a kubelet reports a timeout too. */
+const PATIENT_ATTACH_TRIES = 240;
 const SANDBOX_RETRY = { initialMs: 1000, maxMs: 10_000 };
 const CONFIG_RETRY = { initialMs: 1000, maxMs: 10_000 };
 const STOP_RETRY_MS = 1000;
@@ -153,14 +158,17 @@ export class PodRunner {
     } catch (error) {
       if (!(error instanceof VolumeError)) throw error;
       this.#tellVolumeFailure(pod, 'FailedMount', error);
-      const nextMs = steadyMs(clock) + this.#retryDelay('volumes', VOLUME_RETRY);
+      const retry = error.isAttaching ? ATTACH_RETRY : VOLUME_RETRY;
+      const nextMs = steadyMs(clock) + this.#retryDelay('volumes', retry);
       report({ type: 'volumes-failed', pod, nextMs });
     }
   }
 
   /** What others are about to do is no failure yet. */
-  #tellVolumeFailure(pod: Pod, reason: string, { message, isWaiting }: VolumeError): void {
+  #tellVolumeFailure(pod: Pod, reason: string, error: VolumeError): void {
+    const { message, isWaiting, isAttaching } = error;
     const tries = this.#failures.get('volumes') ?? 0;
+    if (isAttaching && (tries + 1) % PATIENT_ATTACH_TRIES !== 0) return;
     if (!isWaiting || tries >= PATIENT_TRIES) this.#options.events.warning(pod, reason, message);
   }
 
@@ -272,7 +280,8 @@ export class PodRunner {
   }
 
   #noteStartFailure(name: string, { reason, message }: ContainerStartError): void {
-    const limits = reason === 'RunContainerError' ? RESTART_BACKOFF : CONFIG_RETRY;
+    const restarts = restartDelays(this.#options.maxRestartDelayMs);
+    const limits = reason === 'RunContainerError' ? restarts : CONFIG_RETRY;
     const retryAtMs = steadyMs(this.#options.clock) + this.#retryDelay(name, limits);
     this.#options.report({ type: 'start-failed', name, failure: { reason, message, retryAtMs } });
     this.#options.poke();

@@ -24,6 +24,7 @@ export interface PodStateOptions {
   readonly probes: ProbeManager;
   readonly directories: PodDirectories;
   readonly images: Pick<ContainerImages, 'state'>;
+  readonly maxRestartDelayMs?: number | undefined;
 }
 
 /** What has become of an action. */
@@ -204,6 +205,7 @@ export class PodState {
       stopping: this.#stopping,
       hooking: this.#hooking,
       backoffs: this.#backoffs,
+      maxRestartDelayMs: this.#options.maxRestartDelayMs,
       startFailures: this.#startFailures,
       volumes: this.#volumesView(pod),
       images: new Map(

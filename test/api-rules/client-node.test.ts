@@ -34,6 +34,7 @@ const node: NodeConnection = {
   attach: absent,
   usage: absent,
   probes: () => [],
+  writtenFiles: () => Promise.resolve(undefined),
   storage: absent,
   exec: async () => {
     const stdin = new PassThrough();

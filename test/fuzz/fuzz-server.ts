@@ -121,6 +121,7 @@ function echoNode(running: Set<RemoteProcess>): NodeConnection {
     attach: exec,
     usage: () => Promise.resolve({ node: USAGE, pods: [POD_USAGE] }),
     probes: () => [],
+    writtenFiles: () => Promise.resolve(undefined),
     storage: () => Promise.resolve({ disk: DISK, memoryAvailableBytes: 4096, pods: [] }),
     dial: (): Promise<Duplex> => Promise.resolve(new PassThrough({ allowHalfOpen: false })),
   };

@@ -7,8 +7,12 @@ import type { ObjectMeta } from '../generated/types.ts';
 export const BREAKAGES = {
   /** The node is cut off from all others and from the API. */
   cut: 'Node',
-  /** The node has no power. */
+  /** The node is turned off. Its volumes keep all that was written, also if it was not flushed. */
   stop: 'Node',
+  /** The node is turned off, and its volumes lose the writes that were not flushed. */
+  'power-loss': 'Node',
+  /** The containers of the pod get SIGKILL once. The annotation is then removed. */
+  kill: 'Pod',
   /** The processes of the pod stand still. */
   freeze: 'Pod',
   /** The volume of the claim has no room left. */
@@ -19,6 +23,8 @@ export const BREAKAGES = {
 export const BROKEN_TEXT: Readonly<Record<keyof typeof BREAKAGES, string>> = {
   cut: 'is cut off',
   stop: 'is turned off',
+  'power-loss': 'is without power',
+  kill: 'was killed',
   freeze: 'is frozen',
   full: 'is full',
 };
@@ -26,6 +32,12 @@ export const BROKEN_TEXT: Readonly<Record<keyof typeof BREAKAGES, string>> = {
 export type Breakage = keyof typeof BREAKAGES;
 
 export const breakageNames = Object.keys(BREAKAGES) as Breakage[];
+
+/** The faults that a caller selects, named as options: `{ powerLoss: true }`. */
+export type BreakageFlags = Partial<Record<Exclude<Breakage, 'power-loss'> | 'powerLoss', boolean>>;
+
+export const selectedBreakages = (flags: BreakageFlags): Breakage[] =>
+  breakageNames.filter((name) => flags[name === 'power-loss' ? 'powerLoss' : name]);
 
 export const breakageAnnotation = (breakage: Breakage): string => `break.ordinal.dev/${breakage}`;
 

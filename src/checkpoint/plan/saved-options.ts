@@ -6,6 +6,7 @@ const SAVED = [
   'nodes',
   'layout',
   'images',
+  'imageVolumes',
   'podNetwork',
   'hostAccess',
   'registryAccess',
@@ -13,6 +14,7 @@ const SAVED = [
   'nodeMonitorPeriod',
   'nodeMonitorGracePeriod',
   'nodeStartupGracePeriod',
+  'maxContainerRestartPeriod',
   'featureGates',
   'emulatedVersion',
 ];

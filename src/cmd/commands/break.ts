@@ -12,7 +12,9 @@ export function breakCommand(): Command {
     );
   return addClusterOptions(command)
     .option('--cut', 'disconnect the node from the other nodes and from the API server')
-    .option('--stop', 'power off the node, which kills its pods')
+    .option('--stop', 'turn off the node, which kills its pods; their volumes keep all writes')
+    .option('--power-loss', 'turn off the node, and drop the writes that its pods have not flushed')
+    .option('--kill', 'send SIGKILL to all containers of the pod once; they restart in place')
     .option('--freeze', 'suspend all processes of the pod')
     .option('--full', 'use up all free space on the volume of the PVC')
     .addOption(outputOption())

@@ -1,5 +1,6 @@
 // Declares the arguments and options of `ordinal up`.
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { goDurationMs } from '../../api/meta/go-duration.ts';
 import {
   isPodNetwork,
   POD_NETWORK_RULE,
@@ -132,6 +133,13 @@ function nodeOptions(): Option[] {
       .choices(['registry', 'host'])
       .default('registry')
       .env('ORDINAL_IMAGES'),
+    new Option(
+      '--image-volumes <mode>',
+      'give each VOLUME of an image a directory of its own, as containerd does (anonymous)',
+    )
+      .choices(['ignore', 'anonymous'])
+      .default('ignore')
+      .env('ORDINAL_IMAGE_VOLUMES'),
     new Option('--pod-network <cidr>', 'pod CIDR; linked clusters should have different ones')
       .argParser(podNetwork)
       .default(USUAL_POD_NETWORK)
@@ -206,6 +214,13 @@ function containerOptions(): Option[] {
   ];
 }
 
+/** The range is that of the kubelet's `maxContainerRestartPeriod`. */
+function restartPeriod(text: string): number {
+  const ms = goDurationMs(text) ?? 0;
+  if (ms >= 1000 && ms <= 300_000) return ms;
+  throw new InvalidArgumentError('must be a duration from 1s to 5m');
+}
+
 function controllerOptions(): Option[] {
   return [
     new Option(
@@ -227,6 +242,13 @@ function controllerOptions(): Option[] {
       'how long a new node may take to send its first heartbeat',
       '60s',
     ).env('ORDINAL_NODE_STARTUP_GRACE_PERIOD'),
+    durationOption(
+      '--max-container-restart-period',
+      'longest delay before a crashed container is restarted, from 1s to 5m',
+      '5m',
+    )
+      .argParser(restartPeriod)
+      .env('ORDINAL_MAX_CONTAINER_RESTART_PERIOD'),
     gatesOption(),
     versionOption(),
   ];

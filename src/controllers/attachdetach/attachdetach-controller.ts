@@ -14,6 +14,7 @@ import { nameOf, splitKey } from '../../api/meta/object.ts';
 import { ignoring, isAlreadyExists, isNotFound } from '../../api/meta/status-error.ts';
 import { csiDrivers, volumeAttachments } from '../../api/other-resources.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes, pods } from '../../api/resources.ts';
+import { attachedAs } from '../../api/storage/cloud-disk.ts';
 import type { Runnable } from '../../base/runnable.ts';
 import type {
   Controller,
@@ -22,6 +23,7 @@ import type {
 } from '../../client/controller-context.ts';
 import { createController } from '../../client/controller.ts';
 import { createEventRecorder } from '../../client/event-recorder.ts';
+import { attachCloudDisk, type DiskAttacher } from './disk-attacher.ts';
 import { planAttachments, type VolumeView } from './plan/plan-attachments.ts';
 
 const BY_CLAIM = 'claim to attach';
@@ -54,7 +56,10 @@ function createInformers({ informers }: Pick<ControllerContext, 'informers'>) {
 const volumeOf = ({ spec }: VolumeAttachment) => spec.source.persistentVolumeName ?? '';
 
 /** A key is the name of a volume. */
-export function createAttachDetachController(context: ControllerContext): Runnable {
+export function createAttachDetachController(
+  context: ControllerContext,
+  attachDisk?: DiskAttacher,
+): Runnable {
   const { client, clock } = context;
   const informers = createInformers(context);
   const recorder = createEventRecorder({ ...context, component: 'attachdetach-controller' });
@@ -86,6 +91,7 @@ export function createAttachDetachController(context: ControllerContext): Runnab
       for (const attachment of attach) {
         await api.create(attachment).catch(ignoring(isAlreadyExists));
       }
+      await attachCloudDisk(view, { client, attachDisk });
       for (const pod of refused) {
         const message = `Multi-Attach error for volume "${name}" ${MULTI_ATTACH}`;
         recorder.event(pod, 'Warning', { reason: 'FailedAttachVolume', message });
@@ -159,7 +165,7 @@ function podsOf(name: string, { volumes, claims, pods: podInformer }: Informers)
 
 function subscribe(informers: Informers, controller: Controller): (() => void)[] {
   const onVolume = (volume: PersistentVolume) => {
-    if (volume.spec?.csi) controller.enqueue(nameOf(volume));
+    if (attachedAs(volume)) controller.enqueue(nameOf(volume));
   };
   const onNamed = (name: string | undefined) => {
     const volume = name ? informers.volumes.lister.get({ name }) : undefined;

@@ -4,6 +4,7 @@ import type { Node, PersistentVolume, PersistentVolumeClaim } from '../../api/ge
 import { isConditionTrue } from '../../api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../../api/meta/object.ts';
 import { isAlreadyExists } from '../../api/meta/status-error.ts';
+import { isCloudClass } from '../../api/storage/cloud-disk.ts';
 import { STORAGE_PROVISIONER } from '../../api/storage/volume-disk.ts';
 import type { Clock } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';
@@ -57,6 +58,9 @@ export async function provision(
       'that the provisioner is running and correctly registered.';
     events.tell(told, { type: 'Normal', reason: 'ExternalProvisioning', message });
     return undefined;
+  }
+  if (isCloudClass(storageClass) && told.spec?.accessModes?.includes('ReadWriteMany')) {
+    return fail(`StorageClass "${className}" has cloud disks, which do not support ReadWriteMany`);
   }
   const selected = annotationOf(told, SELECTED_NODE);
   const node = selected === '' ? anyNode(store) : store.nodes.get({ name: selected });

@@ -226,7 +226,10 @@ const breakIt: Maker = ({ object }, value) => {
   demand(how, `This fault cannot be injected into a ${object.kind}.`);
   return {
     commands: [ordinal('break', ...wordsFor(object), `--${how}`)],
-    note: `${nameOf(object)} ${BROKEN_TEXT[how]} until you heal it.`,
+    note:
+      how === 'kill'
+        ? `The containers of ${nameOf(object)} get SIGKILL, and restart in place.`
+        : `${nameOf(object)} ${BROKEN_TEXT[how]} until you heal it.`,
   };
 };
 

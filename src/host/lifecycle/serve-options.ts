@@ -11,6 +11,7 @@ import type { ListenerSockets } from '../../net/services/listener-sockets.ts';
 import type { MachineDns } from '../../net/control-channel.ts';
 import type { AccessPolicy, Access } from '../../net/egress/plan/access.ts';
 import type { ImageChannel } from '../../node/image/image-messages.ts';
+import type { KubeletSettings } from '../../node/kubelet.ts';
 import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
 import type { Ownership } from '../directory/directory-owner.ts';
 
@@ -40,6 +41,7 @@ export interface ServeOptions {
   readonly images: 'registry' | 'host';
   readonly controllers: string;
   readonly nodeMonitor: NodeMonitorPeriods;
+  readonly kubelet: KubeletSettings;
   readonly featureGates: Readonly<Record<string, boolean>>;
   readonly emulatedVersion: RuleContext['emulatedVersion'];
   /** Absolute path of the audit log; absent: there is none. */

@@ -146,6 +146,7 @@ export async function serve(
     operators: operatorsAmong(controllers),
     layout: options.layout,
     nodeMonitor: options.nodeMonitor,
+    kubelet: options.kubelet,
     guard: inNamespace ? { image: HOST_IMAGE, command: ownCommand() } : undefined,
     featureGates: new Map(Object.entries(options.featureGates)),
     emulatedVersion: options.emulatedVersion,

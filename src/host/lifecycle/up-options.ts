@@ -20,11 +20,13 @@ export interface UpOptions extends PortOptions {
   readonly nodes: number;
   readonly runtime: 'auto' | 'sandbox' | 'process';
   readonly images: 'registry' | 'host';
+  readonly imageVolumes: 'ignore' | 'anonymous';
   readonly durability: 'disk' | 'memory';
   readonly controllers: string;
   readonly nodeMonitorPeriod: number;
   readonly nodeMonitorGracePeriod: number;
   readonly nodeStartupGracePeriod: number;
+  readonly maxContainerRestartPeriod: number;
   readonly featureGates: Readonly<Record<string, boolean>>;
   readonly emulatedVersion: EmulatedVersion;
   readonly auditLog?: string;

@@ -247,6 +247,10 @@ function serveOptions({
       graceMs: options.nodeMonitorGracePeriod,
       startupGraceMs: options.nodeStartupGracePeriod,
     },
+    kubelet: {
+      maxRestartDelayMs: options.maxContainerRestartPeriod,
+      imageVolumes: options.imageVolumes,
+    },
     featureGates: options.featureGates,
     emulatedVersion: options.emulatedVersion,
     auditLog: options.auditLog,

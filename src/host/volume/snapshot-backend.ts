@@ -2,6 +2,7 @@
 import { mkdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { PersistentVolume } from '../../api/generated/types.ts';
+import { isCloudDisk } from '../../api/storage/cloud-disk.ts';
 import { hasOwnDisk } from '../../api/storage/volume-disk.ts';
 import { systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
@@ -52,7 +53,8 @@ export function createSnapshotBackend({
 /** A volume that no pod has used yet may not be there. */
 export async function provideVolume(volume: PersistentVolume): Promise<void> {
   const path = volume.spec?.local?.path;
-  if (path !== undefined && !hasOwnDisk(volume)) await provideDirectory(path);
+  if (path === undefined || hasOwnDisk(volume)) return;
+  await provideDirectory(path, { lostAndFound: isCloudDisk(volume) });
 }
 
 const NO_SNAPSHOTS =

@@ -1,4 +1,5 @@
 // What volumes are on this machine, and who copies them: for its nodes and its controllers.
+import { systemClock } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { EmbeddedOptions } from '../../embedded/embedded.ts';
@@ -11,6 +12,9 @@ import { createVolumeDisks, type VolumeDisks } from '../../node/volume/volume-di
 import type { ServeOptions } from '../lifecycle/serve-options.ts';
 import { createSnapshotBackend } from './snapshot-backend.ts';
 import { createVolumeBackend } from './volume-backend.ts';
+
+/** In the memory file system of the cluster's own mount namespace. */
+const PROGRAM_DIRECTORY = '/run/ordinal/disks';
 
 /** `directory` is where the volumes of the local class are. */
 export function volumeStorage(
@@ -62,6 +66,8 @@ function volumeDisks(runtime: ServeOptions['runtime']): VolumeDisks | undefined 
   if (runtime.name !== 'sandbox' || !runtime.abilities.runtime.volumeSizes) return undefined;
   return createVolumeDisks({
     runner: commandRunner(),
+    clock: systemClock,
+    programDirectory: PROGRAM_DIRECTORY,
     growsMountedExt4: ownCapabilities().has('SYS_RESOURCE'),
     hasXfs: missingTools(['mkfs.xfs', 'xfs_growfs']).length === 0,
   });

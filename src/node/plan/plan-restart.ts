@@ -51,7 +51,7 @@ export function decideStart(snapshot: PodSnapshot, container: Container): StartD
   const attempt = last.attempt + 1;
   const backoff = snapshot.backoffs.get(container.name);
   const finishedAtMs = last.endedMs ?? last.finishedAtMs ?? nowMs;
-  const gate = restartGate(backoff, { finishedAtMs, nowMs });
+  const gate = restartGate(backoff, { finishedAtMs, nowMs }, snapshot.maxRestartDelayMs);
   if (gate.open) return { kind: 'start', start: { container, attempt, backoff: gate.next } };
   const message = backOffMessage(snapshot.pod, container.name, gate.delayMs);
   const wait = { container, containerId: last.id, message, untilMs: gate.untilMs };

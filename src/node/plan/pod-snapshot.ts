@@ -86,6 +86,8 @@ export interface PodSnapshot {
   readonly hooking: ReadonlySet<string>;
   /** By container name. */
   readonly backoffs: ReadonlyMap<string, RestartBackoff>;
+  /** Absent: upstream's default. */
+  readonly maxRestartDelayMs?: number | undefined;
   /** By container name. */
   readonly startFailures: ReadonlyMap<string, StartFailure>;
   /** By container name; absent: all are ready. */

@@ -13,6 +13,11 @@ export interface RestartBackoff {
  */
 export const RESTART_BACKOFF = { initialMs: 10_000, maxMs: 300_000, forgetMs: 600_000 } as const;
 
+/** The delays under the kubelet's setting `maxContainerRestartPeriod`. */
+export function restartDelays(maxMs: number = RESTART_BACKOFF.maxMs) {
+  return { initialMs: Math.min(RESTART_BACKOFF.initialMs, maxMs), maxMs };
+}
+
 export type RestartGate =
   | { readonly open: true; readonly next: RestartBackoff }
   | { readonly open: false; readonly untilMs: number; readonly delayMs: number };
@@ -23,8 +28,10 @@ export type RestartGate =
 export function restartGate(
   backoff: RestartBackoff | undefined,
   { finishedAtMs, nowMs }: { finishedAtMs: number; nowMs: number },
+  maxDelayMs?: number,
 ): RestartGate {
-  const { initialMs, maxMs, forgetMs } = RESTART_BACKOFF;
+  const { initialMs, maxMs } = restartDelays(maxDelayMs);
+  const { forgetMs } = RESTART_BACKOFF;
   if (backoff === undefined || nowMs - backoff.updatedAtMs > forgetMs) {
     return { open: true, next: { delayMs: initialMs, updatedAtMs: nowMs } };
   }

@@ -28,12 +28,18 @@ export interface Layer {
   readonly writable: string | undefined;
   /** Host directories that shine through, as an overlay merges them: the first is the top one. */
   readonly lowers: readonly string[];
+  /** It stands for a VOLUME of the image. */
+  readonly isImageVolume?: boolean;
 }
 
 export class RootView {
   readonly #layers: Layer[] = [];
   /** What was found on the host; only the view itself changes it meanwhile. */
   readonly #known = new Map<string, Stats | undefined>();
+
+  get layers(): readonly Layer[] {
+    return this.#layers;
+  }
 
   /** Later layers cover earlier ones. */
   add(layer: Layer): void {

@@ -107,6 +107,8 @@ export interface ContainerConfig {
   readonly imageDigest?: string;
   /** Paths that the image declares as volumes: writable even where the root is not. */
   readonly imageVolumes?: readonly string[];
+  /** Each of those gets a directory of its own, also below a mount, as under containerd. */
+  readonly anonymousVolumes?: boolean;
   /** The whole argument vector, not empty. */
   readonly argv: readonly string[];
   readonly workingDir: string | undefined;

@@ -1,14 +1,17 @@
 // Volumes that a claim is bound to: a directory of this node (`local`, `hostPath`), or what a CSI
 // driver has.
+import { basename } from 'node:path';
 import { foreignClaimFault } from '../../api/core/volume/claims-of-pod.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
 import { matchesNodeSelector } from '../../api/core/node/node-affinity.ts';
 import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
+import { isCloudDisk, isExclusiveDisk } from '../../api/storage/cloud-disk.ts';
 import { hasOwnDisk, isBlock, isOurs } from '../../api/storage/volume-disk.ts';
 import { LOCAL_PROVISIONER, PROVISIONED_BY } from '../../api/storage/volume-disk.ts';
 import { exists } from '../../base/path-exists.ts';
 import type { CsiVolumes } from '../csi/csi-volumes.ts';
 import { persistentVolume } from '../plan/csi-volume.ts';
+import type { CloudDisks } from './cloud-disks.ts';
 import { prepareHostPath } from './host-path.ts';
 import type { ObjectReader } from './object-reader.ts';
 import { diskFile, type VolumeDisks } from './volume-disks.ts';
@@ -20,8 +23,9 @@ import type { VolumeUsers } from './volume-users.ts';
 export interface ClaimSources {
   readonly reader: ObjectReader;
   /** Undefined where none can be mounted. */
-  readonly disks: VolumeDisks | undefined;
-  readonly csi: Pick<CsiVolumes, 'publish' | 'grow'> | undefined;
+  readonly disks?: VolumeDisks | undefined;
+  readonly csi?: Pick<CsiVolumes, 'publish' | 'grow'> | undefined;
+  readonly cloud?: Pick<CloudDisks, 'acquire'> | undefined;
   readonly users: VolumeUsers;
   readonly nodeName: string;
   readonly mounts?: readonly NodeMount[] | undefined;
@@ -37,6 +41,8 @@ export interface ClaimedDirectory {
   readonly isDevice?: boolean;
   /** The node has it so. */
   readonly isReadOnly?: boolean;
+  /** See MountedVolume. */
+  readonly requireAttached?: () => void;
 }
 
 /** The claim with the volume that is bound to it; throws VolumeError while there is none. */
@@ -96,12 +102,27 @@ export interface ClaimUse {
 export async function claimedDirectory(
   sources: ClaimSources,
   pod: Pod,
-  { claimName, link, readOnly, running }: ClaimUse,
+  use: ClaimUse,
 ): Promise<ClaimedDirectory> {
-  const { reader, disks, csi } = sources;
-  const { claim, volume } = await boundVolume(reader, namespaceOf(pod), claimName);
+  const { reader, cloud } = sources;
+  const { claim, volume } = await boundVolume(reader, namespaceOf(pod), use.claimName);
   const foreign = foreignClaimFault(pod, claim);
   if (foreign) throw new VolumeError(foreign);
+  const bound = { ...use, claim, volume };
+  if (!isExclusiveDisk(volume)) return await provideVolume(sources, pod, bound);
+  if (!cloud) throw new VolumeError('cloud disks cannot be attached to this node');
+  const requireAttached = await cloud.acquire(uidOf(pod), nameOf(volume), basename(use.link));
+  return { ...(await provideVolume(sources, pod, bound)), requireAttached };
+}
+
+async function provideVolume(
+  sources: ClaimSources,
+  pod: Pod,
+  use: ClaimUse & { claim: PersistentVolumeClaim; volume: PersistentVolume },
+): Promise<ClaimedDirectory> {
+  const { disks, csi } = sources;
+  const { claim, volume, link, readOnly, running } = use;
+  const lostAndFound = isCloudDisk(volume);
   const { local, hostPath } = volume.spec ?? {};
   await requireAccess(volume, sources, { podUid: uidOf(pod), link });
   if (local !== undefined && isBlock(volume)) {
@@ -110,7 +131,9 @@ export async function claimedDirectory(
   }
   if (local !== undefined && hasOwnDisk(volume)) {
     if (disks === undefined) throw noDisks(volume);
-    const isWritable = await disks.attach(local.path, local.fsType ?? '', uidOf(pod));
+    const isWritable = await disks.attach(local.path, local.fsType ?? '', uidOf(pod), {
+      lostAndFound,
+    });
     return { path: local.path, ownable: isWritable };
   }
   const onNode = isOurs(volume) ? undefined : (local ?? hostPath)?.path;
@@ -122,7 +145,7 @@ export async function claimedDirectory(
   }
   if (local !== undefined) {
     if (local.fsType !== undefined && (await exists(diskFile(local.path)))) throw notMarked(volume);
-    await provideDirectory(local.path);
+    await provideDirectory(local.path, { lostAndFound });
     return { path: local.path, ownable: true };
   }
   if (hostPath !== undefined) {

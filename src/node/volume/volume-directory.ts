@@ -2,8 +2,9 @@
 import { chmod, mkdir } from 'node:fs/promises';
 import { exists } from '../../base/path-exists.ts';
 
-export async function provideDirectory(path: string): Promise<void> {
+export async function provideDirectory(path: string, { lostAndFound = false } = {}): Promise<void> {
   if (await exists(path)) return;
   await mkdir(path, { recursive: true });
   await chmod(path, 0o755);
+  if (lostAndFound) await mkdir(`${path}/lost+found`, { recursive: true, mode: 0o700 });
 }

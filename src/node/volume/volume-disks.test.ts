@@ -13,9 +13,11 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { systemClock } from '../../base/clock.ts';
 import { commandRunner, missingTools, type CommandRunner } from '../runtime/command-runner.ts';
 import { probeSandbox } from '../runtime/sandbox/probe-sandbox.ts';
 import { chooseFormat } from './disk-format.ts';
+import { shutDownCommand } from './shut-down.ts';
 import { volumeCopier } from './volume-copies.ts';
 import { createVolumeDisks, diskFile, type VolumeDisks } from './volume-disks.ts';
 
@@ -35,6 +37,8 @@ test.for([
 
 describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
   const root = mkdtempSync(join(tmpdir(), 'ordinal-disks-'));
+  const programDirectory = mkdtempSync(join(tmpdir(), 'ordinal-disks-program-'));
+  const common = { clock: systemClock, programDirectory };
   let holder: ChildProcess;
   let runner: CommandRunner;
   let disks: VolumeDisks;
@@ -46,12 +50,13 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
     });
     await new Promise((resolve) => holder.stdout?.once('data', resolve));
     runner = commandRunner(['nsenter', '--target', `${holder.pid}`, '--mount']);
-    disks = createVolumeDisks({ runner, growsMountedExt4: true, hasXfs });
+    disks = createVolumeDisks({ ...common, runner, growsMountedExt4: true, hasXfs });
   });
   // With its mounts go their loop devices.
   afterAll(() => {
     holder.kill('SIGKILL');
     rmSync(root, { recursive: true, force: true });
+    rmSync(programDirectory, { recursive: true, force: true });
   });
 
   const inside = async (script: string) => (await runner.run(['sh', '-c', script])).stdout.trim();
@@ -78,6 +83,45 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
     expect(await inside(`cat ${path}/file`)).toBe('kept');
     await disks.remove(path);
     expect(readdirSync(root)).toEqual([]);
+  });
+
+  test.for(hasXfs ? ['ext4', 'xfs'] : ['ext4'])(
+    '%s loses only unflushed writes to a power loss, and has a lost+found if asked',
+    async (format) => {
+      const path = join(root, `power-${format}`);
+      const own = createVolumeDisks({
+        ...common,
+        runner,
+        growsMountedExt4: format === 'ext4',
+        hasXfs,
+      });
+      await own.create(path, 300 * MIB);
+      await own.attach(path, format, 'one', { lostAndFound: true });
+      await inside(`cd ${path}; echo flushed >file; sync -f .; echo more >>file; sync file
+        echo unflushed >file2`);
+      await own.cutPower(path);
+      expect(await inside(`(echo late >>${path}/file) || echo failed`)).toBe('failed');
+      await own.cutPower(path);
+      await own.recover(path);
+      expect(await inside(`cd ${path}; cat file*; stat -c '%U %a' . lost+found`)).toBe(
+        'flushed\nmore\nroot 755\nroot 700',
+      );
+      await own.remove(path);
+    },
+  );
+
+  test('only a mount of the disk image itself is shut down', async () => {
+    const [path, other] = [join(root, 'guarded'), join(root, 'unmounted')];
+    for (const one of [path, other]) await disks.create(one, 16 * MIB);
+    await disks.attach(path, 'ext4', 'one');
+    await inside(`mkdir ${other}`);
+    // `echo` stands in for the program that makes the call.
+    const run = (at: string, disk: string) =>
+      runner.run(shutDownCommand(['echo', 'called'], { path: at, file: diskFile(disk) }));
+    expect(await run(path, path)).toMatchObject({ exitCode: 0, stdout: 'called\n' });
+    expect(await run(path, other)).toMatchObject({ exitCode: 1, stdout: '' });
+    expect(await run(other, other)).toMatchObject({ exitCode: 1, stdout: '' });
+    for (const one of [path, other]) await disks.remove(one);
   });
 
   test('ext4 grows: at once, or when it is mounted the next time', async () => {
@@ -113,7 +157,7 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
 
   test.skipIf(!hasXfs)('xfs grows while a program writes to it', async () => {
     const path = join(root, 'c');
-    const others = createVolumeDisks({ runner, growsMountedExt4: false, hasXfs });
+    const others = createVolumeDisks({ ...common, runner, growsMountedExt4: false, hasXfs });
     expect(await others.create(path, 300 * MIB)).toBe('xfs');
     await others.attach(path, 'xfs', 'one');
     expect(await mebibytes(path)).toBe(300);
@@ -133,7 +177,12 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
     '%s: who only reads has the disk of the copy, which stays as it is',
     async (format) => {
       const [path, copy, reader] = [join(root, 'i'), join(root, 'j'), join(root, 'k')];
-      const own = createVolumeDisks({ runner, growsMountedExt4: format === 'ext4', hasXfs });
+      const own = createVolumeDisks({
+        ...common,
+        runner,
+        growsMountedExt4: format === 'ext4',
+        hasXfs,
+      });
       expect(await own.create(path, 300 * MIB)).toBe(format);
       expect(await own.attach(path, format, 'one')).toBe(true);
       // As a snapshot is made: of a file system in use, and frozen.
@@ -196,7 +245,12 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
       const [path = '', copy = '', shared = ''] = ['f', 'f-copy', 'f-shared'].map((name) =>
         join(root, name),
       );
-      const own = createVolumeDisks({ runner, growsMountedExt4: format === 'ext4', hasXfs });
+      const own = createVolumeDisks({
+        ...common,
+        runner,
+        growsMountedExt4: format === 'ext4',
+        hasXfs,
+      });
       await own.create(path, 300 * MIB);
       await own.attach(path, format, 'one');
       const since = await inside(`cd ${path}; head -c 1M /dev/urandom >small

@@ -2,6 +2,7 @@
 // system in it, mounted there while pods use it. Raw ones have none, and pods get their device.
 import { link, mkdir, open, rename, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { sleep, steadyMs, type Clock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { exists } from '../../base/path-exists.ts';
 import { runOrThrow, type CommandRunner } from '../runtime/command-runner.ts';
@@ -13,6 +14,7 @@ import {
   type DiskTools,
 } from './disk-format.ts';
 import { attachDevice, detachDevices, growDevices } from './loop-devices.ts';
+import { installShutDown, shutDownCommand } from './shut-down.ts';
 import { Turns } from './turns.ts';
 
 /** `path` is always that of the volume's directory. All throw OrdinalError `ORD_VOLUME_DISK`. */
@@ -32,11 +34,15 @@ export interface VolumeDisks {
    * Mounts it for a pod; a growth that had to wait for that is finished first. For a pod that has
    * it already it mends what a full machine has done. False: it can only be read.
    */
-  attach(path: string, format: string, podUid: string): Promise<boolean>;
+  attach(path: string, format: string, podUid: string, options?: MountOptions): Promise<boolean>;
   /** A pod has it since an earlier server. */
   recall(path: string, podUid: string): void;
-  /** Unmounts what no other pod uses. */
-  release(podUid: string): Promise<void>;
+  /** Unmounts what no other pod uses; `only` limits that to the volume at this path. */
+  release(podUid: string, only?: string): Promise<void>;
+  /** Drops all writes that were not flushed, and fails all later ones, until `recover`. */
+  cutPower(path: string): Promise<void>;
+  /** Once no container has it open, mounts it again, which replays its journal. */
+  recover(path: string): Promise<void>;
   /** Grows it, under running pods too. False: when it is mounted the next time. */
   grow(path: string, format: string, bytes: number): Promise<boolean>;
   /** Leaves programs no room on it, whatever they delete, or gives it back. */
@@ -45,9 +51,23 @@ export interface VolumeDisks {
   remove(path: string): Promise<void>;
 }
 
+interface MountOptions {
+  /** An empty file system has a `lost+found`, as on a cloud disk. Otherwise that is removed. */
+  readonly lostAndFound?: boolean;
+}
+
 export interface VolumeDisksOptions extends DiskTools {
   readonly runner: CommandRunner;
+  readonly clock: Clock;
+  /** Where it may write a program and execute it. */
+  readonly programDirectory: string;
 }
+
+/** A container that is just starting has a copy of all mounts for a moment. */
+const UNMOUNT_WAIT_MS_MAX = 20_000;
+const UNMOUNT_POLL_MS = 20;
+/** Only for an empty file system: a program may have removed the directory on purpose. */
+const ADD_LOST_AND_FOUND = '[ -n "$(ls -A "$1" | head -n 1)" ] || mkdir -m 700 "$1/lost+found"';
 
 /** The file that is the disk of the volume at `path`. */
 export const diskFile = (path: string): string => `${path}.disk`;
@@ -69,6 +89,7 @@ class Disks implements VolumeDisks {
   /** Volumes that the kernel does not let us grow while they are mounted. */
   readonly #refused = new Set<string>();
   readonly #turns = new Turns();
+  #shutDown: readonly string[] | undefined;
 
   constructor(options: VolumeDisksOptions) {
     this.#options = options;
@@ -129,14 +150,25 @@ class Disks implements VolumeDisks {
     });
   }
 
-  attach(path: string, format: string, podUid: string): Promise<boolean> {
+  attach(
+    path: string,
+    format: string,
+    podUid: string,
+    { lostAndFound = false }: MountOptions = {},
+  ): Promise<boolean> {
     return this.#turns.take(path, async () => {
       const isOwn = !(await exists(sharedFile(path)));
       // A file system turns read-only when its disk finds no room on the machine. Mounted anew it
       // is well again, once no container has it open.
       const isKnown = this.#users.get(path)?.has(podUid) === true;
       if (isKnown && isOwn && (await this.#isReadOnly(path))) await this.#unmount(path);
-      await this.#mount(path, formatNamed(format));
+      const isNewMount = await this.#mount(path, formatNamed(format));
+      if (isNewMount && isOwn) {
+        // Programs such as initdb want an empty directory.
+        const remove = ['rmdir', `${path}/lost+found`];
+        const add = ['sh', '-c', ADD_LOST_AND_FOUND, 'sh', path];
+        await this.#options.runner.run(lostAndFound ? add : remove);
+      }
       this.recall(path, podUid);
       return isOwn;
     });
@@ -146,8 +178,10 @@ class Disks implements VolumeDisks {
     this.#users.set(path, (this.#users.get(path) ?? new Set()).add(podUid));
   }
 
-  async release(podUid: string): Promise<void> {
-    const used = [...this.#users].filter(([, users]) => users.has(podUid));
+  async release(podUid: string, only?: string): Promise<void> {
+    const used = [...this.#users].filter(
+      ([path, users]) => users.has(podUid) && path === (only ?? path),
+    );
     for (const [path] of used) {
       await this.#turns.take(path, async () => {
         const users = this.#users.get(path);
@@ -156,6 +190,28 @@ class Disks implements VolumeDisks {
         await this.#unmount(path);
       });
     }
+  }
+
+  cutPower(path: string): Promise<void> {
+    return this.#turns.take(path, async () => {
+      // An xfs that is shut down already does not count as mounted here.
+      if (!(await this.#isWritableDisk(path)) || !(await this.#isMounted(path))) return;
+      this.#shutDown ??= installShutDown(this.#options.programDirectory);
+      await this.#run('shut down', shutDownCommand(this.#shutDown, { path, file: diskFile(path) }));
+    });
+  }
+
+  recover(path: string): Promise<void> {
+    return this.#turns.take(path, async () => {
+      const { runner } = this.#options;
+      if (!(await this.#isWritableDisk(path))) return;
+      if ((await runner.run(['findmnt', '--mountpoint', path])).exitCode !== 0) return;
+      this.#refused.delete(path);
+      await this.#run('unmounted', ['umount', '--lazy', path]);
+      await this.#untilUnused(path);
+      // At once, because a snapshot of a disk is mounted without its journal.
+      await this.#mount(path, formatNamed(await formatOf(diskFile(path))));
+    });
   }
 
   grow(path: string, name: string, bytes: number): Promise<boolean> {
@@ -210,6 +266,29 @@ class Disks implements VolumeDisks {
     return exitCode === 0;
   }
 
+  async #isWritableDisk(path: string): Promise<boolean> {
+    return (await exists(diskFile(path))) && !(await exists(sharedFile(path)));
+  }
+
+  /** Empty if the disk has no loop device. */
+  async #deviceOf(path: string): Promise<string> {
+    const list = ['losetup', '--noheadings', '--output', 'NAME', '--associated', diskFile(path)];
+    return (await this.#run('found', list)).trim().split('\n')[0] ?? '';
+  }
+
+  /** While its loop device exists, a new mount would get the file system that was shut down. */
+  async #untilUnused(path: string): Promise<void> {
+    const { clock } = this.#options;
+    const deadlineMs = steadyMs(clock) + UNMOUNT_WAIT_MS_MAX;
+    while ((await this.#deviceOf(path)) !== '') {
+      if (steadyMs(clock) > deadlineMs) {
+        const message = `a process outside the node still uses the disk image ${diskFile(path)}`;
+        throw new OrdinalError('ORD_VOLUME_DISK', message);
+      }
+      await sleep(clock, UNMOUNT_POLL_MS);
+    }
+  }
+
   async #isReadOnly(path: string): Promise<boolean> {
     const options = ['--noheadings', '--output', 'FS-OPTIONS', '--mountpoint', path];
     const { stdout } = await this.#options.runner.run(['findmnt', ...options]);
@@ -217,9 +296,10 @@ class Disks implements VolumeDisks {
     return flags.includes('ro') || flags.includes('emergency_ro');
   }
 
-  async #mount(path: string, format: DiskFormat): Promise<void> {
+  /** False if it was mounted already. */
+  async #mount(path: string, format: DiskFormat): Promise<boolean> {
     // An earlier server may have left it mounted, for pods that run on.
-    if (await this.#isMounted(path)) return;
+    if (await this.#isMounted(path)) return false;
     await requireDisk(path);
     await this.#finishGrowth(path, format);
     await mkdir(path, { recursive: true });
@@ -227,15 +307,14 @@ class Disks implements VolumeDisks {
       // Nothing is to be recovered: it was frozen when it was copied.
       const options = `loop,ro,norecovery,${format.mountOptions}`;
       await this.#run('mounted', ['mount', '-o', options, diskFile(path), path]);
-      return;
+      return true;
     }
     // Deleted files free their room on the machine; the device goes with its last mount.
     const mountOptions = `loop,discard,${format.mountOptions}`;
     await this.#run('mounted', ['mount', '-o', mountOptions, diskFile(path), path]);
-    // Programs such as initdb want an empty directory.
-    await this.#options.runner.run(['rmdir', `${path}/lost+found`]);
     if (await exists(growthFile(path))) await this.#finishGrowth(path, format);
     if (await exists(fullFile(path))) await this.#reserve(path, format, true);
+    return true;
   }
 
   async #reserve(path: string, format: DiskFormat, isFull: boolean): Promise<void> {
@@ -260,8 +339,7 @@ class Disks implements VolumeDisks {
     if (!(await exists(growthFile(path)))) return true;
     if (this.#refused.has(path)) return false;
     const file = diskFile(path);
-    const list = ['losetup', '--noheadings', '--output', 'NAME', '--associated', file];
-    const device = (await this.#run('found', list)).trim().split('\n')[0] ?? '';
+    const device = await this.#deviceOf(path);
     if (device === '' && format.growFile) {
       await this.#run('expanded', format.growFile(file));
     } else if (device === '' || !(await this.#isMounted(path))) return false;

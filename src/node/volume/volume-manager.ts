@@ -14,6 +14,7 @@ import type { PodFacts } from '../plan/field-ref.ts';
 import { writeAtomically } from './atomic-writer.ts';
 import type { VolumeFiles } from './atomic-writer.ts';
 import { claimedDirectory, NO_CSI } from './claim.ts';
+import type { CloudDisks } from './cloud-disks.ts';
 import type { CsiVolumes } from '../csi/csi-volumes.ts';
 import { prepareHostPath } from './host-path.ts';
 import { mountedPath, type NodeMount } from './node-mounts.ts';
@@ -38,6 +39,8 @@ export interface MountedVolume {
   readonly readOnly: boolean;
   /** `hostPath` is a block device. */
   readonly isDevice?: boolean;
+  /** Of a cloud disk: throws VolumeError if another node has taken it. */
+  readonly requireAttached?: () => void;
 }
 
 export type MountedVolumes = ReadonlyMap<string, MountedVolume>;
@@ -66,6 +69,8 @@ export interface VolumeManagerOptions {
   readonly mayMount: boolean;
   /** Undefined where none can be mounted. */
   readonly disks?: VolumeDisks | undefined;
+  /** Undefined: pods cannot have cloud disks. */
+  readonly cloud?: Pick<CloudDisks, 'acquire' | 'release'> | undefined;
   /** The agent's own, which pods know as /var/lib/kubelet; undefined where nothing is mounted. */
   readonly directory?: string | undefined;
   readonly mounts?: readonly NodeMount[] | undefined;
@@ -94,7 +99,7 @@ export function createVolumeManager(options: VolumeManagerOptions): VolumeManage
   let recalled: Promise<void> | undefined;
   /** What pods have since an earlier server. */
   const recall = () =>
-    (recalled ??= users.recall(options.podsDirectory, volumesOf).then((found) => {
+    (recalled ??= users.recall(options.podsDirectory).then((found) => {
       for (const { path, podUid } of found) options.disks?.recall(path, podUid);
     }));
   return {
@@ -133,6 +138,7 @@ export function createVolumeManager(options: VolumeManagerOptions): VolumeManage
       users.release(podUid);
       if (options.mayMount) await unmountBelow(volumesOf(podUid));
       await rm(volumesOf(podUid), { recursive: true, force: true });
+      await options.cloud?.release(podUid);
     },
   };
 }
@@ -256,13 +262,12 @@ async function mountClaim(
   context: Context,
   { claimName, readOnly }: { claimName: string; readOnly: boolean },
 ): Promise<MountedVolume> {
-  const { disks, reader, nodeName, csi, mounts } = context.options;
-  const sources = { disks, reader, nodeName, csi, mounts, users: context.users };
+  const sources = { ...context.options, users: context.users };
   const {
     path,
     ownable,
-    isDevice,
     isReadOnly = false,
+    ...details
   } = await claimedDirectory(sources, context.pod, {
     claimName,
     link: context.directory,
@@ -271,5 +276,5 @@ async function mountClaim(
   });
   if (ownable && !readOnly && !context.running)
     await applyOwnership(path, context.ownership(false));
-  return { hostPath: path, readOnly: readOnly || isReadOnly, ...(isDevice ? { isDevice } : {}) };
+  return { hostPath: path, readOnly: readOnly || isReadOnly, ...details };
 }

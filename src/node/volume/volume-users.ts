@@ -3,28 +3,32 @@
 import { mkdir, readdir, readlink, symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
+export interface LinkedVolume {
+  readonly path: string;
+  readonly podUid: string;
+}
+
+/** The volumes that the pods of a node have, whether or not its kubelet is running. */
+export async function linkedVolumes(podsDirectory: string): Promise<LinkedVolume[]> {
+  const found: LinkedVolume[] = [];
+  for (const podUid of await readdir(podsDirectory).catch(() => [])) {
+    const directory = join(podsDirectory, podUid, 'volumes');
+    const entries = await readdir(directory, { withFileTypes: true }).catch(() => []);
+    for (const entry of entries.filter((one) => one.isSymbolicLink())) {
+      found.push({ path: await readlink(join(directory, entry.name)), podUid });
+    }
+  }
+  return found;
+}
+
 export class VolumeUsers {
   /** Uids of pods by the path of a volume. */
   readonly #users = new Map<string, Set<string>>();
 
-  /**
-   * Finds the links of an earlier server; `volumesOf` gives a pod's directory of volumes. Resolves
-   * with all that it has found.
-   */
-  async recall(
-    podsDirectory: string,
-    volumesOf: (podUid: string) => string,
-  ): Promise<{ path: string; podUid: string }[]> {
-    const found: { path: string; podUid: string }[] = [];
-    for (const podUid of await readdir(podsDirectory).catch(() => [])) {
-      const directory = volumesOf(podUid);
-      const entries = await readdir(directory, { withFileTypes: true }).catch(() => []);
-      for (const entry of entries.filter((one) => one.isSymbolicLink())) {
-        const path = await readlink(join(directory, entry.name));
-        this.#usersOf(path).add(podUid);
-        found.push({ path, podUid });
-      }
-    }
+  /** Finds the links of an earlier server, and resolves with them. */
+  async recall(podsDirectory: string): Promise<LinkedVolume[]> {
+    const found = await linkedVolumes(podsDirectory);
+    for (const { path, podUid } of found) this.#usersOf(path).add(podUid);
     return found;
   }
 

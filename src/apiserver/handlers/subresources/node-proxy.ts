@@ -69,10 +69,24 @@ export async function handleNodeProxy(
   const question = { context, node, agent, query };
   const containerLogs = /^\/containerLogs\/([^/]+)\/([^/]+)\/([^/]+)$/.exec(path);
   if (containerLogs) return logs(question, containerLogs.slice(1).map(decodeURIComponent));
-  const answer = ANSWERS.get(path.replace(/(?<=.)\/$/, ''));
+  const answer = ANSWERS.get(path.replace(/(?<=.)\/$/, '')) ?? writtenFilesAt(path);
   if (!answer) return plain('404 page not found\n', TEXT, 404);
   if (request.method !== 'GET') return plain('405: Method Not Allowed', TEXT, 405);
   return answer(question);
+}
+
+function writtenFilesAt(path: string): Answer | undefined {
+  const [, namespace, pod] = /^\/writtenFiles\/([^/]+)\/([^/]+)$/.exec(path) ?? [];
+  if (namespace === undefined || pod === undefined) return undefined;
+  return async ({ agent }) => {
+    const files = await agent.writtenFiles({ namespace, pod });
+    if (files) return json(files);
+    return plain(
+      'the runtime cannot list the files of this pod (see `ordinal doctor`)\n',
+      TEXT,
+      501,
+    );
+  };
 }
 
 function plain(body: string, contentType = TEXT, code = 200): ApiResponse {

@@ -51,6 +51,7 @@ const node: NodeConnection = {
       ],
     }),
   probes: () => [],
+  writtenFiles: () => Promise.resolve(undefined),
   storage: async () => ({
     disk: { capacityBytes: 1000, availableBytes: 600, inodes: 10, inodesFree: 4 },
     memoryAvailableBytes: 5000,

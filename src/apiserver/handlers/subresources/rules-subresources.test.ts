@@ -30,6 +30,7 @@ const node: NodeConnection = {
   attach: absent,
   usage: absent,
   probes: () => [],
+  writtenFiles: () => Promise.resolve(undefined),
   storage: absent,
   dial: async (_, port) => {
     const socket = connect(port, '127.0.0.1');

@@ -34,6 +34,7 @@ const node: NodeConnection = {
   dial: async () => new PassThrough(),
   usage: () => Promise.reject(new Error('not asked here')),
   probes: () => [],
+  writtenFiles: () => Promise.resolve(undefined),
   storage: () => Promise.reject(new Error('not asked here')),
 };
 

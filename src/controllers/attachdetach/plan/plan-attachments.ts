@@ -1,4 +1,4 @@
-// To which nodes the volume of a CSI driver is to be attached, and which it may leave. Pure.
+// To which nodes a CSI volume or a cloud disk is to be attached, and which it may leave. Pure.
 import { TAINT } from '../../../api/core/node/taint.ts';
 import type {
   CSIDriver,
@@ -8,6 +8,7 @@ import type {
   VolumeAttachment,
 } from '../../../api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../api/meta/object.ts';
+import { attachedAs, isCloudDisk } from '../../../api/storage/cloud-disk.ts';
 import {
   attachmentName,
   needsAttachment,
@@ -41,7 +42,7 @@ const OUR_NAME = /^csi-[0-9a-f]{64}$/;
 
 export function planAttachments(view: VolumeView): AttachmentPlan {
   const { volume, driver, attachments, nodeOf, overdue } = view;
-  const csi = volume?.spec?.csi;
+  const csi = attachedAs(volume);
   const users = csi && needsAttachment(driver) ? view.pods.filter(isUser) : [];
   const wanted = new Set(users.map(({ spec }) => spec?.nodeName ?? ''));
   const unwanted = attachments.filter(
@@ -75,8 +76,9 @@ function isUser({ spec, status }: Pod): boolean {
   return (spec?.nodeName ?? '') !== '' && !hasEnded;
 }
 
-function isForMany({ spec }: PersistentVolume): boolean {
-  const modes = spec?.accessModes ?? [];
+function isForMany(volume: PersistentVolume): boolean {
+  if (isCloudDisk(volume)) return false;
+  const modes = volume.spec?.accessModes ?? [];
   return modes.includes('ReadWriteMany') || modes.includes('ReadOnlyMany');
 }
 

@@ -7,6 +7,7 @@ import type {
 } from '../../../api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../../api/meta/quantity.ts';
+import { CLOUD, DISK_TYPE, isCloudClass } from '../../../api/storage/cloud-disk.ts';
 import { LOCAL_PROVISIONER, PROVISIONED_BY } from '../../../api/storage/volume-disk.ts';
 
 const HOST_NAME = 'kubernetes.io/hostname';
@@ -19,10 +20,14 @@ export function localVolume(
   const { storageClass, node, directory } = options;
   const name = `pvc-${uidOf(claim)}`;
   const hostName = node.metadata.labels?.[HOST_NAME] ?? nameOf(node);
+  const isCloud = isCloudClass(storageClass);
+  // The API requires a node affinity for a `local` volume. That of a cloud disk matches every node.
+  const nodes = isCloud ? { operator: 'Exists' } : { operator: 'In', values: [hostName] };
+  const type = isCloud ? { [DISK_TYPE]: CLOUD } : {};
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolume',
-    metadata: { name, annotations: { [PROVISIONED_BY]: LOCAL_PROVISIONER } },
+    metadata: { name, annotations: { [PROVISIONED_BY]: LOCAL_PROVISIONER, ...type } },
     spec: {
       capacity: { storage: requestedStorage(claim) },
       accessModes: claim.spec?.accessModes,
@@ -40,9 +45,7 @@ export function localVolume(
       local: { path: `${directory}/${name}` },
       nodeAffinity: {
         required: {
-          nodeSelectorTerms: [
-            { matchExpressions: [{ key: HOST_NAME, operator: 'In', values: [hostName] }] },
-          ],
+          nodeSelectorTerms: [{ matchExpressions: [{ key: HOST_NAME, ...nodes }] }],
         },
       },
     },

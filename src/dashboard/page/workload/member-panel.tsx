@@ -22,6 +22,7 @@ export function MemberPanel({ view, member }: { view: WorkloadView; member: Memb
           <b>{name}</b>
           <PodButtons view={view} member={member} />
           {breaker({ kind: 'Pod', namespace, name }, 'freeze', 'Freeze')}
+          {breaker({ kind: 'Pod', namespace, name }, 'kill', 'Kill')}
         </div>
       )}
       {claims.map((claim) => (
@@ -40,6 +41,7 @@ export function MemberPanel({ view, member }: { view: WorkloadView; member: Memb
           <b>{node}</b>
           {breaker(nodeRef, 'cut', 'Cut off')}
           {!isNodeBroken && breaker(nodeRef, 'stop', 'Turn off')}
+          {!isNodeBroken && breaker(nodeRef, 'power-loss', 'Cut power')}
         </div>
       )}
       {waits

@@ -7,10 +7,11 @@ import { OrdinalError } from '../../../base/errors.ts';
 import { readText } from '../process-identity.ts';
 import { RootView } from '../root-view.ts';
 import type { ContainerMount } from '../runtime.ts';
+import { recordPlaces } from '../writable-places.ts';
 import { CGROUP_VIEW, cgroupView } from './cgroup.ts';
 import { bindEntry, hostMounts, type FstabEntry, type HostMount } from './fstab.ts';
 import type { IdentityFile } from './identity-files.ts';
-import { addImageLayers, addImageVolumes, addLayersVolume } from './image-root.ts';
+import { addImageLayers, addImageVolume, addImageVolumes, addLayersVolume } from './image-root.ts';
 import { addMachineFiles } from './machine-root.ts';
 import { giveToPod } from './own-users.ts';
 import {
@@ -73,9 +74,14 @@ export function prepareContainerRoot(
   addKernelDirectories(draft);
   addCgroups(draft);
   const original = (path: string) => readText(draft.view.hostPath(path) ?? '');
-  for (const file of files(original)) addIdentityFile(draft, file);
-  addImageVolumes(draft);
-  for (const mount of inMountOrder(config.mounts)) addVolume(draft, mount);
+  const identity = files(original);
+  for (const file of identity) addIdentityFile(draft, file);
+  for (const mount of inMountOrder([...addImageVolumes(draft), ...config.mounts])) {
+    if ('hostPath' in mount) addVolume(draft, mount);
+    else addImageVolume(draft, mount);
+  }
+  const ownFiles = identity.map(({ path }) => draft.view.resolve(path));
+  recordPlaces(options.dir, { layers: draft.view.layers, mounts: config.mounts, ownFiles });
   if (options.ownRoot !== undefined) giveFiles(options, options.ownRoot);
   return { view: draft.view, entries: draft.entries };
 }
@@ -193,8 +199,8 @@ function addDevice(draft: Draft, at: string, { hostPath, readOnly }: ContainerMo
 }
 
 /** Parents before what lies in them; otherwise as given. */
-function inMountOrder(mounts: readonly ContainerMount[]): ContainerMount[] {
-  const depth = ({ containerPath }: ContainerMount) =>
+function inMountOrder<T extends { containerPath: string }>(mounts: readonly T[]): T[] {
+  const depth = ({ containerPath }: T) =>
     containerPath.split('/').filter((part) => part !== '').length;
   return [...mounts].sort((a, b) => depth(a) - depth(b));
 }

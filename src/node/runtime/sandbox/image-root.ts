@@ -31,34 +31,47 @@ function linkLayers(draft: Draft, name: string, layers: readonly string[]): stri
   });
 }
 
-/**
- * What the image declares as volumes is there, and writable even where the root is not, unless the
- * pod mounts something of its own.
- */
-export function addImageVolumes(draft: Draft): void {
-  const { config } = draft.options;
-  const taken = config.mounts.map(({ containerPath }) => draft.view.resolve(containerPath));
-  (config.imageVolumes ?? []).forEach((volume, index) => {
-    const at = draft.view.resolve(volume);
-    if (at === '/' || taken.includes(at)) return;
-    draft.view.ensureDirectory(at);
-    if (config.readOnlyRootFilesystem) addWritable(draft, at, `v${index}`);
-  });
+/** A VOLUME of the image that gets a directory of its own, which starts with the image's files. */
+export interface ImageVolume {
+  /** Without the links of the image. */
+  readonly containerPath: string;
+  /** Of its layer in the container's directory. */
+  readonly name: string;
 }
 
-function addWritable(draft: Draft, at: string, name: string): void {
+/**
+ * Creates the directories that the image declares as volumes, unless the pod mounts something at
+ * exactly that path. They are writable even where the root is not. Returns the anonymous volumes,
+ * which the caller mounts in order with those of the pod, so that they can hide a part of one.
+ */
+export function addImageVolumes(draft: Draft): ImageVolume[] {
+  const { config } = draft.options;
+  const taken = config.mounts.map(({ containerPath }) => draft.view.resolve(containerPath));
+  const declared = new Set((config.imageVolumes ?? []).map((path) => draft.view.resolve(path)));
+  const volumes = [...declared]
+    .filter((at) => at !== '/' && !taken.includes(at))
+    .map((containerPath, index) => ({ containerPath, name: `v${index}` }));
+  if (config.anonymousVolumes) return volumes;
+  for (const volume of volumes) {
+    draft.view.ensureDirectory(volume.containerPath);
+    if (config.readOnlyRootFilesystem) addImageVolume(draft, volume);
+  }
+  return [];
+}
+
+export function addImageVolume(draft: Draft, { containerPath, name }: ImageVolume): void {
   const { options, view, entries, root } = draft;
-  const directories = mergedPaths(options.config.layers ?? [], at);
-  const layers = directories.length > 0 ? directories : [EMPTY_DIRECTORY];
-  const mode = (view.stat(at)?.mode ?? 0o755) & 0o7777;
-  const lowers = linkLayers(draft, name, layers);
+  const at = view.resolve(containerPath);
+  view.ensureMountPoint(at, 'directory');
+  const directories = mergedPaths(options.config.layers ?? [], containerPath);
+  const original = directories[0] === undefined ? undefined : statSync(directories[0]);
+  const mode = (original?.mode ?? 0o755) & 0o7777;
+  const lowers = linkLayers(draft, name, original ? directories : [EMPTY_DIRECTORY]);
   const overlay = overlayOptions(draft, { lowers, name, mode, isWritable: true });
   entries.push({ source: 'overlay', target: join(root, at), type: 'overlay', options: overlay });
-  const { uid, gid } = statSync(view.hostPath(at) ?? options.dir);
-  if (directories.length > 0 && process.geteuid?.() === 0) {
-    chownSync(upperDirectory(options, name), uid, gid);
-  }
-  view.add({ at, writable: upperDirectory(options, name), lowers: directories });
+  const writable = upperDirectory(options, name);
+  if (original && process.geteuid?.() === 0) chownSync(writable, original.uid, original.gid);
+  view.add({ at, writable, lowers: directories, isImageVolume: true });
 }
 
 /** An image as a volume. */

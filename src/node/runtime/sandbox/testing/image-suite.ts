@@ -93,6 +93,26 @@ export function imageTests(context: Context): void {
     expect(text).toMatch(/^\/etc\/motd\n\n\/data:\nx\n.*\/x: Read-only file system\n$/s);
   });
 
+  test('an anonymous volume has the files of the image, and hides a mount above it', async () => {
+    const [image, volume] = ['layers/seeded', 'above'].map((name) =>
+      join(context.harness.dir, name),
+    ) as [string, string];
+    mkdirSync(join(image, 'db/data'), { recursive: true });
+    writeFileSync(join(image, 'db/data/seed'), '');
+    mkdirSync(volume);
+    const config = {
+      layers: [image, ...layers()],
+      imageVolumes: ['/db', '/db/data/'],
+      mounts: [{ hostPath: volume, containerPath: '/db', readOnly: false }],
+    };
+    const script = 'cd /db; echo *; echo data/*; echo >kept; echo >data/written';
+    const anonymous = { ...config, anonymousVolumes: true };
+    expect(await output(context, script, anonymous)).toBe('data\ndata/seed\n');
+    expect(await output(context, script, anonymous)).toBe('data kept\ndata/seed\n');
+    await output(context, script, config);
+    expect(await output(context, script, config)).toBe('data kept\ndata/written\n');
+  });
+
   test('an image as a volume', async () => {
     const [hostPath, containerPath] = ['', '/image'];
     const mounts = [{ hostPath, containerPath, layers: layers(), readOnly: true }];

@@ -1,0 +1,27 @@
+// What a node of the embedded cluster answers at
+// `/api/v1/nodes/NODE/proxy/writtenFiles/NAMESPACE/POD`: the regular files in the places to which
+// the running containers of a pod can write.
+
+export interface WrittenFile {
+  /** As the container sees it. */
+  readonly path: string;
+  readonly size: number;
+  /** The permission bits. */
+  readonly mode: number;
+  readonly modifiedMs: number;
+  /** `container` is the writable layer, and `imageVolume` an anonymous VOLUME of the image. */
+  readonly storage: 'container' | 'emptyDir' | 'imageVolume' | 'claim';
+  /** For `emptyDir` and `claim`: the name of the volume in the pod. */
+  readonly volume?: string;
+}
+
+export interface ContainerFiles {
+  readonly name: string;
+  /** One of its places has more files than are listed. */
+  readonly truncated: boolean;
+  readonly files: readonly WrittenFile[];
+}
+
+export interface WrittenFiles {
+  readonly containers: readonly ContainerFiles[];
+}

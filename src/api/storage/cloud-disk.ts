@@ -1,0 +1,34 @@
+// Volumes of our provisioner that behave like the disks of a cloud: any node can use them, but only
+// one at a time, through a VolumeAttachment.
+import type { PersistentVolume, StorageClass } from '../generated/types.ts';
+import { nameOf } from '../meta/object.ts';
+import type { CsiIdentity } from './csi-volume.ts';
+import { isOurs } from './volume-disk.ts';
+
+/** On a PersistentVolume: the parameter `type` of its StorageClass. */
+export const DISK_TYPE = 'ordinal.dev/disk-type';
+export const CLOUD = 'cloud';
+
+export function isCloudClass({ parameters }: StorageClass): boolean {
+  return parameters?.['type'] === CLOUD;
+}
+
+export function isCloudDisk(volume: PersistentVolume): boolean {
+  return isOurs(volume) && volume.metadata.annotations?.[DISK_TYPE] === CLOUD;
+}
+
+/** A cloud disk that can only be read needs no attachment: all nodes may have it at once. */
+export function isExclusiveDisk(volume: PersistentVolume): boolean {
+  const modes = volume.spec?.accessModes ?? [];
+  return isCloudDisk(volume) && modes.some((mode) => mode !== 'ReadOnlyMany');
+}
+
+/** How VolumeAttachments and the `volumesInUse` of nodes refer to a cloud disk. */
+export function cloudIdentity(volumeName: string): CsiIdentity {
+  return { driver: 'cloud.ordinal.dev', volumeHandle: volumeName };
+}
+
+/** Undefined for a volume that is never attached. */
+export function attachedAs(volume: PersistentVolume | undefined): CsiIdentity | undefined {
+  return volume && isExclusiveDisk(volume) ? cloudIdentity(nameOf(volume)) : volume?.spec?.csi;
+}

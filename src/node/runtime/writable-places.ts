@@ -1,0 +1,43 @@
+// Where the files that a container writes are stored on the machine. It is recorded at the start of
+// the container, when the links in its mount paths are resolved.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { readRecord } from './disk-record.ts';
+import type { Layer } from './root-view.ts';
+import type { ContainerMount } from './runtime.ts';
+
+/** Each place hides what the earlier ones have at its path. */
+export interface Place {
+  /** In the container. */
+  readonly at: string;
+  /** On the machine; absent: it is read-only, or not the container's own. */
+  readonly source?: string;
+  /** For a volume of the pod: its `mountPath`. */
+  readonly mountPath?: string;
+  readonly isImageVolume?: boolean;
+}
+
+const fileIn = (containerDirectory: string) => join(containerDirectory, 'places.json');
+
+/** `ownFiles` are those that the runtime has put into the container, such as /etc/hosts. */
+export function recordPlaces(
+  containerDirectory: string,
+  root: {
+    layers: readonly Layer[];
+    mounts: readonly ContainerMount[];
+    ownFiles: readonly string[];
+  },
+): void {
+  const places = root.layers.map(({ at, writable: source, isImageVolume }) => {
+    const mountPath = root.mounts.find(({ hostPath }) => hostPath === source)?.containerPath;
+    // All containers share the directory behind /dev.
+    return at === '/dev' ? { at } : { at, source, mountPath, isImageVolume };
+  });
+  const all = [...places, ...root.ownFiles.map((at) => ({ at }))];
+  writeFileSync(fileIn(containerDirectory), JSON.stringify(all));
+}
+
+/** Undefined for a plain process, and for a container that an earlier release has started. */
+export function readPlaces(containerDirectory: string): readonly Place[] | undefined {
+  return readRecord<Place[]>(fileIn(containerDirectory));
+}

@@ -1,0 +1,45 @@
+// Shuts down the file system of a volume without flushing it, as a power loss does.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { installCaller } from '../runtime/caller-file.ts';
+import { CallList } from '../runtime/calls/call-list.ts';
+
+/** EXT4_IOC_SHUTDOWN and XFS_IOC_GOINGDOWN have the same number, and the same flags. */
+const SHUTDOWN = 0x80_04_58_7d;
+const NO_LOG_FLUSH = 2;
+const STDERR = 2;
+/** As the script opens it. */
+const DIRECTORY = 3;
+
+/**
+ * On a directory that is not mounted, the call would shut down the machine's own file system. So
+ * the script checks that the very descriptor for the call is on a loop device of the disk image.
+ */
+const SCRIPT = `exec ${DIRECTORY}<"$1"
+device=$(stat -L -c %d /proc/self/fd/${DIRECTORY}) || exit 1
+number=$(((device >> 8) & 0xfff)):$(((device & 0xff) | ((device >> 12) & 0xfff00)))
+if [ "$(cat "/sys/dev/block/$number/loop/backing_file" 2>/dev/null)" -ef "$2" ]; then
+  exec "$3" "$4"
+fi
+echo "$1 is not a mount of $2" >&2
+exit 1`;
+
+/** Writes the program for the call into `directory`, and returns the words that run it. */
+export function installShutDown(directory: string): string[] {
+  const caller = installCaller(directory);
+  const list = new CallList({ errors: STDERR });
+  const flags = list.bytes(Buffer.from(Uint32Array.of(NO_LOG_FLUSH).buffer));
+  list.call('ioctl', [DIRECTORY, SHUTDOWN, flags], { failure: 'cannot shut down the file system' });
+  list.exit(0);
+  const calls = join(directory, 'shut-down');
+  writeFileSync(calls, list.toBuffer(), { mode: 0o600 });
+  return [caller, calls];
+}
+
+/** `program` is from `installShutDown`. The lock waits for a snapshot that is being taken. */
+export function shutDownCommand(
+  program: readonly string[],
+  { path, file }: { path: string; file: string },
+): string[] {
+  return ['flock', file, 'sh', '-c', SCRIPT, 'shut-down', path, file, ...program];
+}
