@@ -51,7 +51,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   host: [...SERVER_PARTS, 'archive', 'embedded', 'dashboard', 'explain', 'lesson'],
   envtest: ['base', 'api', 'apiserver', 'embedded', 'host', 'pki', 'storage'],
   check: CLIENT_LAYER,
-  checkpoint: ['base', 'api', 'apiserver', 'storage', 'node', 'host'],
+  checkpoint: ['base', 'api', 'apiserver', 'archive', 'storage', 'node', 'host'],
   'set-controller': [...CLIENT_LAYER, 'workload', 'controllers', 'operator', 'host'],
   integrations: [...CLIENT_LAYER, 'apiserver', 'operator', 'set-controller'],
 };

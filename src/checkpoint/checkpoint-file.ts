@@ -11,6 +11,7 @@ import {
   writeFileSync,
   statSync,
 } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import type { SavedImages } from './saved-images.ts';
@@ -167,7 +168,19 @@ export const readPart = (path: string, { offset, bytes }: Part): AsyncIterable<B
   createReadStream(path, { start: offset, end: offset + bytes - 1, highWaterMark: CHUNK_BYTES });
 
 async function crcOf(path: string, bytes: number): Promise<number> {
-  let crc = 0;
-  for await (const chunk of readPart(path, { offset: 0, bytes })) crc = crc32(chunk, crc);
-  return crc;
+  const file = await open(path);
+  try {
+    // A stream would allocate a buffer for each chunk, which costs more than the CRC.
+    const buffer = Buffer.allocUnsafe(CHUNK_BYTES);
+    let crc = 0;
+    for (let left = bytes; left > 0;) {
+      const { bytesRead } = await file.read(buffer, 0, Math.min(left, CHUNK_BYTES));
+      if (bytesRead === 0) throw unusable(path, 'is truncated');
+      crc = crc32(buffer.subarray(0, bytesRead), crc);
+      left -= bytesRead;
+    }
+    return crc;
+  } finally {
+    await file.close();
+  }
 }

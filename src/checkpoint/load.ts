@@ -10,7 +10,7 @@ import {
 } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { OrdinalError } from '../base/errors.ts';
+import { errorMessage, OrdinalError } from '../base/errors.ts';
 import { wantsContainer } from '../host/container/wants-container.ts';
 import {
   createDataDirectory,
@@ -31,6 +31,7 @@ import { openCheckpoint, readPart, verifyBody, type Checkpoint } from './checkpo
 import { hasStore, needsDisk, notInContainer } from './local-cluster.ts';
 import { optionsAfterLoad, savedOptions } from './plan/saved-options.ts';
 import { removeTree, withStaging, type Staging } from './staging.ts';
+import { unpackDisks } from './unpack-disks.ts';
 
 export interface LoadOptions {
   readonly dataDir: string;
@@ -100,8 +101,15 @@ export async function unpack(
     pipeline(readPart(checkpoint.path, checkpoint.store), store),
     unpackVolumes(checkpoint, target),
   ]);
-  for (const result of results) if (result.status === 'rejected') throw result.reason;
+  for (const result of results) if (result.status === 'rejected') throw cannotUnpack(result.reason);
   await unpackImages(checkpoint, target);
+}
+
+function cannotUnpack(cause: unknown): OrdinalError {
+  if (cause instanceof OrdinalError) return cause;
+  const message = `cannot unpack the checkpoint: ${errorMessage(cause)}; nothing was changed`;
+  const action = 'check that the disk has free space';
+  return new OrdinalError('ORD_CHECKPOINT', message, { action, cause });
 }
 
 async function unpackVolumes(
@@ -115,7 +123,9 @@ async function unpackVolumes(
       'the volumes were saved as disk images, which only root can mount; their pods may not start',
     );
   }
-  await files.unpack(path, volumes, dataDirectory(staging.path).volumes);
+  const folder = dataDirectory(staging.path).volumes;
+  const rest = volumes.hasDisks ? await unpackDisks(path, volumes, folder) : volumes;
+  await files.unpack(path, rest, folder);
 }
 
 async function unpackImages(

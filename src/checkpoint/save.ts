@@ -130,8 +130,11 @@ async function addVolumes(
   if (names.length === 0) return undefined;
   await dropZeros(folder);
   const files = await staging.files();
-  const part = await writer.addPart((descriptor) => files.pack(descriptor, folder, names));
-  return { ...part, hasDisks: names.some((name) => name.endsWith('.disk')) };
+  // Disks at the start of the archive are unpacked faster; see unpack-disks.ts.
+  const disks = names.filter((name) => name.endsWith('.disk'));
+  const ordered = [...new Set([...disks, ...names])];
+  const part = await writer.addPart((descriptor) => files.pack(descriptor, folder, ordered));
+  return { ...part, hasDisks: disks.length > 0 };
 }
 
 async function addImages(

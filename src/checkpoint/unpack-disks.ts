@@ -1,0 +1,120 @@
+// Unpacks the disk images at the start of the archive of volumes. GNU tar writes a sparse file in
+// blocks of 512 bytes, which takes ten times as long as copying it.
+import { open, type FileHandle } from 'node:fs/promises';
+import { join } from 'node:path';
+import { BLOCK_BYTES, paddingOf, type TarEntry } from '../archive/tar-entry.ts';
+import { TarReader } from '../archive/tar-reader.ts';
+import type { Part } from './checkpoint-file.ts';
+
+const CHUNK_BYTES = 2 ** 20;
+/** GNU tar unpacks a disk whose headers, or whose list of extents, are longer. */
+const HEADERS_BYTES_MAX = 8 * BLOCK_BYTES;
+const MAP_BYTES_MAX = 2 ** 20;
+
+/** A range of a disk image that is not a hole. */
+type Extent = Part;
+
+interface Disk {
+  readonly name: string;
+  readonly mode: number;
+  readonly bytes: number;
+  readonly extents: readonly Extent[];
+  /** Where in the archive the extents begin, one after the other. */
+  readonly dataOffset: number;
+  /** Where the next entry begins. */
+  readonly end: number;
+}
+
+/** Returns the rest of the archive, from the first entry that is anything else. */
+export async function unpackDisks(path: string, archive: Part, folder: string): Promise<Part> {
+  const source = await open(path);
+  try {
+    const end = archive.offset + archive.bytes;
+    let { offset } = archive;
+    for (;;) {
+      const disk = await diskAt(source, offset);
+      if (!disk || disk.end > end) return { offset, bytes: end - offset };
+      await writeDisk(source, disk, folder);
+      offset = disk.end;
+    }
+  } finally {
+    await source.close();
+  }
+}
+
+async function read(source: FileHandle, position: number, length: number): Promise<Buffer> {
+  const { buffer, bytesRead } = await source.read(Buffer.allocUnsafe(length), { position });
+  return buffer.subarray(0, bytesRead);
+}
+
+async function diskAt(source: FileHandle, offset: number): Promise<Disk | undefined> {
+  const found = firstEntry(await read(source, offset, HEADERS_BYTES_MAX));
+  if (!found || !isPlainDisk(found.entry)) return undefined;
+  const { name, size, attributes, sparse } = found.entry;
+  const mapOffset = offset + found.headerBytes;
+  const map = parseMap(await read(source, mapOffset, Math.min(size, MAP_BYTES_MAX)));
+  if (!map) return undefined;
+  const { extents, mapBytes } = map;
+  const bytes = Number(sparse?.['realsize']);
+  const isConsistent =
+    Number.isSafeInteger(bytes) &&
+    extents.every((one) => one.bytes % BLOCK_BYTES === 0 && one.offset + one.bytes <= bytes) &&
+    extents.reduce((sum, one) => sum + one.bytes, mapBytes) === size;
+  if (!isConsistent) return undefined;
+  const [dataOffset, end] = [mapOffset + mapBytes, mapOffset + size];
+  return { name, mode: attributes.mode, bytes, extents, dataOffset, end };
+}
+
+function firstEntry(bytes: Buffer): { entry: TarEntry; headerBytes: number } | undefined {
+  const entries: TarEntry[] = [];
+  const reader = new TarReader({ entry: (entry) => entries.push(entry), data() {}, dataEnd() {} });
+  for (let at = 0; at < bytes.length && entries.length === 0; at += BLOCK_BYTES)
+    reader.write(bytes.subarray(at, at + BLOCK_BYTES));
+  return entries[0] && { entry: entries[0], headerBytes: reader.position };
+}
+
+/** In the sparse format 1.0 of GNU tar, and with nothing to restore but its mode. */
+function isPlainDisk({ name, type, sparse, attributes }: TarEntry): boolean {
+  const { uid, gid, xattrs } = attributes;
+  const isSparse = type === 'file' && sparse?.['major'] === '1' && sparse['minor'] === '0';
+  return isSparse && /^\w[\w.-]*\.disk$/.test(name) && uid === 0 && gid === 0 && !xattrs;
+}
+
+/** The map has one number on each line: the count of extents, then each one's offset and length. */
+function parseMap(data: Buffer): { extents: Extent[]; mapBytes: number } | undefined {
+  const line = /\d{1,15}\n/y;
+  const text = data.toString('latin1');
+  const next = () => Number(line.exec(text)?.[0] ?? NaN);
+  const count = next();
+  if (Number.isNaN(count)) return undefined;
+  const extents: Extent[] = [];
+  while (extents.length < count) {
+    const offset = next();
+    const bytes = Number.isNaN(offset) ? NaN : next();
+    if (Number.isNaN(bytes)) return undefined;
+    extents.push({ offset, bytes });
+  }
+  return { extents, mapBytes: line.lastIndex + paddingOf(line.lastIndex) };
+}
+
+async function writeDisk(source: FileHandle, disk: Disk, folder: string): Promise<void> {
+  const target = await open(join(folder, disk.name), 'wx', 0o600);
+  try {
+    await target.chmod(disk.mode);
+    await target.truncate(disk.bytes);
+    const buffer = Buffer.allocUnsafe(CHUNK_BYTES);
+    let position = disk.dataOffset;
+    for (const { offset, bytes } of disk.extents) {
+      for (let done = 0; done < bytes;) {
+        const length = Math.min(CHUNK_BYTES, bytes - done);
+        const { bytesRead } = await source.read(buffer, 0, length, position + done);
+        if (bytesRead === 0) throw new Error('the checkpoint ends in the middle of a volume');
+        // After a partial write, the rest is read again.
+        done += (await target.write(buffer, 0, bytesRead, offset + done)).bytesWritten;
+      }
+      position += bytes;
+    }
+  } finally {
+    await target.close();
+  }
+}
