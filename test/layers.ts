@@ -50,8 +50,8 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   embedded: SERVER_PARTS,
   host: [...SERVER_PARTS, 'archive', 'embedded', 'dashboard', 'explain', 'lesson'],
   envtest: ['base', 'api', 'apiserver', 'embedded', 'host', 'pki', 'storage'],
-  check: CLIENT_LAYER,
   checkpoint: ['base', 'api', 'apiserver', 'archive', 'storage', 'node', 'host'],
+  check: [...CLIENT_LAYER, 'workload', 'backup', 'checkpoint', 'explain', 'faults', 'host'],
   'set-controller': [...CLIENT_LAYER, 'workload', 'controllers', 'operator', 'host'],
   integrations: [...CLIENT_LAYER, 'apiserver', 'operator', 'set-controller'],
 };

@@ -447,6 +447,25 @@ export const ERRORS_BY_TOPIC = {
       remedy: 'Check the free space and file permissions of the volume, and run the command again.',
     },
   },
+  'Checking an application': {
+    ORD_CHECK_INPUT: {
+      cause:
+        'The options of `ordinal check` are incomplete or contradict each other, a file cannot be read or written, or helm or kustomize is missing.',
+      remedy: 'Correct what the message names. `ordinal check --help` lists the options.',
+    },
+    ORD_CHECK_INSTALL: {
+      cause:
+        'The setup or the application was rejected, or did not become ready before any fault was injected.',
+      remedy:
+        'Read the explanation in the message, or add `--keep` and inspect the cluster. For a slow start, raise `--timeout`.',
+    },
+    ORD_CHECK_WORKLOAD: {
+      cause:
+        'The client pod did not start, or the workload could not write and read before any fault was injected.',
+      remedy:
+        'Correct `--write` and `--read`, or pass a `--client-image` that has a shell and the client program.',
+    },
+  },
   'Links and moves': {
     ORD_LINK: {
       cause:

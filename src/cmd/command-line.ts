@@ -36,12 +36,17 @@ export async function runCommandLine(
     assertKnown(program, process.argv[2] ?? '');
     await program.parseAsync();
   } catch (error) {
-    const action = error instanceof OrdinalError ? error.action : undefined;
-    const hint = action === undefined ? '' : ` (${asCalledHere(action.replace(/\.$/, ''))})`;
-    const code = error instanceof OrdinalError ? ` [${error.code}]` : '';
-    process.stderr.write(`ordinal: ${errorMessage(error)}${hint}${code}\n`);
+    process.stderr.write(errorText(error));
     process.exit(1);
   }
+}
+
+/** The message with its next step and its code, and a line break. */
+export function errorText(error: unknown): string {
+  const action = error instanceof OrdinalError ? error.action : undefined;
+  const hint = action === undefined ? '' : ` (${asCalledHere(action.replace(/\.$/, ''))})`;
+  const code = error instanceof OrdinalError ? ` [${error.code}]` : '';
+  return `ordinal: ${errorMessage(error)}${hint}${code}\n`;
 }
 
 /** Commander finds words that are spelt alike, not those that mean the same. */

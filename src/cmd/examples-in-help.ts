@@ -3,6 +3,11 @@ import type { Command } from 'commander';
 
 /** The key is the command without `ordinal`. */
 export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
+  check: [
+    'ordinal check -f manifests/',
+    'ordinal check --chart ./chart --values prod.yaml --previous ./chart-1.2',
+    'ordinal check -f redis.yaml --workload redis --html report.html',
+  ],
   up: [
     'ordinal up --detach',
     'ordinal up --detach --name two --nodes 3',

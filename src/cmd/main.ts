@@ -6,6 +6,7 @@ import { runCommandLine } from './command-line.ts';
 import { adoptCommand } from './commands/adopt.ts';
 import { backupCommand } from './commands/backup.ts';
 import { breakCommand } from './commands/break.ts';
+import { checkCommand } from './commands/check.ts';
 import { completionCommand } from './commands/completion.ts';
 import { containerCommand } from './commands/container.ts';
 import { controllerCommand } from './commands/controller.ts';
@@ -45,6 +46,7 @@ import { whyCommand } from './commands/why.ts';
 /** In the order and the groups of `ordinal --help`. */
 export function visibleCommands(host?: ProgramHost): Command[] {
   const groups = {
+    'Test whether your data survives:': [checkCommand],
     'Run a local cluster:': [
       upCommand,
       downCommand,

@@ -17,7 +17,7 @@ export function wholeNumber(max: number) {
 }
 
 /** Milliseconds of a duration as Go writes it: `1m30s`, `1.5s`; not zero. */
-function duration(text: string): number {
+export function duration(text: string): number {
   const ms = goDurationMs(text) ?? 0;
   if (ms > 0) return ms;
   throw new InvalidArgumentError('must be a duration such as 15s, 1m30s or 500ms');

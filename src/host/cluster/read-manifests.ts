@@ -1,7 +1,7 @@
 // Manifests as `kubectl apply -f` takes them: files, folders and standard input, with several
 // documents each, and lists.
 import { readdirSync, statSync } from 'node:fs';
-import { extname, join } from 'node:path';
+import { basename, extname, join } from 'node:path';
 import type { KubernetesObject } from '../../api/meta/object.ts';
 import { errorMessage, systemErrorCode } from '../../base/errors.ts';
 import { isGivenText } from '../../base/given-text.ts';
@@ -13,11 +13,17 @@ const EXTENSIONS = ['.json', '.yaml', '.yml'];
 const FILE_MIB_MAX = 64;
 
 /** Throws OrdinalError `ORD_MANIFEST`. `-` is standard input; a text stands for itself. */
-export function readManifests(paths: readonly string[], recursive: boolean): KubernetesObject[] {
+export function readManifests(
+  paths: readonly string[],
+  recursive: boolean,
+  isSkipped: (nameInFolder: string) => boolean = () => false,
+): KubernetesObject[] {
   return paths.flatMap((path) => {
     if (isGivenText(path)) return objectsOf(path, 'the given text');
     const files = path === '-' ? [path] : filesOf(path, recursive);
-    return files.flatMap((file) => objectsOf(read(file === '-' ? 0 : file, file), file));
+    return files
+      .filter((file) => file === path || !isSkipped(basename(file)))
+      .flatMap((file) => objectsOf(read(file === '-' ? 0 : file, file), file));
   });
 }
 

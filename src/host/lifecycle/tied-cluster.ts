@@ -28,6 +28,8 @@ export interface TiedCluster {
   /** What is put here goes with the cluster. */
   readonly folder: string;
   stop(): Promise<void>;
+  /** Unties the cluster from this process, so that it keeps running. */
+  release(): Promise<void>;
 }
 
 /** $1: the folder, $2: the command; the rest: options of `up`. */
@@ -38,7 +40,8 @@ shift 3
 "$node" "$ordinal" up --data-dir "$dir/data" --detach --output json "$@" </dev/null || echo failed
 tail -n +1 -f "$dir/data/server.log" >&2 2>/dev/null &
 tail=$!
-read -r _
+read -r wish
+if [ "$wish" = release ]; then kill "$tail" 2>/dev/null; exit 0; fi
 "$node" "$ordinal" down --data-dir "$dir/data" --now --wipe >/dev/null
 code=$?
 kill "$tail" 2>/dev/null
@@ -66,9 +69,9 @@ export async function startTiedCluster(
     guard.on('error', reject);
     guard.on('close', resolve);
   });
-  const stop = async () => {
+  const stop = async (wish = '') => {
     attend(guard, 'ref');
-    guard.stdin.end();
+    guard.stdin.end(wish);
     if ((await ended) !== 0) throw complaint(said(), `${folder} could not be removed`);
   };
   const line = await Promise.race([firstLine(guard.stdout), ended]);
@@ -91,6 +94,10 @@ export async function startTiedCluster(
     async stop() {
       await transport.close();
       await stop();
+    },
+    async release() {
+      await transport.close();
+      await stop('release\n');
     },
   };
 }

@@ -1,0 +1,127 @@
+// Builds the pod that runs a workload's writes. It looks like a member to the application: it has
+// the same image, environment, user and Secrets, but none of the labels and no PVC.
+import type { Container, HostAlias, Pod, Service, Volume } from '../../api/generated/types.ts';
+import { matches, selectorFromMap } from '../../api/meta/labels.ts';
+import { nameOf, namespaceOf } from '../../api/meta/object.ts';
+
+export const CLIENT_LABELS = { 'check.ordinal.dev/client': 'true' };
+
+/** Each client has its own range of IDs. They fit into a 32-bit integer column. */
+const IDS_PER_CLIENT = 1_000_000;
+
+/**
+ * $1 is the write command and $2 the ID before the first. Writes run one after the other. When one
+ * hangs, the next starts beside it, so that the downtime is measured and not the timeout.
+ */
+const WRITE_LOOP = `
+write=$1 ID=$2 patience=200 limit=
+trap exit TERM
+command -v timeout >/dev/null && limit='timeout -s KILL 30'
+while :; do
+  ID=$((ID + 1))
+  (
+    if said=$(ID=$ID $limit sh -c "$write" 2>&1 </dev/null); then echo "ok $ID"; exit; fi
+    code=$?
+    set -f; set -- $said
+    printf 'failed %s exit code %s %.300s\\n' "$ID" "$code" "$*"
+    exit 1
+  ) &
+  ticks=0
+  while sleep 0.05 2>/dev/null || sleep 1; do
+    ticks=$((ticks + 1))
+    if ! kill -0 $! 2>/dev/null; then wait $! && patience=$((20 + 2 * ticks)); break; fi
+    [ $ticks -lt $patience ] || break
+  done
+done`;
+
+export interface ClientPlan {
+  /** From 1. */
+  readonly number: number;
+  readonly member: Pod;
+  readonly container: Container;
+  readonly write: string;
+  readonly node: string;
+  readonly image: string | undefined;
+  readonly hostAliases: readonly HostAlias[];
+  /** A ResourceQuota rejects pods without resources. */
+  readonly hasQuota: boolean;
+}
+
+export function clientPod(plan: ClientPlan): Pod {
+  const { member, container, number } = plan;
+  const { volumes = [], securityContext, serviceAccountName, imagePullSecrets } = member.spec ?? {};
+  const shared = volumes.filter(isConfiguration);
+  const mounts = (container.volumeMounts ?? []).filter(({ name }) =>
+    shared.some((volume) => volume.name === name),
+  );
+  // Kubernetes expands $(NAME) in a command, and turns $$ into $.
+  const words = ['sh', '-c', WRITE_LOOP, 'sh', plan.write, String(number * IDS_PER_CLIENT)];
+  const client: Container = {
+    name: container.name,
+    image: plan.image ?? container.image,
+    imagePullPolicy: 'IfNotPresent',
+    command: words.map((word) => word.replaceAll('$', '$$$$')),
+    env: container.env,
+    envFrom: container.envFrom,
+    securityContext: container.securityContext,
+    ...(plan.hasQuota && { resources: container.resources }),
+    volumeMounts: [
+      ...mounts.filter(({ mountPath }) => mountPath !== '/tmp'),
+      { name: 'check-tmp', mountPath: '/tmp' },
+    ],
+  };
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: {
+      name: `check-client-${number}`,
+      namespace: namespaceOf(member),
+      labels: CLIENT_LABELS,
+    },
+    spec: {
+      nodeName: plan.node,
+      // A restart would use the same IDs again.
+      restartPolicy: 'Never',
+      terminationGracePeriodSeconds: 1,
+      tolerations: [{ operator: 'Exists' }],
+      hostAliases: [...plan.hostAliases],
+      securityContext,
+      serviceAccountName,
+      imagePullSecrets,
+      containers: [client],
+      volumes: [...shared, { name: 'check-tmp', emptyDir: {} }],
+    },
+  };
+}
+
+const isConfiguration = ({ secret, configMap, projected, downwardAPI }: Volume) =>
+  (secret ?? configMap ?? projected ?? downwardAPI) !== undefined;
+
+/**
+ * The names that a client on `node` still resolves when that node is cut off: those of all members,
+ * and those of Services that had a member on the node. Its view is stale, as kube-proxy's would be.
+ */
+export function staleNames(
+  node: string,
+  members: readonly Pod[],
+  services: readonly Service[],
+): HostAlias[] {
+  return members.flatMap((member) => {
+    const { subdomain, nodeName } = member.spec ?? {};
+    const namespace = namespaceOf(member);
+    const selecting = services.filter(
+      ({ metadata, spec }) =>
+        nodeName === node &&
+        metadata.namespace === namespace &&
+        spec?.selector !== undefined &&
+        matches(selectorFromMap(spec.selector), member.metadata.labels),
+    );
+    const own = subdomain ? [`${nameOf(member)}.${subdomain}`] : [];
+    const suffixes = ['', `.${namespace}`, `.${namespace}.svc`, `.${namespace}.svc.cluster.local`];
+    const hostnames = [...own, ...selecting.map(nameOf)].flatMap((name) =>
+      suffixes.map((suffix) => `${name}${suffix}`),
+    );
+    const ip = member.status?.podIP;
+    return ip && hostnames.length > 0 ? [{ ip, hostnames }] : [];
+  });
+}

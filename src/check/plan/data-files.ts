@@ -1,0 +1,61 @@
+// Decides which of the files that a pod has written are data that is not on a PVC. It knows nothing
+// of the application, so it reports a file only on good evidence.
+import type { WrittenFile } from '../../api/ordinal/written-files.ts';
+
+/** Files that only a database writes. */
+const DATABASE_FILE =
+  /\/(PG_VERSION|pg_control|ibdata1|aria_log_control|WiredTiger[^/]*|meta\.properties|MANIFEST-\d+|segments_\w+|[^/]+\.(rdb|aof|wal|sst|ibd|wt))$/;
+const DATA_NAME = /\/(data[^/]*|[^/]*[-_]data|db|database|storage|store)(\/|$)|\.(db|sqlite3?)$/i;
+
+const NOT_DATA_FOLDERS = [
+  /^\/(var\/)?(run|lock)\//,
+  /^\/(dev|etc|proc|sys|bin|sbin|lib|lib64)\//,
+  /^\/usr\/(local\/)?(bin|sbin|lib|include)\//,
+  /^\/var\/lib\/(apt|dpkg|apk|rpm|dnf|nginx|systemd)\//,
+  /\/(__pycache__|node_modules|site-packages|\.git|conf|config|conf\.d|certs|tls|plugins)\//,
+];
+const DISPOSABLE = /(^|[/._-])(logs?|caches?|te?mp|scratch)([/._-]|$)/i;
+const NOT_DATA_FILE =
+  /\.(pid|lock|sock|out|err|conf|cnf|cfg|ini|ya?ml|toml|xml|properties|env|pem|crt|key|jks|p12|sh|py|pyc|js|css|html|jar|so)$|\/(pid|lock|ready|started|healthy)$/i;
+const HIDDEN_FILE = /\/\.[^/]*$/;
+
+export interface PodFiles {
+  readonly files: readonly WrittenFile[];
+  /** When the first container started. Earlier files are from init containers. */
+  readonly startedMs: number;
+  /** The mount paths of PVCs. */
+  readonly claimPaths: readonly string[];
+  /** Patterns in which `*` matches any text. A folder stands for everything below it. */
+  readonly notData: readonly string[];
+}
+
+export function dataOutsideClaims(pod: PodFiles): WrittenFile[] {
+  const hasDataOnClaims = pod.files.some(({ storage, size }) => storage === 'claim' && size > 0);
+  const excluded = pod.notData.map(patternOf);
+  const isData = (file: WrittenFile) => {
+    const { path, storage } = file;
+    // Some databases keep their data in /tmp unless they are configured.
+    if (DATABASE_FILE.test(path) && !hasDataOnClaims) return !/cache/i.test(path);
+    if (!couldBeData(file, pod.startedMs)) return false;
+    if (!hasDataOnClaims) return true;
+    // An emptyDir beside a PVC that is in use was chosen to be temporary.
+    if (storage === 'emptyDir') return false;
+    const hidesClaim = pod.claimPaths.some((mount) => path.startsWith(`${mount}/`));
+    return hidesClaim || DATABASE_FILE.test(path) || DATA_NAME.test(path);
+  };
+  return pod.files
+    .filter(({ storage, path }) => storage !== 'claim' && !excluded.some((one) => one.test(path)))
+    .filter(isData);
+}
+
+function couldBeData({ path, size, mode, modifiedMs }: WrittenFile, startedMs: number): boolean {
+  if (size === 0 || (mode & 0o111) !== 0 || modifiedMs < startedMs) return false;
+  const patterns = [...NOT_DATA_FOLDERS, DISPOSABLE, NOT_DATA_FILE, HIDDEN_FILE];
+  return !patterns.some((pattern) => pattern.test(path));
+}
+
+function patternOf(glob: string): RegExp {
+  const parts = glob.replace(/\/+$/, '').split(/\*+/);
+  const text = parts.map((part) => part.replaceAll(/[^\w/]/g, '\\$&')).join('.*');
+  return new RegExp(`${glob.startsWith('/') ? '^' : '(^|/)'}${text}(/|$)`);
+}

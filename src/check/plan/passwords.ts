@@ -1,0 +1,36 @@
+// Finds the passwords that an upgrade has changed.
+import type { Pod, Secret } from '../../api/generated/types.ts';
+import { keyOf, nameOf, namespaceOf } from '../../api/meta/object.ts';
+
+/** Certificates and session keys may change with each upgrade. These are stored with the data. */
+const PASSWORD_KEY = /passw|(^|[-_.])(pass|pwd)$|erlang.?cookie/i;
+
+/** Returns `Secret NAME, key KEY` for each changed password that one of the pods uses. */
+export function changedPasswords(
+  before: readonly Secret[],
+  after: readonly Secret[],
+  pods: readonly Pod[],
+): string[] {
+  return after.flatMap((secret) => {
+    const old = before.find((one) => keyOf(one) === keyOf(secret))?.data ?? {};
+    if (!pods.some((pod) => uses(pod, secret))) return [];
+    return Object.entries(secret.data ?? {})
+      .filter(([key, value]) => PASSWORD_KEY.test(key) && key in old && old[key] !== value)
+      .map(([key]) => `Secret ${nameOf(secret)}, key ${key}`);
+  });
+}
+
+function uses(pod: Pod, secret: Secret): boolean {
+  const { containers = [], initContainers = [], volumes = [] } = pod.spec ?? {};
+  const names = [
+    ...[...containers, ...initContainers].flatMap(({ env = [], envFrom = [] }) => [
+      ...env.map(({ valueFrom }) => valueFrom?.secretKeyRef?.name),
+      ...envFrom.map(({ secretRef }) => secretRef?.name),
+    ]),
+    ...volumes.flatMap((volume) => [
+      volume.secret?.secretName,
+      ...(volume.projected?.sources ?? []).map((source) => source.secret?.name),
+    ]),
+  ];
+  return namespaceOf(pod) === namespaceOf(secret) && names.includes(nameOf(secret));
+}

@@ -1,0 +1,8 @@
+// Users' text stays text in HTML and XML.
+
+/** Also replaces the control characters that XML does not allow. */
+export function escapeMarkup(text: string): string {
+  return text
+    .replaceAll(/[^\P{Cc}\n\t]|[\uFFFE\uFFFF]/gu, '?')
+    .replaceAll(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
+}

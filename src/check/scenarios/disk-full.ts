@@ -1,0 +1,53 @@
+// The scenario `disk-full` fills the volumes of each set's first member, and then expands them.
+import type { PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
+import { nameOf, namespaceOf } from '../../api/meta/object.ts';
+import { addQuantities, formatQuantity, parseQuantity } from '../../api/meta/quantity.ts';
+import { StatusError } from '../../api/meta/status-error.ts';
+import { persistentVolumeClaims } from '../../api/resources.ts';
+import { mendTarget } from '../../faults/inject-faults.ts';
+import { membersOf } from '../plan/application-state.ts';
+import { objectName, Skipped, type Trial } from '../trial.ts';
+
+/** Long enough for the workload to use up the blocks that its files already have. */
+const FULL_MS = 4000;
+const GROWTH = '1Gi';
+
+export async function diskFull(trial: Trial): Promise<void> {
+  const state = await trial.application.read();
+  const members = state.sets.flatMap((set) => membersOf(set, state).slice(0, 1));
+  const filled = members.filter((pod) => claimNamesOf(pod).length > 0);
+  if (filled.length === 0) throw new Skipped('the members have no PVCs');
+  for (const pod of filled) {
+    const targets = claimNamesOf(pod).map((name) => {
+      return { resource: persistentVolumeClaims, namespace: namespaceOf(pod), name };
+    });
+    for (const target of targets) {
+      await trial.inject(target, 'full');
+      trial.step(`fill PVC ${target.name}`);
+    }
+    await trial.pause(FULL_MS);
+    for (const target of targets) {
+      trial.step(`expand PVC ${target.name}`);
+      await expand(trial, await trial.client.resource(persistentVolumeClaims).get(target));
+      await mendTarget(trial.client, target);
+    }
+    await trial.untilReady(`the full volume of ${nameOf(pod)} was expanded`);
+  }
+}
+
+const claimNamesOf = ({ spec }: Pod) =>
+  (spec?.volumes ?? []).flatMap((volume) => volume.persistentVolumeClaim?.claimName ?? []);
+
+async function expand(trial: Trial, claim: PersistentVolumeClaim): Promise<void> {
+  const size = parseQuantity(claim.spec?.resources?.requests?.['storage'] ?? 0);
+  const storage = formatQuantity(addQuantities(size, parseQuantity(GROWTH)));
+  const body = { spec: { resources: { requests: { storage } } } };
+  try {
+    const api = trial.client.resource(persistentVolumeClaims);
+    await api.patch(objectName(claim), { type: 'merge', body });
+  } catch (error) {
+    if (!(error instanceof StatusError)) throw error;
+    const message = `The full PVC ${nameOf(claim)} cannot be expanded.`;
+    await trial.stop({ reason: 'cannot-expand', message, evidence: [error.message] });
+  }
+}

@@ -1,0 +1,154 @@
+// One run of one scenario: the steps that scenarios share, and the record of what happened.
+import type { Pod } from '../api/generated/types.ts';
+import { humanDuration } from '../api/meta/duration.ts';
+import { controllerOf, keyOf, nameOf, namespaceOf, uidOf } from '../api/meta/object.ts';
+import { ignoring, isConflict, isNotFound } from '../api/meta/status-error.ts';
+import type { Breakage } from '../api/ordinal/breakage.ts';
+import { pods } from '../api/resources.ts';
+import { sleep, systemClock } from '../base/clock.ts';
+import { errorMessage, OrdinalError } from '../base/errors.ts';
+import type { Client } from '../client/client.ts';
+import type { WatchEvent, WatchStream } from '../client/transport.ts';
+import { poll } from '../client/until-seen.ts';
+import { readLog } from '../explain/read-logs.ts';
+import { breakTargets, type Target } from '../faults/inject-faults.ts';
+import { POLL_MS, type Application } from './application.ts';
+import type { CheckOptions } from './check-options.ts';
+import type { Clients } from './clients.ts';
+import { isServing, mainContainerOf } from './plan/application-state.ts';
+import type { Failure, Finding, MemberState, ScenarioName, Timeline } from './plan/report.ts';
+import { usualFix } from './plan/usual-fixes.ts';
+
+/** Ends a scenario that has recorded a failure after which it cannot continue. */
+export class Stopped extends Error {}
+/** Ends a scenario that cannot run on this machine or with this application. */
+export class Skipped extends Error {}
+
+const STEP_SETTLE_MS = 400;
+const EVIDENCE_LOG_LINES = 5;
+
+export interface TrialSetting {
+  readonly name: ScenarioName;
+  readonly application: Application;
+  readonly clients: Clients | undefined;
+  readonly options: CheckOptions;
+  /** The limit of each recovery. */
+  readonly timeoutMs: number;
+  /** The sets of which no container reacts to SIGTERM. Later scenarios do not wait for them. */
+  readonly deafSets: Set<string>;
+}
+
+export const setKeyOf = (pod: Pod): string => `${namespaceOf(pod)}/${controllerOf(pod)?.name}`;
+export const objectName = (object: Pick<Pod, 'metadata'>) => ({
+  namespace: namespaceOf(object),
+  name: nameOf(object),
+});
+
+export class Trial {
+  readonly setting: TrialSetting;
+  readonly application: Application;
+  readonly client: Client;
+  readonly startMs = systemClock.now();
+  readonly failures: Failure[] = [];
+  readonly notes: string[] = [];
+  readonly steps: Timeline['steps'][number][] = [];
+  readonly memberStates: Timeline['members'][number][] = [];
+  /** The last version of each member's pod by UID, also after its deletion. */
+  readonly lastSeen = new Map<string, Pod>();
+  readonly #states = new Map<string, MemberState>();
+
+  constructor(setting: TrialSetting) {
+    this.setting = setting;
+    this.application = setting.application;
+    this.client = setting.application.client;
+  }
+
+  watchMembers(): Promise<WatchStream> {
+    return this.client.resource(pods).watch({}, { event: (event) => this.#see(event), end() {} });
+  }
+
+  #see({ type, object }: WatchEvent): void {
+    const pod = object as unknown as Pod;
+    if (type === 'ERROR' || !/^(Stateful|Ordinal)Set$/.test(controllerOf(pod)?.kind ?? '')) return;
+    this.lastSeen.set(uidOf(pod), pod);
+    const state = type === 'DELETED' ? 'absent' : stateOf(pod);
+    if (this.#states.get(keyOf(pod)) === state) return;
+    this.#states.set(keyOf(pod), state);
+    this.memberStates.push({ atMs: systemClock.now() - this.startMs, name: nameOf(pod), state });
+    if (state === 'terminating' && this.setting.deafSets.has(setKeyOf(pod))) {
+      // If this fails, the scenario only takes longer.
+      this.deletePod(pod, 1).catch(() => {});
+    }
+  }
+
+  step(text: string): void {
+    this.steps.push({ atMs: systemClock.now() - this.startMs, text });
+    this.setting.options.onProgress?.(`${this.setting.name}: ${text}`);
+  }
+
+  async fail(finding: Finding): Promise<void> {
+    const why = await this.application.explain().catch(errorMessage);
+    this.failures.push({ ...finding, why, fix: usualFix(this.setting.name, finding.reason) });
+  }
+
+  /** Records the failure, and ends the scenario. */
+  async stop(finding: Finding): Promise<never> {
+    await this.fail(finding);
+    throw new Stopped();
+  }
+
+  /** Ends the scenario unless the application becomes ready. `after` is a clause. */
+  async untilReady(after: string, settleMs = STEP_SETTLE_MS): Promise<void> {
+    const { timeoutMs } = this.setting;
+    const waits = await this.application.untilReady({ timeoutMs, settleMs });
+    if (waits.length === 0) return;
+    const message = `The application was not ready ${humanDuration(timeoutMs)} after ${after}.`;
+    await this.stop({ reason: 'not-ready', message, evidence: [...waits, ...(await this.#log())] });
+  }
+
+  /** The end of the log of the first member that is not ready. */
+  async #log(): Promise<string[]> {
+    const pod = (await this.application.members()).find((member) => !isServing(member));
+    const container = pod && mainContainerOf(pod)?.name;
+    if (!pod || !container) return [];
+    const log = await readLog(this.client, { pod, container, previous: false });
+    const lines = log.split('\n').filter(Boolean).slice(-EVIDENCE_LOG_LINES);
+    return lines.map((line) => `log of ${nameOf(pod)}: ${line.slice(0, 300)}`);
+  }
+
+  /** Returns whether the condition became true in time. */
+  async until(look: () => Promise<boolean>, timeoutMs = this.setting.timeoutMs): Promise<boolean> {
+    const { signal } = this.setting.options;
+    return (await poll(look, Boolean, { timeoutMs, signal, intervalMs: POLL_MS })).last;
+  }
+
+  pause(ms: number): Promise<void> {
+    return sleep(systemClock, ms, this.setting.options.signal);
+  }
+
+  /** The current version of this very pod, or undefined if it is gone. */
+  async reread(pod: Pod): Promise<Pod | undefined> {
+    const found = await this.client.resource(pods).get(objectName(pod)).catch(ignoring(isNotFound));
+    return found && uidOf(found) === uidOf(pod) ? found : undefined;
+  }
+
+  async deletePod(pod: Pod, gracePeriodSeconds?: number): Promise<void> {
+    await this.client
+      .resource(pods)
+      .delete(objectName(pod), { preconditions: { uid: uidOf(pod) }, gracePeriodSeconds })
+      .catch(ignoring((error) => isNotFound(error) || isConflict(error)));
+  }
+
+  /** Skips the scenario if the cluster cannot inject the fault. */
+  async inject(target: Target, fault: Breakage): Promise<void> {
+    await breakTargets(this.client, [target], [fault]).catch((error: unknown) => {
+      const isRefused = error instanceof OrdinalError && error.message.startsWith('cannot inject');
+      throw isRefused ? new Skipped(error.message) : error;
+    });
+  }
+}
+
+function stateOf(pod: Pod): MemberState {
+  if (pod.metadata.deletionTimestamp) return 'terminating';
+  return isServing(pod) ? 'ready' : 'not-ready';
+}
