@@ -13,7 +13,9 @@ export interface CheckOptions {
   readonly workload?: WorkloadName | Workload | undefined;
   readonly clientImage?: string | undefined;
   readonly maxDowntimeMs?: number | undefined;
-  /** The limit of the first start and of each recovery. Default: it follows from the first start. */
+  /**
+   * The limit of the first start and of each recovery. Default: it follows from the first start.
+   */
   readonly timeoutMs?: number | undefined;
   /** How long a node stays away. Default: until the application has reacted. */
   readonly outageMs?: number | undefined;

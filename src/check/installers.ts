@@ -85,10 +85,16 @@ export interface Chart {
 
 export function chartInstaller({ chart, release, namespace, values, set }: Chart): Installer {
   const command = [
-    ...['helm', 'upgrade', '--install', '--create-namespace', `--namespace=${namespace}`],
+    'helm',
+    'upgrade',
+    '--install',
+    '--create-namespace',
+    `--namespace=${namespace}`,
     ...values.map((file) => `--values=${file}`),
     ...set.map((setting) => `--set=${setting}`),
-    ...['--', release, chart],
+    '--',
+    release,
+    chart,
   ];
   return async (cluster, { environment, signal }) => {
     const tools = { environment: toolEnvironment(cluster, environment), signal };

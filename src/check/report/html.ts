@@ -7,19 +7,34 @@ import { timelineSvg } from './timeline-svg.ts';
 const STYLE = `
 :root { color-scheme: light dark; --line: #8884; --good: #2da44e; --bad: #d1242f; --wait: #d4a72c }
 body { font: 15px/1.5 system-ui, sans-serif; max-width: 960px; margin: 2em auto; padding: 0 1em }
-h1 { margin-bottom: 0 } h2 { margin: 1.6em 0 .4em; font-size: 1.15em } h2 small { font-weight: 400 }
-a { color: inherit } table { border-collapse: collapse; width: 100% }
+h1 { margin-bottom: 0 }
+h2 { margin: 1.6em 0 .4em; font-size: 1.15em }
+h2 small { font-weight: 400 }
+a { color: inherit }
+table { border-collapse: collapse; width: 100% }
 th, td { text-align: left; padding: .2em 1em .2em 0; border-bottom: 1px solid var(--line) }
 th { font-size: .75em; opacity: .7; white-space: nowrap }
-pre { background: #8881; padding: .5em .8em; margin: .3em 0; white-space: pre-wrap; overflow-wrap: anywhere }
-.passed { color: var(--good) } .failed { color: var(--bad); font-weight: 600 } .skipped { opacity: .7 }
-.failure { border-left: 3px solid var(--bad); padding-left: 1em; margin: 1em 0 } .failure p { margin: .4em 0 }
-.steps, .legend { font-size: .85em; margin: .2em 0 } .steps span { margin-right: 1.2em; white-space: nowrap }
+pre { background: #8881; padding: .5em .8em; margin: .3em 0 }
+pre { white-space: pre-wrap; overflow-wrap: anywhere }
+.passed { color: var(--good) }
+.failed { color: var(--bad); font-weight: 600 }
+.skipped { opacity: .7 }
+.failure { border-left: 3px solid var(--bad); padding-left: 1em; margin: 1em 0 }
+.failure p { margin: .4em 0 }
+.steps, .legend { font-size: .85em; margin: .2em 0 }
+.steps span { margin-right: 1.2em; white-space: nowrap }
 .legend svg { width: 10px; height: 10px; margin: 0 .3em 0 1em }
-svg text { font-size: 11px; fill: currentColor } .tick { opacity: .6 }
-.step path { stroke: currentColor; stroke-dasharray: 2 2 } .step circle { fill: Canvas; stroke: currentColor }
-.ready { fill: var(--good) } .not-ready { fill: var(--wait) } .terminating { fill: #8c959f } .absent { fill: #8882 }
-.write-acknowledged { fill: #218bff } .write-failed { fill: #8886 } .write-lost { fill: var(--bad) }`;
+svg text { font-size: 11px; fill: currentColor }
+.tick { opacity: .6 }
+.step path { stroke: currentColor; stroke-dasharray: 2 2 }
+.step circle { fill: Canvas; stroke: currentColor }
+.ready { fill: var(--good) }
+.not-ready { fill: var(--wait) }
+.terminating { fill: #8c959f }
+.absent { fill: #8882 }
+.write-acknowledged { fill: #218bff }
+.write-failed { fill: #8886 }
+.write-lost { fill: var(--bad) }`;
 
 const LEGEND = {
   ready: 'ready',

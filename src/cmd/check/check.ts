@@ -107,6 +107,6 @@ function textOf(report: CheckReport): string {
 
 /** The timelines have an entry for each write, so they are only in the page. */
 function jsonOf(report: CheckReport): string {
-  const scenarios = report.scenarios.map(({ timeline: _, ...scenario }) => scenario);
+  const scenarios = report.scenarios.map((scenario) => ({ ...scenario, timeline: undefined }));
   return `${JSON.stringify({ ...report, scenarios }, null, 2)}\n`;
 }

@@ -1,5 +1,5 @@
-// Turns the flags of `ordinal check` into the application, the workload and the scenarios. Bad input
-// is refused here, before a cluster starts.
+// Turns the flags of `ordinal check` into the application, the workload and the scenarios. Bad
+// input is refused here, before a cluster starts.
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { KubernetesObject } from '../../api/meta/object.ts';

@@ -29,9 +29,8 @@ function nodeCount(text: string): number {
 const choice = (flags: string, description: string, choices: readonly string[]) =>
   new Option(flags, description).choices(choices);
 
-export function checkCommand(): Command {
-  const command = new Command('check')
-    .description('test whether an application keeps its data through restarts, crashes and outages')
+function addApplicationOptions(command: Command): void {
+  command
     .optionsGroup('The application:')
     .option(
       '-f, --filename <path>',
@@ -54,7 +53,11 @@ export function checkCommand(): Command {
       '--setup <command>',
       'a shell command or manifests that prepare the cluster, such as an operator',
       nonEmpty,
-    )
+    );
+}
+
+function addScenarioOptions(command: Command): void {
+  command
     .optionsGroup('The workload:')
     .addOption(choice('--workload <name>', 'a built-in workload', WORKLOAD_NAMES))
     .option(
@@ -94,7 +97,11 @@ export function checkCommand(): Command {
       '--not-data <pattern>',
       'files or folders that may be outside the PVCs; can be repeated',
       repeatable,
-    )
+    );
+}
+
+function addClusterOptions(command: Command): void {
+  command
     .optionsGroup('The cluster:')
     .option('--nodes <n>', 'number of nodes (default: 3)', nodeCount)
     .addOption(
@@ -106,7 +113,17 @@ export function checkCommand(): Command {
     )
     .addOption(engineOption('run the cluster in a container of this engine'))
     .addOption(baseImageOption())
-    .option('--keep', 'keep the cluster of the first scenario that fails, or else of the last one')
+    .option('--keep', 'keep the cluster of the first scenario that fails, or else of the last one');
+}
+
+export function checkCommand(): Command {
+  const command = new Command('check').description(
+    'test whether an application keeps its data through restarts, crashes and outages',
+  );
+  addApplicationOptions(command);
+  addScenarioOptions(command);
+  addClusterOptions(command);
+  command
     .optionsGroup('Options:')
     .option(
       '--config <file>',
