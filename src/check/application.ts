@@ -134,6 +134,7 @@ export class Application {
     let [progressMs, activeMs, steadySinceMs] = [startMs, startMs, startMs];
     let fingerprint: string | undefined;
     for (;;) {
+      this.#signal.throwIfAborted();
       const state = await this.read();
       const nowMs = steadyMs(systemClock);
       const waits = whatIsNotReady(state);

@@ -27,13 +27,13 @@ export interface Prepared {
 async function withStorage<T>(cluster: CheckedCluster, work: () => Promise<T>): Promise<T> {
   const done = new AbortController();
   const providing = async () => {
-    while (cluster.provideStorage) {
+    while (cluster.provideStorage && !done.signal.aborted) {
       await sleep(systemClock, STORAGE_POLL_MS, done.signal);
       // A PVC that stays pending shows the cause better than this error would.
       await cluster.provideStorage().catch(() => {});
     }
   };
-  const provided = providing().catch(() => {});
+  const provided = providing();
   try {
     return await work();
   } finally {

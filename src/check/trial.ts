@@ -122,8 +122,10 @@ export class Trial {
     return (await poll(look, Boolean, { timeoutMs, signal, intervalMs: POLL_MS })).last;
   }
 
-  pause(ms: number): Promise<void> {
-    return sleep(systemClock, ms, this.setting.options.signal);
+  async pause(ms: number): Promise<void> {
+    const { signal } = this.setting.options;
+    await sleep(systemClock, ms, signal);
+    signal.throwIfAborted();
   }
 
   /** The current version of this very pod, or undefined if it is gone. */
