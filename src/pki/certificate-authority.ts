@@ -63,13 +63,16 @@ const validity = (nowMs: number) => ({
 export function makeAuthority(nowMs: number, name: string): KeyedCertificate {
   const { privateKey, publicKey, key } = newKeys();
   const subject = subjectName(name);
+  const id = keyId(publicKey);
   const extensions = [
     ...usageExtensions(['digital signature', 'cert sign', 'crl sign']),
     authorityExtension(true),
-    subjectKeyExtension(keyId(publicKey)),
+    subjectKeyExtension(id),
   ];
   const content = { issuer: subject, subject, publicKey, extensions, ...validity(nowMs) };
-  return { certificate: buildCertificate(content, privateKey), key };
+  const ca = { certificate: buildCertificate(content, privateKey), key };
+  signers.set(ca, { subject, keyId: id, privateKey });
+  return ca;
 }
 
 export interface Authority {
@@ -92,12 +95,26 @@ export function readAuthority(certificate: string): Authority {
   return { subject, keyId: value && readDer(value).content, notAfterMs: Date.parse(validTo) };
 }
 
+/** OpenSSL 3 takes milliseconds to parse a key or a certificate, and a CA issues several. */
+const signers = new WeakMap<KeyedCertificate, Signer>();
+
+type Signer = Pick<Authority, 'subject' | 'keyId'> & { readonly privateKey: KeyObject };
+
+function signerOf(ca: KeyedCertificate): Signer {
+  const signer = signers.get(ca) ?? {
+    ...readAuthority(ca.certificate),
+    privateKey: createPrivateKey(ca.key),
+  };
+  signers.set(ca, signer);
+  return signer;
+}
+
 function issue(
   ca: KeyedCertificate,
   options: { subject: Buffer; usages: readonly string[]; names?: Buffer; nowMs: number },
 ): KeyedCertificate {
   const { publicKey, key } = newKeys();
-  const authority = readAuthority(ca.certificate);
+  const authority = signerOf(ca);
   const extensions = [
     ...usageExtensions(['digital signature', ...options.usages]),
     authorityExtension(false),
@@ -112,7 +129,7 @@ function issue(
     extensions,
     ...validity(nowMs),
   };
-  return { certificate: buildCertificate(content, createPrivateKey(ca.key)), key };
+  return { certificate: buildCertificate(content, authority.privateKey), key };
 }
 
 /** A server's certificate, for the given names and addresses; by default the API server's. */

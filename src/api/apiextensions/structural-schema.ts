@@ -53,16 +53,13 @@ export function isIntOrString(schema: Schema): boolean {
 export function schemaHas(schema: Schema | undefined, test: (schema: Schema) => boolean): boolean {
   if (schema === undefined) return false;
   if (test(schema)) return true;
-  const below = [
-    itemsOf(schema),
-    additionalSchema(schema),
-    schema.not,
-    ...(schema.allOf ?? []),
-    ...(schema.anyOf ?? []),
-    ...(schema.oneOf ?? []),
-    ...Object.values(schema.properties ?? {}),
-  ];
-  return below.some((child) => schemaHas(child, test));
+  // Without a list of all children: every start searches the schemas of the CRDs for rules.
+  const has = (child: Schema | undefined) => schemaHas(child, test);
+  const { not, allOf, anyOf, oneOf, properties } = schema;
+  if (has(itemsOf(schema)) || has(additionalSchema(schema)) || has(not)) return true;
+  if (allOf?.some(has) || anyOf?.some(has) || oneOf?.some(has)) return true;
+  for (const name in properties) if (has(properties[name])) return true;
+  return false;
 }
 
 /** The root schema as pruning sees it: every object has its metadata. */

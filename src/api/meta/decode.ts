@@ -212,9 +212,13 @@ function arranged(object: JsonObject, order: readonly string[]): JsonObject {
 
 function buildObjectDecoder(type: ObjectType, model: TypeModel): Decoder {
   const fields = new Map<string, FieldDecoder>();
-  for (const field of type.fields.values()) {
-    fields.set(field.name, buildField(type.name, field, model));
-  }
+  // On first use: a start decodes an empty object of every kind, for the bookmarks of its watches.
+  const addField = (name: string) => {
+    const field = type.fields.get(name);
+    const built = field && buildField(type.name, field, model);
+    if (built) fields.set(name, built);
+    return built;
+  };
   const filled = filledMembers(type, model);
   const order = SHOWN_ORDER.get(type.name);
   return (value, context) => {
@@ -222,7 +226,7 @@ function buildObjectDecoder(type: ObjectType, model: TypeModel): Decoder {
     const result: JsonObject = {};
     const { path } = context;
     for (const key of Object.keys(value)) {
-      const field = fields.get(key);
+      const field = fields.get(key) ?? addField(key);
       const member = value[key];
       if (field === undefined) recordUnknown(context, key);
       else if (member !== null && member !== undefined) {

@@ -7,7 +7,9 @@ const PRIME = 0x01000193;
 /** The 32-bit FNV-1 hash of the UTF-8 bytes of `text` (SS-513), as an unsigned number. */
 export function fnv32(text: string): number {
   let hash = OFFSET_BASIS;
-  for (const byte of Buffer.from(text, 'utf8')) hash = Math.imul(hash, PRIME) ^ byte;
+  const bytes = Buffer.from(text, 'utf8');
+  // An iterator is several times slower until V8 has optimized it, and every start hashes the CRDs.
+  for (let index = 0; index < bytes.length; index++) hash = Math.imul(hash, PRIME) ^ bytes[index]!;
   return hash >>> 0;
 }
 

@@ -8,7 +8,7 @@ export function announce(announcement: Announcement): void {
   // Whoever uses this file must reach this server, whatever else is in the one that was asked for.
   const isUsable = context === undefined || context.isCurrent;
   const kubeconfig = isUsable ? ready.kubeconfig : directory.kubeconfig;
-  const readyMs = Math.round(performance.now());
+  const readyMs = Math.round(process.uptime() * 1000);
   if (output === 'json') {
     const more = { engine, container, context: context?.name, alreadyRunning: isOld || undefined };
     const { httpPort, httpsPort, registryPort } = ready;

@@ -14,13 +14,21 @@ export function gatherRules(
   const others = all
     .filter((other) => nameOf(other) !== nameOf(role))
     .toSorted((a, b) => compareBytewise(nameOf(a), nameOf(b)));
-  const rules: PolicyRule[] = [];
+  const gathered = new Map<string, PolicyRule>();
   for (const labelSelector of role.aggregationRule.clusterRoleSelectors ?? []) {
     const selector = selectorFromObject(labelSelector);
     const chosen = others.filter(({ metadata }) => matches(selector, metadata.labels));
     for (const rule of chosen.flatMap((other) => other.rules ?? [])) {
-      if (!rules.some((known) => semanticEqual(known, rule))) rules.push(rule);
+      const key = ruleKey(rule);
+      if (!gathered.has(key)) gathered.set(key, rule);
     }
   }
+  const rules = [...gathered.values()];
   return semanticEqual(rules, role.rules ?? []) ? undefined : rules;
+}
+
+/** The same for equal rules; an empty list equals a missing one. */
+function ruleKey({ verbs, apiGroups, resources, resourceNames, nonResourceURLs }: PolicyRule) {
+  const lists = [verbs, apiGroups, resources, resourceNames, nonResourceURLs];
+  return JSON.stringify(lists.map((list) => list ?? []));
 }
