@@ -1,5 +1,6 @@
 // What a pod of a set may cost, whether the set is small or large: counted, not timed. Who makes
-// something look at all pods at every event is told here, with the functions that grew.
+// something look at all pods at every event is told here, with the functions that grew. The
+// start of a cluster has a budget too.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { StatefulSet } from '../src/api/generated/types.ts';
 import type { KubernetesObject } from '../src/api/meta/object.ts';
@@ -10,6 +11,7 @@ import { Zone } from '../src/net/dns/zone.ts';
 import { useCluster } from './controllers/control-plane.ts';
 import { playPods } from './controllers/played-pods.ts';
 import { countCalls, type CallCounter, type FunctionCalls } from './function-calls.ts';
+import { countStart } from './start-work.ts';
 
 interface Work {
   /** To the API server, by controllers and by the node that is played. */
@@ -191,3 +193,26 @@ test('the work for the name of a pod is the same beside many others of its Servi
   expect(zone.lookup(service, 'A')).toHaveProperty('records.length', 1100);
   expect(await changeOne()).toBeLessThan(alone * 1.2);
 });
+
+/** About a tenth more than they take. To stay within it, load what is new on first use. */
+const START_BUDGETS = {
+  launcher: { functions: 450, calls: 5_600 },
+  server: { functions: 4_050, calls: 290_000, requests: 125 },
+};
+
+test.skipIf(process.platform !== 'linux')(
+  'the start of a cluster is within its budget',
+  async () => {
+    const taken = await countStart();
+    for (const program of ['launcher', 'server'] as const) {
+      const work = taken[program];
+      for (const [kind, allowed] of Object.entries(START_BUDGETS[program])) {
+        const count = work[kind as keyof typeof START_BUDGETS.server];
+        const what = `${kind} of the ${program}; most calls went to ${work.busiest}`;
+        expect(count, what).toBeLessThanOrEqual(allowed);
+        // Either the counting is broken, or the budget should be lowered.
+        expect(count, what).toBeGreaterThan(allowed / 2);
+      }
+    }
+  },
+);
