@@ -15,7 +15,6 @@ kind: StorageClass
 metadata: { name: cloud }
 provisioner: ordinal.dev/local
 parameters: { type: cloud }
-volumeBindingMode: WaitForFirstConsumer
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -59,8 +58,13 @@ describeWithPods('a cloud disk', () => {
     server.untilField(`events --field-selector involvedObject.name=${name}`, '{..message}', {
       is: /Multi-Attach error for volume "pvc-/,
     });
+  // A power loss can leave zeros where the last lines were.
   const writersSeenBy = (name: string) =>
-    sh(name, `until grep -qx ${name} /data/writers; do sleep 0.05; done; uniq /data/writers`);
+    sh(
+      name,
+      `until grep -qx ${name} /data/writers; do sleep 0.05; done
+      tr -d '\\0' </data/writers | uniq`,
+    );
 
   beforeAll(async () => {
     await server.start();
@@ -70,8 +74,22 @@ describeWithPods('a cloud disk', () => {
   });
   afterAll(() => server.dispose());
 
-  test('has a lost+found, and belongs to root', async () => {
+  test('SS-876: has a lost+found, and belongs to root', async () => {
     expect(await sh('a', 'stat -c "%u %a" /data /data/lost+found')).toBe('0 755\n0 700\n');
+  });
+
+  test('SS-876: cannot be ReadWriteMany', async () => {
+    const resources = { requests: { storage: '40Mi' } };
+    const spec = { storageClassName: 'cloud', accessModes: ['ReadWriteMany'], resources };
+    await server.apply({
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { name: 'many' },
+      spec,
+    });
+    await server.untilField('events --field-selector involvedObject.name=many', '{..message}', {
+      is: /cloud disks, which do not support ReadWriteMany/,
+    });
   });
 
   test('the node lists the files that a pod has written, with their storage', async () => {
@@ -107,10 +125,10 @@ describeWithPods('a cloud disk', () => {
     expect((await run('break')).text).toBe('no faults are injected\n');
   });
 
-  test('follows its pod to another node, once the first node has released it', async () => {
+  test('SS-876: follows its pod to another node, once the first node has released it', async () => {
     await server.apply(writer('b', 'ordinal-1'));
     await waitsForDisk('b');
-    expect((await run('why', 'pod/b')).text).toMatch(/Multi-Attach/);
+    expect((await run('why', 'pod/b')).text).toMatch(/Multi-Attach[^]*get volumeattachments/);
     await server.kubectl('delete', 'pod', 'a');
     await runs('b');
     expect(await writersSeenBy('b')).toBe('a\nb\n');
@@ -132,7 +150,7 @@ describeWithPods('a cloud disk', () => {
     expect(await sh('b', 'cat /data/file*')).toBe('flushed\n');
   });
 
-  test('stays on a node that is cut off, until that is declared out of service', async () => {
+  test('SS-948: stays on a node that is cut off, until that is declared out of service', async () => {
     await run('break', 'node/ordinal-1', '--cut');
     await server.kubectl('delete', 'pod', 'b', '--force');
     await server.apply(writer('c', 'ordinal-0'));

@@ -117,8 +117,12 @@ function explainPreparation(pod: Pod, { name }: ContainerStatus, facts: Facts): 
     return makeReason('PreparationFails', {
       message: `container ${name} cannot start: ${shortened(warning.message ?? '')}`,
       since: warning.firstTimestamp,
-      opens: 'the node keeps retrying; see the events of the pod:',
-      commands: [kubectl('describe', pod)],
+      ...(warning.message?.startsWith('Multi-Attach error')
+        ? { opens: ATTACHED_ELSEWHERE, commands: [kubectlWords('get', 'volumeattachments')] }
+        : {
+            opens: 'the node keeps retrying; see the events of the pod:',
+            commands: [kubectl('describe', pod)],
+          }),
     });
   }
   const pulls = newestEvent(
@@ -136,6 +140,10 @@ function explainPreparation(pod: Pod, { name }: ContainerStatus, facts: Facts): 
     byItself: true,
   });
 }
+
+const ATTACHED_ELSEWHERE =
+  'another node must release the volume first; if that node is down for certain, give it the ' +
+  'taint node.kubernetes.io/out-of-service; find the node with:';
 
 const PREPARATION_FAULTS = [
   'FailedMount',

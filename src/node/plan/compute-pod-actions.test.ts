@@ -171,6 +171,14 @@ describe('back-off', () => {
     expect(later?.backoff?.delayMs).toBe(10_000);
   });
 
+  test('SS-952: a lower limit caps the first delay and all later ones', () => {
+    const next = (backoffs: PodSnapshot['backoffs']) =>
+      computePodActions({ ...failing(1, backoffs, NOW + 2000), maxRestartDelayMs: 2000 }).start[0];
+    expect(next(new Map())?.backoff?.delayMs).toBe(2000);
+    const backoffs = new Map([['main', { delayMs: 2000, updatedAtMs: NOW }]]);
+    expect(next(backoffs)?.backoff?.delayMs).toBe(2000);
+  });
+
   test('a failed start is tried again at its time', () => {
     const failure = { reason: 'CreateContainerConfigError', message: 'no', retryAtMs: NOW + 500 };
     const startFailures = new Map([['main', failure]]);
