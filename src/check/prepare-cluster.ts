@@ -15,6 +15,8 @@ const RECOVERY_MS = 60_000;
 /** After this long, and twice the first start, a new installation is the quicker way. */
 const COPY_START_MS = 10_000;
 const FIRST_WRITE_MS = 30_000;
+/** The workload runs this long before the first fault, so that there is data to lose. */
+const WARM_UP_MS = 700;
 const SETTLE_MS = 1000;
 const STORAGE_POLL_MS = 300;
 
@@ -173,6 +175,7 @@ export class Preparer {
     };
     if (!(await clients.restart(timeoutMs)))
       throw refuse(`no write succeeded: ${clients.lastError}`);
+    await clients.untilWritten(systemClock.now() + WARM_UP_MS, timeoutMs);
     const answer = await clients.readBack(timeoutMs);
     if ('error' in answer) throw refuse(`the read command failed: ${answer.error}`);
     const [missing] = answer.missing;

@@ -9,6 +9,7 @@ A command that fails exits with 1 and prints one line with the cause, the next s
 const see = (title: string, page: string) => `See [${title}](../guides/${page}).`;
 
 export const NOTES: Readonly<Record<string, string>> = {
+  check: see('Checking that your data survives', 'check.md'),
   up:
     'The feature gates are `MaxUnavailableStatefulSet`, `ContainerStopSignals`, ' +
     '`StatefulSetRecreateStrategy` (1.37), `StatefulSetSemanticRevisionComparison` and ' +

@@ -5,11 +5,12 @@ import { addQuantities, formatQuantity, parseQuantity } from '../../api/meta/qua
 import { StatusError } from '../../api/meta/status-error.ts';
 import { persistentVolumeClaims } from '../../api/resources.ts';
 import { mendTarget } from '../../faults/inject-faults.ts';
-import { membersOf } from '../plan/application-state.ts';
+import { isServing, membersOf, restartsOf } from '../plan/application-state.ts';
 import { objectName, Skipped, type Trial } from '../trial.ts';
 
-/** Long enough for the workload to use up the blocks that its files already have. */
-const FULL_MS = 4000;
+/** Small writes first use up the blocks that their files already have. */
+const NOTICE_MS_MAX = 12_000;
+const FULL_MS = 2000;
 const GROWTH = '1Gi';
 
 export async function diskFull(trial: Trial): Promise<void> {
@@ -25,6 +26,7 @@ export async function diskFull(trial: Trial): Promise<void> {
       await trial.inject(target, 'full');
       trial.step(`fill PVC ${target.name}`);
     }
+    await untilNoticed(trial, pod);
     await trial.pause(FULL_MS);
     for (const target of targets) {
       trial.step(`expand PVC ${target.name}`);
@@ -33,6 +35,20 @@ export async function diskFull(trial: Trial): Promise<void> {
     }
     await trial.untilReady(`the full volume of ${nameOf(pod)} was expanded`);
   }
+}
+
+async function untilNoticed(trial: Trial, pod: Pod): Promise<void> {
+  const { clients } = trial.setting;
+  if (!clients) return;
+  const isNoticed = async () => {
+    const current = await trial.reread(pod);
+    if (!current || !isServing(current) || restartsOf(current) > restartsOf(pod)) return true;
+    return clients.writes.some((write) => !write.isAcknowledged && write.atMs > trial.startMs);
+  };
+  if (await trial.until(isNoticed, NOTICE_MS_MAX)) return;
+  trial.notes.push(
+    `No write failed while the volume of ${nameOf(pod)} was full. The member may not have needed more space.`,
+  );
 }
 
 const claimNamesOf = ({ spec }: Pod) =>

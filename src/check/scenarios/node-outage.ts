@@ -13,7 +13,10 @@ const FAILOVER_MS_MAX = 20_000;
 const IN_FLIGHT_MS = 1000;
 
 export async function nodeLoss(trial: Trial): Promise<void> {
-  for (const name of await nodesWithMembers(trial)) {
+  const names = await nodesWithMembers(trial);
+  // A single failure may happen to come just after a periodic flush.
+  const repeated = trial.setting.clients && names.length === 1 ? [...names, ...names] : names;
+  for (const name of repeated) {
     await moveClientFrom(trial, name);
     await trial.inject({ resource: nodes, name }, 'power-loss');
     trial.step(`${name} loses power`);

@@ -1,0 +1,59 @@
+import { expect, test } from 'vitest';
+import { exitCodeOf, type CheckReport, type ScenarioResult } from '../plan/report.ts';
+import { htmlReport } from './html.ts';
+import { junitReport } from './junit.ts';
+import { detailsText } from './text.ts';
+
+const odd = '<b x="&">\u001b[2J';
+const passed: ScenarioResult = {
+  name: 'crash',
+  result: 'passed',
+  lostWrites: 0,
+  acknowledgedWrites: 1,
+  longestDowntimeSeconds: 1,
+  seconds: 1,
+  failures: [],
+  notes: [odd],
+  rerun: 'ordinal check',
+  timeline: {
+    durationMs: 1000,
+    steps: [{ atMs: 0, text: odd }],
+    members: [{ atMs: 0, name: odd, state: 'ready' }],
+    writes: [{ atMs: 5, outcome: 'lost' }],
+  },
+};
+const failure = {
+  reason: 'lost-writes',
+  message: odd,
+  evidence: [odd],
+  why: odd,
+  fix: '',
+} as const;
+const failed: ScenarioResult = { ...passed, result: 'failed', failures: [failure] };
+const skipped: ScenarioResult = { ...passed, result: 'skipped', skipReason: odd };
+const broken: ScenarioResult = { ...skipped, isError: true };
+const reportOf = (...scenarios: ScenarioResult[]): CheckReport => {
+  return { sets: [odd], hasWorkload: true, scenarios, notes: [odd], seconds: 3 };
+};
+
+test("the application's text stays text in every report", () => {
+  const report = reportOf(passed, failed, skipped);
+  for (const markup of [htmlReport(report), junitReport(report)]) {
+    expect(markup).toContain('&#60;b x=&#34;&#38;&#34;&#62;?[2J');
+    expect(markup).not.toContain('<b x');
+  }
+  expect(detailsText(report)).toContain('<b x="&">\\x1b[2J');
+  expect(detailsText(report)).not.toContain('\u001b');
+});
+
+test('JUnit tells failures, errors and skipped scenarios apart', () => {
+  expect(junitReport(reportOf(passed, failed, skipped, broken))).toContain(
+    'tests="4" failures="1" errors="1" skipped="1"',
+  );
+});
+
+test('a scenario that an error has ended is not a success', () => {
+  expect(exitCodeOf(reportOf(passed, skipped))).toBe(0);
+  expect(exitCodeOf(reportOf(passed, broken))).toBe(2);
+  expect(exitCodeOf(reportOf(failed, broken))).toBe(1);
+});

@@ -1,0 +1,79 @@
+// `ordinal check` as a command. The verdicts on real databases are tested by `npm run test:check`.
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import type { CheckReport } from '../../src/check/plan/report.ts';
+import { follow } from './kubectl.ts';
+import { describeWithPods, makeDataDirectory, ordinal, ordinalWords } from './server.ts';
+import { until } from './until.ts';
+
+const root = makeDataDirectory();
+afterAll(() => rmSync(root, { recursive: true, force: true }));
+
+/** A folder with a set whose one member runs `script`, and an empty folder for temporary files. */
+function project(name: string, script: string) {
+  const cwd = join(root, name);
+  const temporary = join(root, `${name}-tmp`);
+  for (const folder of [cwd, temporary]) mkdirSync(folder);
+  const labels = { app: 'db' };
+  const volumeMounts = [{ name: 'data', mountPath: '/data' }];
+  const readinessProbe = { exec: { command: ['test', '-e', '/tmp/up'] }, periodSeconds: 1 };
+  const command = ['sh', '-c', `${script}; touch /tmp/up; while :; do sleep 0.1; done`];
+  const containers = [{ name: 'db', image: 'host', command, volumeMounts, readinessProbe }];
+  const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '20Mi' } } };
+  const spec = {
+    serviceName: 'db',
+    selector: { matchLabels: labels },
+    template: { metadata: { labels }, spec: { terminationGracePeriodSeconds: 2, containers } },
+    volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }],
+  };
+  const set = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' }, spec };
+  writeFileSync(join(cwd, 'db.json'), JSON.stringify(set));
+  const env = { TMPDIR: temporary, KUBECONFIG: join(temporary, 'kubeconfig') };
+  return { cwd, env, leftovers: () => readdirSync(temporary), timeoutMs: 110_000 };
+}
+
+const input = project('input', 'true');
+test.each([
+  [[], 'exactly one of -f, -k and --chart'],
+  [['-f', 'missing.yaml'], 'cannot read missing.yaml: ENOENT'],
+  [['-f', '.', '--only', 'reboot'], 'must be a comma-separated list of restart, crash'],
+  [['-f', '.', '--write', 'true'], '--write and --read must be given together'],
+  [['-f', '.', '--html', 'no/report.html'], 'cannot write the report to no/report.html'],
+  [['--config', 'db.json'], 'db.json: unknown option "apiVersion"'],
+])('%j exits with 2', async (words, message) => {
+  const { code, stderr } = await ordinal(['check', ...words], input);
+  expect(stderr).toContain(message);
+  expect(code).toBe(2);
+});
+
+describeWithPods('ordinal check', () => {
+  test('reports what is wrong and passes the rest, with options from a file', async () => {
+    const faulty = project('faulty', 'date >/data/rows');
+    const options = '\uFEFFfilename: .\r\nonly: [restart, crash]\r\njunit: out.xml\r\n';
+    writeFileSync(join(faulty.cwd, 'ordinal-check.yaml'), options);
+    const { code, stdout, stderr } = await ordinal(['check', '--output', 'json'], faulty);
+    expect(code, stderr).toBe(1);
+    expect((JSON.parse(stdout) as CheckReport).scenarios).toMatchObject([
+      { name: 'restart', result: 'failed', failures: [{ reason: 'sigterm-ignored' }] },
+      { name: 'crash', result: 'passed', lostWrites: null },
+    ]);
+    expect(readFileSync(join(faulty.cwd, 'out.xml'), 'utf8')).toContain('tests="2" failures="1"');
+    expect(faulty.leftovers()).toEqual([]);
+  });
+
+  test('leaves nothing behind after Ctrl-C', async () => {
+    const { cwd, env, leftovers } = project('interrupted', 'trap exit TERM');
+    const running = follow([...ordinalWords, 'check', '-f', cwd], env);
+    const waiting = { seconds: 100, show: running.output };
+    await until(
+      'the first scenario has ended',
+      () => running.output().includes('restart:'),
+      waiting,
+    );
+    running.child.kill('SIGINT');
+    await running.ended;
+    expect(running.child.exitCode, running.output()).toBe(130);
+    expect(leftovers()).toEqual([]);
+  });
+});
