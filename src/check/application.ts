@@ -175,7 +175,10 @@ export class Application {
   /** What `ordinal why` prints. */
   async explain(): Promise<string> {
     const explanations = await why(this.client, { clock: systemClock, withOthers: true });
-    return explanationText(explanations, systemClock.now()).trimEnd();
+    // The restarts of members that are ready again are those that the scenario has caused.
+    const isReady = whatIsNotReady(await this.read()).length === 0;
+    const shown = isReady ? explanations.map((one) => ({ ...one, members: [] })) : explanations;
+    return explanationText(shown, systemClock.now()).trimEnd();
   }
 }
 

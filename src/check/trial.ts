@@ -145,7 +145,8 @@ export class Trial {
   async inject(target: Target, fault: Breakage): Promise<void> {
     await breakTargets(this.client, [target], [fault]).catch((error: unknown) => {
       const isRefused = error instanceof OrdinalError && error.message.startsWith('cannot inject');
-      throw isRefused ? new Skipped(error.message) : error;
+      // Its advice is for users of `ordinal break`.
+      throw isRefused ? new Skipped(error.message.replace(/; use --.*/, '')) : error;
     });
   }
 }
