@@ -3,6 +3,7 @@ import { goDurationText } from '../api/meta/go-duration.ts';
 import { systemClock } from '../base/clock.ts';
 import { errorMessage } from '../base/errors.ts';
 import type { Clients } from './clients.ts';
+import { mainContainerOf } from './plan/application-state.ts';
 import { toSeconds, type ScenarioName, type ScenarioResult } from './plan/report.ts';
 import { idRanges, longestGap, type Gap, type Write } from './plan/writes.ts';
 import { crash } from './scenarios/crash.ts';
@@ -35,8 +36,10 @@ const STEPS: Readonly<Record<ScenarioName, Scenario>> = {
   restore: { run: backUpAndRestore, isOutage: true },
 };
 
-/** A member without a readiness probe may need this long to fail. */
-const FINAL_SETTLE_MS = 1500;
+/** How long the application must stay ready at the end. */
+const SETTLE_MS = 1000;
+/** A member without a readiness probe is ready at once, and may need this long to fail. */
+const UNPROBED_SETTLE_MS = 4000;
 
 export async function runScenario(setting: TrialSetting): Promise<ScenarioResult> {
   const { name, clients, options } = setting;
@@ -47,7 +50,9 @@ export async function runScenario(setting: TrialSetting): Promise<ScenarioResult
   let endMs: number | undefined;
   try {
     await STEPS[name].run(trial);
-    await trial.untilReady('the last fault', FINAL_SETTLE_MS);
+    const members = await trial.application.members();
+    const isProbed = members.every((pod) => mainContainerOf(pod)?.readinessProbe);
+    await trial.untilReady('the last fault', isProbed ? SETTLE_MS : UNPROBED_SETTLE_MS);
     if (clients) {
       await untilWritable(trial, clients);
       endMs = systemClock.now();
