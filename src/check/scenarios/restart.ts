@@ -75,7 +75,9 @@ async function judgeFiles(trial: Trial, members: readonly Pod[]): Promise<void> 
     if (judged.has(setKeyOf(pod))) continue;
     const files = await readFiles(trial, pod);
     if (!files) {
-      trial.notes.push('This cluster cannot list the files of a pod, so their place is unchecked.');
+      trial.notes.push(
+        'This cluster cannot list the files of a pod, so data outside the PVCs would not be found.',
+      );
       return;
     }
     const outside = dataOutsideClaims({

@@ -21,10 +21,14 @@ export async function backUpAndRestore(trial: Trial): Promise<void> {
   // Later writes would rightly be missing from the backup.
   await trial.setting.clients?.stop();
   trial.step('back up the cluster');
-  await backup(open, { ...work, to: place }).catch((error: unknown) => {
+  const { leftOut } = await backup(open, { ...work, to: place }).catch((error: unknown) => {
     signal.throwIfAborted();
     throw new Skipped(`the backup failed: ${errorMessage(error)}`);
   });
+  // That is a limit of the machine or of the backup, and not a fault of the application.
+  const [gap] = leftOut;
+  if (gap)
+    throw new Skipped(`the backup lacks ${gap.what}: ${gap.reason.replace(/ \(use --.*/, '')}`);
   trial.step('delete the application and its PVCs');
   await deleteApplication(trial);
   trial.step('restore the backup');
