@@ -67,6 +67,18 @@ export async function runCheck(
   };
 }
 
+/** The report of a check that ended before its first scenario. */
+export function emptyReport(error: unknown, options: CheckOptions): CheckReport {
+  const scenarios = options.scenarios.map((name) => notRun(name, errorMessage(error), options));
+  return {
+    sets: [],
+    hasWorkload: options.workload !== undefined,
+    scenarios,
+    notes: [],
+    seconds: 0,
+  };
+}
+
 function notRun(
   name: ScenarioResult['name'],
   cause: string,

@@ -62,6 +62,14 @@ describeWithPods('ordinal check', () => {
     expect(faulty.leftovers()).toEqual([]);
   });
 
+  test('an application that never becomes ready exits with 2, and passes nothing', async () => {
+    const words = ['-f', '.', '--only', 'crash', '--timeout', '1s', '--output', 'json'];
+    const { code, stdout, stderr } = await ordinal(['check', ...words], project('never', 'exit 3'));
+    expect(stderr).toContain('statefulset/db has 0 of 1 members ready');
+    expect(code).toBe(2);
+    expect(JSON.parse(stdout)).toMatchObject({ scenarios: [{ name: 'crash', result: 'skipped' }] });
+  });
+
   test('leaves nothing behind after Ctrl-C', async () => {
     const { cwd, env, leftovers } = project('interrupted', 'trap exit TERM');
     const running = follow([...ordinalWords, 'check', '-f', cwd], env);

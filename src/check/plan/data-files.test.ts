@@ -44,6 +44,13 @@ test('beside a PVC in use, only a file that looks like data or hides the PVC cou
   expect(outside(files)).toEqual(['/var/lib/app/data/1', '/pvc/inner/1']);
 });
 
+test('a log on the PVC does not excuse the files of a database elsewhere', () => {
+  const log = file('/pvc/server.log', { storage: 'claim' });
+  const files = [log, file('/tmp/dump.rdb'), file('/srv/notes')];
+  expect(outside(files)).toEqual(['/tmp/dump.rdb']);
+  expect(outside([...files, onClaim])).toEqual([]);
+});
+
 test('--not-data takes folders and patterns, and other characters literally', () => {
   const files = ['/srv/a/rows', '/srv/ab/rows', '/x/a.db', '/x/a+db'].map((path) => file(path));
   expect(outside(files, ['/srv/a/', '*.db'])).toEqual(['/srv/ab/rows', '/x/a+db']);

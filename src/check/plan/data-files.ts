@@ -30,12 +30,19 @@ export interface PodFiles {
 }
 
 export function dataOutsideClaims(pod: PodFiles): WrittenFile[] {
-  const hasDataOnClaims = pod.files.some(({ storage, size }) => storage === 'claim' && size > 0);
+  const onClaims = pod.files.filter(({ storage, size }) => storage === 'claim' && size > 0);
+  const hasDataOnClaims = onClaims.length > 0;
+  // A file that ends in .log may be a journal, but not that of a database which is elsewhere.
+  const hasOnlyLogsOnClaims = onClaims.every(
+    ({ path }) =>
+      [DISPOSABLE, NOT_DATA_FILE, HIDDEN_FILE].some((pattern) => pattern.test(path)) &&
+      !DATABASE_FILE.test(path),
+  );
   const excluded = pod.notData.map(patternOf);
   const isData = (file: WrittenFile) => {
     const { path, storage } = file;
     // Some databases keep their data in /tmp unless they are configured.
-    if (DATABASE_FILE.test(path) && !hasDataOnClaims) return !/cache/i.test(path);
+    if (DATABASE_FILE.test(path) && hasOnlyLogsOnClaims) return !/cache/i.test(path);
     if (!couldBeData(file, pod.startedMs)) return false;
     if (!hasDataOnClaims) return true;
     // An emptyDir beside a PVC that is in use was chosen to be temporary.

@@ -28,7 +28,7 @@ export function conclusionOf({ scenarios, sets, seconds, hasWorkload }: CheckRep
   const limit = hasWorkload
     ? ''
     : ' No data was written or compared; add --workload, or --write and --read.';
-  return `Checked ${sets.join(', ')} in ${Math.round(seconds)}s: ${counts}.${limit}`;
+  return `Checked ${sets.join(', ') || 'nothing'} in ${Math.round(seconds)}s: ${counts}.${limit}`;
 }
 
 export function failureText({ message, evidence, why, fix }: Failure): string {

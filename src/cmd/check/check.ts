@@ -7,7 +7,7 @@ import { exitCodeOf, type CheckReport, type ScenarioResult } from '../../check/p
 import { htmlReport } from '../../check/report/html.ts';
 import { junitReport } from '../../check/report/junit.ts';
 import { conclusionOf, detailsText, summaryRows } from '../../check/report/text.ts';
-import { runCheck } from '../../check/run-check.ts';
+import { emptyReport, runCheck } from '../../check/run-check.ts';
 import { throwAwayClusters } from '../../check/throw-away-clusters.ts';
 import { tiedFolder } from '../../host/lifecycle/tied-folder.ts';
 import { IS_LINUX } from '../../host/process/known-process.ts';
@@ -30,9 +30,8 @@ export async function check(command: Command): Promise<number> {
     if (file !== undefined) warn(`using the options in ${file}`);
     const flags = command.opts<CheckFlags>();
     const report = await run(command, flags, signal).finally(() => showProgress(''));
-    process.stdout.write(flags.output === 'json' ? jsonOf(report) : textOf(report));
-    if (flags.junit !== undefined) writeFileSync(flags.junit, junitReport(report));
-    if (flags.html !== undefined) writeFileSync(flags.html, htmlReport(report));
+    if (flags.output === 'text') process.stdout.write(textOf(report));
+    writeReports(report, flags);
     return exitCodeOf(report);
   } catch (error) {
     const lines = errorText(signal.aborted ? signal.reason : error).split('\n');
@@ -72,7 +71,21 @@ async function run(command: Command, flags: CheckFlags, signal: AbortSignal) {
       ordinalCommand('check', ...givenWords(command), '--only', name, '--keep'),
     onProgress: showProgress,
   };
-  return await runCheck(source, options, showResult).finally(() => folder.remove());
+  try {
+    return await runCheck(source, options, showResult);
+  } catch (error) {
+    // CI must not show the report of an earlier run.
+    if (!signal.aborted) writeReports(emptyReport(error, options), flags);
+    throw error;
+  } finally {
+    folder.remove();
+  }
+}
+
+function writeReports(report: CheckReport, { output, junit, html }: CheckFlags): void {
+  if (output === 'json') process.stdout.write(jsonOf(report));
+  if (junit !== undefined) writeFileSync(junit, junitReport(report));
+  if (html !== undefined) writeFileSync(html, htmlReport(report));
 }
 
 /** The flags of the command line. Those of the options file are read from it again. */
