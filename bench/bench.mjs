@@ -133,6 +133,7 @@ try {
   if (!other) runProgram('start.mjs', { words: ['--only-start', '--against', START_BASELINE] });
   runProgram('envtest.mjs');
   runProgram('checkpoint.mjs');
+  runProgram('check.mjs');
   runProgram('many-pods.mjs');
   runProgram('library.mjs');
   runProgram('sets.mjs', { words: against });

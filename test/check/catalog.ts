@@ -1,5 +1,6 @@
 // What `ordinal check` has to find, and what it has to pass. Each bug rebuilds the mechanism of
 // public reports in one of the charts in bugs/, where the value `bug` switches it on.
+import type { ScenarioName } from '../../src/check/plan/report.ts';
 
 export interface Application {
   /** A chart in bugs/, or a manifest in examples/. */
@@ -38,7 +39,7 @@ export interface Bug {
   readonly name: string;
   readonly application: keyof typeof APPLICATIONS;
   readonly reports: readonly string[];
-  readonly scenario: string;
+  readonly scenario: ScenarioName;
   readonly reason: string;
   /** What the failure has to show, so that a failure with another cause does not count. */
   readonly shows: RegExp;
@@ -49,7 +50,7 @@ export interface Bug {
   /** Chart values and a limit, for the broken and the corrected version alike. */
   readonly values?: Readonly<Record<string, string>>;
   readonly maxDowntimeSeconds?: number;
-  /** Its scenario needs only the API, so it is also compared with the real cluster. */
+  /** It needs only the API and no workload, so it is also compared with the real cluster. */
   readonly onRealCluster?: true;
 }
 
@@ -195,6 +196,7 @@ export const BUGS: readonly Bug[] = [
     scenario: 'scale',
     reason: 'not-ready',
     shows: /removed/,
+    onRealCluster: true,
   },
   {
     name: 'seeds-again',

@@ -1,26 +1,20 @@
 // Runs the command `ordinal check` as a user does, with images that are built on this machine.
-import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { CheckReport } from '../../src/check/plan/report.ts';
 import { runCommand } from '../e2e/kubectl.ts';
 import { ordinal } from '../e2e/server.ts';
 import { oncePerKey, outputOf } from '../scenarios/cluster.ts';
 import { APPLICATIONS, type Application, type Bug } from './catalog.ts';
+import { chartPath, type ChartVersion } from './chart-version.ts';
 
-export interface Report {
-  readonly scenarios: readonly {
-    readonly name: string;
-    readonly result: 'passed' | 'failed' | 'skipped';
-    readonly acknowledgedWrites?: number;
-    readonly failures: readonly { readonly reason: string }[];
-  }[];
-}
+export type Report = Pick<CheckReport, 'scenarios'>;
 
 const CHECK_TIMEOUT_MS = 1_800_000;
 const IMAGE_TIMEOUT_MS = 600_000;
 /** A broken version never recovers, so its test takes this long. */
-export const RECOVERY_SECONDS = 40;
+const RECOVERY_SECONDS = 30;
 
 const env = {
   XDG_DATA_HOME: join(tmpdir(), 'ordinal-check-tests'),
@@ -40,7 +34,7 @@ const loadImage = oncePerKey(async (name) => {
 
 function sourceArguments({ source }: Application): string[] {
   return 'chart' in source
-    ? ['--chart', pathOf(`bugs/${source.chart}`)]
+    ? ['--chart', chartPath(source.chart)]
     : ['-f', pathOf(`../../examples/${source.example}`)];
 }
 
@@ -50,27 +44,15 @@ export function applicationArguments(application: Application): string[] {
   return [...sourceArguments(application), '--workload', workload, ...client];
 }
 
-/** `scratch` is a folder for the earlier version of the chart. */
-export function bugArguments(bug: Bug, version: 'broken' | 'corrected', scratch: string): string[] {
+export function bugArguments(bug: Bug, { set, previous }: ChartVersion): string[] {
   const application: Application = APPLICATIONS[bug.application];
-  const values = { ...bug.values, ...(version === 'broken' && { bug: bug.name }) };
   return [
     ...(bug.needsWorkload ? applicationArguments(application) : sourceArguments(application)),
-    ...Object.entries(values).flatMap(([key, value]) => ['--set', `${key}=${value}`]),
-    ...(bug.fromPrevious ? ['--previous', earlierChart(bug.application, scratch)] : []),
+    ...set.flatMap((setting) => ['--set', setting]),
+    ...(previous ? ['--previous', previous] : []),
     ...(bug.maxDowntimeSeconds ? ['--max-downtime', `${bug.maxDowntimeSeconds}s`] : []),
-    '--only',
-    bug.scenario,
+    ...['--only', bug.scenario, '--timeout', `${RECOVERY_SECONDS}s`],
   ];
-}
-
-/** Copies a chart, and changes nothing but its version. */
-function earlierChart(name: string, scratch: string): string {
-  const copy = mkdtempSync(join(scratch, 'chart-'));
-  cpSync(pathOf(`bugs/${name}`), copy, { recursive: true });
-  const file = join(copy, 'Chart.yaml');
-  writeFileSync(file, readFileSync(file, 'utf8').replace(/^version: .*/m, 'version: 1.0.0'));
-  return copy;
 }
 
 /** Throws if the check could not be made, or if its exit code contradicts its report. */

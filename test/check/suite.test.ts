@@ -3,16 +3,18 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { SCENARIO_NAMES } from '../../src/check/plan/report.ts';
 import { APPLICATIONS, type Bug } from './catalog.ts';
+import { chartVersion } from './chart-version.ts';
 import { applicationArguments, bugArguments, checkOnEmbeddedCluster } from './embedded-check.ts';
-import { RECOVERY_SECONDS, type Report } from './embedded-check.ts';
+import type { Report } from './embedded-check.ts';
+import { checkOnRealCluster } from './real-check.ts';
 import { selectApplications, selectBugs, type Selection } from './selection.ts';
 
 const options = JSON.parse(process.env['CHECK_OPTIONS'] ?? '') as Selection & {
   runs: number;
   reports?: string;
 };
-const SCENARIO_COUNT = 10;
 
 const scratch = mkdtempSync(join(tmpdir(), 'ordinal-check-charts-'));
 afterAll(() => rmSync(scratch, { recursive: true }));
@@ -27,8 +29,11 @@ function save(name: string, report: Report): Report {
 
 async function checkBug(bug: Bug, version: 'broken' | 'corrected') {
   const { images } = APPLICATIONS[bug.application];
-  const args = [...bugArguments(bug, version, scratch), '--timeout', `${RECOVERY_SECONDS}s`];
-  const report = save(`${bug.name}-${version}`, await checkOnEmbeddedCluster(images, args));
+  const chart = chartVersion(bug, version, scratch);
+  const report = options.realCluster
+    ? await checkOnRealCluster(options.realCluster, bug, chart)
+    : await checkOnEmbeddedCluster(images, bugArguments(bug, chart));
+  save(`${bug.name}-${version}`, report);
   return report.scenarios.find(({ name }) => name === bug.scenario);
 }
 
@@ -55,7 +60,7 @@ for (const application of selectApplications(options)) {
       const args = applicationArguments(application);
       const report = await checkOnEmbeddedCluster(application.images, args);
       const { scenarios } = save(`${application.name}-${run}`, report);
-      expect(scenarios).toHaveLength(SCENARIO_COUNT);
+      expect(scenarios.map(({ name }) => name)).toEqual(SCENARIO_NAMES);
       expect(scenarios.filter(({ result }) => result !== 'passed')).toEqual([]);
       expect(scenarios.filter(({ acknowledgedWrites }) => !acknowledgedWrites)).toEqual([]);
     });
