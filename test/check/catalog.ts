@@ -136,7 +136,7 @@ export const BUGS: readonly Bug[] = [
     reports: [issue('bitnami/charts', 8056)],
     scenario: 'stop-all',
     reason: 'not-ready',
-    shows: /OrderedReady/,
+    shows: /db-0 must be ready first/,
     onRealCluster: true,
   },
   {
