@@ -16,6 +16,7 @@ import { POLL_MS, type Application } from './application.ts';
 import type { CheckOptions } from './check-options.ts';
 import type { Clients } from './clients.ts';
 import { isServing, mainContainerOf } from './plan/application-state.ts';
+import { logEvidence } from './plan/log-evidence.ts';
 import type { Failure, Finding, MemberState, ScenarioName, Timeline } from './plan/report.ts';
 import { usualFix } from './plan/usual-fixes.ts';
 
@@ -25,7 +26,7 @@ export class Stopped extends Error {}
 export class Skipped extends Error {}
 
 const STEP_SETTLE_MS = 400;
-const EVIDENCE_LOG_LINES = 5;
+const SEARCHED_LOG_LINES = 200;
 
 export interface TrialSetting {
   readonly name: ScenarioName;
@@ -106,14 +107,13 @@ export class Trial {
     await this.stop({ reason: 'not-ready', message, evidence: [...waits, ...(await this.#log())] });
   }
 
-  /** The end of the log of the first member that is not ready. */
+  /** Lines from the log of the first member that is not ready. */
   async #log(): Promise<string[]> {
     const pod = (await this.application.members()).find((member) => !isServing(member));
     const container = pod && mainContainerOf(pod)?.name;
     if (!pod || !container) return [];
-    const log = await readLog(this.client, { pod, container, previous: false });
-    const lines = log.split('\n').filter(Boolean).slice(-EVIDENCE_LOG_LINES);
-    return lines.map((line) => `log of ${nameOf(pod)}: ${line.slice(0, 300)}`);
+    const log = await readLog(this.client, { pod, container, previous: false }, SEARCHED_LOG_LINES);
+    return logEvidence(log).map((line) => `log of ${nameOf(pod)}: ${line.slice(0, 300)}`);
   }
 
   /** Returns whether the condition became true in time. */

@@ -10,7 +10,7 @@ import { logKey } from './plan/facts.ts';
 const LOGS_MAX = 20;
 /** A node that is lost does not answer. */
 const TIMEOUT_MS = 5000;
-const LINES = '20';
+const LINES = 20;
 
 interface Crash {
   readonly pod: Pod;
@@ -62,9 +62,10 @@ function isCrashed({ state, lastState, restartCount }: ContainerStatus): boolean
 export async function readLog(
   client: Client,
   { pod, container, previous }: Crash,
+  lines = LINES,
 ): Promise<string> {
   const path = `/api/v1/namespaces/${namespaceOf(pod)}/pods/${nameOf(pod)}/log`;
-  const query = { container, tailLines: LINES, ...(previous ? { previous: 'true' } : {}) };
+  const query = { container, tailLines: String(lines), ...(previous ? { previous: 'true' } : {}) };
   try {
     const signal = AbortSignal.timeout(TIMEOUT_MS);
     const text = await client.transport.request({ method: 'GET', path, query, signal });

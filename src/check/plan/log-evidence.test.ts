@@ -1,0 +1,13 @@
+import { expect, test } from 'vitest';
+import { logEvidence } from './log-evidence.ts';
+
+test('the evidence has the error that the lines of a shutdown follow', () => {
+  const error = '12:00:01 E | etcdserver: the member has been permanently removed from the cluster';
+  const shutdown = Array.from({ length: 30 }, (_, peer) => `12:00:02 I | stopped peer ${peer}`);
+  const log = ['12:00:00 I | starting', error, ...shutdown, ''].join('\n');
+  expect(logEvidence(log)).toEqual([error, ...shutdown.slice(-4)]);
+});
+
+test('a short log is shown once', () => {
+  expect(logEvidence('starting\nFATAL: no space\n')).toEqual(['starting', 'FATAL: no space']);
+});

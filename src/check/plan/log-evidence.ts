@@ -1,0 +1,13 @@
+// Selects the lines of a member's log that a failure shows as evidence.
+
+const LAST_LINES = 4;
+const ERROR_LINES = 3;
+/** A level in words, or the single letter of MongoDB and etcd. */
+const ERROR = /\b(error|fatal|panic|exception)\b|"s":"[EF]"| [EC] \| /i;
+
+/** The last lines, and the last errors before them: a server logs much while it shuts down. */
+export function logEvidence(log: string): string[] {
+  const lines = log.split('\n').filter(Boolean);
+  const errors = lines.slice(0, -LAST_LINES).filter((line) => ERROR.test(line));
+  return [...errors.slice(-ERROR_LINES), ...lines.slice(-LAST_LINES)];
+}
