@@ -12,7 +12,7 @@ import { poll } from '../client/until-seen.ts';
 import { POLL_MS, type Application } from './application.ts';
 import type { CheckOptions } from './check-options.ts';
 import { allMembers, mainContainerOf, membersOf } from './plan/application-state.ts';
-import { CLIENT_LABELS, clientPod, staleNames } from './plan/client-pod.ts';
+import { CLIENT_LABELS, clientPod, hostsOf, staleNames } from './plan/client-pod.ts';
 import { builtInWorkload, isServerOf, type Workload } from './plan/workloads.ts';
 import { missingWrites, parseWrite, type Write } from './plan/writes.ts';
 
@@ -195,9 +195,8 @@ export class Clients {
     if (!found || !workload) throw new Error('there is no member on which to base a client');
     if (typeof workload !== 'string') return { ...found, workload };
     const peers = state.sets.map((set) => membersOf(set, state));
-    const hosts = (peers.find((members) => members.includes(found.member)) ?? []).map(
-      (pod) => `${nameOf(pod)}.${pod.spec?.subdomain}.${namespaceOf(pod)}.svc.cluster.local`,
-    );
+    const members = peers.find((one) => one.includes(found.member)) ?? [];
+    const hosts = hostsOf(members, await this.#application.list(services));
     return { ...found, workload: builtInWorkload(workload, { hosts, container: found.container }) };
   }
 

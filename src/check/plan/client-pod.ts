@@ -20,8 +20,9 @@ command -v timeout >/dev/null && limit='timeout -s KILL 30'
 while :; do
   ID=$((ID + 1))
   (
-    if said=$(ID=$ID $limit sh -c "$write" 2>&1 </dev/null); then echo "ok $ID"; exit; fi
+    said=$(ID=$ID $limit sh -c "$write" 2>&1 </dev/null)
     code=$?
+    if [ $code = 0 ]; then echo "ok $ID"; exit; fi
     set -f; set -- $said
     printf 'failed %s exit code %s %.300s\\n' "$ID" "$code" "$*"
     exit 1
@@ -97,6 +98,28 @@ export function clientPod(plan: ClientPlan): Pod {
 const isConfiguration = ({ secret, configMap, projected, downwardAPI }: Volume) =>
   (secret ?? configMap ?? projected ?? downwardAPI) !== undefined;
 
+const selects = ({ metadata, spec }: Service, member: Pod) =>
+  metadata.namespace === namespaceOf(member) &&
+  spec?.selector !== undefined &&
+  matches(selectorFromMap(spec.selector), member.metadata.labels);
+
+/**
+ * How a client reaches the members of one set: by their own names if it has a headless Service,
+ * otherwise through the Services that select them, and by IP address as the last resort.
+ */
+export function hostsOf(members: readonly Pod[], services: readonly Service[]): string[] {
+  const domainOf = (service: Service) =>
+    `${nameOf(service)}.${namespaceOf(service)}.svc.cluster.local`;
+  const selecting = services.filter((service) => members.some((pod) => selects(service, pod)));
+  const headless = selecting.find(
+    (service) =>
+      service.spec?.clusterIP === 'None' && nameOf(service) === members[0]?.spec?.subdomain,
+  );
+  if (headless) return members.map((pod) => `${nameOf(pod)}.${domainOf(headless)}`);
+  if (selecting.length > 0) return selecting.map(domainOf);
+  return members.flatMap(({ status }) => status?.podIP ?? []);
+}
+
 /**
  * The names that a client on `node` still resolves when that node is cut off: those of all members,
  * and those of Services that had a member on the node. Its view is stale, as kube-proxy's would be.
@@ -109,13 +132,7 @@ export function staleNames(
   return members.flatMap((member) => {
     const { subdomain, nodeName } = member.spec ?? {};
     const namespace = namespaceOf(member);
-    const selecting = services.filter(
-      ({ metadata, spec }) =>
-        nodeName === node &&
-        metadata.namespace === namespace &&
-        spec?.selector !== undefined &&
-        matches(selectorFromMap(spec.selector), member.metadata.labels),
-    );
+    const selecting = services.filter((service) => nodeName === node && selects(service, member));
     const own = subdomain ? [`${nameOf(member)}.${subdomain}`] : [];
     const suffixes = ['', `.${namespace}`, `.${namespace}.svc`, `.${namespace}.svc.cluster.local`];
     const hostnames = [...own, ...selecting.map(nameOf)].flatMap((name) =>
