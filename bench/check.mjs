@@ -1,5 +1,5 @@
 // `ordinal check` with all scenarios on three members, against the time that real Kubernetes needs
-// to install the same chart and restart it once. It needs what test/real/cluster.sh needs, and helm.
+// to install the same chart and restart it once. It needs helm and test/real/cluster.sh.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
