@@ -89,7 +89,7 @@ export class Trial {
 
   async fail(finding: Finding): Promise<void> {
     const why = await this.application.explain().catch(errorMessage);
-    this.failures.push({ ...finding, why, fix: usualFix(this.setting.name, finding.reason) });
+    this.failures.push({ ...finding, why, fix: usualFix(this.setting.name, finding.reason, why) });
   }
 
   /** Records the failure, and ends the scenario. */

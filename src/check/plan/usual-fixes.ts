@@ -54,6 +54,8 @@ const BY_SCENARIO: Partial<Record<`${ScenarioName} ${FailureReason}`, string>> =
     'An init container, Job or operator has probably initialized the restored volume again. Skip that when the volume already has data, and keep all data on PVCs.',
 };
 
-export function usualFix(scenario: ScenarioName, reason: FailureReason): string {
+export function usualFix(scenario: ScenarioName, reason: FailureReason, why: string): string {
+  // Any second start shows this cause, whatever the fault was.
+  if (reason === 'not-ready' && why.includes('fsGroupChangePolicy')) return BY_REASON[reason];
   return BY_SCENARIO[`${scenario} ${reason}`] ?? BY_REASON[reason];
 }
