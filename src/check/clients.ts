@@ -41,6 +41,8 @@ export class Clients {
   readonly #options: CheckOptions;
   readonly #all: RunningClient[] = [];
   #current: RunningClient | undefined;
+  /** The beginning of what the read command has printed last. */
+  lastOutput = '';
 
   constructor(application: Application, options: CheckOptions) {
     this.#application = application;
@@ -105,6 +107,7 @@ export class Clients {
     const look = async (): Promise<ReadBack> => {
       const answer = await this.#read();
       if ('error' in answer) return best ? { missing: best } : answer;
+      this.lastOutput = answer.output.slice(0, 100);
       const missing = missingWrites(writes, answer.output);
       if (!best || missing.length < best.length) {
         best = missing;

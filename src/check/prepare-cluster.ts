@@ -179,7 +179,10 @@ export class Preparer {
     const answer = await clients.readBack(timeoutMs);
     if ('error' in answer) throw refuse(`the read command failed: ${answer.error}`);
     const [missing] = answer.missing;
-    if (missing) throw refuse(`the read command did not print the acknowledged ID ${missing.id}`);
+    if (missing)
+      throw refuse(
+        `the read command did not print the acknowledged ID ${missing.id}; it printed ${JSON.stringify(clients.lastOutput)}`,
+      );
     return clients;
   }
 }

@@ -6,8 +6,8 @@ const file = (path: string, more: Partial<WrittenFile> = {}): WrittenFile => {
   return { path, size: 10, mode: 0o644, modifiedMs: 2000, storage: 'container', ...more };
 };
 const onClaim = file('/pvc/rows', { storage: 'claim' });
-const outside = (files: WrittenFile[], notData: string[] = []) =>
-  dataOutsideClaims({ files, startedMs: 1000, claimPaths: ['/pvc'], notData }).map(
+const outside = (files: WrittenFile[], notData: string[] = [], settings: string[] = []) =>
+  dataOutsideClaims({ files, startedMs: 1000, claimPaths: ['/pvc'], notData, settings }).map(
     ({ path }) => path,
   );
 
@@ -49,6 +49,12 @@ test('a log on the PVC does not excuse the files of a database elsewhere', () =>
   const files = [log, file('/tmp/dump.rdb'), file('/srv/notes')];
   expect(outside(files)).toEqual(['/tmp/dump.rdb']);
   expect(outside([...files, onClaim])).toEqual([]);
+});
+
+test('an empty PVC that the application is told to use is no evidence', () => {
+  const files = [file('/var/lib/app/instance-id')];
+  expect(outside(files, [], ['server --dir=/pvc/db'])).toEqual([]);
+  expect(outside(files, [], ['server --dir=/pvc2'])).toHaveLength(1);
 });
 
 test('--not-data takes folders and patterns, and other characters literally', () => {

@@ -25,13 +25,19 @@ export interface PodFiles {
   readonly startedMs: number;
   /** The mount paths of PVCs. */
   readonly claimPaths: readonly string[];
+  /** The commands, arguments and environment values of its containers. */
+  readonly settings: readonly string[];
   /** Patterns in which `*` matches any text. A folder stands for everything below it. */
   readonly notData: readonly string[];
 }
 
 export function dataOutsideClaims(pod: PodFiles): WrittenFile[] {
   const onClaims = pod.files.filter(({ storage, size }) => storage === 'claim' && size > 0);
-  const hasDataOnClaims = onClaims.length > 0;
+  // An application that is told to use a PVC may simply have written nothing yet.
+  const words = pod.settings.flatMap((text) => text.split(/[\s=;'"]+/));
+  const usesClaims =
+    onClaims.length > 0 ||
+    pod.claimPaths.some((mount) => words.some((word) => `${word}/`.startsWith(`${mount}/`)));
   // A file that ends in .log may be a journal, but not that of a database which is elsewhere.
   const hasOnlyLogsOnClaims = onClaims.every(
     ({ path }) =>
@@ -44,7 +50,7 @@ export function dataOutsideClaims(pod: PodFiles): WrittenFile[] {
     // Some databases keep their data in /tmp unless they are configured.
     if (DATABASE_FILE.test(path) && hasOnlyLogsOnClaims) return !/cache/i.test(path);
     if (!couldBeData(file, pod.startedMs)) return false;
-    if (!hasDataOnClaims) return true;
+    if (!usesClaims) return true;
     // An emptyDir beside a PVC that is in use was chosen to be temporary.
     if (storage === 'emptyDir') return false;
     const hidesClaim = pod.claimPaths.some((mount) => path.startsWith(`${mount}/`));

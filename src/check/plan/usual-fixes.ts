@@ -21,7 +21,7 @@ const BY_REASON: Readonly<Record<FailureReason, string>> = {
   'read-fails':
     'The members accept writes, but the stored data cannot be read. Check their logs for damaged files.',
   downtime:
-    'Hand over leadership before a member stops, for example in a preStop hook, and shorten the time that the members need to detect a failure.',
+    'A single replica is down whenever it restarts. With several, hand over leadership before a member stops, for example in a preStop hook, and shorten the time that the members need to detect a failure.',
   'cannot-expand': 'Use a StorageClass with allowVolumeExpansion: true.',
   'restore-failed':
     'All objects of the application must be accepted when they are created again. See the evidence for the one that was rejected.',

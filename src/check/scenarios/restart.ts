@@ -84,10 +84,12 @@ async function judgeFiles(trial: Trial, members: readonly Pod[]): Promise<void> 
       files,
       startedMs: startedMsOf(pod),
       claimPaths: claimPathsOf(pod),
+      settings: settingsOf(pod),
       notData: trial.setting.options.notData ?? [],
     }).sort((left, right) => right.size - left.size);
     if (outside.length === 0) continue;
     judged.add(setKeyOf(pod));
+    const stored = files.filter(({ storage }) => storage === 'claim').length;
     const more = outside.length - FILES_SHOWN;
     const claims = claimPathsOf(pod).join(', ');
     await trial.fail({
@@ -101,7 +103,9 @@ async function judgeFiles(trial: Trial, members: readonly Pod[]): Promise<void> 
               `${file.path} (${formatBytes(file.size)}) is on ${STORAGE_NAMES[file.storage]}`,
           ),
         ...(more > 0 ? [`${more} more files are not shown`] : []),
-        claims === '' ? 'the pod mounts no PVC' : `its PVCs are mounted at ${claims}`,
+        claims === ''
+          ? 'the pod mounts no PVC'
+          : `its PVCs are mounted at ${claims}, and have ${stored} files`,
       ],
     });
   }
@@ -114,6 +118,14 @@ async function readFiles(trial: Trial, pod: Pod): Promise<WrittenFile[] | undefi
   if (!containers) return undefined;
   const files = containers.flatMap((container) => container.files);
   return [...new Map(files.map((file) => [file.path, file])).values()];
+}
+
+function settingsOf({ spec }: Pod): string[] {
+  return (spec?.containers ?? []).flatMap(({ command = [], args = [], env = [] }) => [
+    ...command,
+    ...args,
+    ...env.flatMap(({ value }) => value ?? []),
+  ]);
 }
 
 function startedMsOf(pod: Pod): number {

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { goDurationText } from '../../api/meta/go-duration.ts';
 import { terminalLine } from '../../base/terminal-text.ts';
-import { exitCodeOf, type CheckReport, type ScenarioResult } from '../../check/plan/report.ts';
+import { exitCodeOf, type CheckReport } from '../../check/plan/report.ts';
 import { htmlReport } from '../../check/report/html.ts';
 import { junitReport } from '../../check/report/junit.ts';
 import { conclusionOf, detailsText, summaryRows } from '../../check/report/text.ts';
@@ -16,9 +16,9 @@ import { errorText } from '../command-line.ts';
 import { textTable } from '../text-table.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { applyOptionsFile } from './options-file.ts';
+import { showProgress, showResult } from './progress.ts';
 import { readInput, type CheckFlags } from './read-input.ts';
 
-const CLEAR_LINE = '\r\u001b[K';
 const NOT_IN_RERUN = ['only', 'skip', 'keep', 'output', 'junit', 'html'];
 const DURATIONS = ['max-downtime', 'timeout', 'outage'];
 
@@ -99,19 +99,6 @@ function givenWords(command: Command): string[] {
     if (DURATIONS.includes(name)) return [flag, goDurationText(Number(value))];
     return [value].flat().flatMap((one) => [flag, String(one)]);
   });
-}
-
-function showProgress(text: string): void {
-  if (!process.stderr.isTTY) return;
-  // A line that wraps could not be cleared.
-  process.stderr.write(
-    CLEAR_LINE + terminalLine(text).slice(0, (process.stderr.columns || 80) - 1),
-  );
-}
-
-function showResult({ name, result, seconds }: ScenarioResult): void {
-  showProgress('');
-  process.stderr.write(`${name}: ${result} (${seconds}s)\n`);
 }
 
 function textOf(report: CheckReport): string {

@@ -66,6 +66,11 @@ export async function readInput(flags: CheckFlags, tools: Tools): Promise<Input>
   if (scenarios.length === 0) throw refuse('--only and --skip leave no scenario to run');
   const workload = workloadOf(flags);
   for (const file of [flags.junit, flags.html]) if (file !== undefined) assertWritable(file);
+  const chartFolder = filename?.find(isChartFolder);
+  if (chartFolder)
+    throw refuse(`${chartFolder} belongs to a Helm chart; use --chart instead of -f`);
+  const missing = flags.values?.find((file) => !file.includes('://') && !existsSync(file));
+  if (missing) throw refuse(`the values file ${missing} does not exist`);
   if (chart && previous?.match(/^[./]/) && !existsSync(previous)) {
     throw refuse(`the chart ${previous} does not exist`);
   }
@@ -77,6 +82,10 @@ export async function readInput(flags: CheckFlags, tools: Tools): Promise<Input>
     scenarios,
     workload,
   };
+}
+
+function isChartFolder(path: string): boolean {
+  return existsSync(join(basename(path) === 'templates' ? dirname(path) : path, 'Chart.yaml'));
 }
 
 function workloadOf({ workload, write, read, maxDowntime, clientImage }: CheckFlags) {

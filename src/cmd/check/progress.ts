@@ -1,0 +1,27 @@
+// Shows on standard error what `ordinal check` is doing.
+import { terminalLine } from '../../base/terminal-text.ts';
+import type { ScenarioResult } from '../../check/plan/report.ts';
+
+const CLEAR_LINE = '\r\u001b[K';
+/** A log gets a line only for a step that takes so long that it could be taken for a hang. */
+const SLOW_STEP_MS = 30_000;
+
+let reminder: NodeJS.Timeout | undefined;
+
+/** An empty text clears the line. */
+export function showProgress(text: string): void {
+  const { stderr } = process;
+  const line = terminalLine(text);
+  clearTimeout(reminder);
+  // A line that wraps could not be cleared.
+  if (stderr.isTTY) stderr.write(CLEAR_LINE + line.slice(0, (stderr.columns || 80) - 1));
+  else if (line)
+    reminder = setTimeout(() => stderr.write(`${line} (still waiting)\n`), SLOW_STEP_MS);
+}
+
+/** With the cause of a failure, so that it is known even if the check is interrupted later. */
+export function showResult({ name, result, seconds, failures }: ScenarioResult): void {
+  showProgress('');
+  const causes = failures.map(({ message }) => ` ${terminalLine(message)}`).join('');
+  process.stderr.write(`${name}: ${result} (${seconds}s)${causes}\n`);
+}
