@@ -65,7 +65,11 @@ export class Trial {
   }
 
   watchMembers(): Promise<WatchStream> {
-    return this.client.resource(pods).watch({}, { event: (event) => this.#see(event), end() {} });
+    // Without a version, Kubernetes waits for its cache to catch up, which can end the watch.
+    const selection = { resourceVersion: '0' };
+    return this.client
+      .resource(pods)
+      .watch(selection, { event: (event) => this.#see(event), end() {} });
   }
 
   #see({ type, object }: WatchEvent): void {

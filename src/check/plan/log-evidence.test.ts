@@ -11,3 +11,10 @@ test('the evidence has the error that the lines of a shutdown follow', () => {
 test('a short log is shown once', () => {
   expect(logEvidence('starting\nFATAL: no space\n')).toEqual(['starting', 'FATAL: no space']);
 });
+
+test('an error that repeats does not displace an earlier one', () => {
+  const repeated = Array.from({ length: 9 }, (_, second) => `12:00:0${second} error: cancelled`);
+  const last = ['a', 'b', 'c', 'd'];
+  const log = ['FATAL: removed', ...repeated, ...last].join('\n');
+  expect(logEvidence(log)).toEqual(['FATAL: removed', '12:00:08 error: cancelled', ...last]);
+});

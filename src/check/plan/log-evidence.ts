@@ -1,7 +1,7 @@
 // Selects the lines of a member's log that a failure shows as evidence.
 
 const LAST_LINES = 4;
-const ERROR_LINES = 3;
+const ERROR_LINES = 4;
 /** A level in words, or the single letter of MongoDB and etcd. */
 const ERROR = /\b(error|fatal|panic|exception)\b|"s":"[EF]"| [EC] \| /i;
 
@@ -9,5 +9,7 @@ const ERROR = /\b(error|fatal|panic|exception)\b|"s":"[EF]"| [EC] \| /i;
 export function logEvidence(log: string): string[] {
   const lines = log.split('\n').filter(Boolean);
   const errors = lines.slice(0, -LAST_LINES).filter((line) => ERROR.test(line));
-  return [...errors.slice(-ERROR_LINES), ...lines.slice(-LAST_LINES)];
+  // Repetitions of one error differ only in their times and numbers.
+  const distinct = new Map(errors.map((line) => [line.replaceAll(/\d+/g, ''), line]));
+  return [...[...distinct.values()].slice(-ERROR_LINES), ...lines.slice(-LAST_LINES)];
 }

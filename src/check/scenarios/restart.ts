@@ -50,8 +50,9 @@ export async function stopPod(trial: Trial, pod: Pod): Promise<string[]> {
   }
   // A grace period of 0 asks for SIGKILL.
   if (!wasLate || graceMs === 0) return [];
-  const { containerStatuses = [] } = trial.lastSeen.get(uidOf(pod))?.status ?? {};
-  return containerStatuses
+  const last = trial.lastSeen.get(uidOf(pod));
+  if (!last) throw new Error(`the watch of pods did not report how ${nameOf(pod)} ended`);
+  return (last.status?.containerStatuses ?? [])
     .filter(({ state }) => state?.terminated?.exitCode === KILLED)
     .map(({ name }) => name);
 }
