@@ -116,7 +116,13 @@ export class Trial {
     const pod = (await this.application.members()).find((member) => !isServing(member));
     const container = pod && mainContainerOf(pod)?.name;
     if (!pod || !container) return [];
-    const log = await readLog(this.client, { pod, container, previous: false }, SEARCHED_LOG_LINES);
+    // A container in a crash loop may have only just started again.
+    const isRunningAgain = pod.status?.containerStatuses?.some(
+      ({ name, state, restartCount }) => name === container && state?.running && restartCount > 0,
+    );
+    const read = (previous: boolean) =>
+      readLog(this.client, { pod, container, previous }, SEARCHED_LOG_LINES);
+    const log = `${isRunningAgain ? await read(true) : ''}\n${await read(false)}`;
     return logEvidence(log).map((line) => `log of ${nameOf(pod)}: ${line.slice(0, 300)}`);
   }
 

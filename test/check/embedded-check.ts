@@ -51,7 +51,8 @@ export function bugArguments(bug: Bug, { set, previous }: ChartVersion): string[
     ...set.flatMap((setting) => ['--set', setting]),
     ...(previous ? ['--previous', previous] : []),
     ...(bug.maxDowntimeSeconds ? ['--max-downtime', `${bug.maxDowntimeSeconds}s`] : []),
-    ...['--only', bug.scenario, '--timeout', `${RECOVERY_SECONDS}s`],
+    `--only=${bug.scenario}`,
+    `--timeout=${RECOVERY_SECONDS}s`,
   ];
 }
 
