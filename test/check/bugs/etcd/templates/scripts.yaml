@@ -13,9 +13,10 @@ data:
       id=$(echo "$members" | grep -F "$(url $ordinal 2380)" | cut -d, -f1)
     }
     leave() { find_own_id && { [ -z "$id" ] || ask member remove "$id"; }; }
+    # An addition that timed out may have succeeded. The cluster then needs this member to be healthy.
     join() {
-      ask endpoint health && find_own_id &&
-        { [ -n "$id" ] || ask member add "$POD_NAME" --peer-urls "$(url $ordinal 2380)"; }
+      find_own_id || return
+      [ -n "$id" ] || { ask endpoint health && ask member add "$POD_NAME" --peer-urls "$(url $ordinal 2380)"; }
     }
   start.sh: |
     . /scripts/members.sh
