@@ -28,6 +28,7 @@ const entryPoints = [
   'demo/pod/sql.mjs',
   'operators/index.ts',
   'scripts/build.mjs',
+  'scripts/check-screenshot.mjs',
   'scripts/complete-lockfile.mjs',
   'scripts/generate-fact-tables.mjs',
   'scripts/generate-type-model.mjs',

@@ -41,7 +41,7 @@ export function MemberPanel({ view, member }: { view: WorkloadView; member: Memb
           <b>{node}</b>
           {breaker(nodeRef, 'cut', 'Cut off')}
           {!isNodeBroken && breaker(nodeRef, 'stop', 'Turn off')}
-          {!isNodeBroken && breaker(nodeRef, 'power-loss', 'Cut power')}
+          {!isNodeBroken && breaker(nodeRef, 'power-loss', 'Power loss')}
         </div>
       )}
       {waits
