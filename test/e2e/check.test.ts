@@ -73,7 +73,7 @@ describeWithPods('ordinal check', () => {
   test('leaves nothing behind after Ctrl-C', async () => {
     const { cwd, env, leftovers } = project('interrupted', 'trap exit TERM');
     const running = follow([...ordinalWords, 'check', '-f', cwd], env);
-    const waiting = { seconds: 100, show: running.output };
+    const waiting = { seconds: 100, show: () => running.output() };
     await until(
       'the first scenario has ended',
       () => running.output().includes('restart:'),
