@@ -128,6 +128,8 @@ describeWithPods('a cloud disk', () => {
   test('SS-876: follows its pod to another node, once the first node has released it', async () => {
     await server.apply(writer('b', 'ordinal-1'));
     await waitsForDisk('b');
+    // The event can come before the kubelet's first status.
+    await server.untilField('pod b', '{..waiting.reason}', { is: 'ContainerCreating' });
     expect((await run('why', 'pod/b')).text).toMatch(/Multi-Attach[^]*get volumeattachments/);
     await server.kubectl('delete', 'pod', 'a');
     await runs('b');
