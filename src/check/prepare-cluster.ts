@@ -99,7 +99,7 @@ export class Preparer {
       if (failure !== undefined) {
         throw new OrdinalError('ORD_CHECK_INSTALL', `--setup failed: ${failure}`);
       }
-      await this.#untilStarted(everything, 'what --setup has installed');
+      await this.#untilStarted(everything, { needsSets: false });
     }
     const application = await everything.next();
     options.onProgress?.('installing the application');
@@ -108,14 +108,17 @@ export class Preparer {
     if (refusal !== undefined) {
       throw new OrdinalError('ORD_CHECK_INSTALL', `cannot install the application: ${refusal}`);
     }
-    await this.#untilStarted(application, 'the application');
+    await this.#untilStarted(application, { needsSets: true });
     this.#firstStartMs ||= steadyMs(systemClock) - startMs;
     return application;
   }
 
-  async #untilStarted(application: Application, what: string): Promise<void> {
+  async #untilStarted(
+    application: Application,
+    { needsSets }: { needsSets: boolean },
+  ): Promise<void> {
     const { timeoutMs } = this.#options;
-    const needsSets = what === 'the application';
+    const what = needsSets ? 'the application' : 'what --setup has installed';
     const waits = await withStorage(application.cluster, () =>
       application.untilReady({
         timeoutMs: timeoutMs ?? FIRST_START_MS,

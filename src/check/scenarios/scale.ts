@@ -1,6 +1,7 @@
 // The scenario `scale` removes one member of each set, and adds it again.
 import { StatusError } from '../../api/meta/status-error.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
+import { GRACE_MS_MAX } from '../application.ts';
 import { labelOf, membersOf, replicasOf, whatIsNotReady } from '../plan/application-state.ts';
 import { Skipped, type Trial } from '../trial.ts';
 import { patchSet } from './upgrade.ts';
@@ -37,8 +38,8 @@ async function scaleSet(trial: Trial, set: AnySet): Promise<string | undefined> 
     throw error;
   }
   const read = () => trial.application.read();
-  const graceMs =
-    1000 * Math.min(set.spec?.template.spec?.terminationGracePeriodSeconds ?? 30, 300);
+  const graceSeconds = set.spec?.template.spec?.terminationGracePeriodSeconds ?? 30;
+  const graceMs = Math.min(1000 * graceSeconds, GRACE_MS_MAX);
   const isSmaller = async () => membersOf(set, await read()).length < replicas;
   const hasShrunk = await trial.until(isSmaller, trial.setting.timeoutMs + graceMs);
   await trial.until(async () => whatIsNotReady(await read()).length === 0, SMALLER_MS_MAX);

@@ -52,8 +52,10 @@ export function patchSet(trial: Trial, set: AnySet, spec: object): Promise<unkno
 async function restartSet(trial: Trial, set: AnySet): Promise<void> {
   trial.step(`restart ${labelOf(set)}`);
   const after = `the rolling restart of ${labelOf(set)} began`;
+  const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
+  const rollsAllMembers = type !== 'OnDelete' && !rollingUpdate?.partition && !set.spec?.paused;
   // An operator would undo a change of the template.
-  if (!controllerOf(set) && set.spec?.updateStrategy?.type !== 'OnDelete') {
+  if (rollsAllMembers && !controllerOf(set)) {
     const annotations = { 'kubectl.kubernetes.io/restartedAt': formatTime(systemClock.now()) };
     await patchSet(trial, set, { template: { metadata: { annotations } } });
     return await trial.untilReady(after);
