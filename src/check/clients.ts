@@ -156,7 +156,7 @@ export class Clients {
         member,
         container,
         node,
-        write: workload.write,
+        workload,
         image: this.#options.clientImage,
         hostAliases: staleHosts ?? [],
         hasQuota: quotas.items.length > 0,

@@ -67,15 +67,19 @@ export async function runCheck(
   };
 }
 
-/** The report of a check that ended before its first scenario. */
-export function emptyReport(error: unknown, options: CheckOptions): CheckReport {
-  const scenarios = options.scenarios.map((name) => notRun(name, errorMessage(error), options));
+/** The report of a check that an error or an interruption has ended. */
+export function incompleteReport(
+  error: unknown,
+  finished: readonly ScenarioResult[],
+  options: CheckOptions,
+): CheckReport {
+  const rest = options.scenarios.slice(finished.length);
   return {
     sets: [],
     hasWorkload: options.workload !== undefined,
-    scenarios,
+    scenarios: [...finished, ...rest.map((name) => notRun(name, errorMessage(error), options))],
     notes: [],
-    seconds: 0,
+    seconds: toSeconds(1000 * finished.reduce((sum, { seconds }) => sum + seconds, 0)),
   };
 }
 

@@ -67,7 +67,7 @@ export async function runScenario(setting: TrialSetting): Promise<ScenarioResult
     if (error instanceof Skipped) skip = { skipReason: error.message };
     else if (!(error instanceof Stopped)) skip = { skipReason: errorMessage(error), isError: true };
   } finally {
-    watch.stop();
+    await watch.stop();
   }
   const result = resultOf(trial, { lost, endMs: endMs ?? systemClock.now() });
   if (!skip || result.result === 'failed') return result;

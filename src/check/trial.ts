@@ -7,8 +7,11 @@ import type { Breakage } from '../api/ordinal/breakage.ts';
 import { pods } from '../api/resources.ts';
 import { sleep, systemClock } from '../base/clock.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
+import { silentLogger } from '../base/logger.ts';
+import { systemRandom } from '../base/random.ts';
+import type { Runnable } from '../base/runnable.ts';
 import type { Client } from '../client/client.ts';
-import type { WatchEvent, WatchStream } from '../client/transport.ts';
+import { SharedInformer } from '../client/shared-informer.ts';
 import { poll } from '../client/until-seen.ts';
 import { readLog } from '../explain/read-logs.ts';
 import { breakTargets, type Target } from '../faults/inject-faults.ts';
@@ -64,19 +67,31 @@ export class Trial {
     this.client = setting.application.client;
   }
 
-  watchMembers(): Promise<WatchStream> {
-    // Without a version, Kubernetes waits for its cache to catch up, which can end the watch.
-    const selection = { resourceVersion: '0' };
-    return this.client
-      .resource(pods)
-      .watch(selection, { event: (event) => this.#see(event), end() {} });
+  /** Records the states of the members until the result is stopped. */
+  async watchMembers(): Promise<Runnable> {
+    const informer = new SharedInformer({
+      client: this.client,
+      resource: pods,
+      selection: {},
+      clock: systemClock,
+      random: systemRandom,
+      logger: silentLogger,
+    });
+    informer.addEventHandler({
+      add: (pod) => this.#see(pod, stateOf(pod)),
+      update: (_previous, pod) => this.#see(pod, stateOf(pod)),
+      delete: (pod) => this.#see(pod, 'absent'),
+    });
+    await informer.start();
+    const isSynced = await this.until(async () => informer.hasSynced).catch(() => false);
+    if (isSynced) return informer;
+    await informer.stop();
+    throw new Error('the pods could not be watched');
   }
 
-  #see({ type, object }: WatchEvent): void {
-    const pod = object as unknown as Pod;
-    if (type === 'ERROR' || !/^(Stateful|Ordinal)Set$/.test(controllerOf(pod)?.kind ?? '')) return;
+  #see(pod: Pod, state: MemberState): void {
+    if (!/^(Stateful|Ordinal)Set$/.test(controllerOf(pod)?.kind ?? '')) return;
     this.lastSeen.set(uidOf(pod), pod);
-    const state = type === 'DELETED' ? 'absent' : stateOf(pod);
     if (this.#states.get(keyOf(pod)) === state) return;
     this.#states.set(keyOf(pod), state);
     this.memberStates.push({ atMs: systemClock.now() - this.startMs, name: nameOf(pod), state });

@@ -1,6 +1,6 @@
 // The shell scripts that envtest runs as `etcd`, `kube-apiserver` and `kubectl`. They answer
 // `--help` themselves, because envtest asks for it before every start.
-import { shellQuote } from '../base/shell-words.ts';
+import { shellQuote } from '../base/pure/shell-words.ts';
 import { MORE_AUTHORITIES } from '../host/network/more-authorities.ts';
 
 /** The second line of each script. */

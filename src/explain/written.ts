@@ -1,5 +1,5 @@
 // Explanations as people and programs outside get them: with commands to paste into a shell.
-import { shellWord } from '../base/shell-words.ts';
+import { shellWord } from '../base/pure/shell-words.ts';
 import type { Command } from './plan/command.ts';
 import type { SetForecast } from './plan/forecast-set.ts';
 import type * as planned from './plan/reason.ts';

@@ -36,6 +36,7 @@ function project(name: string, script: string) {
 const input = project('input', 'true');
 test.each([
   [[], 'exactly one of -f, -k and --chart'],
+  [['db.json'], 'did you mean -f db.json?'],
   [['-f', 'missing.yaml'], 'cannot read missing.yaml: ENOENT'],
   [['-f', '.', '--only', 'reboot'], 'must be a comma-separated list of restart, crash'],
   [['-f', '.', '--write', 'true'], '--write and --read must be given together'],
@@ -70,9 +71,10 @@ describeWithPods('ordinal check', () => {
     expect(JSON.parse(stdout)).toMatchObject({ scenarios: [{ name: 'crash', result: 'skipped' }] });
   });
 
-  test('leaves nothing behind after Ctrl-C', async () => {
+  test('after Ctrl-C, reports the scenarios that have ended and leaves nothing behind', async () => {
     const { cwd, env, leftovers } = project('interrupted', 'trap exit TERM');
-    const running = follow([...ordinalWords, 'check', '-f', cwd], env);
+    const junit = join(cwd, 'out.xml');
+    const running = follow([...ordinalWords, 'check', '-f', cwd, '--junit', junit], env);
     const waiting = { seconds: 100, show: () => running.output() };
     await until(
       'the first scenario has ended',
@@ -82,6 +84,7 @@ describeWithPods('ordinal check', () => {
     running.child.kill('SIGINT');
     await running.ended;
     expect(running.child.exitCode, running.output()).toBe(130);
+    expect(readFileSync(junit, 'utf8')).toMatch(/tests="10" failures="0" errors="[1-9]"/);
     expect(leftovers()).toEqual([]);
   });
 });

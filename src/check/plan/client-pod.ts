@@ -3,6 +3,7 @@
 import type { Container, HostAlias, Pod, Service, Volume } from '../../api/generated/types.ts';
 import { matches, selectorFromMap } from '../../api/meta/labels.ts';
 import { nameOf, namespaceOf } from '../../api/meta/object.ts';
+import type { Workload } from './workloads.ts';
 
 export const CLIENT_LABELS = { 'check.ordinal.dev/client': 'true' };
 
@@ -11,7 +12,8 @@ const IDS_PER_CLIENT = 1_000_000;
 
 /**
  * $1 is the write command and $2 the ID before the first. Writes run one after the other. When one
- * hangs, the next starts beside it, so that the downtime is measured and not the timeout.
+ * hangs, the next starts beside it, so that the downtime is measured and not the timeout. A pause
+ * after a slow write keeps a costly client from taking the members' CPU.
  */
 const WRITE_LOOP = `
 write=$1 ID=$2 patience=200 limit=
@@ -33,14 +35,25 @@ while :; do
     if ! kill -0 $! 2>/dev/null; then wait $! && patience=$((20 + 2 * ticks)); break; fi
     [ $ticks -lt $patience ] || break
   done
+  [ $ticks = 1 ] || sleep 0.2 2>/dev/null
 done`;
+
+/** The same for a command that goes on writing. If it ends, the client's last ID carries the cause. */
+const SESSION = `
+trap exit TERM
+ID=$2 sh -c "$1" 2>/tmp/ordinal-check-errors </dev/null &
+wait $!
+code=$? last=$(($2 + ${IDS_PER_CLIENT - 1}))
+set -f; set -- $(cat /tmp/ordinal-check-errors)
+printf 'failed %s exit code %s %.300s\\n' "$last" "$code" "$*"
+while :; do sleep 1; done`;
 
 export interface ClientPlan {
   /** From 1. */
   readonly number: number;
   readonly member: Pod;
   readonly container: Container;
-  readonly write: string;
+  readonly workload: Workload;
   readonly node: string;
   readonly image: string | undefined;
   readonly hostAliases: readonly HostAlias[];
@@ -49,14 +62,15 @@ export interface ClientPlan {
 }
 
 export function clientPod(plan: ClientPlan): Pod {
-  const { member, container, number } = plan;
+  const { member, container, number, workload } = plan;
   const { volumes = [], securityContext, serviceAccountName, imagePullSecrets } = member.spec ?? {};
   const shared = volumes.filter(isConfiguration);
   const mounts = (container.volumeMounts ?? []).filter(({ name }) =>
     shared.some((volume) => volume.name === name),
   );
+  const script = workload.isSession ? SESSION : WRITE_LOOP;
   // Kubernetes expands $(NAME) in a command, and turns $$ into $.
-  const words = ['sh', '-c', WRITE_LOOP, 'sh', plan.write, String(number * IDS_PER_CLIENT)];
+  const words = ['sh', '-c', script, 'sh', workload.write, String(number * IDS_PER_CLIENT)];
   const client: Container = {
     name: container.name,
     image: plan.image ?? container.image,

@@ -87,10 +87,11 @@ export interface CheckReport {
   readonly seconds: number;
 }
 
-/** 1 if a scenario failed, and 2 if the check is incomplete. */
+/** 1 if a scenario failed, and 2 if the check is incomplete or no scenario could run. */
 export function exitCodeOf({ scenarios }: CheckReport): 0 | 1 | 2 {
   if (scenarios.some(({ result }) => result === 'failed')) return 1;
-  return scenarios.some(({ isError }) => isError) ? 2 : 0;
+  const hasRun = scenarios.some(({ result }) => result === 'passed');
+  return hasRun && !scenarios.some(({ isError }) => isError) ? 0 : 2;
 }
 
 export const toSeconds = (ms: number): number => Math.round(ms / 100) / 10;

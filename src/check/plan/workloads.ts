@@ -1,6 +1,7 @@
 // The built-in workloads of `ordinal check`: shell scripts that write and read IDs with the
 // database's own client. They treat the members of a set as one replicated database.
 import type { Container } from '../../api/generated/types.ts';
+import { shellQuote } from '../../base/pure/shell-words.ts';
 
 export const WORKLOAD_NAMES = ['postgres', 'mysql', 'redis', 'mongodb', 'etcd'] as const;
 export type WorkloadName = (typeof WORKLOAD_NAMES)[number];
@@ -18,6 +19,10 @@ export interface Workload {
   readonly write: string;
   /** Prints the stored IDs, one per line, and fails if the database cannot be asked. */
   readonly read: string;
+  /**
+   * `write` does not end. It writes each ID after `$ID`, and prints `ok ID` or `failed ID CAUSE`.
+   */
+  readonly isSession?: true;
 }
 
 interface Database {
@@ -27,6 +32,8 @@ interface Database {
   readonly program: RegExp;
   /** Defines the functions `put HOST` and `get HOST`, which fail unless HOST accepts writes. */
   readonly functions: string;
+  /** Replaces `put` where the client takes too long to start for each write. */
+  readonly session?: string;
   /** Whether the client finds the leader by itself, so that HOST lists all members. */
   readonly findsLeader?: boolean;
 }
@@ -48,6 +55,7 @@ within() {
   if command -v timeout >/dev/null; then timeout "$@"; else shift; "$@"; fi
 }`;
 
+// With the padding, a few writes need a new block, so that they notice a full volume.
 const POSTGRES = `
 setting POSTGRES_USER POSTGRESQL_USERNAME POSTGRESQL_USER \\
   PATRONI_SUPERUSER_USERNAME PGUSER_SUPERUSER PGUSER
@@ -60,7 +68,8 @@ export PGDATABASE="\${value:-postgres}" PGCONNECT_TIMEOUT=2 PGTARGETSESSIONATTRS
 sql() { within "$1" psql -XAtqw -v ON_ERROR_STOP=1 -h "$2" -p "$port" -c "$3"; }
 put() {
   sql 5 "$1" "SET client_min_messages = warning;
-    CREATE TABLE IF NOT EXISTS ordinal_check (id bigint); INSERT INTO ordinal_check VALUES ($ID)"
+    CREATE TABLE IF NOT EXISTS ordinal_check (id bigint, padding text);
+    INSERT INTO ordinal_check VALUES ($ID, repeat('x', 1900))"
 }
 get() {
   table=$(sql 5 "$1" "SELECT to_regclass('ordinal_check')") || return
@@ -121,16 +130,34 @@ fi
 password=$value
 export HOME="\${TMPDIR:-/tmp}" MONGOSH_FORCE_DISABLE_TELEMETRY_FOR_TESTING=1
 evaluate() {
-  set -- "mongodb://$1/ordinal_check?serverSelectionTimeoutMS=3000&connectTimeoutMS=2000" --eval "$2"
-  [ -z "$password" ] || set -- "$@" --username="$user" --password="$password" --authenticationDatabase="$source"
-  mongosh --quiet --norc "$@"
+  CHECK_USER=$user CHECK_PASSWORD=$password CHECK_SOURCE=$source CHECK_HOSTS=$hosts CHECK_LIMIT=$1 \\
+  mongosh --quiet --norc --nodb --eval "function open() {
+    const { CHECK_USER, CHECK_PASSWORD, CHECK_SOURCE, CHECK_HOSTS, CHECK_LIMIT } = process.env;
+    const login = CHECK_PASSWORD && [CHECK_USER, CHECK_PASSWORD].map(encodeURIComponent).join(':') + '@';
+    const options = 'serverSelectionTimeoutMS=3000&connectTimeoutMS=2000&socketTimeoutMS=' + CHECK_LIMIT;
+    const uri = 'mongodb://' + login + CHECK_HOSTS + '/?authSource=' + CHECK_SOURCE + '&' + options;
+    return new Mongo(uri).getDB('ordinal_check');
+  } $2"
 }
-put() { evaluate "$1" "if (!db.ids.insertOne({ id: $ID }).acknowledged) quit(1)"; }
 get() {
-  reply=$(evaluate "$1" "if (!db.hello().isWritablePrimary) throw new Error('not the primary');
-    print(db.ids.distinct('id').join('\\\\n'))") || { echo "$reply" >&2; return 1; }
+  reply=$(evaluate 20000 "const database = open();
+    if (!database.hello().isWritablePrimary) throw new Error('not the primary');
+    print(database.ids.distinct('id').join('\\\\n'))") || { echo "$reply" >&2; return 1; }
   echo "$reply" | sed -n '/^[0-9][0-9]*$/p'
 }`;
+
+const MONGODB_SESSION = `
+evaluate 3000 "let database;
+  for (let id = $ID + 1; ; id++) {
+    try {
+      database = database || open();
+      if (!database.ids.insertOne({ id }).acknowledged) throw new Error('not acknowledged');
+      print('ok ' + id);
+    } catch (error) {
+      print('failed ' + id + ' ' + String(error).split('\\\\n')[0].slice(0, 300));
+    }
+    sleep(100);
+  }"`;
 
 // etcdctl refuses an option that is also in its environment, so everything is set there.
 const ETCD = `
@@ -174,6 +201,7 @@ const DATABASES: Readonly<Record<WorkloadName, Database>> = {
     portName: /^(tcp-)?mongo(d|db)?$/,
     program: /^(mongo(d|db)?|mongodb-(community|enterprise)-server|percona-server-mongodb)$/,
     functions: MONGODB,
+    session: MONGODB_SESSION,
     findsLeader: true,
   },
   etcd: { defaultPort: 2379, portName: /^etcd(-client)?$/, program: /^etcd$/, functions: ETCD },
@@ -210,9 +238,10 @@ export function builtInWorkload(name: WorkloadName, target: WorkloadTarget): Wor
   const hosts = database.findsLeader
     ? target.hosts.map((host) => `${host}:${port}`).join(',')
     : target.hosts.join(' ');
-  const quotedHosts = `'${hosts.replaceAll("'", `'\\''`)}'`;
-  const start = `hosts=${quotedHosts} port=${port}${PRELUDE}${database.functions}`;
-  return { write: start + WRITE, read: start + READ };
+  const start = `hosts=${shellQuote(hosts)} port=${port}${PRELUDE}${database.functions}`;
+  const read = start + READ;
+  if (database.session) return { write: start + database.session, read, isSession: true };
+  return { write: start + WRITE, read };
 }
 
 /** Whether a container runs the database, judged by its ports, its image and its command. */

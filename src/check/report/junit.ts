@@ -29,7 +29,7 @@ export function junitReport({ scenarios, seconds }: CheckReport): string {
 function outcomeOf({ failures, skipReason, isError, rerun }: ScenarioResult): string {
   const [first] = failures;
   if (first) {
-    const text = escapeMarkup([...failures.map(failureText), rerun].join('\n\n'));
+    const text = escapeMarkup([...failures.map((one) => failureText(one)), rerun].join('\n\n'));
     return `<failure type="${first.reason}" message="${escapeMarkup(first.message)}">${text}</failure>`;
   }
   if (skipReason === undefined) return '';

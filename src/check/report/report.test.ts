@@ -52,8 +52,9 @@ test('JUnit tells failures, errors and skipped scenarios apart', () => {
   );
 });
 
-test('a scenario that an error has ended is not a success', () => {
+test('a check with an error, or in which nothing ran, is not a success', () => {
   expect(exitCodeOf(reportOf(passed, skipped))).toBe(0);
   expect(exitCodeOf(reportOf(passed, broken))).toBe(2);
+  expect(exitCodeOf(reportOf(skipped, skipped))).toBe(2);
   expect(exitCodeOf(reportOf(failed, broken))).toBe(1);
 });

@@ -31,14 +31,13 @@ export function conclusionOf({ scenarios, sets, seconds, hasWorkload }: CheckRep
   return `Checked ${sets.join(', ') || 'nothing'} in ${Math.round(seconds)}s: ${counts}.${limit}`;
 }
 
-export function failureText({ message, evidence, why, fix }: Failure): string {
+/** Leaves out what the failure before it has already shown. */
+export function failureText({ message, evidence, why, fix }: Failure, before?: Failure): string {
   return [
     ...indented(message, ''),
     ...evidence.flatMap((line) => indented(line, '    ')),
-    '  ordinal why:',
-    ...indented(why, '    '),
-    '  Usual fix:',
-    ...indented(fix, '    '),
+    ...(why === before?.why ? [] : ['  ordinal why:', ...indented(why, '    ')]),
+    ...(fix === before?.fix ? [] : ['  Usual fix:', ...indented(fix, '    ')]),
   ].join('\n');
 }
 
@@ -47,7 +46,9 @@ export function detailsText({ scenarios, notes }: CheckReport): string {
   const failed = scenarios
     .filter(({ failures }) => failures.length > 0)
     .map(({ name, failures, rerun }) => {
-      const parts = failures.map((failure) => `FAILED ${name}: ${failureText(failure)}`);
+      const parts = failures.map(
+        (failure, index) => `FAILED ${name}: ${failureText(failure, failures[index - 1])}`,
+      );
       return [...parts, '  To run it again and keep its cluster:', `    ${rerun}`].join('\n');
     });
   const allNotes = [

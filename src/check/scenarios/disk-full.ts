@@ -1,7 +1,13 @@
 // The scenario `disk-full` fills the volumes of each set's first member, and then expands them.
 import type { PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
+import { isConditionTrue } from '../../api/meta/conditions.ts';
 import { nameOf, namespaceOf } from '../../api/meta/object.ts';
-import { addQuantities, formatQuantity, parseQuantity } from '../../api/meta/quantity.ts';
+import {
+  addQuantities,
+  formatQuantity,
+  parseQuantity,
+  compareQuantities,
+} from '../../api/meta/quantity.ts';
 import { StatusError } from '../../api/meta/status-error.ts';
 import { persistentVolumeClaims } from '../../api/resources.ts';
 import { mendTarget } from '../../faults/inject-faults.ts';
@@ -66,4 +72,19 @@ async function expand(trial: Trial, claim: PersistentVolumeClaim): Promise<void>
     const message = `The full PVC ${nameOf(claim)} cannot be expanded.`;
     await trial.stop({ reason: 'cannot-expand', message, evidence: [error.message] });
   }
+  await untilGrown(trial, claim, storage);
+}
+
+async function untilGrown(trial: Trial, claim: PersistentVolumeClaim, storage: string) {
+  const isGrown = async () => {
+    const { status } = await trial.client.resource(persistentVolumeClaims).get(objectName(claim));
+    const capacity = parseQuantity(status?.capacity?.['storage'] ?? 0);
+    if (compareQuantities(capacity, parseQuantity(storage)) >= 0) return true;
+    if (!isConditionTrue(status?.conditions, 'FileSystemResizePending')) return false;
+    trial.notes.push(
+      `This machine cannot grow the file system of PVC ${nameOf(claim)} while it is mounted, so its space was freed instead.`,
+    );
+    return true;
+  };
+  if (!(await trial.until(isGrown))) throw new Error(`PVC ${nameOf(claim)} did not grow`);
 }

@@ -3,11 +3,11 @@ import { writeFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { goDurationText } from '../../api/meta/go-duration.ts';
 import { terminalLine } from '../../base/terminal-text.ts';
-import { exitCodeOf, type CheckReport } from '../../check/plan/report.ts';
+import { exitCodeOf, type CheckReport, type ScenarioResult } from '../../check/plan/report.ts';
 import { htmlReport } from '../../check/report/html.ts';
 import { junitReport } from '../../check/report/junit.ts';
 import { conclusionOf, detailsText, summaryRows } from '../../check/report/text.ts';
-import { emptyReport, runCheck } from '../../check/run-check.ts';
+import { incompleteReport, runCheck } from '../../check/run-check.ts';
 import { throwAwayClusters } from '../../check/throw-away-clusters.ts';
 import { tiedFolder } from '../../host/lifecycle/tied-folder.ts';
 import { IS_LINUX } from '../../host/process/known-process.ts';
@@ -17,7 +17,7 @@ import { textTable } from '../text-table.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { applyOptionsFile } from './options-file.ts';
 import { showProgress, showResult } from './progress.ts';
-import { readInput, type CheckFlags } from './read-input.ts';
+import { readInput, refuseArguments, type CheckFlags } from './read-input.ts';
 
 const NOT_IN_RERUN = ['only', 'skip', 'keep', 'output', 'junit', 'html'];
 const DURATIONS = ['max-downtime', 'timeout', 'outage'];
@@ -26,6 +26,7 @@ const DURATIONS = ['max-downtime', 'timeout', 'outage'];
 export async function check(command: Command): Promise<number> {
   const signal = untilInterrupted();
   try {
+    refuseArguments(command.args);
     const file = applyOptionsFile(command);
     if (file !== undefined) warn(`using the options in ${file}`);
     const flags = command.opts<CheckFlags>();
@@ -71,11 +72,18 @@ async function run(command: Command, flags: CheckFlags, signal: AbortSignal) {
       ordinalCommand('check', ...givenWords(command), '--only', name, '--keep'),
     onProgress: showProgress,
   };
+  const finished: ScenarioResult[] = [];
   try {
-    return await runCheck(source, options, showResult);
+    return await runCheck(source, options, (result) => {
+      finished.push(result);
+      showResult(result);
+    });
   } catch (error) {
-    // CI must not show the report of an earlier run.
-    if (!signal.aborted) writeReports(emptyReport(error, options), flags);
+    // CI must not show the report of an earlier run, and a timeout must not hide a failure.
+    const report = incompleteReport(signal.aborted ? signal.reason : error, finished, options);
+    showProgress('');
+    if (flags.output === 'text') process.stdout.write(detailsText(report));
+    writeReports(report, flags);
     throw error;
   } finally {
     folder.remove();

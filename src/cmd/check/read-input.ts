@@ -4,6 +4,7 @@ import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { KubernetesObject } from '../../api/meta/object.ts';
 import { OrdinalError, systemErrorCode } from '../../base/errors.ts';
+import { shellWord } from '../../base/pure/shell-words.ts';
 import type { CheckOptions } from '../../check/check-options.ts';
 import {
   buildKustomization,
@@ -53,6 +54,12 @@ type Tools = Pick<CheckOptions, 'environment' | 'signal'>;
 type Input = Pick<CheckOptions, 'installer' | 'previous' | 'setup' | 'scenarios' | 'workload'>;
 
 const refuse = (message: string) => new OrdinalError('ORD_CHECK_INPUT', message);
+
+export function refuseArguments([path]: readonly string[]): void {
+  if (path === undefined) return;
+  const flag = isChartFolder(path) ? '--chart' : '-f';
+  throw refuse(`unexpected argument ${shellWord(path)}; did you mean ${flag} ${shellWord(path)}?`);
+}
 
 export async function readInput(flags: CheckFlags, tools: Tools): Promise<Input> {
   const { filename, kustomize, chart, previous, setup, only = SCENARIO_NAMES, skip = [] } = flags;

@@ -138,6 +138,7 @@ export function checkCommand(): Command {
       '\nExits with 1 if a scenario failed, and with 2 if the check could not be made.',
     );
   return command
+    .allowExcessArguments()
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
     .action(async () => {
       const { check } = await import('../check/check.ts');

@@ -1,7 +1,7 @@
 // `ordinal learn --terminal`: the lesson as text, with guesses from standard input.
 import { systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
-import { shellWord } from '../../base/shell-words.ts';
+import { shellWord } from '../../base/pure/shell-words.ts';
 import { unlessAborted } from '../../client/abort.ts';
 import type { Lesson } from '../../lesson/lesson.ts';
 import { FAREWELL, STEPS, WELCOME } from '../../lesson/steps.ts';

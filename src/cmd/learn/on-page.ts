@@ -1,5 +1,5 @@
 // `ordinal learn`: the lesson in a browser, on the page of `ordinal ui`.
-import { shellWord } from '../../base/shell-words.ts';
+import { shellWord } from '../../base/pure/shell-words.ts';
 import { servePage, type PageOptions } from '../dashboard/serve-dashboard.ts';
 import type { LearnOptions } from './in-terminal.ts';
 import { startLessonCluster } from '../../host/lifecycle/lesson-cluster.ts';

@@ -1,5 +1,5 @@
 // The shell that reads the commands which we print, and how it wants them written.
-import { shellQuote, shellWord } from '../../base/shell-words.ts';
+import { shellQuote, shellWord } from '../../base/pure/shell-words.ts';
 
 export interface Shell {
   /** `text` as one argument of a program. */

@@ -4,7 +4,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { shellQuote } from '../../base/shell-words.ts';
+import { shellQuote } from '../../base/pure/shell-words.ts';
 import { READY, type CommandResult, type CommandRunner } from './command-runner.ts';
 
 interface Running {

@@ -2,7 +2,7 @@
 // answer as the pod's own would, for scripts that ask who they are and where others are.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { shellQuote } from '../../../base/shell-words.ts';
+import { shellQuote } from '../../../base/pure/shell-words.ts';
 import { missingTools, TOOL_PATH } from '../command-runner.ts';
 
 export interface PodNames {

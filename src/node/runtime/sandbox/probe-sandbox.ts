@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorMessage } from '../../../base/errors.ts';
-import { shellQuote } from '../../../base/shell-words.ts';
+import { shellQuote } from '../../../base/pure/shell-words.ts';
 import { commandRunner, missingTools, type CommandRunner } from '../command-runner.ts';
 import { readText } from '../process-identity.ts';
 import type { RuntimeAbilities } from '../runtime.ts';

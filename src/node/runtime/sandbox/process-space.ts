@@ -4,7 +4,7 @@
 // apart is their mount namespace.
 import { join } from 'node:path';
 import { OrdinalError } from '../../../base/errors.ts';
-import { shellQuote } from '../../../base/shell-words.ts';
+import { shellQuote } from '../../../base/pure/shell-words.ts';
 import { runOrThrow, type CommandRunner } from '../command-runner.ts';
 import { isAlive, readIdentity, type ProcessIdentity } from '../process-identity.ts';
 import { containerDirectory, podDirectory, type PodRecord } from '../records.ts';
