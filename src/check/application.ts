@@ -46,6 +46,7 @@ export const APPLICATION_KINDS = [
 ] as unknown as readonly ResourceDefinition[];
 
 export const POLL_MS = 150;
+const POLL_MS_MAX = 750;
 /** The longest grace period that is waited for. */
 export const GRACE_MS_MAX = 300_000;
 /** How long pods may fail again and again before a first start is given up. */
@@ -62,6 +63,10 @@ export interface ReadyWait {
   readonly isFirstStart?: boolean;
   readonly needsSets?: boolean;
 }
+
+/** Each poll lists several kinds, so a wait in which nothing changes polls less often. */
+export const pauseAfter = (waitedMs: number): number =>
+  Math.min(Math.max(waitedMs / 4, POLL_MS), POLL_MS_MAX);
 
 const identityOf = (object: KubernetesObject) => `${object.kind}/${keyOf(object)}`;
 
@@ -131,7 +136,8 @@ export class Application {
   async untilReady(wait: ReadyWait): Promise<string[]> {
     const startMs = steadyMs(systemClock);
     const seenReady = new Set<string>();
-    let [progressMs, activeMs, steadySinceMs] = [startMs, startMs, startMs];
+    let [progressMs, activeMs, steadySinceMs, changedMs] = [startMs, startMs, startMs, startMs];
+    let lastWaits = '';
     let fingerprint: string | undefined;
     for (;;) {
       this.#signal.throwIfAborted();
@@ -157,7 +163,8 @@ export class Application {
       const isOver = nowMs - progressMs > limitMs || nowMs - startMs > limitMs + WAIT_MS_MAX;
       if (waits.length > 0 && (isOver || isHopeless)) return waits;
       if (nowMs - progressMs > 2 * limitMs + wait.settleMs) return ['the members keep restarting'];
-      await sleep(systemClock, POLL_MS, this.#signal);
+      if (waits.join() !== lastWaits) [lastWaits, changedMs] = [waits.join(), nowMs];
+      await sleep(systemClock, pauseAfter(waits.length > 0 ? nowMs - changedMs : 0), this.#signal);
     }
   }
 

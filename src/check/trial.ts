@@ -5,17 +5,16 @@ import { controllerOf, keyOf, nameOf, namespaceOf, uidOf } from '../api/meta/obj
 import { ignoring, isConflict, isNotFound } from '../api/meta/status-error.ts';
 import type { Breakage } from '../api/ordinal/breakage.ts';
 import { pods } from '../api/resources.ts';
-import { sleep, systemClock } from '../base/clock.ts';
+import { sleep, systemClock, steadyMs } from '../base/clock.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import { silentLogger } from '../base/logger.ts';
 import { systemRandom } from '../base/random.ts';
 import type { Runnable } from '../base/runnable.ts';
 import type { Client } from '../client/client.ts';
 import { SharedInformer } from '../client/shared-informer.ts';
-import { poll } from '../client/until-seen.ts';
 import { readLog } from '../explain/read-logs.ts';
 import { breakTargets, type Target } from '../faults/inject-faults.ts';
-import { POLL_MS, type Application } from './application.ts';
+import { type Application, pauseAfter } from './application.ts';
 import type { CheckOptions } from './check-options.ts';
 import type { Clients } from './clients.ts';
 import { isServing, mainContainerOf } from './plan/application-state.ts';
@@ -143,8 +142,13 @@ export class Trial {
 
   /** Returns whether the condition became true in time. */
   async until(look: () => Promise<boolean>, timeoutMs = this.setting.timeoutMs): Promise<boolean> {
-    const { signal } = this.setting.options;
-    return (await poll(look, Boolean, { timeoutMs, signal, intervalMs: POLL_MS })).last;
+    const startMs = steadyMs(systemClock);
+    while (!(await look())) {
+      const waitedMs = steadyMs(systemClock) - startMs;
+      if (waitedMs > timeoutMs) return false;
+      await this.pause(pauseAfter(waitedMs));
+    }
+    return true;
   }
 
   async pause(ms: number): Promise<void> {
