@@ -1,13 +1,13 @@
 // Bundles the command and the library into dist/. One file a program makes a fast start: that is a
 // feature. Declarations come from tsc. Native packages stay outside the bundle.
 import { spawnSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { buildPage } from './build-page.mjs';
+import { buildPrograms } from './build-programs.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 // CommonJS packages inside an ES module bundle still ask for Node's built-ins with require().
@@ -39,9 +39,9 @@ const agentsOfUndici = {
       contents: `
         require('./dispatcher/dispatcher').prototype.request = require('./api/api-request');
         require('./dispatcher/dispatcher').prototype.connect = require('./api/api-connect');
-        exports.Agent = require('./dispatcher/agent');
-        exports.buildConnector = require('./core/connect');
-        exports.ProxyAgent = require('./dispatcher/proxy-agent');`,
+        export const Agent = require('./dispatcher/agent');
+        export const buildConnector = require('./core/connect');
+        export const ProxyAgent = require('./dispatcher/proxy-agent');`,
     }));
   },
 };
@@ -54,16 +54,6 @@ const onDemand = {
     onResolve({ filter: new RegExp(`^\\./(${ON_DEMAND.join('|')})\\.(ts|cjs)$`) }, ({ path }) => ({
       path: path.replace(/ts$/, 'cjs'),
       external: true,
-    }));
-  },
-};
-
-/** The launcher of a detached server never serves itself. */
-const withoutServer = {
-  name: 'without-server',
-  setup({ onLoad }) {
-    onLoad({ filter: /src\/host\/lifecycle\/serve\.ts$/ }, () => ({
-      contents: "export const serve = () => Promise.reject(new Error('--detach was no option'));",
     }));
   },
 };
@@ -152,29 +142,10 @@ for (const [name, { definition }] of Object.entries(operators)) {
   const text = JSON.stringify(definition.kinds[0].definition);
   writeFileSync(join(root, staging, `${name}-definition.json`), text);
 }
-// Functions that run-program.ts calls: only of a script Node.js 20 can keep the compiled code.
-const callable = {
-  ...programs,
-  banner: {
-    js: `(function (require, __filename) { 'use strict'; const module = { exports: {} }; ${ownUrl}`,
-  },
-  footer: { js: 'return module.exports; })' },
-};
-await build({
-  ...callable,
-  entryPoints: { programs: 'src/cmd/programs.ts', 'ui-program': 'src/cmd/dashboard/ui-program.ts' },
-  plugins: [...common.plugins, agentsOfUndici],
-});
-await build({
-  ...callable,
-  entryPoints: { launcher: 'src/cmd/up/launcher.ts' },
-  plugins: [...common.plugins, withoutServer],
-});
-const hash = createHash('sha256');
-for (const name of ['programs', 'launcher', 'ui-program']) {
-  hash.update(readFileSync(join(root, staging, `${name}.cjs`)));
-}
-const mark = hash.digest('hex').slice(0, 16);
+const mark = await buildPrograms(
+  { ...common, plugins: [...common.plugins, agentsOfUndici] },
+  join(root, staging),
+);
 for (const name of ['ordinal', 'inner-server', 'image-program', 'envtest-api-server']) {
   const call = `require('./run-program.cjs').runProgram('${name}', { folder: __dirname, mark: '${mark}' });\n`;
   writeFileSync(join(root, staging, `${name}.cjs`), call);

@@ -10,12 +10,12 @@ import { systemRandom } from './base/random.ts';
 import { kubeconfigText } from './apiserver/identity/kubeconfig-file.ts';
 import type { Client } from './client/client.ts';
 import type { HttpConnection } from './client/connection/http-transport.ts';
+import { selectControllers } from './embedded/controller-names.ts';
 import type { Awaited } from './explain/wait-for.ts';
 import {
   NODE_MONITOR_PERIODS,
   type NodeMonitorPeriods,
 } from './controllers/nodelifecycle/nodelifecycle-controller.ts';
-import { selectControllers } from './embedded/controllers.ts';
 import { startEmbedded } from './embedded/embedded.ts';
 import { withoutNodes } from './embedded/without-nodes.ts';
 import type { OperatorDefinition } from './operator/define-operator.ts';

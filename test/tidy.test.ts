@@ -39,8 +39,6 @@ const entryPoints = [
   'src/api/all-facts.ts',
   'src/api/index.ts',
   'src/host/network/host-dialer.ts',
-  'src/cmd/up/launcher.ts',
-  'src/cmd/dashboard/ui-program.ts',
   'src/host/network/network-process.ts',
   'src/cmd/programs.ts',
   'src/envtest/etcd-program.ts',

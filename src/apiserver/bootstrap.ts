@@ -45,10 +45,7 @@ export interface BootstrapOptions {
  */
 export async function bootstrapObjects(options: BootstrapOptions): Promise<void> {
   const { handler, authorities } = options;
-  // At once: one group of writes costs one write to the disk.
-  await Promise.all(
-    SYSTEM_NAMESPACES.map((name) => ensure(handler, namespaces, namespaceObject(name))),
-  );
+  await bootstrapNamespaces(handler);
   await Promise.all([
     publishServer(options),
     ...[...systemPriorityClasses.keys()].map((name) =>
@@ -56,6 +53,13 @@ export async function bootstrapObjects(options: BootstrapOptions): Promise<void>
     ),
     ...(authorities ? [publishAuthorities(handler, authorities)] : []),
   ]);
+}
+
+export async function bootstrapNamespaces(handler: ApiHandler): Promise<void> {
+  // At once: one group of writes costs one write to the disk.
+  await Promise.all(
+    SYSTEM_NAMESPACES.map((name) => ensure(handler, namespaces, namespaceObject(name))),
+  );
 }
 
 /** Says where the API server is: by the Service `kubernetes` and what stands behind it. */

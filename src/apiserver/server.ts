@@ -7,15 +7,10 @@ import {
 } from 'node:net';
 import { OrdinalError, systemErrorCode } from '../base/errors.ts';
 import type { Runnable } from '../base/runnable.ts';
-import { builtinTypes } from '../api/meta/type-model.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
-import { builtinResources } from '../api/resources.ts';
-import { remoteDocuments } from './aggregation/remote-openapi.ts';
-import { createLiveDiscovery } from './discovery/discovery.ts';
-import { createDispatcher, type Dispatcher, type DispatcherOptions } from './dispatcher.ts';
-import { createHttpsEdge, type Tls } from './https-edge.ts';
-import { createMetrics } from './metrics.ts';
-import { createLiveOpenApi } from './openapi/openapi.ts';
+import type { DispatcherOptions } from './dispatcher.ts';
+import type { Edges } from './edges.ts';
+import type { Tls } from './https-edge.ts';
 
 /** An address to bind, or the descriptor of a socket that somebody else has bound. */
 type OwnAddress = { readonly host: string; readonly port: number } | { readonly fd: number };
@@ -40,6 +35,8 @@ export type ServerOptions = Pick<
   /** For the connections that are passed to `accept`; default: `tls`. */
   readonly externalTls?: Tls | undefined;
   readonly listen: ListenAddress;
+  /** Called once, for the first connection. Connections wait until it has resolved. */
+  readonly beforeServing?: () => Promise<void>;
   /** Default: all built-in ones. */
   readonly resources?: readonly ResourceDefinition[];
   /** Resources of definitions; the same list while nothing changes. Default: none. */
@@ -54,7 +51,7 @@ export interface ApiServer extends Runnable {
   /** Opens one more listener. Throws OrdinalError when the address is not to be had. */
   listen(address: OwnAddress): Promise<AddressInfo>;
   /** Does what the first connection waits for otherwise. */
-  readonly prepare: () => void;
+  readonly prepare: () => Promise<void>;
   /** Serves a connection that the caller has accepted. */
   readonly accept: (socket: Socket) => void;
 }
@@ -71,80 +68,50 @@ function listenError(address: OwnAddress, cause: Error): OrdinalError {
 }
 
 function openListener(address: OwnAddress, onSocket: (socket: Socket) => void) {
-  const listener = createTcpServer({ noDelay: true }, onSocket);
+  const listener = createTcpServer({ noDelay: true, pauseOnConnect: true }, onSocket);
   return new Promise<TcpServer>((resolve, reject) => {
     listener.once('error', (error) => reject(listenError(address, error)));
     listener.listen(address, () => resolve(listener));
   });
 }
 
-type Listed = () => readonly ResourceDefinition[];
-
-const NONE: readonly ResourceDefinition[] = [];
-
-/** Fixed resources and those that come and go; the same list while none does. */
-function joined(fixed: readonly ResourceDefinition[], others: Listed = () => NONE): Listed {
-  let shown: readonly ResourceDefinition[] | undefined;
-  let all: readonly ResourceDefinition[] = fixed;
-  return () => {
-    const now = others();
-    if (now !== shown && (now.length > 0 || shown)) all = [...fixed, ...now];
-    shown = now;
-    return all;
-  };
-}
-
-function dispatcherOf(options: ServerOptions): Dispatcher {
-  const { clock, aggregation } = options;
-  const resources = options.resources ?? builtinResources;
-  return createDispatcher({
-    ...options,
-    resources,
-    discovery: createLiveDiscovery(
-      joined(resources, options.customResources),
-      aggregation && (() => aggregation.discovery.versions()),
-    ),
-    // Only stored types have a schema.
-    openApi: createLiveOpenApi(
-      joined(
-        resources.filter(({ model }) => builtinTypes.type(model)),
-        options.customResources,
-      ),
-      options.version.gitVersion,
-      aggregation && (() => remoteDocuments({ ...aggregation, clock })),
-    ),
-    metrics: createMetrics(options.componentMetrics),
-  });
-}
-
 /** Makes a server; nothing listens before `start`. */
 export function createServer(options: ServerOptions): ApiServer {
   const listeners: TcpServer[] = [];
-  let shared: Dispatcher | undefined;
-  const dispatcher = () => (shared ??= dispatcherOf(options));
-  const edge = createHttpsEdge({ ...options, dispatcher });
-  const external = createHttpsEdge({
-    ...options,
-    dispatcher,
-    tls: options.externalTls ?? options.tls,
-  });
+  const waiting = new Set<Socket>();
+  let loading: Promise<Edges> | undefined;
+  let edges: Edges | undefined;
+  let stopping: Promise<void> | undefined;
 
+  const load = async () => {
+    await options.beforeServing?.();
+    return (edges = (await import('./edges.ts')).createEdges(options));
+  };
+  const acceptAt = (edge: keyof Edges) => (socket: Socket) => {
+    if (edges) return edges[edge].accept(socket);
+    waiting.add(socket.on('error', () => {}));
+    (loading ??= load()).then(
+      (loaded) => waiting.delete(socket) && loaded[edge].accept(socket),
+      () => socket.destroy(),
+    );
+  };
   const listen = async (address: OwnAddress) => {
-    const listener = await openListener(address, (socket) => edge.accept(socket));
+    const listener = await openListener(address, acceptAt('own'));
     listeners.push(listener);
     return listener.address() as AddressInfo;
   };
 
-  let stopping: Promise<void> | undefined;
   const stop = async () => {
     for (const listener of listeners) listener.close();
-    await Promise.all([edge.stop(), external.stop()]);
+    for (const socket of waiting) socket.destroy();
+    waiting.clear();
+    await Promise.all([edges?.own.stop(), edges?.external.stop()]);
   };
 
   return {
     listen,
-    prepare: () => edge.prepare(),
-    accept: (socket) => external.accept(socket),
+    prepare: async () => (await (loading ??= load())).own.prepare(),
+    accept: acceptAt('external'),
     async start() {
       if (!('external' in options.listen)) await listen(options.listen);
     },

@@ -2,10 +2,23 @@
 import type { ProgramHost } from '../host/run-program.ts';
 
 export const programs = {
-  ordinal: async (host: ProgramHost) => (await import('./main.ts')).main(host),
+  ordinal,
   'inner-server': async (host: ProgramHost) =>
     (await import('../host/lifecycle/inner-server.ts')).main(host),
   'envtest-api-server': async (host: ProgramHost) =>
     (await import('../envtest/api-server-program.ts')).main(host),
   'image-program': () => import('../host/image/image-program.ts'),
 };
+
+/** The two commands that users wait for most do not load the options of all others. */
+async function ordinal(host: ProgramHost): Promise<void> {
+  const { runCommandLine } = await import('./command-line.ts');
+  switch (process.argv[2]) {
+    case 'up':
+      return await runCommandLine([(await import('./commands/up.ts')).upCommand()]);
+    case 'ui':
+      return await runCommandLine([(await import('./commands/ui.ts')).uiCommand()]);
+    default:
+      return await (await import('./main.ts')).main(host);
+  }
+}

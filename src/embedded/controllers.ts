@@ -1,14 +1,8 @@
-// The controllers of embedded mode by name, and which of them a `--controllers` list asks for.
-// Part of the composition root.
+// Creates the controllers of the embedded cluster by name. Part of the composition root.
 import type { DiskAttacher } from '../controllers/attachdetach/disk-attacher.ts';
-import { createApprovingController } from '../controllers/certificates/approving-controller.ts';
 import { createCleanerController } from '../controllers/certificates/cleaner-controller.ts';
-import {
-  createSigningController,
-  type SignCertificate,
-} from '../controllers/certificates/signing-controller.ts';
+import type { SignCertificate } from '../controllers/certificates/signing-controller.ts';
 import { createClusterRoleAggregationController } from '../controllers/clusterroleaggregation/clusterroleaggregation-controller.ts';
-import { createDisruptionController } from '../controllers/disruption/disruption-controller.ts';
 import { createEndpointsController } from '../controllers/endpointslice/endpoints-controller.ts';
 import { createEndpointSliceController } from '../controllers/endpointslice/endpointslice-controller.ts';
 import { createEndpointSliceMirroringController } from '../controllers/endpointslicemirroring/endpointslicemirroring-controller.ts';
@@ -24,7 +18,6 @@ import {
   type NodeMonitorPeriods,
 } from '../controllers/nodelifecycle/nodelifecycle-controller.ts';
 import { createPodGcController } from '../controllers/podgc/podgc-controller.ts';
-import { createResourceQuotaController } from '../controllers/resourcequota/resourcequota-controller.ts';
 import { createRootCaController } from '../controllers/rootca/rootca-controller.ts';
 import { createScheduler } from '../controllers/scheduler/scheduler.ts';
 import { createServiceAccountController } from '../controllers/serviceaccount/serviceaccount-controller.ts';
@@ -39,10 +32,7 @@ import type { GuardProgram } from '../controllers/statefulset/plan/snapshot.ts';
 import { ordinalSetKind } from '../controllers/statefulset/set-kind.ts';
 import { createStatefulSetController } from '../controllers/statefulset/statefulset-controller.ts';
 import { createTaintEvictionController } from '../controllers/tainteviction/tainteviction-controller.ts';
-import {
-  createPolicyStatusController,
-  type ServedTypes,
-} from '../controllers/validatingadmissionpolicystatus/policy-status-controller.ts';
+import type { ServedTypes } from '../controllers/validatingadmissionpolicystatus/policy-status-controller.ts';
 import { createAttributesClassProtectionController } from '../controllers/volumeprotection/attributes-class-protection-controller.ts';
 import { createClaimProtectionController } from '../controllers/volumeprotection/claim-protection-controller.ts';
 import { createVolumeProtectionController } from '../controllers/volumeprotection/volume-protection-controller.ts';
@@ -57,11 +47,18 @@ import {
   horizontalPodAutoscalers,
   jobs,
   replicationControllers,
+  certificateSigningRequests,
+  resourceQuotas,
+  validatingPolicies,
 } from '../api/other-resources.ts';
 import { ordinalSets } from '../api/ordinal/any-set.ts';
-import { OPERATOR_NAMES } from '../api/ordinal/operator-names.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
-import { deployments, persistentVolumes, replicaSets } from '../api/resources.ts';
+import {
+  deployments,
+  persistentVolumes,
+  replicaSets,
+  podDisruptionBudgets,
+} from '../api/resources.ts';
 import { volumeGroupSnapshots } from '../api/snapshot/group-snapshot-resources.ts';
 import { isCloudDisk } from '../api/storage/cloud-disk.ts';
 import { OrdinalError } from '../base/errors.ts';
@@ -71,6 +68,7 @@ import { HOST_IMAGE } from '../node/plan/choose-root.ts';
 import type { LinkedClusters } from '../client/linked-clusters.ts';
 import { loadWhenNeeded, type Need } from '../client/load-when-needed.ts';
 import type { RunInPod } from '../workload/run-hook.ts';
+import { OF_OTHERS, type OWN_CONTROLLERS } from './controller-names.ts';
 
 export interface ControllerSettings extends Pick<RuleContext, 'featureGates' | 'emulatedVersion'> {
   /** PEM, published to all namespaces. */
@@ -103,13 +101,14 @@ type Factory = (context: ControllerContext, settings: ControllerSettings) => Run
 /** Loaded with the first object of the resource. */
 function whenNeeded<T extends KubernetesObject>(
   resource: ResourceDefinition<T>,
-  load: Need<T>['load'],
+  load: (settings: ControllerSettings) => ReturnType<Need<T>['load']>,
 ): Factory {
-  return (context) => loadWhenNeeded({ resource, load }, context);
+  return (context, settings) => loadWhenNeeded({ resource, load: () => load(settings) }, context);
 }
 
-/** Names as in the Kubernetes controller manager, without `-controller`. */
-const FACTORIES: Readonly<Record<string, Factory>> = {
+type Name = (typeof OWN_CONTROLLERS)[number];
+
+const FACTORIES: Readonly<Record<Name, Factory>> = {
   scheduler: createScheduler,
   'persistentvolume-binder': (context, { volumesDirectory, volumeBackend }) =>
     createPersistentVolumeController(context, { volumesDirectory, backend: volumeBackend }),
@@ -193,66 +192,38 @@ const FACTORIES: Readonly<Record<string, Factory>> = {
   'node-lifecycle': (context, { nodeMonitor }) =>
     createNodeLifecycleController(context, nodeMonitor),
   'taint-eviction': createTaintEvictionController,
-  disruption: createDisruptionController,
+  disruption: whenNeeded(podDisruptionBudgets, async () => {
+    const module = await import('../controllers/disruption/disruption-controller.ts');
+    return module.createDisruptionController;
+  }),
   'pod-garbage-collector': createPodGcController,
-  resourcequota: createResourceQuotaController,
+  resourcequota: whenNeeded(resourceQuotas, async () => {
+    const module = await import('../controllers/resourcequota/resourcequota-controller.ts');
+    return module.createResourceQuotaController;
+  }),
   serviceaccount: createServiceAccountController,
   'serviceaccount-token': createTokensController,
-  'certificatesigningrequest-approving': createApprovingController,
+  'certificatesigningrequest-approving': whenNeeded(certificateSigningRequests, async () => {
+    const module = await import('../controllers/certificates/approving-controller.ts');
+    return module.createApprovingController;
+  }),
   'certificatesigningrequest-cleaner': createCleanerController,
-  'certificatesigningrequest-signing': (context, { signCertificate }) =>
-    createSigningController(context, { sign: signCertificate }),
+  'certificatesigningrequest-signing': whenNeeded(
+    certificateSigningRequests,
+    async ({ signCertificate }) => {
+      const module = await import('../controllers/certificates/signing-controller.ts');
+      return (context) => module.createSigningController(context, { sign: signCertificate });
+    },
+  ),
   'clusterrole-aggregation': createClusterRoleAggregationController,
   'root-ca-certificate-publisher': (context, { rootCa }) =>
     createRootCaController(context, { rootCa }),
-  'validatingadmissionpolicy-status': (context, { servedTypes }) =>
-    createPolicyStatusController(context, servedTypes),
+  'validatingadmissionpolicy-status': whenNeeded(validatingPolicies, async ({ servedTypes }) => {
+    const module =
+      await import('../controllers/validatingadmissionpolicystatus/policy-status-controller.ts');
+    return (context) => module.createPolicyStatusController(context, servedTypes);
+  }),
 };
-
-/** They carry requests too: http-routing.ts starts them. */
-const WAYS_IN = ['ingress', 'gateway'];
-
-/** Operators are started by operators.ts, and imports are made by links.ts. */
-const OF_OTHERS: readonly string[] = [...WAYS_IN, 'serviceimport', ...OPERATOR_NAMES];
-
-const controllerNames: readonly string[] = [...Object.keys(FACTORIES), ...OF_OTHERS];
-
-/** Without nodes of ours, whoever plays the nodes also binds the pods: `*` leaves these out. */
-const FOR_NODES: ReadonlySet<string> = new Set([
-  'scheduler',
-  'volumesnapshot',
-  'volumegroupsnapshot',
-  'breakage',
-  'serviceimport',
-  ...WAYS_IN,
-  ...OPERATOR_NAMES,
-]);
-
-/**
- * Reads a list in Kubernetes' form: `*` all, `name` that one, `-name` not that one; the empty list
- * runs none. Throws OrdinalError `ORD_CONTROLLERS` for an unknown name.
- */
-export function selectControllers(
-  list: string,
-  { hasNodes }: { hasNodes: boolean },
-): ReadonlySet<string> {
-  const entries = list
-    .split(',')
-    .map((entry) => entry.trim().replace(/-controller$/, ''))
-    .filter((entry) => entry !== '');
-  for (const entry of entries) {
-    const name = entry.replace(/^-/, '');
-    if (name === '*' || controllerNames.includes(name)) continue;
-    throw new OrdinalError('ORD_CONTROLLERS', `there is no controller named "${name}"`, {
-      action: `the known controllers are *, ${controllerNames.join(', ')}`,
-    });
-  }
-  const everything = controllerNames.filter((name) => hasNodes || !FOR_NODES.has(name));
-  const all = entries.includes('*') ? everything : [];
-  const selected = new Set([...all, ...entries.filter((entry) => controllerNames.includes(entry))]);
-  for (const entry of entries) if (entry.startsWith('-')) selected.delete(entry.slice(1));
-  return selected;
-}
 
 export function createControllers(
   selected: ReadonlySet<string>,
@@ -261,7 +232,7 @@ export function createControllers(
 ): Runnable[] {
   const own = [...selected].filter((name) => !OF_OTHERS.includes(name));
   return own.map((name) => {
-    const factory = FACTORIES[name];
+    const factory = FACTORIES[name as Name] as Factory | undefined;
     if (!factory)
       throw new OrdinalError('ORD_CONTROLLERS', `there is no controller named "${name}"`);
     return factory({ ...context, logger: context.logger.child({ controller: name }) }, settings);

@@ -173,9 +173,10 @@ export function createApiServer(
     certificates: Certificates;
     healthChecks: HealthChecks;
     metrics: MetricRegistry;
+    beforeServing: () => Promise<void>;
   },
 ) {
-  const { api, certificates, healthChecks, metrics } = parts;
+  const { api, certificates, healthChecks, metrics, beforeServing } = parts;
   const { clock, random, logger, auditLog, apiServer } = options;
   const { clientCa, serving, warnings } = apiServer ?? {};
   const ca = [certificates.ca, certificates.frontProxyCa, ...(clientCa ? [clientCa] : [])];
@@ -194,6 +195,7 @@ export function createApiServer(
     tls: { key: certificates.serverKey, cert: certificates.serverCertificate, ca },
     externalTls: serving && { key: serving.key, cert: serving.certificate, ca },
     listen: options.listen,
+    beforeServing,
     logger,
     clock,
   });

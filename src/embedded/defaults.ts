@@ -37,13 +37,11 @@ import { ensureStored } from '../apiserver/registry/ensure-stored.ts';
 import { listObjects } from '../apiserver/registry/object-store.ts';
 import { formatTime } from '../base/pure/time.ts';
 import type { Client } from '../client/client.ts';
+import { OUR_AGENT } from './in-process-transport.ts';
 import { dnsObjects } from './network.ts';
 
 /** Tells one version of a definition from another. */
 const DEFINITION = 'apps.ordinal.dev/definition';
-
-/** Of the client that makes them. */
-export const OUR_AGENT = 'ordinal';
 
 /** The upstream project has its definitions applied server-side: no field of ours is in the way. */
 const ONLY_THE_MARK = [

@@ -125,3 +125,6 @@ function openWatch(
   else if (!isOver) signal?.addEventListener('abort', stop, { once: true });
   return { stop };
 }
+
+/** The user agent of the administrator's client, and so the manager of the default objects. */
+export const OUR_AGENT = 'ordinal';

@@ -48,7 +48,7 @@ export interface ClusterNetworkOptions {
 /** DNS, where it is asked for. */
 export async function createDns(
   { dns, clock, logger, controllers }: ClusterNetworkOptions,
-  informers: InformerFactory,
+  { informers, filled }: { informers: InformerFactory; filled: Promise<void> },
 ): Promise<DnsServer | undefined> {
   if (dns.listeners.length === 0) return undefined;
   const { createClusterDns } = await import('../net/dns/cluster-dns.ts');
@@ -58,6 +58,7 @@ export async function createDns(
     hostAddress,
     follower,
     informers,
+    filled,
     domain: CLUSTER_DOMAIN,
     hasImports: controllers.has('serviceimport'),
     listeners,

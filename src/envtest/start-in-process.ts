@@ -2,7 +2,7 @@
 import { systemClock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import { systemRandom } from '../base/random.ts';
-import { selectControllers } from '../embedded/controllers.ts';
+import { selectControllers } from '../embedded/controller-names.ts';
 import { startEmbedded } from '../embedded/embedded.ts';
 import { withoutNodes } from '../embedded/without-nodes.ts';
 import { createAuditFile, readAuditPolicyFile } from '../host/lifecycle/audit-file.ts';

@@ -22,7 +22,7 @@ export async function warmUp(): Promise<void> {
     featureGates: new Map(),
     emulatedVersion: DEFAULT_VERSION,
   });
-  embedded.prepare();
+  await embedded.prepare();
   await embedded.client.resource(namespaces).get({ name: 'default' });
   await embedded.stop();
 }

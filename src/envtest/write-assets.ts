@@ -23,7 +23,7 @@ export async function writeAssets(chosenFolder: string | undefined): Promise<str
   // envtest hides the output of the programs, so mistakes are reported here.
   const variables = readVariables(process.env);
   if (variables.controllers !== '') {
-    const { selectControllers } = await import('../embedded/controllers.ts');
+    const { selectControllers } = await import('../embedded/controller-names.ts');
     selectControllers(variables.controllers, { hasNodes: variables.nodes > 0 });
   }
   const scripts = envtestScripts({

@@ -9,7 +9,8 @@ import { volumeSnapshotClasses } from '../../src/api/snapshot/snapshot-resources
 import { listObjects } from '../../src/apiserver/registry/object-store.ts';
 import { createTestApi } from '../../src/apiserver/testing/test-api.ts';
 import { seededRandom } from '../../src/base/random.ts';
-import { createDefaultObjects, OUR_AGENT } from '../../src/embedded/defaults.ts';
+import { createDefaultObjects } from '../../src/embedded/defaults.ts';
+import { OUR_AGENT } from '../../src/embedded/in-process-transport.ts';
 import { createMemoryStore } from '../../src/storage/memory-store.ts';
 
 /** Without what is new in each object, and what a client does not send. */

@@ -4,7 +4,8 @@ import type { CustomResourceDefinition } from '../../src/api/generated/types.ts'
 import { nameOf } from '../../src/api/meta/object.ts';
 import { customResourceDefinitions } from '../../src/api/other-resources.ts';
 import { isAlreadyExists } from '../../src/api/meta/status-error.ts';
-import { definitionsFor, OUR_AGENT, updateDefinition } from '../../src/embedded/defaults.ts';
+import { definitionsFor, updateDefinition } from '../../src/embedded/defaults.ts';
+import { OUR_AGENT } from '../../src/embedded/in-process-transport.ts';
 import { useCluster } from './control-plane.ts';
 
 const cluster = useCluster();

@@ -4,7 +4,8 @@ import {
   noVolumeBackend,
   type VolumeBackend,
 } from '../../src/controllers/persistentvolume/volume-backend.ts';
-import { createControllers, selectControllers } from '../../src/embedded/controllers.ts';
+import { selectControllers } from '../../src/embedded/controller-names.ts';
+import { createControllers } from '../../src/embedded/controllers.ts';
 import { createInformerFactory } from '../../src/client/informer-factory.ts';
 import type { Database } from './database.ts';
 import { internalErrors } from './internal-errors.ts';

@@ -3,9 +3,9 @@
 import { Agent, request as httpRequest } from 'node:http';
 import type { ClientRequestArgs, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { Readable, type Duplex } from 'node:stream';
-import { connect as tlsConnect } from 'node:tls';
 import type { APIServiceSpec } from '../../api/generated/types.ts';
 import type { Clock } from '../../base/clock.ts';
+import { tls } from '../../base/late-builtins.ts';
 import type { UserInfo } from '../api-request.ts';
 import type { KeyedCertificate } from '../../pki/certificate-authority.ts';
 import { handshake } from '../wire/handshake.ts';
@@ -137,7 +137,7 @@ async function openConnection(
   const servername = `${service?.name}.${service?.namespace}.svc`;
   const ca = Buffer.from(caBundle, 'base64').toString();
   const where = dial ? { socket: await dial() } : { host, port };
-  const socket = tlsConnect({
+  const socket = tls().connect({
     ...where,
     ...trust(ca),
     servername,

@@ -1,13 +1,14 @@
 // Asks webhooks: POSTs a review and gives back what they answer, over TLS only. Failures are worded
 // as the reference does, for people search for these texts.
-import { Agent, request as httpsRequest } from 'node:https';
+import type { Agent } from 'node:https';
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { connect as tlsConnect, type ConnectionOptions } from 'node:tls';
+import type { ConnectionOptions } from 'node:tls';
 import { jsonText } from '../../api/meta/exact-json.ts';
 import type { Clock } from '../../base/clock.ts';
 import { parseJson } from '../../api/meta/parse-json.ts';
 import { errorMessage } from '../../base/errors.ts';
+import { https, tls } from '../../base/late-builtins.ts';
 import { failureText } from '../wire/connection-failure.ts';
 import { withDeadline } from '../wire/deadline.ts';
 import { handshake } from '../wire/handshake.ts';
@@ -50,7 +51,7 @@ export function createWebhookClient(network: ServiceNetwork & { clock: Clock }):
       for (const agent of agents.values()) agent.destroy();
       agents.clear();
     }
-    const agent = new Agent({ keepAlive: true, ...(ca === '' ? {} : { ca }) });
+    const agent = new (https().Agent)({ keepAlive: true, ...(ca === '' ? {} : { ca }) });
     agents.set(ca, agent);
     return agent;
   };
@@ -117,7 +118,7 @@ function open(dial: () => Promise<Duplex>, exchange: Exchange): Promise<Duplex> 
     const secure = async (socket: Duplex) => {
       opened = socket;
       if (signal.aborted) socket.destroy();
-      else resolve(await handshake(tlsConnect({ socket, ...tlsOptions(exchange), host })));
+      else resolve(await handshake(tls().connect({ socket, ...tlsOptions(exchange), host })));
     };
     dial().then(secure).catch(reject);
   });
@@ -152,7 +153,7 @@ function send(
     'user-agent': 'kube-apiserver-admission',
   };
   return new Promise((resolve, reject) => {
-    const request = httpsRequest(
+    const request = https().request(
       {
         method: 'POST',
         host,

@@ -48,11 +48,11 @@ test('the oldest files go when there are too many', () => {
   writeCache('old', '');
   const before = new Date(Date.now() - 10_000);
   utimesSync(join(home, 'ordinal', 'old'), before, before);
-  for (let number = 0; number < 31; number++) writeCache(`${number}`, '');
+  for (let number = 0; number < 63; number++) writeCache(`${number}`, '');
   expect(readdirSync(join(home, 'ordinal'))).toContain('old');
   writeCache('new', '');
   const left = readdirSync(join(home, 'ordinal'));
-  expect([left.length, left.includes('old'), left.includes('new')]).toEqual([32, false, true]);
+  expect([left.length, left.includes('old'), left.includes('new')]).toEqual([64, false, true]);
 });
 
 test('a folder that cannot be made is no reason to fail', () => {

@@ -19,11 +19,11 @@ import { crc32 } from 'node:zlib';
 import { windowsData } from './data-directory.ts';
 import { isOfCaller, rootsHome } from './sudo-caller.ts';
 
-/** At the start of a file: a crash of the machine may leave another content. */
+/** At the end of a file: a crash of the machine may leave another content. */
 const CHECKSUM_BYTES = 4;
 const OTHERS_MAY_WRITE = 0o022;
 /** Enough for all commands of two releases; each build has its own. */
-const FILES_MAX = 32;
+const FILES_MAX = 64;
 
 /** Undefined for a user without a home directory. */
 export function cacheDirectory(): string | undefined {
@@ -54,8 +54,8 @@ export function readCache(name: string): Buffer | undefined {
     // Windows has neither owners nor modes of that kind: a profile is its user's alone.
     if (!isOurs && process.platform !== 'win32') return undefined;
     const bytes = readFileSync(file);
-    const content = bytes.subarray(CHECKSUM_BYTES);
-    return bytes.readUInt32LE() === crc32(content) ? content : undefined;
+    const content = bytes.subarray(0, -CHECKSUM_BYTES);
+    return bytes.readUInt32LE(content.length) === crc32(content) ? content : undefined;
   } catch {
     return undefined;
   } finally {
@@ -72,7 +72,7 @@ export function writeCache(name: string, content: Uint8Array | string): void {
   checksum.writeUInt32LE(crc32(content));
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
-    writeFileSync(staging, Buffer.concat([checksum, Buffer.from(content)]), { mode: 0o600 });
+    writeFileSync(staging, Buffer.concat([Buffer.from(content), checksum]), { mode: 0o600 });
     renameSync(staging, join(folder, name));
     removeOldest(folder);
   } catch {

@@ -16,8 +16,8 @@ import { probeSandbox } from '../../node/runtime/sandbox/probe-sandbox.ts';
 import { announceStoredShutdown } from './announce-shutdown.ts';
 import { nodesOnDisk } from './absent-nodes.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
+import { createNodes } from './create-nodes.ts';
 import type { RuntimeChoice } from './serve-options.ts';
-import { createNodes } from './serve.ts';
 import type { ServerRecord } from '../directory/server-record.ts';
 import { stopPods } from './stop-pods.ts';
 

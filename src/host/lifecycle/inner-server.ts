@@ -56,7 +56,7 @@ async function run({ keepCompiledCode }: ProgramHost): Promise<number> {
     return 1;
   }
   report({ ready: running.ready });
-  keepCompiledCode();
+  void running.completed.then(keepCompiledCode);
   try {
     return await untilStopped(
       stoppable(running, { ...options, logger: log.json ? logger : undefined }),

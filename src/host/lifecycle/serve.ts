@@ -1,16 +1,9 @@
 // Runs the server in this process: brings the disk, the sockets and the runtimes to embedded.ts.
 import { createSocket } from 'node:dgram';
-import {
-  existsSync,
-  mkdirSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  statfsSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { pods } from '../../api/resources.ts';
 import type { CertificateFiles, Certificates } from '../../apiserver/identity/certificates.ts';
 import { kubeconfigText } from '../../apiserver/identity/kubeconfig-file.ts';
@@ -18,29 +11,21 @@ import { systemClock } from '../../base/clock.ts';
 import { errorMessage, systemErrorCode } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { systemRandom } from '../../base/random.ts';
+import { selectControllers } from '../../embedded/controller-names.ts';
 import { createForwarder, type Forwarder } from '../../net/dns/forwarder.ts';
-import { selectControllers } from '../../embedded/controllers.ts';
 import { HOST_IMAGE } from '../../node/plan/choose-root.ts';
 import { ownCommand } from '../../node/runtime/own-program.ts';
-import type { EmbeddedNode, PodCable } from '../../embedded/machines.ts';
+import type { EmbeddedNode } from '../../embedded/machines.ts';
 import { startEmbedded, type Embedded } from '../../embedded/embedded.ts';
 import type { ImageService } from '../../node/image/image-service.ts';
 import { createStoredImages } from '../../node/image/stored-images.ts';
 import {
   DNS_SERVICE_ADDRESS,
   KUBERNETES_SERVICE_ADDRESS,
-  loopbackAddress,
-  type AddressPlan,
 } from '../../node/runtime/cluster-network.ts';
-import { commandRunner } from '../../node/runtime/command-runner.ts';
 import { connectTo } from '../../node/runtime/connect-to.ts';
 import { dnsFile } from '../../node/runtime/process/pod-programs.ts';
-import type { ContainerRuntime } from '../../node/runtime/runtime.ts';
-import {
-  clusterAddressPlan,
-  endClusterNamespace,
-} from '../../node/runtime/sandbox/cluster-namespace.ts';
-import { agentAddress, cutOffPods, rejoinPods } from '../../node/runtime/sandbox/cut-off.ts';
+import { endClusterNamespace } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { createMachineHttp, type MachineHttp } from '../network/http-settings.ts';
 import type { createLinkCarrier } from '../../multicluster/link/tunnel/tunnel-carrier.ts';
 import { createProcessNodePorts, PLAIN_POLICIES } from '../../net/services/process-node-ports.ts';
@@ -55,13 +40,13 @@ import { leaveDirectory } from '../directory/leave-directory.ts';
 import { moreAuthorities } from '../network/more-authorities.ts';
 import { machineImages } from '../image/place-images.ts';
 import { announceRegistry, startRegistry, type LocalRegistry } from '../registry/local-registry.ts';
-import { protectNode } from '../directory/protect-directory.ts';
 import {
   removeServerRecord,
   writeServerRecord,
   type MachinePorts,
   type ServerRecord,
 } from '../directory/server-record.ts';
+import { createNodes } from './create-nodes.ts';
 import type { Outside, RuntimeChoice, ServeOptions } from './serve-options.ts';
 import { lockIdentities, thisProcess } from '../process/known-process.ts';
 import { replaceFile } from '../directory/replace-file.ts';
@@ -84,6 +69,8 @@ export interface ReadyMessage extends MachinePorts {
 
 export interface RunningServer {
   readonly ready: ReadyMessage;
+  /** Resolves when what follows the ready message has been loaded too. It never rejects. */
+  readonly completed: Promise<void>;
   /** Stops the pods gracefully, then the server. */
   stop(how: StopRequest): Promise<void>;
 }
@@ -141,6 +128,7 @@ export async function serve(
     imageMode: options.images === 'host' ? 'machine' : 'images',
     ...volumeStorage(options, { directory: directory.volumes, controllers, logger }),
     controllers,
+    completesLater: !opensMorePorts(options),
     http: http.settings,
     tunnels: tunnelsOf(options, network && outside && { outside, pods: network.pods }, logger),
     operators: operatorsAmong(controllers),
@@ -160,6 +148,11 @@ export async function serve(
   if (apiServer) await openSecurePort(embedded, apiServer.address, outside);
   const parts = { embedded, nodes, network, http, registry, auditLog, keeper };
   return watchOver({ ...parts, directory, options, logger });
+}
+
+/** Controllers open these ports, and the ready message has to report them or their errors. */
+function opensMorePorts({ http, socksPort, layout }: ServeOptions): boolean {
+  return Object.values(http.asked).some(Boolean) || socksPort !== 0 || layout !== undefined;
 }
 
 function tunnelsOf(
@@ -217,9 +210,18 @@ function becomeReady({
   if (options.runtime.name === 'process') {
     writeFileSync(dnsFile(directory.runtime), `127.0.0.1:${ready.dnsPort}\n`);
   }
-  // After whoever waits for the server has been told.
-  setImmediate(() => embedded.prepare());
   return ready;
+}
+
+async function complete({ embedded, logger }: WatchedServer): Promise<void> {
+  // By then, whoever waits for the server has been told.
+  await setImmediate();
+  try {
+    await embedded.prepare();
+  } catch (error) {
+    logger.error('the controllers could not be started', { error: errorMessage(error) });
+    process.emit('SIGTERM', 'SIGTERM');
+  }
 }
 
 /** Tells others that it runs, and stops it in good order. */
@@ -240,9 +242,12 @@ function watchOver(watched: WatchedServer): RunningServer {
   });
   const nodesFor = (count: number) => createNodes({ ...options, nodes: count }, directory, logger);
   const settled = endAbsentNodes({ directory, nodes, nodesFor, client: embedded.client, logger });
+  const completed = complete(watched);
   return {
     ready,
+    completed,
     async stop(how) {
+      await completed;
       tell({ stopping: { pods: [] } });
       await settled;
       const { items } = await embedded.client.resource(pods).list();
@@ -320,71 +325,6 @@ async function createStore(
     isTakenOver,
     identities: lockIdentities,
   });
-}
-
-/** The nodes of this server with their runtimes (not started). */
-export async function createNodes(
-  options: Pick<ServeOptions, 'nodes' | 'runtime'>,
-  directory: DataDirectory,
-  logger: Logger,
-): Promise<EmbeddedNode[]> {
-  const nodes: EmbeddedNode[] = [];
-  const plan = clusterAddressPlan(directory.runtime);
-  for (let index = 0; index < options.nodes; index++) {
-    const name = `ordinal-${index}`;
-    const stateDir = join(directory.nodes, name);
-    protectNode(stateDir);
-    const runtime = await createRuntime(options.runtime, { index, name, directory, logger });
-    if (!runtime) break;
-    const address =
-      runtime.name === 'sandbox' ? plan.nodeAddress(index) : loopbackAddress(index, 1);
-    const podCable = runtime.name === 'sandbox' ? podCableOf(plan, index) : undefined;
-    nodes.push({ name, runtime, stateDir, address, podCable });
-  }
-  return nodes;
-}
-
-/** Of a server that is in the cluster namespace. */
-function podCableOf(plan: AddressPlan, index: number): PodCable {
-  const runner = commandRunner();
-  return {
-    agentAddress: agentAddress(plan, index),
-    cut: () => cutOffPods(runner, plan, index),
-    plugIn: () => rejoinPods(runner, plan, index),
-  };
-}
-
-async function createRuntime(
-  choice: RuntimeChoice,
-  node: { index: number; name: string; directory: DataDirectory; logger: Logger },
-): Promise<ContainerRuntime | undefined> {
-  const { index, name, directory, logger } = node;
-  const stateDir = join(directory.runtime, name);
-  const base = { stateDir, nodeIndex: index, clock: systemClock, random: systemRandom, logger };
-  switch (choice.name) {
-    case 'none':
-      return undefined;
-    case 'process': {
-      const { createProcessRuntime } =
-        await import('../../node/runtime/process/process-runtime.ts');
-      return createProcessRuntime({ ...base, dnsFile: dnsFile(directory.runtime) });
-    }
-    case 'sandbox': {
-      const { createSandboxRuntime } =
-        await import('../../node/runtime/sandbox/sandbox-runtime.ts');
-      return createSandboxRuntime({
-        ...base,
-        abilities: choice.abilities,
-        namespaceDir: directory.runtime,
-        hiddenPaths: [directory.root, ...sharedPlace(directory.images)],
-      });
-    }
-  }
-}
-
-/** Where a link leads; somebody may have removed what all clusters share. */
-function sharedPlace(path: string): readonly string[] {
-  return existsSync(path) ? [realpathSync(path)] : [];
 }
 
 /** Plain processes have no file system that an image could be. */

@@ -33,7 +33,7 @@ export interface ClusterDnsOptions extends Omit<DnsServerOptions, 'zone'> {
 /** Owner of the records that are always there; those of Services have a slash. */
 const HOST = 'host';
 
-/** Follows the informers from now on; start it once they have synced. */
+/** Follows the informers from now on. Resolve `filled` once they have synced. */
 export function createClusterDns(options: ClusterDnsOptions): DnsServer {
   const { informers, domain, hostAddress, follower, hasImports, ...serverOptions } = options;
   const zone = new Zone(domain);
@@ -46,8 +46,10 @@ export function createClusterDns(options: ClusterDnsOptions): DnsServer {
     async start() {
       await server.start();
       if (!follower) return;
-      zone.onReplace = (owner, records) => follower.replace(owner, records);
-      follower.follow(() => zone.content());
+      void Promise.resolve(options.filled).then(() => {
+        zone.onReplace = (owner, records) => follower.replace(owner, records);
+        follower.follow(() => zone.content());
+      });
     },
     async stop() {
       for (const stop of stops) stop();

@@ -17,6 +17,8 @@ import type { Zone } from './zone.ts';
 
 export interface ResolveOptions {
   readonly zone: Zone;
+  /** Queries wait until the zone has all names. */
+  readonly filled?: Promise<void>;
   /** Absent: names that are not ours are refused. */
   readonly forwarder: Forwarder | undefined;
   readonly clock: Clock;
@@ -45,6 +47,7 @@ export async function answerTo(
 ): Promise<Buffer> {
   let answer: Packet | Buffer;
   try {
+    if (options.filled) await options.filled;
     answer = await resolve(options, query, question);
     if (Buffer.isBuffer(answer)) return answer;
     return encodeAnswer(answer, answerBytesMax(query, question.transport));

@@ -1,8 +1,9 @@
 // One gRPC call over HTTP/2: a message there, a message back, and the connection is closed.
-import { connect, type IncomingHttpHeaders } from 'node:http2';
+import type { IncomingHttpHeaders } from 'node:http2';
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';
+import { http2 } from '../../base/late-builtins.ts';
 import type { Codec } from './message-codec.ts';
 
 /** The status codes of gRPC that are ours to tell apart. */
@@ -48,7 +49,7 @@ export function callUnary<Request, Reply>(
   { address = 'localhost', connection, clock, timeoutMs }: CallOptions,
 ): Promise<Reply> {
   return new Promise((resolve, reject) => {
-    const session = connect(`http://${address}`, { createConnection: () => connection });
+    const session = http2().connect(`http://${address}`, { createConnection: () => connection });
     const end = (settle: () => void) => {
       timer.cancel();
       session.destroy();

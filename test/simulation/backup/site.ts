@@ -19,7 +19,7 @@ import type { InformerFactory } from '../../../src/client/informer.ts';
 import type { Transport } from '../../../src/client/transport.ts';
 import { NODE_MONITOR_PERIODS } from '../../../src/controllers/nodelifecycle/nodelifecycle-controller.ts';
 import { noVolumeBackend } from '../../../src/controllers/persistentvolume/volume-backend.ts';
-import { selectControllers } from '../../../src/embedded/controllers.ts';
+import { selectControllers } from '../../../src/embedded/controller-names.ts';
 import { startEmbedded, type Embedded } from '../../../src/embedded/embedded.ts';
 import { createMemoryStore } from '../../../src/storage/memory-store.ts';
 import type { VirtualTime } from './virtual-time.ts';

@@ -2,13 +2,13 @@
 // its node (API-207). Names may carry scheme and port: `http:web-0:8080`.
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { pipeline, type Duplex } from 'node:stream';
-import { connect as secure } from 'node:tls';
 import { createGunzip } from 'node:zlib';
 import { answering, backendsOf } from '../../../api/discovery/slices-of-service.ts';
 import type { Pod, Service } from '../../../api/generated/types.ts';
 import { badRequest, notFound, statusError } from '../../../api/meta/status-error.ts';
 import { pods, services } from '../../../api/resources.ts';
 import { errorMessage } from '../../../base/errors.ts';
+import { tls } from '../../../base/late-builtins.ts';
 import type { ApiRequest, ApiResponse, StreamResponse } from '../../api-request.ts';
 import { headersFor, passedOn } from '../../wire/forwarded-headers.ts';
 import { requireObject } from '../../registry/object-store.ts';
@@ -105,7 +105,8 @@ async function forward(
   try {
     connection = await node.dial({ namespace, pod: name }, port);
     // Nobody vouches for the certificates of pods.
-    if (scheme === 'https') connection = secure({ socket: connection, rejectUnauthorized: false });
+    if (scheme === 'https')
+      connection = tls().connect({ socket: connection, rejectUnauthorized: false });
     const reply = await exchange(connection, request);
     const { 'content-type': contentType = '', ...headers } = passedOn(reply.headers);
     if (headers.location !== undefined) {

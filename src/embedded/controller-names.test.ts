@@ -1,6 +1,6 @@
 // Which controllers a list asks for.
 import { expect, test } from 'vitest';
-import { selectControllers } from './controllers.ts';
+import { selectControllers } from './controller-names.ts';
 
 const select = (list: string, hasNodes = true) => selectControllers(list, { hasNodes });
 

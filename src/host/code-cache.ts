@@ -1,0 +1,83 @@
+// Keeps what V8 has compiled of a program's chunks, because compiling costs more than all else that
+// a start does. What the start needs is in one file, and what is loaded later in a second one.
+import type { Script } from 'node:vm';
+import { readCache, writeCache } from './directory/cache-directory.ts';
+
+type Compiled = Map<number, Buffer>;
+
+/** Before each chunk's code: its number and its length. V8 copies code that is not aligned. */
+const HEADER_BYTES = 8;
+const ALIGNMENT = 8;
+const aligned = (length: number) => Math.ceil(length / ALIGNMENT) * ALIGNMENT;
+
+export class CodeCache {
+  readonly #key: string;
+  readonly #start: Compiled;
+  #later: Compiled | undefined;
+  readonly #scripts = new Map<number, Script>();
+  /** The chunks that neither file has. */
+  readonly #missing = new Set<number>();
+  #hasStart: boolean;
+
+  constructor(key: string) {
+    this.#key = key;
+    this.#start = readCompiled(key);
+    this.#hasStart = this.#start.size > 0;
+  }
+
+  find(chunk: number): Buffer | undefined {
+    if (this.#start.has(chunk)) return this.#start.get(chunk);
+    return (this.#later ??= readCompiled(`${this.#key}-later`)).get(chunk);
+  }
+
+  add(chunk: number, script: Script): void {
+    this.#scripts.set(chunk, script);
+    // V8 rejects code that was compiled with other flags.
+    if (script.cachedDataRejected && this.#start.has(chunk)) this.#hasStart = false;
+    if (script.cachedDataRejected !== false) this.#missing.add(chunk);
+  }
+
+  /** Writes the first file if there is none, and otherwise adds what is missing to the second. */
+  save(): void {
+    if (this.#missing.size === 0) return;
+    if (this.#hasStart) {
+      const later = [...readCompiled(`${this.#key}-later`), ...this.#compiled(this.#missing)];
+      writeCompiled(`${this.#key}-later`, new Map(later));
+    } else this.saveAs(this.#key);
+    this.#hasStart = true;
+    this.#missing.clear();
+  }
+
+  /** Writes everything that has been loaded as the start of a program. */
+  saveAs(key: string): void {
+    writeCompiled(key, this.#compiled(new Set(this.#scripts.keys())));
+    this.#missing.clear();
+  }
+
+  #compiled(chunks: ReadonlySet<number>): Compiled {
+    const wanted = [...this.#scripts].filter(([chunk]) => chunks.has(chunk));
+    return new Map(wanted.map(([chunk, script]) => [chunk, script.createCachedData()]));
+  }
+}
+
+function readCompiled(key: string): Compiled {
+  const bytes = readCache(key) ?? Buffer.alloc(0);
+  const compiled: Compiled = new Map();
+  for (let offset = 0; offset < bytes.length;) {
+    const [start, length] = [offset + HEADER_BYTES, bytes.readUInt32LE(offset + 4)];
+    compiled.set(bytes.readUInt32LE(offset), bytes.subarray(start, start + length));
+    offset = start + aligned(length);
+  }
+  return compiled;
+}
+
+function writeCompiled(key: string, compiled: Compiled): void {
+  const records = [...compiled].map(([chunk, code]) => {
+    const record = Buffer.alloc(HEADER_BYTES + aligned(code.length));
+    record.writeUInt32LE(chunk);
+    record.writeUInt32LE(code.length, 4);
+    code.copy(record, HEADER_BYTES);
+    return record;
+  });
+  writeCache(key, Buffer.concat(records));
+}
