@@ -22,10 +22,11 @@ import { createControllers } from './controllers.ts';
 import { createDefaultObjects, definitionsFor, updateDefinition } from './defaults.ts';
 import { createWaysIn } from './http-routing.ts';
 import { measureOnNodes, runThroughNodes } from './hooks.ts';
+import { layOutNodes } from './lay-out-nodes.ts';
 import { createLinks } from './links.ts';
 import { createTraffic } from './network.ts';
 import { attachToMachines, breakMachines, type Machine } from './machines.ts';
-import { settleNodes } from './nodes.ts';
+import { settleNodes, labelControlPlane } from './nodes.ts';
 import { createOperators } from './operators.ts';
 import { settleVolumes } from '../apiserver/registry/settle-volumes.ts';
 
@@ -63,6 +64,7 @@ export async function completeCluster(
     bootstrapObjects(published),
     bootstrapPolicy(options),
     bootstrapServices(options),
+    options.createMoreDefaults?.(admin),
     bootstrapDefaults(options, clusterIpRangeOf(options)),
   ]);
   if (isNew) await options.store.compact(options.store.revision);
@@ -82,6 +84,7 @@ export async function completeCluster(
   core.onSynced();
   for (const part of [traffic, policies, waysIn]) if (part) await start(part);
   await Promise.all([...controllers, core.nodes].map(start));
+  await markNodes(options, admin);
 }
 
 async function bootstrapServices(options: EmbeddedOptions): Promise<void> {
@@ -149,4 +152,10 @@ function createComponents(options: EmbeddedOptions, core: ClusterCore): Runnable
     },
   });
   return [aggregation, availability, ...parts, ...controllers];
+}
+
+async function markNodes({ nodes: all, layout, clock }: EmbeddedOptions, client: Client) {
+  const names = all.map(({ name }) => name);
+  if (layout) await layOutNodes({ client, clock }, names, layout);
+  if (names[0]) await labelControlPlane(client, names[0]);
 }

@@ -27,11 +27,9 @@ import type { GuardProgram } from '../controllers/statefulset/plan/snapshot.ts';
 import { createApi, createApiServer, type Api, type ApiOptions } from './create-api.ts';
 import type { ClusterCore } from './complete-cluster.ts';
 import { type HttpSettings } from './http-routing.ts';
-import { layOutNodes } from './lay-out-nodes.ts';
 import { type LinkSettings } from './links.ts';
 import { createDns, createPolicies } from './network.ts';
 import { createMachines, type Machine } from './machines.ts';
-import { labelControlPlane } from './nodes.ts';
 import { type EmbeddedOperator } from './operators.ts';
 import { createInProcessTransport, OUR_AGENT } from './in-process-transport.ts';
 import type { Store } from '../storage/store.ts';
@@ -58,6 +56,8 @@ export interface EmbeddedOptions extends ApiOptions, Pick<LinkSettings, 'tunnels
    * `prepare()`. Until then, `client` may lack them.
    */
   readonly completesLater?: boolean;
+  /** Called when the namespaces exist, and before any client is served. */
+  readonly createMoreDefaults?: (admin: Client) => Promise<void>;
 }
 
 export interface Embedded {
@@ -142,11 +142,13 @@ async function startCore(options: EmbeddedOptions, { state, start, beforeServing
   const machines = new Map<string, Machine>();
   const pages = expirePages(store);
   const api = createApi({ ...options, pages }, certificates, connections);
+  // While they are written to the disk, the code of the nodes is loaded.
   const namespaces = bootstrapNamespaces(api.handler);
+  namespaces.catch(() => {});
   const healthChecks = checksOf(state, store);
   const metrics = new MetricRegistry();
   const edge = { api, certificates, healthChecks, metrics, beforeServing };
-  const [server] = await Promise.all([start(createApiServer(options, edge)), namespaces]);
+  const server = await start(createApiServer(options, edge));
   if (options.podListen) await listenToPods(server, options.podListen);
   await start(createUpkeep([expireEvents(options), pages], options));
 
@@ -161,12 +163,9 @@ async function startCore(options: EmbeddedOptions, { state, start, beforeServing
   const synced = promised<void>();
   const dns = await createDns(options, { informers, filled: synced.promise });
   if (dns) await start(dns);
+  await namespaces;
 
-  let nodesStarted: Promise<void> | undefined;
-  const startNodes = async () => {
-    await Promise.all([...machines.values()].map(start));
-    await markNodes(options, admin);
-  };
+  let nodesStarted: Promise<unknown> | undefined;
   const core: ClusterCore = {
     isNew,
     api,
@@ -183,7 +182,8 @@ async function startCore(options: EmbeddedOptions, { state, start, beforeServing
       synced.resolve();
     },
     nodes: {
-      start: () => (nodesStarted ??= startNodes()),
+      start: async () =>
+        void (await (nodesStarted ??= Promise.all([...machines.values()].map(start)))),
       stop: () => stopAll([...machines.values()].toReversed()),
     },
   };
@@ -200,12 +200,6 @@ function urlOf(server: ApiServer): string {
   const { address, port } = server.address();
   const host = address === '::' || address === '0.0.0.0' ? '127.0.0.1' : address;
   return `https://${host.includes(':') ? `[${host}]` : host}:${port}`;
-}
-
-async function markNodes({ nodes: all, layout, clock }: EmbeddedOptions, client: Client) {
-  const names = all.map(({ name }) => name);
-  if (layout) await layOutNodes({ client, clock }, names, layout);
-  if (names[0]) await labelControlPlane(client, names[0]);
 }
 
 /** Also at the address that kubeconfigs have: programs in the cluster's network bring theirs. */

@@ -28,10 +28,13 @@ interface Starter {
 /** Those among the controllers, for a server. */
 export function operatorsAmong(controllers: ReadonlySet<string>): EmbeddedOperator[] {
   return OPERATOR_NAMES.filter((name) => controllers.has(name)).map((name): EmbeddedOperator => {
-    const text = readFileSync(pathOf(`${name}-definition.json`), 'utf8');
+    let definition: CustomResourceDefinition | undefined;
     return {
       name,
-      definition: JSON.parse(text) as CustomResourceDefinition,
+      get definition() {
+        const path = pathOf(`${name}-definition.json`);
+        return (definition ??= JSON.parse(readFileSync(path, 'utf8')) as CustomResourceDefinition);
+      },
       create: (connection, logger) =>
         loadOperators<Starter>().createInServer(name, connection, logger),
     };

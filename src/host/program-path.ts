@@ -1,7 +1,7 @@
 // Where the programs of ours are that one starts for another, and which build of them runs.
-import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { crypto } from '../base/late-builtins.ts';
 
 /** Where their sources are, seen from here. */
 const SOURCES = {
@@ -24,7 +24,8 @@ export function programPath(name: ProgramName): string {
 
 /** Differs between builds: a bundled program names what it loads by the hashes of that. */
 export function programMark(name: ProgramName): string {
-  return createHash('sha256')
+  return crypto()
+    .createHash('sha256')
     .update(readFileSync(programPath(name)))
     .digest('hex');
 }

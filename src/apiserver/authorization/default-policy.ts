@@ -12,6 +12,7 @@ import type {
 import { RBAC_GROUP } from '../../api/rbac/policy-rule.ts';
 import { groupVersion } from '../../api/resource-definition.ts';
 import { roles } from '../../api/resources.ts';
+import { present } from '../../base/pure/assert.ts';
 import { DEFAULT_CLUSTER_ROLES, DEFAULT_ROLES } from './default-cluster-roles.ts';
 import { CONTROLLER_ROLES } from './default-controller-roles.ts';
 
@@ -115,6 +116,12 @@ interface WrittenRole {
   readonly gatheredInto: string | undefined;
   readonly gathers: string | undefined;
   readonly rules: readonly string[];
+}
+
+/** Those of the role `system:node`, without the work for all other roles. */
+export function nodeRules(): PolicyRule[] {
+  const role = readRoles(DEFAULT_CLUSTER_ROLES).find(({ name }) => name === 'system:node');
+  return present(role, 'the role of node agents').rules.map(readRule);
 }
 
 function readRoles(text: string): WrittenRole[] {

@@ -16,11 +16,10 @@ import { parseFieldSelector, requiredFieldValue } from '../../api/meta/field-sel
 import { resourceSlices, volumeAttachments } from '../../api/other-resources.ts';
 import { allowsAction } from '../../api/rbac/policy-rule.ts';
 import { persistentVolumeClaims, persistentVolumes } from '../../api/resources.ts';
-import { present } from '../../base/pure/assert.ts';
 import type { Store } from '../../storage/store.ts';
 import { getObject } from '../registry/object-store.ts';
 import type { ResourceAttributes } from './attributes.ts';
-import { defaultPolicy } from './default-policy.ts';
+import { nodeRules } from './default-policy.ts';
 import { nodeUser } from './node-identity.ts';
 import { createNodePods } from './node-pods.ts';
 
@@ -65,14 +64,9 @@ export function createNodeAuthorizer(store: Store): DecideForNode {
     const name = group === '' ? resource : `${resource}.${group}`;
     const rule = Object.hasOwn(byResource, name) ? byResource[name] : undefined;
     if (rule) return rule(node, attributes);
-    rules ??= agentRules();
+    rules ??= nodeRules();
     return rules.some((one) => allowsAction(one, attributes)) || '';
   };
-}
-
-function agentRules(): readonly PolicyRule[] {
-  const role = defaultPolicy().clusterRoles.find(({ metadata }) => metadata.name === 'system:node');
-  return present(role, 'the role of node agents').rules ?? [];
 }
 
 function readOnly(related: Rule): Rule {

@@ -1,11 +1,7 @@
 // Whom the API server trusts when it connects to webhooks and to other API servers: the authorities
 // that their configuration names, or else those of Node.js and of the machine's administrator.
-import {
-  createSecureContext,
-  rootCertificates,
-  type ConnectionOptions,
-  type SecureContext,
-} from 'node:tls';
+import type { ConnectionOptions, SecureContext } from 'node:tls';
+import { tls } from '../../base/late-builtins.ts';
 
 /** PEM of more authorities than Node.js brings along; asked for when they are needed. */
 export type MoreAuthorities = () => string;
@@ -23,6 +19,7 @@ export function createTrust(
     // As in Go any certificate of the bundle is an anchor, be it the server's own (envtest's is).
     if (bundle !== '') return { ...identity, ca: bundle, allowPartialTrustChain: true };
     if (!more) return identity;
+    const { createSecureContext, rootCertificates } = tls();
     // Made once: reading hundreds of certificates takes a while.
     context ??= createSecureContext({ ...identity, ca: [...rootCertificates, more()] });
     return { secureContext: context };

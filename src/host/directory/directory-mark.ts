@@ -1,9 +1,9 @@
 // Tells a data directory of ours from a folder of the user that happens to have a `store` or a
 // `pki` too. Nothing is written to such a folder, and nothing removed from it.
-import { X509Certificate } from 'node:crypto';
 import { closeSync, openSync, readFileSync, readSync, readdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { OrdinalError } from '../../base/errors.ts';
+import { crypto } from '../../base/late-builtins.ts';
 import type { DataDirectory } from './data-directory.ts';
 import { readServerRecord } from './server-record.ts';
 
@@ -77,6 +77,7 @@ function hasAbilities(path: string): boolean {
 
 function hasAuthority(path: string): boolean {
   try {
+    const { X509Certificate } = crypto();
     return new X509Certificate(readFileSync(path)).subject === 'CN=ordinal-ca';
   } catch {
     return false;

@@ -91,13 +91,13 @@ export async function launch(options: LaunchOptions): Promise<LaunchedServer> {
   const log =
     options.detachedLog === undefined ? undefined : openSync(options.detachedLog, 'a', 0o600);
   const output = log ?? 'inherit';
-  const dialer = startDialer(options, output);
-  const channel = dialer && { [CHANNEL]: `${INHERITED.dialer}` };
+  const { namespaceDir } = options;
+  const channel = namespaceDir && { [CHANNEL]: `${INHERITED.dialer}` };
   const launched = { [LAUNCH_ENVIRONMENT]: JSON.stringify(message), ...channel };
   const inherited = [
     ...sockets.descriptors,
     'pipe' as const,
-    dialer ? descriptorOf(dialer) : ('ignore' as const),
+    channel ? ('pipe' as const) : ('ignore' as const),
     options.lock,
   ];
   const child = spawn(command, args, {
@@ -111,7 +111,10 @@ export async function launch(options: LaunchOptions): Promise<LaunchedServer> {
     stdio: [sockets.registry ?? 'ignore', output, output, ...inherited],
   });
   options.onStart(child);
-  dialer?.destroy();
+  const ourEnd = (child.stdio as readonly unknown[] | undefined)?.[
+    INHERITED.dialer
+  ] as Socket | null;
+  if (namespaceDir && ourEnd) startDialer(ourEnd, { namespaceDir, output });
   sockets.close();
   try {
     return { ready: await readyMessage(child), child };
@@ -159,6 +162,7 @@ const CHANNEL = 'NODE_CHANNEL_FD';
  */
 const DIALER_SCRIPT = `dialer=$1 network=$2 dir=$3
 shift 3
+exec 3<&0 </dev/null
 while read -r line <&3; do
   case $line in
     *network*)
@@ -173,14 +177,13 @@ while read -r line <&3; do
 done`;
 
 /**
- * Leaves a shell on the host that becomes the dialer, for a server inside a namespace; returns the
- * other end of its channel.
+ * Leaves a shell on the host that becomes the dialer, for a server inside a namespace. It takes
+ * over our end of the channel to the server, of which we have read nothing.
  */
 function startDialer(
-  { namespaceDir }: LaunchOptions,
-  output: number | 'inherit',
-): Socket | undefined {
-  if (namespaceDir === undefined) return undefined;
+  channel: Socket,
+  { namespaceDir, output }: { namespaceDir: string; output: number | 'inherit' },
+): void {
   // The directory tells those who look at processes whose dialer it is.
   const programs = [programPath('host-dialer'), programPath('network-process')];
   const argv = [...programs, namespaceDir, process.execPath, ...process.execArgv];
@@ -188,11 +191,12 @@ function startDialer(
     cwd: '/',
     detached: true,
     env: { ...process.env, [CHANNEL]: '3' },
-    stdio: ['ignore', 'ignore', output, 'pipe'],
+    // Node.js makes only the standard streams blocking, which the shell's `read` needs.
+    stdio: [descriptorOf(channel), 'ignore', output],
   });
   child.on('error', () => {}); // the server needs a shell too, and says so
   child.unref();
-  return (child.stdio as readonly unknown[])[3] as Socket;
+  channel.destroy();
 }
 
 function outerCommand(options: LaunchOptions): { command: string; args: string[] } {

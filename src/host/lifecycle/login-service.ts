@@ -1,7 +1,7 @@
 // What starts a cluster when its user logs in: the text of a systemd user unit, or of a launch
 // agent on macOS. Pure; at-login.ts puts it in place.
-import { createHash } from 'node:crypto';
 import { join } from 'node:path';
+import { crypto } from '../../base/late-builtins.ts';
 
 export interface LoginServiceOptions {
   readonly platform: NodeJS.Platform;
@@ -32,7 +32,7 @@ const PASSED_ON =
 export function loginService(options: LoginServiceOptions): LoginService {
   const { platform, home, environment, place } = options;
   const [flag, value = ''] = place;
-  const hash = createHash('sha256').update(value).digest('hex').slice(0, 8);
+  const hash = crypto().createHash('sha256').update(value).digest('hex').slice(0, 8);
   // Names of clusters have no dot.
   const suffix = flag === undefined ? '' : flag === '--name' ? `-${value}` : `.${hash}`;
   if (platform === 'darwin') {

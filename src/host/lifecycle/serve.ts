@@ -11,6 +11,7 @@ import { systemClock } from '../../base/clock.ts';
 import { errorMessage, systemErrorCode } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { systemRandom } from '../../base/random.ts';
+import type { Client } from '../../client/client.ts';
 import { selectControllers } from '../../embedded/controller-names.ts';
 import { createForwarder, type Forwarder } from '../../net/dns/forwarder.ts';
 import { HOST_IMAGE } from '../../node/plan/choose-root.ts';
@@ -129,6 +130,7 @@ export async function serve(
     ...volumeStorage(options, { directory: directory.volumes, controllers, logger }),
     controllers,
     completesLater: !opensMorePorts(options),
+    createMoreDefaults: (admin) => publishRegistry(admin, registry, logger),
     http: http.settings,
     tunnels: tunnelsOf(options, network && outside && { outside, pods: network.pods }, logger),
     operators: operatorsAmong(controllers),
@@ -140,14 +142,17 @@ export async function serve(
     emulatedVersion: options.emulatedVersion,
     auditLog: auditLog && { policy, write: (event) => auditLog.write(event) },
   });
-  await announceRegistry(embedded.client, registry?.port).catch((error: unknown) => {
+  if (apiServer) await openSecurePort(embedded, apiServer.address, outside);
+  const parts = { embedded, nodes, network, http, registry, auditLog, keeper };
+  return watchOver({ ...parts, directory, options, logger });
+}
+
+function publishRegistry(client: Client, registry: LocalRegistry | undefined, logger: Logger) {
+  return announceRegistry(client, registry?.port).catch((error: unknown) => {
     logger.warn('cannot publish the address of the local registry in the cluster', {
       error: errorMessage(error),
     });
   });
-  if (apiServer) await openSecurePort(embedded, apiServer.address, outside);
-  const parts = { embedded, nodes, network, http, registry, auditLog, keeper };
-  return watchOver({ ...parts, directory, options, logger });
 }
 
 /** Controllers open these ports, and the ready message has to report them or their errors. */

@@ -2,10 +2,10 @@
 // as that user, so that every file in their home is theirs.
 import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { createHash } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { errorMessage } from '../../base/errors.ts';
+import { crypto } from '../../base/late-builtins.ts';
 import {
   createDataDirectory,
   dataDirectory,
@@ -103,7 +103,9 @@ export async function seeRootCluster(input: string): Promise<SeenCluster> {
 function folderFor(name: string, { isPlain, record }: Pick<Shown, 'isPlain' | 'record'>) {
   const usual = dataDirectory(defaultDataDirectory(process.env, name));
   if (isPlain && isFree(usual)) return usual;
-  const hash = createHash('sha256').update(record.ofRoot?.dataDir ?? '');
+  const hash = crypto()
+    .createHash('sha256')
+    .update(record.ofRoot?.dataDir ?? '');
   const folder = `${DEFAULT_NAME}-root-${hash.digest('hex').slice(0, 8)}`;
   return dataDirectory(join(dataHome(process.env), folder));
 }

@@ -2,7 +2,8 @@
 // starting or stopping there is waited for.
 import { sleep, systemClock } from '../../base/clock.ts';
 import { OrdinalError, systemErrorCode, errorMessage } from '../../base/errors.ts';
-import { systemRandom } from '../../base/random.ts';
+import { crypto } from '../../base/late-builtins.ts';
+import { readText } from '../../node/runtime/process-identity.ts';
 import { signalProcess } from '../process/known-process.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { acquireDirectory, type HeldDirectory } from '../directory/directory-owner.ts';
@@ -28,7 +29,9 @@ export async function takeDirectory(
   { takeOver = false }: { takeOver?: boolean } = {},
 ): Promise<Found> {
   const say = (text: string) => process.stderr.write(`ordinal: ${text}\n`);
-  const options = { clock: systemClock, id: systemRandom.uuid(), takeOver, onWait: say };
+  // Linux makes one sooner than node:crypto is loaded.
+  const id = readText('/proc/sys/kernel/random/uuid').trim() || crypto().randomUUID();
+  const options = { clock: systemClock, id, takeOver, onWait: say };
   for (let look = 0; look < LOOKS_MAX; look++) {
     const found = readServerRecord(directory);
     const isStopping = found?.record.stopping !== undefined;

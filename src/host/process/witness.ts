@@ -1,9 +1,8 @@
 // Where there is no /proc, a process answers for itself: on a port of the loopback, to whoever has
 // its token. A thread of its own does it, so that a busy process answers too, and asks others, so
 // that callers can wait for the answer as they would for a file.
-import { randomBytes } from 'node:crypto';
-import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { OrdinalError } from '../../base/errors.ts';
+import { crypto, workerThreads } from '../../base/late-builtins.ts';
 
 /** Where a process answers. The token is a secret of those who may read its data directory. */
 export interface WitnessAddress {
@@ -97,7 +96,8 @@ export function askWitness({ port, token }: WitnessAddress, signal?: StopSignal)
 }
 
 function startThread() {
-  const token = randomBytes(16).toString('hex');
+  const { MessageChannel, receiveMessageOnPort, Worker } = workerThreads();
+  const token = crypto().randomBytes(16).toString('hex');
   const { port1: ours, port2: orders } = new MessageChannel();
   const done = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   const workerData = { token, orders, done };

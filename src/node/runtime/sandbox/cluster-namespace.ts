@@ -77,12 +77,9 @@ const NEIGHBOUR_WAIT_MS = 250;
 /** $1 state directory, $2 working directory, then the command; file descriptors 3 to 9 pass. */
 const setUpScript = ({ gateway }: AddressPlan) => `set -e
 umask 022
-mount -t tmpfs -o mode=755 ordinal /run
-mkdir -p /run/netns ${DEV_MOUNT} ${SHM_MOUNT} ${PODS_MOUNT}
-mount -a -T "$1/holder.fstab"
 ${ROUTE_PODS}
 { echo 1 >${NO_IPV6}; } 2>/dev/null || :
-ip -batch - <<END
+ip -batch - <<END &
 link set lo up
 link add ${BRIDGE_NAME} address ${BRIDGE_MAC} type bridge
 addr add ${gateway}/${POD_NETWORK_PREFIX_LENGTH} dev ${BRIDGE_NAME}
@@ -90,6 +87,10 @@ addr add ${KUBERNETES_SERVICE_ADDRESS}/32 dev ${BRIDGE_NAME}
 addr add ${DNS_SERVICE_ADDRESS}/32 dev ${BRIDGE_NAME}
 link set ${BRIDGE_NAME} up
 END
+mount -t tmpfs -o mode=755 ordinal /run
+mkdir -p /run/netns ${DEV_MOUNT} ${SHM_MOUNT} ${PODS_MOUNT}
+mount -a -T "$1/holder.fstab"
+wait $!
 patience=/proc/sys/net/ipv4/neigh/${BRIDGE_NAME}/retrans_time_ms
 [ ! -e "$patience" ] || echo ${NEIGHBOUR_WAIT_MS} >"$patience"
 cd /
