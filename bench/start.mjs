@@ -54,22 +54,36 @@ async function withCluster({ command }, use) {
   }
 }
 
+/** Milliseconds from the command to its end, to the first answer, and to a first ready pod. */
+async function firstTimes({ elapsedMs, kubeconfig }) {
+  const startMs = performance.now() - elapsedMs;
+  const { client } = openCluster({ kubeconfig });
+  const sets = client.resource(statefulSets);
+  await sets.list({ namespace: 'default' });
+  const answeredMs = performance.now() - startMs;
+  const { metadata } = await sets.create(smallSet(1));
+  while ((await sets.get(metadata)).status?.readyReplicas !== 1) await seconds(0.01);
+  return [elapsedMs, answeredMs, performance.now() - startMs];
+}
+
 async function start() {
   const bare = [];
   const times = builds.map(() => []);
-  for (let round = 0; round < Number(values.rounds); round++) {
+  // The first round fills the caches of compiled code.
+  for (let round = -1; round < Number(values.rounds); round++) {
     for (const [index, build] of builds.entries()) {
-      times[index].push(await withCluster(build, ({ elapsedMs }) => elapsedMs));
+      const taken = await withCluster(build, firstTimes);
+      if (round >= 0) times[index].push(taken);
     }
     bare.push(millisecondsOf(process.execPath, ['-e', '0']).elapsedMs);
   }
-  const ratio = (median(times[0]) / median(bare)).toFixed(1);
-  const text = `${median(times[0]).toFixed(0)} ms = ${ratio} × a bare Node.js start`;
-  row('ordinal up --detach, from nothing', text);
-  const [, other] = builds;
-  if (!other) return;
-  const share = (median(times[0]) / median(times[1])).toFixed(2);
-  row('ordinal up --detach, in turns', `${share} × the time of ${other.name}`);
+  const names = ['ordinal up --detach, from nothing', '  and a first request', '  and a first pod'];
+  for (const [step, name] of names.entries()) {
+    const [ours, theirs] = times.map((rounds) => median(rounds.map((each) => each[step])));
+    const ratio = `${(ours / median(bare)).toFixed(1)} × a bare Node.js start`;
+    const share = theirs ? `, ${(ours / theirs).toFixed(2)} × the time of ${builds[1].name}` : '';
+    row(name, `${ours.toFixed(0)} ms = ${ratio}${share}`);
+  }
 }
 
 async function idle() {
