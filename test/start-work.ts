@@ -1,6 +1,6 @@
 // Counts what the launcher and the server do from `ordinal up --detach` to `ordinal down`, by the
-// coverage that V8 writes when each of them exits.
-import { readdirSync, readFileSync, rmSync } from 'node:fs';
+// coverage that V8 writes when the server is ready and when each of them exits.
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { Profiler } from 'node:inspector';
 import { join } from 'node:path';
 import { isRunning, makeDataDirectory, ordinal, type ReadyLine } from './e2e/server.ts';
@@ -16,12 +16,29 @@ export interface ProgramWork {
   readonly busiest: string;
 }
 
-export async function countStart(): Promise<Record<'launcher' | 'server', ProgramWork>> {
+export type StartPart = 'launcher' | 'untilReady' | 'afterReady';
+
+/** Has the server write its coverage when it reports that it is ready. */
+const PRELOAD = `
+const fs = require('node:fs');
+const { writeSync } = fs;
+fs.writeSync = (file, text, ...rest) => {
+  if (typeof text === 'string' && text.startsWith('{"ready":')) require('node:v8').takeCoverage();
+  return writeSync(file, text, ...rest);
+};`;
+
+export async function countStart(): Promise<Record<StartPart, ProgramWork>> {
   const folder = makeDataDirectory();
   const coverage = join(folder, 'coverage');
   const place = ['--data-dir', join(folder, 'data')];
   // V8 does not count calls in cached code, and the work of the sandbox depends on the machine.
-  const env = { NODE_V8_COVERAGE: coverage, XDG_CACHE_HOME: join(folder, 'cache') };
+  const preload = join(folder, 'preload.cjs');
+  writeFileSync(preload, PRELOAD);
+  const env = {
+    NODE_V8_COVERAGE: coverage,
+    NODE_OPTIONS: `--require "${preload}"`,
+    XDG_CACHE_HOME: join(folder, 'cache'),
+  };
   const options = ['--detach', '--runtime', 'process', '--port', '0', '--output', 'json'];
   try {
     const { code, stdout, stderr } = await ordinal(['up', ...place, ...options], { env });
@@ -29,19 +46,21 @@ export async function countStart(): Promise<Record<'launcher' | 'server', Progra
     if (code !== 0) throw new Error(`ordinal up failed: ${stderr}`);
     const { pid } = JSON.parse(stdout) as ReadyLine;
     await until('the server has exited', () => !isRunning(pid));
-    const scripts = readdirSync(coverage).flatMap((name) => {
-      const text = readFileSync(join(coverage, name), 'utf8');
-      return (JSON.parse(text) as { result: Profiler.ScriptCoverage[] }).result;
-    });
-    return { launcher: workIn(scripts, 'launcher.cjs'), server: workIn(scripts, 'programs.cjs') };
+    // The names are `coverage-PID-TIME-0.json`.
+    const files = readdirSync(coverage).toSorted();
+    const [untilReady = '', afterReady = ''] = files.filter((name) => name.includes(`-${pid}-`));
+    const launcher = files.find((name) => !name.includes(`-${pid}-`)) ?? '';
+    const work = (name: string) => workIn(join(coverage, name));
+    return { launcher: work(launcher), untilReady: work(untilReady), afterReady: work(afterReady) };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
-function workIn(scripts: readonly Profiler.ScriptCoverage[], bundle: string): ProgramWork {
-  const called = scripts
-    .filter(({ url }) => url.endsWith(bundle))
+function workIn(file: string): ProgramWork {
+  const { result } = JSON.parse(readFileSync(file, 'utf8')) as { result: Profiler.ScriptCoverage[] };
+  const called = result
+    .filter(({ url }) => url.endsWith('programs.cjs'))
     .flatMap(({ functions }) => functions)
     .map(({ functionName: name, ranges }) => ({ name, count: ranges[0]?.count ?? 0 }))
     .filter(({ count }) => count > 0)

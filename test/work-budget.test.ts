@@ -196,19 +196,20 @@ test('the work for the name of a pod is the same beside many others of its Servi
 
 /** About a tenth more than they take. To stay within it, load what is new on first use. */
 const START_BUDGETS = {
-  launcher: { functions: 450, calls: 5_600 },
-  server: { functions: 4_050, calls: 290_000, requests: 125 },
+  launcher: { functions: 500, calls: 4_900 },
+  untilReady: { functions: 1_950, calls: 17_500, requests: 10 },
+  afterReady: { functions: 2_250, calls: 225_000, requests: 115 },
 };
 
 test.skipIf(process.platform !== 'linux')(
   'the start of a cluster is within its budget',
   async () => {
     const taken = await countStart();
-    for (const program of ['launcher', 'server'] as const) {
+    for (const program of ['launcher', 'untilReady', 'afterReady'] as const) {
       const work = taken[program];
       for (const [kind, allowed] of Object.entries(START_BUDGETS[program])) {
-        const count = work[kind as keyof typeof START_BUDGETS.server];
-        const what = `${kind} of the ${program}; most calls went to ${work.busiest}`;
+        const count = work[kind as keyof typeof START_BUDGETS.untilReady];
+        const what = `${kind} of ${program}; most calls went to ${work.busiest}`;
         expect(count, what).toBeLessThanOrEqual(allowed);
         // Either the counting is broken, or the budget should be lowered.
         expect(count, what).toBeGreaterThan(allowed / 2);

@@ -1,6 +1,6 @@
 // What users expect to be there when `ordinal up` says that it is ready, and upstream leaves to
 // others. Part of the composition root.
-import { fnv32 } from '../api/meta/fnv.ts';
+import { crc32 } from 'node:zlib';
 import type {
   ClusterRole,
   CustomResourceDefinition,
@@ -137,7 +137,7 @@ export function definitionsFor({
     ...operators.map(({ definition }) => definition),
   ];
   return definitions.map((definition) => {
-    const mark = { [DEFINITION]: fnv32(JSON.stringify(definition.spec)).toString(16) };
+    const mark = { [DEFINITION]: crc32(JSON.stringify(definition.spec)).toString(16) };
     const annotations = { ...definition.metadata.annotations, ...mark };
     const isOfUpstream = [GATEWAY_GROUP, MULTICLUSTER_GROUP].includes(definition.spec.group);
     const owners = isOfUpstream ? { managedFields: ONLY_THE_MARK } : {};

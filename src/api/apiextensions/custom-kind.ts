@@ -98,6 +98,7 @@ function customKind(
   const apiVersion = `${spec.group}/${version.name}`;
   const { kind, namespaced } = resource;
   let rules: KindRules | undefined;
+  let compiled: [SchemaRules | undefined] | undefined;
   const makeRules = () =>
     customRules({
       namespaced,
@@ -105,7 +106,7 @@ function customKind(
       apiVersion,
       version,
       schema,
-      schemaRules: makeSchemaRules(schema),
+      schemaRules: () => (compiled ??= [makeSchemaRules(schema)])[0],
     });
   return {
     definition,

@@ -29,7 +29,8 @@ export interface CustomRulesOptions {
   readonly version: CustomResourceDefinitionVersion;
   readonly schema: Schema;
   /** The CEL rules of the schema; undefined when it has none. */
-  readonly schemaRules: SchemaRules | undefined;
+  /** Finding them walks the whole schema, which a request that only reads does not need. */
+  readonly schemaRules: () => SchemaRules | undefined;
 }
 
 interface Custom extends KubernetesObject {
@@ -190,9 +191,10 @@ const NOT_CHECKED =
 
 function withSchemaRules(
   causes: StatusCause[],
-  { schemaRules }: CustomRulesOptions,
+  options: CustomRulesOptions,
   values: { readonly value: Json; readonly old?: Json },
 ): StatusCause[] {
+  const schemaRules = options.schemaRules();
   if (!schemaRules) return causes;
   if (causes.some(({ reason = '' }) => BLOCKING.includes(reason))) {
     return [...causes, invalidValue('<nil>', null, NOT_CHECKED)];

@@ -8,7 +8,7 @@ const PRIME = 0x01000193;
 export function fnv32(text: string): number {
   let hash = OFFSET_BASIS;
   const bytes = Buffer.from(text, 'utf8');
-  // An iterator is several times slower until V8 has optimized it, and every start hashes the CRDs.
+  // An iterator is several times slower until V8 has optimized it.
   for (let index = 0; index < bytes.length; index++) hash = Math.imul(hash, PRIME) ^ bytes[index]!;
   return hash >>> 0;
 }

@@ -156,7 +156,7 @@ evaluate 3000 "let database;
     } catch (error) {
       print('failed ' + id + ' ' + String(error).split('\\\\n')[0].slice(0, 300));
     }
-    sleep(100);
+    sleep(200);
   }"`;
 
 // etcdctl refuses an option that is also in its environment, so everything is set there.

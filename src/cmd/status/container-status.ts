@@ -44,6 +44,7 @@ export async function statusInContainer(
     `container   ${record.name} in ${record.engine}; the data is in the volume of the same name`,
     ...record.mounts.map((path) => `mounted     ${path}`),
     `ports       ${carried ? portsText(carried) : `are not forwarded to this machine; to retry, run: ${up}`}`,
+    ...(record.registryPort ? [`registry    localhost:${record.registryPort}`] : []),
     `runtime     ${inner.runtime}`,
     ...countLines(inner as Counts, directory),
   );

@@ -20,6 +20,8 @@ export interface ContainerRecord {
   readonly mounts: readonly string[];
   /** Of the API, on the loopback. */
   readonly port: number;
+  /** Of the registry, if the engine publishes it. */
+  readonly registryPort?: number | undefined;
   /** As ServerRecord has them. */
   readonly options: Readonly<Record<string, unknown>>;
   /** `down` has begun: a container that is still there is of no use. */

@@ -1,4 +1,4 @@
-// The one port of a cluster's container. TLS goes on to the API server, which listens on the
+// The ports of a cluster's container. On the main one, TLS goes on to the API server, which listens on the
 // loopback only; plain HTTP has the health check and the kubeconfig.
 import { createServer as createHttpServer, type IncomingMessage } from 'node:http';
 import { connect, createServer, type Server, type Socket } from 'node:net';
@@ -28,20 +28,27 @@ export function createGate(options: GateOptions): Server {
     client.on('error', drop).on('end', drop).setTimeout(SILENCE_MS, drop);
     client.once('data', (first: Buffer) => {
       client.off('end', drop).pause().unshift(first);
-      if (first[0] === HANDSHAKE) return runInContainer(client, options.apiPort());
+      if (first[0] === HANDSHAKE) return passOn(client, options.apiPort());
       plain.emit('connection', client);
       client.resume();
     });
   });
 }
 
-function runInContainer(client: Socket, port: number | undefined): void {
+/** Passes every connection on to a port of 127.0.0.1. It does not listen yet. */
+export function createPlainGate(port: () => number | undefined): Server {
+  return createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
+    passOn(client.on('error', () => client.destroy()), port());
+  });
+}
+
+function passOn(client: Socket, port: number | undefined): void {
   if (port === undefined) return void client.destroy();
-  const api = connect({ host: '127.0.0.1', port, allowHalfOpen: true, noDelay: true });
-  api.on('error', () => client.destroy());
+  const server = connect({ host: '127.0.0.1', port, allowHalfOpen: true, noDelay: true });
+  server.on('error', () => client.destroy());
   client.setTimeout(0).setKeepAlive(true, SILENCE_MS);
-  client.on('close', () => api.destroySoon());
-  client.pipe(api).pipe(client);
+  client.on('close', () => server.destroySoon());
+  client.pipe(server).pipe(client);
 }
 
 function answer(

@@ -5,6 +5,9 @@ import type { Engine } from './engine.ts';
 
 /** As the Containerfile has them. */
 export const GATE_PORT = 6443;
+/** Leads to the registry, in a container whose environment has the variable below. */
+export const REGISTRY_GATE_PORT = 6444;
+export const PUBLISHES_REGISTRY = 'ORDINAL_PUBLISHES_REGISTRY';
 const VOLUME_PATH = '/var/lib/ordinal';
 
 /** Mounts, the network of pods, and looking into their processes. */
@@ -17,7 +20,7 @@ const STOP_SECONDS = 60;
 /** `upWords`: options of the `ordinal up` in it. */
 export function runArguments(
   { isPodman }: Engine,
-  { name, image, port, mounts }: ContainerRecord,
+  { name, image, port, registryPort, mounts }: ContainerRecord,
   upWords: readonly string[],
 ): string[] {
   const capabilities = [...CAPABILITIES, ...(isPodman ? OF_PODS : [])];
@@ -35,6 +38,9 @@ export function runArguments(
     ...capabilities.map((capability) => `--cap-add=${capability}`),
     ...unconfined.map((option) => `--security-opt=${option}`),
     `--publish=127.0.0.1:${port}:${GATE_PORT}`,
+    ...(registryPort === undefined
+      ? []
+      : [`--publish=127.0.0.1:${registryPort}:${REGISTRY_GATE_PORT}`, `--env=${PUBLISHES_REGISTRY}=true`]),
     `--volume=${name}:${VOLUME_PATH}`,
     ...mounts.map((path) => `--mount=type=bind,source=${path},target=${pathInContainer(path)}`),
     // Other users of the machine, and other containers, reach the port too.

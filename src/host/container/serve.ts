@@ -7,10 +7,10 @@ import { Duplex } from 'node:stream';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { OrdinalError, errorMessage } from '../../base/errors.ts';
 import { exitCodeOf } from './engine.ts';
-import { createGate } from './gate.ts';
+import { createGate, createPlainGate } from './gate.ts';
 import { prepareContainer } from './prepare-container.ts';
 import { loopbackListeners, offerPorts } from './port-tunnel.ts';
-import { GATE_PORT } from './run-arguments.ts';
+import { GATE_PORT, PUBLISHES_REGISTRY, REGISTRY_GATE_PORT } from './run-arguments.ts';
 import { dataDirectory, defaultDataDirectory } from '../directory/data-directory.ts';
 import { readServerRecord, type ServerRecord } from '../directory/server-record.ts';
 import { PROGRAM } from '../shell/printed-commands.ts';
@@ -25,6 +25,8 @@ const ownDirectory = () =>
 
 const portOf = ({ server }: ServerRecord) => Number(new URL(server).port);
 
+const publishesRegistry = () => process.env[PUBLISHES_REGISTRY] === 'true';
+
 /** `words` are options of `up`. Resolves with the exit code. */
 export async function serveInContainer(
   words: readonly string[],
@@ -35,6 +37,10 @@ export async function serveInContainer(
   let apiPort: number | undefined;
   const kubeconfig = handsOut ? () => readFileSync(directory.kubeconfig, 'utf8') : undefined;
   const gate = createGate({ apiPort: () => apiPort, kubeconfig });
+  if (publishesRegistry()) {
+    const registryPort = () => readServerRecord(directory)?.record.registryPort;
+    await once(createPlainGate(registryPort).listen(REGISTRY_GATE_PORT), 'listening');
+  }
   let up: ChildProcess | undefined;
   const asked = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
@@ -90,7 +96,10 @@ export function offerOwnPorts(): Promise<void> {
   let inner: readonly string[] = [];
   const ports = () => {
     const record = readServerRecord(directory)?.record;
-    if (record) inner = [portOf(record), record.dnsPort].map((port) => `127.0.0.1:${port}`);
+    if (record) {
+      const published = publishesRegistry() ? [record.registryPort] : [];
+      inner = [portOf(record), record.dnsPort, ...published].map((port) => `127.0.0.1:${port}`);
+    }
     const all = loopbackListeners(readFileSync('/proc/net/tcp', 'latin1'));
     return all.filter((address) => !inner.includes(address) && !address.startsWith(DOCKER_DNS));
   };

@@ -6,6 +6,7 @@ import { parse } from 'node:path';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { systemRandom } from '../../base/random.ts';
+import { IS_LINUX } from '../process/known-process.ts';
 import {
   readContainerRecord,
   writeContainerRecord,
@@ -27,11 +28,11 @@ import { runArguments } from './run-arguments.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
 import { namesInUse } from '../directory/directory-mark.ts';
 import { releaseDirectory } from '../directory/directory-owner.ts';
-import { certainPort } from '../network/preferred-port.ts';
+import { certainPort, preferredPort } from '../network/preferred-port.ts';
 import { untilSignal } from '../../base/until-stopped.ts';
 import { ordinalCommand, PROGRAM, ROOT } from '../shell/printed-commands.ts';
 import { applyAtLogin } from '../lifecycle/at-login.ts';
-import { takenPortWords } from '../lifecycle/machine-ports.ts';
+import { takenPortWords, registryPorts } from '../lifecycle/machine-ports.ts';
 import { notePlace } from '../lifecycle/known-clusters.ts';
 import { rememberAtLogin, rememberStart } from '../lifecycle/last-options.ts';
 import { placeArguments } from '../lifecycle/cluster-location.ts';
@@ -103,7 +104,8 @@ async function ensureContainer(start: Start) {
     return { record: last, isOld: true };
   }
   const mounts = mountsOf(options, last);
-  const words = innerWords(options, mounts);
+  const registryPort = await publishedRegistryPort(start, last);
+  const words = innerWords({ ...options, ...(registryPort && { registryPort }) }, mounts);
   if (last) await assertVolume(start, last);
   const baseImage = options.baseImage ?? last?.baseImage;
   const image = await ensureImage(engine, { root: ROOT, baseImage });
@@ -116,6 +118,7 @@ async function ensureContainer(start: Start) {
     baseImage,
     mounts,
     port: await publishedPort(start),
+    registryPort,
     options: comparedOptions({ ...options }),
     isStopped: false,
   };
@@ -142,6 +145,19 @@ async function assertVolume({ engine, directory }: Start, { name }: ContainerRec
 /** A port that the engine chose would be another one after its restart. */
 async function publishedPort({ options, directory }: Start): Promise<number> {
   return await certainPort((await choosePorts(options, directory)).port);
+}
+
+/**
+ * An engine in a virtual machine pushes from there, and reaches only the ports that it publishes
+ * itself. Its other containers reach those too, so on Linux this has to be asked for.
+ */
+async function publishedRegistryPort({ options, directory }: Start, last: ContainerRecord | undefined) {
+  const hasRegistry = options.nodes > 0 && options.images !== 'host';
+  if (!hasRegistry || (IS_LINUX && options.registryPort === undefined)) return undefined;
+  const wanted = registryPorts(options, directory);
+  if (wanted.length === 0) return undefined;
+  const known = { host: '127.0.0.1', last: last?.registryPort };
+  return await certainPort(await preferredPort(wanted, known));
 }
 
 /** Leaves no container if it fails, and of a new cluster nothing. */

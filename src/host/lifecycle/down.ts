@@ -106,7 +106,7 @@ async function announceVolumes(directory: DataDirectory): Promise<void> {
 function leaveAlone(directory: DataDirectory, wipe: boolean): Stopped {
   const names = wipe ? namesInUse(directory) : [];
   if (names.length > 0) throw foreign(directory, names, 'nothing was deleted; check --data-dir');
-  return { wasRunning: false, isWiped: wipe };
+  return { wasRunning: false, isWiped: false };
 }
 
 /** One that stops already is there too: its pods are waited for with words. */
