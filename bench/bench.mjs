@@ -142,6 +142,7 @@ try {
   runProgram('load.mjs');
   runProgram('way-out.mjs');
   runProgram('services.mjs');
+  runProgram('ingresses.mjs');
   runProgram('images.mjs');
   runProgram('snapshots.mjs');
   runProgram('backup.mjs');

@@ -32,7 +32,7 @@ export async function buildPrograms(options, folder) {
   const texts = new Map(outputFiles.map(({ path, text }) => [basename(path), text]));
   const names = [
     ENTRY,
-    ...[...texts.keys()].filter((name) => /\.js$/.test(name) && name !== ENTRY),
+    ...[...texts.keys()].filter((name) => name.endsWith('.js') && name !== ENTRY),
   ];
   const numbers = new Map(names.map((name, number) => [`./${name}`, number]));
   const places = [];

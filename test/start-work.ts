@@ -58,7 +58,9 @@ export async function countStart(): Promise<Record<StartPart, ProgramWork>> {
 }
 
 function workIn(file: string): ProgramWork {
-  const { result } = JSON.parse(readFileSync(file, 'utf8')) as { result: Profiler.ScriptCoverage[] };
+  const { result } = JSON.parse(readFileSync(file, 'utf8')) as {
+    result: Profiler.ScriptCoverage[];
+  };
   const called = result
     .filter(({ url }) => url.endsWith('programs.cjs'))
     .flatMap(({ functions }) => functions)

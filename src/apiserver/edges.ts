@@ -4,12 +4,34 @@ import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { builtinResources } from '../api/resources.ts';
 import { remoteDocuments } from './aggregation/remote-openapi.ts';
 import { createLiveDiscovery } from './discovery/discovery.ts';
-import { createDispatcher, type Dispatcher } from './dispatcher.ts';
-import { createHttpsEdge, type HttpsEdge } from './https-edge.ts';
+import { createDispatcher, type Dispatcher, type DispatcherOptions } from './dispatcher.ts';
+import { createHttpsEdge, type HttpsEdge, type Tls } from './https-edge.ts';
 import { createMetrics } from './metrics.ts';
 import { createLiveOpenApi } from './openapi/openapi.ts';
 
-import type { ServerOptions } from './server.ts';
+export type EdgeOptions = Pick<
+  DispatcherOptions,
+  | 'handler'
+  | 'authenticator'
+  | 'authorizer'
+  | 'version'
+  | 'healthChecks'
+  | 'logger'
+  | 'clock'
+  | 'audit'
+  | 'tokenKeys'
+  | 'aggregation'
+> & {
+  readonly tls: Tls;
+  /** For the connections that are passed to `accept`; default: `tls`. */
+  readonly externalTls?: Tls | undefined;
+  /** Default: all built-in ones. */
+  readonly resources?: readonly ResourceDefinition[];
+  /** Resources of definitions; the same list while nothing changes. Default: none. */
+  readonly customResources?: () => readonly ResourceDefinition[];
+  /** Figures of other components, shown with the server's own at /metrics. */
+  readonly componentMetrics?: { render(): string };
+};
 
 export interface Edges {
   readonly own: HttpsEdge;
@@ -33,7 +55,7 @@ function joined(fixed: readonly ResourceDefinition[], others: Listed = () => NON
   };
 }
 
-function dispatcherOf(options: ServerOptions): Dispatcher {
+function dispatcherOf(options: EdgeOptions): Dispatcher {
   const { clock, aggregation } = options;
   const resources = options.resources ?? builtinResources;
   return createDispatcher({
@@ -56,7 +78,7 @@ function dispatcherOf(options: ServerOptions): Dispatcher {
   });
 }
 
-export function createEdges(options: ServerOptions): Edges {
+export function createEdges(options: EdgeOptions): Edges {
   let shared: Dispatcher | undefined;
   const dispatcher = () => (shared ??= dispatcherOf(options));
   return {

@@ -7,10 +7,7 @@ import {
 } from 'node:net';
 import { OrdinalError, systemErrorCode } from '../base/errors.ts';
 import type { Runnable } from '../base/runnable.ts';
-import type { ResourceDefinition } from '../api/resource-definition.ts';
-import type { DispatcherOptions } from './dispatcher.ts';
-import type { Edges } from './edges.ts';
-import type { Tls } from './https-edge.ts';
+import type { EdgeOptions, Edges } from './edges.ts';
 
 /** An address to bind, or the descriptor of a socket that somebody else has bound. */
 type OwnAddress = { readonly host: string; readonly port: number } | { readonly fd: number };
@@ -18,31 +15,10 @@ type OwnAddress = { readonly host: string; readonly port: number } | { readonly 
 /** `external`: the caller listens there, and passes each connection to `accept`. */
 export type ListenAddress = OwnAddress | { readonly external: AddressInfo };
 
-export type ServerOptions = Pick<
-  DispatcherOptions,
-  | 'handler'
-  | 'authenticator'
-  | 'authorizer'
-  | 'version'
-  | 'healthChecks'
-  | 'logger'
-  | 'clock'
-  | 'audit'
-  | 'tokenKeys'
-  | 'aggregation'
-> & {
-  readonly tls: Tls;
-  /** For the connections that are passed to `accept`; default: `tls`. */
-  readonly externalTls?: Tls | undefined;
+export type ServerOptions = EdgeOptions & {
   readonly listen: ListenAddress;
   /** Called once, for the first connection. Connections wait until it has resolved. */
   readonly beforeServing?: () => Promise<void>;
-  /** Default: all built-in ones. */
-  readonly resources?: readonly ResourceDefinition[];
-  /** Resources of definitions; the same list while nothing changes. Default: none. */
-  readonly customResources?: () => readonly ResourceDefinition[];
-  /** Figures of other components, shown with the server's own at /metrics. */
-  readonly componentMetrics?: { render(): string };
 };
 
 export interface ApiServer extends Runnable {

@@ -20,6 +20,7 @@ import { createAvailabilityController } from '../controllers/apiserviceavailabil
 import { clusterIpRangeOf, type Api } from './create-api.ts';
 import { createControllers } from './controllers.ts';
 import { createDefaultObjects, definitionsFor, updateDefinition } from './defaults.ts';
+import type { EmbeddedOptions } from './embedded-options.ts';
 import { createWaysIn } from './http-routing.ts';
 import { measureOnNodes, runThroughNodes } from './hooks.ts';
 import { layOutNodes } from './lay-out-nodes.ts';
@@ -31,7 +32,6 @@ import { createOperators } from './operators.ts';
 import { settleVolumes } from '../apiserver/registry/settle-volumes.ts';
 
 import type { ControllerContext } from '../client/controller-context.ts';
-import type { EmbeddedOptions } from './embedded.ts';
 
 /** What embedded.ts has created. */
 export interface ClusterCore {

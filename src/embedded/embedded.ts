@@ -2,11 +2,7 @@
 // complete-cluster.ts adds the controllers. Every part sees the others only through the API server.
 import { MASTERS_GROUP, type ApiHandler, type UserInfo } from '../apiserver/api-request.ts';
 import { bootstrapNamespaces } from '../apiserver/bootstrap.ts';
-import {
-  ensureCertificates,
-  type CertificateFiles,
-  type Certificates,
-} from '../apiserver/identity/certificates.ts';
+import { ensureCertificates, type Certificates } from '../apiserver/identity/certificates.ts';
 import type { HealthChecks } from '../apiserver/health.ts';
 import { KubeletPorts } from '../apiserver/kubelet/kubelet-ports.ts';
 import type { NodeConnection } from '../base/node-connection.ts';
@@ -21,44 +17,13 @@ import type { Client } from '../client/client.ts';
 import type { ControllerContext } from '../client/controller-context.ts';
 import { createClient } from '../client/create-client.ts';
 import { createInformerFactory } from '../client/informer-factory.ts';
-import type { VolumeBackend } from '../controllers/persistentvolume/volume-backend.ts';
-import type { SnapshotBackend } from '../controllers/volumesnapshot/snapshot-backend.ts';
-import type { GuardProgram } from '../controllers/statefulset/plan/snapshot.ts';
-import { createApi, createApiServer, type Api, type ApiOptions } from './create-api.ts';
+import { createApi, createApiServer, type Api } from './create-api.ts';
 import type { ClusterCore } from './complete-cluster.ts';
-import { type HttpSettings } from './http-routing.ts';
-import { type LinkSettings } from './links.ts';
+import type { EmbeddedOptions } from './embedded-options.ts';
 import { createDns, createPolicies } from './network.ts';
 import { createMachines, type Machine } from './machines.ts';
-import { type EmbeddedOperator } from './operators.ts';
 import { createInProcessTransport, OUR_AGENT } from './in-process-transport.ts';
 import type { Store } from '../storage/store.ts';
-
-export interface EmbeddedOptions extends ApiOptions, Pick<LinkSettings, 'tunnels'> {
-  readonly certificateFiles: CertificateFiles;
-  /** Names of the machine that the server's certificate carries besides the standard ones. */
-  readonly hostNames: readonly string[];
-  /** Directory of the `local` storage class. */
-  readonly volumesDirectory: string;
-  /** Makes a directory of a volume's disk; absent: disks are mounted here, or stay as they are. */
-  readonly unpackVolume?: ((path: string) => Promise<boolean>) | undefined;
-  /** Makes, grows and removes the data of volumes. */
-  readonly volumeBackend: VolumeBackend;
-  /** Takes and removes snapshots of volumes; absent: there are none. */
-  readonly snapshotBackend?: SnapshotBackend | undefined;
-  readonly operators?: readonly EmbeddedOperator[];
-  /** Runs beside fenced members; absent: there can be none. */
-  readonly guard?: GuardProgram | undefined;
-  /** For Ingresses and Gateways; absent: nobody serves them. */
-  readonly http?: HttpSettings | undefined;
-  /**
-   * A new cluster gets its default objects and controllers only for the first connection or for
-   * `prepare()`. Until then, `client` may lack them.
-   */
-  readonly completesLater?: boolean;
-  /** Called when the namespaces exist, and before any client is served. */
-  readonly createMoreDefaults?: (admin: Client) => Promise<void>;
-}
 
 export interface Embedded {
   /** `https://127.0.0.1:6443`. */

@@ -1,7 +1,7 @@
 // The options of a control plane that has no nodes and keeps its certificates in memory.
 import { NODE_MONITOR_PERIODS } from '../controllers/nodelifecycle/nodelifecycle-controller.ts';
 import { noVolumeBackend } from '../controllers/persistentvolume/volume-backend.ts';
-import type { EmbeddedOptions } from './embedded.ts';
+import type { EmbeddedOptions } from './embedded-options.ts';
 
 export function withoutNodes() {
   const files = new Map<string, string>();

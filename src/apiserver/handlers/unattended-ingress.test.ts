@@ -7,7 +7,7 @@ import { ManualClock } from '../../base/manual-clock.ts';
 import { seededRandom } from '../../base/random.ts';
 import { createMemoryStore } from '../../storage/memory-store.ts';
 import { ensureStored } from '../registry/ensure-stored.ts';
-import { unattendedWarnings } from './unattended-kinds.ts';
+import { unattendedWarnings, addedWarnings } from './unattended-kinds.ts';
 
 test('ingress-nginx annotations cause a warning only for the built-in controller', async () => {
   const store = createMemoryStore({ logger: silentLogger });
@@ -19,17 +19,23 @@ test('ingress-nginx annotations cause a warning only for the built-in controller
     await ensureStored(options, { resource: ingressClasses, object, improve: () => undefined });
   }
   const context = { store, components: new Set(['scheduler'] as const), policies: undefined };
-  const warningsFor = (ingressClassName: string, annotation: string) => {
-    const ingress: Ingress = {
-      apiVersion: 'networking.k8s.io/v1',
-      kind: 'Ingress',
-      metadata: { annotations: { [`nginx.ingress.kubernetes.io/${annotation}`]: 'value' } },
-      spec: { ingressClassName },
-    };
-    return unattendedWarnings(context, ingresses, ingress);
-  };
+  const ingressOf = (ingressClassName: string, annotation: string): Ingress => ({
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'Ingress',
+    metadata: { annotations: { [`nginx.ingress.kubernetes.io/${annotation}`]: 'value' } },
+    spec: { ingressClassName },
+  });
+  const warningsFor = (ingressClassName: string, annotation: string) =>
+    unattendedWarnings(context, ingresses, ingressOf(ingressClassName, annotation));
   expect(warningsFor('ordinal', 'auth-url')).toEqual([expect.stringContaining('/auth-url')]);
   expect(warningsFor('ordinal', 'backend-protocol')).toEqual([]);
   expect(warningsFor('nginx', 'auth-url')).toEqual([]);
+
+  const [old, object] = [
+    ingressOf('ordinal', 'backend-protocol'),
+    ingressOf('ordinal', 'auth-url'),
+  ];
+  expect(addedWarnings(context, ingresses, { old, object })).toHaveLength(1);
+  expect(addedWarnings(context, ingresses, { old: object, object })).toEqual([]);
   await store.stop();
 });

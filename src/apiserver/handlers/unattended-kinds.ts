@@ -62,6 +62,17 @@ export function unattendedWarnings(
   return warning === undefined ? [] : [warning];
 }
 
+/** Those that an update of an Ingress adds, such as for a new annotation. */
+export function addedWarnings(
+  context: Parameters<typeof unattendedWarnings>[0],
+  resource: ResourceDefinition,
+  { object, old }: { object: KubernetesObject; old: KubernetesObject },
+): string[] {
+  if (resource !== ingresses) return [];
+  const known = unattendedWarnings(context, resource, old);
+  return unattendedWarnings(context, resource, object).filter((one) => !known.includes(one));
+}
+
 function missingClass(
   wanted: string | undefined,
   { kind, classes }: { kind: string; classes: readonly KubernetesObject[] },

@@ -24,6 +24,7 @@ import type { HandlerContext, ResourceRequest } from './handler-context.ts';
 import { behaviourOf } from '../served-kinds.ts';
 import { notUnsigned, parseResourceVersion } from './list-options.ts';
 import { checkUid } from './preconditions.ts';
+import { addedWarnings } from './unattended-kinds.ts';
 
 /**
  * How an update is prepared and checked: the main resource's rules, the status', or a subresource's
@@ -114,7 +115,8 @@ export async function updateObject(
     if (!options.tracked) trackFields(context, target, { object, old: current });
     return whenDone(checkUpdate(request, options.strategy), (checked) => {
       ({ settle } = checked);
-      warnings = [...repeated, ...checked.warnings];
+      const added = addedWarnings(context, target.resource, { object, old: current });
+      warnings = [...repeated, ...checked.warnings, ...added];
       return endsDeletion(object) ? { action: 'delete' } : { action: 'put', object };
     });
   };

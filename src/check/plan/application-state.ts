@@ -143,3 +143,10 @@ export function declaredStartMs({ pods }: ApplicationState): number {
   });
   return 1000 * Math.max(0, ...seconds);
 }
+
+/** Whether a change of the template restarts every member. An operator would undo that change. */
+export function restartsByTemplate(set: AnySet): boolean {
+  const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
+  const rollsAllMembers = type !== 'OnDelete' && !rollingUpdate?.partition && !set.spec?.paused;
+  return rollsAllMembers && !controllerOf(set);
+}

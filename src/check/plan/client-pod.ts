@@ -38,7 +38,9 @@ while :; do
   [ $ticks = 1 ] || sleep 0.2 2>/dev/null
 done`;
 
-/** The same for a command that goes on writing. If it ends, the client's last ID carries the cause. */
+/**
+ * The same for a command that goes on writing. If it ends, the client's last ID carries the cause.
+ */
 const SESSION = `
 trap exit TERM
 ID=$2 sh -c "$1" 2>/tmp/ordinal-check-errors </dev/null &

@@ -130,12 +130,13 @@ fi
 password=$value
 export HOME="\${TMPDIR:-/tmp}" MONGOSH_FORCE_DISABLE_TELEMETRY_FOR_TESTING=1
 evaluate() {
-  CHECK_USER=$user CHECK_PASSWORD=$password CHECK_SOURCE=$source CHECK_HOSTS=$hosts CHECK_LIMIT=$1 \\
+  export CHECK_USER="$user" CHECK_PASSWORD="$password"
+  limits="serverSelectionTimeoutMS=3000&connectTimeoutMS=2000&socketTimeoutMS=$1"
+  options="authSource=$source&$limits"
   mongosh --quiet --norc --nodb --eval "function open() {
-    const { CHECK_USER, CHECK_PASSWORD, CHECK_SOURCE, CHECK_HOSTS, CHECK_LIMIT } = process.env;
-    const login = CHECK_PASSWORD && [CHECK_USER, CHECK_PASSWORD].map(encodeURIComponent).join(':') + '@';
-    const options = 'serverSelectionTimeoutMS=3000&connectTimeoutMS=2000&socketTimeoutMS=' + CHECK_LIMIT;
-    const uri = 'mongodb://' + login + CHECK_HOSTS + '/?authSource=' + CHECK_SOURCE + '&' + options;
+    const { env } = process;
+    const login = [env.CHECK_USER, env.CHECK_PASSWORD].map(encodeURIComponent).join(':') + '@';
+    const uri = 'mongodb://' + (env.CHECK_PASSWORD ? login : '') + '$hosts/?$options';
     return new Mongo(uri).getDB('ordinal_check');
   } $2"
 }

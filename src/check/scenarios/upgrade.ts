@@ -1,12 +1,12 @@
 // The scenario `upgrade` installs the application over itself or over its previous version, and
 // then restarts its members, so that they use whatever the upgrade has changed.
-import { controllerOf, nameOf } from '../../api/meta/object.ts';
+import { nameOf } from '../../api/meta/object.ts';
 import { ordinalSets, type AnySet } from '../../api/ordinal/any-set.ts';
 import { secrets, statefulSets } from '../../api/resources.ts';
 import { systemClock } from '../../base/clock.ts';
 import { formatTime } from '../../base/pure/time.ts';
 import { install } from '../prepare-cluster.ts';
-import { labelOf, membersOf } from '../plan/application-state.ts';
+import { labelOf, membersOf, restartsByTemplate } from '../plan/application-state.ts';
 import { changedPasswords } from '../plan/passwords.ts';
 import { objectName, type Trial } from '../trial.ts';
 import { stopPod } from './restart.ts';
@@ -52,10 +52,7 @@ export function patchSet(trial: Trial, set: AnySet, spec: object): Promise<unkno
 async function restartSet(trial: Trial, set: AnySet): Promise<void> {
   trial.step(`restart ${labelOf(set)}`);
   const after = `the rolling restart of ${labelOf(set)} began`;
-  const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
-  const rollsAllMembers = type !== 'OnDelete' && !rollingUpdate?.partition && !set.spec?.paused;
-  // An operator would undo a change of the template.
-  if (rollsAllMembers && !controllerOf(set)) {
+  if (restartsByTemplate(set)) {
     const annotations = { 'kubectl.kubernetes.io/restartedAt': formatTime(systemClock.now()) };
     await patchSet(trial, set, { template: { metadata: { annotations } } });
     return await trial.untilReady(after);

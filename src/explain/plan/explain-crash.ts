@@ -69,20 +69,28 @@ export function howItEnded(pod: Pod, status: ContainerStatus, facts: Facts): str
     const cause = probeCause(shortened(deadly.said), otherPort(pod, status.name, deadly));
     return `was killed because its ${deadly.probe} probe failed${probeTarget(pod, status.name, deadly.probe)}${cause && `: ${cause}`}`;
   }
-  const said = message.trim() || (lastLinesOf(pod, status, facts).lastLines?.at(-1) ?? '');
+  const lastLine = lastLinesOf(pod, status, facts).lastLines?.at(-1) ?? '';
+  // A termination message that is the end of the log is shown line by line below.
+  const isLogged = lastLine !== '' && message.trimEnd().endsWith(`\n${lastLine}`);
+  const said = isLogged ? lastLine : message.trim() || lastLine;
   return `exited with code ${exitCode ?? '?'}${said && `: ${shortened(said)}`}`;
 }
 
 /** The cause mostly stands a few lines above the end. */
 const LAST_LINES = 8;
 
-/** To be spread into a reason: nothing where the log is empty, or was not read. */
+/**
+ * To be spread into a reason: the end of the log, or else a termination message of several lines.
+ */
 export function lastLinesOf(
   pod: Pod,
-  { name }: ContainerStatus,
+  { name, state, lastState }: ContainerStatus,
   { logs }: Facts,
 ): Pick<Reason, 'lastLines'> {
-  const lines = logs?.get(logKey(pod, name))?.split('\n') ?? [];
+  const message = (state?.terminated ?? lastState?.terminated)?.message?.trim() ?? '';
+  const lines = (logs?.get(logKey(pod, name)) ?? (message.includes('\n') ? message : '')).split(
+    '\n',
+  );
   const last = lines.filter((line) => line.trim() !== '').slice(-LAST_LINES);
   return last.length > 0 ? { lastLines: last.map((line) => cut(line.trimEnd())) } : {};
 }

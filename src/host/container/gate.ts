@@ -1,5 +1,5 @@
-// The ports of a cluster's container. On the main one, TLS goes on to the API server, which listens on the
-// loopback only; plain HTTP has the health check and the kubeconfig.
+// The ports of a cluster's container. On the main one, TLS goes on to the API server, which listens
+// on the loopback only; plain HTTP has the health check and the kubeconfig.
 import { createServer as createHttpServer, type IncomingMessage } from 'node:http';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { addressedKubeconfig, isAddress } from './addressed-kubeconfig.ts';
@@ -38,7 +38,10 @@ export function createGate(options: GateOptions): Server {
 /** Passes every connection on to a port of 127.0.0.1. It does not listen yet. */
 export function createPlainGate(port: () => number | undefined): Server {
   return createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
-    passOn(client.on('error', () => client.destroy()), port());
+    passOn(
+      client.on('error', () => client.destroy()),
+      port(),
+    );
   });
 }
 

@@ -40,7 +40,10 @@ export function runArguments(
     `--publish=127.0.0.1:${port}:${GATE_PORT}`,
     ...(registryPort === undefined
       ? []
-      : [`--publish=127.0.0.1:${registryPort}:${REGISTRY_GATE_PORT}`, `--env=${PUBLISHES_REGISTRY}=true`]),
+      : [
+          `--publish=127.0.0.1:${registryPort}:${REGISTRY_GATE_PORT}`,
+          `--env=${PUBLISHES_REGISTRY}=true`,
+        ]),
     `--volume=${name}:${VOLUME_PATH}`,
     ...mounts.map((path) => `--mount=type=bind,source=${path},target=${pathInContainer(path)}`),
     // Other users of the machine, and other containers, reach the port too.

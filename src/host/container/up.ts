@@ -151,7 +151,10 @@ async function publishedPort({ options, directory }: Start): Promise<number> {
  * An engine in a virtual machine pushes from there, and reaches only the ports that it publishes
  * itself. Its other containers reach those too, so on Linux this has to be asked for.
  */
-async function publishedRegistryPort({ options, directory }: Start, last: ContainerRecord | undefined) {
+async function publishedRegistryPort(
+  { options, directory }: Start,
+  last: ContainerRecord | undefined,
+) {
   const hasRegistry = options.nodes > 0 && options.images !== 'host';
   if (!hasRegistry || (IS_LINUX && options.registryPort === undefined)) return undefined;
   const wanted = registryPorts(options, directory);

@@ -3,8 +3,8 @@
 // while no server is there.
 import { systemClock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
+import type { EmbeddedOptions } from '../../embedded/embedded-options.ts';
 import { CLUSTER_DOMAIN } from '../../embedded/network.ts';
-import type { EmbeddedOptions } from '../../embedded/embedded.ts';
 import { DNS_SERVICE_ADDRESS, WAY_OUT_ADDRESS } from '../../node/runtime/cluster-network.ts';
 import { commandRunner, missingTools } from '../../node/runtime/command-runner.ts';
 import { clusterAddressPlan } from '../../node/runtime/sandbox/cluster-namespace.ts';

@@ -2,7 +2,7 @@
 import { systemClock } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
-import type { EmbeddedOptions } from '../../embedded/embedded.ts';
+import type { EmbeddedOptions } from '../../embedded/embedded-options.ts';
 import { commandRunner, missingTools } from '../../node/runtime/command-runner.ts';
 import { ownCapabilities } from '../../node/runtime/sandbox/capabilities.ts';
 import { NO_VOLUME_SIZES } from '../../node/runtime/sandbox/probe-sandbox.ts';
