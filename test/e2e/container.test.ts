@@ -53,7 +53,7 @@ describeUnless(noEngine, 'a cluster in a container', () => {
   }
 
   test('kubectl, run and backup work from outside', { timeout: SLOW_MS }, async () => {
-    const up = `ordinal up --in podman --base-image ${BASE_IMAGE} --mount 'my project' --registry-port 5002 --detach`;
+    const up = `ordinal up --in podman --base-image ${BASE_IMAGE} --mount 'my project' --detach`;
     const ready = JSON.parse(await engine.sh(`${up} --output json`)) as { container: string };
     expect(ready).toMatchObject({ runtime: 'sandbox', engine: 'podman', context: 'ordinal' });
     expect(ready).not.toHaveProperty('pid');
@@ -63,8 +63,6 @@ describeUnless(noEngine, 'a cluster in a container', () => {
       kubectl rollout status statefulset/web
       kubectl exec web-1 -- sh -c 'hostname >/usr/share/nginx/html/index.html'`);
     expect(await engine.sh('ordinal run -- getent hosts web-1.nginx')).toMatch(/^10\.244\./);
-    expect(await engine.sh(`podman port ${container} 6444`)).toContain('127.0.0.1:5002');
-    expect(await engine.sh('curl -sSf http://localhost:5002/v2/')).toContain('{}');
     expect(await engine.sh('ordinal backup web.tar sts/web')).toMatch(/objects and [1-9]/);
     expect(await engine.sh('curl -s -X POST http://127.0.0.1:6443/kubeconfig')).toMatch(
       /does not serve its kubeconfig/,
@@ -140,7 +138,10 @@ describeUnless(noEngine, 'a cluster in a container', () => {
       'ordinal stopped\n',
     );
     await engine.sh(`podman tag ${BASE_IMAGE} localhost/base:2
-      ordinal up --detach --base-image localhost/base:2`);
+      ordinal up --detach --base-image localhost/base:2 --registry-port 5002`);
+    // A port that is asked for is published by the engine.
+    expect(await engine.sh(`podman port ${container} 6444`)).toContain('127.0.0.1:5002');
+    expect(await engine.sh('curl -sSf http://localhost:5002/v2/')).toContain('{}');
     expect(await engine.sh(images)).not.toContain(before);
     await untilPrints(page, 'web-1');
   });
