@@ -65,6 +65,8 @@ export async function buildPrograms(options, folder) {
  * so a variable that is exported must not be assigned again.
  */
 function asFunctionBody(source, numbers) {
+  // esbuild assigns the variables of such a module later, when it is first required.
+  if (/\b__esm\(/.test(source)) throw new Error('an ES module must not be loaded with require()');
   let [body, end] = ['', 0];
   for (const { n: path, ss: start, se: next, d: dynamic } of parse(source)[0]) {
     if (path === undefined) throw new Error(`cannot bundle ${source.slice(start, next)}`);

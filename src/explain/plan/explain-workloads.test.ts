@@ -23,6 +23,16 @@ describe('a Deployment', () => {
     ]);
   });
 
+  test('shows a termination message of several lines line by line', () => {
+    const state = { terminated: { exitCode: 7, message: 'opening\nno such table\n' } };
+    const pods = [podNamed('a', { owner, status: { state } })];
+    expect(textAbout(owner, { pods }).split('\n').slice(1, 4)).toEqual([
+      '  pod a: container c exited with code 7: no such table',
+      '  │ opening',
+      '  │ no such table',
+    ]);
+  });
+
   test('has neither the pods of another nor those that were evicted', () => {
     const other = podNamed('c', { owner: build('Deployment', 'api-2'), status: CRASHED });
     const evicted = podNamed('d', { owner, status: CRASHED, phase: 'Failed' });
