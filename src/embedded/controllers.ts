@@ -3,6 +3,7 @@ import type { DiskAttacher } from '../controllers/attachdetach/disk-attacher.ts'
 import { createCleanerController } from '../controllers/certificates/cleaner-controller.ts';
 import type { SignCertificate } from '../controllers/certificates/signing-controller.ts';
 import { createClusterRoleAggregationController } from '../controllers/clusterroleaggregation/clusterroleaggregation-controller.ts';
+import { createDisruptionController } from '../controllers/disruption/disruption-controller.ts';
 import { createEndpointsController } from '../controllers/endpointslice/endpoints-controller.ts';
 import { createEndpointSliceController } from '../controllers/endpointslice/endpointslice-controller.ts';
 import { createEndpointSliceMirroringController } from '../controllers/endpointslicemirroring/endpointslicemirroring-controller.ts';
@@ -53,12 +54,7 @@ import {
 } from '../api/other-resources.ts';
 import { ordinalSets } from '../api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
-import {
-  deployments,
-  persistentVolumes,
-  replicaSets,
-  podDisruptionBudgets,
-} from '../api/resources.ts';
+import { deployments, persistentVolumes, replicaSets } from '../api/resources.ts';
 import { volumeGroupSnapshots } from '../api/snapshot/group-snapshot-resources.ts';
 import { isCloudDisk } from '../api/storage/cloud-disk.ts';
 import { OrdinalError } from '../base/errors.ts';
@@ -192,10 +188,7 @@ const FACTORIES: Readonly<Record<Name, Factory>> = {
   'node-lifecycle': (context, { nodeMonitor }) =>
     createNodeLifecycleController(context, nodeMonitor),
   'taint-eviction': createTaintEvictionController,
-  disruption: whenNeeded(podDisruptionBudgets, async () => {
-    const module = await import('../controllers/disruption/disruption-controller.ts');
-    return module.createDisruptionController;
-  }),
+  disruption: createDisruptionController,
   'pod-garbage-collector': createPodGcController,
   resourcequota: whenNeeded(resourceQuotas, async () => {
     const module = await import('../controllers/resourcequota/resourcequota-controller.ts');
