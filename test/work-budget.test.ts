@@ -197,8 +197,8 @@ test('the work for the name of a pod is the same beside many others of its Servi
 /** About a tenth more than they take. To stay within it, load what is new on first use. */
 const START_BUDGETS = {
   launcher: { functions: 500, calls: 4_900 },
-  untilReady: { functions: 1_950, calls: 17_500, requests: 10 },
-  afterReady: { functions: 2_250, calls: 225_000, requests: 115 },
+  untilReady: { functions: 1_030, calls: 5_600 },
+  afterReady: { functions: 2_450, calls: 250_000, requests: 122 },
 };
 
 test.skipIf(process.platform !== 'linux')(
@@ -208,7 +208,7 @@ test.skipIf(process.platform !== 'linux')(
     for (const program of ['launcher', 'untilReady', 'afterReady'] as const) {
       const work = taken[program];
       for (const [kind, allowed] of Object.entries(START_BUDGETS[program])) {
-        const count = work[kind as keyof typeof START_BUDGETS.untilReady];
+        const count = work[kind as keyof typeof START_BUDGETS.afterReady];
         const what = `${kind} of ${program}; most calls went to ${work.busiest}`;
         expect(count, what).toBeLessThanOrEqual(allowed);
         // Either the counting is broken, or the budget should be lowered.

@@ -55,7 +55,7 @@ export async function bootstrapObjects(options: BootstrapOptions): Promise<void>
   ]);
 }
 
-export async function bootstrapNamespaces(handler: ApiHandler): Promise<void> {
+async function bootstrapNamespaces(handler: ApiHandler): Promise<void> {
   // At once: one group of writes costs one write to the disk.
   await Promise.all(
     SYSTEM_NAMESPACES.map((name) => ensure(handler, namespaces, namespaceObject(name))),

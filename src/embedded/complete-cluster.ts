@@ -1,5 +1,5 @@
-// The second half of a start: the default objects, the bundled CRDs and the controllers. Part of
-// the composition root.
+// The second half of a start: the default objects, the bundled CRDs, the controllers and the
+// kubelets. Part of the composition root.
 import { builtinResources } from '../api/resources.ts';
 import { bootstrapPolicy } from '../apiserver/authorization/bootstrap-policy.ts';
 import {
@@ -12,6 +12,7 @@ import { bootstrapObjects, type BootstrapOptions } from '../apiserver/bootstrap.
 import type { Certificates } from '../apiserver/identity/certificates.ts';
 import { createCertificateSigner } from '../apiserver/identity/certificate-signer.ts';
 import { keepPublished } from '../apiserver/keep-published.ts';
+import { KubeletPorts } from '../apiserver/kubelet/kubelet-ports.ts';
 import type { NodeConnection } from '../base/node-connection.ts';
 import { firstAddressOf } from '../apiserver/registry/ip-range.ts';
 import type { Runnable } from '../base/runnable.ts';
@@ -25,8 +26,14 @@ import { createWaysIn } from './http-routing.ts';
 import { measureOnNodes, runThroughNodes } from './hooks.ts';
 import { layOutNodes } from './lay-out-nodes.ts';
 import { createLinks } from './links.ts';
-import { createTraffic } from './network.ts';
-import { attachToMachines, breakMachines, type Machine } from './machines.ts';
+import { createTraffic, createPolicies } from './network.ts';
+import {
+  attachToMachines,
+  breakMachines,
+  type Machine,
+  createMachines,
+  type MachineParts,
+} from './machines.ts';
 import { settleNodes, labelControlPlane } from './nodes.ts';
 import { createOperators } from './operators.ts';
 import { settleVolumes } from '../apiserver/registry/settle-volumes.ts';
@@ -42,14 +49,11 @@ export interface ClusterCore {
   readonly admin: Client;
   /** With the client of the controller manager. Its informers have not been started. */
   readonly context: ControllerContext;
-  readonly connections: ReadonlyMap<string, NodeConnection>;
-  readonly machines: ReadonlyMap<string, Machine>;
-  readonly policies: Runnable | undefined;
+  /** The nodes that the API server reaches, by name. */
+  readonly connections: Map<string, NodeConnection>;
   /** Starts a part, and has it stopped with the cluster. */
   readonly start: (part: Runnable) => Promise<unknown>;
   readonly onSynced: () => void;
-  /** They may be running already. */
-  readonly nodes: Runnable;
 }
 
 /** Calls `onDefaults` when the default objects exist. */
@@ -58,7 +62,10 @@ export async function completeCluster(
   core: ClusterCore,
   onDefaults: () => void,
 ): Promise<void> {
-  const { isNew, api, certificates, admin, policies, start } = core;
+  const { isNew, api, certificates, admin, start } = core;
+  const context = { ...options, client: admin, informers: core.context.informers };
+  const policies = await createPolicies(options, context);
+  const machines = await createKubelets(options, core, policies);
   const published = publishedBy(options, api, certificates);
   await Promise.all([
     bootstrapObjects(published),
@@ -72,19 +79,28 @@ export async function completeCluster(
   onDefaults();
   if (!isNew) await settleOldData(options, admin);
 
-  const { informers } = core.context;
-  const context = { ...options, client: admin, informers };
   const controllers = [
-    ...createComponents(options, core),
+    ...createComponents(options, core, machines),
     ...createOperators(options, context, { url: core.server.url, certificates }),
   ];
   const traffic = await createTraffic(options, context);
   const waysIn = createWaysIn(options, context, certificates);
-  await start(informers);
+  await start(context.informers);
   core.onSynced();
   for (const part of [traffic, policies, waysIn]) if (part) await start(part);
-  await Promise.all([...controllers, core.nodes].map(start));
+  await Promise.all([...controllers, ...machines.values()].map(start));
   await markNodes(options, admin);
+}
+
+async function createKubelets(
+  options: EmbeddedOptions,
+  { api, certificates, admin, connections, start }: ClusterCore,
+  policies: MachineParts['policies'],
+): Promise<ReadonlyMap<string, Machine>> {
+  const isConnected = (node: string) => connections.has(node);
+  const ports = new KubeletPorts({ ...options, ...api, certificates, isConnected });
+  await start(ports);
+  return await createMachines(options, { ...api, admin, connections, policies, ports });
 }
 
 async function bootstrapServices(options: EmbeddedOptions): Promise<void> {
@@ -118,8 +134,12 @@ function publishedBy(
   };
 }
 
-function createComponents(options: EmbeddedOptions, core: ClusterCore): Runnable[] {
-  const { api, certificates, connections, machines, context, server } = core;
+function createComponents(
+  options: EmbeddedOptions,
+  core: ClusterCore,
+  machines: ReadonlyMap<string, Machine>,
+): Runnable[] {
+  const { api, certificates, connections, context, server } = core;
   const { issuer, customResources, aggregation } = api;
   const { clock } = options;
   const availability = createAvailabilityController(context, {

@@ -71,3 +71,9 @@ test('a store that has data is complete when the start returns', async () => {
   const definition = await embedded.client.resource(customResourceDefinitions).get(DEFINITION);
   expect(definition.metadata).toMatchObject(DEFINITION);
 });
+
+test('a container runtime that does not work fails the start', async () => {
+  const runtime = { start: () => Promise.reject(new Error('no bridge')) };
+  const nodes = [{ name: 'a', runtime, stateDir: '/nowhere', address: '127.0.0.1' }];
+  await expect(start({ nodes: nodes as never })).rejects.toThrow('no bridge');
+});

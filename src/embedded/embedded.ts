@@ -1,10 +1,8 @@
-// The composition root: joins the store, the API server, DNS and the nodes in one process, and
-// complete-cluster.ts adds the controllers. Every part sees the others only through the API server.
+// The composition root: joins the store, the API server and DNS in one process. complete-cluster.ts
+// adds the controllers and the nodes. Every part sees the others only through the API server.
 import { MASTERS_GROUP, type ApiHandler, type UserInfo } from '../apiserver/api-request.ts';
-import { bootstrapNamespaces } from '../apiserver/bootstrap.ts';
 import { ensureCertificates, type Certificates } from '../apiserver/identity/certificates.ts';
 import type { HealthChecks } from '../apiserver/health.ts';
-import { KubeletPorts } from '../apiserver/kubelet/kubelet-ports.ts';
 import type { NodeConnection } from '../base/node-connection.ts';
 import { expireEvents } from '../apiserver/registry/expire-events.ts';
 import { expirePages } from '../apiserver/registry/expire-pages.ts';
@@ -20,8 +18,7 @@ import { createInformerFactory } from '../client/informer-factory.ts';
 import { createApi, createApiServer, type Api } from './create-api.ts';
 import type { ClusterCore } from './complete-cluster.ts';
 import type { EmbeddedOptions } from './embedded-options.ts';
-import { createDns, createPolicies } from './network.ts';
-import { createMachines, type Machine } from './machines.ts';
+import { createDns } from './network.ts';
 import { createInProcessTransport, OUR_AGENT } from './in-process-transport.ts';
 import type { Store } from '../storage/store.ts';
 
@@ -42,7 +39,7 @@ export interface Embedded {
 }
 
 /**
- * Starts the whole control plane; resolves when it serves and its nodes are registered. Throws
+ * Starts the whole control plane. No client is served before the default objects exist. Throws
  * OrdinalError.
  */
 export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded> {
@@ -69,9 +66,9 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
       state.isReady = true;
     };
     const complete = () => (state.isStopping ? undefined : (completing ??= startRest()));
-    // Existing pods need their policies, Services and controllers before their nodes return.
-    const isDeferred = core.isNew && options.completesLater === true;
-    await (isDeferred ? core.nodes.start() : complete());
+    // Old data may need repairs, and running pods have to be adopted: a failure must be reported.
+    const isDeferred = options.completesLater === true && (core.isNew || options.isCopy === true);
+    await (isDeferred ? checkRuntimes(options) : complete());
     mayServe.resolve();
     return {
       server: core.server.url,
@@ -90,6 +87,10 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
   }
 }
 
+async function checkRuntimes({ nodes }: EmbeddedOptions): Promise<void> {
+  await Promise.all(nodes.map(({ runtime }) => runtime.start().then(() => runtime.stop())));
+}
+
 interface Starting {
   readonly state: StartState;
   readonly start: <T extends Runnable>(part: T) => Promise<T>;
@@ -104,12 +105,8 @@ async function startCore(options: EmbeddedOptions, { state, start, beforeServing
   const isNew = store.revision === 0;
 
   const connections = new Map<string, NodeConnection>();
-  const machines = new Map<string, Machine>();
   const pages = expirePages(store);
   const api = createApi({ ...options, pages }, certificates, connections);
-  // While they are written to the disk, the code of the nodes is loaded.
-  const namespaces = bootstrapNamespaces(api.handler);
-  namespaces.catch(() => {});
   const healthChecks = checksOf(state, store);
   const metrics = new MetricRegistry();
   const edge = { api, certificates, healthChecks, metrics, beforeServing };
@@ -121,16 +118,10 @@ async function startCore(options: EmbeddedOptions, { state, start, beforeServing
   const admin = clientFor(api.handler, { name: 'kubernetes-admin', agent: OUR_AGENT, version });
   const context = controllerContext(options, api, metrics);
   const { informers } = context;
-  const policies = await createPolicies(options, { ...options, client: admin, informers });
-  const isConnected = (node: string) => connections.has(node);
-  const ports = await start(new KubeletPorts({ ...options, ...api, certificates, isConnected }));
-  await createMachines(options, { ...api, admin, connections, machines, policies, ports });
   const synced = promised<void>();
   const dns = await createDns(options, { informers, filled: synced.promise });
   if (dns) await start(dns);
-  await namespaces;
 
-  let nodesStarted: Promise<unknown> | undefined;
   const core: ClusterCore = {
     isNew,
     api,
@@ -138,18 +129,11 @@ async function startCore(options: EmbeddedOptions, { state, start, beforeServing
     admin,
     context,
     connections,
-    machines,
-    policies,
     start,
     server: { url: urlOf(server), port: server.address().port },
     onSynced() {
       state.isSynced = true;
       synced.resolve();
-    },
-    nodes: {
-      start: async () =>
-        void (await (nodesStarted ??= Promise.all([...machines.values()].map(start)))),
-      stop: () => stopAll([...machines.values()].toReversed()),
     },
   };
   return { core, server, dns };

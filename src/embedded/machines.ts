@@ -314,17 +314,19 @@ export interface MachineParts {
   readonly handler: ApiHandler;
   readonly admin: Client;
   readonly connections: Map<string, NodeConnection>;
-  /** Where they go, by name. */
-  readonly machines: Map<string, Machine>;
   readonly ports: { portOf(node: EmbeddedNode): Promise<number | undefined> };
   readonly policies: Pick<NodeAgentOptions, 'guardPod'> | undefined;
 }
 
-/** Their code is loaded with the first: tests seldom have any. */
-export async function createMachines(options: MachineSettings, parts: MachineParts): Promise<void> {
-  if (options.nodes.length === 0) return;
+/** By name. Their code is loaded with the first: tests seldom have any. */
+export async function createMachines(
+  options: MachineSettings,
+  parts: MachineParts,
+): Promise<ReadonlyMap<string, Machine>> {
+  const machines = new Map<string, Machine>();
+  if (options.nodes.length === 0) return machines;
   const { createNodeAgent } = await import('../node/kubelet.ts');
-  const { handler, machines, policies, ports, ...others } = parts;
+  const { handler, policies, ports, ...others } = parts;
   const { clock, random } = options;
   for (const [index, node] of options.nodes.entries()) {
     const logger = options.logger.child({ node: node.name });
@@ -363,6 +365,7 @@ export async function createMachines(options: MachineSettings, parts: MachinePar
     });
     machines.set(node.name, machine);
   }
+  return machines;
 }
 
 /** The hands of the controller of breakage. */

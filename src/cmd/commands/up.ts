@@ -38,29 +38,27 @@ export function upCommand(): Command {
     ...outputOptions(),
   ];
   for (const option of options) command.addOption(option);
-  return command.action(
-    async (typed: UpOptions & PlaceOptions & { config?: string; from?: string }) => {
-      const logger = loggerAt(typed.logLevel, typed.output === 'json');
-      const isGiven = (name: string) => command.getOptionValueSource(name) !== 'default';
-      const given = new Set(Object.keys(typed).filter(isGiven));
-      const { config } = typed;
-      const filed =
-        config && (await import('../../host/config/config-file.ts')).optionsOfFile(config, given);
-      const options = { ...typed, ...filed };
-      const [detach, takeOver] = [isOn(command, 'detach'), isOn(command, 'takeOver')];
-      const atLogin = given.has('atLogin') ? { atLogin: isOn(command, 'atLogin') } : {};
-      const place = resolvePlace(options);
-      const asked = { ...options, ...place, ...atLogin, detach, takeOver, given, announce };
-      const { wantsContainer } = await import('../../host/container/wants-container.ts');
-      if (typed.from !== undefined) await seedFrom(typed.from, asked);
-      if (wantsContainer(asked)) {
-        const { upInContainer } = await import('../../host/container/up.ts');
-        process.exit(await upInContainer(asked));
-      }
-      const { up } = await import('../../host/lifecycle/up.ts');
-      process.exit(await up(asked, logger));
-    },
-  );
+  return command.action(async (typed: UpOptions & PlaceOptions & { config?: string }) => {
+    const logger = loggerAt(typed.logLevel, typed.output === 'json');
+    const isGiven = (name: string) => command.getOptionValueSource(name) !== 'default';
+    const given = new Set(Object.keys(typed).filter(isGiven));
+    const { config } = typed;
+    const filed =
+      config && (await import('../../host/config/config-file.ts')).optionsOfFile(config, given);
+    const options = { ...typed, ...filed };
+    const [detach, takeOver] = [isOn(command, 'detach'), isOn(command, 'takeOver')];
+    const atLogin = given.has('atLogin') ? { atLogin: isOn(command, 'atLogin') } : {};
+    const place = resolvePlace(options);
+    const asked = { ...options, ...place, ...atLogin, detach, takeOver, given, announce };
+    const { wantsContainer } = await import('../../host/container/wants-container.ts');
+    if (typed.from !== undefined) await seedFrom(typed.from, asked);
+    if (wantsContainer(asked)) {
+      const { upInContainer } = await import('../../host/container/up.ts');
+      process.exit(await upInContainer(asked));
+    }
+    const { up } = await import('../../host/lifecycle/up.ts');
+    process.exit(await up(asked, logger));
+  });
 }
 
 async function seedFrom(file: string, asked: UpOptions): Promise<void> {

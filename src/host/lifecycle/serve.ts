@@ -130,6 +130,7 @@ export async function serve(
     ...volumeStorage(options, { directory: directory.volumes, controllers, logger }),
     controllers,
     completesLater: !opensMorePorts(options),
+    isCopy: options.isCopy,
     createMoreDefaults: (admin) => publishRegistry(admin, registry, logger),
     http: http.settings,
     tunnels: tunnelsOf(options, network && outside && { outside, pods: network.pods }, logger),
