@@ -22,17 +22,22 @@ const ordinal = (...words) =>
     stdio: 'pipe',
   });
 
-/** Calls `use` with a client; returns when the API was ready, and when `use` was done. */
+/**
+ * Calls `use` with a client; returns the times until `up` ended, the API answered and `use` was
+ * done.
+ */
 async function withCluster(words, use = async (_client) => {}) {
   const startMs = performance.now();
   const { kubeconfig } = JSON.parse(
     ordinal('up', '--detach', '--port=0', '--output=json', ...words),
   );
-  const apiMs = performance.now() - startMs;
+  const upMs = performance.now() - startMs;
   const { client } = openCluster({ kubeconfig });
   try {
+    await client.resource(statefulSets).list({ namespace: 'default' });
+    const answerMs = performance.now() - startMs;
     await use(client);
-    return { apiMs, doneMs: performance.now() - startMs };
+    return { upMs, answerMs, doneMs: performance.now() - startMs };
   } finally {
     await client.transport.close();
     ordinal('down', '--now', '--wipe');
@@ -92,18 +97,17 @@ try {
   await withCluster([], prepare);
   const [plain, copies] = [[], []];
   for (let round = 0; round < ROUNDS; round++) {
-    plain.push((await withCluster([])).apiMs);
+    plain.push(await withCluster([]));
     copies.push(await withCluster(['--from', file], untilReady));
   }
-  for (const [what, name] of [
-    ['API', 'apiMs'],
-    ['pods', 'doneMs'],
+  for (const [title, step, plainStep, what] of [
+    ['ordinal up --detach --from', 'upMs', 'upMs', 'a plain up'],
+    ['  and a first request', 'answerMs', 'answerMs', 'a plain up and a first request'],
+    ['  and its pods', 'doneMs', 'answerMs', 'a plain up and a first request'],
   ]) {
-    const ms = median(copies.map((one) => one[name]));
-    row(
-      `ordinal up --from, until the ${what} ${what === 'API' ? 'is' : 'are'} ready`,
-      `${ms.toFixed(0)} ms = ${(ms / median(plain)).toFixed(2)} × a plain up`,
-    );
+    const ms = median(copies.map((one) => one[step]));
+    const ratio = ms / median(plain.map((one) => one[plainStep]));
+    row(title, `${ms.toFixed(0)} ms = ${ratio.toFixed(2)} × ${what}`);
   }
 } finally {
   rmSync(folder, { recursive: true, force: true });

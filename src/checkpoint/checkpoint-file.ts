@@ -11,9 +11,9 @@ import {
   writeFileSync,
   statSync,
 } from 'node:fs';
-import { open } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
+import { BodyReader, type Part } from './body-reader.ts';
 import type { SavedImages } from './saved-images.ts';
 
 const FORMAT = 1;
@@ -24,11 +24,6 @@ const TRAILER_BYTES = 8 + END_MARK.length;
 /** It has the certificates, and the configurations of the images. */
 const INDEX_BYTES_MAX = 64 * 2 ** 20;
 const CHUNK_BYTES = 2 ** 20;
-
-export interface Part {
-  readonly offset: number;
-  readonly bytes: number;
-}
 
 export interface Contents {
   /** Of Ordinal. */
@@ -77,7 +72,7 @@ export class CheckpointWriter {
   /** Returns the size of the file, which is then on disk. */
   async finish(contents: Contents): Promise<number> {
     const bytes = fstatSync(this.#descriptor).size;
-    const body = { bytes, crc: await crcOf(this.#path, bytes) };
+    const body = { bytes, crc: await BodyReader.with(this.#path, bytes, (all) => all.crc()) };
     const index = Buffer.from(JSON.stringify({ ...contents, body }));
     const trailer = Buffer.alloc(TRAILER_BYTES);
     trailer.writeUInt32BE(index.length, 0);
@@ -160,27 +155,9 @@ function readIndex(descriptor: number, path: string): Omit<Checkpoint, 'path'> {
 }
 
 /** Throws OrdinalError `ORD_CHECKPOINT_FILE`. */
-export async function verifyBody({ path, body }: Checkpoint): Promise<void> {
-  if ((await crcOf(path, body.bytes)) !== body.crc) throw unusable(path, 'is damaged');
+export async function verifyBody({ path, body }: Checkpoint, reader: BodyReader): Promise<void> {
+  if ((await reader.crc()) !== body.crc) throw unusable(path, 'is damaged');
 }
 
 export const readPart = (path: string, { offset, bytes }: Part): AsyncIterable<Buffer> =>
   createReadStream(path, { start: offset, end: offset + bytes - 1, highWaterMark: CHUNK_BYTES });
-
-async function crcOf(path: string, bytes: number): Promise<number> {
-  const file = await open(path);
-  try {
-    // A stream would allocate a buffer for each chunk, which costs more than the CRC.
-    const buffer = Buffer.allocUnsafe(CHUNK_BYTES);
-    let crc = 0;
-    for (let left = bytes; left > 0;) {
-      const { bytesRead } = await file.read(buffer, 0, Math.min(left, CHUNK_BYTES));
-      if (bytesRead === 0) throw unusable(path, 'is truncated');
-      crc = crc32(buffer.subarray(0, bytesRead), crc);
-      left -= bytesRead;
-    }
-    return crc;
-  } finally {
-    await file.close();
-  }
-}

@@ -27,6 +27,7 @@ import { takeDirectory } from '../host/lifecycle/take-directory.ts';
 import type { UpOptions } from '../host/lifecycle/up-options.ts';
 import { ordinalCommand } from '../host/shell/printed-commands.ts';
 import { importedLogPath } from '../storage/copy-store.ts';
+import { BodyReader, type Part } from './body-reader.ts';
 import { openCheckpoint, readPart, verifyBody, type Checkpoint } from './checkpoint-file.ts';
 import { hasStore, needsDisk, notInContainer } from './local-cluster.ts';
 import { optionsAfterLoad, savedOptions } from './plan/saved-options.ts';
@@ -95,13 +96,18 @@ export async function unpack(
     writeFileSync(join(staged.pki, name), text, { mode: name.endsWith('.crt') ? 0o644 : 0o600 });
   }
   const store = createWriteStream(importedLogPath(staged.store), { mode: 0o600 });
-  // Damage also makes the unpacking fail, and is the better explanation.
-  const results = await Promise.allSettled([
-    verifyBody(checkpoint),
-    pipeline(readPart(checkpoint.path, checkpoint.store), store),
-    unpackVolumes(checkpoint, target),
-  ]);
-  for (const result of results) if (result.status === 'rejected') throw cannotUnpack(result.reason);
+  await BodyReader.with(checkpoint.path, checkpoint.body.bytes, async (body) => {
+    const rest = withoutDisks(checkpoint, body, staged.volumes);
+    const verify = () => verifyBody(checkpoint, body);
+    // Damage also makes the unpacking fail, and is the better explanation.
+    const results = await Promise.allSettled([
+      rest.then(verify, verify),
+      pipeline(readPart(checkpoint.path, checkpoint.store), store),
+      rest.then((part) => part && unpackVolumes(checkpoint, part, target)),
+    ]);
+    for (const result of results)
+      if (result.status === 'rejected') throw cannotUnpack(result.reason);
+  });
   await unpackImages(checkpoint, target);
 }
 
@@ -112,20 +118,27 @@ function cannotUnpack(cause: unknown): OrdinalError {
   return new OrdinalError('ORD_CHECKPOINT', message, { action, cause });
 }
 
+/** Unpacks the disk images, and returns the rest of the archive of volumes. */
+async function withoutDisks(
+  { volumes }: Checkpoint,
+  body: BodyReader,
+  folder: string,
+): Promise<Part | undefined> {
+  return volumes?.hasDisks ? await unpackDisks(body, volumes, folder) : volumes;
+}
+
 async function unpackVolumes(
   { path, volumes }: Checkpoint,
+  part: Part,
   { staging, warn }: Target & Pick<LoadOptions, 'warn'>,
 ): Promise<void> {
-  if (!volumes) return;
   const files = await staging.files();
-  if (volumes.hasDisks && !files.abilities?.runtime.volumeSizes) {
+  if (volumes?.hasDisks && !files.abilities?.runtime.volumeSizes) {
     warn(
       'the volumes were saved as disk images, which only root can mount; their pods may not start',
     );
   }
-  const folder = dataDirectory(staging.path).volumes;
-  const rest = volumes.hasDisks ? await unpackDisks(path, volumes, folder) : volumes;
-  await files.unpack(path, rest, folder);
+  await files.unpack(path, part, dataDirectory(staging.path).volumes);
 }
 
 async function unpackImages(

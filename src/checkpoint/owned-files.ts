@@ -10,7 +10,7 @@ import { sandboxAbilities } from '../host/machine/known-abilities.ts';
 import { IS_LINUX } from '../host/process/known-process.ts';
 import { commandRunner, type CommandRunner } from '../node/runtime/command-runner.ts';
 import type { SandboxAbilities } from '../node/runtime/sandbox/probe-sandbox.ts';
-import type { Part } from './checkpoint-file.ts';
+import type { Part } from './body-reader.ts';
 
 export interface OwnedFiles {
   /** Undefined where pods have no sandbox. */

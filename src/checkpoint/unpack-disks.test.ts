@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { BodyReader, type Part } from './body-reader.ts';
 import { unpackDisks } from './unpack-disks.ts';
 
 const MIB = 2 ** 20;
@@ -31,10 +32,13 @@ function archiveOf(names: readonly string[], ...flags: string[]) {
   return { from, to, path, part: { offset: HEADER.length, bytes: tar.length } };
 }
 
+const unpack = (path: string, part: Part, folder: string) =>
+  BodyReader.with(path, fs.statSync(path).size, (body) => unpackDisks(body, part, folder));
+
 describe.skipIf(!hasGnuTar)('unpackDisks', () => {
   test('unpacks the leading disks with their holes, and leaves the rest to tar', async () => {
     const { from, to, path, part } = archiveOf(['a.disk', 'b.disk', 'other', 'c.disk']);
-    const rest = await unpackDisks(path, part, to);
+    const rest = await unpack(path, part, to);
     expect(fs.readdirSync(to)).toEqual(['a.disk', 'b.disk']);
     for (const name of fs.readdirSync(to)) {
       expect(fs.readFileSync(join(to, name)).equals(fs.readFileSync(join(from, name)))).toBe(true);
@@ -53,13 +57,13 @@ describe.skipIf(!hasGnuTar)('unpackDisks', () => {
     ['has another sparse format', '--sparse-version=0.1'],
   ])('leaves a disk to tar that %s', async (_, flag) => {
     const { to, path, part } = archiveOf(['a.disk'], flag);
-    expect(await unpackDisks(path, part, to)).toEqual(part);
+    expect(await unpack(path, part, to)).toEqual(part);
     expect(fs.readdirSync(to)).toEqual([]);
   });
 
   test('does not read beyond the archive', async () => {
     const { to, path, part } = archiveOf(['a.disk']);
     const short = { ...part, bytes: MIB };
-    expect(await unpackDisks(path, short, to)).toEqual(short);
+    expect(await unpack(path, short, to)).toEqual(short);
   });
 });

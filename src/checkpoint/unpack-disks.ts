@@ -1,12 +1,11 @@
 // Unpacks the disk images at the start of the archive of volumes. GNU tar writes a sparse file in
 // blocks of 512 bytes, which takes ten times as long as copying it.
-import { open, type FileHandle } from 'node:fs/promises';
+import { closeSync, fchmodSync, ftruncateSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { BLOCK_BYTES, paddingOf, type TarEntry } from '../archive/tar-entry.ts';
 import { TarReader } from '../archive/tar-reader.ts';
-import type { Part } from './checkpoint-file.ts';
+import type { Part, BodyReader } from './body-reader.ts';
 
-const CHUNK_BYTES = 2 ** 20;
 /** GNU tar unpacks a disk whose headers, or whose list of extents, are longer. */
 const HEADERS_BYTES_MAX = 8 * BLOCK_BYTES;
 const MAP_BYTES_MAX = 2 ** 20;
@@ -26,33 +25,25 @@ interface Disk {
 }
 
 /** Returns the rest of the archive, from the first entry that is anything else. */
-export async function unpackDisks(path: string, archive: Part, folder: string): Promise<Part> {
-  const source = await open(path);
-  try {
-    const end = archive.offset + archive.bytes;
-    let { offset } = archive;
-    for (;;) {
-      const disk = await diskAt(source, offset);
-      if (!disk || disk.end > end) return { offset, bytes: end - offset };
-      await writeDisk(source, disk, folder);
-      offset = disk.end;
-    }
-  } finally {
-    await source.close();
+export async function unpackDisks(body: BodyReader, archive: Part, folder: string): Promise<Part> {
+  const end = archive.offset + archive.bytes;
+  let { offset } = archive;
+  for (;;) {
+    const disk = await diskAt(body, offset);
+    if (!disk || disk.end > end) return { offset, bytes: end - offset };
+    await writeDisk(body, disk, folder);
+    offset = disk.end;
   }
 }
 
-async function read(source: FileHandle, position: number, length: number): Promise<Buffer> {
-  const { buffer, bytesRead } = await source.read(Buffer.allocUnsafe(length), { position });
-  return buffer.subarray(0, bytesRead);
-}
-
-async function diskAt(source: FileHandle, offset: number): Promise<Disk | undefined> {
-  const found = firstEntry(await read(source, offset, HEADERS_BYTES_MAX));
+async function diskAt(body: BodyReader, offset: number): Promise<Disk | undefined> {
+  const found = firstEntry(await body.peek({ offset, bytes: HEADERS_BYTES_MAX }));
   if (!found || !isPlainDisk(found.entry)) return undefined;
   const { name, size, attributes, sparse } = found.entry;
   const mapOffset = offset + found.headerBytes;
-  const map = parseMap(await read(source, mapOffset, Math.min(size, MAP_BYTES_MAX)));
+  const map = parseMap(
+    await body.peek({ offset: mapOffset, bytes: Math.min(size, MAP_BYTES_MAX) }),
+  );
   if (!map) return undefined;
   const { extents, mapBytes } = map;
   const bytes = Number(sparse?.['realsize']);
@@ -97,24 +88,23 @@ function parseMap(data: Buffer): { extents: Extent[]; mapBytes: number } | undef
   return { extents, mapBytes: line.lastIndex + paddingOf(line.lastIndex) };
 }
 
-async function writeDisk(source: FileHandle, disk: Disk, folder: string): Promise<void> {
-  const target = await open(join(folder, disk.name), 'wx', 0o600);
+async function writeDisk(body: BodyReader, disk: Disk, folder: string): Promise<void> {
+  const target = openSync(join(folder, disk.name), 'wx', 0o600);
   try {
-    await target.chmod(disk.mode);
-    await target.truncate(disk.bytes);
-    const buffer = Buffer.allocUnsafe(CHUNK_BYTES);
-    let position = disk.dataOffset;
+    fchmodSync(target, disk.mode);
+    ftruncateSync(target, disk.bytes);
+    let from = disk.dataOffset;
     for (const { offset, bytes } of disk.extents) {
-      for (let done = 0; done < bytes;) {
-        const length = Math.min(CHUNK_BYTES, bytes - done);
-        const { bytesRead } = await source.read(buffer, 0, length, position + done);
-        if (bytesRead === 0) throw new Error('the checkpoint ends in the middle of a volume');
-        // After a partial write, the rest is read again.
-        done += (await target.write(buffer, 0, bytesRead, offset + done)).bytesWritten;
+      let to = offset;
+      for await (const piece of body.read({ offset: from, bytes })) {
+        // Another thread reads the next piece meanwhile.
+        for (let done = 0; done < piece.length;)
+          done += writeSync(target, piece, done, piece.length - done, to + done);
+        to += piece.length;
       }
-      position += bytes;
+      from += bytes;
     }
   } finally {
-    await target.close();
+    closeSync(target);
   }
 }
