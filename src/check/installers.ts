@@ -10,6 +10,7 @@ import { objectsOf } from '../client/manifest-objects.ts';
 import { poll } from '../client/until-seen.ts';
 import { runTool } from '../host/process/run-tool.ts';
 import type { CheckedCluster } from './checked-cluster.ts';
+import { changedImmutableFields, isAboutImmutableFields } from './immutable-fields.ts';
 
 interface Tools {
   readonly environment: NodeJS.ProcessEnv;
@@ -40,7 +41,11 @@ export function manifestInstaller(
     }
     for (const object of ordered) {
       const refusal = await apply(client, object, { namespace, signal });
-      if (refusal !== undefined) return `${object.kind} ${keyOf(object)}: ${refusal}`;
+      if (refusal === undefined) continue;
+      const fields = isAboutImmutableFields(refusal)
+        ? await changedImmutableFields(client, [object], namespace)
+        : [];
+      return [...fields, `${object.kind} ${keyOf(object)}: ${refusal}`].join('\n');
     }
     return undefined;
   };
@@ -100,7 +105,16 @@ export function chartInstaller({ chart, release, namespace, values, set }: Chart
     const tools = { environment: toolEnvironment(cluster, environment), signal };
     const outcome = await runTool(command, tools);
     if (!outcome) throw notInstalled('--chart needs helm');
-    return outcome.exitCode === 0 ? undefined : outcome.stderr;
+    if (outcome.exitCode === 0) return undefined;
+    if (!isAboutImmutableFields(outcome.stderr)) return outcome.stderr;
+    // helm also records the manifest of a revision that has failed.
+    const failed = await runTool(
+      ['helm', 'get', 'manifest', `--namespace=${namespace}`, '--', release],
+      tools,
+    );
+    const objects = failed?.exitCode === 0 ? objectsOf(failed.stdout, chart) : [];
+    const fields = await changedImmutableFields(cluster.client, objects, namespace);
+    return [...fields, outcome.stderr].join('\n');
   };
 }
 

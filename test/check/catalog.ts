@@ -100,7 +100,7 @@ export const BUGS: readonly Bug[] = [
     reports: [issue('weaviate/weaviate-helm', 218), issue('helm/charts', 7803)],
     scenario: 'upgrade',
     reason: 'upgrade-rejected',
-    shows: /Forbidden|immutable/,
+    shows: /changes spec\.volumeClaimTemplates.* from /,
     fromPrevious: true,
     onRealCluster: true,
   },

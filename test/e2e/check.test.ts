@@ -63,6 +63,16 @@ describeWithPods('ordinal check', () => {
     expect(faulty.leftovers()).toEqual([]);
   });
 
+  test('names the immutable field that an upgrade changes', async () => {
+    const upgraded = project('upgraded', 'trap exit TERM');
+    const current = readFileSync(join(upgraded.cwd, 'db.json'), 'utf8');
+    writeFileSync(join(upgraded.cwd, 'old.json'), current.replace('20Mi', '10Mi'));
+    const words = ['-f', 'db.json', '--previous', 'old.json', '--only', 'upgrade'];
+    const { code, stdout } = await ordinal(['check', ...words], upgraded);
+    expect(stdout).toContain('resources.requests.storage from "10Mi" to "20Mi"');
+    expect(code).toBe(1);
+  });
+
   test('an application that never becomes ready exits with 2, and passes nothing', async () => {
     const words = ['-f', '.', '--only', 'crash', '--timeout', '1s', '--output', 'json'];
     const { code, stdout, stderr } = await ordinal(['check', ...words], project('never', 'exit 3'));
