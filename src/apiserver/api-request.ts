@@ -19,6 +19,17 @@ export interface UserInfo {
 
 export const MASTERS_GROUP = 'system:masters';
 
+/**
+ * The server itself, when it puts the cluster in order at a start. Webhooks and admission policies
+ * do not see these writes: no pod runs yet, and the user needs the server to delete a broken
+ * webhook. Only this very object counts, so no client can claim to be it.
+ */
+export const STARTING_SERVER: UserInfo = {
+  name: 'system:apiserver',
+  uid: '',
+  groups: [MASTERS_GROUP],
+};
+
 export interface ApiRequest {
   readonly method: string;
   readonly path: string;

@@ -14,9 +14,8 @@ import { resourcePath } from '../api/resource-definition.ts';
 import { configMaps, endpointSlices, endpoints, namespaces, services } from '../api/resources.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { systemPriorityClasses } from '../api/scheduling/priority-class-rules.ts';
-import type { ApiHandler, ApiRequest, UserInfo } from './api-request.ts';
+import { type ApiHandler, type ApiRequest, STARTING_SERVER } from './api-request.ts';
 import { FRONT_PROXY } from './identity/certificates.ts';
-import { MASTERS_GROUP } from './api-request.ts';
 
 const SYSTEM_NAMESPACES: readonly string[] = [
   'default',
@@ -24,8 +23,6 @@ const SYSTEM_NAMESPACES: readonly string[] = [
   'kube-public',
   'kube-node-lease',
 ];
-
-const user: UserInfo = { name: 'system:apiserver', uid: '', groups: [MASTERS_GROUP] };
 
 export interface BootstrapOptions {
   readonly handler: ApiHandler;
@@ -206,7 +203,7 @@ function request(method: string, path: string, body: object | undefined): ApiReq
     method,
     path,
     query: new URLSearchParams(),
-    user,
+    user: STARTING_SERVER,
     body,
     contentType: '',
     userAgent: 'ordinal-bootstrap',

@@ -47,6 +47,8 @@ export interface ClusterCore {
   readonly certificates: Certificates;
   readonly server: { readonly url: string; readonly port: number };
   readonly admin: Client;
+  /** For the writes of a start, which no webhook can reject. */
+  readonly starter: Client;
   /** With the client of the controller manager. Its informers have not been started. */
   readonly context: ControllerContext;
   /** The nodes that the API server reaches, by name. */
@@ -62,7 +64,7 @@ export async function completeCluster(
   core: ClusterCore,
   onDefaults: () => void,
 ): Promise<void> {
-  const { isNew, api, certificates, admin, start } = core;
+  const { isNew, api, certificates, admin, starter, start } = core;
   const context = { ...options, client: admin, informers: core.context.informers };
   const policies = await createPolicies(options, context);
   const machines = await createKubelets(options, core, policies);
@@ -71,13 +73,13 @@ export async function completeCluster(
     bootstrapObjects(published),
     bootstrapPolicy(options),
     bootstrapServices(options),
-    options.createMoreDefaults?.(admin),
+    options.createMoreDefaults?.(starter),
     bootstrapDefaults(options, clusterIpRangeOf(options)),
   ]);
   if (isNew) await options.store.compact(options.store.revision);
   await start(keepPublished({ ...options, ...published }));
   onDefaults();
-  if (!isNew) await settleOldData(options, admin);
+  if (!isNew) await settleOldData(options, starter);
 
   const controllers = [
     ...createComponents(options, core, machines),
@@ -89,7 +91,7 @@ export async function completeCluster(
   core.onSynced();
   for (const part of [traffic, policies, waysIn]) if (part) await start(part);
   await Promise.all([...controllers, ...machines.values()].map(start));
-  await markNodes(options, admin);
+  await markNodes(options, starter);
 }
 
 async function createKubelets(

@@ -1,6 +1,11 @@
 // The composition root: joins the store, the API server and DNS in one process. complete-cluster.ts
 // adds the controllers and the nodes. Every part sees the others only through the API server.
-import { MASTERS_GROUP, type ApiHandler, type UserInfo } from '../apiserver/api-request.ts';
+import {
+  MASTERS_GROUP,
+  type ApiHandler,
+  type UserInfo,
+  STARTING_SERVER,
+} from '../apiserver/api-request.ts';
 import { ensureCertificates, type Certificates } from '../apiserver/identity/certificates.ts';
 import type { HealthChecks } from '../apiserver/health.ts';
 import type { NodeConnection } from '../base/node-connection.ts';
@@ -127,6 +132,7 @@ async function startCore(options: EmbeddedOptions, { state, start, beforeServing
     api,
     certificates,
     admin,
+    starter: clientAs(api.handler, { user: STARTING_SERVER, agent: OUR_AGENT }),
     context,
     connections,
     start,

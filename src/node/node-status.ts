@@ -51,7 +51,7 @@ const HEARTBEAT_MS_MIN = 100;
 const RETRY_MS = 1000;
 const CONFLICT_TRIES_MAX = 5;
 
-/** `start()` resolves when the node is registered. */
+/** `start()` resolves when the Node object exists. */
 export class NodeStatusKeeper implements Runnable {
   readonly #options: NodeStatusOptions;
   readonly #abort = new AbortController();
@@ -66,10 +66,10 @@ export class NodeStatusKeeper implements Runnable {
 
   async start(): Promise<void> {
     const { signal } = this.#abort;
-    while (
-      !signal.aborted &&
-      !(await this.#try('cannot register the node', () => this.#register()))
-    ) {
+    while (!signal.aborted) {
+      await this.#try('cannot register the node', () => this.#register());
+      // Pods need only the object. One of them may serve the webhook that rejects its update.
+      if (this.#node) break;
       await sleep(this.#options.clock, RETRY_MS, signal);
     }
     const lease = () => this.#try('cannot renew the node Lease', () => this.#renewLease());
@@ -170,7 +170,7 @@ export class NodeStatusKeeper implements Runnable {
   async #register(): Promise<void> {
     for (let tries = 1; ; tries++) {
       try {
-        const node = await this.#find();
+        const node = (this.#node = await this.#find());
         this.#node = await (node === undefined ? this.#create() : this.#update(node));
         this.#reportedMs = steadyMs(this.#options.clock);
         return;

@@ -2,6 +2,7 @@
 // order of the lists below. They only read the store, so a write stays one turn of the event loop;
 // webhooks that are configured come after them.
 import { StatusError } from '../../api/meta/status-error.ts';
+import { STARTING_SERVER } from '../api-request.ts';
 import type { AdmissionRequest, AdmissionStep } from './admission-request.ts';
 import { isEnabled, type Plugin } from './admission-settings.ts';
 import { alwaysPullImages } from './always-pull-images.ts';
@@ -33,6 +34,10 @@ import { whenDone } from './when-done.ts';
 import { storageProtection } from './storage-protection.ts';
 
 const isOn = (name: Plugin, { context }: AdmissionRequest) => isEnabled(name, context.admission);
+
+/** For the plugins that users configure. */
+const isConsulted = (name: Plugin, request: AdmissionRequest) =>
+  request.target.request.user !== STARTING_SERVER && isOn(name, request);
 
 /** A step that runs only if its plugin is enabled. */
 const plugin =
@@ -81,7 +86,7 @@ export function mutate(request: AdmissionRequest): void | Promise<void> {
     for (const step of mutatingSteps) step(request);
   };
   const byPolicies = (round: { again: boolean }) =>
-    isOn('MutatingAdmissionPolicy', request) && mutateByPolicies(request, round);
+    isConsulted('MutatingAdmissionPolicy', request) && mutateByPolicies(request, round);
   const again = () => {
     own();
     return whenDone(byPolicies({ again: true }), () => undefined);
@@ -90,7 +95,7 @@ export function mutate(request: AdmissionRequest): void | Promise<void> {
     own();
     return whenDone(byPolicies({ again: false }), (changed) => {
       if (changed) own();
-      if (!isOn('MutatingAdmissionWebhook', request)) return undefined;
+      if (!isConsulted('MutatingAdmissionWebhook', request)) return undefined;
       return mutateByWebhooks(request, again);
     });
   };
@@ -108,10 +113,10 @@ export function admit(request: AdmissionRequest): void | Promise<void> {
     if (!request.kind) for (const step of validatingSteps) step(request);
     const checked = whenDone(checkExpressions(request), () => checkSelectors(request));
     const byPolicies = whenDone(checked, () =>
-      isOn('ValidatingAdmissionPolicy', request) ? validateByPolicies(request) : undefined,
+      isConsulted('ValidatingAdmissionPolicy', request) ? validateByPolicies(request) : undefined,
     );
     const byWebhooks = whenDone(byPolicies, () =>
-      isOn('ValidatingAdmissionWebhook', request) ? validateByWebhooks(request) : undefined,
+      isConsulted('ValidatingAdmissionWebhook', request) ? validateByWebhooks(request) : undefined,
     );
     return whenDone(byWebhooks, () => {
       if (!request.kind && isOn('ResourceQuota', request)) resourceQuota(request);
