@@ -14,7 +14,7 @@ import { notesOnDivided } from './plan/kinds/explain-divided.ts';
 import { KindFinder, type ServedKind } from '../client/kind-finder.ts';
 import { refusalOfUnserved } from './plan/unserved-kind.ts';
 import { readFacts } from './read-facts.ts';
-import { tryApply } from './try-apply.ts';
+import { tryApply, tryCreate } from './try-apply.ts';
 import { notesOnRollout } from './unfinished-rollout.ts';
 import { writeForecast, writeStep, type WriteStep } from './written.ts';
 
@@ -143,9 +143,13 @@ async function forecastOne(
   const taken = live ? undefined : notesOnNamesake(wantedSet, facts.pods, write);
   if (taken) return { ...known, notes: taken };
   const foretold = forecastSet({ live: live && kindOfSet.read(live), wanted: wantedSet }, facts);
-  // What is not valid has no future.
-  const isValid = refusal === undefined || foretold.immutable.length > 0;
-  return isValid ? { ...known, ...writeForecast(foretold, write) } : known;
+  if (refusal === undefined) return { ...known, ...writeForecast(foretold, write) };
+  if (foretold.immutable.length === 0) return known;
+  // The way around deletes the set, so it must be certain that the new one is accepted.
+  const obstacle = await tryCreate(placed, { client, path });
+  if (obstacle === undefined) return { ...known, ...writeForecast(foretold, write) };
+  const note = `do not delete the set, because the new one would be rejected too: ${obstacle}`;
+  return obstacle === refusal ? known : { ...known, notes: [note] };
 }
 
 /** A set of the other kind with the same name has the pods that this one would need. */

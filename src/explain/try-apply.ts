@@ -8,7 +8,13 @@ import {
 } from '../api/meta/object.ts';
 import { applyMergePatch } from '../api/meta/patch/merge-patch.ts';
 import { applyStrategicMerge } from '../api/meta/patch/strategic-merge.ts';
-import { isForbidden, isInvalid, isNotFound, StatusError } from '../api/meta/status-error.ts';
+import {
+  isForbidden,
+  isInvalid,
+  isNotFound,
+  StatusError,
+  isAlreadyExists,
+} from '../api/meta/status-error.ts';
 import { builtinTypes } from '../api/meta/type-model.ts';
 import { statefulSetDefaults } from '../api/apps/statefulset-defaults.ts';
 import type { StatefulSet } from '../api/generated/types.ts';
@@ -35,17 +41,19 @@ interface Target {
   readonly nowMs: number;
 }
 
+const DRY_RUN = {
+  dryRun: 'All',
+  fieldValidation: 'Strict',
+  fieldManager: 'kubectl-client-side-apply',
+};
+
 /** Throws StatusError for all that is no answer to the change itself. */
 export async function tryApply(manifest: KubernetesObject, target: Target): Promise<Attempt> {
   const { client, path } = target;
   const { transport } = client;
   const object = `${path}/${encodeURIComponent(nameOf(manifest))}`;
   const live = await orNothing(transport.request({ method: 'GET', path: object }));
-  const query = {
-    dryRun: 'All',
-    fieldValidation: 'Strict',
-    fieldManager: 'kubectl-client-side-apply',
-  };
+  const query = DRY_RUN;
   const type = builtinTypes.type(manifest.kind) && isBuiltin(manifest) ? manifest.kind : undefined;
   const schema = {
     model: builtinTypes,
@@ -71,7 +79,30 @@ export async function tryApply(manifest: KubernetesObject, target: Target): Prom
     const untried = reasonNotToTry(error);
     if (untried !== undefined) return { live, wanted, refusal: undefined, untried };
     if (!REFUSALS.some((isRefusal) => isRefusal(error))) throw error;
-    return { live, wanted, refusal: errorMessage(error), untried: undefined };
+    const message = errorMessage(error);
+    // For a patch that it cannot decode, the server quotes the whole object and may name no field.
+    const clearer = message.includes('patch: Invalid value:')
+      ? await tryCreate(manifest, target)
+      : undefined;
+    return { live, wanted, refusal: clearer ?? message, untried: undefined };
+  }
+}
+
+/** Returns why the server would reject the object even after the one with its name was deleted. */
+export async function tryCreate(
+  manifest: KubernetesObject,
+  { client, path }: Pick<Target, 'client' | 'path'>,
+): Promise<string | undefined> {
+  // kubectl drops the version too.
+  const body = { ...manifest, metadata: { ...manifest.metadata, resourceVersion: undefined } };
+  try {
+    await client.transport.request({ method: 'POST', path, query: DRY_RUN, body });
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof StatusError)) throw error;
+    const message = errorMessage(error);
+    // The existing object is in the way only until it is deleted.
+    return isAlreadyExists(error) || message.includes('exceeded quota') ? undefined : message;
   }
 }
 

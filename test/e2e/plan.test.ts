@@ -92,6 +92,22 @@ describe.skipIf(kubectlPath === undefined)('after kubectl apply', () => {
     expect(JSON.parse(stdout)).toMatchObject([{ change: 'none' }, { change: 'refused' }]);
   });
 
+  test.each([
+    ['a misspelt field', '  replcas: 3', 'unknown field "spec.replcas"'],
+    ['an invalid immutable field', '  podManagementPolicy: Paralel', 'Paralel'],
+    [
+      'an immutable field and an invalid one',
+      '  podManagementPolicy: Parallel\n  minReadySeconds: -1',
+      '-1',
+    ],
+  ])('does not advise deleting the set for %s', async (_, lines, cause) => {
+    const stdin = manifest(['B', 'C']).replace('  serviceName:', `${lines}\n  serviceName:`);
+    const { code, stdout } = await ordinal(['plan', '-f', '-'], { env, stdin });
+    expect(stdout).toContain(cause);
+    expect(stdout).not.toMatch(/kubectl.* delete|map\[/);
+    expect(code).toBe(1);
+  });
+
   test('a reader gets an answer by our own defaults, and no secret is told', async () => {
     const apiGroup = 'rbac.authorization.k8s.io';
     await plane.client.resource(clusterRoles).create({

@@ -11,7 +11,7 @@ import { validateStatefulSetSpec } from './statefulset-validation.ts';
 import { validateCollisionCount, validateCounts } from './workload-validation.ts';
 
 /** SS-731: what may change, in the order the message names it. */
-export const MUTABLE_FIELDS = [
+const MUTABLE_FIELDS = [
   'replicas',
   'ordinals',
   'template',

@@ -1,5 +1,4 @@
 // Changes that a StatefulSet refuses, and what it takes to have them all the same.
-import { MUTABLE_FIELDS } from '../../api/apps/statefulset-update-validation.ts';
 import type { PersistentVolumeClaim } from '../../api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
@@ -13,12 +12,11 @@ import type { Step } from './reason.ts';
 import { ordinalStart, placesOf } from '../../controllers/statefulset/plan/places.ts';
 import { parsePodName } from '../../controllers/statefulset/plan/identity.ts';
 
+const IMMUTABLE = /^spec\.(selector|serviceName|podManagementPolicy|volumeClaimTemplates)\b/;
+
 /** The changes that need the set to be made anew. */
 export function immutableChanges(changes: readonly FieldChange[]): FieldChange[] {
-  return changes.filter(({ field }) => {
-    const name = /^spec\.(\w+)/.exec(field)?.[1];
-    return name !== undefined && !MUTABLE_FIELDS.some((mutable) => mutable === name);
-  });
+  return changes.filter(({ field }) => IMMUTABLE.test(field));
 }
 
 /** True when the running pods can't stay: a new set would not know them as its own. */
