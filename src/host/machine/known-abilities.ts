@@ -48,8 +48,6 @@ function presentCircumstances(): string {
   const programs = [...(process.env['PATH'] ?? '').split(':'), ALLOWED_TOOLS];
   return JSON.stringify({
     bootId: ownIdentity().bootId,
-    version: VERSION,
-    probe: PROBE,
     // A home may be shared by a machine and containers on it.
     rights: rightsOfProcess(),
     settings: sandboxSettings(),
@@ -73,7 +71,8 @@ export function forgetAbilities({ root }: DataDirectory): void {
   removeCache(cacheName(root));
 }
 
-const cacheName = (root: string) => `abilities-${statSync(root).dev}`;
+/** Two versions that are used in turns must not replace each other's answers. */
+const cacheName = (root: string) => `abilities-${VERSION}-${PROBE}-${statSync(root).dev}`;
 
 /** Undefined also where we may not look: a PATH can have folders of others. */
 function changeMs(path: string): number | undefined {
