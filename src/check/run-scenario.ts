@@ -40,6 +40,8 @@ const STEPS: Readonly<Record<ScenarioName, Scenario>> = {
 const SETTLE_MS = 1000;
 /** A member without a readiness probe is ready at once, and may need this long to fail. */
 const UNPROBED_SETTLE_MS = 4000;
+/** A restarted member may accept writes until it notices that it cannot reach its peers. */
+const WRITABLE_MS = 2000;
 
 export async function runScenario(setting: TrialSetting): Promise<ScenarioResult> {
   const { name, clients, options } = setting;
@@ -80,15 +82,20 @@ export async function runScenario(setting: TrialSetting): Promise<ScenarioResult
   };
 }
 
-/** A client that starts now must be able to write. */
+/** A client that starts now must be able to write, and not only for a moment. */
 async function untilWritable(trial: Trial, clients: Clients): Promise<void> {
+  const { timeoutMs } = trial.setting;
+  const stop = (message: string) =>
+    trial.stop({
+      reason: 'writes-fail',
+      message,
+      evidence: [`the last write ended with ${clients.lastError}`],
+    });
   trial.step('check the data');
-  if (await clients.restart(trial.setting.timeoutMs)) return;
-  await trial.stop({
-    reason: 'writes-fail',
-    message: 'The members are ready again, but a new client cannot write.',
-    evidence: [`the last write ended with ${clients.lastError}`],
-  });
+  if (!(await clients.restart(timeoutMs)))
+    await stop('The members are ready again, but a new client cannot write.');
+  if (!(await clients.untilWritten(systemClock.now() + WRITABLE_MS, WRITABLE_MS + timeoutMs)))
+    await stop('The members are ready again, but they accepted writes only for a moment.');
 }
 
 async function judgeDowntime(trial: Trial, { fromMs, toMs }: Gap): Promise<void> {

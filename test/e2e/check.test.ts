@@ -73,6 +73,16 @@ describeWithPods('ordinal check', () => {
     expect(code).toBe(1);
   });
 
+  test('fails if writes succeed only for a moment after the fault', async () => {
+    // The IDs of the client that starts after the fault begin with 2.
+    const write = 'case $ID in 2*) mkdir /tmp/once ;; esac';
+    const workload = ['--write', write, '--read', 'seq 1000001 1009999', '--timeout', '10s'];
+    const words = ['check', '-f', '.', '--only', 'crash', ...workload];
+    const { code, stdout, stderr } = await ordinal(words, project('moment', 'true'));
+    expect(stdout, stderr).toContain('they accepted writes only for a moment');
+    expect(code).toBe(1);
+  });
+
   test('an application that never becomes ready exits with 2, and passes nothing', async () => {
     const words = ['-f', '.', '--only', 'crash', '--timeout', '1s', '--output', 'json'];
     const { code, stdout, stderr } = await ordinal(['check', ...words], project('never', 'exit 3'));
