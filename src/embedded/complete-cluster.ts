@@ -70,10 +70,9 @@ export async function completeCluster(
   const machines = await createKubelets(options, core, policies);
   const published = publishedBy(options, api, certificates);
   await Promise.all([
-    bootstrapObjects(published),
+    bootstrapObjects(published).then(() => options.createMoreDefaults?.(starter)),
     bootstrapPolicy(options),
     bootstrapServices(options),
-    options.createMoreDefaults?.(starter),
     bootstrapDefaults(options, clusterIpRangeOf(options)),
   ]);
   if (isNew) await options.store.compact(options.store.revision);
