@@ -10,6 +10,7 @@ import { createEndpointSliceMirroringController } from '../controllers/endpoints
 import { createEphemeralVolumeController } from '../controllers/ephemeralvolume/ephemeral-volume-controller.ts';
 import { createGarbageCollector } from '../controllers/garbagecollector/garbagecollector-controller.ts';
 import { createPersistentVolumeController } from '../controllers/persistentvolume/persistentvolume-controller.ts';
+import { createResourceQuotaController } from '../controllers/resourcequota/resourcequota-controller.ts';
 import type { BreakageBackend } from '../faults/breakage-backend.ts';
 import { createBreakageController } from '../faults/breakage-controller.ts';
 import type { VolumeBackend } from '../controllers/persistentvolume/volume-backend.ts';
@@ -49,7 +50,6 @@ import {
   jobs,
   replicationControllers,
   certificateSigningRequests,
-  resourceQuotas,
   validatingPolicies,
 } from '../api/other-resources.ts';
 import { ordinalSets } from '../api/ordinal/any-set.ts';
@@ -190,10 +190,8 @@ const FACTORIES: Readonly<Record<Name, Factory>> = {
   'taint-eviction': createTaintEvictionController,
   disruption: createDisruptionController,
   'pod-garbage-collector': createPodGcController,
-  resourcequota: whenNeeded(resourceQuotas, async () => {
-    const module = await import('../controllers/resourcequota/resourcequota-controller.ts');
-    return module.createResourceQuotaController;
-  }),
+  // A quota is enforced only once it has a status, so this one must not be loaded late.
+  resourcequota: createResourceQuotaController,
   serviceaccount: createServiceAccountController,
   'serviceaccount-token': createTokensController,
   'certificatesigningrequest-approving': whenNeeded(certificateSigningRequests, async () => {
