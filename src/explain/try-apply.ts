@@ -53,7 +53,6 @@ export async function tryApply(manifest: KubernetesObject, target: Target): Prom
   const { transport } = client;
   const object = `${path}/${encodeURIComponent(nameOf(manifest))}`;
   const live = await orNothing(transport.request({ method: 'GET', path: object }));
-  const query = DRY_RUN;
   const type = builtinTypes.type(manifest.kind) && isBuiltin(manifest) ? manifest.kind : undefined;
   const schema = {
     model: builtinTypes,
@@ -63,8 +62,14 @@ export async function tryApply(manifest: KubernetesObject, target: Target): Prom
   const contentType = `application/${type ? 'strategic-merge-patch' : 'merge-patch'}+json`;
   try {
     const answer = live
-      ? await transport.request({ method: 'PATCH', path: object, query, body, contentType })
-      : await transport.request({ method: 'POST', path, query, body });
+      ? await transport.request({
+          method: 'PATCH',
+          path: object,
+          query: DRY_RUN,
+          body,
+          contentType,
+        })
+      : await transport.request({ method: 'POST', path, query: DRY_RUN, body });
     return {
       live,
       wanted: answer as unknown as KubernetesObject,

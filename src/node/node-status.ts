@@ -170,7 +170,9 @@ export class NodeStatusKeeper implements Runnable {
   async #register(): Promise<void> {
     for (let tries = 1; ; tries++) {
       try {
-        const node = (this.#node = await this.#find());
+        const node = await this.#find();
+        // `start()` goes on with it even if the write fails.
+        this.#node = node;
         this.#node = await (node === undefined ? this.#create() : this.#update(node));
         this.#reportedMs = steadyMs(this.#options.clock);
         return;

@@ -88,9 +88,8 @@ export function lastLinesOf(
   { logs }: Facts,
 ): Pick<Reason, 'lastLines'> {
   const message = (state?.terminated ?? lastState?.terminated)?.message?.trim() ?? '';
-  const lines = (logs?.get(logKey(pod, name)) ?? (message.includes('\n') ? message : '')).split(
-    '\n',
-  );
+  const longMessage = message.includes('\n') ? message : '';
+  const lines = (logs?.get(logKey(pod, name)) ?? longMessage).split('\n');
   const last = lines.filter((line) => line.trim() !== '').slice(-LAST_LINES);
   return last.length > 0 ? { lastLines: last.map((line) => cut(line.trimEnd())) } : {};
 }
