@@ -1,6 +1,5 @@
 // Before the first member moves: the target gets what the set needs, and the set without members.
 // Each part may be done again; the record, written last, says that the move has begun.
-import { semanticEqual } from '../../api/meta/json-equal.ts';
 import { isTerminating, nameOf, uidOf } from '../../api/meta/object.ts';
 import { ignoring, isNotFound } from '../../api/meta/status-error.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
@@ -24,7 +23,7 @@ import { MOVE, MOVER, STANDS_FOR, type MoveRecord } from '../../api/ordinal/move
 import { hasShape, patchTo, shapeOf } from './plan/shape.ts';
 import { gatePatch } from './plan/placeholders.ts';
 import { hashesOf } from './plan/updates.ts';
-import { changeSet, patchSet, placeOf, readSet, setsAt } from './site.ts';
+import { changeSet, patchSet, placeOf, readSet, setsAt, isSameSet } from './site.ts';
 import { surveyOf, type Route } from './survey.ts';
 
 export interface Beginning extends Wishes {
@@ -89,12 +88,8 @@ export async function begin(route: Route, set: AnySet, options: Beginning): Prom
   };
   // Its status may well have changed meanwhile; all else has to be looked at again.
   const now = await readSet(from, name);
-  const isSame = (one: AnySet) =>
-    uidOf(one) === uidOf(set) &&
-    one.metadata.generation === set.metadata.generation &&
-    semanticEqual(one.metadata.annotations, set.metadata.annotations);
   const annotations = { [MOVE]: JSON.stringify(record), [MOVER]: options.mover };
-  await changeSet(from, now && isSame(now) ? now : set, { annotations });
+  await changeSet(from, now && isSameSet(now, set) ? now : set, { annotations });
   return true;
 }
 

@@ -2,7 +2,6 @@
 // without members, and so do its PVCs. Each part can be repeated, and the record is removed last.
 import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import { ignoring, isNotFound } from '../../api/meta/status-error.ts';
-import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { annotationOf, claimNamesOf, COPY_OF, membersOf } from '../../api/ordinal/move-record.ts';
 import { MOVE, MOVED_FROM, MOVER, STANDS_FOR, standsFor } from '../../api/ordinal/move-record.ts';
 import type { MoveRecord, Side } from '../../api/ordinal/move-record.ts';
@@ -12,7 +11,7 @@ import { ownersAfterMove } from './plan/held-owners.ts';
 import type { SideView, View } from './plan/view.ts';
 import { gatePatch, hasMovedGate } from './plan/placeholders.ts';
 import { patchTo } from './plan/shape.ts';
-import { changeSet, deletePod, readSide, type Site } from './site.ts';
+import { changeSet, deletePod, type Site } from './site.ts';
 
 /** May return before it is done; the caller then reads both sets again. */
 export async function end(sites: Readonly<Record<Side, Site>>, view: View): Promise<void> {
@@ -26,7 +25,7 @@ export async function end(sites: Readonly<Record<Side, Site>>, view: View): Prom
   await release(sites.away, away);
   if (left === 'away') {
     await changeSet(sites.away, away.set, { annotations: { [MOVER]: null } });
-    return await endAtHome(sites.home, home.set, record);
+    return await endAtHome(sites.home, home, record);
   }
   await markClaims(sites.away, away, { record, copyOf: null });
   await markClaims(sites.home, home, { record, copyOf: uidOf(away.set) });
@@ -44,8 +43,9 @@ export async function end(sites: Readonly<Record<Side, Site>>, view: View): Prom
 }
 
 /** Needs nothing of the other cluster. */
-export async function endAtHome(site: Site, set: AnySet, record: MoveRecord): Promise<void> {
-  await release(site, await readSide(site, set));
+export async function endAtHome(site: Site, home: SideView, record: MoveRecord): Promise<void> {
+  const { set } = home;
+  await release(site, home);
   const restored = await changeSet(site, set, { spec: patchTo(set, record.own) });
   // A write that changes a field takes it over, so the managers need a write of their own.
   const managedFields = ownersAfterMove(restored, restored, record.heldOwners ?? []);
@@ -68,7 +68,9 @@ async function markClaims(
   for (const claim of claims) {
     if (!names.has(nameOf(claim)) || (annotationOf(claim, COPY_OF) ?? null) === copyOf) continue;
     const name = { namespace: namespaceOf(claim), name: nameOf(claim) };
-    const body = { metadata: { uid: uidOf(claim), annotations: { [COPY_OF]: copyOf } } };
+    // The mark allows a move to overwrite the data, so a late write must have no effect.
+    const { uid, resourceVersion } = claim.metadata;
+    const body = { metadata: { uid, resourceVersion, annotations: { [COPY_OF]: copyOf } } };
     await client
       .resource(persistentVolumeClaims)
       .patch(name, { type: 'merge', body })

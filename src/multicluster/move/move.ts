@@ -36,7 +36,7 @@ import {
 } from '../../api/ordinal/move-record.ts';
 import { placeholderFor } from './plan/placeholders.ts';
 import { patchOfFields, patchTo } from './plan/shape.ts';
-import { changeSet, deletePod, patchSet, readSide } from './site.ts';
+import { changeSet, deletePod, patchSet, readSide, confirmSet } from './site.ts';
 import { situationOf, type Journey, type Situation, type UnderWay } from './situation.ts';
 import { surveyOf } from './survey.ts';
 
@@ -72,6 +72,14 @@ const HANDED_OVER_MS = 60_000;
 const COPY_FAILURES_MAX = 3;
 /** For a member that is stopped to start again where it was, when the command fails. */
 const GIVING_UP_MS = 15_000;
+/** These do not write to a set, so no resourceVersion stops a command that has been replaced. */
+const UNCONDITIONAL_STEPS = new Set<Step['type']>([
+  'delete-pod',
+  'create-placeholder',
+  'hold-drains',
+  'hand-over',
+  'end',
+]);
 
 /** Throws OrdinalError or StatusError. Then no member is left stopped, if the clusters answer. */
 export async function move(journey: Journey, options: MoveOptions): Promise<Arrival> {
@@ -159,8 +167,12 @@ class Mover {
 
   async #withoutRecord(situation: Exclude<Situation, UnderWay>): Promise<Arrival | undefined> {
     const { set } = situation;
-    if (situation.type === 'deserted') await endAtHome(this.#journey.to, set, situation.record);
-    else if (situation.type === 'not-begun') {
+    if (situation.type === 'deserted') {
+      const { to: site } = this.#journey;
+      const home = await readSide(site, set);
+      await confirmSet(site, set);
+      await endAtHome(site, home, situation.record);
+    } else if (situation.type === 'not-begun') {
       const hasBegun = await begin(this.#journey, set, this.#options);
       if (!hasBegun) await this.#wait(`the old ${nameOf(set)} is gone`);
     } else if ((set.status?.availableReplicas ?? 0) >= askedOf(set).length) return situation;
@@ -217,6 +229,7 @@ class Mover {
     const step = nextStep(view, mayMove ? goal : undefined, progress);
     if (step.type === 'rest') return true;
     if (step.type === 'refuse') throw new OrdinalError('ORD_MOVE_REFUSED', step.message, step);
+    if (UNCONDITIONAL_STEPS.has(step.type)) await confirmSet(sites.home, sets.home);
     if (step.type === 'wait') await this.#wait(step.what, { isUrgent: !!record.stopped });
     else if (step.type === 'hand-over') await this.#handOver(situation, step);
     else {

@@ -1,5 +1,6 @@
 // One of the two clusters of a move, and what is read there.
 import type { ManagedFieldsEntry, Node, Pod } from '../../api/generated/types.ts';
+import { semanticEqual } from '../../api/meta/json-equal.ts';
 import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import { conflict, ignoring, isForbidden, isNotFound } from '../../api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../../api/ordinal/any-set.ts';
@@ -19,10 +20,11 @@ export interface Site {
   readonly client: Client;
 }
 
-export const setsAt = ({ client }: Site, { kind }: Pick<SetName, 'kind'>) =>
-  client.resource(
-    kind === 'OrdinalSet' ? ordinalSets : (statefulSets as ResourceDefinition<AnySet>),
-  );
+const definitionOf = ({ kind }: Pick<SetName, 'kind'>) =>
+  kind === 'OrdinalSet' ? ordinalSets : (statefulSets as ResourceDefinition<AnySet>);
+
+export const setsAt = ({ client }: Site, set: Pick<SetName, 'kind'>) =>
+  client.resource(definitionOf(set));
 
 export const placeOf = ({ namespace, name }: SetName) => ({ namespace, name });
 
@@ -48,6 +50,23 @@ export async function changeSet(site: Site, set: AnySet, change: SetChange): Pro
   return await patchSet(site, set, { body });
 }
 
+/** Only its status may differ. */
+export const isSameSet = (one: AnySet, other: AnySet) =>
+  uidOf(one) === uidOf(other) &&
+  one.metadata.generation === other.metadata.generation &&
+  semanticEqual(one.metadata.annotations, other.metadata.annotations);
+
+/**
+ * Throws a conflict if the set has changed since it was read. A command can be suspended between
+ * its reads of the set and of the pods, and would then judge its successor's pods by an old record.
+ */
+export async function confirmSet(site: Site, set: AnySet): Promise<void> {
+  const name = { kind: set.kind, namespace: namespaceOf(set), name: nameOf(set) };
+  const now = await readSet(site, name);
+  if (now && isSameSet(now, set)) return;
+  throw conflict(definitionOf(set), name.name, 'the object has been modified');
+}
+
 /**
  * A set that was deleted since it was read is reported as a conflict, like any other change, so
  * that the move reads both clusters again.
@@ -62,8 +81,8 @@ export async function patchSet(
   try {
     return await setsAt(site, set).patch(target, { type: 'merge', body });
   } catch (error) {
-    const kind = set.kind === 'OrdinalSet' ? ordinalSets : statefulSets;
-    throw isNotFound(error) ? conflict(kind, name.name, 'the object has been deleted') : error;
+    if (!isNotFound(error)) throw error;
+    throw conflict(definitionOf(set), name.name, 'the object has been deleted');
   }
 }
 
