@@ -36,6 +36,7 @@ export interface Pass {
 
 export class Carrier {
   state: Progress['copy'] = 'none';
+  copiedClaims: string[] = [];
   isTriedOut = false;
   /** The side that it reads. */
   from: Side | undefined;
@@ -50,6 +51,8 @@ export class Carrier {
   }
 
   async open(sites: Record<Side, Site>, view: View, { from, ordinals }: Passage): Promise<void> {
+    // The helper pods of a copy that lacks a PVC still have the other volumes.
+    if (this.#copies.length > 0) await this.close();
     const to = otherSide(from);
     this.from = from;
     for (const ordinal of ordinals) {
@@ -59,6 +62,7 @@ export class Carrier {
         await this.#provide(claim, { site: sites[to], view, to, ordinal });
       }
       this.#copies.push(await this.#options.operations.open(order));
+      this.copiedClaims.push(...order.claims.map(nameOf));
     }
     this.state = 'open';
   }
@@ -138,7 +142,7 @@ export class Carrier {
   drop(): void {
     this.#closing.push(...this.#copies.map((copy) => copy.close()));
     [this.#copies, this.#earlyMs, this.#lastPasses] = [[], [], 0];
-    [this.state, this.from] = ['none', undefined];
+    [this.state, this.copiedClaims, this.from] = ['none', [], undefined];
     this.isTriedOut = false;
   }
 

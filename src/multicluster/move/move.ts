@@ -219,9 +219,10 @@ class Mover {
     const view = { home, away, record: { ...record, isAtOnce } };
     const { uid, atMs = 0 } = this.#handedOver ?? {};
     const handedOver = steadyMs(clock) - atMs < HANDED_OVER_MS ? uid : undefined;
-    const { state: copy, isTriedOut } = this.carrier;
+    const { state: copy, copiedClaims, isTriedOut } = this.carrier;
     const progress = {
       copy,
+      copiedClaims,
       isTriedOut,
       handedOver,
       refusedPlaceholders: this.#refusedPlaceholders,

@@ -40,8 +40,9 @@ function viewOf(
   return { record, home: side('home'), away: side('away') } satisfies View;
 }
 
+const copiedClaims = ['data-web-0', 'data-web-1', 'data-web-2'];
 const stepOf = (view: View, goal: Side = 'away', copy: Progress['copy'] = 'close') =>
-  nextStep(view, goal, { copy });
+  nextStep(view, goal, { copy, copiedClaims });
 const stopped = { ordinals: [2], nodes: ['n'] };
 const node = (status: string, taints: object[] = []) =>
   ({
@@ -79,9 +80,20 @@ test('a claim for one pod only is copied after the stop', () => {
   const claims = [claim('data-web-2', { accessModes: ['ReadWriteOncePod'] })];
   expect(stepOf(viewOf(), 'away', 'none').type).toBe('open-copy');
   expect(stepOf(viewOf({}, { home: { claims } }), 'away', 'none').type).toBe('try-out');
-  const triedOut = { copy: 'none', isTriedOut: true } as const;
+  const triedOut = { copy: 'none', copiedClaims: [], isTriedOut: true } as const;
   expect(nextStep(viewOf({}, { home: { claims } }), 'away', triedOut).type).toBe('stop');
   expect(stepOf(viewOf({ stopped }, { home: { claims } }), 'away', 'none').type).toBe('open-copy');
+});
+
+test('a copy is opened again for a PVC that has been bound in the meantime', () => {
+  const withLogs = (phase: string, record: Partial<MoveRecord> = {}) => {
+    const claims = [claim('data-web-2'), { ...claim('logs'), status: { phase } }];
+    return viewOf({ shared: ['logs'], ...record }, { home: { claims } });
+  };
+  expect(stepOf(withLogs('Pending')).type).toBe('stop');
+  expect(stepOf(withLogs('Bound')).type).toBe('open-copy');
+  expect(stepOf(withLogs('Pending', { stopped }), 'away', 'whole').type).toBe('give');
+  expect(stepOf(withLogs('Bound', { stopped }), 'away', 'whole').type).toBe('open-copy');
 });
 
 test('a budget counts the pods of both clusters, also those of other sets', () => {
@@ -112,7 +124,7 @@ test('a member that does not get ready away holds up the move, but not the way b
 test('the name of a stopped member is taken before the last pass, and freed for its return', () => {
   const open = viewOf({ stopped }, { home: { placeholders: [] } });
   expect(stepOf(open)).toEqual({ type: 'create-placeholder', side: 'home', ordinal: 2 });
-  const refused = nextStep(open, 'away', { copy: 'close', refusedPlaceholders: [2] });
+  const refused = nextStep(open, 'away', { copy: 'close', copiedClaims, refusedPlaceholders: [2] });
   expect(refused).toMatchObject({ type: 'copy', isLast: true });
   const back = viewOf({}, { home: { placeholders: [pod(2)] } });
   expect(stepOf(back)).toMatchObject({ type: 'delete-pod', side: 'home' });

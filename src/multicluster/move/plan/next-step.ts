@@ -205,6 +205,12 @@ function claimsOf(view: View, { from, ordinals }: Passage): PersistentVolumeClai
   return claims.filter((claim) => names.has(nameOf(claim)) && claim.status?.phase !== 'Pending');
 }
 
+/** A PVC that was bound after the copy was opened is not part of it, so a new copy is needed. */
+function copyOf(claims: readonly PersistentVolumeClaim[], progress: Progress): Progress['copy'] {
+  const isComplete = claims.every((claim) => progress.copiedClaims.includes(nameOf(claim)));
+  return isComplete ? progress.copy : 'none';
+}
+
 /** While the members run. */
 function prepare(view: View, passage: Passage, progress: Progress): Step {
   const { record } = view;
@@ -222,8 +228,9 @@ function prepare(view: View, passage: Passage, progress: Progress): Step {
     (pod && untilSpared(view, labels));
   if (waiting) return waiting;
   const claims = claimsOf(view, passage);
-  if (claims.length > 0 && !claims.some(isForOnePod) && progress.copy !== 'close') {
-    if (progress.copy === 'none') return { type: 'open-copy', passage };
+  const copy = copyOf(claims, progress);
+  if (claims.length > 0 && !claims.some(isForOnePod) && copy !== 'close') {
+    if (copy === 'none') return { type: 'open-copy', passage };
     return { type: 'copy', passage, isLast: false };
   }
   if (claims.some(isForOnePod) && !progress.isTriedOut) return { type: 'try-out', passage };
@@ -257,7 +264,7 @@ function untilSpared(view: View, labels: Record<string, string> | undefined): St
 
 /** When the members are to stop, or have. */
 function carryOver(view: View, passage: Passage, progress: Progress): Step {
-  const [{ record }, { copy }] = [view, progress];
+  const { record } = view;
   const { from, ordinals } = passage;
   const pods = ordinals.flatMap((ordinal) => podOf(view[from], ordinal) ?? []);
   const pod = pods.find((one) => !isTerminating(one)) ?? pods[0];
@@ -269,7 +276,9 @@ function carryOver(view: View, passage: Passage, progress: Progress): Step {
   // From here on no pod can write to the volumes behind the back of the last pass.
   const before = waiting ?? holdNames(view, passage, progress);
   if (before) return before;
-  if (claimsOf(view, passage).length > 0 && copy !== 'whole') {
+  const claims = claimsOf(view, passage);
+  const copy = copyOf(claims, progress);
+  if (claims.length > 0 && copy !== 'whole') {
     return copy === 'none'
       ? { type: 'open-copy', passage }
       : { type: 'copy', passage, isLast: true };

@@ -26,6 +26,8 @@ export interface View extends Readonly<Record<Side, SideView>> {
 export interface Progress {
   /** `open`: both ends run. `close`: the copy is nearly as the volumes. `whole`: it is. */
   readonly copy: 'none' | 'open' | 'close' | 'whole';
+  /** The names of the PVCs that the copy was opened with. */
+  readonly copiedClaims: readonly string[];
   /** For volumes that cannot be opened before the stop: their helper pods have been seen to run. */
   readonly isTriedOut?: boolean;
   /** The uid of the pod that has handed over a moment ago. */
