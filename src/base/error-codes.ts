@@ -71,6 +71,11 @@ export const ERRORS_BY_TOPIC = {
       remedy:
         'Stop the program that uses the port, or choose another port. Port 0 picks a free one.',
     },
+    ORD_NODE_REJECTED: {
+      cause: 'An admission webhook or policy has rejected the creation of a Node for one minute.',
+      remedy:
+        'Start the cluster with fewer `--nodes`, and correct or delete the webhook or policy.',
+    },
     ORD_NO_NETWORK: {
       cause: '`ordinal run` found no running cluster with a pod network to join.',
       remedy: 'Start a cluster with at least one node: `ordinal up --detach`.',

@@ -3,12 +3,18 @@ import type { Lease, Node, NodeStatus, NodeSystemInfo } from '../api/generated/t
 import { isExtendedResource } from '../api/core/resource-list.ts';
 import { semanticEqual } from '../api/meta/json-equal.ts';
 import { uidOf } from '../api/meta/object.ts';
-import { ignoring, isAlreadyExists, isConflict, isNotFound } from '../api/meta/status-error.ts';
+import {
+  ignoring,
+  isAlreadyExists,
+  isConflict,
+  isNotFound,
+  StatusError,
+} from '../api/meta/status-error.ts';
 import { leases, nodes } from '../api/resources.ts';
 import { sleep, steadyMs } from '../base/clock.ts';
 import { formatMicroTime } from '../base/pure/time.ts';
 import type { Clock } from '../base/clock.ts';
-import { errorMessage } from '../base/errors.ts';
+import { errorMessage, OrdinalError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import { KUBELET_PORT } from '../base/node-connection.ts';
 import type { Runnable } from '../base/runnable.ts';
@@ -50,8 +56,10 @@ const STATUS_REPORT_MS = 300_000;
 const HEARTBEAT_MS_MIN = 100;
 const RETRY_MS = 1000;
 const CONFLICT_TRIES_MAX = 5;
+/** Enough for the pod of an admission webhook to start on another node. */
+const REJECTED_MS_MAX = 60_000;
 
-/** `start()` resolves when the Node object exists. */
+/** `start()` resolves when the Node object exists, and throws OrdinalError if it stays rejected. */
 export class NodeStatusKeeper implements Runnable {
   readonly #options: NodeStatusOptions;
   readonly #abort = new AbortController();
@@ -65,13 +73,7 @@ export class NodeStatusKeeper implements Runnable {
   }
 
   async start(): Promise<void> {
-    const { signal } = this.#abort;
-    while (!signal.aborted) {
-      await this.#try('cannot register the node', () => this.#register());
-      // Pods need only the object. One of them may serve the webhook that rejects its update.
-      if (this.#node) break;
-      await sleep(this.#options.clock, RETRY_MS, signal);
-    }
+    await this.#untilRegistered();
     const lease = () => this.#try('cannot renew the node Lease', () => this.#renewLease());
     const status = () => this.#try('cannot update the node status', () => this.#checkStatus());
     await lease();
@@ -81,6 +83,26 @@ export class NodeStatusKeeper implements Runnable {
   async stop(): Promise<void> {
     this.#abort.abort();
     await Promise.all(this.#flights);
+  }
+
+  async #untilRegistered(): Promise<void> {
+    const { clock, logger, nodeName } = this.#options;
+    const { signal } = this.#abort;
+    let rejectedSinceMs: number | undefined;
+    while (!signal.aborted) {
+      try {
+        return await this.#register();
+      } catch (error) {
+        logger.warn('cannot register the node', { error: errorMessage(error) });
+        // Pods need only the object. One of them may serve the webhook that rejects its update.
+        if (this.#node) return;
+        // A node that is cut off gets no answer, and waits for as long as that lasts.
+        const nowMs = steadyMs(clock);
+        rejectedSinceMs = error instanceof StatusError ? (rejectedSinceMs ?? nowMs) : undefined;
+        if (nowMs - (rejectedSinceMs ?? nowMs) >= REJECTED_MS_MAX) throw rejected(nodeName, error);
+      }
+      await sleep(clock, RETRY_MS, signal);
+    }
   }
 
   async #repeat(usualMs: number, action: () => Promise<boolean>): Promise<void> {
@@ -234,6 +256,17 @@ export class NodeStatusKeeper implements Runnable {
     return { ownerReferences: [owner] };
   }
 }
+
+const rejected = (nodeName: string, cause: unknown) =>
+  new OrdinalError(
+    'ORD_NODE_REJECTED',
+    `node ${nodeName} cannot register: ${errorMessage(cause)}`,
+    {
+      action:
+        'start with fewer --nodes, or with --nodes 0, then correct or delete the webhook or policy',
+      cause,
+    },
+  );
 
 /** Says the same, apart from times. */
 function sameStatus(left: NodeStatus | undefined, right: NodeStatus): boolean {
