@@ -479,7 +479,7 @@ export const ERRORS_BY_TOPIC = {
         'Check the contexts, cluster names, namespaces and addresses. `ordinal link` lists the links and their state.',
     },
     ORD_MOVE_BUSY: {
-      cause: 'Another command is moving this set.',
+      cause: 'Another command is moving this set, or has reversed the move.',
       remedy: 'Wait until that command has finished, or stop it and run yours again.',
     },
     ORD_MOVE_REFUSED: {

@@ -6,6 +6,7 @@ import { annotationOf, claimNamesOf, COPY_OF, membersOf } from '../../api/ordina
 import { MOVE, MOVED_FROM, MOVER, STANDS_FOR, standsFor } from '../../api/ordinal/move-record.ts';
 import type { MoveRecord, Side } from '../../api/ordinal/move-record.ts';
 import { persistentVolumeClaims, podDisruptionBudgets } from '../../api/resources.ts';
+import { releaseClaims } from './keep-claims.ts';
 import { holdNameOf } from './plan/budgets.ts';
 import { ownersAfterMove } from './plan/held-owners.ts';
 import type { SideView, View } from './plan/view.ts';
@@ -22,14 +23,14 @@ export async function end(sites: Readonly<Record<Side, Site>>, view: View): Prom
   if (!hasMovedGate(empty.spec?.template.spec)) {
     return void (await changeSet(sites[left], empty, { spec: gatePatch(empty, true) }));
   }
-  await release(sites.away, away);
+  await release(sites.away, away, record);
   if (left === 'away') {
     await changeSet(sites.away, away.set, { annotations: { [MOVER]: null } });
     return await endAtHome(sites.home, home, record);
   }
   await markClaims(sites.away, away, { record, copyOf: null });
   await markClaims(sites.home, home, { record, copyOf: uidOf(away.set) });
-  await release(sites.home, home);
+  await release(sites.home, home, record);
   let arrived = away.set;
   if (annotationOf(arrived, STANDS_FOR) !== undefined) {
     const annotations = { [MOVER]: null, [STANDS_FOR]: null, [MOVED_FROM]: sites.home.name };
@@ -45,15 +46,17 @@ export async function end(sites: Readonly<Record<Side, Site>>, view: View): Prom
 /** Needs nothing of the other cluster. */
 export async function endAtHome(site: Site, home: SideView, record: MoveRecord): Promise<void> {
   const { set } = home;
-  await release(site, home);
+  await release(site, home, record);
   const restored = await changeSet(site, set, { spec: patchTo(set, record.own) });
   // A write that changes a field takes it over, so the managers need a write of their own.
   const managedFields = ownersAfterMove(restored, restored, record.heldOwners ?? []);
   await changeSet(site, restored, { annotations: { [MOVE]: null, [MOVER]: null }, managedFields });
 }
 
-/** Deletes the PodDisruptionBudget and the placeholders of the move. */
-async function release(site: Site, { set, placeholders }: SideView): Promise<void> {
+/** Removes the PodDisruptionBudget, the placeholders and the owner references of the move. */
+async function release(site: Site, side: SideView, record: MoveRecord): Promise<void> {
+  const { set, placeholders } = side;
+  await releaseClaims(site, side, record);
   const name = { namespace: namespaceOf(set), name: holdNameOf(set) };
   await site.client.resource(podDisruptionBudgets).delete(name).catch(ignoring(isNotFound));
   for (const pod of placeholders) await deletePod(site, pod);

@@ -1,5 +1,6 @@
 // Takes a set to another cluster: looks at both, does the one next step, and looks again. Nothing
 // that counts is kept in this process, so it may be killed at any moment.
+import type { PersistentVolumeClaim } from '../../api/generated/types.ts';
 import { humanDuration } from '../../api/meta/duration.ts';
 import { nameOf, uidOf } from '../../api/meta/object.ts';
 import {
@@ -19,6 +20,7 @@ import { begin } from './begin.ts';
 import { bringObjects } from './bring-objects.ts';
 import { Carrier, type Pass } from './carrier.ts';
 import { end, endAtHome } from './end.ts';
+import { keepClaims } from './keep-claims.ts';
 import type { PodOperations } from './pod-operations.ts';
 import { anotherMover, lock } from './lock.ts';
 import { drainHold } from './plan/new-objects.ts';
@@ -33,10 +35,11 @@ import {
   MOVER,
   podNameOf,
   type Side,
+  membersAt,
 } from '../../api/ordinal/move-record.ts';
 import { placeholderFor } from './plan/placeholders.ts';
 import { patchOfFields, patchTo } from './plan/shape.ts';
-import { changeSet, deletePod, patchSet, readSide, confirmSet } from './site.ts';
+import { changeSet, deletePod, patchSet, readSide, confirmSet, type Site } from './site.ts';
 import { situationOf, type Journey, type Situation, type UnderWay } from './situation.ts';
 import { surveyOf } from './survey.ts';
 
@@ -77,6 +80,7 @@ const UNCONDITIONAL_STEPS = new Set<Step['type']>([
   'delete-pod',
   'create-placeholder',
   'hold-drains',
+  'keep-claims',
   'hand-over',
   'end',
 ]);
@@ -113,6 +117,9 @@ class Mover {
   #waiting: { what: string; sinceMs: number; isTold: boolean } | undefined;
   #copyFailures = 0;
   #refusedPlaceholders: number[] = [];
+  #cannotKeepClaims = false;
+  /** The record is of a move in the other direction, which has to end before ours can begin. */
+  #endsOppositeMove = false;
 
   constructor(journey: Journey, options: MoveOptions) {
     [this.#journey, this.#options] = [journey, options];
@@ -125,6 +132,8 @@ class Mover {
       const arrival = await this.#persist(async () => {
         const situation = await situationOf(this.#journey);
         if (situation.type === 'under-way') return void (await this.#advance(situation, true));
+        const wasReversed = this.#taken.size > 0 && !this.#endsOppositeMove;
+        if (situation.type === 'not-begun' && wasReversed) throw reversedMove(situation.set);
         // The next record is of another move.
         this.#taken.clear();
         this.#isFenced = false;
@@ -209,8 +218,9 @@ class Mover {
 
   /** True: there is nothing to do. */
   async #advance(situation: UnderWay, mayMove: boolean): Promise<boolean> {
-    if (!(await this.#takeOver(situation))) return false;
     const { sites, sets, record, goal } = situation;
+    this.#endsOppositeMove = record.isEnding === true && membersAt(record, goal).length === 0;
+    if (!(await this.#takeOver(situation))) return false;
     const [home, away] = await Promise.all([
       readSide(sites.home, sets.home, record.stopped),
       readSide(sites.away, sets.away, record.stopped),
@@ -226,6 +236,7 @@ class Mover {
       isTriedOut,
       handedOver,
       refusedPlaceholders: this.#refusedPlaceholders,
+      cannotKeepClaims: this.#cannotKeepClaims,
     };
     const step = nextStep(view, mayMove ? goal : undefined, progress);
     if (step.type === 'rest') return true;
@@ -253,6 +264,7 @@ class Mover {
     if ('warning' in step && step.warning) this.#options.warn(step.warning);
     if (step.type === 'end') await end(sites, view);
     else if (step.type === 'create-placeholder') await this.#createPlaceholder(sites, view, step);
+    else if (step.type === 'keep-claims') await this.#keepClaims(sites[step.side], step.claims);
     else if (step.type === 'copy-update') await this.#copyUpdate(sites, view, step.fields);
     else if (step.type === 'open-copy' || step.type === 'copy') await this.#copy(sites, view, step);
     else if (step.type === 'try-out') await carrier.tryOut(sites, view, step.passage);
@@ -287,6 +299,19 @@ class Mover {
       const advice = `do not apply or scale the set in ${sites[side].name} until the move is over`;
       this.#options.warn(
         `no placeholder pod for ${nameOf(pod)}: ${errorMessage(error)}; ${advice}`,
+      );
+    }
+  }
+
+  async #keepClaims(site: Site, claims: readonly PersistentVolumeClaim[]): Promise<void> {
+    try {
+      await keepClaims(site, claims);
+    } catch (error) {
+      if (!isForbidden(error) && !isInvalid(error)) throw error;
+      this.#cannotKeepClaims = true;
+      const advice = `do not apply the set in ${site.name} until the move is over`;
+      this.#options.warn(
+        `the PVCs cannot be protected from whenScaled: Delete: ${errorMessage(error)}; ${advice}`,
       );
     }
   }
@@ -396,6 +421,11 @@ class Mover {
     await sleep(clock, how.pauseMs ?? Math.min(LOOK_MS + waitedMs / 10, mostMs), this.#signal);
   }
 }
+
+const reversedMove = (set: AnySet) =>
+  new OrdinalError('ORD_MOVE_BUSY', `another command has reversed the move of ${nameOf(set)}`, {
+    action: 'run the command again if the set is still to move',
+  });
 
 const hasRequiredAntiAffinity = (set: AnySet) =>
   variantsOf(set).some(({ spec }) => {

@@ -4,7 +4,7 @@ import type { Pod } from '../../../src/api/generated/types.ts';
 import { semanticEqual } from '../../../src/api/meta/json-equal.ts';
 import { nameOf, uidOf } from '../../../src/api/meta/object.ts';
 import type { AnySet } from '../../../src/api/ordinal/any-set.ts';
-import { podDisruptionBudgets, pods } from '../../../src/api/resources.ts';
+import { podDisruptionBudgets, pods, persistentVolumeClaims } from '../../../src/api/resources.ts';
 import { loadEngines } from '../../../src/apiserver/custom-resources/load-engines.ts';
 import { errorMessage, OrdinalError } from '../../../src/base/errors.ts';
 import { seededRandom, type Random } from '../../../src/base/random.ts';
@@ -332,6 +332,9 @@ class Run {
     for (const { users } of this.#clusters) {
       const { items } = await users.client.resource(podDisruptionBudgets).list();
       if (items.some((one) => nameOf(one).endsWith('-move'))) fail('drains are still held');
+      const claims = await users.client.resource(persistentVolumeClaims).list();
+      const owners = claims.items.flatMap(({ metadata }) => metadata.ownerReferences ?? []);
+      if (owners.some(({ kind }) => kind === 'Namespace')) fail('PVCs are still protected');
     }
     this.#ledger.write();
   }

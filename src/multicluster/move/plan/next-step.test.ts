@@ -96,6 +96,28 @@ test('a copy is opened again for a PVC that has been bound in the meantime', () 
   expect(stepOf(withLogs('Bound', { stopped }), 'away', 'whole').type).toBe('open-copy');
 });
 
+test('PVCs that the old manifest would delete are protected before a member stops', () => {
+  const own = { replicas: 3, persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } };
+  const view = viewOf({ own, atHome: 2 });
+  const claims = view.home.claims.slice(0, 2);
+  expect(stepOf(view)).toEqual({ type: 'keep-claims', side: 'home', claims });
+  expect(stepOf(view, 'home')).toMatchObject({ side: 'away', claims: [view.away.claims[2]] });
+
+  const ownerReferences = [{ apiVersion: 'v1', kind: 'Namespace', name: 'default', uid: 'n' }];
+  const kept = claims.map((one) => ({ ...one, metadata: { ...one.metadata, ownerReferences } }));
+  expect(stepOf(viewOf({ own, atHome: 2 }, { home: { claims: kept } })).type).toBe('stop');
+  const refused = { copy: 'close', copiedClaims, cannotKeepClaims: true } as const;
+  expect(nextStep(view, 'away', refused).type).toBe('stop');
+});
+
+test('the user is warned of a PVC that was deleted before its last copy', () => {
+  expect(stepOf(viewOf({ stopped }), 'away', 'whole')).toMatchObject({ warning: undefined });
+  expect(stepOf(viewOf({ stopped }, { home: { claims: [] } }))).toMatchObject({
+    type: 'give',
+    warning: expect.stringContaining('the PVC data-web-2 was deleted'),
+  });
+});
+
 test('a budget counts the pods of both clusters, also those of other sets', () => {
   const budgets = [budget({ maxUnavailable: '25%' }), budget({}, 'web-ordinal-move')];
   const withOther = (other: Pod) =>

@@ -25,6 +25,7 @@ import {
 } from '../../../api/ordinal/move-record.ts';
 import { runningAt, type Side } from '../../../api/ordinal/move-record.ts';
 import { assertKeepsData } from './invariants.ts';
+import { claimsToKeep } from './kept-claims.ts';
 import { hasShape, shapeOf } from './shape.ts';
 import { followUpdates, isOutOfStep, isRollingOut } from './updates.ts';
 import type { Passage, Progress, SideView, Step, View } from './view.ts';
@@ -62,7 +63,12 @@ function chooseStep(view: View, goal: Side | undefined, progress: Progress): Ste
   }
   const next = goal === 'away' ? left.slice(-1) : left.slice(0, 1);
   const passage = { from: otherSide(goal), ordinals: record.isAtOnce ? left : next };
-  return refuseSharing(view, passage) ?? holdDrains(view) ?? prepare(view, passage, progress);
+  return (
+    refuseSharing(view, passage) ??
+    holdDrains(view) ??
+    keepClaims(view, passage, progress) ??
+    prepare(view, passage, progress)
+  );
 }
 
 const podOf = ({ set, pods }: SideView, ordinal: number) =>
@@ -187,6 +193,11 @@ function holdDrains(view: View): Step | undefined {
   return side && { type: 'hold-drains', side };
 }
 
+function keepClaims(view: View, { from: side }: Passage, progress: Progress): Step | undefined {
+  const claims = progress.cannotKeepClaims ? [] : claimsToKeep(view, side);
+  return claims.length > 0 ? { type: 'keep-claims', side, claims } : undefined;
+}
+
 function untilAvailable(view: View, side: Side): Step | undefined {
   const { set } = view[side];
   const running = runningAt(view.record, side);
@@ -284,7 +295,19 @@ function carryOver(view: View, passage: Passage, progress: Progress): Step {
       : { type: 'copy', passage, isLast: true };
   }
   const atHome = record.atHome + (from === 'home' ? -ordinals.length : ordinals.length);
-  return { type: 'give', record: { ...record, atHome, stopped: undefined }, passage };
+  const warning = warnOfDeletedClaims(view, passage);
+  return { type: 'give', record: { ...record, atHome, stopped: undefined }, passage, warning };
+}
+
+/** The earlier copy is all that is left, so the member still gets it. */
+function warnOfDeletedClaims(view: View, { from, ordinals }: Passage): string | undefined {
+  const has = (side: Side, name: string) => view[side].claims.some((one) => nameOf(one) === name);
+  const deleted = ordinals
+    .flatMap((ordinal) => claimNamesOf(view[from].set, ordinal, view.record))
+    .filter((name) => !has(from, name) && has(otherSide(from), name));
+  if (deleted.length === 0) return undefined;
+  const lost = 'so its member gets an earlier copy, which may lack writes';
+  return `the PVC ${deleted.join(', ')} was deleted before its last copy, ${lost}`;
 }
 
 function isSilent({ spec, status }: Node): boolean {

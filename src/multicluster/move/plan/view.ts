@@ -32,6 +32,8 @@ export interface Progress {
   readonly isTriedOut?: boolean;
   /** The uid of the pod that has handed over a moment ago. */
   readonly handedOver?: string | undefined;
+  /** A cluster has refused the owner reference that protects PVCs. */
+  readonly cannotKeepClaims?: boolean;
   /** The ordinals whose placeholders a cluster has refused. */
   readonly refusedPlaceholders?: readonly number[];
 }
@@ -49,13 +51,15 @@ export type Step =
   | { type: 'create-placeholder'; side: Side; ordinal: number }
   | { type: 'copy-update'; fields: readonly string[] }
   | { type: 'hold-drains'; side: Side }
+  | { type: 'keep-claims'; side: Side; claims: readonly PersistentVolumeClaim[] }
   | { type: 'tell-joined'; members: string }
   | { type: 'open-copy'; passage: Passage }
   | { type: 'try-out'; passage: Passage }
   | { type: 'copy'; passage: Passage; isLast: boolean }
   | { type: 'hand-over'; side: Side; pod: Pod; hook: SetHook }
   | { type: 'delete-pod'; side: Side; pod: Pod }
-  | { type: 'stop' | 'give' | 'restart'; record: MoveRecord; passage?: Passage }
+  | { type: 'stop' | 'restart'; record: MoveRecord; passage?: Passage }
+  | { type: 'give'; record: MoveRecord; passage: Passage; warning?: string | undefined }
   | { type: 'note'; record: MoveRecord; warning?: string | undefined }
   | { type: 'end' }
   | { type: 'rest' };
