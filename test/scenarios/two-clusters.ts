@@ -1,9 +1,18 @@
 // Scenarios with a second cluster, which is an embedded one.
 import { pods, type Pod } from 'ordinalset';
 import { expect } from 'vitest';
+import { follow } from '../e2e/kubectl.ts';
+import { ordinalWords } from '../e2e/server.ts';
 import { TIMEOUT } from './backups.ts';
 import type { Scenario } from './scenario.ts';
+import type { TestNamespace } from './test-namespace.ts';
 import { headlessService } from './test-set.ts';
+
+/** While it is held, db-0 does not finish terminating. */
+async function holdFirstPod({ client, name: namespace }: TestNamespace, isHeld: boolean) {
+  const body = { metadata: { finalizers: isHeld ? ['example.com/hold'] : [] } };
+  await client.resource(pods).patch({ namespace, name: 'db-0' }, { type: 'merge', body });
+}
 
 export const twoClusterScenarios: readonly Scenario[] = [
   {
@@ -42,22 +51,15 @@ export const twoClusterScenarios: readonly Scenario[] = [
       const { context, api } = peer.cluster;
       const move = ['move', 'sts/db', '--to', context, '--other-kubeconfig', api.kubeconfig];
       const moved = db.copyIn(peer);
-      const hold = (finalizers: string[]) =>
-        namespace.client
-          .resource(pods)
-          .patch(
-            { namespace: namespace.name, name: 'db-0' },
-            { type: 'merge', body: { metadata: { finalizers } } },
-          );
       const isGated = (ordinal: number) => db.pod(ordinal)?.spec?.schedulingGates?.length === 1;
 
       // The move cannot finish before the whole manifest has been applied again.
-      await hold(['example.com/hold']);
+      await holdFirstPod(namespace, true);
       const update = async () => {
         await moved.running([1]);
         await db.apply({ version: '2' });
         expect(isGated(1)).toBe(true);
-        await hold([]);
+        await holdFirstPod(namespace, false);
       };
       await Promise.all([namespace.ordinal(...move, ...TIMEOUT), update()]);
       await moved.running([0, 1]);
@@ -67,6 +69,41 @@ export const twoClusterScenarios: readonly Scenario[] = [
       await db.running([]);
       await db.apply({ spec: { ordinals: { start: 0 } } });
       await namespace.until('the pods at the source are gated', () => isGated(0) && isGated(1));
+    },
+  },
+  {
+    name: 'move-with-deleting-policy',
+    needsPeer: true,
+    images: ['node'],
+    async run({ cluster, db, namespace, peerNamespace }) {
+      const peer = await peerNamespace();
+      const spec = { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } };
+      await db.start(1, { kind: 'StatefulSet', spec });
+      const { context, api } = peer.cluster;
+      const move = ['move', 'sts/db', '--to', context, '--other-kubeconfig', api.kubeconfig];
+      const moved = db.copyIn(peer);
+      const claim = () => namespace.claim('data-db-0')?.metadata;
+      const isOwnedBy = (kind: string) =>
+        claim()?.ownerReferences?.some((one) => one.kind === kind);
+
+      await holdFirstPod(namespace, true);
+      const words = [...ordinalWords, ...move, '-n', namespace.name];
+      const first = follow(words, { KUBECONFIG: cluster.api.kubeconfig });
+      await namespace.until('db-0 stops', () => db.stops.length > 0).finally(() => first.stop());
+
+      // The old manifest makes the controller hand the PVC to the garbage collector.
+      await db.apply({});
+      await namespace.until('the pod owns its PVC', () => isOwnedBy('Pod'));
+      await holdFirstPod(namespace, false);
+      const isCollected = () => claim()?.deletionTimestamp !== undefined || !isOwnedBy('Pod');
+      await namespace.until('the garbage collector has seen the PVC', isCollected);
+      expect(claim()).toBeDefined();
+      expect(claim()?.deletionTimestamp).toBeUndefined();
+
+      await namespace.ordinal(...move, ...TIMEOUT);
+      await moved.running([0]);
+      await moved.expectData([0]);
+      await namespace.until('the PVC is released', () => claim() && !isOwnedBy('Namespace'));
     },
   },
   {
