@@ -89,7 +89,11 @@ export const twoClusterScenarios: readonly Scenario[] = [
       await holdFirstPod(namespace, true);
       const words = [...ordinalWords, ...move, '-n', namespace.name];
       const first = follow(words, { KUBECONFIG: cluster.api.kubeconfig });
-      await namespace.until('db-0 stops', () => db.stops.length > 0).finally(() => first.stop());
+      try {
+        await namespace.until('db-0 stops', () => db.stops.length > 0);
+      } finally {
+        await first.stop();
+      }
 
       // The old manifest makes the controller hand the PVC to the garbage collector.
       await db.apply({});

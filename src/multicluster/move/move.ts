@@ -1,7 +1,6 @@
 // Takes a set to another cluster: looks at both, does the one next step, and looks again. Nothing
 // that counts is kept in this process, so it may be killed at any moment.
 import type { PersistentVolumeClaim } from '../../api/generated/types.ts';
-import { humanDuration } from '../../api/meta/duration.ts';
 import { nameOf, uidOf } from '../../api/meta/object.ts';
 import {
   isAlreadyExists,
@@ -14,7 +13,7 @@ import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { podDisruptionBudgets, pods } from '../../api/resources.ts';
 import type { Work } from '../../volume-copy/work.ts';
 import { variantsOf } from '../../backup/set-objects.ts';
-import { sleep, steadyMs, type Clock } from '../../base/clock.ts';
+import { steadyMs, type Clock } from '../../base/clock.ts';
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import { begin } from './begin.ts';
 import { bringObjects } from './bring-objects.ts';
@@ -42,6 +41,7 @@ import { patchOfFields, patchTo } from './plan/shape.ts';
 import { changeSet, deletePod, patchSet, readSide, confirmSet, type Site } from './site.ts';
 import { situationOf, type Journey, type Situation, type UnderWay } from './situation.ts';
 import { surveyOf } from './survey.ts';
+import { Waiter } from './waiter.ts';
 
 export type MoveEvent =
   | { readonly type: 'waits'; readonly what: string }
@@ -62,12 +62,6 @@ export interface MoveOptions extends Work, Wishes {
 
 export type Arrival = Extract<Situation, { type: 'arrived' }>;
 
-/** While a member is down, each look counts. */
-const LOOK_MS = 20;
-const STOPPED_LOOK_MS_MAX = 100;
-const LOOK_MS_MAX = 500;
-/** What comes sooner is not worth a word. */
-const QUIET_WAIT_MS = 3000;
 const RETRY_MS = 1000;
 const HOOK_RETRY_MS = 5000;
 /** As for the engine: then the member may lead again. */
@@ -108,13 +102,11 @@ class Mover {
   readonly carrier: Carrier;
   readonly #journey: Journey;
   readonly #options: MoveOptions;
-  #signal: AbortSignal;
-  #timeoutMs: number;
+  #waiter: Waiter;
   /** Uids of the sets that have been seen with our name. */
   readonly #taken = new Set<string>();
   #isFenced = false;
   #handedOver: { uid: string; atMs: number } | undefined;
-  #waiting: { what: string; sinceMs: number; isTold: boolean } | undefined;
   #copyFailures = 0;
   #refusedPlaceholders: number[] = [];
   #cannotKeepClaims = false;
@@ -123,7 +115,7 @@ class Mover {
 
   constructor(journey: Journey, options: MoveOptions) {
     [this.#journey, this.#options] = [journey, options];
-    [this.#signal, this.#timeoutMs] = [options.signal, options.timeoutMs];
+    this.#waiter = this.#waiterFor(options);
     this.carrier = new Carrier(options);
   }
 
@@ -146,8 +138,8 @@ class Mover {
   /** Leaves the members where they are, and running. */
   async giveUp(): Promise<void> {
     this.carrier.drop();
-    [this.#signal, this.#timeoutMs] = [new AbortController().signal, GIVING_UP_MS];
-    this.#waiting = undefined;
+    const { signal } = new AbortController();
+    this.#waiter = this.#waiterFor({ signal, timeoutMs: GIVING_UP_MS });
     for (let isDone = this.#taken.size === 0; !isDone;) {
       const rested = await this.#persist(async () => {
         const situation = await situationOf(this.#journey);
@@ -160,15 +152,15 @@ class Mover {
 
   /** A server that is away for a while, or a write that another came before, ends nothing. */
   async #persist<T>(work: () => Promise<T>): Promise<T | undefined> {
-    this.#signal.throwIfAborted();
+    this.#waiter.signal.throwIfAborted();
     try {
       return await work();
     } catch (error) {
-      this.#signal.throwIfAborted();
-      if (isConflict(error) || isAlreadyExists(error)) await this.#wait('a write succeeds');
+      this.#waiter.signal.throwIfAborted();
+      if (isConflict(error) || isAlreadyExists(error)) await this.#waiter.pause('a write succeeds');
       else if (isPassing(error)) {
         this.#options.warn(`${errorMessage(error)}; trying again`);
-        await this.#wait('both clusters answer', { pauseMs: RETRY_MS });
+        await this.#waiter.pause('both clusters answer', { pauseMs: RETRY_MS });
       } else throw error;
       return undefined;
     }
@@ -183,9 +175,9 @@ class Mover {
       await endAtHome(site, home, situation.record);
     } else if (situation.type === 'not-begun') {
       const hasBegun = await begin(this.#journey, set, this.#options);
-      if (!hasBegun) await this.#wait(`the old ${nameOf(set)} is gone`);
+      if (!hasBegun) await this.#waiter.pause(`the old ${nameOf(set)} is gone`);
     } else if ((set.status?.availableReplicas ?? 0) >= askedOf(set).length) return situation;
-    else await this.#wait(`all members of ${nameOf(set)} are available`);
+    else await this.#waiter.pause(`all members of ${nameOf(set)} are available`);
     return undefined;
   }
 
@@ -212,7 +204,7 @@ class Mover {
     const answers = await Promise.all([operations.fence(sites.home), operations.fence(sites.away)]);
     this.#isFenced = answers.every(Boolean);
     if (!this.#isFenced)
-      await this.#wait('the pods of an earlier copy are gone', { isUrgent: true });
+      await this.#waiter.pause('the pods of an earlier copy are gone', { isUrgent: true });
     return false;
   }
 
@@ -242,11 +234,11 @@ class Mover {
     if (step.type === 'rest') return true;
     if (step.type === 'refuse') throw new OrdinalError('ORD_MOVE_REFUSED', step.message, step);
     if (UNCONDITIONAL_STEPS.has(step.type)) await confirmSet(sites.home, sets.home);
-    if (step.type === 'wait') await this.#wait(step.what, { isUrgent: !!record.stopped });
+    if (step.type === 'wait') await this.#waiter.pause(step.what, { isUrgent: !!record.stopped });
     else if (step.type === 'hand-over') await this.#handOver(situation, step);
     else {
       await this.#carryOut(situation, view, step);
-      this.#waiting = undefined;
+      this.#waiter.reset();
     }
     return false;
   }
@@ -374,7 +366,7 @@ class Mover {
       // What was on its way must not arrive after the next copy has looked at the volume.
       this.carrier.drop();
       this.#isFenced = false;
-      this.#signal.throwIfAborted();
+      this.#waiter.signal.throwIfAborted();
       const isBroken = error instanceof OrdinalError && error.code === 'ORD_VOLUME_DATA';
       if (!isBroken || ++this.#copyFailures >= COPY_FAILURES_MAX) throw error;
       this.#options.warn(`${error.message}; trying again`);
@@ -392,33 +384,16 @@ class Mover {
       await operations.runHook(sites[side], { set: sets[side], pod, hook });
       this.#handedOver = { uid: uidOf(pod), atMs: steadyMs(clock) };
     } catch (error) {
-      this.#signal.throwIfAborted();
+      this.#waiter.signal.throwIfAborted();
       warn(`handOver in ${nameOf(pod)}: ${errorMessage(error)}`);
-      await this.#wait(`${nameOf(pod)} has handed over`, { pauseMs: HOOK_RETRY_MS });
+      await this.#waiter.pause(`${nameOf(pod)} has handed over`, { pauseMs: HOOK_RETRY_MS });
     }
   }
 
-  /** One pause of a wait. Throws OrdinalError `ORD_TIMEOUT` when it has been the same for long. */
-  async #wait(what: string, how: { isUrgent?: boolean; pauseMs?: number } = {}): Promise<void> {
+  #waiterFor(limits: Pick<MoveOptions, 'signal' | 'timeoutMs'>): Waiter {
     const { clock, tell } = this.#options;
-    const nowMs = steadyMs(clock);
-    // Since the last step: a pod that flaps changes what is waited for, and gets nowhere.
-    const waiting = (this.#waiting ??= { what, sinceMs: nowMs, isTold: false });
-    if (waiting.what !== what) [waiting.what, waiting.isTold] = [what, false];
-    const waitedMs = nowMs - waiting.sinceMs;
-    if (waitedMs > this.#timeoutMs) {
-      const message = `timed out after ${humanDuration(this.#timeoutMs)} waiting until ${what}`;
-      const action =
-        'run `ordinal why` for the cause; the same command resumes the move, and --back reverses it';
-      throw new OrdinalError('ORD_TIMEOUT', message, { action });
-    }
-    if (waitedMs >= QUIET_WAIT_MS) {
-      if (!waiting.isTold) tell({ type: 'waits', what });
-      waiting.isTold = true;
-      if (!how.isUrgent) this.carrier.age();
-    }
-    const mostMs = how.isUrgent ? STOPPED_LOOK_MS_MAX : LOOK_MS_MAX;
-    await sleep(clock, how.pauseMs ?? Math.min(LOOK_MS + waitedMs / 10, mostMs), this.#signal);
+    const onLongWait = (what: string) => tell({ type: 'waits', what });
+    return new Waiter({ ...limits, clock, onLongWait, onIdle: () => this.carrier.age() });
   }
 }
 
