@@ -18,7 +18,8 @@ const LISTS = new Set(['filename', 'values', 'set', 'only', 'skip', 'notData']);
 /** A flag of one of these groups replaces the whole group in the file. */
 const ALTERNATIVES = [
   ['filename', 'kustomize', 'chart'],
-  ['workload', 'write', 'read'],
+  ['workload', 'write'],
+  ['workload', 'read'],
   ['only', 'skip'],
 ];
 
@@ -34,7 +35,7 @@ export function applyOptionsFile(command: Command): string | undefined {
     );
     if (!option) throw invalid(file, `unknown option "${key}"`);
     const name = option.attributeName();
-    const group = ALTERNATIVES.find((names) => names.includes(name)) ?? [name];
+    const group = [name, ...ALTERNATIVES.filter((names) => names.includes(name)).flat()];
     if (value === null || group.some(isOnCommandLine)) continue;
     try {
       command.setOptionValueWithSource(name, parse(option, value, dirname(file)), 'config');
