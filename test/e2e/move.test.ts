@@ -99,6 +99,7 @@ describeWithPods('ordinal move', () => {
     const moved = await move();
     expect(moved, moved.stderr).toMatchObject({ code: 0 });
     expect(moved.stdout).toContain('delete statefulset/web pvc/data-web-0 pvc/data-web-1 pvc/log');
+    expect(moved.stdout).toContain('kubectl --context old -n shop delete');
     expect(await names(next, 'pods,jobs')).toEqual(['pod/web-0', 'pod/web-1']);
     expect(await names(old, 'pods,jobs')).toEqual([]);
     expect(await names(old, 'pvc')).toHaveLength(4);
@@ -121,6 +122,8 @@ describeWithPods('ordinal move', () => {
     await shop(next, 'patch', 'sts/web', '-p', '{"spec":{"revisionHistoryLimit":3}}');
     const back = await move('--back', '--at-once');
     expect(back, back.stderr).toMatchObject({ code: 0 });
+    const inNext = `--kubeconfig ${next.ready.kubeconfig} --context next`;
+    expect(back.stdout).toContain(`kubectl ${inNext} -n shop delete`);
     expect(await names(next, 'pods')).toEqual([]);
     expect(await old.field('sts web', '{.spec.revisionHistoryLimit}', '-n', 'shop')).toBe('3');
     for (const pod of ['web-0', 'web-1']) {

@@ -1,5 +1,5 @@
 // All that a move knows stands on its two sets, so that any command can go on with it.
-import type { ManagedFieldsEntry } from '../generated/types.ts';
+import type { ManagedFieldsEntry, PodSpec } from '../generated/types.ts';
 import type { AnySet, AnySetSpec } from './any-set.ts';
 import { fnv32 } from '../meta/fnv.ts';
 import { nameOf, uidOf } from '../meta/object.ts';
@@ -19,6 +19,9 @@ export const COPY_OF = 'ordinal.dev/copy-of';
 
 /** The scheduling gate of pods that must not start, because their members have moved away. */
 export const MOVED_GATE = 'ordinal.dev/moved';
+
+export const hasMovedGate = (spec: PodSpec | undefined) =>
+  spec?.schedulingGates?.some(({ name }) => name === MOVED_GATE) === true;
 
 /** What a move changes in the spec of both sets, and gives back to one of them. */
 export const HELD_FIELDS = [

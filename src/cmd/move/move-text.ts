@@ -1,6 +1,9 @@
 // The words of `ordinal move`.
 import { formatBytes } from '../../api/meta/byte-size.ts';
 import { nameOf } from '../../api/meta/object.ts';
+import type { ClusterOptions } from '../../client/open-cluster.ts';
+import { kubectlWords } from '../../explain/plan/command.ts';
+import { stepWriter } from '../../host/shell/write-step.ts';
 import type { MoveEvent } from '../../multicluster/move/move.ts';
 import type { MemberForecast } from '../../multicluster/move/plan/forecast.ts';
 import type { SideView } from '../../multicluster/move/plan/view.ts';
@@ -39,8 +42,12 @@ export function eventText(event: MoveEvent): string {
   return `${who}: copied ${isLast ? 'the last ' : ''}${amount} in ${timeText(tookMs / 1000)}\n`;
 }
 
-/** `left`: what the cluster shows that the set has left. */
-export function arrivalText({ from, to, name }: Journey, left: SideView | undefined): string {
+/** `left`: what the cluster shows that the set has left. `access` selects that cluster. */
+export function arrivalText(
+  { from, to, name }: Journey,
+  left: SideView | undefined,
+  access: ClusterOptions,
+): string {
   const arrived = `${name.name} runs at ${to.name}\n`;
   if (!left) return arrived;
   const [original] = annotationOf(left.set, STANDS_FOR)?.split(' ') ?? [];
@@ -49,11 +56,13 @@ export function arrivalText({ from, to, name }: Journey, left: SideView | undefi
     `${name.kind.toLowerCase()}/${name.name}`,
     ...claims.map((claim) => `pvc/${nameOf(claim)}`),
   ];
+  const commands = [kubectlWords('-n', name.namespace, 'delete', ...objects)];
+  const [removal] = stepWriter(access)({ how: '', commands }).commands;
   const data = claims.length > 0 ? ', and its PVCs with the old data' : '';
   return (
     `${arrived}${from.name} still has the set${data}. ` +
-    `The scheduling gate ${MOVED_GATE} keeps its pods from starting. To remove it, run there:\n` +
-    `  kubectl -n ${name.namespace} delete ${objects.join(' ')}\n`
+    `The scheduling gate ${MOVED_GATE} keeps its pods from starting. To remove the set, run:\n` +
+    `  ${removal}\n`
   );
 }
 

@@ -42,7 +42,8 @@ const print = (text: string) => void process.stdout.write(text);
 export async function moveSet(words: string, options: MoveCommandOptions): Promise<void> {
   const { otherKubeconfig: kubeconfig = options.kubeconfig, storageClass, image } = options;
   const here = openCluster(options);
-  const there = openCluster({ context: options.to, ...(kubeconfig ? { kubeconfig } : {}) });
+  const other = { context: options.to, ...(kubeconfig ? { kubeconfig } : {}) };
+  const there = openCluster(other);
   const name = await readSetName(words, here).catch((error: unknown) => {
     if (!(error instanceof OrdinalError) || error.code !== 'ORD_BACKUP_WHAT') throw error;
   });
@@ -51,8 +52,8 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
       action: 'specify one as sts/web or oset/web',
     });
   }
-  const { context = 'this cluster' } = here.connection as KubeconfigConnection;
-  const first: Site = { name: context, client: here.client };
+  const { context } = here.connection as KubeconfigConnection;
+  const first: Site = { name: context ?? 'this cluster', client: here.client };
   // Two files may well call their contexts the same.
   const second: Site = {
     name: options.to === context ? `the other ${context}` : options.to,
@@ -87,7 +88,8 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
     },
   });
   const left = arrival.left && (await readSide(journey.from, arrival.left));
-  print(arrivalText(journey, left));
+  // The current context may have the live set, now or by the time that the command is pasted.
+  print(arrivalText(journey, left, isBack ? other : { ...options, ...(context && { context }) }));
 }
 
 async function printPlan(

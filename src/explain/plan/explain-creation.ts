@@ -2,6 +2,7 @@
 import type { OwnerReference, PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { controllerOf, nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
+import { hasMovedGate } from '../../api/ordinal/move-record.ts';
 import { chargeQuota } from '../../api/quota/charge-quota.ts';
 import { claimEvaluator } from '../../api/quota/claim-evaluator.ts';
 import { podEvaluator } from '../../api/quota/pod-evaluator.ts';
@@ -26,6 +27,12 @@ export function explainCreation(snapshot: Snapshot, creation: Creation, facts: F
   const other = facts.pods.find((pod) => nameOf(pod) === podName);
   const owner = other && controllerOf(other);
   if (owner) return explainRival(set, owner);
+  if (other && hasMovedGate(other.spec)) {
+    return makeReason('Moved', {
+      message: 'a move has stopped this member, and a placeholder pod keeps it from starting here',
+      opens: 'do not delete that pod, or the member may run in both clusters',
+    });
+  }
   if (other) {
     return makeReason('NameTaken', {
       message: 'a pod with this name already exists and does not belong to the set',

@@ -12,7 +12,7 @@ import {
 import { ClusterState, SCHEDULER_NAME } from '../../controllers/scheduler/plan/cluster-state.ts';
 import type { NodeFacts } from '../../controllers/scheduler/plan/node-facts.ts';
 import { podFacts, type PodFacts } from '../../controllers/scheduler/plan/pod-facts.ts';
-import { MOVED_GATE } from '../../api/ordinal/move-record.ts';
+import { hasMovedGate } from '../../api/ordinal/move-record.ts';
 import { explainClaim } from './explain-claim.ts';
 import type { Facts } from './facts.ts';
 import { kubectl, kubectlWords } from './command.ts';
@@ -28,7 +28,7 @@ export function explainPlacement(pod: Pod, facts: Facts): Reason[] {
       makeReason('SchedulingGated', {
         message: `the pod cannot be scheduled until its scheduling gates are removed: ${names}`,
         since: pod.metadata.creationTimestamp,
-        opens: gates.some(({ name }) => name === MOVED_GATE)
+        opens: hasMovedGate(pod.spec)
           ? 'do not remove the gate: the set has moved to another cluster'
           : 'the controller or user that set the gates has to remove them',
       }),

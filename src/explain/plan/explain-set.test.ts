@@ -254,6 +254,15 @@ describe('what no controller can do anything about', () => {
     expect(commandsFor(set, 0, { pods: [other] })).toEqual(['kubectl delete pod/web-0 -n shop']);
   });
 
+  it('is the placeholder of a move, which must not be deleted', () => {
+    const set = observed(buildSet());
+    const metadata = { name: 'web-0', namespace: 'shop' };
+    const spec = { containers: [], schedulingGates: [{ name: 'ordinal.dev/moved' }] };
+    const pods = [{ apiVersion: 'v1', kind: 'Pod', metadata, spec }];
+    expect(said(set, { pods })[0]).toBe('web-0 missing: Moved');
+    expect(commandsFor(set, 0, { pods })).toEqual([]);
+  });
+
   it('is an OrdinalSet that is not valid', () => {
     const set = { ...buildSet({ replicas: -1 }), kind: 'OrdinalSet' };
     const { waits, members } = explainSet(set, buildFacts({ pods: [memberOf(set, 0)] }));

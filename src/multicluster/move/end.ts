@@ -2,7 +2,13 @@
 // without members, and so do its PVCs. Each part can be repeated, and the record is removed last.
 import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import { ignoring, isNotFound } from '../../api/meta/status-error.ts';
-import { annotationOf, claimNamesOf, COPY_OF, membersOf } from '../../api/ordinal/move-record.ts';
+import {
+  annotationOf,
+  claimNamesOf,
+  COPY_OF,
+  membersOf,
+  hasMovedGate,
+} from '../../api/ordinal/move-record.ts';
 import { MOVE, MOVED_FROM, MOVER, STANDS_FOR, standsFor } from '../../api/ordinal/move-record.ts';
 import type { MoveRecord, Side } from '../../api/ordinal/move-record.ts';
 import { persistentVolumeClaims, podDisruptionBudgets } from '../../api/resources.ts';
@@ -10,7 +16,7 @@ import { releaseClaims } from './keep-claims.ts';
 import { holdNameOf } from './plan/budgets.ts';
 import { ownersAfterMove } from './plan/held-owners.ts';
 import type { SideView, View } from './plan/view.ts';
-import { gatePatch, hasMovedGate } from './plan/placeholders.ts';
+import { gatePatch } from './plan/placeholders.ts';
 import { patchTo } from './plan/shape.ts';
 import { changeSet, deletePod, type Site } from './site.ts';
 
@@ -53,13 +59,17 @@ export async function endAtHome(site: Site, home: SideView, record: MoveRecord):
   await changeSet(site, restored, { annotations: { [MOVE]: null, [MOVER]: null }, managedFields });
 }
 
-/** Removes the PodDisruptionBudget, the placeholders and the owner references of the move. */
 async function release(site: Site, side: SideView, record: MoveRecord): Promise<void> {
-  const { set, placeholders } = side;
+  await releaseHolds(site, side, record);
+  for (const pod of side.placeholders) await deletePod(site, pod);
+}
+
+/** Removes the PodDisruptionBudget of the move, and its owner references on PVCs. */
+export async function releaseHolds(site: Site, side: SideView, record: MoveRecord): Promise<void> {
+  const { set } = side;
   await releaseClaims(site, side, record);
   const name = { namespace: namespaceOf(set), name: holdNameOf(set) };
   await site.client.resource(podDisruptionBudgets).delete(name).catch(ignoring(isNotFound));
-  for (const pod of placeholders) await deletePod(site, pod);
 }
 
 async function markClaims(

@@ -18,7 +18,7 @@ import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import { begin } from './begin.ts';
 import { bringObjects } from './bring-objects.ts';
 import { Carrier, type Pass } from './carrier.ts';
-import { end, endAtHome } from './end.ts';
+import { end, endAtHome, releaseHolds } from './end.ts';
 import { keepClaims } from './keep-claims.ts';
 import type { PodOperations } from './pod-operations.ts';
 import { anotherMover, lock } from './lock.ts';
@@ -256,16 +256,14 @@ class Mover {
     if ('warning' in step && step.warning) this.#options.warn(step.warning);
     if (step.type === 'end') await end(sites, view);
     else if (step.type === 'create-placeholder') await this.#createPlaceholder(sites, view, step);
-    else if (step.type === 'keep-claims') await this.#keepClaims(sites[step.side], step.claims);
     else if (step.type === 'copy-update') await this.#copyUpdate(sites, view, step.fields);
     else if (step.type === 'open-copy' || step.type === 'copy') await this.#copy(sites, view, step);
     else if (step.type === 'try-out') await carrier.tryOut(sites, view, step.passage);
     else if (step.type === 'shape') {
       const { set } = view[step.side];
       await changeSet(sites[step.side], set, { spec: patchTo(set, step.shape) });
-    } else if (step.type === 'hold-drains') {
-      const api = sites[step.side].client.resource(podDisruptionBudgets);
-      await api.create(drainHold(view[step.side].set));
+    } else if (step.type === 'hold-drains' || step.type === 'keep-claims') {
+      await this.#hold(sites[step.side], view, step);
     } else if (step.type === 'tell-joined') {
       const { resourceVersion } = view.away.set.metadata;
       const body = { metadata: { resourceVersion }, status: { members: step.members } };
@@ -293,6 +291,20 @@ class Mover {
         `no placeholder pod for ${nameOf(pod)}: ${errorMessage(error)}; ${advice}`,
       );
     }
+  }
+
+  async #hold(
+    site: Site,
+    view: View,
+    step: Extract<Step, { type: 'hold-drains' | 'keep-claims' }>,
+  ) {
+    const { set } = view[step.side];
+    if (step.type === 'keep-claims') await this.#keepClaims(site, step.claims);
+    else await site.client.resource(podDisruptionBudgets).create(drainHold(set));
+    // If another command has ended the move while this one was suspended, nobody else cleans up.
+    const now = await situationOf(this.#journey);
+    if (now.type === 'under-way' && !now.record.isEnding) return;
+    await releaseHolds(site, await readSide(site, set), view.record);
   }
 
   async #keepClaims(site: Site, claims: readonly PersistentVolumeClaim[]): Promise<void> {

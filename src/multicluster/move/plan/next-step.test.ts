@@ -76,6 +76,14 @@ test('a source that somebody has scaled up again is scaled down, and the stray p
   expect(stepOf(stray)).toMatchObject({ type: 'delete-pod', side: 'home', pod: pods[2] });
 });
 
+test('the user is warned of a member that has run in both clusters', () => {
+  const pods = [pod(0), pod(1), { ...pod(2), spec: { containers: [], nodeName: 'n' } }];
+  const warning = expect.stringContaining('web-2 was started in both clusters');
+  for (const scaled of [{}, { set: setWith({ replicas: 3 }) }]) {
+    expect(stepOf(viewOf({ atHome: 2 }, { home: { pods, ...scaled } }))).toMatchObject({ warning });
+  }
+});
+
 test('a claim for one pod only is copied after the stop', () => {
   const claims = [claim('data-web-2', { accessModes: ['ReadWriteOncePod'] })];
   expect(stepOf(viewOf(), 'away', 'none').type).toBe('open-copy');

@@ -29,6 +29,7 @@ import { claimsToKeep } from './kept-claims.ts';
 import { hasShape, shapeOf } from './shape.ts';
 import { followUpdates, isOutOfStep, isRollingOut } from './updates.ts';
 import type { Passage, Progress, SideView, Step, View } from './view.ts';
+import { warnOfDeletedClaims, warnOfSecondPods } from './warnings.ts';
 
 const SIDES = ['home', 'away'] as const;
 const wait = (what: string): Step => ({ type: 'wait', what });
@@ -116,9 +117,8 @@ function followRecord(view: View): Step | undefined {
   const joined = side === 'away' && more.length > 0 ? tellJoined(view, more) : undefined;
   const { set } = view[side];
   const isScaled = askedOf(set).some((ordinal) => !membersAt(record, side).includes(ordinal));
-  const warning = isScaled
-    ? `the replicas of ${nameOf(set)} were changed during the move; that change is undone`
-    : undefined;
+  const undone = `the replicas of ${nameOf(set)} were changed during the move; that change is undone`;
+  const warning = warnOfSecondPods(view, side) ?? (isScaled ? undone : undefined);
   return joined ?? { type: 'shape', side, shape, warning };
 }
 
@@ -169,7 +169,8 @@ function strayPod(view: View): Step | undefined {
 /** An ordered set would wait with it for lower members, which may need just this one. */
 function untilGone(view: View, side: Side, pod: Pod): Step {
   if (isTerminating(pod)) return wait(`pod ${nameOf(pod)} has stopped`);
-  return untilObserved(view[side]) ?? { type: 'delete-pod', side, pod };
+  const warning = warnOfSecondPods(view, side);
+  return untilObserved(view[side]) ?? { type: 'delete-pod', side, pod, warning };
 }
 
 /** Members that have joined at home are not asked to do so again. */
@@ -297,17 +298,6 @@ function carryOver(view: View, passage: Passage, progress: Progress): Step {
   const atHome = record.atHome + (from === 'home' ? -ordinals.length : ordinals.length);
   const warning = warnOfDeletedClaims(view, passage);
   return { type: 'give', record: { ...record, atHome, stopped: undefined }, passage, warning };
-}
-
-/** The earlier copy is all that is left, so the member still gets it. */
-function warnOfDeletedClaims(view: View, { from, ordinals }: Passage): string | undefined {
-  const has = (side: Side, name: string) => view[side].claims.some((one) => nameOf(one) === name);
-  const deleted = ordinals
-    .flatMap((ordinal) => claimNamesOf(view[from].set, ordinal, view.record))
-    .filter((name) => !has(from, name) && has(otherSide(from), name));
-  if (deleted.length === 0) return undefined;
-  const lost = 'so its member gets an earlier copy, which may lack writes';
-  return `the PVC ${deleted.join(', ')} was deleted before its last copy, ${lost}`;
 }
 
 function isSilent({ spec, status }: Node): boolean {

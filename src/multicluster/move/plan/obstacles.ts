@@ -7,7 +7,6 @@ import { countsFor } from './budgets.ts';
 import { isForOnePod } from '../../../volume-copy/plan/helper-pod.ts';
 import { otherUserOf } from './claim-users.ts';
 import { isReleaseOf, releaseNameOf } from './helm-release.ts';
-import { hasMovedGate } from './placeholders.ts';
 import type { SideView } from './view.ts';
 import {
   annotationOf,
@@ -15,6 +14,7 @@ import {
   claimNamesOf,
   COPY_OF,
   heldFieldsOf,
+  hasMovedGate,
 } from '../../../api/ordinal/move-record.ts';
 import { isOutdated, membersOf, podNameOf, STANDS_FOR } from '../../../api/ordinal/move-record.ts';
 
@@ -221,7 +221,9 @@ export function remarksOn(survey: Survey, { isAtOnce }: Wishes): string[] {
     const ordinal = Number(/\d+$/.exec(name)?.[0]);
     return claimNamesOf(set, ordinal, { shared: [] }).includes(name);
   };
-  const behind = source.claims.map(nameOf).filter((name) => isOfSet(name) && !moving.has(name));
+  const spareIn = ({ claims }: Pick<SideView, 'claims'>) =>
+    claims.map(nameOf).filter((name) => isOfSet(name) && !moving.has(name));
+  const [behind, outdated] = [spareIn(source), spareIn(target)];
   const single = source.claims.filter((claim) => moving.has(nameOf(claim)) && isForOnePod(claim));
   const keys = Object.keys({ ...set.metadata.labels, ...set.metadata.annotations });
   const keeper = keys.find((key) => /^(argocd\.argoproj|\w+\.toolkit\.fluxcd)\.io\//.test(key));
@@ -239,6 +241,9 @@ export function remarksOn(survey: Survey, { isAtOnce }: Wishes): string[] {
         ? `the Helm release ${release} moves too; \`helm upgrade\` then creates its other workloads`
         : `the Helm release ${release} is not stored in this namespace and is not moved`),
     behind.length > 0 && `these PVCs belong to no member and are not moved: ${behind.join(', ')}`,
+    outdated.length > 0 &&
+      `these PVCs in ${target.name} belong to no member; delete them, or a scale-up starts ` +
+        `members on their old data: ${outdated.join(', ')}`,
     single.length > 0 &&
       'PVCs with ReadWriteOncePod are copied only after their member has stopped',
     hasPaths && 'the contents of hostPath volumes are not moved',

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { gatePatch, hasMovedGate, isPlaceholder, placeholderFor } from './placeholders.ts';
+import { hasMovedGate } from '../../../api/ordinal/move-record.ts';
+import { gatePatch, isPlaceholder, placeholderFor } from './placeholders.ts';
 import { setWith } from './views.fixture.ts';
 
 const withGates = (...names: string[]) =>

@@ -1,18 +1,15 @@
 // Keeps members from starting in the cluster that they have left, also if somebody applies the old
 // manifest there while no command is running. It needs only a namespace administrator's
 // permissions.
-import type { Pod, PodSpec } from '../../../api/generated/types.ts';
+import type { Pod } from '../../../api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../api/meta/object.ts';
 import type { AnySet } from '../../../api/ordinal/any-set.ts';
-import { MOVED_GATE, podNameOf } from '../../../api/ordinal/move-record.ts';
+import { MOVED_GATE, podNameOf, hasMovedGate } from '../../../api/ordinal/move-record.ts';
 import { memberOf } from '../../../volume-copy/plan/member.ts';
 
 const PLACEHOLDER = 'ordinal.dev/placeholder';
 
 export const isPlaceholder = ({ metadata }: Pod) => metadata.labels?.[PLACEHOLDER] !== undefined;
-
-export const hasMovedGate = (spec: PodSpec | undefined) =>
-  spec?.schedulingGates?.some(({ name }) => name === MOVED_GATE) === true;
 
 /**
  * A pod that never runs and takes the name of a member, so that the set cannot create that member.
