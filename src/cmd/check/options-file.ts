@@ -72,7 +72,8 @@ function parse(option: Option, value: Json, folder: string): unknown {
     const text = String(item);
     const path = isAbsolute(text) || text === '-' ? text : join(folder, text);
     const isPath = PATHS.has(name) || (MAYBE_PATHS.has(name) && existsSync(path));
-    return option.parseArg?.(isPath ? path : text, earlier);
+    const argument = isPath ? path : text;
+    return option.parseArg ? option.parseArg(argument, earlier) : argument;
   }, undefined);
 }
 
