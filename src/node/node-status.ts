@@ -96,10 +96,13 @@ export class NodeStatusKeeper implements Runnable {
         logger.warn('cannot register the node', { error: errorMessage(error) });
         // Pods need only the object. One of them may serve the webhook that rejects its update.
         if (this.#node) return;
-        // A node that is cut off gets no answer, and waits for as long as that lasts.
-        const nowMs = steadyMs(clock);
-        rejectedSinceMs = error instanceof StatusError ? (rejectedSinceMs ?? nowMs) : undefined;
-        if (nowMs - (rejectedSinceMs ?? nowMs) >= REJECTED_MS_MAX) throw rejected(nodeName, error);
+        if (error instanceof StatusError) {
+          rejectedSinceMs ??= steadyMs(clock);
+          if (steadyMs(clock) - rejectedSinceMs >= REJECTED_MS_MAX) throw rejected(nodeName, error);
+        } else {
+          // A node that is cut off gets no answer, and waits for as long as that lasts.
+          rejectedSinceMs = undefined;
+        }
       }
       await sleep(clock, RETRY_MS, signal);
     }
