@@ -482,6 +482,11 @@ export const ERRORS_BY_TOPIC = {
       cause: 'Another command is moving this set, or has reversed the move.',
       remedy: 'Wait until that command has finished, or stop it and run yours again.',
     },
+    ORD_MOVE_LOSS: {
+      cause:
+        'The move is over, but a PVC was deleted before its last copy, or a member ran in both clusters.',
+      remedy: 'Check the data of the members that the message names, and restore it if necessary.',
+    },
     ORD_MOVE_REFUSED: {
       cause:
         'The move cannot start or continue safely, for example because a PVC in the target cluster contains other data.',

@@ -120,8 +120,12 @@ export function restart(target: RolloutTarget): Promise<string> {
   });
 }
 
-/** `number`: of the revision to return to; default: the previous one. */
-export function undo(target: RolloutTarget, number: number | undefined): Promise<string> {
+/** `number`: of the revision to return to; default: the last earlier one that has not failed. */
+export function undo(
+  target: RolloutTarget,
+  number: number | undefined,
+  { allowFailed = false }: { readonly allowFailed?: boolean | undefined } = {},
+): Promise<string> {
   return change(target, async (set) => {
     assertNotPaused(target, set);
     const owner = controllerOf(set);
@@ -130,21 +134,30 @@ export function undo(target: RolloutTarget, number: number | undefined): Promise
       throw refusal(target, reason, `change the ${owner.kind} instead`);
     }
     const history = await readHistory(target, set);
-    const wanted = number ? revisionNumbered(history, number) : previousRevision(set, history);
+    const previous = previousRevision(set, history);
+    const usable = history.filter((one) => allowFailed || failureOf(set, one) === undefined);
+    const wanted = number
+      ? revisionNumbered(history, number)
+      : (previousRevision(set, usable) ?? previous);
     if (!wanted) throw refusal(target, 'it has no earlier revision');
     const revision = `revision ${wanted.revision}`;
-    const failure = failureOf(set, wanted);
-    const others = `ordinal rollout history ${labelOf(target)} -n ${target.namespace}`;
-    const warning =
-      failure &&
-      `the last rollout of ${revision} failed: ${failure}; ` +
-        `to choose another revision, run \`${others}\` and use --to-revision`;
+    if (!usable.includes(wanted)) {
+      const list = `ordinal rollout history ${labelOf(target)} -n ${target.namespace}`;
+      const action = `choose another one from \`${list}\` with --to-revision, or add --allow-failed`;
+      throw refusal(target, failureText(set, wanted) ?? '', action);
+    }
+    const warning = failureText(set, number ? wanted : (previous ?? wanted));
     if (hasTemplateOf(set, wanted)) {
       return { report: `already has the template of ${revision}`, warnings: [warning] };
     }
     const report = `rollback to ${revision} requested${manualNote(set)}`;
     return { patch: undoPatch(set, wanted), report, warnings: [warning, helmWarning(set)] };
   });
+}
+
+function failureText(set: AnySet, revision: ControllerRevision): string | undefined {
+  const failure = failureOf(set, revision);
+  return failure && `the last rollout of revision ${revision.revision} failed: ${failure}`;
 }
 
 function helmWarning(set: AnySet): string | undefined {

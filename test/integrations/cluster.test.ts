@@ -130,7 +130,13 @@ describeWithPods('the usual tools', () => {
     await server.apply(healthy);
     await ours('rollout', 'status', 'oset/failing');
     expect((await ours('rollout', 'history', 'oset/failing')).stdout).toMatch(/^2 +failed /m);
-    expect(await ours('rollout', 'undo', 'oset/failing')).toMatchObject({
+    for (const choice of [[], ['--to-revision=2']]) {
+      expect(await ours('rollout', 'undo', 'oset/failing', ...choice)).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining('the last rollout of revision 2 failed'),
+      });
+    }
+    expect(await ours('rollout', 'undo', 'oset/failing', '--allow-failed')).toMatchObject({
       code: 0,
       stderr: expect.stringContaining('warning: the last rollout of revision 2 failed'),
     });

@@ -83,8 +83,9 @@ export class RolloutBudget {
     });
     // SS-431: without the gate Parallel looks only at what is above, so that a rollout which is
     // turned round in between takes one more, upstream's as ours.
-    const isPromised = options.maxUnavailable || set.spec?.podManagementPolicy !== 'Parallel';
-    const budget = options.maxUnavailable ? maxUnavailable(set, replicas) : 1;
+    const hasBudget = options.maxUnavailable || set.kind === 'OrdinalSet';
+    const isPromised = hasBudget || set.spec?.podManagementPolicy !== 'Parallel';
+    const budget = hasBudget ? maxUnavailable(set, replicas) : 1;
     if (!isPromised || inRange.length <= budget || this.#isBlurred) return;
     const text = `${keyOf(set)}: ${inRange.join(', ')} are down for an update, of ${budget} allowed`;
     this.#world.fail('rolloutsKeepToBudget', text);

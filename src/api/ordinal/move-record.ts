@@ -59,6 +59,8 @@ export interface MoveRecord {
   readonly isAtOnce: boolean;
   /** All members are on one side for good; what is left is to put things away. */
   readonly isEnding?: boolean;
+  /** Data that may have been lost on the way. The command that ends the move reports it. */
+  readonly losses?: readonly string[];
 }
 
 export type Side = 'home' | 'away';
@@ -76,7 +78,9 @@ export function recordOf(set: AnySet | undefined): MoveRecord | 'unreadable' | u
     const { atHome, shared, awayUid } = record;
     const fits = Number.isInteger(atHome) && atHome >= 0 && atHome <= membersOf(record).length;
     const { stopped = { ordinals: [] }, specs = { home: {}, away: {} }, heldOwners = [] } = record;
-    const hasLists = [shared, stopped.ordinals, heldOwners].every((list) => Array.isArray(list));
+    const hasLists = [shared, stopped.ordinals, heldOwners, record.losses ?? []].every((list) =>
+      Array.isArray(list),
+    );
     const hasNames = typeof awayUid === 'string' && typeof record.to === 'string';
     return fits && hasLists && hasNames && specs.home && specs.away ? record : 'unreadable';
   } catch {

@@ -18,7 +18,12 @@ export function rolloutCommand(): Command {
       .option('--revision <n>', 'print the pod template of this revision', revisionNumber),
     waiting(new Command('undo'))
       .description('return to the pod template of an earlier revision')
-      .option('--to-revision <n>', 'the revision (default: the previous one)', revisionNumber),
+      .option(
+        '--to-revision <n>',
+        'the revision (default: the last earlier one that has not failed)',
+        revisionNumber,
+      )
+      .option('--allow-failed', 'return to a revision even if its last rollout failed'),
     waiting(new Command('restart')).description('replace all pods, as an update does'),
     new Command('pause').description('stop updating pods'),
     waiting(new Command('resume')).description('continue a paused rollout'),

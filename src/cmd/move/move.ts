@@ -21,6 +21,7 @@ import type { Journey } from '../../multicluster/move/situation.ts';
 import { fillOf, summaries } from '../df.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { arrivalText, ASSUMED_BYTES_PER_SECOND, eventText, planText } from './move-text.ts';
+import { answeringClient } from '../../multicluster/move/answering-client.ts';
 
 export interface MoveCommandOptions extends ClusterOptions {
   readonly to: string;
@@ -41,9 +42,16 @@ const print = (text: string) => void process.stdout.write(text);
 
 export async function moveSet(words: string, options: MoveCommandOptions): Promise<void> {
   const { otherKubeconfig: kubeconfig = options.kubeconfig, storageClass, image } = options;
-  const here = openCluster(options);
+  const silence = new AbortController();
+  const open = (which: ClusterOptions, name: string) => {
+    const cluster = openCluster(which);
+    const onSilence = (error: Error) => silence.abort(error);
+    const patience = { name, clock: systemClock, timeoutMs: options.timeout, onSilence };
+    return { ...cluster, client: answeringClient(cluster.client, patience) };
+  };
+  const here = open(options, options.context ?? 'this cluster');
   const other = { context: options.to, ...(kubeconfig ? { kubeconfig } : {}) };
-  const there = openCluster(other);
+  const there = open(other, options.to);
   const name = await readSetName(words, here).catch((error: unknown) => {
     if (!(error instanceof OrdinalError) || error.code !== 'ORD_BACKUP_WHAT') throw error;
   });
@@ -66,7 +74,8 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   const onPassed = (bytes: number) => void (passed += bytes);
   const said = new Set<string>();
   const warnOnce = (text: string) => said.size < said.add(text).size && warn(text);
-  const work = { signal: untilInterrupted(), warn: warnOnce, image, timeoutMs: options.timeout };
+  const signal = AbortSignal.any([untilInterrupted(), silence.signal]);
+  const work = { signal, warn: warnOnce, image, timeoutMs: options.timeout };
   const agent = readFileSync(programPath('move-agent'));
   const clusterOf = (site: Site) => (site === first ? here : there);
   const operations = helperPodOperations({ ...work, clusterOf, set: name, agent, onPassed });
@@ -90,6 +99,13 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   const left = arrival.left && (await readSide(journey.from, arrival.left));
   // The current context may have the live set, now or by the time that the command is pasted.
   print(arrivalText(journey, left, isBack ? other : { ...options, ...(context && { context }) }));
+  if (arrival.losses) throw lossOf(arrival.losses);
+}
+
+function lossOf(losses: readonly string[]): OrdinalError {
+  const message = `the move is over, but data may have been lost: ${losses.join('; ')}`;
+  const action = 'check the data of these members before you delete anything in the old cluster';
+  return new OrdinalError('ORD_MOVE_LOSS', message, { action });
 }
 
 async function printPlan(

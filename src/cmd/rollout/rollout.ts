@@ -35,6 +35,7 @@ export interface RolloutOptions extends ClusterOptions {
   readonly wait?: boolean;
   readonly revision?: number;
   readonly toRevision?: number;
+  readonly allowFailed?: boolean;
 }
 
 export type RolloutVerb = 'status' | 'history' | 'undo' | 'restart' | 'pause' | 'resume';
@@ -56,7 +57,7 @@ export async function rollout(
   try {
     if (verb === 'history') process.stdout.write(await historyText(target, options.revision));
     else if (verb !== 'status') {
-      report(await { restart, undo, pause, resume }[verb](target, options.toRevision));
+      report(await { restart, undo, pause, resume }[verb](target, options.toRevision, options));
     } else if (!options.watch) {
       const { phase, message } = await checkedState(target, await readSet(target));
       if (phase === 'Failed') throw rolloutFailed(target, message);

@@ -23,12 +23,14 @@ import { userOf } from '../../volume-copy/plan/member.ts';
 import { listOf } from '../../volume-copy/plan/tar-messages.ts';
 import { runningUserOf } from '../../volume-copy/running-user.ts';
 import { checkTools } from '../../volume-copy/volume-archive.ts';
-import type { Work } from '../../volume-copy/work.ts';
+import { timeoutOf, type Work } from '../../volume-copy/work.ts';
 import { runHook } from '../../workload/run-hook.ts';
 import type { Copy, CopyOrder, PodOperations } from './pod-operations.ts';
 import { COPIES_FOR } from './plan/claim-users.ts';
 import type { Site } from './site.ts';
 import { checkTarget } from './target-admission.ts';
+import { humanDuration } from '../../api/meta/duration.ts';
+import { systemClock } from '../../base/clock.ts';
 
 export interface HelperPodOptions extends Work {
   readonly clusterOf: (site: Site) => OpenCluster;
@@ -183,10 +185,13 @@ exec node --max-semi-space-size=4 -e '${load}' ${role} /volumes`;
 /** Starts both agents; returns what makes a pass. */
 function connect(
   ends: { sender: Helper; receiver: Helper; claims: readonly string[] },
-  { agent, onPassed }: HelperPodOptions,
+  options: HelperPodOptions,
 ): Copy['pass'] {
+  const { agent, onPassed } = options;
+  const silence = watchSilence(`copying ${ends.claims.join(', ')}`, options);
   const [toSender, toReceiver, answers] = [new PassThrough(), new PassThrough(), new PassThrough()];
   const into = (stream: PassThrough) => (piece: Buffer) => {
+    silence.extend();
     if (stream === toReceiver) onPassed(piece.length);
     return new Promise<void>((resolve) => stream.write(piece, () => resolve()));
   };
@@ -225,5 +230,30 @@ function connect(
     toSender.write(encodeFrame({ op: 'pass', isLast }));
     return (await answer()) ?? (await broken);
   };
-  return async (isLast) => await Promise.race([pass(isLast), broken]);
+  return async (isLast) => await silence.during(Promise.race([pass(isLast), broken]));
+}
+
+/** The streams of a copy can go silent while both API servers still answer. */
+function watchSilence(what: string, work: Work) {
+  const timeoutMs = timeoutOf(work);
+  let timer: { cancel(): void } | undefined;
+  let fail: ((error: Error) => void) | undefined;
+  const extend = () => {
+    timer?.cancel();
+    if (!fail) return;
+    timer = systemClock.schedule(timeoutMs, () => {
+      const message = `timed out ${what}: no data has passed for ${humanDuration(timeoutMs)}`;
+      const action = 'check the connections, or raise --timeout; the same command resumes the move';
+      fail?.(new OrdinalError('ORD_TIMEOUT', message, { action }));
+    });
+  };
+  const during = async <T>(task: Promise<T>) => {
+    const stalled = new Promise<never>((_, reject) => (fail = reject));
+    extend();
+    return await Promise.race([task, stalled]).finally(() => {
+      fail = undefined;
+      extend();
+    });
+  };
+  return { extend, during };
 }

@@ -60,7 +60,10 @@ export interface MoveOptions extends Work, Wishes {
   readonly tell: (event: MoveEvent) => void;
 }
 
-export type Arrival = Extract<Situation, { type: 'arrived' }>;
+export type Arrival = Extract<Situation, { type: 'arrived' }> & {
+  /** Data that may have been lost on the way, a sentence each. */
+  readonly losses?: readonly string[];
+};
 
 const RETRY_MS = 1000;
 const HOOK_RETRY_MS = 5000;
@@ -110,6 +113,7 @@ class Mover {
   #copyFailures = 0;
   #refusedPlaceholders: number[] = [];
   #cannotKeepClaims = false;
+  readonly #losses = new Set<string>();
   /** The record is of a move in the other direction, which has to end before ours can begin. */
   #endsOppositeMove = false;
 
@@ -131,7 +135,8 @@ class Mover {
         this.#isFenced = false;
         return await this.#withoutRecord(situation);
       });
-      if (arrival) return arrival;
+      if (arrival)
+        return { ...arrival, ...(this.#losses.size > 0 && { losses: [...this.#losses] }) };
     }
   }
 
@@ -211,6 +216,7 @@ class Mover {
   /** True: there is nothing to do. */
   async #advance(situation: UnderWay, mayMove: boolean): Promise<boolean> {
     const { sites, sets, record, goal } = situation;
+    for (const loss of record.losses ?? []) this.#losses.add(loss);
     this.#endsOppositeMove = record.isEnding === true && membersAt(record, goal).length === 0;
     if (!(await this.#takeOver(situation))) return false;
     const [home, away] = await Promise.all([

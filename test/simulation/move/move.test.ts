@@ -2,7 +2,8 @@
 import { expect, test } from 'vitest';
 import { runKilledMove, runMove, type MoveBug } from './run-move.ts';
 
-const seeds = Array.from({ length: 6 }, (_, index) => index + 1);
+/** In 30213 the old manifest is applied to a source that runs no member any more. */
+const seeds = [1, 2, 3, 4, 5, 6, 30_213];
 /** Draws an OrdinalSet of two members with hooks and a budget. */
 const SWEPT_SEED = 51;
 

@@ -22,7 +22,9 @@ export function planRecreate(
   status: AnySetStatus,
 ): Plan | undefined {
   const { options, pods, revisions } = snapshot;
-  if (options.recreate !== true) return refuse(snapshot, status);
+  // OS-332: the feature gate concerns StatefulSets only.
+  if (options.recreate !== true && snapshot.set.kind !== 'OrdinalSet')
+    return refuse(snapshot, status);
   const old = pods.filter((pod) => revisionOf(pod) !== nameOf(revisions.update));
   const [first] = old;
   if (!first) return undefined;

@@ -42,7 +42,7 @@ export function planUpdate(
   if (set.spec?.updateStrategy?.type === 'OnDelete') {
     return { tasks: [], waits: heldUpdates(snapshot, layout, undefined) };
   }
-  const decide = !options.maxUnavailable
+  const decide = !hasUpdateBudget(snapshot)
     ? oneByOne
     : options.emulatedVersion === '1.37' && !monotonic
       ? twoPhases
@@ -74,6 +74,10 @@ export function planUpdate(
     ],
   };
 }
+
+/** OS-332: the feature gate concerns StatefulSets only. */
+export const hasUpdateBudget = ({ set, options }: Snapshot) =>
+  options.maxUnavailable || set.kind === 'OrdinalSet';
 
 /** What keeps the update from taking down any member for now. */
 function pauseOf(

@@ -23,7 +23,13 @@ import { planMarks } from './plan-marks.ts';
 import { keepQuorum } from './quorum.ts';
 import { placesOf } from './places.ts';
 import { planReplicas } from './plan-replicas.ts';
-import { completionWait, heldUpdates, maxUnavailableOf, planUpdate } from './plan-update.ts';
+import {
+  completionWait,
+  hasUpdateBudget,
+  heldUpdates,
+  maxUnavailableOf,
+  planUpdate,
+} from './plan-update.ts';
 import { layOut, type Layout } from './slots.ts';
 import type { Plan, Snapshot, Stage, Wait } from './snapshot.ts';
 import { countStatus } from './status.ts';
@@ -108,7 +114,7 @@ function planMembers(snapshot: Snapshot, layout: Layout, counted: AnySetStatus):
     ...budget,
     ...protection,
     ...(dueAtMs === undefined ? {} : { dueAtMs }),
-    ...(snapshot.options.maxUnavailable ? { budget: budgetOf(set, layout) } : {}),
+    ...(hasUpdateBudget(snapshot) ? { budget: budgetOf(set, layout) } : {}),
   };
 }
 

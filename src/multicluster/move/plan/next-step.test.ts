@@ -23,7 +23,7 @@ function viewOf(
   };
   const side = (name: Side): SideView => {
     const running = runningAt(record, name);
-    const set = setWith(shapeOf('StatefulSet', record.own, running));
+    const set = setWith(shapeOf('StatefulSet', record.own, running, name === 'home'));
     const claims = [0, 1, 2].map((ordinal) => claim(`data-web-${ordinal}`));
     const left = [
       ...(record.stopped?.ordinals ?? []),
@@ -76,11 +76,12 @@ test('a source that somebody has scaled up again is scaled down, and the stray p
   expect(stepOf(stray)).toMatchObject({ type: 'delete-pod', side: 'home', pod: pods[2] });
 });
 
-test('the user is warned of a member that has run in both clusters', () => {
+test('the record keeps a member that has run in both clusters', () => {
   const pods = [pod(0), pod(1), { ...pod(2), spec: { containers: [], nodeName: 'n' } }];
   const warning = expect.stringContaining('web-2 was started in both clusters');
   for (const scaled of [{}, { set: setWith({ replicas: 3 }) }]) {
-    expect(stepOf(viewOf({ atHome: 2 }, { home: { pods, ...scaled } }))).toMatchObject({ warning });
+    const step = stepOf(viewOf({ atHome: 2 }, { home: { pods, ...scaled } }));
+    expect(step).toMatchObject({ type: 'note', warning, record: { losses: [warning] } });
   }
 });
 
@@ -122,7 +123,7 @@ test('the user is warned of a PVC that was deleted before its last copy', () => 
   expect(stepOf(viewOf({ stopped }), 'away', 'whole')).toMatchObject({ warning: undefined });
   expect(stepOf(viewOf({ stopped }, { home: { claims: [] } }))).toMatchObject({
     type: 'give',
-    warning: expect.stringContaining('the PVC data-web-2 was deleted'),
+    record: { losses: [expect.stringContaining('the PVC data-web-2 was deleted')] },
   });
 });
 

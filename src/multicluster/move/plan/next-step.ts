@@ -29,7 +29,7 @@ import { claimsToKeep } from './kept-claims.ts';
 import { hasShape, shapeOf } from './shape.ts';
 import { followUpdates, isOutOfStep, isRollingOut } from './updates.ts';
 import type { Passage, Progress, SideView, Step, View } from './view.ts';
-import { warnOfDeletedClaims, warnOfSecondPods } from './warnings.ts';
+import { secondPods, warnOfDeletedClaims } from './warnings.ts';
 
 const SIDES = ['home', 'away'] as const;
 const wait = (what: string): Step => ({ type: 'wait', what });
@@ -50,7 +50,11 @@ function chooseStep(view: View, goal: Side | undefined, progress: Progress): Ste
   if (stopped && (goal !== otherSide(from) || isOutOfStep(view, goal))) {
     return { type: 'restart', record: { ...record, stopped: undefined } };
   }
-  const shaping = placeholderInTheWay(view) ?? followRecord(view) ?? holdLeft(view, progress);
+  const shaping =
+    noteSecondPods(view) ??
+    placeholderInTheWay(view) ??
+    followRecord(view) ??
+    holdLeft(view, progress);
   if (shaping) return shaping;
   if (!goal) return { type: 'rest' };
   if (stopped) return carryOver(view, { from, ordinals: stopped.ordinals }, progress);
@@ -85,13 +89,26 @@ const isObserved = ({ metadata, status }: AnySet) =>
 const untilObserved = ({ set }: SideView) =>
   isObserved(set) ? undefined : wait(`the controller of ${set.kind}s has seen ${nameOf(set)}`);
 
+/** It is recorded before the pods are stopped, because nothing shows it afterwards. */
+function noteSecondPods(view: View): Step | undefined {
+  const { record } = view;
+  const known = new Set(record.losses);
+  const warning = SIDES.flatMap((side) => secondPods(view, side)).find((one) => !known.has(one));
+  if (warning === undefined) return undefined;
+  return { type: 'note', record: { ...record, losses: [...known, warning] }, warning };
+}
+
+/** No member whose data has left can be created at home. */
+const holdsAllNames = ({ home, record }: View) =>
+  membersAt(record, 'away').every((ordinal) => placeholderOf(home, ordinal));
+
 /** A set that has too many members comes first; none gets one that the other may still run. */
 function followRecord(view: View): Step | undefined {
   const { record } = view;
   const changes = SIDES.flatMap((side) => {
     const { set } = view[side];
     const running = runningAt(record, side);
-    const shape = shapeOf(set.kind, record.own, running);
+    const shape = shapeOf(set.kind, record.own, running, side === 'home' && holdsAllNames(view));
     const asked = new Set(askedOf(set));
     const more = running.filter((ordinal) => !asked.has(ordinal));
     return hasShape(set, shape) ? [] : [{ side, shape, more }];
@@ -118,7 +135,7 @@ function followRecord(view: View): Step | undefined {
   const { set } = view[side];
   const isScaled = askedOf(set).some((ordinal) => !membersAt(record, side).includes(ordinal));
   const undone = `the replicas of ${nameOf(set)} were changed during the move; that change is undone`;
-  const warning = warnOfSecondPods(view, side) ?? (isScaled ? undone : undefined);
+  const warning = isScaled ? undone : undefined;
   return joined ?? { type: 'shape', side, shape, warning };
 }
 
@@ -169,8 +186,7 @@ function strayPod(view: View): Step | undefined {
 /** An ordered set would wait with it for lower members, which may need just this one. */
 function untilGone(view: View, side: Side, pod: Pod): Step {
   if (isTerminating(pod)) return wait(`pod ${nameOf(pod)} has stopped`);
-  const warning = warnOfSecondPods(view, side);
-  return untilObserved(view[side]) ?? { type: 'delete-pod', side, pod, warning };
+  return untilObserved(view[side]) ?? { type: 'delete-pod', side, pod };
 }
 
 /** Members that have joined at home are not asked to do so again. */
@@ -297,7 +313,9 @@ function carryOver(view: View, passage: Passage, progress: Progress): Step {
   }
   const atHome = record.atHome + (from === 'home' ? -ordinals.length : ordinals.length);
   const warning = warnOfDeletedClaims(view, passage);
-  return { type: 'give', record: { ...record, atHome, stopped: undefined }, passage, warning };
+  const losses = warning && { losses: [...(record.losses ?? []), warning] };
+  const given = { ...record, atHome, stopped: undefined, ...losses };
+  return { type: 'give', record: given, passage, warning };
 }
 
 function isSilent({ spec, status }: Node): boolean {

@@ -17,12 +17,21 @@ const RETAIN = { whenDeleted: 'Retain', whenScaled: 'Retain' };
  *
  * A StatefulSet has only them. For an OrdinalSet the others are at rest: so they neither leave nor
  * join. It can count neither a quorum nor heirs alone, so the move does; and it updates nothing.
+ *
+ * Applying the old manifest resets `replicas`, but not `ordinals.start`. An empty StatefulSet
+ * therefore starts at its first member if placeholders hold the names (`areNamesHeld`), so that
+ * nothing is created. Otherwise it starts behind its last one, so that no member runs twice.
  */
-export function shapeOf(kind: string, own: HeldFields, running: readonly number[]): HeldFields {
+export function shapeOf(
+  kind: string,
+  own: HeldFields,
+  running: readonly number[],
+  areNamesHeld = false,
+): HeldFields {
   const members = membersOf({ own });
   const persistentVolumeClaimRetentionPolicy = RETAIN;
   if (kind === 'StatefulSet') {
-    const start = running[0] ?? (members.at(-1) ?? 0) + 1;
+    const start = running[0] ?? (areNamesHeld ? (members[0] ?? 0) : (members.at(-1) ?? 0) + 1);
     return { replicas: running.length, ordinals: { start }, persistentVolumeClaimRetentionPolicy };
   }
   const runs = new Set(running);

@@ -57,7 +57,7 @@ export type Step =
   | { type: 'try-out'; passage: Passage }
   | { type: 'copy'; passage: Passage; isLast: boolean }
   | { type: 'hand-over'; side: Side; pod: Pod; hook: SetHook }
-  | { type: 'delete-pod'; side: Side; pod: Pod; warning?: string | undefined }
+  | { type: 'delete-pod'; side: Side; pod: Pod }
   | { type: 'stop' | 'restart'; record: MoveRecord; passage?: Passage }
   | { type: 'give'; record: MoveRecord; passage: Passage; warning?: string | undefined }
   | { type: 'note'; record: MoveRecord; warning?: string | undefined }
