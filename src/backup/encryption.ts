@@ -1,5 +1,6 @@
 // Encrypts and decrypts the files of a backup in the age format (https://age-encryption.org/v1).
 import { createReadStream } from 'node:fs';
+import { decodeTextFile } from '../api/meta/text-encoding.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import { readUpTo } from './bounded-read.ts';
 
@@ -95,7 +96,7 @@ async function keysIn(files: readonly string[]): Promise<{ key: string; source: 
       },
     );
     if (!content) throw keyError(`the key file ${file} is larger than 1 MiB`, action);
-    const lines = content.toString().split('\n');
+    const lines = textOf(content, file).split('\n');
     const found = lines
       .map((line, index) => ({ key: line.trim(), source: `line ${index + 1} of ${file}` }))
       .filter(({ key }) => key !== '' && !key.startsWith('#'));
@@ -103,6 +104,14 @@ async function keysIn(files: readonly string[]): Promise<{ key: string; source: 
     for (const one of found) keys.push(one);
   }
   return keys;
+}
+
+function textOf(content: Buffer, file: string): string {
+  try {
+    return decodeTextFile(content);
+  } catch (error) {
+    throw new OrdinalError('ORD_BACKUP_KEY', `the key file ${file} ${errorMessage(error)}`);
+  }
 }
 
 const bufferOf = (bytes: Uint8Array) => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -455,7 +455,7 @@ export const ERRORS_BY_TOPIC = {
   'Checking an application': {
     ORD_CHECK_INPUT: {
       cause:
-        'The options of `ordinal check` are incomplete or contradict each other, a file cannot be read or written, or helm or kustomize is missing.',
+        'The options of `ordinal check`, `lint` or `plan` are incomplete or contradict each other, a file cannot be read or written, a chart cannot be pulled or rendered, or helm or kustomize is missing.',
       remedy: 'Correct what the message names. `ordinal check --help` lists the options.',
     },
     ORD_CHECK_INSTALL: {

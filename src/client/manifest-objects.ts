@@ -3,33 +3,53 @@ import { isJsonObject, type Json, type KubernetesObject } from '../api/meta/obje
 import { parseYaml } from '../api/meta/parse-yaml.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 
-/** The objects of a text; `file` is for errors. */
-export function objectsOf(text: string, file: string): KubernetesObject[] {
-  return text.split(/^---(?=\s|$)/m).flatMap((document) => {
+/** The objects of a text; `file` is for errors. Throws OrdinalError `ORD_MANIFEST`. */
+export function objectsOf(
+  text: string,
+  file: string,
+  { generatesNames = false } = {},
+): KubernetesObject[] {
+  const documents = text.split(/^---(?=\s|$)/m);
+  return documents.flatMap((document, index) => {
     try {
-      return flatten(parseYaml(document).value);
+      return flatten(parseYaml(document).value, generatesNames);
     } catch (cause) {
-      throw manifestError(`${file}: ${errorMessage(cause)}`, cause);
+      // The parser counts lines from the start of the document.
+      const linesBefore = documents.slice(0, index).join('').split('\n').length - 1;
+      const problem = errorMessage(cause).replace(
+        /(?<=^yaml: line )\d+/,
+        (line) => `${Number(line) + linesBefore}`,
+      );
+      const action = yamlHint(problem, document);
+      throw new OrdinalError('ORD_MANIFEST', `${file}: ${problem}`, { action, cause });
     }
   });
 }
 
-function flatten(value: Json): KubernetesObject[] {
+function flatten(value: Json, generatesNames: boolean): KubernetesObject[] {
   if (value === null) return [];
   if (!isJsonObject(value) || typeof value['kind'] !== 'string' || !value['apiVersion']) {
     throw new Error('a document is not an object with apiVersion and kind');
   }
   const { items } = value;
-  if (value['kind'].endsWith('List') && Array.isArray(items)) return items.flatMap(flatten);
-  const metadata = value['metadata'];
-  if (isJsonObject(metadata) && typeof metadata['name'] === 'string') {
+  if (value['kind'].endsWith('List') && Array.isArray(items)) {
+    return items.flatMap((item) => flatten(item, generatesNames));
+  }
+  const { name, generateName } = isJsonObject(value['metadata']) ? value['metadata'] : {};
+  if (typeof name === 'string' || (generatesNames && typeof generateName === 'string')) {
     return [value as unknown as KubernetesObject];
   }
   throw new Error(`a ${value['kind']} has no name`);
 }
 
-/** `ORD_MANIFEST`. */
-export function manifestError(message: string, cause: unknown): OrdinalError {
-  const action = 'specify files, directories or - with -f, as for kubectl apply';
-  return new OrdinalError('ORD_MANIFEST', message, { action, cause });
+/** What to do about a text that `parseYaml` or `objectsOf` refuses. */
+export function yamlHint(problem: string, text: string): string {
+  if (problem.includes('aliasing')) return 'use fewer YAML aliases';
+  if (problem.includes('max depth')) return 'nest the values less deeply';
+  if (/\{\{-? *[.$a-z]/.test(text)) return 'this looks like a Helm template; render it first';
+  if (problem.includes('apiVersion and kind')) {
+    return 'pass only Kubernetes manifests, without values or other YAML files';
+  }
+  if (problem.endsWith('has no name')) return 'give each object a metadata.name';
+  return /^ *\t/m.test(text) ? 'indent with spaces, not with tabs' : 'correct the YAML syntax';
 }

@@ -25,6 +25,9 @@ export async function runCommandLine(
   for (const command of commands) program.addCommand(command);
   for (const command of hidden) program.addCommand(command, { hidden: true });
   for (const command of [program, ...program.commands]) command.showHelpAfterError('(see --help)');
+  // Otherwise the program takes `--version` from anywhere in the command line.
+  const called = commands.find((command) => command.name() === process.argv[2]);
+  if (called?.options.some(({ long }) => long === '--version')) program.enablePositionalOptions();
 
   addExamples(program);
   // Every command ends by process.exit(). Until then it runs, though it only waits on timers, which

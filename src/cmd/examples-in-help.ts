@@ -8,6 +8,11 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'ordinal check --chart ./chart --values prod.yaml --previous ./chart-1.2',
     'ordinal check -f redis.yaml --workload redis --html report.html',
   ],
+  lint: [
+    'ordinal lint --chart ./chart --values prod.yaml',
+    'ordinal lint --chart shop/db --version 2.0.0 --previous-version 1.4.2 --release db',
+    'ordinal lint -f new/ --previous old/ --output markdown',
+  ],
   up: [
     'ordinal up --detach',
     'ordinal up --detach --name two --nodes 3',

@@ -24,6 +24,7 @@ import { integrationCommand } from './commands/integration.ts';
 import { kubeconfigCommand } from './commands/kubeconfig.ts';
 import { learnCommand } from './commands/learn.ts';
 import { linkCommand } from './commands/link.ts';
+import { lintCommand } from './commands/lint.ts';
 import { logsCommand } from './commands/logs.ts';
 import { lsCommand } from './commands/ls.ts';
 import { moveCommand } from './commands/move.ts';
@@ -46,7 +47,7 @@ import { whyCommand } from './commands/why.ts';
 /** In the order and the groups of `ordinal --help`. */
 export function visibleCommands(host?: ProgramHost): Command[] {
   const groups = {
-    'Test whether your data survives:': [checkCommand],
+    'Test whether your data survives:': [checkCommand, lintCommand],
     'Run a local cluster:': [
       upCommand,
       downCommand,

@@ -7,7 +7,7 @@ import { groupVersion } from '../api/resource-definition.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Client } from '../client/client.ts';
 import { ordinalSetKind, STATEFUL_SETS } from '../controllers/statefulset/set-kind.ts';
-import { changedFields, type FieldChange } from './plan/changed-fields.ts';
+import { changedFields, type FieldChange } from '../api/meta/changed-fields.ts';
 import { wordsFor } from './plan/command.ts';
 import { forecastSet, type SetForecast } from './plan/forecast-set.ts';
 import { notesOnDivided } from './plan/kinds/explain-divided.ts';

@@ -21,7 +21,7 @@ import type { StatefulSet } from '../api/generated/types.ts';
 import { formatTime } from '../base/pure/time.ts';
 import { errorMessage } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
-import { applyPatch, lastApplied, withAnnotations } from './plan/apply-patch.ts';
+import { applyPatch, lastApplied, withAnnotations } from '../api/meta/patch/apply-patch.ts';
 
 export interface Attempt {
   /** Undefined: it is not there yet. */

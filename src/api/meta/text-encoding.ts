@@ -23,7 +23,14 @@ export function decodeText(bytes: Uint8Array): string {
   return readEncodedText(bytes).text;
 }
 
-/** The same, for files that are written again. */
+/** For files that people write: UTF-16 without a mark is valid UTF-8, but is never meant so. */
+export function decodeTextFile(bytes: Uint8Array): string {
+  const text = decodeText(bytes);
+  if (!text.slice(0, 2).includes('\0')) return text;
+  throw new Error('is binary, or UTF-16 without a byte order mark; save it as UTF-8');
+}
+
+/** The same as `decodeText`, for files that are written again. */
 export function readEncodedText(bytes: Uint8Array): EncodedText {
   const found = MARKS.find(([, mark]) => mark.every((byte, index) => bytes[index] === byte));
   const [encoding, mark] = found ?? (['utf-8', Buffer.alloc(0)] as const);

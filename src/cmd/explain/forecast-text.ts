@@ -2,7 +2,7 @@
 import type { Json } from '../../api/meta/object.ts';
 import { terminalLine } from '../../base/terminal-text.ts';
 import type { Forecast } from '../../explain/forecast.ts';
-import type { FieldChange } from '../../explain/plan/changed-fields.ts';
+import type { FieldChange } from '../../api/meta/changed-fields.ts';
 import type { Rollout } from '../../explain/plan/forecast-set.ts';
 import type { ForecastStep } from '../../explain/plan/foresee.ts';
 import { durationText } from '../../explain/explanation-text.ts';

@@ -14,7 +14,7 @@ import { retentionPolicy } from '../../controllers/statefulset/plan/retention.ts
 import { explainGate } from './explain-gate.ts';
 import { rivalsOf, type Rival } from '../../controllers/statefulset/plan/same-claims.ts';
 import type { Snapshot, Wait } from '../../controllers/statefulset/plan/snapshot.ts';
-import { changedFields, type FieldChange } from './changed-fields.ts';
+import { changedFields, type FieldChange } from '../../api/meta/changed-fields.ts';
 import { membersOf, snapshotOf } from './engine-view.ts';
 import { createPlacement } from './explain-placement.ts';
 import { explainPod } from './explain-pod.ts';

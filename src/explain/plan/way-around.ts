@@ -5,7 +5,7 @@ import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { compareQuantities, parseQuantity } from '../../api/meta/quantity.ts';
 import { classOf } from '../../api/storage/match-volume.ts';
 import { claimName } from '../../controllers/statefulset/plan/claims.ts';
-import type { FieldChange } from './changed-fields.ts';
+import type { FieldChange } from '../../api/meta/changed-fields.ts';
 import type { Facts } from './facts.ts';
 import { kubectl, kubectlWords } from './command.ts';
 import type { Step } from './reason.ts';

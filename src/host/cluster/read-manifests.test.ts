@@ -45,3 +45,25 @@ test.each([
 ])('%j is refused', (text, message) => {
   expect(() => objectsOf(text, 'x')).toThrow(message);
 });
+
+test('UTF-16 is read if it has a byte order mark, and is named if it has none', () => {
+  const file = join(folder, 'wide.txt');
+  writeFileSync(file, Buffer.from(`\ufeff${manifest('a')}---\r\n${manifest('b')}`, 'utf16le'));
+  expect(readManifests([file], false).map(({ metadata }) => metadata.name)).toEqual(['a', 'b']);
+  writeFileSync(file, Buffer.from(manifest('a'), 'utf16le'));
+  expect(() => readManifests([file], false)).toThrow('UTF-16 without a byte order mark');
+});
+
+test.each([
+  ['a:\n\tb: 1', 'indent with spaces'],
+  ['name: {{ .Release.Name }}', 'looks like a Helm template'],
+  ['replicas: 3', 'without values'],
+  ['a: [', 'correct the YAML syntax'],
+])('the hint for %j fits it', (text, hint) => {
+  const action = expect.stringContaining(hint) as string;
+  expect(() => objectsOf(text, 'x')).toThrow(expect.objectContaining({ action }));
+});
+
+test('lines are counted from the start of the file', () => {
+  expect(() => objectsOf(`${manifest('a')}---\na: b: c`, 'x')).toThrow('line 5');
+});

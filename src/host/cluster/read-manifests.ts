@@ -3,10 +3,9 @@
 import { readdirSync, statSync } from 'node:fs';
 import { basename, extname, join } from 'node:path';
 import type { KubernetesObject } from '../../api/meta/object.ts';
-import { errorMessage, systemErrorCode } from '../../base/errors.ts';
 import { isGivenText } from '../../base/given-text.ts';
-import { readUpTo } from '../../base/read-up-to.ts';
-import { manifestError, objectsOf } from '../../client/manifest-objects.ts';
+import { objectsOf } from '../../client/manifest-objects.ts';
+import { readUserFile } from '../application/user-file.ts';
 
 const EXTENSIONS = ['.json', '.yaml', '.yml'];
 /** The largest charts render a few MiB, most of it CRDs. */
@@ -23,7 +22,7 @@ export function readManifests(
     const files = path === '-' ? [path] : filesOf(path, recursive);
     return files
       .filter((file) => file === path || !isSkipped(basename(file)))
-      .flatMap((file) => objectsOf(read(file === '-' ? 0 : file, file), file));
+      .flatMap((file) => objectsOf(read(file), file));
   });
 }
 
@@ -42,13 +41,6 @@ function isFolder(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 }
 
-function read(source: string | 0, name: string): string {
-  try {
-    return readUpTo(source, FILE_MIB_MAX).toString();
-  } catch (cause) {
-    throw manifestError(
-      `cannot read ${name}: ${systemErrorCode(cause) ?? errorMessage(cause)}`,
-      cause,
-    );
-  }
+function read(path: string): string {
+  return readUserFile({ path, name: path, mibMax: FILE_MIB_MAX, code: 'ORD_MANIFEST' });
 }

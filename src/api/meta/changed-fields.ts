@@ -1,7 +1,7 @@
 // The difference between an object as it is and as it would be, field by field.
-import { jsonEqual } from '../../api/meta/json-equal.ts';
-import { isJsonObject, memberOf, type Json, type JsonObject } from '../../api/meta/object.ts';
-import { LAST_APPLIED } from './apply-patch.ts';
+import { jsonEqual } from './json-equal.ts';
+import { isJsonObject, memberOf, type Json, type JsonObject } from './object.ts';
+import { LAST_APPLIED } from './patch/apply-patch.ts';
 
 export interface FieldChange {
   /** `spec.template.spec.containers[nginx].image`. */

@@ -1,14 +1,14 @@
 // What `kubectl apply` would send: the manifest, and the removal of what the last applied one had
 // and this one has not. Fields that others have set stay.
-import { mergeRule } from '../../api/meta/merge-keys.ts';
+import { mergeRule } from '../merge-keys.ts';
 import {
   isJsonObject,
   memberOf,
   type Json,
   type JsonObject,
   type KubernetesObject,
-} from '../../api/meta/object.ts';
-import type { TypeModel, TypeRef } from '../../api/meta/type-model.ts';
+} from '../object.ts';
+import type { TypeModel, TypeRef } from '../type-model.ts';
 
 export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 

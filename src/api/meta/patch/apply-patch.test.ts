@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import type { JsonObject } from '../../api/meta/object.ts';
-import { applyStrategicMerge } from '../../api/meta/patch/strategic-merge.ts';
-import { builtinTypes } from '../../api/meta/type-model.ts';
+import type { JsonObject } from '../object.ts';
+import { applyStrategicMerge } from './strategic-merge.ts';
+import { builtinTypes } from '../type-model.ts';
 import { applyPatch } from './apply-patch.ts';
-import { changedFields } from './changed-fields.ts';
+import { changedFields } from '../changed-fields.ts';
 
 const container = (name: string, env: readonly string[]) => ({
   name,

@@ -1,0 +1,46 @@
+// The options with which `check`, `lint` and `plan` are told what the application is.
+import type { Command } from 'commander';
+import { nonEmpty, repeatable } from './options.ts';
+
+/** Their values are `ApplicationFlags`. Options that are added next join their group in the help. */
+export function addApplicationOptions(command: Command): Command {
+  command
+    .optionsGroup('The application:')
+    .option(
+      '-f, --filename <path>',
+      'manifests: a file, a folder, or - for standard input; can be repeated',
+      repeatable,
+    )
+    .option('-R, --recursive', 'also read the subfolders of -f')
+    .option('-k, --kustomize <dir>', 'a folder with a kustomization', nonEmpty);
+  return addChartOptions(command)
+    .option('--release <name>', 'name of the Helm release (default: check)', nonEmpty)
+    .option('-n, --namespace <name>', 'namespace to install into (default: default)', nonEmpty)
+    .option(
+      '--previous <path>',
+      'the chart, kustomization or manifests from which the upgrade starts',
+      nonEmpty,
+    )
+    .option(
+      '--previous-version <version>',
+      'the version of the chart from which the upgrade starts',
+      nonEmpty,
+    );
+}
+
+export function addChartOptions(command: Command): Command {
+  return command
+    .option(
+      '--chart <chart>',
+      'a Helm chart: a folder, an archive, REPOSITORY/NAME or an oci:// reference; needs helm',
+      nonEmpty,
+    )
+    .option('--version <version>', 'version of the chart (default: the latest)', nonEmpty)
+    .option('--repo <url>', 'URL of the repository that has the chart', nonEmpty)
+    .option(
+      '--values <file>',
+      'values of the chart, or - for standard input; can be repeated',
+      repeatable,
+    )
+    .option('--set <key=value>', 'a value of the chart; can be repeated', repeatable);
+}

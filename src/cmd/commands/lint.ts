@@ -1,0 +1,30 @@
+// Declares the options of `ordinal lint`.
+import { Command, Option } from 'commander';
+import { addApplicationOptions } from '../application-options.ts';
+import { nonEmpty } from '../options.ts';
+
+export function lintCommand(): Command {
+  const command = new Command('lint').description(
+    'find out from manifests alone whether a chart or its upgrade endangers data',
+  );
+  return addApplicationOptions(command)
+    .optionsGroup('Options:')
+    .option(
+      '--config <file>',
+      'a file with options and accepted findings (default: ordinal-check.yaml, if it exists)',
+      nonEmpty,
+    )
+    .addOption(
+      new Option('-o, --output <format>', 'output format')
+        .choices(['text', 'json', 'markdown', 'sarif'])
+        .default('text'),
+    )
+    .addHelpText('after', '\nExits with 1 if it finds an error, and with 2 if the input is bad.')
+    .allowExcessArguments()
+    .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
+    .action(async () => {
+      const { lint } = await import('../lint/lint.ts');
+      const exitCode = await lint(command);
+      process.stdout.write('', () => process.exit(exitCode));
+    });
+}

@@ -1,0 +1,66 @@
+// `ordinal lint`: prints what the rules find in an application and its upgrade.
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import type { Command } from 'commander';
+import { terminalLine } from '../../base/terminal-text.ts';
+import { lintSources } from '../../host/application/lint-sources.ts';
+import {
+  OPTIONS_FILE,
+  refuseArguments,
+  resolveSources,
+  type ApplicationFlags,
+} from '../../host/application/resolve-sources.ts';
+import { writeFindings } from '../../host/application/write-findings.ts';
+import { tiedFolder } from '../../host/lifecycle/tied-folder.ts';
+import { lintMarkdown } from '../../lint/report/markdown.ts';
+import { hasErrors } from '../../lint/report/report.ts';
+import { lintSarif } from '../../lint/report/sarif.ts';
+import { lintText } from '../../lint/report/text.ts';
+import { errorText } from '../command-line.ts';
+import { checkCommand } from '../commands/check.ts';
+import { applyOptionsFile } from '../options-file.ts';
+import { untilInterrupted, warn } from '../until-interrupted.ts';
+
+interface LintFlags extends ApplicationFlags {
+  readonly output: 'text' | 'json' | 'markdown' | 'sarif';
+}
+
+/** Returns the exit code. */
+export async function lint(command: Command): Promise<number> {
+  const signal = untilInterrupted();
+  let folder: ReturnType<typeof tiedFolder> | undefined;
+  try {
+    refuseArguments(command.args);
+    const options = applyOptionsFile(command, checkCommand());
+    if (options) warn(`using the options in ${options.file}`);
+    const flags = command.opts<LintFlags>();
+    folder = tiedFolder();
+    const tools = { signal, environment: process.env, folder: folder.path };
+    const sources = await resolveSources(flags, { ...tools, allowsNoPods: true });
+    const report = writeFindings(await lintSources(sources, tools, options?.accepted), flags);
+    const formats = {
+      text: () => lintText(report),
+      json: () => `${JSON.stringify(report, null, 2)}\n`,
+      markdown: () => lintMarkdown(report),
+      sarif: () => lintSarif(report, definingFile(flags)),
+    };
+    process.stdout.write(formats[flags.output]());
+    return hasErrors(report) ? 1 : 0;
+  } catch (error) {
+    const lines = errorText(signal.aborted ? signal.reason : error).split('\n');
+    process.stderr.write(lines.map(terminalLine).join('\n'));
+    return signal.aborted ? 130 : 2;
+  } finally {
+    folder?.remove();
+  }
+}
+
+/** The file of the user's repository that stands for the application. */
+function definingFile({ chart, kustomize, filename = [], values = [], config }: LintFlags): string {
+  const candidates = [chart, kustomize, ...filename, ...values, config];
+  const path = candidates.find((one) => one !== undefined && existsSync(one)) ?? OPTIONS_FILE;
+  const isFolder = statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+  const names = isFolder ? readdirSync(path).filter((name) => /\.(ya?ml|json)$/.test(name)) : [];
+  const main = names.find((name) => /^(Chart|kustomization)\./.test(name)) ?? names[0] ?? '';
+  return relative('.', join(path, main));
+}

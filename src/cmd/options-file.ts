@@ -1,0 +1,114 @@
+// Reads the options of `ordinal check` and `ordinal lint` from a file. Its keys are the names of
+// the flags, and each value passes through the flag's own parser.
+import { existsSync } from 'node:fs';
+import { dirname, isAbsolute, join } from 'node:path';
+import type { Command, Option } from 'commander';
+import { isJsonObject, type Json } from '../api/meta/object.ts';
+import { errorMessage, type OrdinalError } from '../base/errors.ts';
+import { inputError } from '../host/application/application-source.ts';
+import { OPTIONS_FILE } from '../host/application/resolve-sources.ts';
+import { readYamlMapping } from '../host/application/user-file.ts';
+import { isUrl } from '../host/application/values-files.ts';
+import { RULE_NAMES, type Acceptance } from '../lint/plan/finding.ts';
+
+export interface OptionsFile {
+  readonly file: string;
+  /** The findings about manifests that the user knows and accepts. */
+  readonly accepted: readonly Acceptance[];
+}
+
+const FILE_MIB_MAX = 1;
+
+const PATHS = new Set(['filename', 'kustomize', 'values', 'junit', 'html']);
+/** These may also name a remote chart or a command. */
+const MAYBE_PATHS = new Set(['chart', 'previous', 'setup']);
+const LISTS = new Set(['filename', 'values', 'set', 'only', 'skip', 'notData']);
+const VERSIONS = new Set(['version', 'previousVersion']);
+/** A flag of one of these groups replaces the whole group in the file. */
+const ALTERNATIVES = [
+  ['filename', 'kustomize', 'chart'],
+  ['workload', 'write'],
+  ['workload', 'read'],
+  ['only', 'skip'],
+];
+
+/**
+ * Sets the options that the command line has not given. Keys that are only options of `other`, a
+ * command that reads the same file, are ignored. Returns undefined if there is no file.
+ */
+export function applyOptionsFile(command: Command, other?: Command): OptionsFile | undefined {
+  const given = command.getOptionValue('config') as string | undefined;
+  const file = given ?? (existsSync(OPTIONS_FILE) ? OPTIONS_FILE : undefined);
+  if (file === undefined) return undefined;
+  const isOnCommandLine = (name: string) => command.getOptionValueSource(name) === 'cli';
+  const { accept = null, ...options } = readYamlMapping({
+    path: file,
+    name: file,
+    mibMax: FILE_MIB_MAX,
+    code: 'ORD_CHECK_INPUT',
+  });
+  for (const [key, value] of Object.entries(options)) {
+    const option = optionNamed(key, command);
+    if (!option && other && optionNamed(key, other)) continue;
+    if (!option) throw invalid(file, `unknown option "${key}"`);
+    const name = option.attributeName();
+    const group = [name, ...ALTERNATIVES.filter((names) => names.includes(name)).flat()];
+    if (value === null || group.some(isOnCommandLine)) continue;
+    try {
+      command.setOptionValueWithSource(name, parse(option, value, dirname(file)), 'config');
+    } catch (error) {
+      const problem = errorMessage(error).replace(/^Allowed choices are/, 'must be one of');
+      throw invalid(file, `${key} ${problem}`);
+    }
+  }
+  return { file, accepted: [accept ?? []].flat().map((entry) => acceptanceOf(entry, file)) };
+}
+
+function optionNamed(key: string, { options }: Command): Option | undefined {
+  return options.find(
+    (one) => one.name() !== 'config' && [one.name(), one.attributeName()].includes(key),
+  );
+}
+
+function acceptanceOf(entry: Json, file: string): Acceptance {
+  const refuse = (problem: string) =>
+    inputError(
+      `${file}: an entry of accept ${problem}`,
+      'write `- { rule: RULE, object: KIND/NAME, reason: TEXT }`; object is optional',
+    );
+  if (!isJsonObject(entry)) throw refuse('is not a mapping');
+  const { rule: named, object, reason, ...rest } = entry;
+  const [unknown] = Object.keys(rest);
+  if (unknown !== undefined) throw refuse(`has the unknown key "${unknown}"`);
+  const rule = RULE_NAMES.find((name) => name === named);
+  if (!rule) throw refuse(`needs one of the rules ${RULE_NAMES.join(', ')}`);
+  if (typeof reason !== 'string' || reason.trim() === '') throw refuse('needs a reason');
+  if (object === undefined) return { rule, reason };
+  if (typeof object === 'string' && /^[^/]+\/[^/]+$/.test(object)) return { rule, object, reason };
+  throw refuse('has an object that is not of the form KIND/NAME');
+}
+
+function parse(option: Option, value: Json, folder: string): unknown {
+  const name = option.attributeName();
+  if (option.isBoolean()) {
+    if (typeof value === 'boolean') return value;
+    throw new Error('must be true or false');
+  }
+  const items = Array.isArray(value) && LISTS.has(name) ? value : [value];
+  return items.reduce<unknown>((earlier, item) => {
+    // YAML reads the version 1.10 as the number 1.1.
+    if (typeof item === 'object' || (VERSIONS.has(name) && typeof item !== 'string')) {
+      throw new Error('must be text; put it in quotes');
+    }
+    const text = String(item);
+    const path = isAbsolute(text) || text === '-' || isUrl(text) ? text : join(folder, text);
+    const isPath = PATHS.has(name) || (MAYBE_PATHS.has(name) && existsSync(path));
+    const argument = isPath ? path : text;
+    return option.parseArg ? option.parseArg(argument, earlier) : argument;
+  }, undefined);
+}
+
+function invalid(file: string, problem: string): OrdinalError {
+  const action = 'its keys are `accept` and the options in `ordinal check --help`';
+  return inputError(`${file}: ${problem}`, action);
+}

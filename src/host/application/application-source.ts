@@ -1,0 +1,43 @@
+// One version of an application, as `check`, `lint` and `plan` take it: local and complete, so that
+// it can be installed or rendered any number of times.
+import type { KubernetesObject } from '../../api/meta/object.ts';
+import { OrdinalError } from '../../base/errors.ts';
+
+export interface ManifestSource {
+  readonly kind: 'manifests';
+  readonly objects: readonly KubernetesObject[];
+  /** For the objects that name none. */
+  readonly namespace: string;
+}
+
+export interface ChartSource {
+  readonly kind: 'chart';
+  /** A local folder or archive, with its dependencies. */
+  readonly chart: string;
+  readonly release: string;
+  readonly namespace: string;
+  /** Regular files, or URLs that helm reads itself. */
+  readonly values: readonly string[];
+  readonly set: readonly string[];
+}
+
+export type ApplicationSource = ManifestSource | ChartSource;
+
+export interface Tools {
+  readonly environment: NodeJS.ProcessEnv;
+  readonly signal: AbortSignal;
+}
+
+export interface ToolsWithFolder extends Tools {
+  /** Where files are kept for as long as the sources are used. The caller deletes it. */
+  readonly folder: string;
+}
+
+export function inputError(message: string, action?: string): OrdinalError {
+  return new OrdinalError('ORD_CHECK_INPUT', message, action === undefined ? {} : { action });
+}
+
+export function notInstalled(need: string): OrdinalError {
+  const action = 'install it, or pass rendered manifests with -f';
+  return inputError(`${need}, which is not on the PATH`, action);
+}

@@ -1,0 +1,74 @@
+// Finds the chart that a reference means, and pulls it if it is in a repository or a registry.
+import { existsSync, mkdtempSync, readdirSync, statSync } from 'node:fs';
+import { isAbsolute, join, resolve } from 'node:path';
+import { isJsonObject } from '../../api/meta/object.ts';
+import { parseYaml } from '../../api/meta/parse-yaml.ts';
+import { inputError, type Tools, type ToolsWithFolder } from './application-source.ts';
+import { withDependencies } from './chart-dependencies.ts';
+import { helmProblem, runHelm, runHelmWithRegistry } from './run-helm.ts';
+import { withoutLogin } from './secret-texts.ts';
+
+export interface ChartReference {
+  /** A folder, an archive, `REPOSITORY/NAME`, a name in `repo`, or a URL. */
+  readonly chart: string;
+  readonly version?: string | undefined;
+  readonly repo?: string | undefined;
+}
+
+export function isLocalChart({ chart, repo }: ChartReference): boolean {
+  if (chart.startsWith('.') || isAbsolute(chart)) return true;
+  return repo === undefined && existsSync(chart);
+}
+
+/** Returns a local folder or archive that has all its dependencies. */
+export async function locateChart(reference: ChartReference, tools: ToolsWithFolder) {
+  const { chart, version } = reference;
+  if (!isLocalChart(reference)) return await pull(reference, tools);
+  if (!existsSync(chart)) throw inputError(`the chart ${chart} does not exist`);
+  const isFolder = statSync(chart).isDirectory();
+  if (isFolder && !existsSync(join(chart, 'Chart.yaml'))) {
+    throw inputError(`${chart} is not a Helm chart: it has no Chart.yaml`, 'use -f for manifests');
+  }
+  // helm ignores --version for a local chart, so another version than the wanted one would pass.
+  const found = version === undefined ? undefined : (await identityOf(chart, tools)).version;
+  if (found?.replace(/^v/, '') !== version?.replace(/^v/, '')) {
+    const action = 'a version can only be chosen for a chart in a repository or a registry';
+    throw inputError(`the chart ${chart} has version ${found}, not ${version}`, action);
+  }
+  return isFolder ? await withDependencies(resolve(chart), tools) : resolve(chart);
+}
+
+/** The name and the version of a local chart. */
+export async function identityOf(chart: string, tools: Tools) {
+  const outcome = await runHelm(['show', 'chart', '--', resolve(chart)], tools);
+  const { value } = parseYaml(outcome.stdout);
+  const { name, version } = isJsonObject(value) ? value : {};
+  if (typeof name === 'string' && typeof version === 'string') return { name, version };
+  throw inputError(`helm cannot read the chart ${chart}: ${helmProblem(outcome)}`);
+}
+
+async function pull({ chart, version, repo }: ChartReference, tools: ToolsWithFolder) {
+  const destination = mkdtempSync(join(tools.folder, 'chart-'));
+  const isInRegistry = repo?.startsWith('oci://') === true && !chart.includes('://');
+  const name = isInRegistry ? `${repo.replace(/\/$/, '')}/${chart}` : chart;
+  const outcome = await runHelmWithRegistry(
+    [
+      'pull',
+      `--destination=${destination}`,
+      ...(version === undefined ? [] : [`--version=${version}`]),
+      ...(repo === undefined || name.includes('://') ? [] : [`--repo=${repo}`]),
+      '--',
+      name,
+    ],
+    tools,
+  );
+  const [archive] = readdirSync(destination);
+  if (outcome.exitCode === 0 && archive !== undefined) return join(destination, archive);
+  const action =
+    repo === undefined && !name.includes('://')
+      ? 'check the path, or give the URL of its repository with --repo'
+      : 'check the name, the version and the URL';
+  const what = version === undefined ? name : `${name} ${version}`;
+  const message = `helm cannot pull the chart ${what}: ${helmProblem(outcome)}`;
+  throw inputError(withoutLogin(message), action);
+}

@@ -1,0 +1,152 @@
+// Turns the flags that name an application into its current and its previous version. Bad input is
+// refused here, before anything else starts.
+import { existsSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import type { KubernetesObject } from '../../api/meta/object.ts';
+import { shellWord } from '../../base/pure/shell-words.ts';
+import { objectsOf } from '../../client/manifest-objects.ts';
+import { readManifests } from '../cluster/read-manifests.ts';
+import { runTool } from '../process/run-tool.ts';
+import {
+  inputError,
+  notInstalled,
+  type ApplicationSource,
+  type Tools,
+  type ToolsWithFolder,
+} from './application-source.ts';
+import { identityOf, isLocalChart, locateChart, type ChartReference } from './locate-chart.ts';
+import { settleValues } from './values-files.ts';
+
+export const OPTIONS_FILE = 'ordinal-check.yaml';
+
+export interface ApplicationFlags {
+  readonly filename?: readonly string[] | undefined;
+  readonly recursive?: boolean | undefined;
+  readonly kustomize?: string | undefined;
+  readonly chart?: string | undefined;
+  readonly version?: string | undefined;
+  readonly repo?: string | undefined;
+  readonly values?: readonly string[] | undefined;
+  readonly set?: readonly string[] | undefined;
+  readonly release?: string | undefined;
+  readonly namespace?: string | undefined;
+  readonly previous?: string | undefined;
+  readonly previousVersion?: string | undefined;
+  /** The options file, which is no manifest although it may be in their folder. */
+  readonly config?: string | undefined;
+}
+
+export interface Sources {
+  readonly current: ApplicationSource;
+  readonly previous?: ApplicationSource;
+}
+
+interface ResolveOptions extends ToolsWithFolder {
+  /** Accepts manifests from which no pod can come. */
+  readonly allowsNoPods?: boolean;
+}
+
+/** The commands take no arguments, but people expect the path to be one. */
+export function refuseArguments([path]: readonly string[]): void {
+  if (path === undefined) return;
+  const word = shellWord(path);
+  const flag = isChartFolder(path) ? '--chart' : '-f';
+  throw inputError(`unexpected argument ${word}; did you mean ${flag} ${word}?`);
+}
+
+export async function resolveSources(
+  flags: ApplicationFlags,
+  options: ResolveOptions,
+): Promise<Sources> {
+  refuseContradictions(flags);
+  const { filename, kustomize = '', chart, previous } = flags;
+  if (chart !== undefined) return await resolveCharts(chart, flags, options);
+  const current = await resolveManifests(filename ?? [kustomize], flags, options);
+  if (previous === undefined) return { current };
+  return { current, previous: await resolveManifests([previous], flags, options) };
+}
+
+function refuseContradictions(flags: ApplicationFlags): void {
+  const { filename, kustomize, chart, values, previous } = flags;
+  if ([filename, kustomize, chart].filter(Boolean).length !== 1) {
+    throw inputError('specify the application with exactly one of -f, -k and --chart');
+  }
+  if (!chart && (values ?? flags.set ?? flags.release) !== undefined) {
+    throw inputError('--values, --set and --release are options of --chart');
+  }
+  if (!chart && (flags.version ?? flags.repo ?? flags.previousVersion) !== undefined) {
+    throw inputError('--version, --repo and --previous-version are options of --chart');
+  }
+  if ([filename, values, previous].flat().filter((path) => path === '-').length > 1) {
+    throw inputError('standard input (-) can be read only once');
+  }
+}
+
+async function resolveCharts(chart: string, flags: ApplicationFlags, tools: ToolsWithFolder) {
+  const { version, repo, release = 'check', namespace = 'default', set = [] } = flags;
+  const values = (flags.values ?? []).map((path) => settleValues(path, tools.folder));
+  const sourceOf = async (reference: ChartReference): Promise<ApplicationSource> => {
+    const located = await locateChart(reference, tools);
+    return { kind: 'chart', chart: located, release, namespace, values, set };
+  };
+  const current = await sourceOf({ chart, version, repo });
+  const previous = await previousChart(chart, flags, tools);
+  return previous ? { current, previous: await sourceOf(previous) } : { current };
+}
+
+async function previousChart(chart: string, flags: ApplicationFlags, tools: Tools) {
+  const { previous, previousVersion: version, repo } = flags;
+  if (previous !== undefined) return { chart: previous, version, repo };
+  if (version === undefined) return undefined;
+  if (!isLocalChart({ chart, repo })) return { chart, version, repo };
+  // The author of a chart compares the working copy with a published version.
+  if (repo !== undefined) return { chart: (await identityOf(chart, tools)).name, version, repo };
+  throw inputError(
+    `--previous-version needs a repository, but ${chart} is a local chart`,
+    'add --repo, or name the previous chart with --previous',
+  );
+}
+
+async function resolveManifests(
+  paths: readonly string[],
+  flags: ApplicationFlags,
+  options: ResolveOptions,
+): Promise<ApplicationSource> {
+  const chartFolder = flags.kustomize ? undefined : paths.find(isChartFolder);
+  if (chartFolder) {
+    throw inputError(`${chartFolder} belongs to a Helm chart; use --chart instead of -f`);
+  }
+  const objects = flags.kustomize
+    ? await buildKustomization(paths[0] ?? '', options)
+    : readManifestsBesideOptions(paths, flags);
+  // Any other kind could lead to a set: a custom resource, or the Deployment of an operator.
+  const isPassive = ({ apiVersion, kind }: KubernetesObject) =>
+    apiVersion === 'v1' && kind !== 'Pod';
+  const place = paths.join(', ');
+  if (!options.allowsNoPods && objects.every(isPassive)) {
+    throw inputError(`there is no StatefulSet, OrdinalSet or custom resource in ${place}`);
+  }
+  if (objects.length === 0) throw inputError(`there is no manifest in ${place}`);
+  return { kind: 'manifests', objects, namespace: flags.namespace ?? 'default' };
+}
+
+export function readManifestsBesideOptions(
+  paths: readonly string[],
+  { recursive = false, config }: Pick<ApplicationFlags, 'recursive' | 'config'>,
+): KubernetesObject[] {
+  const optionFiles = [OPTIONS_FILE, basename(config ?? OPTIONS_FILE)];
+  return readManifests(paths, recursive, (name) => optionFiles.includes(name));
+}
+
+export async function buildKustomization(folder: string, tools: Tools) {
+  const outcome =
+    (await runTool(['kustomize', 'build', '--', folder], tools)) ??
+    (await runTool(['kubectl', 'kustomize', '--', folder], tools));
+  if (!outcome) throw notInstalled('-k needs kustomize or kubectl');
+  if (outcome.exitCode === 0) return objectsOf(outcome.stdout, folder);
+  throw inputError(`kustomize cannot build ${folder}: ${outcome.stderr}`);
+}
+
+function isChartFolder(path: string): boolean {
+  return existsSync(join(basename(path) === 'templates' ? dirname(path) : path, 'Chart.yaml'));
+}

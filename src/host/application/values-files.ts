@@ -1,0 +1,34 @@
+// Makes values files readable for each run of helm. A pipe can be read only once, and only by us.
+import { existsSync, mkdtempSync, statSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { inputError } from './application-source.ts';
+import { readUserFile, readYamlMapping, type UserFile } from './user-file.ts';
+
+/** Values with embedded dashboards or certificates reach a few MiB. */
+const VALUES_MIB_MAX = 16;
+
+export function valuesFile(path: string): UserFile {
+  const name = path === '-' ? 'the values on standard input' : `the values file ${path}`;
+  return { path, name, mibMax: VALUES_MIB_MAX, code: 'ORD_CHECK_INPUT' };
+}
+
+export const isUrl = (path: string) => path.includes('://');
+
+/** Checks the values, and returns an absolute path of a regular file with them. */
+export function settleValues(path: string, folder: string): string {
+  if (isUrl(path)) return path;
+  if (path !== '-' && !existsSync(path)) throw inputError(`the values file ${path} does not exist`);
+  // /dev/stdin and /dev/fd/N may be regular files, but mean something else to another process.
+  const isRegular = path !== '-' && !/^\/(dev|proc)\//.test(path) && statSync(path).isFile();
+  const text = readUserFile(valuesFile(path));
+  readYamlMapping(valuesFile(path), text);
+  const isPlainUtf8 = isRegular && statSync(path).size === Buffer.byteLength(text);
+  return isPlainUtf8 ? resolve(path) : saveValues(text, folder);
+}
+
+/** Values often have passwords, so only the user can read the file. */
+export function saveValues(text: string, folder: string): string {
+  const file = join(mkdtempSync(join(folder, 'values-')), 'values.yaml');
+  writeFileSync(file, text, { mode: 0o600 });
+  return file;
+}

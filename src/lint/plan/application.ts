@@ -1,0 +1,79 @@
+// One version of an application, decoded and indexed, so that the rules take linear time.
+import type { PersistentVolumeClaim } from '../../api/generated/types.ts';
+import { hookEventsOf } from '../../api/helm-hooks.ts';
+import { decodeObject } from '../../api/meta/decode.ts';
+import type { Json, KubernetesObject } from '../../api/meta/object.ts';
+import { StatusError } from '../../api/meta/status-error.ts';
+import { builtinTypes } from '../../api/meta/type-model.ts';
+import { identityOf, isBuiltIn } from './object-names.ts';
+import { workloadOf, type Workload } from './workload.ts';
+
+export interface Application {
+  /** By `identityOf`, with hooks. */
+  readonly objects: ReadonlyMap<string, KubernetesObject>;
+  /** By the `identityOf` of their objects. */
+  readonly workloads: ReadonlyMap<string, Workload>;
+  /** The workloads that mount a PVC, by its `NAMESPACE/NAME`. */
+  readonly users: ReadonlyMap<string, readonly Workload[]>;
+  /** Objects with a field of the wrong type, which the API server would reject, and why. */
+  readonly malformed: ReadonlyMap<KubernetesObject, string>;
+}
+
+export function applicationOf(rendered: readonly KubernetesObject[]): Application {
+  const objects = new Map<string, KubernetesObject>();
+  const workloads = new Map<string, Workload>();
+  const users = new Map<string, Workload[]>();
+  const malformed = new Map<KubernetesObject, string>();
+  for (const object of rendered) {
+    try {
+      objects.set(identityOf(object), decoded(object));
+    } catch (error) {
+      if (!(error instanceof StatusError)) throw error;
+      malformed.set(object, error.message);
+    }
+  }
+  for (const [identity, object] of objects) {
+    const workload = isHook(object) ? undefined : workloadOf(object);
+    if (!workload) continue;
+    workloads.set(identity, workload);
+    for (const name of workload.disks.flatMap(({ claims }) => claims)) {
+      append(users, `${workload.namespace}/${name}`, workload);
+    }
+  }
+  return { objects, workloads, users, malformed };
+}
+
+export function append<T>(lists: Map<string, T[]>, key: string, item: T): void {
+  const list = lists.get(key);
+  if (list) list.push(item);
+  else lists.set(key, [item]);
+}
+
+/** As the API server reads it: without nulls and unknown fields, and with checked types. */
+function decoded(object: KubernetesObject): KubernetesObject {
+  const isSet = object.kind === 'OrdinalSet';
+  // The schemas in CRDs are large, and the rules read none of them.
+  const isKnown = isBuiltIn(object) && object.kind !== 'CustomResourceDefinition';
+  const type = isSet ? 'StatefulSet' : object.kind;
+  if (!(isSet || isKnown) || !builtinTypes.type(type)) return object;
+  const { object: fields } = decodeObject(object as unknown as Json, { type });
+  return { ...(fields as unknown as KubernetesObject), apiVersion: object.apiVersion };
+}
+
+/** A hook is created anew when it is needed, and is not deleted when it leaves the chart. */
+export function isHook(object: KubernetesObject): boolean {
+  const ofArgo = object.metadata.annotations?.['argocd.argoproj.io/hook'];
+  return hookEventsOf(object).length > 0 || ofArgo !== undefined;
+}
+
+export function objectsOfKind<T extends KubernetesObject>(
+  { objects }: Application,
+  kind: string,
+): T[] {
+  return [...objects.values()].filter((one) => one.kind === kind && isBuiltIn(one)) as T[];
+}
+
+export function claimOf({ objects }: Application, namespace: string, name: string | undefined) {
+  const claim = objects.get(`PersistentVolumeClaim/${namespace}/${name}`);
+  return claim as PersistentVolumeClaim | undefined;
+}

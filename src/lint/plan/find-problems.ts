@@ -1,0 +1,49 @@
+// Applies all rules, and marks the findings that the user has accepted.
+import { nameOf, type KubernetesObject } from '../../api/meta/object.ts';
+import type { Change, Rule } from './change.ts';
+import { RULE_NAMES, type Acceptance, type Finding, type RuleName } from './finding.ts';
+import { identityOf } from './object-names.ts';
+import { pvcDeletedOnUninstall } from './rules/pvc-deleted-on-uninstall.ts';
+import { versionInImmutableField } from './rules/version-in-immutable-field.ts';
+
+const IMPLEMENTATIONS: Partial<Record<RuleName, Rule>> = {
+  'pvc-deleted-on-uninstall': pvcDeletedOnUninstall,
+  'version-in-immutable-field': versionInImmutableField,
+};
+
+/** Followed by the name of a rule. The value of the annotation is the reason. */
+const ACCEPT_ANNOTATION = 'lint.ordinal.dev/accept-';
+
+const SHORT_KINDS: Readonly<Record<string, string>> = {
+  PersistentVolumeClaim: 'pvc',
+  PodDisruptionBudget: 'pdb',
+  StatefulSet: 'sts',
+  OrdinalSet: 'oset',
+  Deployment: 'deploy',
+  Service: 'svc',
+};
+
+/** Errors come first. */
+export function findProblems(change: Change, accepted: readonly Acceptance[]): Finding[] {
+  const live = new Map(change.renders.live?.map((object) => [identityOf(object), object]));
+  const findings = RULE_NAMES.flatMap((rule) =>
+    (IMPLEMENTATIONS[rule]?.(change) ?? []).map((problem): Finding => {
+      const identity = identityOf(problem.object);
+      const reason = [
+        ...[problem.object, change.after.objects.get(identity), live.get(identity)].map(
+          (object) => object?.metadata.annotations?.[`${ACCEPT_ANNOTATION}${rule}`],
+        ),
+        accepted.find((one) => one.rule === rule && isAbout(one, problem.object))?.reason,
+      ].find((text) => typeof text === 'string' && text.trim() !== '');
+      return { rule, ...problem, ...(reason === undefined ? {} : { accepted: reason }) };
+    }),
+  );
+  const rank = ({ severity }: Finding) => (severity === 'error' ? 0 : 1);
+  return findings.toSorted((left, right) => rank(left) - rank(right));
+}
+
+function isAbout({ object: named }: Acceptance, object: KubernetesObject): boolean {
+  const kinds = [object.kind.toLowerCase(), SHORT_KINDS[object.kind]];
+  const [kind = '', name] = named?.split('/') ?? [];
+  return named === undefined || (name === nameOf(object) && kinds.includes(kind.toLowerCase()));
+}

@@ -1,0 +1,61 @@
+// What a rule reports about manifests, and the steps that get the user past it.
+import type { KubernetesObject } from '../../api/meta/object.ts';
+
+/** What each rule finds, in the order in which findings are reported. */
+export const RULES = {
+  'pvc-deleted': 'The upgrade deletes a PVC.',
+  'data-left-behind': 'After the upgrade, pods start without their old data.',
+  'major-version': 'The new version of a database cannot simply open the old files.',
+  'secret-regenerated': 'A password or key that stored data depends on changes.',
+  'upgrade-rejected': 'The upgrade changes an immutable field.',
+  'secret-needs-lookup': 'A generated password or key is kept only by the lookup function.',
+  'rolling-update-on-rwo': 'A Deployment rolls over a ReadWriteOnce PVC.',
+  'data-outside-pvc': 'A database keeps its files outside a PVC.',
+  'pvc-deleted-on-uninstall': 'Uninstalling the application deletes a PVC.',
+  'version-in-immutable-field': 'An immutable field has a label with a version.',
+  'eviction-blocked': 'A PodDisruptionBudget allows no eviction.',
+} as const;
+
+export type RuleName = keyof typeof RULES;
+export const RULE_NAMES = Object.keys(RULES) as RuleName[];
+
+/** Stays a list of words until it is known for which shell and cluster it is printed. */
+export interface Command {
+  readonly program: 'kubectl' | 'ordinal';
+  readonly args: readonly string[];
+  /** The file that receives its output. */
+  readonly outputFile?: string;
+}
+
+export interface Step {
+  /** One or more whole sentences. */
+  readonly how: string;
+  readonly commands?: readonly Command[];
+}
+
+/** What a rule returns. It never contains the value of a Secret. */
+export interface Problem {
+  /** An error is what this upgrade breaks. A warning is a standing danger, or is not certain. */
+  readonly severity: 'error' | 'warning';
+  readonly object: KubernetesObject;
+  readonly message: string;
+  /** To be taken before the upgrade. */
+  readonly steps: readonly Step[];
+  /** The commands of the steps are all that the upgrade needs, besides this values file. */
+  readonly solved?: { readonly valuesFile?: string };
+  /** The scenarios of `ordinal check` that show what really happens. */
+  readonly scenarios?: readonly string[];
+}
+
+export interface Finding extends Problem {
+  readonly rule: RuleName;
+  /** Why the user accepts it. */
+  readonly accepted?: string;
+}
+
+export interface Acceptance {
+  readonly rule: RuleName;
+  /** `KIND/NAME`. Absent: any object. */
+  readonly object?: string;
+  readonly reason: string;
+}

@@ -1,0 +1,27 @@
+// How objects are told apart and named in findings.
+import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
+
+/** `statefulset/db`, as kubectl takes it. */
+export const labelOf = (object: KubernetesObject) =>
+  `${object.kind.toLowerCase()}/${nameOf(object)}`;
+
+/** The same in all versions of a kind. Built-in kinds have changed their group, so it is left out. */
+export function identityOf(object: KubernetesObject): string {
+  const group = isBuiltIn(object) ? '' : `.${object.apiVersion.split('/')[0]}`;
+  return `${object.kind}${group}/${namespaceOf(object)}/${nameOf(object)}`;
+}
+
+export const isBuiltIn = ({ apiVersion }: KubernetesObject) =>
+  /^([^./]*|(?!gateway\.|snapshot\.)[a-z.]+\.k8s\.io)(\/|$)/.test(apiVersion);
+
+const LISTED_MAX = 3;
+
+/** `a`, `a and b`, `a, b, c and 2 more`. */
+export function listText(items: readonly string[]): string {
+  const rest = items.length - LISTED_MAX;
+  const shown = rest > 0 ? [...items.slice(0, LISTED_MAX), `${rest} more`] : items;
+  return [shown.slice(0, -1).join(', '), shown.at(-1)].filter(Boolean).join(' and ');
+}
+
+export const claimsText = (names: readonly string[]) =>
+  `${names.length === 1 ? 'PVC' : 'PVCs'} ${listText(names)}`;

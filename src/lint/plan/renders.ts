@@ -1,0 +1,27 @@
+// What the rules are given: the objects of two versions of an application.
+import type { KindRules } from '../../api/kind-rules.ts';
+import type { KubernetesObject } from '../../api/meta/object.ts';
+
+type Objects = readonly KubernetesObject[];
+
+/** All objects have their namespaces. */
+export interface Renders {
+  readonly current: Objects;
+  /** Without it, only standing dangers are found. */
+  readonly previous?: Objects | undefined;
+  /** The name of the Helm release. Absent for plain manifests. */
+  readonly release?: string | undefined;
+  /** A second render of `current`, which shows the values that are generated. */
+  readonly repeated?: Objects | undefined;
+  /** `current` as an upgrade renders it, when `lookup` finds `previous`, or else `current`. */
+  readonly upgraded?: Objects | undefined;
+  /** Why the chart refused to render `upgraded`. */
+  readonly refusal?: string | undefined;
+  /** The objects of `previous` as a cluster has them. */
+  readonly live?: Objects | undefined;
+  /** The path of the chart's value that sets a key of a Secret, by `NAMESPACE/SECRET/KEY`. */
+  readonly valuePaths?: ReadonlyMap<string, string> | undefined;
+}
+
+/** The API server's rules for the kind of an object, if they are known. */
+export type RulesOf = (object: KubernetesObject) => KindRules | undefined;

@@ -1,0 +1,26 @@
+// Finds the PVCs that `helm uninstall` deletes.
+import { isHook, objectsOfKind } from '../application.ts';
+import { isKept, type Rule } from '../change.ts';
+import type { Problem } from '../finding.ts';
+
+export const pvcDeletedOnUninstall: Rule = (change) => {
+  if (change.renders.release === undefined) return [];
+  const claims = objectsOfKind(change.after, 'PersistentVolumeClaim')
+    .filter((claim) => !isKept(claim, change) && !isHook(claim))
+    .map((object): Problem => ({
+      severity: 'warning',
+      object,
+      message: '`helm uninstall` deletes this PVC, and with most storage classes also its data.',
+      steps: [{ how: 'Give it the annotation helm.sh/resource-policy: keep through the chart.' }],
+    }));
+  const sets = [...change.after.workloads.values()]
+    .filter(({ deletesClaims, disks }) => deletesClaims && disks.some(({ template }) => template))
+    .filter(({ object }) => !isKept(object, change))
+    .map(({ object }): Problem => ({
+      severity: 'warning',
+      object,
+      message: '`helm uninstall` deletes this set, and its retention policy then deletes its PVCs.',
+      steps: [{ how: 'Set persistentVolumeClaimRetentionPolicy.whenDeleted to Retain.' }],
+    }));
+  return [...claims, ...sets];
+};

@@ -1,0 +1,43 @@
+// Findings for a comment on a pull request, or for the summary of a job.
+import { summaryOf, UPGRADE_TEXT, type LintReport, type WrittenFinding } from './report.ts';
+
+export function lintMarkdown(report: LintReport): string {
+  const { findings, accepted, upgrade } = report;
+  const paragraphs = [
+    '## ordinal lint',
+    summaryOf(report),
+    ...findings.flatMap(findingParagraphs),
+    ...(upgrade === undefined ? [] : ['### Upgrade', UPGRADE_TEXT, codeBlock([upgrade])]),
+    ...(accepted.length === 0 ? [] : ['### Accepted']),
+    ...accepted.map(({ rule, object, reason }) => `- ${escaped(`${object} (${rule}): ${reason}`)}`),
+  ];
+  return `${paragraphs.join('\n\n')}\n`;
+}
+
+function findingParagraphs({ severity, object, rule, message, steps }: WrittenFinding): string[] {
+  return [
+    `### ${severity === 'error' ? 'Error' : 'Warning'}: ${escaped(object)} (${rule})`,
+    escaped(message),
+    ...steps.flatMap(({ how, commands }) => [
+      escaped(how),
+      ...(commands.length === 0 ? [] : [codeBlock(commands)]),
+    ]),
+  ];
+}
+
+/** Names come from the chart, and must not become markup, links or mentions. */
+function escaped(text: string): string {
+  return text
+    .replaceAll(/\s+/g, ' ')
+    .split(/(`helm [a-z ]+`)/)
+    .map((part, index) => (index % 2 === 1 ? part : part.replaceAll(/[\\`*_[\]<>&|~#]/g, '\\$&')))
+    .join('')
+    .replaceAll('@', '@&#8203;');
+}
+
+function codeBlock(lines: readonly string[]): string {
+  const text = lines.join('\n');
+  const longest = (text.match(/`+/g) ?? []).reduce((most, run) => Math.max(most, run.length), 2);
+  const fence = '`'.repeat(longest + 1);
+  return `${fence}sh\n${text}\n${fence}`;
+}
