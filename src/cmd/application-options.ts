@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { nonEmpty, repeatable } from './options.ts';
 
-/** Their values are `ApplicationFlags`. Options that are added next join their group in the help. */
+/** Their values are `ApplicationFlags`. Options that are added next join their group. */
 export function addApplicationOptions(command: Command): Command {
   command
     .optionsGroup('The application:')
@@ -28,7 +28,7 @@ export function addApplicationOptions(command: Command): Command {
     );
 }
 
-export function addChartOptions(command: Command): Command {
+function addChartOptions(command: Command): Command {
   return command
     .option(
       '--chart <chart>',

@@ -10,8 +10,8 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   lint: [
     'ordinal lint --chart ./chart --values prod.yaml',
-    'ordinal lint --chart shop/db --version 2.0.0 --previous-version 1.4.2 --release db',
-    'ordinal lint -f new/ --previous old/ --output markdown',
+    'ordinal lint --chart shop/db --version 2.0.0 --release db',
+    'ordinal lint -f manifests/ --output markdown',
   ],
   up: [
     'ordinal up --detach',

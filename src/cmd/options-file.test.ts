@@ -31,7 +31,7 @@ test.each([
 });
 
 test('accepted findings are read, also from UTF-16', () => {
-  const entry = { rule: 'pvc-deleted', object: 'pvc/cache', reason: 'It is a cache.' };
+  const entry = { rule: 'pvc-deleted-on-uninstall', object: 'pvc/cache', reason: 'It is a cache.' };
   const text = `\ufeffaccept:\r\n  - ${JSON.stringify(entry)}\r\n`;
   expect(read(Buffer.from(text, 'utf16le')).accepted).toEqual([entry]);
 });
@@ -39,11 +39,11 @@ test('accepted findings are read, also from UTF-16', () => {
 test.each([
   ['node: 4', 'unknown option "node"'],
   ['version: 1.10', 'version must be text; put it in quotes'],
-  ['accept: [pvc-deleted]', 'is not a mapping'],
-  ['accept: [{ rule: pvc-deleted }]', 'needs a reason'],
+  ['accept: [pvc-deleted-on-uninstall]', 'is not a mapping'],
+  ['accept: [{ rule: pvc-deleted-on-uninstall }]', 'needs a reason'],
   ['accept: [{ rule: pvc, reason: r }]', 'needs one of the rules'],
-  ['accept: [{ rule: pvc-deleted, reason: r, objects: a/b }]', 'unknown key "objects"'],
-  ['accept: [{ rule: pvc-deleted, reason: r, object: b }]', 'not of the form KIND/NAME'],
+  ['accept: [{ rule: pvc-deleted-on-uninstall, reason: r, objects: a/b }]', 'unknown key "objects"'],
+  ['accept: [{ rule: pvc-deleted-on-uninstall, reason: r, object: b }]', 'not of the form KIND/NAME'],
 ])('%j is refused', (yaml, message) => {
   expect(() => read(yaml)).toThrow(message);
 });

@@ -24,7 +24,7 @@ export async function renderSource(
 }
 
 /** `flags` are further options of `helm template`. */
-export async function renderChart(source: ChartSource, flags: readonly string[], tools: Tools) {
+async function renderChart(source: ChartSource, flags: readonly string[], tools: Tools) {
   const args = ['template', '--include-crds', '--skip-tests', ...flags, ...chartArguments(source)];
   const outcome = await runHelm(args, tools);
   const name = basename(source.chart);
@@ -36,7 +36,7 @@ export async function renderChart(source: ChartSource, flags: readonly string[],
 }
 
 /** Reads what helm has rendered. */
-export function objectsOfRelease(manifest: string, name: string): KubernetesObject[] {
+function objectsOfRelease(manifest: string, name: string): KubernetesObject[] {
   const isTest = (object: KubernetesObject) =>
     hookEventsOf(object).length > 0 && hookEventsOf(object).every((on) => on.startsWith('test'));
   // A hook may leave its name to the API server.
@@ -44,7 +44,7 @@ export function objectsOfRelease(manifest: string, name: string): KubernetesObje
   return objects.filter((object) => !isTest(object));
 }
 
-export function withNamespaces(objects: readonly KubernetesObject[], namespace: string) {
+function withNamespaces(objects: readonly KubernetesObject[], namespace: string) {
   const clusterKinds = new Set([
     ...[...builtinResources, ...otherResources]
       .filter(({ namespaced }) => !namespaced)

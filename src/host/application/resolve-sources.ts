@@ -130,7 +130,7 @@ async function resolveManifests(
   return { kind: 'manifests', objects, namespace: flags.namespace ?? 'default' };
 }
 
-export function readManifestsBesideOptions(
+function readManifestsBesideOptions(
   paths: readonly string[],
   { recursive = false, config }: Pick<ApplicationFlags, 'recursive' | 'config'>,
 ): KubernetesObject[] {

@@ -1,5 +1,4 @@
 // One version of an application, decoded and indexed, so that the rules take linear time.
-import type { PersistentVolumeClaim } from '../../api/generated/types.ts';
 import { hookEventsOf } from '../../api/helm-hooks.ts';
 import { decodeObject } from '../../api/meta/decode.ts';
 import type { Json, KubernetesObject } from '../../api/meta/object.ts';
@@ -43,7 +42,7 @@ export function applicationOf(rendered: readonly KubernetesObject[]): Applicatio
   return { objects, workloads, users, malformed };
 }
 
-export function append<T>(lists: Map<string, T[]>, key: string, item: T): void {
+function append<T>(lists: Map<string, T[]>, key: string, item: T): void {
   const list = lists.get(key);
   if (list) list.push(item);
   else lists.set(key, [item]);
@@ -71,9 +70,4 @@ export function objectsOfKind<T extends KubernetesObject>(
   kind: string,
 ): T[] {
   return [...objects.values()].filter((one) => one.kind === kind && isBuiltIn(one)) as T[];
-}
-
-export function claimOf({ objects }: Application, namespace: string, name: string | undefined) {
-  const claim = objects.get(`PersistentVolumeClaim/${namespace}/${name}`);
-  return claim as PersistentVolumeClaim | undefined;
 }

@@ -29,7 +29,7 @@ const KEPT_BY_ALL = {
 };
 
 /** The annotations that keep an object when it leaves the application. */
-export function keepingAnnotations({ renders }: Change): [key: string, value: string][] {
+function keepingAnnotations({ renders }: Change): [key: string, value: string][] {
   return Object.entries(renders.release === undefined ? KEPT_BY_ALL : KEPT_BY_HELM);
 }
 

@@ -3,17 +3,8 @@ import type { KubernetesObject } from '../../api/meta/object.ts';
 
 /** What each rule finds, in the order in which findings are reported. */
 export const RULES = {
-  'pvc-deleted': 'The upgrade deletes a PVC.',
-  'data-left-behind': 'After the upgrade, pods start without their old data.',
-  'major-version': 'The new version of a database cannot simply open the old files.',
-  'secret-regenerated': 'A password or key that stored data depends on changes.',
-  'upgrade-rejected': 'The upgrade changes an immutable field.',
-  'secret-needs-lookup': 'A generated password or key is kept only by the lookup function.',
-  'rolling-update-on-rwo': 'A Deployment rolls over a ReadWriteOnce PVC.',
-  'data-outside-pvc': 'A database keeps its files outside a PVC.',
   'pvc-deleted-on-uninstall': 'Uninstalling the application deletes a PVC.',
   'version-in-immutable-field': 'An immutable field has a label with a version.',
-  'eviction-blocked': 'A PodDisruptionBudget allows no eviction.',
 } as const;
 
 export type RuleName = keyof typeof RULES;

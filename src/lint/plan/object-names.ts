@@ -5,7 +5,7 @@ import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/objec
 export const labelOf = (object: KubernetesObject) =>
   `${object.kind.toLowerCase()}/${nameOf(object)}`;
 
-/** The same in all versions of a kind. Built-in kinds have changed their group, so it is left out. */
+/** The same in all versions of a kind. Built-in kinds have moved between groups. */
 export function identityOf(object: KubernetesObject): string {
   const group = isBuiltIn(object) ? '' : `.${object.apiVersion.split('/')[0]}`;
   return `${object.kind}${group}/${namespaceOf(object)}/${nameOf(object)}`;
@@ -22,6 +22,3 @@ export function listText(items: readonly string[]): string {
   const shown = rest > 0 ? [...items.slice(0, LISTED_MAX), `${rest} more`] : items;
   return [shown.slice(0, -1).join(', '), shown.at(-1)].filter(Boolean).join(' and ');
 }
-
-export const claimsText = (names: readonly string[]) =>
-  `${names.length === 1 ? 'PVC' : 'PVCs'} ${listText(names)}`;

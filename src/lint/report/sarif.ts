@@ -3,7 +3,7 @@ import { VERSION } from '../../base/version.ts';
 import { RULE_NAMES, RULES } from '../plan/finding.ts';
 import type { LintReport, WrittenFinding } from './report.ts';
 
-/** Rendered objects have no lines, so all results point at `file`, which defines the application. */
+/** Rendered objects have no lines, so all results point at the application's `file`. */
 export function lintSarif({ findings, accepted }: LintReport, file: string): string {
   const uri = file.split(/[\\/]/).map(encodeURIComponent).join('/');
   const resultOf = ({ rule, severity, object, namespace = '', message, fix }: WrittenFinding) => ({

@@ -2,7 +2,7 @@
 import { terminalLine } from '../../base/terminal-text.ts';
 import { summaryOf, UPGRADE_TEXT, type LintReport, type WrittenFinding } from './report.ts';
 
-export function findingLines(finding: WrittenFinding): string[] {
+function findingLines(finding: WrittenFinding): string[] {
   const { severity, object, rule, message, steps } = finding;
   return [
     `${severity}: ${object} [${rule}]`,
