@@ -42,8 +42,14 @@ test.each([
   ['accept: [pvc-deleted-on-uninstall]', 'is not a mapping'],
   ['accept: [{ rule: pvc-deleted-on-uninstall }]', 'needs a reason'],
   ['accept: [{ rule: pvc, reason: r }]', 'needs one of the rules'],
-  ['accept: [{ rule: pvc-deleted-on-uninstall, reason: r, objects: a/b }]', 'unknown key "objects"'],
-  ['accept: [{ rule: pvc-deleted-on-uninstall, reason: r, object: b }]', 'not of the form KIND/NAME'],
+  [
+    'accept: [{ rule: pvc-deleted-on-uninstall, reason: r, objects: a/b }]',
+    'unknown key "objects"',
+  ],
+  [
+    'accept: [{ rule: pvc-deleted-on-uninstall, reason: r, object: b }]',
+    'not of the form KIND/NAME',
+  ],
 ])('%j is refused', (yaml, message) => {
   expect(() => read(yaml)).toThrow(message);
 });
