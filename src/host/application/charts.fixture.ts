@@ -25,12 +25,12 @@ export function chartWorkshop(context: TestContext) {
     tools,
     write,
     /** `fields` are those of Chart.yaml. */
-    chart(path: string, template: string, fields: object = {}): string {
+    chart: (path: string, template: string, fields: object = {}): string => {
       const definition = { apiVersion: 'v2', name: 'db', version: '1.0.0', ...fields };
       write(`${path}/templates/all.yaml`, template);
       return dirname(write(`${path}/Chart.yaml`, JSON.stringify(definition)));
     },
-    async helm(...args: string[]): Promise<void> {
+    helm: async (...args: string[]): Promise<void> => {
       const { exitCode, stderr } = await runHelm(args, tools);
       if (exitCode !== 0) throw new Error(stderr);
     },

@@ -83,7 +83,9 @@ function upgradeCommand(flags: WritingFlags, valuesFiles: readonly string[]): st
     return ['kubectl', 'apply', ...words].map(word).join(' ');
   }
   const words = [
-    ...[release, withoutLogin(chart), ...place],
+    release,
+    withoutLogin(chart),
+    ...place,
     ...(hasUnprintedValues(flags) ? ['--reset-then-reuse-values'] : []),
     ...chartWords(flags),
     ...optionWords({ '--values': valuesFiles }),
