@@ -66,6 +66,10 @@ export function repairs({ kind, strategy }: Configuration, slot: number): boolea
   return kind === 'OrdinalSet' && strategy.type === 'RollingUpdate' && isReached;
 }
 
+/** OS-332: the feature gate concerns StatefulSets only. */
+export const hasBudget = ({ kind, options }: Configuration) =>
+  options.maxUnavailable || kind === 'OrdinalSet';
+
 /** SS-422: without a block, the stored status decides what a new pod is built from. */
 export function countsCurrent({ strategy }: Configuration): boolean {
   return strategy.type === 'RollingUpdate' && strategy.rollingUpdate === undefined;

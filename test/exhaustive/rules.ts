@@ -1,6 +1,13 @@
 // The rules that every decision and every state must keep, said a second time and independently of
 // the planner: a decision is judged by what it could see.
-import { inRange, isExtra, repairs, type Configuration, type Wish } from './configuration.ts';
+import {
+  hasBudget,
+  inRange,
+  isExtra,
+  repairs,
+  type Configuration,
+  type Wish,
+} from './configuration.ts';
 import type { Decision, Effect, View } from './decision.ts';
 import { CLAIM, KIND, kindOf, revisionOfPod, type World } from './world.ts';
 
@@ -176,14 +183,14 @@ function brokenBySum(all: Case): string | undefined {
   );
   const facts = { ...all, deletions };
   const { configuration, creations } = facts;
-  const { policy, strategy, options } = configuration;
+  const { policy, strategy } = configuration;
   const count = (why: string) => deletions.filter((deletion) => deletion.why === why).length;
   if (policy === 'OrderedReady') {
     if (creations.length > 1) return 'SS-308: two pods are created in one sync';
     if (count('condemned') > 1) return 'SS-330: two condemned pods are deleted in one sync';
   }
   if (strategy.type !== 'RollingUpdate') return undefined;
-  if (!options.maxUnavailable) {
+  if (!hasBudget(configuration)) {
     return count('update') > 1 ? 'SS-431: two pods are deleted for the update' : undefined;
   }
   return brokenBudget(facts);
@@ -203,8 +210,9 @@ function brokenBudget(facts: Case): string | undefined {
   return `SS-453: ${charged.length} deletions with a budget of ${budget}`;
 }
 
-function maxUnavailableOf({ strategy, options }: Configuration): number {
-  return options.maxUnavailable ? Number(strategy.rollingUpdate?.maxUnavailable ?? 1) : 1;
+function maxUnavailableOf(configuration: Configuration): number {
+  const { rollingUpdate } = configuration.strategy;
+  return hasBudget(configuration) ? Number(rollingUpdate?.maxUnavailable ?? 1) : 1;
 }
 
 /** The rule that the API itself shows to be broken, however old the caches were; or undefined. */
@@ -252,7 +260,7 @@ function brokenAvailability(configuration: Configuration, world: World): string 
   const updated = wishes.some(({ revision }) => revision !== wishes[0]?.revision);
   // A scale-down does not wait for a lower pod that an update took away (SS-330).
   if (scaled && updated) return undefined;
-  if (policy === 'Parallel' && (scaled || !configuration.options.maxUnavailable)) return undefined;
+  if (policy === 'Parallel' && (scaled || !hasBudget(configuration))) return undefined;
   if (strategy.rollingUpdate?.maxSurge !== undefined) {
     const ready = world.pods.filter(isReady).length;
     return ready < (wishes[0]?.replicas ?? 0) ? `OS-320: only ${ready} are ready` : undefined;

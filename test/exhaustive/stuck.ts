@@ -1,6 +1,6 @@
 // Where the StatefulSet waits for its user for ever, by its own rules. A search must find exactly
 // these dead ends.
-import { inRange, repairs, type Configuration, type Wish } from './configuration.ts';
+import { hasBudget, inRange, repairs, type Configuration, type Wish } from './configuration.ts';
 import { KIND, kindOf, revisionOfPod, type World } from './world.ts';
 
 /**
@@ -79,7 +79,7 @@ function parallelWait(
   const targets = slots.slice(strategy.rollingUpdate?.partition ?? 0);
   const old = targets.filter((pod) => revisionOfPod(pod) !== wish.revision);
   if (old.length === 0) return 'SS-491';
-  if (!options.maxUnavailable) {
+  if (!hasBudget(configuration)) {
     // The scan goes down from the highest slot: an unavailable new pod stops it.
     const stop = targets.findLast(
       (pod) => revisionOfPod(pod) !== wish.revision || kindOf(pod) !== KIND.ready,

@@ -64,7 +64,11 @@ const ordinalSet = (spec: object): StatefulSet => {
   return { ...parallel, ...kind, spec: { ...parallel.spec!, ...spec } };
 };
 const canary = ordinalSet({ updateStrategy: partitioned.spec?.updateStrategy });
-const quorum = ordinalSet({ minAvailable: 'Majority' });
+/** Its update budget has room, so that only the quorum is in the way. */
+const quorum = ordinalSet({
+  minAvailable: 'Majority',
+  updateStrategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 2 } },
+});
 const unready = { state: 'unready' } as const;
 const resizing = ordinalSet({
   replicas: 1,

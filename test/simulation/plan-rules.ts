@@ -263,7 +263,8 @@ function updateWithinBudget(seen: Seen): string | undefined {
   if (monotonic && unavailable.length > 0)
     return `an update with ${unavailable.length} unavailable`;
   const { maxUnavailable: gate, emulatedVersion } = snapshot.options;
-  if (!gate) {
+  // OS-332: the feature gate concerns StatefulSets only.
+  if (!gate && snapshot.set.kind !== 'OrdinalSet') {
     // Parallel may replace an old pod that is unavailable anyway (SS-434), one a sync.
     return gone.length > 1 ? `${gone.length} updates in one sync` : undefined;
   }

@@ -17,7 +17,7 @@ import { holdNameOf } from './plan/budgets.ts';
 import { ownersAfterMove } from './plan/held-owners.ts';
 import type { SideView, View } from './plan/view.ts';
 import { gatePatch } from './plan/placeholders.ts';
-import { patchTo } from './plan/shape.ts';
+import { patchTo, shapeOf } from './plan/shape.ts';
 import { changeSet, deletePod, type Site } from './site.ts';
 
 /** May return before it is done; the caller then reads both sets again. */
@@ -25,9 +25,12 @@ export async function end(sites: Readonly<Record<Side, Site>>, view: View): Prom
   const { home, away, record } = view;
   const left = record.atHome > 0 ? 'away' : 'home';
   const { set: empty } = view[left];
-  // The gate takes over from the placeholders.
+  // The gate takes over from the placeholders. The set starts behind its last member again, so
+  // that the old manifest cannot tie the PVCs that stay here to new pods.
   if (!hasMovedGate(empty.spec?.template.spec)) {
-    return void (await changeSet(sites[left], empty, { spec: gatePatch(empty, true) }));
+    const shape = patchTo(empty, shapeOf(empty.kind, record.own, []));
+    const spec = { ...shape, ...gatePatch(empty, true) };
+    return void (await changeSet(sites[left], empty, { spec }));
   }
   await release(sites.away, away, record);
   if (left === 'away') {

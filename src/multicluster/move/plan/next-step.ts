@@ -98,9 +98,9 @@ function noteSecondPods(view: View): Step | undefined {
   return { type: 'note', record: { ...record, losses: [...known, warning] }, warning };
 }
 
-/** No member whose data has left can be created at home. */
+/** No member can be created at home. One that is still stopping has no placeholder yet. */
 const holdsAllNames = ({ home, record }: View) =>
-  membersAt(record, 'away').every((ordinal) => placeholderOf(home, ordinal));
+  membersOf(record).every((ordinal) => placeholderOf(home, ordinal));
 
 /** A set that has too many members comes first; none gets one that the other may still run. */
 function followRecord(view: View): Step | undefined {
