@@ -6,6 +6,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { buildCheckAgents } from './build-check-agents.mjs';
 import { buildPage } from './build-page.mjs';
 import { buildPrograms } from './build-programs.mjs';
 
@@ -152,6 +153,7 @@ for (const name of ['ordinal', 'inner-server', 'image-program', 'envtest-api-ser
 }
 
 await buildPage(root, join(root, staging, 'ui'));
+await buildCheckAgents(root, join(root, staging, 'check-agents'));
 
 // What the demo's pods run: one file each, delivered to them in a ConfigMap.
 await build({

@@ -52,7 +52,17 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   host: [...SERVER_PARTS, 'archive', 'embedded', 'dashboard', 'explain', 'lesson', 'lint'],
   envtest: ['base', 'api', 'apiserver', 'embedded', 'host', 'pki', 'storage'],
   checkpoint: ['base', 'api', 'apiserver', 'archive', 'storage', 'node', 'host'],
-  check: [...CLIENT_LAYER, 'workload', 'backup', 'checkpoint', 'explain', 'faults', 'host', 'lint'],
+  check: [
+    ...CLIENT_LAYER,
+    'workload',
+    'backup',
+    'checkpoint',
+    'explain',
+    'faults',
+    'host',
+    'lint',
+    'volume-copy',
+  ],
   'set-controller': [...CLIENT_LAYER, 'workload', 'controllers', 'operator', 'host'],
   integrations: [...CLIENT_LAYER, 'apiserver', 'operator', 'set-controller'],
 };
@@ -104,6 +114,7 @@ export const builtInRules: readonly BuiltInRule[] = [
     modules: ['node:net', 'node:dgram'],
     folders: [
       'apiserver',
+      'check/agent',
       'client',
       'net',
       'node',

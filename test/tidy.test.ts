@@ -38,6 +38,7 @@ const entryPoints = [
   'scripts/store-sim.mjs',
   'src/api/all-facts.ts',
   'src/api/index.ts',
+  'src/check/agent/check-agent.ts',
   'src/host/network/host-dialer.ts',
   'src/host/network/network-process.ts',
   'src/cmd/programs.ts',

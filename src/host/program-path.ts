@@ -22,6 +22,12 @@ export function programPath(name: ProgramName): string {
   return fileURLToPath(new URL(file, import.meta.url));
 }
 
+/** The compressed agent of `ordinal check` for one protocol. It exists only in a build. */
+export function readCheckAgent(workload: string): Buffer {
+  const folder = import.meta.url.endsWith('.ts') ? '../../dist/check-agents' : 'check-agents';
+  return readFileSync(new URL(`${folder}/${workload}.cjs.gz`, import.meta.url));
+}
+
 /** Differs between builds: a bundled program names what it loads by the hashes of that. */
 export function programMark(name: ProgramName): string {
   return crypto()

@@ -1,0 +1,65 @@
+// The interface behind which each protocol is implemented.
+import type { Access, Address, Obstacle, ServerRole } from '../plan/workloads/agent-messages.ts';
+
+export interface Target extends Address, Access {
+  /** How many members the database has, for protocols in which the client chooses the replicas. */
+  readonly memberCount: number;
+  /** The name of the member, unless the address is a Service's. */
+  readonly member?: string | undefined;
+  /** Closes everything that the session has opened, also while it is still connecting. */
+  readonly signal: AbortSignal;
+}
+
+/** A connection to one server. It never reconnects or retries, so that every failure is seen. */
+export interface Session {
+  role(): Promise<ServerRole>;
+  /** Creates the table, topic or bucket if it is missing. */
+  prepare?(): Promise<void>;
+  /** Resolves only when the server has acknowledged the write. An ID may be written twice. */
+  write(id: number): Promise<void>;
+  /** Reports each stored ID. A missing table, topic or bucket has none. */
+  read(add: (id: number) => void): Promise<void>;
+}
+
+/** `refused`: the server has answered that it did not store the write. */
+export type FailureKind = Obstacle | 'refused';
+
+export interface Driver {
+  readonly writesPerSecond: number;
+  /** How many writes a session may have in flight. */
+  readonly concurrency: number;
+  connect(target: Target): Promise<Session>;
+  /** Classifies an error of the protocol's library. */
+  kindOf?(error: Error & { readonly code?: unknown }): FailureKind | undefined;
+  /** Asks a Redis Sentinel for the leader. */
+  askSentinel?(target: Target): Promise<Address>;
+}
+
+/** An error that a driver has classified itself. */
+export class Failure extends Error {
+  readonly kind: FailureKind | undefined;
+
+  constructor(kind: FailureKind | undefined, message: string) {
+    super(message);
+    this.kind = kind;
+  }
+}
+
+/** It leaves a margin above 100 a second, and the members' CPU to the members. */
+export const USUAL_RATE = 125;
+
+/** The name of the table, key, topic or bucket. Where `-` needs quotes, it has `_` instead. */
+export const DATA_NAME = 'ordinal-check';
+
+export function onClose({ signal }: Target, close: () => unknown): void {
+  const run = () => void (async () => await close())().catch(() => {});
+  if (signal.aborted) run();
+  else signal.addEventListener('abort', run, { once: true });
+}
+
+/** Members are asked by IP address, which their certificates do not name. */
+export const tlsOptionsOf = ({ tls }: Target) =>
+  tls ? { ...tls, rejectUnauthorized: false } : undefined;
+
+export const authorityOf = ({ host, port }: Address): string =>
+  `${host.includes(':') ? `[${host}]` : host}:${port}`;

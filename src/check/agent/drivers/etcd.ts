@@ -1,0 +1,76 @@
+// etcd: one key for each ID. It speaks gRPC, because the JSON gateway is often switched off.
+import { once } from 'node:events';
+import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from 'node:http2';
+import { buffer } from 'node:stream/consumers';
+import { authorityOf, DATA_NAME, Failure, onClose, tlsOptionsOf } from '../driver.ts';
+import { USUAL_RATE, type Driver } from '../driver.ts';
+import { encodeFields, valuesOf, type Fields } from '../protobuf-fields.ts';
+
+const PAGE_KEYS = 20_000;
+/** A gRPC message begins with a flag for compression and with its length. */
+const HEAD_BYTES = 5;
+const DENIED = /authentication|permission denied|user name is empty|auth token/;
+
+async function call(session: ClientHttp2Session, headers: IncomingHttpHeaders, fields: Fields) {
+  const message = Buffer.concat([Buffer.alloc(HEAD_BYTES), encodeFields(fields)]);
+  message.writeUInt32BE(message.length - HEAD_BYTES, 1);
+  const grpc = { ':method': 'POST', 'content-type': 'application/grpc', te: 'trailers' };
+  const stream = session.request({ ...grpc, ...headers });
+  const received: IncomingHttpHeaders = {};
+  for (const event of ['response', 'trailers'])
+    stream.on(event, (more) => Object.assign(received, more));
+  const answer = await buffer(stream.end(message));
+  if (received['grpc-status'] === '0') return answer.subarray(HEAD_BYTES);
+  const text = String(received['grpc-message'] ?? 'the connection was closed');
+  if (DENIED.test(text)) throw new Failure('login', text);
+  throw new Failure(/no leader|too many requests/.test(text) ? 'refused' : undefined, text);
+}
+
+export const driver: Driver = {
+  writesPerSecond: USUAL_RATE,
+  concurrency: 8,
+  async connect(target) {
+    const session = connect(
+      `${target.tls ? 'https' : 'http'}://${authorityOf(target)}`,
+      tlsOptionsOf(target),
+    );
+    onClose(target, () => session.destroy());
+    await once(
+      session.on('error', () => {}),
+      'connect',
+    );
+    const login: IncomingHttpHeaders = {};
+    const ask = (method: string, fields: Fields) =>
+      call(session, { ':path': `/etcdserverpb.${method}`, ...login }, fields);
+    const { user, password } = target.login;
+    if (password !== undefined)
+      login['token'] = String(
+        valuesOf(await ask('Auth/Authenticate', { 1: user, 2: password }), 2)[0],
+      );
+    return {
+      async role() {
+        const status = await ask('Maintenance/Status', {});
+        const [[own], [leader]] = [valuesOf(valuesOf(status, 1)[0], 2), valuesOf(status, 4)];
+        return own && leader?.equals(own) ? 'leader' : 'follower';
+      },
+      async write(id) {
+        await ask('KV/Put', { 1: `${DATA_NAME}/${id}`, 2: String(id) });
+      },
+      async read(add) {
+        for (let from = `${DATA_NAME}/`, hasMore = true; hasMore;) {
+          // Fields 7 and 8 ask for the member's own copy, and for keys only.
+          const page = await ask('KV/Range', {
+            1: from,
+            2: `${DATA_NAME}0`,
+            3: PAGE_KEYS,
+            7: 1,
+            8: 1,
+          });
+          const keys = valuesOf(page, 2).map((pair) => String(valuesOf(pair, 1)[0]));
+          for (const key of keys) add(Number(key.slice(DATA_NAME.length + 1)));
+          [from, hasMore] = [`${keys.at(-1)}\0`, valuesOf(page, 3).length > 0];
+        }
+      },
+    };
+  },
+};

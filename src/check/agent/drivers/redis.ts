@@ -1,0 +1,113 @@
+// Redis and Valkey, also with Sentinel or as a Redis Cluster: the IDs are members of sets.
+import { Redis } from 'ioredis';
+import type { Address } from '../../plan/workloads/agent-messages.ts';
+import {
+  authorityOf,
+  DATA_NAME,
+  onClose,
+  tlsOptionsOf,
+  type Driver,
+  type Target,
+} from '../driver.ts';
+
+/** In a Redis Cluster, the IDs are spread over this many keys, so that each shard gets some. */
+const CLUSTER_KEYS = 64;
+const REDIRECTS_MAX = 3;
+const PAGE_MEMBERS = 10_000;
+const DENIED = /^(NOAUTH|WRONGPASS|NOPERM|DENIED)|invalid password|\bAUTH\b|'auth'/;
+
+async function connect(target: Target): Promise<Redis> {
+  const { host, port, login } = target;
+  const tls = tlsOptionsOf(target);
+  const client = new Redis({
+    host,
+    port,
+    ...(tls && { tls }),
+    lazyConnect: true,
+    retryStrategy: null,
+    enableReadyCheck: false,
+    enableOfflineQueue: false,
+    disableClientInfo: true,
+    disconnectTimeout: 100,
+  });
+  onClose(target, () => client.disconnect());
+  // The promise rejects with "Connection is closed", and only the event has the cause.
+  await new Promise((resolve, reject) => {
+    client.on('error', reject).connect().then(resolve, reject);
+  });
+  if (login.password === undefined) return client;
+  await client.call('AUTH', ...(login.user ? [login.user] : []), login.password);
+  return client;
+}
+
+/** Sends each command to the target, unless that redirects it to another member of its cluster. */
+function redirecting(target: Target, first: Redis) {
+  const others = new Map<string, Promise<Redis>>();
+  const owners = new Map<string, Redis>();
+  const clientAt = (address: Address) => {
+    const client = others.get(authorityOf(address)) ?? connect({ ...target, ...address });
+    others.set(authorityOf(address), client);
+    return client;
+  };
+  return async <T>(key: string, command: (client: Redis) => Promise<T>): Promise<T> => {
+    for (let count = 0, client = owners.get(key) ?? first; ; count++) {
+      try {
+        return await command(client);
+      } catch (error) {
+        const [, kind, host, port] =
+          /^(MOVED|ASK) \d+ (.*):(\d+)$/.exec((error as Error).message) ?? [];
+        if (!kind || count === REDIRECTS_MAX) throw error;
+        client = await clientAt({ host: host || target.host, port: Number(port) });
+        if (kind === 'MOVED') owners.set(key, client);
+        else client.asking().catch(() => {});
+      }
+    }
+  };
+}
+
+export const driver: Driver = {
+  writesPerSecond: 600,
+  concurrency: 64,
+  kindOf({ name, message }) {
+    if (name !== 'ReplyError') return undefined;
+    return DENIED.test(message) ? 'login' : 'refused';
+  },
+  async connect(target) {
+    const client = await connect(target);
+    const info = await client.info();
+    const isCluster = /^cluster_enabled:1/m.test(info);
+    const send = redirecting(target, client);
+    const keyOf = (id: number) => (isCluster ? `${DATA_NAME}:${id % CLUSTER_KEYS}` : DATA_NAME);
+    return {
+      async role() {
+        if (/^role:(slave|replica)/m.test(info)) return 'follower';
+        return isCluster || /^role:active-replica/m.test(info) ? 'peer' : 'leader';
+      },
+      async write(id) {
+        await send(keyOf(id), (one) => one.sadd(keyOf(id), id));
+      },
+      async read(add) {
+        // A replica then answers for its own shard, instead of redirecting to its primary.
+        if (isCluster) await client.readonly();
+        for (const key of new Set(Array.from({ length: CLUSTER_KEYS }, (_, id) => keyOf(id)))) {
+          let cursor = '0';
+          do {
+            const [next, ids] = await send(key, (one) =>
+              one.sscan(key, cursor, 'COUNT', PAGE_MEMBERS),
+            );
+            for (const id of ids) add(Number(id));
+            cursor = next;
+          } while (cursor !== '0');
+        }
+      },
+    };
+  },
+  async askSentinel(target) {
+    const ask = async (login: Target['login']) =>
+      (await (await connect({ ...target, login })).call('SENTINEL', 'MASTERS')) as string[][];
+    const [fields = []] = await ask(target.login).catch(() => ask({ user: '' }));
+    const valueOf = (name: string) => fields[fields.indexOf(name) + 1] ?? '';
+    if (fields.length === 0) throw new Error('it monitors no server');
+    return { host: valueOf('ip'), port: Number(valueOf('port')) };
+  },
+};

@@ -1,0 +1,79 @@
+// ZooKeeper: one znode for each ID.
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { text } from 'node:stream/consumers';
+import zookeeper, { type Exception } from 'node-zookeeper-client';
+import { authorityOf, DATA_NAME, Failure, onClose, USUAL_RATE, type Driver } from '../driver.ts';
+
+/** The names of a znode's children must fit into one answer. */
+const IDS_PER_PARENT = 1000;
+const ROOT = `/${DATA_NAME}`;
+const { NO_AUTH, NO_NODE, NODE_EXISTS } = zookeeper.Exception;
+
+type Callback<T> = (error: Error | Exception | null, result: T) => void;
+
+/** Resolves with nothing after the error `tolerated`. */
+function settle<T>(
+  tolerated: number,
+  request: (done: Callback<T>) => void,
+): Promise<T | undefined> {
+  return new Promise((resolve, reject) => {
+    request((error, result) => {
+      const code = (error as Exception | null)?.code;
+      if (!error || code === tolerated) return resolve(error ? undefined : result);
+      reject(new Failure(code === NO_AUTH ? 'login' : undefined, error.toString()));
+    });
+  });
+}
+
+export const driver: Driver = {
+  writesPerSecond: USUAL_RATE,
+  concurrency: 16,
+  async connect(target) {
+    if (target.tls) throw new Error('the ZooKeeper client does not support TLS');
+    // The library retries silently, so this command also reports why a server cannot be reached.
+    const probe = connect(target);
+    probe.write('srvr');
+    const status = await text(probe);
+    if (/not currently serving/.test(status)) throw new Error(status);
+    const client = zookeeper.createClient(authorityOf(target), {
+      retries: 0,
+      sessionTimeout: 10_000,
+    });
+    const { user, password } = target.login;
+    if (user && password !== undefined)
+      client.addAuthInfo('digest', Buffer.from(`${user}:${password}`));
+    client.connect();
+    onClose(target, () => client.close());
+    const lost = once(client, 'disconnected').then(() =>
+      Promise.reject(new Error('the connection was closed')),
+    );
+    lost.catch(() => {});
+    await Promise.race([once(client, 'connected'), lost]);
+    const create = (path: string) =>
+      settle<string>(NODE_EXISTS, (done) => client.create(path, done));
+    const childrenOf = async (path: string) =>
+      (await settle<string[]>(NO_NODE, (done) => client.getChildren(path, done))) ?? [];
+    let parent = { path: '', created: Promise.resolve<unknown>(undefined) };
+    return {
+      async role() {
+        const [, mode] = /^Mode: (\w+)/m.exec(status) ?? [];
+        if (mode === undefined) return 'peer';
+        return mode === 'leader' || mode === 'standalone' ? 'leader' : 'follower';
+      },
+      async prepare() {
+        await create(ROOT);
+      },
+      async write(id) {
+        const path = `${ROOT}/${Math.floor(id / IDS_PER_PARENT)}`;
+        if (parent.path !== path) parent = { path, created: create(path) };
+        await parent.created;
+        await create(`${path}/${id}`);
+      },
+      async read(add) {
+        for (const name of await childrenOf(ROOT))
+          for (const id of await childrenOf(`${ROOT}/${name}`)) add(Number(id));
+      },
+    };
+  },
+};

@@ -1,0 +1,102 @@
+// What `ordinal check` and the agent in a client pod say to each other: one JSON object on each line.
+import type { MemberRead, Role, WriteRun } from '../traffic.ts';
+
+/** The agent listens on the loopback address of its pod, and is reached by port forwarding. */
+export const AGENT_PORT = 47_800;
+
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+export interface MemberAddress extends Address {
+  readonly member: string;
+}
+
+export interface Login {
+  /** It is empty for a protocol that needs no user. */
+  readonly user: string;
+  readonly password?: string | undefined;
+  readonly database?: string | undefined;
+}
+
+/** A client certificate in PEM format, if there is one. */
+export interface Tls {
+  readonly cert?: string;
+  readonly key?: string;
+}
+
+export interface Access {
+  readonly login: Login;
+  readonly tls: Tls | null;
+}
+
+/** Where writes go: to the Service if there is one, and otherwise to the member that leads. */
+export interface Route {
+  readonly service?: Address | undefined;
+  readonly members: readonly MemberAddress[];
+  readonly sentinels: readonly Address[];
+  /** A follower behind the Service accepts writes too. */
+  readonly forwardsWrites: boolean;
+}
+
+/** An `arbiter` has no data that a client could read from it. */
+export type ServerRole = Role | 'arbiter';
+
+export interface Asking {
+  readonly members: readonly MemberAddress[];
+  readonly access: Access;
+}
+
+export interface LoginRequest {
+  readonly route: Route;
+  readonly logins: readonly Login[];
+  readonly transports: readonly (Tls | null)[];
+}
+
+/** `login`: no login was accepted. `unsupported`: the server lacks what the workload needs. */
+export type Obstacle = 'login' | 'unsupported';
+
+export type LoginAnswer =
+  | { readonly login: number; readonly transport: number }
+  | { readonly error: string; readonly obstacle?: Obstacle | undefined };
+
+export interface Writing {
+  readonly route: Route;
+  readonly access: Access;
+  /** An agent that has written before continues with its next ID. */
+  readonly firstId: number;
+  /** The part of the usual rate, so that many independent servers cost no more CPU than one. */
+  readonly share: number;
+}
+
+export interface AgentCalls {
+  /** Returns the time of the agent's node. */
+  now(request: null): number;
+  /** Finds the login that may write, and returns its position in the request. */
+  logIn(request: LoginRequest): LoginAnswer;
+  /** Starts to write, through a new connection. */
+  write(request: Writing): null;
+  /** Changes where the next connection goes. */
+  reroute(request: Route): null;
+  pause(request: null): null;
+  /** Returns the runs after the first `known`, which the agent then forgets. */
+  collect(request: { readonly known: number }): WriteRun[];
+  roles(request: Asking): Record<string, ServerRole>;
+  read(request: Asking): MemberRead[];
+}
+
+export type RequestOf<Name extends keyof AgentCalls> = Parameters<AgentCalls[Name]>[0];
+export type AnswerOf<Name extends keyof AgentCalls> = ReturnType<AgentCalls[Name]>;
+
+export interface RequestLine {
+  readonly number: number;
+  readonly name: keyof AgentCalls;
+  readonly request: unknown;
+}
+
+export interface AnswerLine {
+  readonly number: number;
+  readonly answer?: unknown;
+  readonly error?: string;
+}

@@ -1,0 +1,47 @@
+// Follows a database through the changes of its application.
+import type { Subject } from '../subject.ts';
+import type { ServerRole } from './agent-messages.ts';
+import { findServedDatabases, type ServedDatabase, type WorkloadChoice } from './find-databases.ts';
+
+/** A database as it is at one moment. */
+export interface Site extends ServedDatabase {
+  readonly subject: Subject;
+}
+
+/** An upgrade may rename a set. The database is then the one of the same protocol that is new. */
+export function siteIn(subject: Subject, earlier: Site, choice: WorkloadChoice): Site {
+  const { database } = earlier;
+  const candidates = findServedDatabases(subject, choice).filter(
+    (one) => one.database.workload === database.workload,
+  );
+  const isAmong = ({ servers }: ServedDatabase, known: Subject['groups']) =>
+    servers.some(({ group }) =>
+      known.some((one) => one.object === group.object && one.namespace === group.namespace),
+    );
+  const own = earlier.servers.map(({ group }) => group);
+  const found =
+    candidates.find((one) => isAmong(one, own)) ??
+    candidates.find((one) => !isAmong(one, earlier.subject.groups));
+  if (found) return { ...found, database, subject };
+  // It is scaled to zero or deleted. The earlier subject stays, so that a successor counts as new.
+  const [first, ...others] = earlier.servers;
+  const emptied = (server: typeof first) => ({
+    ...server,
+    group: { ...server.group, members: [] },
+  });
+  return { ...earlier, servers: [emptied(first), ...others.map(emptied)] };
+}
+
+/** Members that all lead do not replicate to each other, so each is a database of its own. */
+export function independentSites(site: Site, roles: Readonly<Record<string, ServerRole>>): Site[] {
+  const members = site.servers.flatMap(({ group }) => group.members);
+  const areIndependent =
+    members.length > 1 &&
+    site.sentinels.length === 0 &&
+    members.every(({ name }) => roles[name] === 'leader');
+  if (!areIndependent) return [site];
+  return members.map(({ name, group }) => ({
+    ...site,
+    database: { ...site.database, name, groups: [group], member: name },
+  }));
+}
