@@ -33,14 +33,20 @@ export async function buildPage(root, folder) {
 }
 
 /** Throws for a package that has none. */
-function licences(root, inputs) {
+export function licences(root, inputs) {
   const folders = inputs.flatMap(
     (path) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? [],
   );
   const texts = [...new Set(folders)]
     .toSorted((a, b) => a.localeCompare(b))
     .map((folder) => {
-      const file = readdirSync(join(root, folder)).find((name) => /^licen[cs]e/i.test(name));
+      const names = readdirSync(join(root, folder));
+      // Some packages have their licence at the end of their README.
+      const hasLicence = (name) =>
+        /Permission is hereby granted/.test(readFileSync(join(root, folder, name), 'utf8'));
+      const file =
+        names.find((name) => /^licen[cs]e/i.test(name)) ??
+        names.find((name) => /^readme/i.test(name) && hasLicence(name));
       if (!file) throw new Error(`${folder} has no licence to pass on`);
       const name = folder.split('node_modules/').at(-1);
       return `${name}\n\n${readFileSync(join(root, folder, file), 'utf8').trim()}\n`;

@@ -78,7 +78,7 @@ const common = {
   sourcesContent: false,
   legalComments: 'linked',
   logLevel: 'warning',
-  external: ['undici'],
+  external: ['undici', 'node-sqlite3-wasm'],
   plugins: [tables, onDemand],
 };
 

@@ -9,12 +9,12 @@ import { startBrowser } from '../bench/open-page.mjs';
 const cwd = fileURLToPath(new URL('..', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-screenshots-'));
 const report = join(folder, 'report.html');
-const words = ['-f', 'examples/check/redis.yaml', '--workload', 'redis', '--images', 'host'];
+const words = ['-f', 'examples/check/redis.yaml', '--images', 'host'];
 const command = ['bin/ordinal.js', 'check', ...words, '--html', report];
 spawnSync(process.execPath, command, { cwd, stdio: 'inherit' });
 const browser = await startBrowser();
 try {
-  const page = await browser.newPage({ viewport: { width: 1000, height: 840 } });
+  const page = await browser.newPage({ viewport: { width: 1000, height: 900 } });
   await page.goto(pathToFileURL(report).href);
   await page.screenshot({ path: join(cwd, 'docs/images/check-report.png') });
 } finally {

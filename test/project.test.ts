@@ -15,6 +15,7 @@ const runtimeDependencies = [
   'dns-packet',
   'fast-json-patch',
   'fzstd',
+  'node-sqlite3-wasm',
   're2js',
   'undici',
   'ws',

@@ -464,11 +464,17 @@ export const ERRORS_BY_TOPIC = {
       remedy:
         'Read the explanation in the message, or add `--keep` and inspect the cluster. For a slow start, raise `--timeout`.',
     },
+    ORD_CHECK_IMAGE: {
+      cause:
+        'An image of the application cannot be pulled, or this machine cannot run images. A verdict on other programs would be misleading.',
+      remedy:
+        'Correct the name of the image, or load it with `ordinal image load`. `--images host` runs the programs of this machine instead.',
+    },
     ORD_CHECK_WORKLOAD: {
       cause:
         'The client pod did not start, or the workload could not write and read before any fault was injected.',
       remedy:
-        'Correct `--write` and `--read`, or pass a `--client-image` that has a shell and the client program.',
+        'Give the credentials with `--password` or `--password-secret`. For `--write` and `--read`, correct the commands, or pass a `--client-image` that has a shell and the client program.',
     },
   },
   'Links and moves': {

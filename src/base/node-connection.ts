@@ -156,5 +156,9 @@ export interface NodeConnection {
   /** Reads whole directories. */
   storage(): Promise<StorageUsage>;
   /** See api/ordinal/written-files.ts. Undefined: the runtime cannot tell. */
-  writtenFiles(pod: { namespace: string; pod: string }): Promise<object | undefined>;
+  writtenFiles(pod: {
+    namespace: string;
+    pod: string;
+    isStored?: boolean;
+  }): Promise<object | undefined>;
 }

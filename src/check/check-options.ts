@@ -1,31 +1,41 @@
 // The options of one run of `ordinal check`.
-import type { ScenarioName } from './plan/report.ts';
-import type { Workload, WorkloadName } from './plan/workloads.ts';
-import type { Installer } from './installers.ts';
+import type { Installer, Preparation } from './cluster/installers.ts';
+import type { Limits } from './plan/history.ts';
+import type { WorkloadChoice } from './plan/workloads/find-databases.ts';
 
 export interface CheckOptions {
   readonly installer: Installer;
   /** The version from which `upgrade` starts. */
   readonly previous?: Installer | undefined;
+  /** For a chart: installs it as Argo CD does. */
+  readonly rendered?: Installer | undefined;
   /** Prepares each new cluster. What it installs is not checked. */
-  readonly setup?: Installer | undefined;
-  readonly scenarios: readonly ScenarioName[];
-  readonly workload?: WorkloadName | Workload | undefined;
-  readonly clientImage?: string | undefined;
-  readonly maxDowntimeMs?: number | undefined;
+  readonly setup?: Preparation | undefined;
+  /** A shell command that runs once when the first pods of a new installation run. */
+  readonly postInstall?: string | undefined;
+  /** A shell command that runs whenever a member has started. */
+  readonly afterRestart?: string | undefined;
+  readonly workload: WorkloadChoice;
+  readonly limits: Limits;
   /**
    * The limit of the first start and of each recovery. Default: it follows from the first start.
    */
   readonly timeoutMs?: number | undefined;
   /** How long a node stays away. Default: until the application has reacted. */
   readonly outageMs?: number | undefined;
-  readonly notData?: readonly string[] | undefined;
+  /** The containers may run the programs of this machine instead of their images. */
+  readonly allowsHostPrograms?: boolean | undefined;
+  /** How many clusters may run at a time, given how long the application took to start. */
+  readonly clustersFor: (firstStartMs: number) => number;
   /** Keeps the cluster of the first scenario that fails, or else of the last one. */
   readonly keep?: boolean | undefined;
+  /** The passwords that must not appear in a report. The check adds those that it finds. */
+  readonly secrets: Set<string>;
   readonly signal: AbortSignal;
-  /** The environment of helm, kustomize and the setup command. */
+  /** The environment of helm and of the user's commands. */
   readonly environment: NodeJS.ProcessEnv;
-  readonly rerunCommand: (scenario: ScenarioName) => string;
+  /** Creates a folder that lasts as long as the check. */
+  readonly makeFolder: () => string;
   /** Receives what the check is doing at the moment. */
   readonly onProgress?: ((text: string) => void) | undefined;
 }

@@ -8,6 +8,10 @@ export interface CheckedCluster {
   readonly connection: HttpConnection;
   /** The file for helm and for `--setup`. */
   readonly kubeconfigPath: string;
+  /** On a user's own cluster: the only namespace that may be touched. */
+  readonly namespace?: string;
+  /** The node for the clients of workloads. No fault is aimed at it. */
+  readonly clientNode?: string | undefined;
   /** A folder that is deleted with the cluster. */
   readonly folder: string;
   /** Provides the StorageClasses that the application names. It is called while that installs. */

@@ -3,6 +3,11 @@ import { BROKEN_TEXT, selectedBreakages, type BreakageFlags } from '../api/ordin
 import { systemClock } from '../base/clock.ts';
 import { parseTime } from '../base/pure/time.ts';
 import {
+  asksForVolumeDamage,
+  damageVolume,
+  type VolumeDamageFlags,
+} from '../faults/damage-volume.ts';
+import {
   breakTargets,
   findBroken,
   mendTarget,
@@ -18,7 +23,7 @@ import { openCluster } from '../host/cluster/open-cluster.ts';
 import { ordinalCommand } from '../host/shell/printed-commands.ts';
 import { textTable } from './text-table.ts';
 
-export interface BreakOptions extends ClusterOptions, BreakageFlags {
+export interface BreakOptions extends ClusterOptions, BreakageFlags, VolumeDamageFlags {
   readonly output: 'text' | 'json';
 }
 
@@ -26,6 +31,12 @@ export interface BreakOptions extends ClusterOptions, BreakageFlags {
 export async function breakObjects(words: readonly string[], options: BreakOptions): Promise<void> {
   const { client, namespace } = openCluster(options);
   const wanted = selectedBreakages(options);
+  if (asksForVolumeDamage(options)) {
+    const targets = targetsOf(words, namespace);
+    return (
+      await damageVolume(client, targets, { ...options, hasOtherFaults: wanted.length > 0 })
+    ).forEach(say);
+  }
   if (words.length === 0 && wanted.length === 0) {
     return printBroken(await findBroken(client), options);
   }

@@ -1,6 +1,6 @@
 // `ordinal example`: the manifests and tests that come with the package, wherever npm has put it.
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { OrdinalError } from '../base/errors.ts';
 import { textTable } from './text-table.ts';
@@ -8,12 +8,15 @@ import { textTable } from './text-table.ts';
 /** Beside the folder of the bundle. */
 const FOLDER = fileURLToPath(new URL('../examples', import.meta.url));
 const ENDING = '.yaml';
+/** The examples in subfolders that stand alone. */
+const NESTED = ['check/redis.yaml'];
 
 /** Prints it, or what there is. */
 export function example(name: string | undefined, folder = FOLDER): void {
   const files = readdirSync(folder, { withFileTypes: true })
     .filter((entry) => entry.isFile())
-    .map((entry) => entry.name);
+    .map((entry) => entry.name)
+    .concat(NESTED.filter((file) => existsSync(join(folder, file))));
   const text = (file: string) => readFileSync(join(folder, file), 'utf8');
   if (name === undefined) {
     process.stdout.write(textTable(files.map((file) => [nameOf(file), firstComment(text(file))])));
@@ -26,7 +29,7 @@ export function example(name: string | undefined, folder = FOLDER): void {
   });
 }
 
-const nameOf = (file: string) => (file.endsWith(ENDING) ? file.slice(0, -ENDING.length) : file);
+const nameOf = (file: string) => (file.endsWith(ENDING) ? basename(file, ENDING) : file);
 
 /** Its first sentence says what the example is. */
 function firstComment(text: string): string {

@@ -19,17 +19,28 @@ export interface OptionsFile {
 
 const FILE_MIB_MAX = 1;
 
-const PATHS = new Set(['filename', 'kustomize', 'values', 'junit', 'html']);
+const PATHS = new Set([
+  'filename',
+  'kustomize',
+  'values',
+  'junit',
+  'html',
+  'replay',
+  'saveHistory',
+  'fromHistory',
+]);
 /** These may also name a remote chart or a command. */
 const MAYBE_PATHS = new Set(['chart', 'previous', 'setup']);
 const LISTS = new Set(['filename', 'values', 'set', 'only', 'skip', 'notData']);
+/** A file in the current folder must not lead the check to a cluster of the user. */
+const ONLY_AS_FLAG = new Set(['context', 'kubeconfig', 'allowClusterScoped']);
 const VERSIONS = new Set(['version', 'previousVersion']);
 /** A flag of one of these groups replaces the whole group in the file. */
 const ALTERNATIVES = [
   ['filename', 'kustomize', 'chart'],
   ['workload', 'write'],
   ['workload', 'read'],
-  ['only', 'skip'],
+  ['only', 'skip', 'explore', 'replay'],
 ];
 
 /**
@@ -52,6 +63,7 @@ export function applyOptionsFile(command: Command, other?: Command): OptionsFile
     if (!option && other && optionNamed(key, other)) continue;
     if (!option) throw invalid(file, `unknown option "${key}"`);
     const name = option.attributeName();
+    if (ONLY_AS_FLAG.has(name)) throw invalid(file, `${key} must be given on the command line`);
     const group = [name, ...ALTERNATIVES.filter((names) => names.includes(name)).flat()];
     if (value === null || group.some(isOnCommandLine)) continue;
     try {

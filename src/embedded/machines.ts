@@ -63,7 +63,7 @@ export interface MachineSettings extends ClusterNetworkOptions {
   readonly podListen: { readonly host: string; readonly port: number } | undefined;
   /** Where the nodes have the images of containers from; absent: there are none. */
   readonly images?: ImageService | undefined;
-  readonly imageMode?: 'images' | 'machine' | undefined;
+  readonly imageMode?: 'images' | 'only-images' | 'machine' | undefined;
   /** Of volumes whose size is enforced; absent: none is. */
   readonly volumeDisks?: VolumeDisks | undefined;
   readonly emulatedVersion: RuleContext['emulatedVersion'];

@@ -47,8 +47,12 @@ export async function breakTargets(
 ): Promise<void> {
   for (const target of targets) assertFits(target, wanted);
   for (const target of targets) await assertRunsHere(client, target);
-  for (const target of targets) {
-    for (const breakage of wanted) await breakTarget(client, target, breakage);
+  // Together, so that several nodes lose power at the same moment.
+  for (const breakage of wanted) {
+    const results = await Promise.allSettled(
+      targets.map((one) => breakTarget(client, one, breakage)),
+    );
+    for (const result of results) if (result.status === 'rejected') throw result.reason;
   }
 }
 

@@ -87,9 +87,9 @@ export function createNodeConnection(options: ConnectionOptions): NodeConnection
     usage: () => meter.usage(),
     storage: options.storage,
     probes: options.probes,
-    async writtenFiles({ namespace, pod: name }) {
+    async writtenFiles({ namespace, pod: name, isStored }) {
       const { writtenFiles } = await import('./written-files.ts');
-      return await writtenFiles(runtime, (await podOf(namespace, name)).pod);
+      return await writtenFiles(runtime, (await podOf(namespace, name)).pod, isStored);
     },
     async containerLogs(address, logOptions) {
       const { status } = await podOf(address.namespace, address.pod);

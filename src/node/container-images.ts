@@ -47,6 +47,8 @@ export interface ContainerImagesOptions {
   readonly service: ImageService | undefined;
   /** See RootFacts. */
   readonly noImages: string | undefined;
+  /** The programs of the machine never stand in for an image that is missing. */
+  readonly isStrict?: boolean;
   readonly reader: Pick<ObjectReader, 'secret'>;
   readonly events: PodEvents;
   readonly clock: Clock;
@@ -71,7 +73,8 @@ export function createContainerImages(options: ContainerImagesOptions): Containe
   const lacking = new Map<string, string>();
 
   const choose = (pod: Pod, container: Container, pull: Pull | undefined) => {
-    const lacksProgram = lacking.get(keyOf(pod, container)) === (container.image ?? '');
+    const lacksProgram =
+      options.isStrict || lacking.get(keyOf(pod, container)) === (container.image ?? '');
     return chooseNow({ service, noImages, lacksProgram }, container, pull);
   };
 
@@ -104,7 +107,7 @@ export function createContainerImages(options: ContainerImagesOptions): Containe
     },
 
     rootWithout(container) {
-      const hasRun = service?.hasRun(container.image ?? '') === true;
+      const hasRun = options.isStrict || service?.hasRun(container.image ?? '') === true;
       const choice = standIn({ container, hasRun }, `it has no program ${container.command?.[0]}`);
       return choice?.from === 'machine' ? { image: undefined, because: choice.because } : undefined;
     },

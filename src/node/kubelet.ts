@@ -85,7 +85,7 @@ export interface NodeAgentOptions extends KubeletSettings {
   /** Undefined: containers have the machine's own files only. */
   readonly images?: ImageService | undefined;
   /** `machine`: they are not used although there are some. */
-  readonly imageMode?: 'images' | 'machine';
+  readonly imageMode?: 'images' | 'only-images' | 'machine';
   /** Undefined: volumes are directories. */
   readonly disks?: VolumeDisks | undefined;
   /** Replaces what the machine has: `{ cpu: '4', memory: '8Gi', pods: '110' … }`. */
@@ -220,6 +220,7 @@ function workerOptions(options: NodeAgentOptions, parts: WorkerParts): PodWorker
   const images = createContainerImages({
     service: options.images,
     noImages: noImages(options),
+    isStrict: options.imageMode === 'only-images',
     reader,
     events,
     clock,

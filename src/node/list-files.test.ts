@@ -18,7 +18,15 @@ describe.skipIf(process.platform !== 'linux')('the files of a directory', () => 
     symlinkSync('kept/file', join(top, 'to-file'));
     expect(await listFiles(top, { at: '/data', hidden: new Set(['/data/covered']) })).toEqual({
       truncated: false,
-      files: [{ path: '/data/kept/file', size: 3, mode: 0o600, modifiedMs: expect.any(Number) }],
+      files: [
+        {
+          path: '/data/kept/file',
+          size: 3,
+          mode: 0o600,
+          modifiedMs: expect.any(Number),
+          createdMs: expect.any(Number),
+        },
+      ],
     });
   });
 

@@ -13,6 +13,9 @@ const DEPTH_MAX = 40;
 
 type ListedFile = Omit<WrittenFile, 'storage' | 'volume'>;
 
+/** Gets a path on the machine, and returns more facts about the file. */
+export type Inspector = (file: string) => Promise<Pick<ListedFile, 'sqlite'>>;
+
 export interface Listing {
   readonly files: ListedFile[];
   truncated: boolean;
@@ -21,7 +24,11 @@ export interface Listing {
 /** `at` is the path of `source` in the container, and `hidden` are paths there to leave out. */
 export async function listFiles(
   source: string,
-  { at, hidden }: { at: string; hidden: ReadonlySet<string> },
+  {
+    at,
+    hidden,
+    inspect,
+  }: { at: string; hidden: ReadonlySet<string>; inspect?: Inspector | undefined },
 ): Promise<Listing> {
   const listing: Listing = { files: [], truncated: false };
   let entries = 0;
@@ -32,11 +39,14 @@ export async function listFiles(
     const stats = await lstat(file);
     if (stats.isFile()) {
       const modifiedMs = Math.round(stats.mtimeMs);
-      listing.files.push({ path, size: stats.size, mode: stats.mode & 0o7777, modifiedMs });
+      const createdMs = Math.round(stats.birthtimeMs) || undefined;
+      const [size, mode] = [stats.size, stats.mode & 0o7777];
+      listing.files.push({ path, size, mode, modifiedMs, createdMs, ...(await inspect?.(file)) });
     }
     if (!stats.isDirectory()) return;
     const handle = await open(file, constants.O_DIRECTORY | constants.O_NOFOLLOW);
     try {
+      if (inspect) await handle.sync().catch(() => {});
       const directory = `/proc/self/fd/${handle.fd}`;
       for await (const { name } of await opendir(directory)) {
         if (isFull() || depth === DEPTH_MAX) {

@@ -3,16 +3,18 @@ import { claimNameOf } from '../api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../api/generated/types.ts';
 import { uidOf } from '../api/meta/object.ts';
 import type { ContainerFiles, WrittenFile, WrittenFiles } from '../api/ordinal/written-files.ts';
-import { listFiles } from './list-files.ts';
+import { listFiles, type Inspector } from './list-files.ts';
 import { allContainers } from './plan/pod-snapshot.ts';
 import type { ContainerRuntime } from './runtime/runtime.ts';
 import { readPlaces, type Place } from './runtime/writable-places.ts';
+import { storedFileInspector } from './stored-files.ts';
 import { isInside } from './volume/sub-path.ts';
 
 /** Undefined if the runtime cannot tell. */
 export async function writtenFiles(
   runtime: Pick<ContainerRuntime, 'listContainers' | 'ownFiles' | 'abilities'>,
   pod: Pod,
+  isStored = false,
 ): Promise<WrittenFiles | undefined> {
   if (!runtime.abilities.mounts) return undefined;
   const running = runtime
@@ -20,14 +22,19 @@ export async function writtenFiles(
     .filter(({ state }) => state === 'running')
     .map(({ id, name }) => ({ name, places: readPlaces(runtime.ownFiles(id)) }));
   const containers: ContainerFiles[] = [];
+  const inspect = isStored ? storedFileInspector() : undefined;
   for (const { name, places } of running) {
     if (!places) return undefined;
-    containers.push(await filesOf(pod, name, places));
+    containers.push(await filesOf(pod, name, { places, inspect }));
   }
   return { containers };
 }
 
-async function filesOf(pod: Pod, name: string, places: readonly Place[]): Promise<ContainerFiles> {
+async function filesOf(
+  pod: Pod,
+  name: string,
+  { places, inspect }: { places: readonly Place[]; inspect: Inspector | undefined },
+): Promise<ContainerFiles> {
   const files: WrittenFile[] = [];
   let truncated = false;
   for (const [index, place] of places.entries()) {
@@ -35,7 +42,11 @@ async function filesOf(pod: Pod, name: string, places: readonly Place[]): Promis
     const storage = storageOf(pod, name, place);
     const later = places.slice(index + 1).map((other) => other.at);
     if (source === undefined || !storage || later.some((top) => isInside(top, at))) continue;
-    const listing = await listFiles(source, { at, hidden: new Set(later) });
+    const listing = await listFiles(source, {
+      at,
+      hidden: new Set(later),
+      inspect: storage.storage === 'claim' ? inspect : undefined,
+    });
     files.push(...listing.files.map((file) => ({ ...file, ...storage })));
     truncated ||= listing.truncated;
   }

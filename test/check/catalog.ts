@@ -8,7 +8,6 @@ export interface Application {
   readonly workload: string;
   /** Names from test/real/images.sh. */
   readonly images: readonly string[];
-  readonly clientImage?: string;
 }
 
 const redisChart = (chart: string) => ({ source: { chart }, workload: 'redis', images: ['redis'] });
@@ -29,8 +28,7 @@ export const APPLICATIONS = {
   'mongodb-example': {
     source: { example: 'mongodb.yaml' },
     workload: 'mongodb',
-    images: ['mongodb', 'mongosh'],
-    clientImage: 'localhost/mongosh:1',
+    images: ['mongodb'],
   },
 } as const satisfies Record<string, Application>;
 

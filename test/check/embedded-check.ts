@@ -39,15 +39,15 @@ function sourceArguments({ source }: Application): string[] {
 }
 
 export function applicationArguments(application: Application): string[] {
-  const { workload, clientImage } = application;
-  const client = clientImage ? ['--client-image', clientImage] : [];
-  return [...sourceArguments(application), '--workload', workload, ...client];
+  return [...sourceArguments(application), '--workload', application.workload];
 }
 
 export function bugArguments(bug: Bug, { set, previous }: ChartVersion): string[] {
   const application: Application = APPLICATIONS[bug.application];
   return [
-    ...(bug.needsWorkload ? applicationArguments(application) : sourceArguments(application)),
+    ...(bug.needsWorkload
+      ? applicationArguments(application)
+      : [...sourceArguments(application), '--workload=files']),
     ...set.flatMap((setting) => ['--set', setting]),
     ...(previous ? ['--previous', previous] : []),
     ...(bug.maxDowntimeSeconds ? ['--max-downtime', `${bug.maxDowntimeSeconds}s`] : []),
@@ -56,12 +56,16 @@ export function bugArguments(bug: Bug, { set, previous }: ChartVersion): string[
   ];
 }
 
-/** Throws if the check could not be made, or if its exit code contradicts its report. */
 export async function checkOnEmbeddedCluster(
   images: readonly string[],
   args: readonly string[],
 ): Promise<Report> {
   for (const image of images) await loadImage(image);
+  return await runCheckCommand(args);
+}
+
+/** Throws if the check could not be made, or if its exit code contradicts its report. */
+export async function runCheckCommand(args: readonly string[]): Promise<Report> {
   const argv = ['check', ...args, '--output', 'json'];
   const { code, stdout, stderr } = await ordinal(argv, { env, timeoutMs: CHECK_TIMEOUT_MS });
   const report = code === 0 || code === 1 ? (JSON.parse(stdout) as Report) : undefined;

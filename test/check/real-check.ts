@@ -1,17 +1,19 @@
-// Runs the scenario code of `ordinal check` on the real cluster of test/real/cluster.sh.
+// Runs `ordinal check --context` on the real cluster of test/real/cluster.sh.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { CheckedCluster, ClusterSource } from '../../src/check/checked-cluster.ts';
-import { chartInstaller } from '../../src/check/installers.ts';
-import type { CheckReport } from '../../src/check/plan/report.ts';
+import { installerOf } from '../../src/check/cluster/installers.ts';
+import { judge } from '../../src/check/plan/judge.ts';
 import { runCheck } from '../../src/check/run-check.ts';
+import { loadKubeconfig } from '../../src/client/connection/kubeconfig.ts';
 import { openCluster } from '../../src/index.ts';
 import { runCommand } from '../e2e/kubectl.ts';
 import { Api, oncePerKey, outputOf } from '../scenarios/cluster.ts';
 import { APPLICATIONS, type Bug } from './catalog.ts';
 import type { ChartVersion } from './chart-version.ts';
+import { bugArguments, runCheckCommand, type Report } from './embedded-check.ts';
 
 const SCRIPT = fileURLToPath(new URL('../real/cluster.sh', import.meta.url));
 const NAMESPACE = 'checked';
@@ -29,20 +31,45 @@ const imageLoaderOf = oncePerKey(async (directory) =>
 export async function checkOnRealCluster(
   directory: string,
   bug: Bug,
-  { chart, previous, set }: ChartVersion,
-): Promise<CheckReport> {
+  version: ChartVersion,
+): Promise<Report> {
   const loadImage = await imageLoaderOf(directory);
   for (const image of APPLICATIONS[bug.application].images) await loadImage(image);
-  const release = { release: 'check', namespace: NAMESPACE, values: [], set };
-  return await runCheck(sourceOf(join(directory, 'kubeconfig')), {
-    installer: chartInstaller({ ...release, chart }),
-    previous: previous === undefined ? undefined : chartInstaller({ ...release, chart: previous }),
-    scenarios: [bug.scenario],
+  const kubeconfig = join(directory, 'kubeconfig');
+  if (bug.scenario === 'drain') return await checkWithNodes(kubeconfig, bug, version);
+  const { context = '' } = loadKubeconfig({ path: kubeconfig });
+  const own = [
+    '--kubeconfig',
+    kubeconfig,
+    '--context',
+    context,
+    `--timeout=${RECOVERY_MS / 1000}s`,
+  ];
+  return await runCheckCommand([...bugArguments(bug, version), ...own]);
+}
+
+/** `--context` never touches a node, so a drain needs the runner itself. */
+async function checkWithNodes(kubeconfig: string, bug: Bug, { chart, set }: ChartVersion) {
+  const { histories } = await runCheck(sourceOf(kubeconfig), {
+    installer: installerOf({
+      kind: 'chart',
+      chart,
+      release: 'check',
+      namespace: NAMESPACE,
+      values: [],
+      set,
+    }),
+    work: { scenarios: [bug.scenario] },
+    workload: { workload: 'none' },
+    limits: {},
     timeoutMs: RECOVERY_MS,
+    clustersFor: () => 1,
+    secrets: new Set(),
     signal: new AbortController().signal,
     environment: process.env,
-    rerunCommand: () => `npm run test:check -- --cluster real --bug ${bug.name}`,
+    makeFolder: tmpdir,
   });
+  return { scenarios: histories.map((history) => judge(history, '')) };
 }
 
 /** The cluster stays. Stopping it removes the application, and undoes what a scenario has left. */

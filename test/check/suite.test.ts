@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { SCENARIO_NAMES } from '../../src/check/plan/report.ts';
+import { DEFAULT_SCENARIOS } from '../../src/check/plan/report.ts';
 import { APPLICATIONS, type Bug } from './catalog.ts';
 import { chartVersion } from './chart-version.ts';
 import { applicationArguments, bugArguments, checkOnEmbeddedCluster } from './embedded-check.ts';
@@ -60,9 +60,12 @@ for (const application of selectApplications(options)) {
       const args = applicationArguments(application);
       const report = await checkOnEmbeddedCluster(application.images, args);
       const { scenarios } = save(`${application.name}-${run}`, report);
-      expect(scenarios.map(({ name }) => name)).toEqual(SCENARIO_NAMES);
-      expect(scenarios.filter(({ result }) => result !== 'passed')).toEqual([]);
-      expect(scenarios.filter(({ acknowledgedWrites }) => !acknowledgedWrites)).toEqual([]);
+      expect(scenarios.map(({ name }) => name)).toEqual(DEFAULT_SCENARIOS);
+      const ran = scenarios.filter(
+        ({ skipReason }) => !skipReason?.startsWith('no database has replicas'),
+      );
+      expect(ran.filter(({ result }) => result !== 'passed')).toEqual([]);
+      expect(ran.filter(({ acknowledgedWrites }) => !acknowledgedWrites)).toEqual([]);
     });
   }
 }

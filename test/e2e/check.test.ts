@@ -1,6 +1,7 @@
 // `ordinal check` as a command. The verdicts on real databases are tested by `npm run test:check`.
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import sqlite from 'node-sqlite3-wasm';
 import { afterAll, expect, test } from 'vitest';
 import type { CheckReport } from '../../src/check/plan/report.ts';
 import { follow } from './kubectl.ts';
@@ -73,6 +74,24 @@ describeWithPods('ordinal check', () => {
     expect(code).toBe(1);
   });
 
+  test('finds a SQLite database that has lost a table', async () => {
+    const copyOf = (sql: string) => {
+      const file = join(mkdtempSync(join(root, 'sqlite-')), 'app.db');
+      const database = new sqlite.Database(file);
+      database.exec(`PRAGMA page_size = 512; ${sql}`);
+      database.close();
+      return readFileSync(file, 'base64');
+    };
+    const [first, second] = ['users', 'other'].map((name) => copyOf(`CREATE TABLE ${name} (id)`));
+    const script = `trap exit TERM; if [ -e /data/app.db ]; then echo ${second}; else echo ${first}; fi | base64 -d >/data/new; mv /data/new /data/app.db`;
+    const words = ['check', '-f', '.', '--only', 'restart'];
+    const { code, stdout, stderr } = await ordinal(words, project('tables', script));
+    // Plain processes have no files of their own to list.
+    const isListed = !stdout.includes('cannot list the files');
+    expect(stdout, stderr).toContain(isListed ? 'table users is missing' : 'NO DATA was verified');
+    expect(code).toBe(isListed ? 1 : 0);
+  });
+
   test('fails if writes succeed only for a moment after the fault', async () => {
     // The IDs of the client that starts after the fault begin with 2.
     const write = 'case $ID in 2*) mkdir /tmp/once ;; esac';
@@ -104,7 +123,7 @@ describeWithPods('ordinal check', () => {
     running.child.kill('SIGINT');
     await running.ended;
     expect(running.child.exitCode, running.output()).toBe(130);
-    expect(readFileSync(junit, 'utf8')).toMatch(/tests="10" failures="0" errors="[1-9]"/);
+    expect(readFileSync(junit, 'utf8')).toMatch(/tests="13" failures="0" errors="[1-9]\d?"/);
     expect(leftovers()).toEqual([]);
   });
 });

@@ -1,6 +1,7 @@
 // What a node of the embedded cluster answers at
 // `/api/v1/nodes/NODE/proxy/writtenFiles/NAMESPACE/POD`: the regular files in the places to which
-// the running containers of a pod can write.
+// the running containers of a pod can write. With `?stored=true`, the files on PVCs are flushed to
+// their disks, and SQLite databases among them come with their contents.
 
 export interface WrittenFile {
   /** As the container sees it. */
@@ -9,6 +10,10 @@ export interface WrittenFile {
   /** The permission bits. */
   readonly mode: number;
   readonly modifiedMs: number;
+  /** Absent: the file system does not record it. */
+  readonly createdMs?: number | undefined;
+  /** A consistent copy of a SQLite database, in base64 and by suffix: ``, `-wal`, `-journal`. */
+  readonly sqlite?: Readonly<Record<string, string>> | undefined;
   /** `container` is the writable layer, and `imageVolume` an anonymous VOLUME of the image. */
   readonly storage: 'container' | 'emptyDir' | 'imageVolume' | 'claim';
   /** For `emptyDir` and `claim`: the name of the volume in the pod. */

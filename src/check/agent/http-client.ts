@@ -1,4 +1,5 @@
-// HTTP requests to one server over connections that are kept open, for the protocols on top of HTTP.
+// HTTP requests to one server over connections that are kept open, for the protocols on top of
+// HTTP.
 import http from 'node:http';
 import https from 'node:https';
 import { text } from 'node:stream/consumers';

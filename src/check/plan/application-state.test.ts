@@ -12,5 +12,5 @@ test.for<[object, object, boolean]>([
   [{}, { paused: true }, false],
   [owned, {}, false],
 ])('a set with %j and %j restarts by its template: %s', ([metadata, spec, expected]) => {
-  expect(restartsByTemplate({ metadata, spec } as AnySet)).toBe(expected);
+  expect(restartsByTemplate({ kind: 'StatefulSet', metadata, spec } as AnySet)).toBe(expected);
 });

@@ -1,46 +1,26 @@
 // Decides whether the checked application is ready, from one snapshot of its objects.
 import type { Container, Deployment, Job, Pod } from '../../api/generated/types.ts';
 import { findCondition, isConditionTrue, type ConditionLike } from '../../api/meta/conditions.ts';
-import {
-  controllerOf,
-  isControlledBy,
-  nameOf,
-  uidOf,
-  type KubernetesObject,
-} from '../../api/meta/object.ts';
+import { controllerOf, nameOf, uidOf, type KubernetesObject } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { isRunningReady, isTerminal, isTerminating } from '../../workload/plan/pod-state.ts';
+import { claimsOf, isSet, labelOf, type Member, type PodGroup, type Subject } from './subject.ts';
 
-/** The custom resource for which an operator has created a set. */
+/** The custom resource for which an operator has created a set or pods. */
 export interface Owner extends KubernetesObject {
   readonly spec?: Readonly<Record<string, unknown>>;
   readonly status?: { readonly conditions?: readonly (ConditionLike & { message?: string })[] };
 }
 
-export interface ApplicationState {
-  readonly sets: readonly AnySet[];
+export interface ApplicationState extends Subject {
   readonly owners: readonly Owner[];
-  readonly deployments: readonly Deployment[];
   readonly jobs: readonly Job[];
-  /** All pods of the cluster. */
+  /** All pods of the application, also those that are no members. */
   readonly pods: readonly Pod[];
 }
 
-export const labelOf = (object: KubernetesObject): string =>
-  `${object.kind.toLowerCase()}/${nameOf(object)}`;
-
-export const replicasOf = (set: AnySet): number => set.spec?.replicas ?? 1;
-
-const byOrdinal = (left: Pod, right: Pod) =>
-  nameOf(left).localeCompare(nameOf(right), 'en', { numeric: true });
-
-export function membersOf(set: AnySet, { pods }: ApplicationState): Pod[] {
-  return pods.filter((pod) => isControlledBy(pod, set)).sort(byOrdinal);
-}
-
-export function allMembers(state: ApplicationState): Pod[] {
-  return state.sets.flatMap((set) => membersOf(set, state));
-}
+export const allMembers = ({ groups }: Subject): Member[] =>
+  groups.flatMap(({ members }) => members);
 
 export const isServing = (pod: Pod): boolean => isRunningReady(pod) && !isTerminating(pod);
 
@@ -51,7 +31,7 @@ export const restartsOf = (pod: Pod): number =>
   (pod.status?.containerStatuses ?? []).reduce((sum, { restartCount }) => sum + restartCount, 0);
 
 /** The container that kubectl would choose, or else the first one that mounts a PVC. */
-export function mainContainerOf(pod: Pod): Container | undefined {
+export function mainContainerOf(pod: Pick<Pod, 'metadata' | 'spec'>): Container | undefined {
   const { containers = [], volumes = [] } = pod.spec ?? {};
   const named = pod.metadata.annotations?.['kubectl.kubernetes.io/default-container'];
   const claims = volumes.filter((volume) => volume.persistentVolumeClaim).map(({ name }) => name);
@@ -64,27 +44,28 @@ export function mainContainerOf(pod: Pod): Container | undefined {
   );
 }
 
-/** One sentence for each object that is not ready. Sets are not required to exist. */
+/** One sentence for each object that is not ready. */
 export function whatIsNotReady(state: ApplicationState): string[] {
   return [
-    ...state.sets.flatMap((set) => setWaits(set, state)),
+    ...state.groups.flatMap(groupWaits),
     ...state.owners.flatMap(ownerWaits),
-    ...state.deployments.flatMap(deploymentWaits),
     ...state.jobs.filter(isRunningJob).map((job) => `${labelOf(job)} has not finished`),
   ];
 }
 
-function setWaits(set: AnySet, state: ApplicationState): string[] {
-  const members = membersOf(set, state);
-  const [ready, wanted] = [members.filter(isServing).length, replicasOf(set)];
-  if (ready !== wanted || members.length !== wanted) {
-    return [`${labelOf(set)} has ${ready} of ${wanted} members ready`];
-  }
-  const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
-  const toUpdate = type === 'OnDelete' ? 0 : wanted - (rollingUpdate?.partition ?? 0);
-  const isObserved = (set.status?.observedGeneration ?? 0) >= (set.metadata.generation ?? 0);
-  const isUpdated = isObserved && (set.status?.updatedReplicas ?? 0) >= toUpdate;
-  return isUpdated ? [] : [`${labelOf(set)} has not finished its rollout`];
+function groupWaits({ object, members, replicas, controller }: PodGroup): string[] {
+  const ready = members.filter(({ pod }) => isServing(pod)).length;
+  if (ready < replicas) return [`${object} has ${ready} of ${replicas} members ready`];
+  const isDone = members.length === replicas && (!controller || isRolledOut(controller));
+  return isDone ? [] : [`${object} has not finished its rollout`];
+}
+
+function isRolledOut(controller: AnySet | Deployment): boolean {
+  const { metadata, spec, status } = controller;
+  const strategy = isSet(controller) ? (controller as AnySet).spec?.updateStrategy : undefined;
+  const kept = strategy?.type === 'OnDelete' ? Infinity : (strategy?.rollingUpdate?.partition ?? 0);
+  const isObserved = (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
+  return isObserved && (status?.updatedReplicas ?? 0) >= (spec?.replicas ?? 1) - kept;
 }
 
 function ownerWaits(owner: Owner): string[] {
@@ -92,13 +73,6 @@ function ownerWaits(owner: Owner): string[] {
   const ready = Array.isArray(conditions) ? conditions.find(({ type }) => type === 'Ready') : null;
   if (!ready || ready.status === 'True') return [];
   return [`${labelOf(owner)} is not ready${ready.message ? `: ${ready.message}` : ''}`];
-}
-
-function deploymentWaits(deployment: Deployment): string[] {
-  const wanted = deployment.spec?.replicas ?? 1;
-  const { readyReplicas = 0, updatedReplicas = 0 } = deployment.status ?? {};
-  if (Math.min(readyReplicas, updatedReplicas) >= wanted) return [];
-  return [`${labelOf(deployment)} has ${readyReplicas} of ${wanted} pods ready`];
 }
 
 function isRunningJob(job: Job): boolean {
@@ -111,24 +85,57 @@ function isRunningJob(job: Job): boolean {
 /** Changes when a member is replaced or restarts. */
 export function fingerprintOf(state: ApplicationState): string {
   return allMembers(state)
-    .map((pod) => `${uidOf(pod)}:${restartsOf(pod)}`)
+    .map(({ pod }) => `${uidOf(pod)}:${restartsOf(pod)}`)
     .join();
 }
 
-const HOPELESS = /^(ErrImage.*|ImagePullBackOff|InvalidImageName|CreateContainer.*Error)$/;
+const NO_IMAGE = /^(ErrImage.*|ImagePullBackOff|InvalidImageName)$/;
 const CRASH_LOOP_RESTARTS = 5;
+
+const statusesOf = ({ status }: Pod) => [
+  ...(status?.initContainerStatuses ?? []),
+  ...(status?.containerStatuses ?? []),
+];
+
+/** A sentence for each image that a pod cannot get. */
+export function missingImages(pods: readonly Pod[]): string[] {
+  const lines = pods.flatMap((pod) =>
+    statusesOf(pod).flatMap(({ image, state }) => {
+      const { reason = '', message = reason } = state?.waiting ?? {};
+      return NO_IMAGE.test(reason)
+        ? [
+            [
+              image,
+              `the image ${image} of pod ${nameOf(pod)} cannot be pulled: ${message}`,
+            ] as const,
+          ]
+        : [];
+    }),
+  );
+  return [...new Map(lines).values()];
+}
 
 /** Whether nothing is still starting: each pod that is not ready fails again and again. */
 export function isStuck({ pods }: ApplicationState): boolean {
-  const fails = (pod: Pod) => {
-    const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
-    return [...initContainerStatuses, ...containerStatuses].some(
+  const fails = (pod: Pod) =>
+    statusesOf(pod).some(
       ({ state, restartCount }) =>
-        restartCount >= CRASH_LOOP_RESTARTS || HOPELESS.test(state?.waiting?.reason ?? ''),
+        restartCount >= CRASH_LOOP_RESTARTS ||
+        /^CreateContainer.*Error$/.test(state?.waiting?.reason ?? ''),
     );
-  };
-  return pods.every(
-    (pod) => fails(pod) || isUnschedulable(pod) || isServing(pod) || isTerminal(pod),
+  const waitsForVolume = (pod: Pod) =>
+    pod.status?.phase === 'Pending' &&
+    statusesOf(pod).every(({ state }) => state?.waiting) &&
+    pods.some(
+      (other) =>
+        isServing(other) &&
+        other.spec?.nodeName !== pod.spec?.nodeName &&
+        claimsOf(other).some((claim) => claimsOf(pod).includes(claim)),
+    );
+  const starting = pods.filter((pod) => !isServing(pod) && !isTerminal(pod));
+  return (
+    starting.length > 0 &&
+    starting.every((pod) => fails(pod) || isUnschedulable(pod) || waitsForVolume(pod))
   );
 }
 
@@ -145,8 +152,8 @@ export function declaredStartMs({ pods }: ApplicationState): number {
 }
 
 /** Whether a change of the template restarts every member. An operator would undo that change. */
-export function restartsByTemplate(set: AnySet): boolean {
-  const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
-  const rollsAllMembers = type !== 'OnDelete' && !rollingUpdate?.partition && !set.spec?.paused;
-  return rollsAllMembers && !controllerOf(set);
+export function restartsByTemplate(controller: AnySet | Deployment): boolean {
+  const strategy = isSet(controller) ? (controller as AnySet).spec?.updateStrategy : undefined;
+  const rollsAllMembers = strategy?.type !== 'OnDelete' && !strategy?.rollingUpdate?.partition;
+  return rollsAllMembers && !controller.spec?.paused && !controllerOf(controller);
 }

@@ -1,15 +1,19 @@
 import { expect, test } from 'vitest';
 import type { WrittenFile } from '../../api/ordinal/written-files.ts';
-import { dataOutsideClaims } from './data-files.ts';
+import { dataOutsideClaims, namesPath } from './data-files.ts';
 
 const file = (path: string, more: Partial<WrittenFile> = {}): WrittenFile => {
   return { path, size: 10, mode: 0o644, modifiedMs: 2000, storage: 'container', ...more };
 };
 const onClaim = file('/pvc/rows', { storage: 'claim' });
 const outside = (files: WrittenFile[], notData: string[] = [], settings: string[] = []) =>
-  dataOutsideClaims({ files, startedMs: 1000, claimPaths: ['/pvc'], notData, settings }).map(
-    ({ path }) => path,
-  );
+  dataOutsideClaims({
+    files,
+    startedMs: 1000,
+    claimPaths: ['/pvc'],
+    notData,
+    namesMount: namesPath(settings, ['/pvc']),
+  }).map(({ path }) => path);
 
 test.each(['/srv/rows', '/var/lib/app/catalog', '/tmp/kafka-logs/meta.properties', '/x/dump.rdb'])(
   'with empty PVCs, %s is data',

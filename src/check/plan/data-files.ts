@@ -25,19 +25,40 @@ export interface PodFiles {
   readonly startedMs: number;
   /** The mount paths of PVCs. */
   readonly claimPaths: readonly string[];
-  /** The commands, arguments and environment values of its containers. */
-  readonly settings: readonly string[];
+  /** See `namesPath`. */
+  readonly namesMount: boolean;
+  /** Nothing else suggests that the pod keeps data, so only the name of a file can. */
+  readonly isStateless?: boolean;
   /** Patterns in which `*` matches any text. A folder stands for everything below it. */
   readonly notData: readonly string[];
+}
+
+/** Whether commands, arguments or environment values name one of the paths, or a file below it. */
+export function namesPath(settings: readonly string[], paths: readonly string[]): boolean {
+  const words = settings.flatMap((text) => text.split(/[\s=;'"]+/));
+  return paths.some((path) => words.some((word) => `${word}/`.startsWith(`${path}/`)));
+}
+
+/** Files that a program removes when it stops, or writes again when it starts. */
+const TRANSIENT =
+  /\.(pid|lock|sock|tmp|swp|old|bak|opts)$|-(wal|shm|journal)$|\/(pid|lock|ready|started|healthy)$/i;
+
+/** The files on PVCs that must outlast a fault. */
+export function storedFiles(
+  files: readonly WrittenFile[],
+  notData: readonly string[],
+): WrittenFile[] {
+  const ignored = [DISPOSABLE, TRANSIENT, HIDDEN_FILE, ...notData.map(patternOf)];
+  return files.filter(
+    ({ storage, size, path }) =>
+      storage === 'claim' && size > 0 && !ignored.some((pattern) => pattern.test(path)),
+  );
 }
 
 export function dataOutsideClaims(pod: PodFiles): WrittenFile[] {
   const onClaims = pod.files.filter(({ storage, size }) => storage === 'claim' && size > 0);
   // An application that is told to use a PVC may simply have written nothing yet.
-  const words = pod.settings.flatMap((text) => text.split(/[\s=;'"]+/));
-  const usesClaims =
-    onClaims.length > 0 ||
-    pod.claimPaths.some((mount) => words.some((word) => `${word}/`.startsWith(`${mount}/`)));
+  const usesClaims = onClaims.length > 0 || pod.namesMount;
   // A file that ends in .log may be a journal, but not that of a database which is elsewhere.
   const hasOnlyLogsOnClaims = onClaims.every(
     ({ path }) =>
@@ -50,6 +71,7 @@ export function dataOutsideClaims(pod: PodFiles): WrittenFile[] {
     // Some databases keep their data in /tmp unless they are configured.
     if (DATABASE_FILE.test(path) && hasOnlyLogsOnClaims) return !/cache/i.test(path);
     if (!couldBeData(file, pod.startedMs)) return false;
+    if (pod.isStateless) return DATA_NAME.test(path);
     if (!usesClaims) return true;
     // An emptyDir beside a PVC that is in use was chosen to be temporary.
     if (storage === 'emptyDir') return false;

@@ -1,7 +1,8 @@
 // The result of `ordinal check`. It is printed as JSON, so its keys and values are stable.
+import type { Schedule } from './schedules/schedule.ts';
 
 /** In the order in which they run. */
-export const SCENARIOS = {
+const SCENARIOS = {
   restart: 'each pod is deleted in turn',
   crash: 'each member is killed with SIGKILL',
   'stop-all': 'all members stop at once',
@@ -12,10 +13,27 @@ export const SCENARIOS = {
   scale: 'down by one member, and up again',
   'disk-full': 'a volume fills, then grows',
   restore: 'backup, delete everything, restore',
+  'power-loss': 'all nodes lose power at once',
+  'empty-disk': 'a member returns with an empty volume',
+  pause: 'the leader freezes, then continues',
+  reinstall: 'uninstall, and install over the PVCs that remain',
+  gitops: 'the chart is rendered and applied twice, without helm install',
+  'old-disk': 'a member returns with an earlier snapshot of its volume',
+  corrupt: 'a data file of one member is damaged',
 } as const;
 
 export type ScenarioName = keyof typeof SCENARIOS;
 export const SCENARIO_NAMES = Object.keys(SCENARIOS) as ScenarioName[];
+const ON_REQUEST: readonly ScenarioName[] = ['reinstall', 'gitops', 'old-disk', 'corrupt'];
+export const DEFAULT_SCENARIOS = SCENARIO_NAMES.filter((name) => !ON_REQUEST.includes(name));
+
+export const RUNS = {
+  ...SCENARIOS,
+  explore: 'random schedules of overlapping faults',
+  replay: 'a saved schedule',
+} as const;
+
+export type RunName = keyof typeof RUNS;
 
 export type FailureReason =
   | 'not-ready'
@@ -29,17 +47,25 @@ export type FailureReason =
   | 'read-fails'
   | 'downtime'
   | 'cannot-expand'
-  | 'restore-failed';
+  | 'restore-failed'
+  | 'members-disagree'
+  | 'vanished-writes'
+  | 'data-left-behind'
+  | 'files-lost'
+  | 'database-damaged';
 
 export interface Finding {
   readonly reason: FailureReason;
   readonly message: string;
   readonly evidence: readonly string[];
+  /** The database that it is about. */
+  readonly database?: string;
 }
 
 export interface Failure extends Finding {
   /** What `ordinal why` printed when the failure was found. */
   readonly why: string;
+  /** Empty if the evidence points to no cause. */
   readonly fix: string;
 }
 
@@ -54,14 +80,24 @@ export interface Timeline {
     readonly name: string;
     readonly state: MemberState;
   }[];
+  /** When a member became the leader of its database, or ceased to be. */
+  readonly leaders: readonly {
+    readonly atMs: number;
+    readonly name: string;
+    readonly isLeader: boolean;
+  }[];
+  /** Each entry stands for the writes of a short time. */
   readonly writes: readonly {
     readonly atMs: number;
+    readonly endMs: number;
+    /** The member that answered. */
+    readonly member?: string | undefined;
     readonly outcome: 'acknowledged' | 'failed' | 'lost';
   }[];
 }
 
 export interface ScenarioResult {
-  readonly name: ScenarioName;
+  readonly name: RunName;
   readonly result: 'passed' | 'failed' | 'skipped';
   readonly skipReason?: string;
   /** It was skipped because of an error, and not because of a known limit of the machine. */
@@ -78,17 +114,51 @@ export interface ScenarioResult {
   readonly timeline: Timeline;
 }
 
+export interface StoreSummary {
+  /** Such as `deployment/web`. */
+  readonly object: string;
+  /** The name of a workload, `commands`, `files` or `none`. */
+  readonly workload: string;
+  readonly images: readonly string[];
+  /** Where the workload's credentials come from. */
+  readonly credentials?: string;
+}
+
+export interface CheckedStore extends StoreSummary {
+  readonly verified: 'writes' | 'files' | 'nothing';
+  /** What was compared, or why nothing was. */
+  readonly detail: string;
+}
+
+export interface Exploration {
+  readonly seed: number;
+  /** How many schedules were judged, and how many ended with an error. */
+  readonly schedules: number;
+  readonly errors: number;
+  readonly failure?: {
+    readonly reason: FailureReason;
+    /** The length of the schedule before it was shrunk to `steps`. */
+    readonly foundSteps: number;
+    readonly steps: Schedule;
+    /** In how many of the repetitions of `steps` it failed for the same reason. */
+    readonly reproduced: number;
+    readonly repetitions: number;
+  };
+}
+
 export interface CheckReport {
-  /** The sets that were checked, such as `statefulset/db`. */
+  /** The groups of pods that were checked, such as `statefulset/db`. */
   readonly sets: readonly string[];
+  readonly stores: readonly CheckedStore[];
   readonly hasWorkload: boolean;
   readonly scenarios: readonly ScenarioResult[];
+  readonly exploration?: Exploration | undefined;
   readonly notes: readonly string[];
   readonly seconds: number;
 }
 
 /** 1 if a scenario failed, and 2 if the check is incomplete or no scenario could run. */
-export function exitCodeOf({ scenarios }: CheckReport): 0 | 1 | 2 {
+export function exitCodeOf({ scenarios }: Pick<CheckReport, 'scenarios'>): 0 | 1 | 2 {
   if (scenarios.some(({ result }) => result === 'failed')) return 1;
   const hasRun = scenarios.some(({ result }) => result === 'passed');
   return hasRun && !scenarios.some(({ isError }) => isError) ? 0 : 2;

@@ -73,7 +73,7 @@ function isController(object: KubernetesObject): object is AnySet | Deployment {
 }
 
 /** Pods of Jobs end by design, and nothing would create a pod without a controller again. */
-function isMember(pod: Pod): boolean {
+export function isMember(pod: Pod): boolean {
   const { kind } = controllerOf(pod) ?? {};
   return kind !== undefined && kind !== 'Job' && kind !== 'DaemonSet' && !isTerminal(pod);
 }
@@ -89,7 +89,7 @@ export function groupOf(pod: Pod): string {
 function controlledGroup(controller: AnySet | Deployment, pods: readonly Pod[]): PodGroup {
   const { metadata, spec } = controller.spec?.template ?? {};
   const templates = (isSet(controller) && (controller as AnySet).spec?.volumeClaimTemplates) || [];
-  const claims = templates.map(({ metadata: { name = '' } = {} }) => ({
+  const claims = templates.map(({ metadata: { name = '' } }) => ({
     name,
     persistentVolumeClaim: { claimName: name },
   }));

@@ -1,7 +1,7 @@
 // The report of `ordinal check` as one page that needs no other file and runs no script.
-import { SCENARIOS, type CheckReport, type Failure, type ScenarioResult } from '../plan/report.ts';
+import { RUNS, type CheckReport, type Failure, type ScenarioResult } from '../plan/report.ts';
 import { escapeMarkup as text } from './escape-markup.ts';
-import { conclusionOf, summaryRows } from './text.ts';
+import { conclusionOf, explorationLines, storeLines, summaryRows } from './text.ts';
 import { timelineSvg } from './timeline-svg.ts';
 
 const STYLE = `
@@ -22,7 +22,7 @@ pre { white-space: pre-wrap; overflow-wrap: anywhere }
 .failure { border-left: 3px solid var(--bad); padding-left: 1em; margin: 1em 0 }
 .failure p { margin: .4em 0 }
 .steps, .legend { font-size: .85em; margin: .2em 0 }
-.steps span { margin-right: 1.2em; white-space: nowrap }
+.steps span { margin-right: 1.2em; display: inline-block }
 .legend svg { width: 10px; height: 10px; margin: 0 .3em 0 1em }
 svg text { font-size: 11px; fill: currentColor }
 .tick { opacity: .6 }
@@ -31,6 +31,7 @@ svg text { font-size: 11px; fill: currentColor }
 .ready { fill: var(--good) }
 .not-ready { fill: var(--wait) }
 .terminating { fill: #8c959f }
+.leader { fill: #8250df }
 .absent { fill: #8882 }
 .write-acknowledged { fill: #218bff }
 .write-failed { fill: #8886 }
@@ -40,6 +41,7 @@ const LEGEND = {
   ready: 'ready',
   'not-ready': 'not ready',
   terminating: 'terminating',
+  leader: 'leader',
   'write-acknowledged': 'acknowledged write',
   'write-failed': 'failed write',
   'write-lost': 'lost write',
@@ -62,6 +64,10 @@ export function htmlReport(report: CheckReport): string {
 <p>${text(conclusionOf(report))}</p>
 <table><tr>${headings.map((heading) => `<th>${heading}`).join('')}
 ${rows.map(row).join('\n')}</table>
+<ul>${storeLines(report)
+    .map((line) => `<li>${text(line)}`)
+    .join('\n')}</ul>
+${report.exploration ? `<pre>${text(explorationLines(report.exploration).join('\n'))}</pre>` : ''}
 ${report.notes.map(noteHtml).join('\n')}
 <p class="legend">Timelines: ${legend.join(' ')}</p>
 ${failedFirst.map(scenarioHtml).join('\n')}
@@ -78,7 +84,7 @@ function scenarioHtml(scenario: ScenarioResult): string {
   );
   const hasTimeline = skipReason === undefined && timeline.durationMs > 0;
   return [
-    `<h2 id="${name}">${name} <span class="${result}">${result}</span> <small>${SCENARIOS[name]}</small></h2>`,
+    `<h2 id="${name}">${name} <span class="${result}">${result}</span> <small>${RUNS[name]}</small></h2>`,
     skipReason === undefined ? '' : `<p>${text(skipReason)}</p>`,
     hasTimeline ? `${timelineSvg(timeline)}<p class="steps">${steps.join(' ')}</p>` : '',
     ...failures.map(failureHtml),
@@ -90,6 +96,6 @@ function scenarioHtml(scenario: ScenarioResult): string {
 function failureHtml({ message, evidence, why, fix }: Failure): string {
   return `<div class="failure"><p><b>${text(message)}</b></p>
 <pre>${text(evidence.join('\n'))}</pre>
-<p><b>Usual fix:</b> ${text(fix)}</p>
+${fix === '' ? '' : `<p><b>Usual fix:</b> ${text(fix)}</p>`}
 <details><summary>ordinal why</summary><pre>${text(why)}</pre></details></div>`;
 }

@@ -19,7 +19,8 @@ const passed: ScenarioResult = {
     durationMs: 1000,
     steps: [{ atMs: 0, text: odd }],
     members: [{ atMs: 0, name: odd, state: 'ready' }],
-    writes: [{ atMs: 5, outcome: 'lost' }],
+    leaders: [{ atMs: 0, name: odd, isLeader: true }],
+    writes: [{ atMs: 5, endMs: 6, outcome: 'lost', member: odd }],
   },
 };
 const failure = {
@@ -33,7 +34,10 @@ const failed: ScenarioResult = { ...passed, result: 'failed', failures: [failure
 const skipped: ScenarioResult = { ...passed, result: 'skipped', skipReason: odd };
 const broken: ScenarioResult = { ...skipped, isError: true };
 const reportOf = (...scenarios: ScenarioResult[]): CheckReport => {
-  return { sets: [odd], hasWorkload: true, scenarios, notes: [odd], seconds: 3 };
+  const stores = [
+    { object: odd, workload: odd, images: [odd], verified: 'files', detail: odd },
+  ] as const;
+  return { sets: [odd], stores, hasWorkload: true, scenarios, notes: [odd], seconds: 3 };
 };
 
 test("the application's text stays text in every report", () => {

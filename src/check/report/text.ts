@@ -1,6 +1,7 @@
 // The report of `ordinal check` as text.
 import { terminalLine } from '../../base/terminal-text.ts';
-import type { CheckReport, Failure, ScenarioResult } from '../plan/report.ts';
+import type { CheckReport, Exploration, Failure, ScenarioResult } from '../plan/report.ts';
+import { stepText } from '../plan/schedules/schedule.ts';
 
 const indented = (text: string, indent: string) =>
   text.split('\n').map((line) => `${indent}${terminalLine(line)}`.trimEnd());
@@ -14,20 +15,47 @@ export function summaryRows({ scenarios, hasWorkload }: CheckReport): string[][]
       longestDowntimeSeconds === null ? '-' : `${longestDowntimeSeconds}s`,
     ];
     const reasons = [...new Set(scenario.failures.map(({ reason }) => reason))].join(', ');
-    const remark = terminalLine(scenario.skipReason ?? reasons);
+    const remark = terminalLine(scenario.skipReason?.replaceAll('\n', '; ') ?? reasons);
     return [name, result, ...(hasWorkload ? measures : []), `${scenario.seconds}s`, remark];
   };
   const measures = hasWorkload ? ['LOST WRITES', 'DOWNTIME'] : [];
   return [['SCENARIO', 'RESULT', ...measures, 'TIME', 'REASON'], ...scenarios.map(row)];
 }
 
-export function conclusionOf({ scenarios, sets, seconds, hasWorkload }: CheckReport): string {
+/** What was verified for each store, and what was not. */
+export function storeLines({ stores }: CheckReport): string[] {
+  return stores.map(({ object, images, verified, workload, detail }) => {
+    const what = {
+      writes: `${workload} writes were verified:`,
+      files: 'only files were verified:',
+      nothing: 'NO DATA was verified, because',
+    };
+    return terminalLine(`${object} (${images.join(', ')}): ${what[verified]} ${detail}.`);
+  });
+}
+
+export function explorationLines({ seed, schedules, errors, failure }: Exploration): string[] {
+  const ran = `Ran ${schedules} random schedules with the seed ${seed}${errors > 0 ? `, and ${errors} more ended with an error` : ''}.`;
+  const caveat =
+    'The seed fixes the schedules, but not the timing, so another run can end differently.';
+  if (!failure) return [`${ran} None of them failed.`, caveat];
+  const { reason, steps, foundSteps, reproduced, repetitions } = failure;
+  return [
+    `${ran} One with ${foundSteps} steps failed with ${reason}. The fewest of its steps that still failed are:`,
+    ...steps.map((step, index) => terminalLine(`  ${index + 1}. ${stepText(step)}`)),
+    `They failed again in ${reproduced} of ${repetitions} repetitions. ${caveat}`,
+  ];
+}
+
+export function conclusionOf({ scenarios, sets, seconds }: CheckReport): string {
   const count = (result: string) =>
     `${scenarios.filter((one) => one.result === result).length} ${result}`;
   const counts = ['passed', 'failed', 'skipped'].map(count).join(', ');
-  const limit = hasWorkload
-    ? ''
-    : ' No data was written or compared; add --workload, or --write and --read.';
+  const errors = scenarios.filter(({ isError }) => isError).map(({ name }) => name);
+  const limit =
+    errors.length > 0
+      ? ` The check is incomplete, because an error ended ${errors.join(', ')}.`
+      : '';
   return `Checked ${sets.join(', ') || 'nothing'} in ${Math.round(seconds)}s: ${counts}.${limit}`;
 }
 
@@ -36,8 +64,8 @@ export function failureText({ message, evidence, why, fix }: Failure, before?: F
   return [
     ...indented(message, ''),
     ...evidence.flatMap((line) => indented(line, '    ')),
-    ...(why === before?.why ? [] : ['  ordinal why:', ...indented(why, '    ')]),
-    ...(fix === before?.fix ? [] : ['  Usual fix:', ...indented(fix, '    ')]),
+    ...(why === '' || why === before?.why ? [] : ['  ordinal why:', ...indented(why, '    ')]),
+    ...(fix === '' || fix === before?.fix ? [] : ['  Usual fix:', ...indented(fix, '    ')]),
   ].join('\n');
 }
 

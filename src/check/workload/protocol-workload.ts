@@ -83,7 +83,7 @@ export class ProtocolWorkload implements Workload {
   async reconnect(node = this.node): Promise<void> {
     await this.#refresh();
     const old = this.#agent;
-    const isAlive = await old.call('now', null).then(() => true, ignoreGone);
+    const isAlive = !old.isClosed && (await old.call('now', null).then(() => true, ignoreGone));
     if (isAlive && node === this.node)
       await admitClients(this.#setting, this.#site.servers[0].group.namespace);
     else {

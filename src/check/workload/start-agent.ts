@@ -1,4 +1,5 @@
-// Starts the agent of a database in a pod, with an image that needs no registry where that is possible.
+// Starts the agent of a database in a pod, with an image that needs no registry where that is
+// possible.
 import type { HostAlias } from '../../api/generated/types.ts';
 import { nodes } from '../../api/resources.ts';
 import { readCheckAgent } from '../../host/program-path.ts';
@@ -16,7 +17,12 @@ export interface AgentSetting extends WorkloadSetting {
 }
 
 export async function agentSettingOf(setting: WorkloadSetting): Promise<AgentSetting> {
-  const { items } = await setting.cluster.client.resource(nodes).list();
+  // A user of one namespace may not be allowed to read the nodes.
+  const { items = [] } =
+    (await setting.cluster.client
+      .resource(nodes)
+      .list()
+      .catch(() => {})) ?? {};
   const info = items[0]?.status?.nodeInfo;
   const isEmbedded = info?.kubeletVersion.includes('+ordinal') === true;
   return {

@@ -1,120 +1,217 @@
-// `ordinal check`: shows the progress, prints the report and writes its files.
-import { writeFileSync } from 'node:fs';
+// `ordinal check`: reads its input, runs the check, and reports it.
+import { mkdtempSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Command } from 'commander';
-import { goDurationText } from '../../api/meta/go-duration.ts';
+import type { Secret } from '../../api/generated/types.ts';
+import { hookEventsOf } from '../../api/helm-hooks.ts';
+import { errorMessage } from '../../base/errors.ts';
 import { terminalLine } from '../../base/terminal-text.ts';
-import { exitCodeOf, type CheckReport, type ScenarioResult } from '../../check/plan/report.ts';
-import { htmlReport } from '../../check/report/html.ts';
-import { junitReport } from '../../check/report/junit.ts';
-import { conclusionOf, detailsText, summaryRows } from '../../check/report/text.ts';
-import { incompleteReport, runCheck } from '../../check/run-check.ts';
-import { throwAwayClusters } from '../../check/throw-away-clusters.ts';
+import type { CheckOptions } from '../../check/check-options.ts';
+import { installerOf, renderingInstaller } from '../../check/cluster/installers.ts';
+import { reportOf, type CheckRecord } from '../../check/plan/check-report.ts';
+import { skippedHistory, type History } from '../../check/plan/history.ts';
+import { judge } from '../../check/plan/judge.ts';
+import { passwordsIn } from '../../check/plan/passwords.ts';
+import { exitCodeOf, toSeconds, type RunName } from '../../check/plan/report.ts';
+import { plannedStores } from '../../check/plan/stores.ts';
+import { subjectOf } from '../../check/plan/subject.ts';
+import { runCheck, type CheckWork } from '../../check/run-check.ts';
+import { hiding } from '../../check/run/run-schedule.ts';
+import type { ToolsWithFolder } from '../../host/application/application-source.ts';
+import { lintSources } from '../../host/application/lint-sources.ts';
+import { renderSource } from '../../host/application/render-source.ts';
+import {
+  refuseArguments,
+  resolveSources,
+  type Sources,
+} from '../../host/application/resolve-sources.ts';
+import { secretTextsOf } from '../../host/application/secret-texts.ts';
+import { writeFindings } from '../../host/application/write-findings.ts';
 import { tiedFolder } from '../../host/lifecycle/tied-folder.ts';
-import { IS_LINUX } from '../../host/process/known-process.ts';
 import { ordinalCommand } from '../../host/shell/printed-commands.ts';
+import type { Acceptance } from '../../lint/plan/finding.ts';
+import type { WrittenFinding } from '../../lint/report/report.ts';
+import { lintText } from '../../lint/report/text.ts';
 import { errorText } from '../command-line.ts';
-import { textTable } from '../text-table.ts';
+import { applyOptionsFile } from '../options-file.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
-import { applyOptionsFile } from './options-file.ts';
+import { repeatedWords, type CheckFlags } from './check-flags.ts';
+import { clusterCounter, clusterSourceOf } from './clusters.ts';
+import { printReport, printStores } from './print-report.ts';
 import { showProgress, showResult } from './progress.ts';
-import { readInput, refuseArguments, type CheckFlags } from './read-input.ts';
+import { assertWritable, setupOf, workloadOf, workOf } from './read-input.ts';
+import { readRecord, saveRecord, saveSchedule } from './saved-files.ts';
 
-const NOT_IN_RERUN = ['only', 'skip', 'keep', 'output', 'junit', 'html'];
-const DURATIONS = ['max-downtime', 'timeout', 'outage'];
+interface Invocation {
+  readonly command: Command;
+  readonly flags: CheckFlags;
+  readonly tools: ToolsWithFolder;
+  readonly accepted: readonly Acceptance[];
+  readonly secrets: Set<string>;
+}
 
 /** Returns the exit code. */
 export async function check(command: Command): Promise<number> {
   const signal = untilInterrupted();
+  let folder: ReturnType<typeof tiedFolder> | undefined;
   try {
     refuseArguments(command.args);
-    const file = applyOptionsFile(command);
+    const { file, accepted = [] } = applyOptionsFile(command) ?? {};
     if (file !== undefined) warn(`using the options in ${file}`);
     const flags = command.opts<CheckFlags>();
-    const report = await run(command, flags, signal).finally(() => showProgress(''));
-    if (flags.output === 'text') process.stdout.write(textOf(report));
-    writeReports(report, flags);
-    return exitCodeOf(report);
+    for (const path of [flags.junit, flags.html, flags.saveHistory])
+      if (path !== undefined) assertWritable(path);
+    if (flags.fromHistory !== undefined) return judgeAgain(flags.fromHistory, flags);
+    folder = tiedFolder();
+    const tools = { signal, environment: process.env, folder: folder.path };
+    const secrets = new Set(flags.password === undefined ? [] : [flags.password]);
+    return await run({ command, flags, tools, accepted, secrets }).finally(() => showProgress(''));
   } catch (error) {
     const lines = errorText(signal.aborted ? signal.reason : error).split('\n');
     process.stderr.write(lines.map(terminalLine).join('\n'));
     return signal.aborted ? 130 : 2;
+  } finally {
+    folder?.remove();
   }
 }
 
-async function run(command: Command, flags: CheckFlags, signal: AbortSignal) {
-  const tools = { signal, environment: process.env };
-  const input = await readInput(flags, tools);
-  const upOptions = Object.entries({
-    images: flags.images,
-    in: flags.in,
-    'base-image': flags.baseImage,
-  })
-    .filter(([, value]) => value !== undefined)
-    .map(([name, value]) => `--${name}=${value}`);
-  const folder = tiedFolder();
-  const source = throwAwayClusters({
-    nodes: flags.nodes ?? 3,
-    upOptions,
-    isInContainer: flags.in !== undefined || !IS_LINUX,
-    folder: folder.path,
-    signal,
+/** The limits of this command line replace those with which the history was recorded. */
+function judgeAgain(path: string, flags: CheckFlags): number {
+  const record = readRecord(path);
+  const given = Object.fromEntries(
+    Object.entries(limitsOf(flags)).filter(([, value]) => value !== undefined),
+  );
+  const histories = record.histories.map((one) => ({
+    ...one,
+    limits: { ...one.limits, ...given },
+  }));
+  const report = reportOf(
+    { ...record, histories },
+    (name) => `ordinal check … --only ${name} --keep`,
+  );
+  printReport(report, flags, { findings: [], isComplete: true });
+  return exitCodeOf(report);
+}
+
+const limitsOf = ({ maxDowntime, maxLoss, notData }: CheckFlags) => ({
+  maxDowntimeMs: maxDowntime,
+  maxLossMs: maxLoss,
+  notData,
+});
+
+async function run(invocation: Invocation): Promise<number> {
+  const { flags, tools, secrets } = invocation;
+  const [work, workload] = [workOf(flags), workloadOf(flags)];
+  if (!flags.dryRun) showProgress('reading the application');
+  const sources = await resolveSources(flags, { ...tools, allowsNoPods: flags.dryRun === true });
+  if (flags.dryRun) {
+    const objects = await renderSource(sources.current, tools);
+    const lasting = objects.filter((one) =>
+      hookEventsOf(one).every((on) => on.endsWith('install') || on.endsWith('upgrade')),
+    );
+    printStores(plannedStores(subjectOf(lasting), workload), flags);
+    return 0;
+  }
+  for (const source of [sources.current, sources.previous ?? []].flat()) {
+    const objects = source.kind === 'manifests' ? source.objects : [];
+    const own = objects.filter((object): object is Secret => object.kind === 'Secret');
+    for (const text of [...secretTextsOf(source), ...passwordsIn(own)]) secrets.add(text);
+  }
+  const source = await clusterSourceOf(flags, sources, tools);
+  const options = { ...(await optionsOf(invocation, sources)), workload, work };
+  const findings = await printFindings(invocation, sources);
+  const startMs = performance.now();
+  const finished: History[] = [];
+  const finish = (outcome: Omit<CheckRecord, 'seconds'>, isComplete: boolean) => {
+    const record = { ...outcome, seconds: toSeconds(performance.now() - startMs) };
+    const report = reportOf(record, rerunOf(invocation, record));
+    showProgress('');
+    printReport(report, flags, { findings, isComplete });
+    if (flags.saveHistory !== undefined) saveRecord(flags.saveHistory, record);
+    return exitCodeOf(report);
+  };
+  const outcome = await runCheck(source, options, (history) => {
+    finished.push(history);
+    showResult(judge(history, ''));
+  }).catch((error: unknown) => {
+    // CI must not show the report of an earlier run, and a timeout must not hide a failure.
+    const cause = errorMessage(tools.signal.aborted ? tools.signal.reason : error);
+    const histories = namesOf(work).map(
+      (name) =>
+        finished.find((one) => one.name === name) ?? skippedHistory(name, { cause, isError: true }),
+    );
+    finish({ histories, notes: [] }, false);
+    throw error;
   });
-  const options = {
-    ...input,
+  return finish(outcome, true);
+}
+
+const namesOf = (work: CheckWork): readonly RunName[] =>
+  'scenarios' in work ? work.scenarios : ['replay' in work ? 'replay' : 'explore'];
+
+async function optionsOf(
+  { flags, tools, secrets }: Invocation,
+  { current, previous }: Sources,
+): Promise<Omit<CheckOptions, 'workload'>> {
+  return {
     ...tools,
-    clientImage: flags.clientImage,
-    maxDowntimeMs: flags.maxDowntime,
+    installer: installerOf(current, previous),
+    previous: previous && installerOf(previous),
+    rendered: current.kind === 'chart' ? renderingInstaller(current) : undefined,
+    setup: flags.setup === undefined ? undefined : await setupOf(flags.setup, flags, tools),
+    postInstall: flags.postInstall,
+    afterRestart: flags.afterRestart,
+    limits: limitsOf(flags),
     timeoutMs: flags.timeout,
     outageMs: flags.outage,
-    notData: flags.notData,
+    allowsHostPrograms: flags.images === 'host',
+    clustersFor: clusterCounter(flags),
     keep: flags.keep,
-    rerunCommand: (name: string) =>
-      ordinalCommand('check', ...givenWords(command), '--only', name, '--keep'),
+    secrets,
+    makeFolder: () => mkdtempSync(join(tools.folder, 'state-')),
     onProgress: showProgress,
   };
-  const finished: ScenarioResult[] = [];
-  try {
-    return await runCheck(source, options, (result) => {
-      finished.push(result);
-      showResult(result);
-    });
-  } catch (error) {
-    // CI must not show the report of an earlier run, and a timeout must not hide a failure.
-    const report = incompleteReport(signal.aborted ? signal.reason : error, finished, options);
+}
+
+/** They do not change the verdict, which comes from what really happens. */
+async function printFindings(
+  { flags, tools, accepted }: Invocation,
+  sources: Sources,
+): Promise<readonly WrittenFinding[]> {
+  // A chart may need a cluster to be rendered, and installing it names any other fault.
+  const found = await lintSources(sources, tools, accepted).catch(() => []);
+  tools.signal.throwIfAborted();
+  const report = writeFindings(found, flags);
+  if (report.findings.length > 0) {
     showProgress('');
-    if (flags.output === 'text') process.stdout.write(detailsText(report));
-    writeReports(report, flags);
-    throw error;
-  } finally {
-    folder.remove();
+    const stream = flags.output === 'text' ? process.stdout : process.stderr;
+    stream.write(`The manifests alone show this (\`ordinal lint\`):\n\n${lintText(report)}\n`);
   }
+  return report.findings;
 }
 
-function writeReports(report: CheckReport, { output, junit, html }: CheckFlags): void {
-  if (output === 'json') process.stdout.write(jsonOf(report));
-  if (junit !== undefined) writeFileSync(junit, junitReport(report));
-  if (html !== undefined) writeFileSync(html, htmlReport(report));
+/** It also saves the schedule that a search has found, because the command needs the file. */
+function rerunOf({ command, flags, secrets }: Invocation, { exploration }: CheckRecord) {
+  const words = repeatedWords(command, hiding(secrets));
+  const { seed = flags.seed ?? 0, failure } = exploration ?? {};
+  const saved = failure ? saveOrWarn(() => saveSchedule(failure.steps, seed)) : flags.replay;
+  return (name: RunName) => {
+    const isScenario = name !== 'explore' && name !== 'replay';
+    const search = ['--explore', `${(flags.explore ?? 0) / 1000}s`, '--seed', String(seed)];
+    const selection = isScenario
+      ? ['--only', name]
+      : saved === undefined
+        ? search
+        : ['--replay', saved];
+    return ordinalCommand('check', ...words, ...selection, '--keep');
+  };
 }
 
-/** The flags of the command line. Those of the options file are read from it again. */
-function givenWords(command: Command): string[] {
-  return command.options.flatMap((option) => {
-    const [name, attribute] = [option.name(), option.attributeName()];
-    if (command.getOptionValueSource(attribute) !== 'cli' || NOT_IN_RERUN.includes(name)) return [];
-    const flag = option.short ?? `--${name}`;
-    const value = command.getOptionValue(attribute) as string | number | string[];
-    if (option.isBoolean()) return [flag];
-    if (DURATIONS.includes(name)) return [flag, goDurationText(Number(value))];
-    return [value].flat().flatMap((one) => [flag, String(one)]);
-  });
-}
-
-function textOf(report: CheckReport): string {
-  return `\n${detailsText(report)}${textTable(summaryRows(report))}\n${conclusionOf(report)}\n`;
-}
-
-/** The timelines have an entry for each write, so they are only in the page. */
-function jsonOf(report: CheckReport): string {
-  const scenarios = report.scenarios.map((scenario) => ({ ...scenario, timeline: undefined }));
-  return `${JSON.stringify({ ...report, scenarios }, null, 2)}\n`;
+function saveOrWarn(save: () => string): string | undefined {
+  try {
+    return save();
+  } catch (error) {
+    warn(`the schedule could not be saved: ${errorMessage(error)}`);
+    return undefined;
+  }
 }

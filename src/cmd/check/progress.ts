@@ -7,6 +7,7 @@ const CLEAR_LINE = '\r\u001b[K';
 const SLOW_STEP_MS = 30_000;
 
 let reminder: NodeJS.Timeout | undefined;
+let hasBegun = false;
 
 /** An empty text clears the line. */
 export function showProgress(text: string): void {
@@ -15,8 +16,10 @@ export function showProgress(text: string): void {
   clearTimeout(reminder);
   // A line that wraps could not be cleared.
   if (stderr.isTTY) stderr.write(CLEAR_LINE + line.slice(0, (stderr.columns || 80) - 1));
+  else if (line && !hasBegun) stderr.write(`${line}\n`);
   else if (line)
     reminder = setTimeout(() => stderr.write(`${line} (still waiting)\n`), SLOW_STEP_MS);
+  hasBegun ||= line !== '';
 }
 
 /** With the cause of a failure, so that it is known even if the check is interrupted later. */

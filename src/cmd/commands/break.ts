@@ -1,7 +1,7 @@
 // Declares the arguments and options of `ordinal break`.
 import { Command } from 'commander';
 import type { BreakOptions } from '../breakage.ts';
-import { addClusterOptions, outputOption } from '../options.ts';
+import { addClusterOptions, nonEmpty, outputOption } from '../options.ts';
 
 export function breakCommand(): Command {
   const command = new Command('break')
@@ -17,6 +17,25 @@ export function breakCommand(): Command {
     .option('--kill', 'send SIGKILL to all containers of the pod once; they restart in place')
     .option('--freeze', 'suspend all processes of the pod')
     .option('--full', 'use up all free space on the volume of the PVC')
+    .option(
+      '--empty',
+      'replace the volume of the PVC with an empty one; this deletes its data and its pods',
+    )
+    .option(
+      '--from-snapshot <name>',
+      'replace the volume of the PVC with a VolumeSnapshot; this deletes its data and its pods',
+      nonEmpty,
+    )
+    .option(
+      '--truncate <file>',
+      'cut off the second half of the data in a file on the volume of the PVC',
+      nonEmpty,
+    )
+    .option(
+      '--flip-bit <file>',
+      'flip one bit in the middle of a file on the volume of the PVC',
+      nonEmpty,
+    )
     .addOption(outputOption())
     .action(async (words: string[], options: BreakOptions) => {
       const { breakObjects } = await import('../breakage.ts');

@@ -1,17 +1,22 @@
 // Declares the options of `ordinal check`.
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { SCENARIO_NAMES } from '../../check/plan/report.ts';
-import { WORKLOAD_NAMES } from '../../check/plan/workloads.ts';
+import { WORKLOAD_NAMES } from '../../check/plan/workloads/workload-names.ts';
+import { addApplicationOptions } from '../application-options.ts';
 import {
   baseImageOption,
   duration,
   engineOption,
+  KUBECONFIG_HELP,
   nonEmpty,
   outputOption,
   repeatable,
+  wholeNumber,
 } from '../options.ts';
 
 const NODES_MAX = 20;
+const CLUSTERS_MAX = 32;
+const SEED_MAX = 2 ** 31 - 1;
 
 function scenarioNames(text: string, earlier: readonly string[] = []): string[] {
   const names = text.split(/[\s,]+/).filter(Boolean);
@@ -26,40 +31,54 @@ function nodeCount(text: string): number {
   throw new InvalidArgumentError(`must be a whole number from 2 to ${NODES_MAX}`);
 }
 
+function clusterCount(text: string): number {
+  if (/^[1-9]\d*$/.test(text) && Number(text) <= CLUSTERS_MAX) return Number(text);
+  throw new InvalidArgumentError(`must be a whole number from 1 to ${CLUSTERS_MAX}`);
+}
+
+function secretKey(text: string): string {
+  if (/^[^/\s]+\/[^/\s]+$/.test(text)) return text;
+  throw new InvalidArgumentError(
+    'must be the name of a Secret and one of its keys, such as db/password',
+  );
+}
+
 const choice = (flags: string, description: string, choices: readonly string[]) =>
   new Option(flags, description).choices(choices);
 
-function addApplicationOptions(command: Command): void {
-  command
-    .optionsGroup('The application:')
-    .option(
-      '-f, --filename <path>',
-      'manifests: a file, a folder, or - for standard input; can be repeated',
-      repeatable,
-    )
-    .option('-R, --recursive', 'also read the subfolders of -f')
-    .option('-k, --kustomize <dir>', 'a folder with a kustomization', nonEmpty)
-    .option('--chart <chart>', 'a Helm chart, which helm from the PATH installs', nonEmpty)
-    .option('--values <file>', 'values of the chart; can be repeated', repeatable)
-    .option('--set <key=value>', 'a value of the chart; can be repeated', repeatable)
-    .option('--release <name>', 'name of the Helm release (default: check)', nonEmpty)
-    .option('-n, --namespace <name>', 'namespace to install into (default: default)', nonEmpty)
-    .option(
-      '--previous <path>',
-      'the chart, kustomization or manifests from which `upgrade` starts',
-      nonEmpty,
-    )
+function addStepOptions(command: Command): void {
+  addApplicationOptions(command)
     .option(
       '--setup <command>',
       'a shell command or manifests that prepare the cluster, such as an operator',
       nonEmpty,
+    )
+    .option(
+      '--post-install <command>',
+      'a shell command that initializes the application once its first pods run',
+      nonEmpty,
+    )
+    .option(
+      '--after-restart <command>',
+      'a shell command that runs whenever the pod $POD has started, such as unsealing',
+      nonEmpty,
     );
 }
 
-function addScenarioOptions(command: Command): void {
+function addWorkloadOptions(command: Command): void {
+  const workloads = [...WORKLOAD_NAMES, 'files', 'none'];
   command
     .optionsGroup('The workload:')
-    .addOption(choice('--workload <name>', 'a built-in workload', WORKLOAD_NAMES))
+    .addOption(
+      choice('--workload <name>', 'the workload (default: detected for each store)', workloads),
+    )
+    .option('--user <name>', 'the user with which the workload logs in', nonEmpty)
+    .option('--password <password>', 'its password', nonEmpty)
+    .option(
+      '--password-secret <name/key>',
+      'the Secret and the key that have its password',
+      secretKey,
+    )
     .option(
       '--write <command>',
       'a shell command that stores $ID, and exits with 0 if that was acknowledged',
@@ -72,10 +91,19 @@ function addScenarioOptions(command: Command): void {
     )
     .option(
       '--client-image <name>',
-      "image of the client pod (default: the first member's)",
+      "image in which --write and --read run (default: the first member's)",
       nonEmpty,
     )
     .option('--max-downtime <duration>', 'fail if no write succeeds for longer than this', duration)
+    .option(
+      '--max-loss <duration>',
+      'accept the loss of the writes of this long before a fault',
+      duration,
+    );
+}
+
+function addScenarioOptions(command: Command): void {
+  command
     .optionsGroup('The scenarios:')
     .option(
       '--only <names>',
@@ -84,19 +112,30 @@ function addScenarioOptions(command: Command): void {
     )
     .option('--skip <names>', 'do not run these scenarios', scenarioNames)
     .option(
+      '--explore <duration>',
+      'search this long with random schedules of overlapping faults, and shrink one that fails',
+      duration,
+    )
+    .option('--seed <n>', 'the seed of --explore (default: a random one)', wholeNumber(SEED_MAX))
+    .option('--replay <file>', 'run a schedule that --explore has saved', nonEmpty)
+    .option(
       '--timeout <duration>',
       'how long a member may take to become ready (default: 1m plus three times the first start)',
       duration,
     )
     .option(
       '--outage <duration>',
-      'how long a node stays away (default: until writes succeed again, up to 20s)',
+      'how long a node stays away, or a leader is paused (default: until writes succeed again, up to 20s)',
       duration,
     )
     .option(
       '--not-data <pattern>',
-      'files or folders that may be outside the PVCs; can be repeated',
+      'files or folders that may be lost, or be outside the PVCs; can be repeated',
       repeatable,
+    )
+    .option(
+      '--dry-run',
+      'only print the stores, their workloads and the source of their credentials',
     );
 }
 
@@ -113,6 +152,21 @@ function addClusterOptions(command: Command): void {
     )
     .addOption(engineOption('run the cluster in a container of this engine'))
     .addOption(baseImageOption())
+    .option(
+      '--parallel <n>',
+      'how many clusters run at a time (default: by the cores and the memory, for an application that starts quickly)',
+      clusterCount,
+    )
+    .option(
+      '--context <name>',
+      'run on this cluster of your kubeconfig, in namespaces that the check creates and deletes',
+      nonEmpty,
+    )
+    .option('--kubeconfig <file>', `with --context: ${KUBECONFIG_HELP}`, nonEmpty)
+    .option(
+      '--allow-cluster-scoped',
+      'with --context: let the application create cluster-scoped objects',
+    )
     .option('--keep', 'keep the cluster of the first scenario that fails, or else of the last one');
 }
 
@@ -120,7 +174,8 @@ export function checkCommand(): Command {
   const command = new Command('check').description(
     'test whether an application keeps its data through restarts, crashes and outages',
   );
-  addApplicationOptions(command);
+  addStepOptions(command);
+  addWorkloadOptions(command);
   addScenarioOptions(command);
   addClusterOptions(command);
   command
@@ -133,6 +188,12 @@ export function checkCommand(): Command {
     .addOption(outputOption())
     .option('--junit <file>', 'also write the report as JUnit XML', nonEmpty)
     .option('--html <file>', 'also write the report as a web page with timelines', nonEmpty)
+    .option('--save-history <file>', 'also write all that was recorded, as JSON', nonEmpty)
+    .option(
+      '--from-history <file>',
+      'run nothing, and compute the report from a saved history',
+      nonEmpty,
+    )
     .addHelpText(
       'after',
       '\nExits with 1 if a scenario failed, and with 2 if the check could not be made.',

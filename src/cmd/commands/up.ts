@@ -126,9 +126,9 @@ function nodeOptions(): Option[] {
       .env('ORDINAL_RUNTIME'),
     new Option(
       '--images <source>',
-      'pull images from registries, or run only programs of this machine (host)',
+      'pull images from registries, never fall back to programs of this machine (strict), or run only those (host)',
     )
-      .choices(['registry', 'host'])
+      .choices(['registry', 'strict', 'host'])
       .default('registry')
       .env('ORDINAL_IMAGES'),
     new Option(

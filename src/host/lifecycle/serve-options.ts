@@ -40,7 +40,7 @@ export interface ServeOptions {
   readonly nodes: number;
   readonly runtime: RuntimeChoice;
   /** `host`: containers have the programs of this machine only. */
-  readonly images: 'registry' | 'host';
+  readonly images: 'registry' | 'strict' | 'host';
   readonly controllers: string;
   readonly nodeMonitor: NodeMonitorPeriods;
   readonly kubelet: KubeletSettings;

@@ -126,7 +126,9 @@ export async function serve(
     traffic: inNamespace || nodes.length === 0 ? network?.traffic : createProcessNodePorts(),
     policies: inNamespace || nodes.length === 0 ? network?.policies : PLAIN_POLICIES,
     images: outside && nodeImages(options, { directory, outside, logger }),
-    imageMode: options.images === 'host' ? 'machine' : 'images',
+    imageMode: ({ registry: 'images', strict: 'only-images', host: 'machine' } as const)[
+      options.images
+    ],
     ...volumeStorage(options, { directory: directory.volumes, controllers, logger }),
     controllers,
     completesLater: !opensMorePorts(options),

@@ -21,7 +21,7 @@ export interface UpOptions extends PortOptions {
   readonly kubeconfig: string | undefined;
   readonly nodes: number;
   readonly runtime: 'auto' | 'sandbox' | 'process';
-  readonly images: 'registry' | 'host';
+  readonly images: 'registry' | 'strict' | 'host';
   readonly imageVolumes: 'ignore' | 'anonymous';
   readonly durability: 'disk' | 'memory';
   readonly controllers: string;

@@ -78,8 +78,9 @@ export async function handleNodeProxy(
 function writtenFilesAt(path: string): Answer | undefined {
   const [, namespace, pod] = /^\/writtenFiles\/([^/]+)\/([^/]+)$/.exec(path) ?? [];
   if (namespace === undefined || pod === undefined) return undefined;
-  return async ({ agent }) => {
-    const files = await agent.writtenFiles({ namespace, pod });
+  return async ({ agent, query }) => {
+    const isStored = query.get('stored') === 'true';
+    const files = await agent.writtenFiles({ namespace, pod, isStored });
     if (files) return json(files);
     return plain(
       'the runtime cannot list the files of this pod (see `ordinal doctor`)\n',

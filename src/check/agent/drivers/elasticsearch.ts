@@ -1,4 +1,5 @@
-// Elasticsearch and OpenSearch: one document for each ID, in an index with a copy on each data node.
+// Elasticsearch and OpenSearch: one document for each ID, in an index with a copy on each data
+// node.
 import { DATA_NAME, Failure, USUAL_RATE, type Driver, type Target } from '../driver.ts';
 import { httpClient } from '../http-client.ts';
 

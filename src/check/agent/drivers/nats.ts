@@ -52,7 +52,8 @@ export const driver: Driver = {
       async read(add) {
         const stream = await findStream();
         if (!stream || stream.state.messages === 0) return;
-        // The server chooses which replica delivers, so a member is judged by what the leader knows.
+        // The server chooses which replica delivers, so a member is judged by what the leader
+        // knows.
         const own = stream.cluster?.replicas?.find((replica) => replica.name === name);
         if (own && !own.current) throw new Error(`its replica of the stream is not current`);
         const consumer = await client.consumers.get(DATA_NAME);

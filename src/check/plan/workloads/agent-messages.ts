@@ -1,4 +1,5 @@
-// What `ordinal check` and the agent in a client pod say to each other: one JSON object on each line.
+// What `ordinal check` and the agent in a client pod say to each other: one JSON object on each
+// line.
 import type { MemberRead, Role, WriteRun } from '../traffic.ts';
 
 /** The agent listens on the loopback address of its pod, and is reached by port forwarding. */

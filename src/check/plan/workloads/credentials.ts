@@ -119,7 +119,9 @@ interface Context {
 
 type SourcedLogin = Credentials['logins'][number];
 
-/** The members of a replica set authenticate with a key, which serves where no root user is known. */
+/**
+ * The members of a replica set authenticate with a key, which serves where no root user is known.
+ */
 function memberKey({ server, settings }: Context): Setting | undefined {
   const hasRoot = settings.some(({ name }) => PASSWORD.test(name) && /root/i.test(name));
   if (server.workload !== 'mongodb' || hasRoot) return undefined;

@@ -5,7 +5,6 @@ import { areRelated } from './related-groups.ts';
 import { findServer, sentinelPortOf, serverIn, type Server } from './servers.ts';
 import type { WorkloadName } from './workload-names.ts';
 
-export { WORKLOAD_NAMES, type WorkloadName } from './workload-names.ts';
 export { customResourceStores } from './custom-resource-stores.ts';
 
 export interface WorkloadChoice extends GivenCredentials {

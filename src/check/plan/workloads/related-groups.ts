@@ -28,7 +28,9 @@ const CLUSTER_LABELS = [
 const UPSTREAM =
   /replicaof|slaveof|master|primary|leader|seed|upstream|basebackup|configdb|quorum|monitor/i;
 
-/** Whether a line of the configuration of `group` that matches `topic` names a Service of `other`. */
+/**
+ * Whether a line of the configuration of `group` that matches `topic` names a Service of `other`.
+ */
 export function pointsAt(
   subject: Subject,
   { group, other }: { group: PodGroup; other: PodGroup },

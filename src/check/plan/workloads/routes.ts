@@ -65,7 +65,9 @@ function portTo(service: Service, group: PodGroup, port: number): ServicePortNam
   return found ? [{ name: nameOf(service), port: isHeadless(service) ? port : found.port }] : [];
 }
 
-/** The Service through which applications write, if one leads only to members that accept writes. */
+/**
+ * The Service through which applications write, if one leads only to members that accept writes.
+ */
 export function chooseService(
   site: Site,
   roles: Readonly<Record<string, ServerRole>>,

@@ -1,4 +1,5 @@
-// The protocols that `ordinal check` speaks. The command line imports this file, so it has no imports.
+// The protocols that `ordinal check` speaks. The command line imports this file, so it has no
+// imports.
 
 export const WORKLOAD_NAMES = [
   'postgres',

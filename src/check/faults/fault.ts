@@ -1,0 +1,56 @@
+// What a fault is, and how faults reach the nodes of an embedded cluster.
+import type { Pod } from '../../api/generated/types.ts';
+import type { Breakage } from '../../api/ordinal/breakage.ts';
+import { pods } from '../../api/resources.ts';
+import { OrdinalError } from '../../base/errors.ts';
+import { breakTargets, type Target } from '../../faults/inject-faults.ts';
+import type { Injection } from '../plan/schedules/schedule.ts';
+import type { Member, PodGroup } from '../plan/subject.ts';
+import { objectName, Skipped, type Run } from '../run/run.ts';
+
+/** What the target of a step means at the moment of the step. */
+export interface Aim {
+  readonly step: Injection;
+  readonly members: readonly Member[];
+  readonly groups: readonly PodGroup[];
+  readonly nodes: readonly string[];
+  /** The members in words. */
+  readonly names: string;
+  /** Records the beginning of the fault. `after` is a clause that can follow "after". */
+  readonly begin: (text: string, after: string, members?: readonly Member[]) => void;
+}
+
+/** A fault that lasts until it is healed. */
+export interface Lasting {
+  /** Returns when Kubernetes has noticed the fault. */
+  readonly untilNoticed?: () => Promise<void>;
+  /** What is away, in words, if other members should take over its writes. */
+  readonly away?: string;
+  readonly heal: () => Promise<void>;
+}
+
+/** Returns when the fault has taken effect, and throws if it has not. */
+export type Fault = (run: Run, aim: Aim) => Promise<Lasting | undefined>;
+
+export const podTarget = (pod: Pod): Target => ({ resource: pods, ...objectName(pod) });
+
+/** Skips the run if the cluster cannot inject the fault. */
+export async function breakAll(
+  { client }: Run,
+  targets: readonly Target[],
+  breakage: Breakage,
+): Promise<void> {
+  await breakTargets(client, targets, [breakage]).catch((error: unknown) => {
+    const isLimit =
+      error instanceof OrdinalError &&
+      error.message.startsWith('cannot inject') &&
+      !/none of its containers|in the meantime/.test(error.message);
+    // Its advice is for users of `ordinal break`.
+    throw isLimit
+      ? new Skipped(`${error.message.replace(/; use --.*/, '')} (see \`ordinal doctor\`)`)
+      : error;
+  });
+}
+
+/** The application cannot have this fault, but it may have the other faults of the schedule. */
+export class NotApplicable extends Error {}

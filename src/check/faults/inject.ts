@@ -1,0 +1,111 @@
+// Finds the members that a step is aimed at, and injects its fault.
+import { allMembers } from '../plan/application-state.ts';
+import { isReplicated, targetsOf } from '../plan/layout.ts';
+import type { FaultName, Injection, Schedule, Target } from '../plan/schedules/schedule.ts';
+import type { Member, Subject } from '../plan/subject.ts';
+import type { Run } from '../run/run.ts';
+import { diskFull } from './disk-full.ts';
+import { drain } from './drain.ts';
+import { NotApplicable, type Fault, type Lasting } from './fault.ts';
+import { partition, powerLoss } from './nodes.ts';
+import { crash, pause } from './processes.ts';
+import { backUpAndRestore } from './restore.ts';
+import { scaleDown } from './scale.ts';
+import { restart, stopAll } from './stop-pods.ts';
+import { reinstall, rollingRestart, upgrade } from './upgrade.ts';
+import { damage, emptyDisk, oldDisk, snapshot } from './volumes.ts';
+
+const FAULTS: Readonly<Record<FaultName, Fault>> = {
+  restart,
+  crash,
+  'stop-all': stopAll,
+  pause,
+  partition,
+  'power-loss': powerLoss,
+  drain,
+  upgrade,
+  'rolling-restart': rollingRestart,
+  'scale-down': scaleDown,
+  'disk-full': diskFull,
+  snapshot,
+  'empty-disk': emptyDisk,
+  'old-disk': oldDisk,
+  truncate: damage('truncate'),
+  'flip-bit': damage('flip-bit'),
+  restore: backUpAndRestore,
+  reinstall,
+};
+
+const WITHIN_NAMESPACE: readonly FaultName[] = [
+  'restart',
+  'stop-all',
+  'upgrade',
+  'rolling-restart',
+  'scale-down',
+  'snapshot',
+  'empty-disk',
+  'old-disk',
+  'reinstall',
+];
+
+/** Why a schedule cannot run on a user's own cluster, if it cannot. */
+export function beyondNamespace(schedule: Schedule): string | undefined {
+  const step = schedule.find(
+    (one): one is Injection => one.do === 'inject' && !WITHIN_NAMESPACE.includes(one.fault),
+  );
+  if (!step) return undefined;
+  const need =
+    step.fault === 'restore' ? 'would back up the whole cluster' : 'needs access to the nodes';
+  return `the fault ${step.fault} ${need}, and --context touches only its own namespace`;
+}
+
+export async function inject(run: Run, step: Injection): Promise<Lasting | undefined> {
+  const state = await run.application.read();
+  const target = step.target ?? { role: 'all' };
+  const members = membersFor(run, state, target);
+  const nodes =
+    'node' in target ? [target.node] : members.flatMap(({ pod }) => pod.spec?.nodeName ?? []);
+  if (members.length === 0)
+    throw new NotApplicable(`the target of the fault ${step.fault} had no member any more`);
+  const isEverything = step.fault === 'rolling-restart' && !step.target;
+  return await FAULTS[step.fault](run, {
+    step,
+    members,
+    groups: state.groups.filter(
+      ({ object, replicas }) =>
+        (isEverything && replicas > 0) || members.some(({ group }) => group === object),
+    ),
+    nodes: [...new Set(nodes)].sort(),
+    names: members.map(({ name }) => name).join(', '),
+    begin(text, after, hit = members) {
+      run.after = after;
+      run.record({ kind: 'step', text, fault: step.fault, members: hit.map(({ name }) => name) });
+    },
+  });
+}
+
+function membersFor(run: Run, subject: Subject, target: Target): readonly Member[] {
+  const { databases } = run.setting.layout;
+  const all = targetsOf(subject, databases).flatMap(({ members }) => members);
+  if ('node' in target) return all.filter(({ pod }) => pod.spec?.nodeName === target.node);
+  if ('group' in target) {
+    const { members = [] } = subject.groups.find(({ object }) => object === target.group) ?? {};
+    return target.index === undefined ? members : members.slice(target.index, target.index + 1);
+  }
+  if (target.role === 'all' && target.database === undefined) return all;
+  const database =
+    databases.find(({ name }) => name === target.database) ?? databases.find(isReplicated);
+  const own = database
+    ? allMembers(subject).filter(({ name }) => database.members.includes(name))
+    : all;
+  if (target.role === 'all') return own;
+  const roles = run.roles.get(database?.name ?? '') ?? {};
+  const hits = ({ name }: Member) =>
+    run.events.filter((event) => event.kind === 'step' && event.members?.includes(name)).length;
+  const isLeader = ({ name }: Member) => Number(roles[name] === 'leader');
+  const sign = target.role === 'leader' ? -1 : 1;
+  const ranked = own.toSorted(
+    (left, right) => sign * (isLeader(left) - isLeader(right)) || hits(left) - hits(right),
+  );
+  return ranked.slice(0, target.role === 'minority' ? Math.max((own.length - 1) >> 1, 1) : 1);
+}

@@ -1,0 +1,105 @@
+// Why writes were lost, as far as their times, the roles and the files show it.
+import { storedFiles } from '../data-files.ts';
+import { eventsOf, filesAt, type History } from '../history.ts';
+import { isReplicated, type DatabaseLayout } from '../layout.ts';
+import type { Finding } from '../report.ts';
+import { dataLeftBehind } from '../rules/data-left-behind.ts';
+import { outsideFiles } from '../rules/data-outside-pvc.ts';
+import { lossOf, writeOutcomes, type Loss, type WriteOutcome } from '../write-outcome.ts';
+
+const SYNC_SETTINGS: Partial<Record<DatabaseLayout['workload'], string>> = {
+  redis: 'appendonly yes and appendfsync always',
+  postgres: 'synchronous_commit and fsync on',
+  mysql: 'innodb_flush_log_at_trx_commit=1',
+  mongodb: 'writeConcernMajorityJournalDefault: true',
+  nats: 'sync_interval: always',
+  kafka: 'log.flush.interval.messages=1',
+  elasticsearch: 'index.translog.durability: request',
+  zookeeper: 'forceSync=yes',
+};
+
+const TRADE_OFF = 'If the loss is a trade-off that you have chosen, accept it with --max-loss.';
+
+export function lossAdvice(finding: Finding, history: History): string | undefined {
+  const database = history.layout.databases.find(({ name }) => name === finding.database);
+  const outcome = writeOutcomes(history).find((one) => one.database === finding.database);
+  const loss = outcome && lossOf(history, outcome);
+  if (!database || !outcome || !loss) return undefined;
+  return (
+    misplacedData(history, database) ??
+    replicationFault(outcome, loss) ??
+    unsavedData(history, database, outcome) ??
+    lastWrites(history, database, loss) ??
+    startedEmpty(history, database, loss)
+  );
+}
+
+const membersOf = (history: History, { groups }: DatabaseLayout) =>
+  (filesAt(history, 'before')?.members ?? []).filter(({ group }) => groups.includes(group));
+
+function misplacedData(history: History, database: DatabaseLayout): string | undefined {
+  const [left] = dataLeftBehind(history);
+  if (left) return `${left.message} The writes were lost for that reason.`;
+  const members = membersOf(history, database);
+  const [file] = members.flatMap((member) => outsideFiles(history, member));
+  if (file)
+    return `The server keeps ${file.path} outside its PVCs. Mount a PVC at its data directory.`;
+  const hasNoClaims = members.length > 0 && members.every(({ mounts }) => mounts.length === 0);
+  return hasNoClaims ? 'The members have no PVC. Turn persistence on.' : undefined;
+}
+
+function replicationFault({ final }: WriteOutcome, { runs, allBefore }: Loss): string | undefined {
+  if ((final?.readable.filter(({ role }) => role === 'leader').length ?? 0) > 1) {
+    return 'Two members act as the leader. A member that starts must first ask its peers for the current leader.';
+  }
+  if (runs.some(({ isFromCutNode }) => isFromCutNode)) {
+    return 'A leader that was cut off has accepted writes. Acknowledge a write only when a majority or a synchronous replica has it.';
+  }
+  if (allBefore?.fault.fault !== 'empty-disk') return undefined;
+  return 'A member with an empty volume has become the leader, and the others have copied its empty state. Let a member without data start only as a follower, after a failover.';
+}
+
+/** A write reaches a file within this time if the server keeps a journal. */
+const JOURNAL_MS = 300;
+
+function unsavedData(history: History, database: DatabaseLayout, { runs }: WriteOutcome) {
+  const listedMs = filesAt(history, 'before')?.atMs ?? 0;
+  const firstMs = runs.find(({ outcome }) => outcome === 'acknowledged')?.endMs ?? 0;
+  const members = membersOf(history, database);
+  if (members.length === 0 || listedMs - firstMs < 2 * JOURNAL_MS) return undefined;
+  const isWriting = ({ files }: (typeof members)[number]) =>
+    !files ||
+    files.some(
+      ({ storage, modifiedMs }) => storage === 'claim' && modifiedMs > firstMs + JOURNAL_MS,
+    );
+  if (members.some(isWriting)) return undefined;
+  const setting = SYNC_SETTINGS[database.workload];
+  return `No file on the PVCs changed while writes were acknowledged, so they were only in memory. Let the server write a journal${setting ? `: set ${setting}` : ''}.`;
+}
+
+function lastWrites(history: History, database: DatabaseLayout, { window, runs }: Loss) {
+  if (!window) return undefined;
+  const { fault, members = [] } = window.fault;
+  const hitAll = database.members.every((member) => members.includes(member));
+  if (fault === 'power-loss' && (hitAll || !isReplicated(database))) {
+    const setting = SYNC_SETTINGS[database.workload];
+    return `The server acknowledges writes before it has synced them to disk. Sync each write first${setting ? `: set ${setting}` : ''}. ${TRADE_OFF}`;
+  }
+  const leaders = eventsOf(history, 'roles')
+    .filter((event) => event.database === database.name)
+    .flatMap(({ roles }) => Object.keys(roles).filter((member) => roles[member] === 'leader'));
+  if (new Set(leaders).size < 2 || runs.length === 0) return undefined;
+  return `The leader changed, and the new one did not have the last writes of the old one. Replicate synchronously, and sync writes to disk before they are acknowledged. ${TRADE_OFF}`;
+}
+
+function startedEmpty(history: History, database: DatabaseLayout, { allBefore }: Loss) {
+  if (allBefore?.fault.fault !== 'restore') return undefined;
+  const hadFiles = membersOf(history, database).some(
+    ({ files = [] }) => storedFiles(files, []).length > 0,
+  );
+  const [container] = history.layout.groups
+    .filter(({ object }) => database.groups.includes(object))
+    .flatMap(({ initContainers }) => initContainers);
+  if (!hadFiles || container === undefined) return undefined;
+  return `The data was on the volume when it was backed up. Check whether the init container ${container} initializes a volume that already has data.`;
+}

@@ -1,0 +1,97 @@
+// Why a member does not start or serve, as far as its log and `ordinal why` show it.
+import { eventsOf, faultsOf, type History } from '../history.ts';
+import type { Finding } from '../report.ts';
+
+interface Cause {
+  /** It is looked for in the evidence, the logs and the output of `ordinal why`. */
+  readonly sign: RegExp;
+  /** The cause is only possible after one of these faults. */
+  readonly after?: readonly string[];
+  readonly advice: string;
+}
+
+/** The first one that matches is named, so the most specific come first. */
+const CAUSES: readonly Cause[] = [
+  {
+    sign: /Multi-Attach|is already (exclusively )?attached/i,
+    after: ['upgrade', 'rolling-restart'],
+    advice:
+      'The new pod waits for a ReadWriteOnce volume that the old pod still has. Set the strategy of the Deployment to Recreate, or use a StatefulSet.',
+  },
+  {
+    sign: /fsGroupChangePolicy|invalid permissions|has group or world access/i,
+    advice:
+      'The kubelet changes the permissions of the volume at each start, and the server refuses them. Set fsGroupChangePolicy: OnRootMismatch, or correct the mode in the entry point.',
+  },
+  {
+    sign: /(liveness|startup) probe/i,
+    advice:
+      'A probe kills the container before it has recovered. Add a startupProbe that allows for the longest recovery, so that the livenessProbe begins only after it.',
+  },
+  {
+    sign: /files are incompatible|incompatible with (this )?(server|version)|featureCompatibilityVersion|can't handle RDB format|cannot (up|down)grade|unsupported (data|storage|format) version|upgrade.* is not supported/i,
+    after: ['upgrade'],
+    advice:
+      'The new version cannot open the data format of the old one. Migrate the data with the tool of the database, or with a dump and a restore, or keep the major version of the image.',
+  },
+  {
+    sign: /authentication failed|access denied for|WRONGPASS|NOAUTH|invalid (user ?name.*)?password/i,
+    after: ['upgrade', 'reinstall', 'restore'],
+    advice:
+      'The password in the Secret is no longer the one in the data. Put the old password back, and take it from a Secret that the chart does not generate.',
+  },
+  {
+    sign: /already been bootstrapped|raft log corrupted, truncated, or lost|tocommit.* is out of range/i,
+    after: ['empty-disk', 'old-disk'],
+    advice:
+      'The cluster still knows the member with its old data. When the volume is empty or stale, let the entry point remove the member from the cluster and add it again.',
+  },
+  {
+    sign: /(permanently|has been) removed from the cluster|member.* removed/i,
+    advice:
+      'The member has left the cluster, and starts again on its old PVC. Let it leave only on a scale-down, and then let it discard its data or set persistentVolumeClaimRetentionPolicy.whenScaled: Delete.',
+  },
+  {
+    sign: /must be ready first/,
+    after: ['stop-all', 'reinstall', 'restore'],
+    advice:
+      'With OrderedReady, member 1 starts only when member 0 is ready. If member 0 waits for its peers, set podManagementPolicy: Parallel, and publishNotReadyAddresses on the headless Service.',
+  },
+  {
+    sign: /safe_to_bootstrap|failed to reach primary view|No nodes coming from prim view/i,
+    advice:
+      'All members were down, and none may bootstrap the Galera cluster again. Let the entry point find the member with the highest sequence number and bootstrap from it, or use an operator that does.',
+  },
+  {
+    sign: /\b(lock|pid) ?file|\.(lock|pid)\b.*\b(exists|found|held|stale)|already running/i,
+    after: ['crash', 'power-loss', 'disk-full', 'restore'],
+    advice:
+      'A killed process has left its lock or PID file behind. Remove it in the entry point, keep it off the PVC, or use a lock that ends with the process, such as flock.',
+  },
+  {
+    sign: /CLUSTERDOWN/,
+    after: ['stop-all', 'restore', 'reinstall'],
+    advice:
+      'The members of a Redis cluster remember each other by IP address, and all addresses have changed. Update nodes.conf or repeat CLUSTER MEET when a member starts.',
+  },
+  {
+    sign: /no space left|MISCONF|NOSPACE/i,
+    after: ['disk-full'],
+    advice:
+      'The server has not noticed that the volume has space again. Let a liveness probe restart a member that has stopped working.',
+  },
+  {
+    sign: /corrupt|bad file format|unexpected (end of file|EOF)|checksum|truncated/i,
+    after: ['power-loss', 'disk-full', 'crash'],
+    advice:
+      'The fault has left a file half written. Write files under a temporary name, sync them, and then rename them, or let the server repair them when it starts.',
+  },
+];
+
+export function startAdvice(finding: Finding, history: History): string | undefined {
+  const { why = '', logs = [] } = eventsOf(history, 'diagnosis').at(-1) ?? {};
+  const text = [...finding.evidence, ...logs.flatMap(({ lines }) => lines), why].join('\n');
+  const faults = faultsOf(history).map(({ fault = '' }) => fault);
+  const isPossible = ({ after }: Cause) => !after || after.some((one) => faults.includes(one));
+  return CAUSES.find((cause) => isPossible(cause) && cause.sign.test(text))?.advice;
+}

@@ -1,0 +1,76 @@
+// Pairs the files of each member before the faults with those that it has afterwards.
+import type { WrittenFile } from '../../api/ordinal/written-files.ts';
+import { storedFiles } from './data-files.ts';
+import { faultsOf, filesAt, type ClaimMount, type History, type MemberFiles } from './history.ts';
+import { writeOutcomes } from './write-outcome.ts';
+
+export interface StoredFile extends WrittenFile {
+  readonly mount: ClaimMount;
+  /** Its PVC and its path on the volume, which stay when the mount path changes. */
+  readonly key: string;
+}
+
+export interface FileChange {
+  readonly before: MemberFiles;
+  /** The members that have one of its PVCs now, or else the member of the same name. */
+  readonly after: readonly MemberFiles[];
+  readonly stored: readonly StoredFile[];
+  /** All files that they have on PVCs. */
+  readonly present: readonly StoredFile[];
+  /** A workload has found all its writes in this member's database. */
+  readonly isVerified: boolean;
+}
+
+function placed(files: readonly WrittenFile[], { mounts }: MemberFiles): StoredFile[] {
+  const deepestFirst = mounts.toSorted((left, right) => right.path.length - left.path.length);
+  return files.flatMap((file) => {
+    const mount = deepestFirst.find(({ path }) => `${file.path}/`.startsWith(`${path}/`));
+    if (!mount || file.storage !== 'claim') return [];
+    const parts = [mount.claim, mount.subPath, file.path.slice(mount.path.length + 1)];
+    return { ...file, mount, key: parts.filter(Boolean).join('/') };
+  });
+}
+
+/** These faults take the member's files away on purpose. */
+const DESTRUCTIVE = new Set(['empty-disk', 'old-disk', 'truncate', 'flip-bit']);
+
+export function fileChanges(history: History): FileChange[] {
+  const [first, last] = [filesAt(history, 'before'), filesAt(history, 'after')];
+  if (!first || !last || !history.comparesFiles) return [];
+  const damaged = faultsOf(history).flatMap(({ fault = '', members = [] }) =>
+    DESTRUCTIVE.has(fault) ? members : [],
+  );
+  const outcomes = writeOutcomes(history);
+  return first.members
+    .filter(({ member, mounts }) => mounts.length > 0 && !damaged.includes(member))
+    .map((before) => {
+      const claims = before.mounts.map(({ claim }) => claim);
+      const heirs = last.members.filter(({ mounts }) =>
+        mounts.some(({ claim }) => claims.includes(claim)),
+      );
+      const after =
+        heirs.length > 0 ? heirs : last.members.filter(({ member }) => member === before.member);
+      const { name } =
+        history.layout.databases.find(({ groups }) => groups.includes(before.group)) ?? {};
+      const { final } = outcomes.find(({ database }) => database === name) ?? {};
+      return {
+        before,
+        after,
+        stored: placed(storedFiles(before.files ?? [], history.limits.notData ?? []), before),
+        present: after.flatMap((member) => placed(member.files ?? [], member)),
+        isVerified: final !== undefined && final.readable.length > 0 && final.lost.length === 0,
+      };
+    });
+}
+
+/** The data files of a member, those first that the workload has written most to. */
+export function growingFiles(earlier: MemberFiles | undefined, now: MemberFiles): StoredFile[] {
+  const known = new Map(earlier?.files?.map((file) => [file.path, file]));
+  const growth = ({ path, size }: WrittenFile) => size - (known.get(path)?.size ?? 0);
+  const isWritten = ({ path, modifiedMs }: WrittenFile) =>
+    Number(modifiedMs !== known.get(path)?.modifiedMs);
+  return placed(storedFiles(now.files ?? [], []), now).sort(
+    (left, right) =>
+      isWritten(right) - isWritten(left) || growth(right) - growth(left) || right.size - left.size,
+  );
+}

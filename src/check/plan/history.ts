@@ -1,0 +1,161 @@
+// The record of one run of one schedule. It is plain JSON, and the verdict is computed from it
+// alone. Times are milliseconds since the start of the run, so earlier ones are negative.
+import type { WrittenFile } from '../../api/ordinal/written-files.ts';
+import type { Layout } from './layout.ts';
+import type { FailureReason, MemberState, RunName } from './report.ts';
+import type { FaultName, Schedule } from './schedules/schedule.ts';
+import type { MemberRead, Role, WriteRun } from './traffic.ts';
+
+export const HISTORY_FORMAT = 1;
+
+/** What the user has asked the rules to accept. */
+export interface Limits {
+  readonly maxDowntimeMs?: number | undefined;
+  readonly maxLossMs?: number | undefined;
+  readonly notData?: readonly string[] | undefined;
+}
+
+export interface ClaimMount {
+  readonly path: string;
+  readonly subPath: string;
+  readonly claim: string;
+  /** The name of the PersistentVolume. */
+  readonly volume: string;
+}
+
+export interface SqliteState {
+  readonly path: string;
+  /** What the integrity check has found. Absent: the database is sound. */
+  readonly error?: string;
+  /** Whether each table has rows. */
+  readonly tables: Readonly<Record<string, boolean>>;
+}
+
+export interface MemberFiles {
+  readonly member: string;
+  readonly group: string;
+  /** When its first container started. */
+  readonly startedMs: number;
+  /** The commands, arguments and variables of its containers name one of its mounts. */
+  readonly namesMount: boolean;
+  readonly mounts: readonly ClaimMount[];
+  /** Absent: the cluster cannot list files. */
+  readonly files?: readonly WrittenFile[] | undefined;
+  readonly isTruncated?: boolean;
+  readonly sqlite: readonly SqliteState[];
+}
+
+interface Events {
+  /** Something that the check has done. With `fault`, it is the beginning of that fault. */
+  step: { text: string; fault?: FaultName; members?: readonly string[] };
+  member: { name: string; state: MemberState };
+  roles: { database: string; roles: Readonly<Record<string, Role>> };
+  /**
+   * A pod that was deleted is gone. `killed` are the containers that outlasted its grace period.
+   */
+  stopped: { pod: string; group: string; graceSeconds: number; killed: readonly string[] };
+  /** A wait for readiness has ended. `waits` is what was still not ready. */
+  recovery: { after: string; waitedMs: number; waits: readonly string[] };
+  /** A new client has tried to write after the last fault. It began at `fromMs`. */
+  'write-check': { database: string; fromMs: number; outcome: 'ok' | 'none' | 'brief' };
+  writes: { database: string; runs: readonly WriteRun[] };
+  /** The `final` reads were made after the last write, and repeated while members caught up. */
+  reads: { database: string; members: readonly MemberRead[]; isFinal: boolean };
+  /** `claims` are the PVCs that exist. */
+  files: { moment: 'before' | 'after'; members: readonly MemberFiles[]; claims: readonly string[] };
+  /** The cluster has refused an operation that must be possible. */
+  refusal: { reason: FailureReason; message: string; evidence: readonly string[] };
+  passwords: { changed: readonly string[] };
+  /** A member with a damaged volume has not started, and is left out from now on. */
+  excused: { member: string };
+  diagnosis: { why: string; logs: readonly { member: string; lines: readonly string[] }[] };
+  note: { text: string };
+  /** The run has ended early. `isError`: the cause is no known limit of the machine. */
+  skip: { cause: string; isError: boolean };
+}
+
+export type EventKind = keyof Events;
+export type EventOf<K extends EventKind> = Readonly<{ kind: K; atMs: number } & Events[K]>;
+export type HistoryEvent = { [K in EventKind]: EventOf<K> }[EventKind];
+export type NewEvent = { [K in EventKind]: { kind: K } & Events[K] }[EventKind];
+
+export interface History {
+  readonly format: typeof HISTORY_FORMAT;
+  readonly name: RunName;
+  readonly schedule: Schedule;
+  /** The application was installed in its previous version. */
+  readonly isFromPrevious: boolean;
+  /** The files on the PVCs are to be compared. */
+  readonly comparesFiles: boolean;
+  readonly layout: Layout;
+  readonly limits: Limits;
+  readonly durationMs: number;
+  readonly events: readonly HistoryEvent[];
+}
+
+export function eventsOf<K extends EventKind>({ events }: History, kind: K): EventOf<K>[] {
+  return events.filter((event) => event.kind === kind) as unknown as EventOf<K>[];
+}
+
+export const faultsOf = (history: History): EventOf<'step'>[] =>
+  eventsOf(history, 'step').filter(({ fault }) => fault !== undefined);
+
+export const filesAt = (history: History, moment: 'before' | 'after') =>
+  eventsOf(history, 'files').find((event) => event.moment === moment);
+
+/** The fields whose text comes from the application or the cluster. */
+const FOREIGN_TEXT = new Set(['why', 'lines', 'evidence', 'error', 'waits', 'cause']);
+
+export function redactHistory(history: History, redact: (text: string) => string): History {
+  const visit = (value: unknown, isForeign: boolean): unknown => {
+    if (typeof value === 'string') return isForeign ? redact(value) : value;
+    if (Array.isArray(value)) return value.map((item) => visit(item, isForeign));
+    if (typeof value !== 'object' || value === null) return value;
+    const entries = Object.entries(value);
+    return Object.fromEntries(
+      entries.map(([key, one]) => [key, visit(one, FOREIGN_TEXT.has(key))]),
+    );
+  };
+  return visit(history, false) as History;
+}
+
+/** Turns the times of the clock into those of a history that began at `startMs`. */
+export function relativeTo(startMs: number, event: HistoryEvent): HistoryEvent {
+  const since = (ms: number) => Math.round(ms - startMs);
+  const atMs = since(event.atMs);
+  if (event.kind === 'write-check') return { ...event, atMs, fromMs: since(event.fromMs) };
+  if (event.kind === 'writes') {
+    const runs = event.runs.map((run) => ({
+      ...run,
+      startMs: since(run.startMs),
+      endMs: since(run.endMs),
+    }));
+    return { ...event, atMs, runs };
+  }
+  if (event.kind !== 'files') return { ...event, atMs };
+  const members = event.members.map((member) => ({
+    ...member,
+    startedMs: since(member.startedMs),
+    files: member.files?.map((file) => ({
+      ...file,
+      modifiedMs: since(file.modifiedMs),
+      createdMs: file.createdMs === undefined ? undefined : since(file.createdMs),
+    })),
+  }));
+  return { ...event, atMs, members };
+}
+
+/** The history of a run that never began. */
+export function skippedHistory(name: RunName, skip: Events['skip']): History {
+  return {
+    format: HISTORY_FORMAT,
+    name,
+    schedule: [],
+    isFromPrevious: false,
+    comparesFiles: false,
+    layout: { groups: [], databases: [], refused: [] },
+    limits: {},
+    durationMs: 0,
+    events: [{ kind: 'skip', atMs: 0, ...skip }],
+  };
+}

@@ -1,0 +1,184 @@
+import { expect, test } from 'vitest';
+import type { WrittenFile } from '../../api/ordinal/written-files.ts';
+import { redactHistory, type History, type HistoryEvent, type MemberFiles } from './history.ts';
+import { judge } from './judge.ts';
+import type { IdRange, MemberRead, WriteRun } from './traffic.ts';
+
+const group = {
+  object: 'statefulset/db',
+  isStore: true,
+  isTarget: true,
+  members: [],
+  images: [],
+  initContainers: [],
+  hasReadinessProbe: true,
+};
+const database = {
+  name: 'db',
+  workload: 'redis',
+  groups: [group.object],
+  credentials: '',
+  members: ['db-0'],
+  endpoint: '',
+} as const;
+
+function historyOf(events: HistoryEvent[], more: Partial<History> = {}): History {
+  const layout = {
+    groups: [group],
+    databases: events.some(({ kind }) => kind === 'writes') ? [database] : [],
+    refused: [],
+  };
+  return {
+    format: 1,
+    name: 'power-loss',
+    schedule: [],
+    isFromPrevious: false,
+    comparesFiles: true,
+    layout,
+    limits: {},
+    durationMs: 5000,
+    events,
+    ...more,
+  };
+}
+
+/** One write every 10 ms: the IDs 1 to 300 before the fault at 3 s, and 100 more after it. */
+function outage(reads: MemberRead[], more: Partial<History> = {}) {
+  const runs: WriteRun[] = [
+    { ids: [1, 300], startMs: 0, endMs: 2990, outcome: 'acknowledged' },
+    { ids: [301, 301], startMs: 2990, endMs: 4000, outcome: 'unknown' },
+    { ids: [302, 401], startMs: 4000, endMs: 5000, outcome: 'acknowledged' },
+  ];
+  const events: HistoryEvent[] = [
+    { kind: 'step', atMs: 3000, text: 'cut the power', fault: 'power-loss', members: ['db-0'] },
+    { kind: 'writes', atMs: 5000, database: 'db', runs },
+    { kind: 'reads', atMs: 5000, database: 'db', members: reads, isFinal: true },
+  ];
+  return judge(historyOf(events, more), '');
+}
+const leader = (...ids: IdRange[]): MemberRead => ({ member: 'db-0', role: 'leader', ids });
+
+test('a write without an acknowledgement may be missing', () => {
+  expect(outage([leader([1, 300], [302, 401])])).toMatchObject({
+    result: 'passed',
+    lostWrites: 0,
+    acknowledgedWrites: 400,
+  });
+});
+
+test('the last writes before a power failure are reported as a time, which --max-loss can accept', () => {
+  const reads = [leader([1, 220], [302, 401])];
+  const { lostWrites, failures } = outage(reads);
+  expect(lostWrites).toBe(80);
+  expect(failures).toMatchObject([
+    {
+      reason: 'lost-writes',
+      message: expect.stringContaining('the last 0.8s before'),
+      fix: expect.stringContaining('appendfsync always'),
+    },
+  ]);
+  expect(outage(reads, { limits: { maxLossMs: 1000 } })).toMatchObject({
+    result: 'passed',
+    lostWrites: 80,
+  });
+  expect(outage(reads, { limits: { maxLossMs: 300 } }).result).toBe('failed');
+});
+
+test.each<[IdRange[], string]>([
+  [[[302, 401]], 'All 300 writes'],
+  [
+    [
+      [1, 250],
+      [260, 401],
+    ],
+    '9 of 400 acknowledged writes were lost.',
+  ],
+])('--max-loss does not accept that only %j is left', (ids, message) => {
+  const { failures } = outage([leader(...ids)], { limits: { maxLossMs: 60_000 } });
+  expect(failures[0]?.message).toContain(message);
+});
+
+test('a replica that lacks writes fails, although the leader has them', () => {
+  const { failures } = outage([leader([1, 401]), { member: 'db-1', role: 'follower', ids: [] }]);
+  expect(failures).toMatchObject([
+    { reason: 'members-disagree', evidence: ['db-1 lacks all 401 writes: 1-401'] },
+  ]);
+});
+
+test('a database that cannot be read has not passed', () => {
+  expect(outage([{ member: 'db-0', error: 'LOADING' }])).toMatchObject({
+    lostWrites: null,
+    failures: [{ reason: 'read-fails' }],
+  });
+});
+
+const file = (path: string, createdMs = -900): WrittenFile => ({
+  path,
+  size: 10,
+  mode: 0o644,
+  modifiedMs: createdMs,
+  createdMs,
+  storage: 'claim',
+});
+const mount = { path: '/data', subPath: '', claim: 'data-db-0', volume: 'pv-1' };
+const sqlite = [{ path: '/data/app.db', tables: { users: true } }];
+const files = [file('/data/app.db'), file('/data/segments/0001')];
+
+test.each<[string, Partial<MemberFiles>, string[]]>([
+  ['nothing has changed', {}, []],
+  ['a segment was rotated', { files: [file('/data/app.db'), file('/data/segments/0002', 50)] }, []],
+  ['a file is gone', { files: [file('/data/segments/0001')] }, ['files-lost']],
+  [
+    'another PVC is mounted',
+    { mounts: [{ ...mount, claim: 'new', volume: 'pv-2' }] },
+    ['data-left-behind'],
+  ],
+  [
+    'a subPath was added',
+    { mounts: [{ ...mount, subPath: 'db' }], files: [file('/data/app.db', 50)] },
+    ['data-left-behind'],
+  ],
+  ['a table is gone', { sqlite: [{ path: '/data/app.db', tables: {} }] }, ['database-damaged']],
+])('when %s, the files give %j', (_what, change, reasons) => {
+  const member = {
+    member: 'db-0',
+    group: group.object,
+    startedMs: -1000,
+    namesMount: true,
+    mounts: [mount],
+    files,
+    sqlite,
+  };
+  const history = historyOf([
+    { kind: 'files', atMs: 0, moment: 'before', members: [member], claims: [mount.claim] },
+    {
+      kind: 'files',
+      atMs: 99,
+      moment: 'after',
+      members: [{ ...member, ...change }],
+      claims: [mount.claim],
+    },
+  ]);
+  expect(judge(history, '').failures.map(({ reason }) => reason)).toEqual(reasons);
+});
+
+const crashLoop = (line: string) =>
+  historyOf([
+    { kind: 'step', atMs: 0, text: 'kill db-0', fault: 'crash' },
+    { kind: 'recovery', atMs: 9, after: 'the kill', waitedMs: 9, waits: ['db-0 is not ready'] },
+    { kind: 'diagnosis', atMs: 9, why: '', logs: [{ member: 'db-0', lines: [line] }] },
+  ]);
+
+test('advice names a cause only if the log shows one', () => {
+  expect(judge(crashLoop('lock file exists'), '').failures[0]?.fix).toContain('lock or PID file');
+  expect(judge(crashLoop('goodbye'), '').failures).toMatchObject([
+    { reason: 'not-ready', fix: '' },
+  ]);
+});
+
+test('passwords in logs are hidden', () => {
+  const history = redactHistory(crashLoop('bad login sesame'), (text) =>
+    text.replaceAll('sesame', '***'),
+  );
+  expect(judge(history, '').failures[0]?.evidence).toContain('log of db-0: bad login ***');
+});

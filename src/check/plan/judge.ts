@@ -1,0 +1,123 @@
+// Computes the result of a run from its history.
+import { advise } from './advice/advise.ts';
+import { eventsOf, type History } from './history.ts';
+import { countOf, without } from './id-ranges.ts';
+import {
+  toSeconds,
+  type Failure,
+  type Finding,
+  type ScenarioResult,
+  type Timeline,
+} from './report.ts';
+import { findFailures } from './rules/find-failures.ts';
+import { lossText } from './rules/lost-writes.ts';
+import { ofDatabase } from './rules/rule.ts';
+import {
+  acknowledgedOf,
+  isAcceptedLoss,
+  longestGap,
+  lossOf,
+  runsWith,
+  writeOutcomes,
+  type WriteOutcome,
+} from './write-outcome.ts';
+
+/** The log of the server says nothing about the other reasons. */
+const WITH_LOG = new Set([
+  'not-ready',
+  'writes-fail',
+  'read-fails',
+  'lost-writes',
+  'members-disagree',
+  'vanished-writes',
+  'database-damaged',
+]);
+
+export function judge(history: History, rerun: string): ScenarioResult {
+  const findings = findFailures(history);
+  const logged = findings.find(({ reason }) => WITH_LOG.has(reason));
+  const failures = findings.map((finding) => failureOf(history, finding, finding === logged));
+  const skip = failures.length > 0 ? undefined : eventsOf(history, 'skip')[0];
+  const outcomes = skip ? [] : writeOutcomes(history);
+  const sum = (count: (outcome: WriteOutcome) => number) =>
+    outcomes.length > 0 ? outcomes.reduce((total, one) => total + count(one), 0) : null;
+  const gapsMs = outcomes
+    .map((one) => longestGap(history, one))
+    .map((gap) => gap.toMs - gap.fromMs);
+  const isRead = outcomes.every(({ final }) => final && final.readable.length > 0);
+  return {
+    name: history.name,
+    result: failures.length > 0 ? 'failed' : skip ? 'skipped' : 'passed',
+    ...(skip && { skipReason: skip.cause }),
+    ...(skip?.isError && { isError: true }),
+    lostWrites: isRead ? sum(({ final }) => countOf(final?.lost ?? [])) : null,
+    acknowledgedWrites: sum(({ runs }) => countOf(acknowledgedOf(runs))),
+    longestDowntimeSeconds: gapsMs.length > 0 ? toSeconds(Math.max(...gapsMs)) : null,
+    seconds: toSeconds(history.durationMs),
+    failures,
+    notes: [
+      ...new Set([
+        ...eventsOf(history, 'note').map(({ text }) => text),
+        ...notesOf(history, outcomes),
+      ]),
+    ],
+    rerun,
+    timeline: timelineOf(history, outcomes),
+  };
+}
+
+function failureOf(history: History, finding: Finding, withLog: boolean): Failure {
+  const { why = '', logs = [] } = eventsOf(history, 'diagnosis').at(-1) ?? {};
+  const log = logs.flatMap(({ member, lines }) => lines.map((line) => `log of ${member}: ${line}`));
+  const evidence = [...finding.evidence, ...(withLog ? log : [])];
+  return { ...finding, evidence, why, fix: advise(finding, history) };
+}
+
+function notesOf(history: History, outcomes: readonly WriteOutcome[]): string[] {
+  const accepted = outcomes.flatMap((outcome) => {
+    const loss = lossOf(history, outcome);
+    if (!loss || !isAcceptedLoss(history, loss)) return [];
+    const total = countOf(acknowledgedOf(outcome.runs));
+    return `${lossText(loss, total, ofDatabase(history, outcome.database))} --max-loss accepts that.`;
+  });
+  const passwords = history.isFromPrevious ? eventsOf(history, 'passwords') : [];
+  return [
+    ...accepted,
+    ...passwords.map(({ changed }) => `The upgrade changed a password: ${changed.join('; ')}.`),
+    ...eventsOf(history, 'excused').map(
+      ({ member }) =>
+        `${member} refused to start on its damaged file. That is right, and the other members were compared.`,
+    ),
+  ];
+}
+
+function timelineOf(history: History, outcomes: readonly WriteOutcome[]): Timeline {
+  const writes = outcomes.flatMap(({ runs, final }) =>
+    runs.flatMap((run) => {
+      const parts =
+        run.outcome === 'acknowledged'
+          ? ([
+              ['acknowledged', runsWith([run], without([run.ids], final?.lost ?? []))],
+              ['lost', runsWith([run], final?.lost ?? [])],
+            ] as const)
+          : ([['failed', [run]]] as const);
+      return parts.flatMap(([outcome, own]) =>
+        own.map(({ startMs, endMs, member }) => {
+          // An acknowledged write may have waited through a downtime.
+          const fromMs = outcome === 'failed' ? startMs : Math.max(startMs, endMs - 100);
+          return { atMs: Math.max(fromMs, 0), endMs: Math.max(endMs, 0), outcome, member };
+        }),
+      );
+    }),
+  );
+  return {
+    durationMs: history.durationMs,
+    steps: eventsOf(history, 'step').map(({ atMs, text }) => ({ atMs, text })),
+    members: eventsOf(history, 'member').map(({ atMs, name, state }) => ({ atMs, name, state })),
+    leaders: eventsOf(history, 'roles').flatMap(({ atMs, database, roles }) => {
+      const { members = [] } = history.layout.databases.find(({ name }) => name === database) ?? {};
+      return members.map((name) => ({ atMs, name, isLeader: roles[name] === 'leader' }));
+    }),
+    writes,
+  };
+}

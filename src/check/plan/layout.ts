@@ -1,0 +1,65 @@
+// The shape of a running application, as far as schedules and rules need it. Unlike a Subject, it
+// has no manifests and no Secrets, so it can be saved with a history.
+import type { Pod } from '../../api/generated/types.ts';
+import { mainContainerOf } from './application-state.ts';
+import { isSet, type PodGroup, type Subject } from './subject.ts';
+import type { Database } from './workloads/find-databases.ts';
+
+export interface GroupLayout {
+  readonly object: string;
+  readonly isStore: boolean;
+  /** Faults are aimed at it. The other groups are stateless, and are only restarted. */
+  readonly isTarget: boolean;
+  readonly members: readonly { readonly name: string; readonly node: string }[];
+  readonly images: readonly string[];
+  readonly initContainers: readonly string[];
+  readonly hasReadinessProbe: boolean;
+}
+
+export interface DatabaseLayout extends Database {
+  /** The members that answered a read before the first fault. */
+  readonly members: readonly string[];
+  /** The address to which its clients write. */
+  readonly endpoint: string;
+}
+
+export interface Layout {
+  readonly groups: readonly GroupLayout[];
+  readonly databases: readonly DatabaseLayout[];
+  /** The databases that were detected, but whose workload could not run. */
+  readonly refused: readonly { readonly database: Database; readonly cause: string }[];
+}
+
+export const isReplicated = ({ members }: DatabaseLayout): boolean => members.length > 1;
+
+export const imagesOf = ({ podSpec }: PodGroup): string[] => [
+  ...new Set(podSpec.containers.map(({ image = '' }) => image)),
+];
+
+/** Stores, sets and databases. An application that has none of them is a target as a whole. */
+export function targetsOf({ groups }: Subject, databases: readonly Database[] = []): PodGroup[] {
+  const running = groups.filter(({ replicas }) => replicas > 0);
+  const served = new Set(databases.flatMap((database) => database.groups));
+  const stateful = running.filter((one) => one.isStore || isSet(one) || served.has(one.object));
+  return stateful.length > 0 ? stateful : running;
+}
+
+export function isProbed(pod: Pick<Pod, 'metadata' | 'spec'>): boolean {
+  const { readinessProbe, startupProbe } = mainContainerOf(pod) ?? {};
+  return (readinessProbe ?? startupProbe) !== undefined;
+}
+
+export function groupLayouts(subject: Subject, databases: readonly Database[]): GroupLayout[] {
+  const targets = targetsOf(subject, databases);
+  return subject.groups
+    .filter(({ replicas }) => replicas > 0)
+    .map((group) => ({
+      object: group.object,
+      isStore: group.isStore,
+      isTarget: targets.includes(group),
+      members: group.members.map(({ name, pod }) => ({ name, node: pod.spec?.nodeName ?? '' })),
+      images: imagesOf(group),
+      initContainers: (group.podSpec.initContainers ?? []).map(({ name }) => name),
+      hasReadinessProbe: group.members.every(({ pod }) => isProbed(pod)),
+    }));
+}

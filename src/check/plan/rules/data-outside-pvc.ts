@@ -1,0 +1,51 @@
+// Data must be on a PVC. Only `restart` judges that, so that it does not fail every scenario.
+import { formatBytes } from '../../../api/meta/byte-size.ts';
+import type { WrittenFile } from '../../../api/ordinal/written-files.ts';
+import { dataOutsideClaims } from '../data-files.ts';
+import { filesAt, type History, type MemberFiles } from '../history.ts';
+import type { Finding } from '../report.ts';
+import { firstFew, type Rule } from './rule.ts';
+
+const STORAGE_NAMES = {
+  container: "the container's own file system",
+  emptyDir: 'an emptyDir',
+  imageVolume: 'a VOLUME of the image',
+  claim: 'a PVC',
+};
+
+/** The largest first. */
+export function outsideFiles({ layout, limits }: History, member: MemberFiles): WrittenFile[] {
+  const group = layout.groups.find(({ object }) => object === member.group);
+  return dataOutsideClaims({
+    ...member,
+    files: member.files ?? [],
+    claimPaths: member.mounts.map(({ path }) => path),
+    isStateless: !group?.isStore && member.group.startsWith('deployment/'),
+    notData: limits.notData ?? [],
+  }).sort((left, right) => right.size - left.size);
+}
+
+export const dataOutsidePvc: Rule = (history) => {
+  if (history.name !== 'restart') return [];
+  const byGroup = new Map<string, Finding>();
+  for (const member of filesAt(history, 'before')?.members ?? []) {
+    const outside = outsideFiles(history, member);
+    if (outside.length === 0 || byGroup.has(member.group)) continue;
+    const stored = member.files?.filter(({ storage }) => storage === 'claim').length;
+    const paths = [...new Set(member.mounts.map(({ path }) => path))].join(', ');
+    const lines = outside.map(
+      ({ path, size, storage }) => `${path} (${formatBytes(size)}) is on ${STORAGE_NAMES[storage]}`,
+    );
+    byGroup.set(member.group, {
+      reason: 'data-outside-pvc',
+      message: `Pod ${member.member} of ${member.group} keeps data outside its PVCs, where it is deleted with the pod.`,
+      evidence: [
+        ...firstFew(lines, 'files'),
+        paths === ''
+          ? 'the pod mounts no PVC'
+          : `its PVCs are mounted at ${paths}, and have ${stored} files`,
+      ],
+    });
+  }
+  return [...byGroup.values()];
+};

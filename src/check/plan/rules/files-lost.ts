@@ -1,0 +1,83 @@
+// The files that a member had stored must still be there. Programs rotate, merge and replace their
+// files, so one that is gone counts only if nothing has taken its place.
+import { fileChanges, type FileChange } from '../file-changes.ts';
+import type { History } from '../history.ts';
+import type { Finding } from '../report.ts';
+import { leftBehind } from './data-left-behind.ts';
+import { firstFew, type Rule } from './rule.ts';
+
+/** A program with fewer files may well replace them all, by renaming new ones. */
+const REPLACED_FILES_MIN = 4;
+/** These are emptied when their content has been written elsewhere. */
+const JOURNAL = /wal|journal|aof|commit|queue|lock/i;
+
+/** The same for the files of one series, such as `wal/00000012` or `index/_a1.cfs`. */
+const seriesOf = (key: string) =>
+  key
+    .replaceAll(/[^/.]*\d[^/.]*/g, '#')
+    .replace(/\/_[^/]*$/, '/_')
+    .replace(/\/#[^/]*$/, '/#');
+
+export const filesLost: Rule = (history) => {
+  const byGroup = new Map<string, Finding>();
+  for (const change of fileChanges(history)) {
+    const isListed =
+      change.after.length > 0 && change.after.every((one) => one.files && !one.isTruncated);
+    // A database that has all its writes may do with its files what it likes.
+    if (!isListed || change.isVerified || leftBehind(history, change)) continue;
+    const finding = missingFiles(history, change) ?? replacedFiles(history, change);
+    if (finding && !byGroup.has(change.before.group)) byGroup.set(change.before.group, finding);
+  }
+  return [...byGroup.values()];
+};
+
+function missingFiles(
+  history: History,
+  { before, stored, present }: FileChange,
+): Finding | undefined {
+  const byKey = new Map(present.map((file) => [file.key, file]));
+  const earlier = new Set(stored.map(({ key }) => key));
+  const isSuccessor = ({ key, modifiedMs }: (typeof present)[number]) =>
+    !earlier.has(key) || modifiedMs > 0;
+  const series = new Set(present.filter(isSuccessor).map(({ key }) => seriesOf(key)));
+  const moved = new Set(
+    present
+      .filter(({ key }) => !earlier.has(key))
+      .map(({ createdMs, size }) => `${createdMs}:${size}`),
+  );
+  const lines = stored.flatMap(({ key, path, createdMs, size }) => {
+    const now = byKey.get(key);
+    if (now) return now.size === 0 && !JOURNAL.test(key) ? [`${path} is empty`] : [];
+    const wasRenamed = createdMs !== undefined && moved.has(`${createdMs}:${size}`);
+    return wasRenamed || series.has(seriesOf(key)) ? [] : [`${path} is missing`];
+  });
+  // A new version may remove files that it no longer needs, and a database has its own evidence.
+  const hasWorkload = history.layout.databases.some(({ groups }) => groups.includes(before.group));
+  const tolerated = history.isFromPrevious || hasWorkload ? stored.length / 2 : 0;
+  if (lines.length <= tolerated) return undefined;
+  const amount = lines.length === stored.length ? 'all' : `${lines.length} of the`;
+  return {
+    reason: 'files-lost',
+    message: `${before.member} has lost ${amount} ${stored.length} files that it had stored.`,
+    evidence: firstFew(lines, 'files'),
+  };
+}
+
+function replacedFiles(
+  { name }: History,
+  { before, stored, present }: FileChange,
+): Finding | undefined {
+  // A restore creates every file again.
+  if (name === 'restore' || stored.length < REPLACED_FILES_MIN) return undefined;
+  const newestMs = Math.max(...stored.map(({ createdMs = Infinity }) => createdMs));
+  if (present.some(({ createdMs = -Infinity, size }) => size > 0 && createdMs <= newestMs))
+    return undefined;
+  return {
+    reason: 'files-lost',
+    message: `${before.member} has deleted all ${stored.length} files that it had stored, and has created new ones.`,
+    evidence: firstFew(
+      stored.map(({ path }) => `${path} is not the file that it was`),
+      'files',
+    ),
+  };
+}

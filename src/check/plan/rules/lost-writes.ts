@@ -1,0 +1,62 @@
+// Every acknowledged write must be stored at the end, except in the window of `--max-loss`.
+import { eventsOf, type History } from '../history.ts';
+import { commonTo, countOf, rangesText, unionOf, type Ids } from '../id-ranges.ts';
+import { toSeconds } from '../report.ts';
+import {
+  acknowledgedOf,
+  isAcceptedLoss,
+  lossOf,
+  writeOutcomes,
+  type Loss,
+} from '../write-outcome.ts';
+import { momentOf, ofDatabase, type Rule } from './rule.ts';
+
+/** The loss as people think of it. `owner` is the result of `ofDatabase`. */
+export function lossText({ count, allBefore, window }: Loss, total: number, owner: string): string {
+  if (allBefore) {
+    const later =
+      count > allBefore.count ? `, and so were ${count - allBefore.count} later ones` : '';
+    return `All ${allBefore.count} writes${owner} that were acknowledged before the step "${allBefore.fault.text}" were lost${later}.`;
+  }
+  const lost = `${count} of ${total} acknowledged writes${owner} were lost`;
+  if (!window) return `${lost}.`;
+  const seconds = Math.max(toSeconds(window.ms), 0.1);
+  return `${lost}: those of the last ${seconds}s before the step "${window.fault.text}".`;
+}
+
+/** The IDs that members have returned before the end. */
+export function readEarlier(history: History, database: string): Ids {
+  const reads = eventsOf(history, 'reads').filter(
+    (one) => one.database === database && !one.isFinal,
+  );
+  return unionOf(
+    reads.flatMap(({ members }) => members).flatMap((one) => ('ids' in one ? one.ids : [])),
+  );
+}
+
+export const lostWrites: Rule = (history) =>
+  writeOutcomes(history).flatMap((outcome) => {
+    const { database, runs, final } = outcome;
+    const loss = lossOf(history, outcome);
+    if (!loss || !final || isAcceptedLoss(history, loss)) return [];
+    const lastMs = loss.runs.reduce((last, { endMs }) => Math.max(last, endMs), -Infinity);
+    const behindCut = countOf(loss.runs.filter((run) => run.isFromCutNode).map(({ ids }) => ids));
+    const seen = countOf(commonTo(final.lost, readEarlier(history, database)));
+    const answered = [...new Set(loss.runs.flatMap(({ member }) => member ?? []))];
+    const leaders = final.readable.filter(({ role }) => role === 'leader').map((one) => one.member);
+    const holders = final.readable.filter(({ ids }) => commonTo(final.lost, ids).length > 0);
+    return {
+      reason: 'lost-writes',
+      database,
+      message: lossText(loss, countOf(acknowledgedOf(runs)), ofDatabase(history, database)),
+      evidence: [
+        `missing IDs: ${rangesText(final.lost)}`,
+        `the last of them was acknowledged ${momentOf(history, lastMs)}`,
+        answered.length > 0 && `they were acknowledged by ${answered.join(', ')}`,
+        behindCut > 0 && `${behindCut} came from a client on the node that was cut off`,
+        seen > 0 && `${seen} of them had already been read back`,
+        leaders.length > 1 && `${leaders.join(' and ')} are leaders at the same time`,
+        holders.length > 0 && `some are still on ${holders.map(({ member }) => member).join(', ')}`,
+      ].filter((line) => line !== false),
+    };
+  });

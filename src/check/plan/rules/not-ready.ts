@@ -1,0 +1,13 @@
+// The application must become ready again after each fault.
+import { humanDuration } from '../../../api/meta/duration.ts';
+import { eventsOf } from '../history.ts';
+import type { Rule } from './rule.ts';
+
+export const notReady: Rule = (history) =>
+  eventsOf(history, 'recovery')
+    .filter(({ waits }) => waits.length > 0)
+    .map(({ after, waitedMs, waits }) => ({
+      reason: 'not-ready',
+      message: `The application was not ready ${humanDuration(waitedMs)} after ${after}.`,
+      evidence: waits,
+    }));

@@ -1,0 +1,96 @@
+// Draws schedules of overlapping faults. A schedule depends only on the numbers that are drawn.
+import { isReplicated, type Layout } from '../layout.ts';
+import type { FaultName, Injection, Target } from './schedule.ts';
+
+/** Returns a whole number from 0 to `bound - 1`. */
+type Draw = (bound: number) => number;
+
+type Role = Extract<Target, { role: unknown }>['role'];
+
+const TICK_MS = 100;
+const LEAD_MS = 1500;
+
+class Dice {
+  readonly #draw: Draw;
+
+  constructor(draw: Draw) {
+    this.#draw = draw;
+  }
+
+  pick<T>(items: readonly [T, ...T[]]): T {
+    return items[this.#draw(items.length)] ?? items[0];
+  }
+
+  ms(least: number, most: number): number {
+    return least + TICK_MS * this.#draw((most - least) / TICK_MS + 1);
+  }
+}
+
+interface Strike {
+  readonly fault: FaultName;
+  readonly role: Role;
+  readonly atMs: number;
+  readonly forMs: number;
+}
+
+export function randomSchedule({ databases }: Layout, draw: Draw): Injection[] {
+  const dice = new Dice(draw);
+  const replicated = databases.filter(isReplicated);
+  const database = replicated.length > 1 ? replicated[draw(replicated.length)] : replicated[0];
+  const strikes = database && dice.pick([true, false]) ? relay(dice) : scattered(dice);
+  return strikes
+    .toSorted((left, right) => left.atMs - right.atMs)
+    .map(({ fault, role, atMs, forMs }) => ({
+      do: 'inject',
+      fault,
+      target: { role, ...(database && databases.length > 1 && { database: database.name }) },
+      atMs,
+      ...(!['crash', 'restart', 'rolling-restart'].includes(fault) && { forMs }),
+    }));
+}
+
+/**
+ * One member falls behind. As it returns, a second one restarts and a third one goes away, so the
+ * first two must decide what was written. Independent times would rarely line up like that.
+ */
+function relay(dice: Dice): Strike[] {
+  const [first, second, third] = dice.pick<readonly [Role, Role, Role]>([
+    ['follower', 'follower', 'leader'],
+    ['follower', 'leader', 'follower'],
+  ]);
+  const behindMs = dice.ms(2000, 6000);
+  const turnMs = LEAD_MS + behindMs - dice.ms(200, 1000);
+  const away = () => dice.pick<FaultName>(['pause', 'partition']);
+  const restart = dice.pick<FaultName>(['power-loss', 'power-loss', 'crash']);
+  return [
+    { fault: away(), role: first, atMs: LEAD_MS, forMs: behindMs },
+    { fault: restart, role: second, atMs: turnMs, forMs: dice.ms(100, 1500) },
+    { fault: away(), role: third, atMs: turnMs, forMs: dice.ms(12_000, 20_000) },
+  ];
+}
+
+function scattered(dice: Dice): Strike[] {
+  const strike = (fault: FaultName, role: Role) => {
+    return { fault, role, atMs: LEAD_MS + dice.ms(0, 8000), forMs: dice.ms(500, 10_000) };
+  };
+  const strikes = Array.from({ length: dice.pick([2, 3, 4]) }, () =>
+    strike(
+      dice.pick<FaultName>(['crash', 'restart', 'pause', 'partition']),
+      dice.pick<Role>(['leader', 'leader', 'follower', 'minority', 'all']),
+    ),
+  );
+  // Only a minority loses power: the scenario `power-loss` covers the rest, and a search would
+  // find nothing else in an application that fails it.
+  const more = dice.pick<FaultName | undefined>([
+    'power-loss',
+    'power-loss',
+    'rolling-restart',
+    'scale-down',
+    undefined,
+  ]);
+  if (more === undefined) return strikes;
+  return [
+    ...strikes,
+    strike(more, more === 'power-loss' ? dice.pick<Role>(['leader', 'minority']) : 'all'),
+  ];
+}

@@ -1,0 +1,133 @@
+// The scenarios. Each turns the layout of an application into a schedule, or says why it has none.
+import { isReplicated, type GroupLayout, type Layout } from '../layout.ts';
+import type { ScenarioName } from '../report.ts';
+import type { FaultName, Schedule, Step, Target } from './schedule.ts';
+
+export interface Circumstances {
+  readonly layout: Layout;
+  readonly isChart: boolean;
+}
+
+type Plan = Schedule | { readonly skip: string };
+
+const inject = (fault: FaultName, target?: Target): Step => ({
+  do: 'inject',
+  fault,
+  ...(target && { target }),
+});
+const [REACT, HEAL, RECOVER] = [{ do: 'react' }, { do: 'heal' }, { do: 'recover' }] as const;
+const OUTAGE = [REACT, HEAL, RECOVER];
+/** The volumes were flushed when their files were listed, and writes since then are at stake. */
+const WRITE: Step = { do: 'wait', ms: 1500 };
+
+const targetGroups = ({ groups }: Layout) => groups.filter(({ isTarget }) => isTarget);
+
+const membersOf = ({ object, members }: GroupLayout): Target[] =>
+  members.map((_member, index) => ({ group: object, index }));
+
+function nodesOf(layout: Layout): Target[] {
+  const nodes = targetGroups(layout).flatMap(({ members }) => members.map(({ node }) => node));
+  return [...new Set(nodes)].map((node) => ({ node }));
+}
+
+function withWrites(layout: Layout, steps: Schedule): Schedule {
+  return layout.databases.length > 0 ? [WRITE, ...steps] : steps;
+}
+
+function eachReplicated(
+  { databases }: Layout,
+  loss: string,
+  stepsOf: (role: (name: 'leader' | 'follower') => Target) => Schedule,
+): Plan {
+  const replicated = databases.filter(isReplicated);
+  if (replicated.length > 0) {
+    return replicated.flatMap((one) => stepsOf((role) => ({ role, database: one.name })));
+  }
+  if (databases.some(({ workload }) => workload !== 'commands')) {
+    return { skip: `no database has replicas, and a single member cannot serve through ${loss}` };
+  }
+  return { skip: 'it needs a database with replicas, and a built-in workload that reads them' };
+}
+
+const UPGRADE: Schedule = [
+  inject('upgrade'),
+  RECOVER,
+  // The upgrade may have renamed the groups, so they are looked up when the step begins.
+  inject('rolling-restart'),
+  RECOVER,
+];
+
+const PLANS: Readonly<Record<ScenarioName, (given: Circumstances) => Plan>> = {
+  restart: ({ layout }) => [
+    ...targetGroups(layout)
+      .flatMap(membersOf)
+      .toReversed()
+      .flatMap((target) => [inject('restart', target), RECOVER]),
+    ...layout.groups
+      .filter(({ isTarget }) => !isTarget)
+      .flatMap(({ object }) => [inject('restart', { group: object, index: 0 }), RECOVER]),
+  ],
+  crash: ({ layout }) =>
+    targetGroups(layout)
+      .flatMap(membersOf)
+      .flatMap((target) => [inject('crash', target), RECOVER]),
+  'stop-all': () => [inject('stop-all'), HEAL, RECOVER],
+  upgrade: () => UPGRADE,
+  drain: ({ layout }) => nodesOf(layout).flatMap((node) => [inject('drain', node), HEAL, RECOVER]),
+  'node-loss': ({ layout }) => {
+    const nodes = nodesOf(layout);
+    // A single failure may happen to come just after a periodic flush.
+    const repeated = layout.databases.length > 0 && nodes.length === 1 ? [nodes, nodes] : [nodes];
+    const outages = repeated.flat().flatMap((node) => [inject('power-loss', node), ...OUTAGE]);
+    return withWrites(layout, outages);
+  },
+  partition: ({ layout }) =>
+    nodesOf(layout).flatMap((node) => [inject('partition', node), ...OUTAGE]),
+  scale: ({ layout }) =>
+    targetGroups(layout).flatMap(({ object }) => [
+      inject('scale-down', { group: object }),
+      HEAL,
+      RECOVER,
+    ]),
+  'disk-full': ({ layout }) => {
+    const stores = layout.groups.filter(({ isStore }) => isStore);
+    if (stores.length === 0) return { skip: 'the members have no PVCs' };
+    return stores.flatMap(({ object }) => [
+      inject('disk-full', { group: object, index: 0 }),
+      HEAL,
+      RECOVER,
+    ]);
+  },
+  restore: () => [inject('restore'), RECOVER],
+  'power-loss': ({ layout }) => withWrites(layout, [inject('power-loss'), HEAL, RECOVER]),
+  'empty-disk': ({ layout }) =>
+    eachReplicated(layout, 'the loss of its disk', (role) => [
+      inject('empty-disk', role('leader')),
+      RECOVER,
+      inject('empty-disk', role('follower')),
+      RECOVER,
+    ]),
+  pause: ({ layout }) =>
+    eachReplicated(layout, 'a pause', (role) => [inject('pause', role('leader')), ...OUTAGE]),
+  reinstall: () => [inject('reinstall'), RECOVER],
+  gitops: ({ isChart }) => (isChart ? UPGRADE : { skip: 'it needs a chart' }),
+  'old-disk': ({ layout }) =>
+    eachReplicated(layout, 'the return of an old disk', (role) => [
+      inject('snapshot', role('leader')),
+      WRITE,
+      inject('old-disk'),
+      RECOVER,
+    ]),
+  corrupt: ({ layout }) =>
+    eachReplicated(layout, 'a damaged file', (role) =>
+      ([0, 1] as const).flatMap((file) =>
+        (['flip-bit', 'truncate'] as const).flatMap((fault): Schedule => [
+          WRITE,
+          { do: 'inject', fault, file, target: role(file === 0 ? 'leader' : 'follower') },
+          RECOVER,
+        ]),
+      ),
+    ),
+};
+
+export const planScenario = (name: ScenarioName, given: Circumstances): Plan => PLANS[name](given);

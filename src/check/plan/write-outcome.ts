@@ -1,0 +1,134 @@
+// Compares what the clients of one database have written with what its members have at the end.
+import { eventsOf, faultsOf, type EventOf, type History } from './history.ts';
+import { commonTo, countOf, unionOf, without, type Ids } from './id-ranges.ts';
+import type { MemberRead, Role, WriteRun } from './traffic.ts';
+
+export interface MemberIds {
+  readonly member: string;
+  readonly role?: Role;
+  readonly ids: Ids;
+}
+
+export interface Comparison {
+  readonly readable: readonly MemberIds[];
+  readonly unreadable: readonly { readonly member: string; readonly error: string }[];
+  /** What the database has: the IDs on all leaders, or without a leader those on any member. */
+  readonly stored: Ids;
+  readonly lost: Ids;
+  /** The members whose IDs are not the stored ones. */
+  readonly differing: readonly { member: string; lacks: Ids; extra: Ids }[];
+}
+
+export const acknowledgedOf = (runs: readonly WriteRun[]): Ids =>
+  unionOf(runs.filter(({ outcome }) => outcome === 'acknowledged').map(({ ids }) => ids));
+
+export function compareReads(acknowledged: Ids, reads: readonly MemberRead[]): Comparison {
+  const readable = reads.filter((read) => 'ids' in read);
+  const unreadable = reads.filter((read) => 'error' in read);
+  const leaders = readable.filter(({ role }) => role === 'leader').map(({ ids }) => ids);
+  const stored: Ids =
+    leaders.length > 0 ? leaders.reduce(commonTo) : unionOf(readable.flatMap(({ ids }) => ids));
+  const differing = readable
+    .map(({ member, ids }) => ({
+      member,
+      lacks: without(stored, ids),
+      extra: without(ids, stored),
+    }))
+    .filter(({ lacks, extra }) => lacks.length + extra.length > 0);
+  const lost = readable.length > 0 ? without(acknowledged, stored) : [];
+  return { readable, unreadable, stored, lost, differing };
+}
+
+export interface WriteOutcome {
+  readonly database: string;
+  readonly runs: readonly WriteRun[];
+  /** Absent: the run ended before the members were read. */
+  readonly final: Comparison | undefined;
+}
+
+export function writeOutcomes(history: History): WriteOutcome[] {
+  const excused = eventsOf(history, 'excused').map(({ member }) => member);
+  return eventsOf(history, 'writes').map(({ database, runs }) => {
+    const read = eventsOf(history, 'reads').find((one) => one.database === database && one.isFinal);
+    const members = read?.members.filter(({ member }) => !excused.includes(member));
+    return { database, runs, final: members && compareReads(acknowledgedOf(runs), members) };
+  });
+}
+
+/** The parts of the runs that have these IDs. The writes of a run are taken to be evenly spaced. */
+export function runsWith(runs: readonly WriteRun[], ids: Ids): WriteRun[] {
+  return runs.flatMap((run) => {
+    const stepMs = (run.endMs - run.startMs) / countOf([run.ids]);
+    const timeOf = (id: number) => Math.round(run.startMs + (id - run.ids[0]) * stepMs);
+    return commonTo([run.ids], ids).map((part) => {
+      return { ...run, ids: part, startMs: timeOf(part[0]), endMs: timeOf(part[1] + 1) };
+    });
+  });
+}
+
+/** A fault takes effect a moment after the check has asked for it. */
+const INJECTION_MS = 2000;
+
+export interface Loss {
+  readonly runs: readonly WriteRun[];
+  readonly count: number;
+  /** The first fault before which every write is lost, if there is one. */
+  readonly allBefore?: { readonly fault: EventOf<'step'>; readonly count: number } | undefined;
+  /** If the lost writes are the last ones before faults: the longest such time, and its fault. */
+  readonly window?: { readonly fault: EventOf<'step'>; readonly ms: number } | undefined;
+}
+
+export function lossOf(history: History, { runs, final }: WriteOutcome): Loss | undefined {
+  if (!final || final.lost.length === 0) return undefined;
+  const acknowledged = runs.filter(({ outcome }) => outcome === 'acknowledged');
+  const lost = runsWith(acknowledged, final.lost);
+  const kept = runsWith(acknowledged, final.stored).filter(({ isFromCutNode }) => !isFromCutNode);
+  const faults = faultsOf(history);
+  const firstKeptMs = kept.reduce((first, { endMs }) => Math.min(first, endMs), Infinity);
+  const wipe = faults.findLast(({ atMs }) => atMs < firstKeptMs);
+  const earlier = lost.filter(({ startMs }) => startMs < firstKeptMs).map(({ ids }) => ids);
+  const windows = lost.map(({ startMs, endMs, isFromCutNode }) => {
+    const fault = faults.find(({ atMs }) => endMs <= atMs + INJECTION_MS);
+    const isLast = fault && !kept.some((one) => one.startMs >= endMs && one.endMs < fault.atMs);
+    return isLast && !isFromCutNode ? { fault, ms: Math.max(fault.atMs - startMs, 0) } : undefined;
+  });
+  const known = windows.filter((window) => window !== undefined);
+  const longest = known.toSorted((left, right) => right.ms - left.ms)[0];
+  return {
+    runs: lost,
+    count: countOf(final.lost),
+    allBefore: wipe && earlier.length > 0 ? { fault: wipe, count: countOf(earlier) } : undefined,
+    window: known.length === windows.length ? longest : undefined,
+  };
+}
+
+/** The times of writes are known to a tenth of a second, and a flush takes a moment too. */
+const LOSS_MARGIN_MS = 250;
+
+export function isAcceptedLoss({ limits }: History, { allBefore, window }: Loss): boolean {
+  if (limits.maxLossMs === undefined || allBefore || !window) return false;
+  return limits.maxLossMs > 0 && window.ms <= limits.maxLossMs + LOSS_MARGIN_MS;
+}
+
+export interface Gap {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** The longest time without an acknowledged write, up to the comparison of the data. */
+export function longestGap(history: History, { database, runs }: WriteOutcome): Gap {
+  const check = eventsOf(history, 'write-check').find((one) => one.database === database);
+  const endMs = check?.outcome === 'ok' ? check.fromMs : history.durationMs;
+  const times = runs
+    .filter(({ outcome, isFromCutNode }) => outcome === 'acknowledged' && !isFromCutNode)
+    .map((run) => run.endMs)
+    .filter((atMs) => atMs > 0 && atMs < endMs)
+    .sort((left, right) => left - right);
+  let longest = { fromMs: 0, toMs: 0 };
+  let fromMs = 0;
+  for (const toMs of [...times, endMs]) {
+    if (toMs - fromMs > longest.toMs - longest.fromMs) longest = { fromMs, toMs };
+    fromMs = toMs;
+  }
+  return longest;
+}

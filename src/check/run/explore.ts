@@ -1,0 +1,103 @@
+// Searches for a failure with random schedules, and shrinks the first one that it finds.
+import { steadyMs, systemClock } from '../../base/clock.ts';
+import { seededRandom } from '../../base/random.ts';
+import { eventsOf, type History } from '../plan/history.ts';
+import type { Exploration, FailureReason } from '../plan/report.ts';
+import { findFailures } from '../plan/rules/find-failures.ts';
+import { randomSchedule } from '../plan/schedules/random-schedule.ts';
+import type { Schedule } from '../plan/schedules/schedule.ts';
+import { smallerSchedules } from '../plan/schedules/shrink.ts';
+import type { Runner } from './runner.ts';
+
+export interface Search {
+  readonly durationMs: number;
+  readonly seed: number;
+}
+
+/** Timing is not deterministic, so one pass does not show that a step is needed. */
+const SHRINK_TRIES = 2;
+const REPETITIONS = 4;
+/** After this many runs in a row that could not be made, the next ones will not be either. */
+const SKIPS_MAX = 5;
+
+const failsWith = (history: History, reason: FailureReason) =>
+  findFailures(history).some((finding) => finding.reason === reason);
+
+/** The history is that of the shortest failure, or else that of an error or of the last run. */
+export async function explore(
+  runner: Runner,
+  { durationMs, seed }: Search,
+): Promise<{ history: History; exploration: Exploration }> {
+  const endMs = steadyMs(systemClock) + durationMs;
+  const random = seededRandom(seed);
+  const last: Partial<Record<'failed' | 'passed' | 'skipped' | 'error', History>> = {};
+  let [schedules, errors, skipsInRow] = [0, 0, 0];
+  await runner.inLanes(async () => {
+    do {
+      // Each schedule has its own generator, so it does not depend on which cluster draws first.
+      const own = random.integer(2 ** 31);
+      const history = await runner.run({
+        name: 'explore',
+        plan: (layout) => {
+          const dice = seededRandom(own);
+          return randomSchedule(layout, (bound) => dice.integer(bound));
+        },
+      });
+      const [skip] = eventsOf(history, 'skip');
+      if (findFailures(history).length > 0) last.failed ??= history;
+      else last[skip ? (skip.isError ? 'error' : 'skipped') : 'passed'] = history;
+      if (skip?.isError) errors += 1;
+      else if (!skip) schedules += 1;
+      skipsInRow = skip ? skipsInRow + 1 : 0;
+    } while (!last.failed && skipsInRow < SKIPS_MAX && steadyMs(systemClock) < endMs);
+  });
+  const exploration = { seed, schedules, errors };
+  const reason = last.failed && findFailures(last.failed)[0]?.reason;
+  const other = last.error ?? last.passed ?? last.skipped;
+  if (!last.failed || !reason) {
+    if (!other) throw new Error('no schedule has run');
+    return { history: other, exploration };
+  }
+  const history = await shrink(runner, last.failed, reason);
+  const repeated = await runAll(
+    runner,
+    Array.from({ length: REPETITIONS }, () => history.schedule),
+  );
+  const reproduced = repeated.filter((one) => failsWith(one, reason)).length;
+  const failure = {
+    reason,
+    foundSteps: last.failed.schedule.length,
+    steps: history.schedule,
+    reproduced,
+    repetitions: REPETITIONS,
+  };
+  return { history, exploration: { ...exploration, failure } };
+}
+
+async function shrink(runner: Runner, failed: History, reason: FailureReason): Promise<History> {
+  runner.options.onProgress?.(`shrinking a schedule that fails with ${reason}`);
+  const candidates = Array.from({ length: SHRINK_TRIES }, () =>
+    smallerSchedules(failed.schedule),
+  ).flat();
+  const isFailure = (history: History) => failsWith(history, reason);
+  const smaller = (await runAll(runner, candidates, isFailure)).find(isFailure);
+  return smaller ? await shrink(runner, smaller, reason) : failed;
+}
+
+/** Begins no further schedule once one of them is `isEnough`. */
+async function runAll(
+  runner: Runner,
+  schedules: readonly Schedule[],
+  isEnough?: (history: History) => boolean,
+) {
+  const [queue, histories] = [[...schedules], [] as History[]];
+  await runner.inLanes(async () => {
+    for (let schedule; (schedule = queue.shift());) {
+      const steps = schedule;
+      const history = await runner.run({ name: 'explore', plan: () => steps });
+      histories.push(history);
+      if (isEnough?.(history)) queue.length = 0;
+    }
+  });
+  return histories;
+}

@@ -1,0 +1,76 @@
+// Waits after a fault until the application is ready and accepts writes.
+import { steadyMs, systemClock } from '../../base/clock.ts';
+import { silentMembers } from '../observe/ports.ts';
+import { untilReady, usualWaits, type ReadyWait } from '../observe/until-ready.ts';
+import { allMembers, isServing, type ApplicationState } from '../plan/application-state.ts';
+import { Stopped, type Run } from './run.ts';
+
+const STEP_SETTLE_MS = 400;
+/** A client whose writes fail for this long after a recovery starts again. */
+const RECONNECT_MS = 3000;
+/** A member that rejoins after a damaged file has usually done so by then. */
+const DAMAGED_MS_MAX = 20_000;
+
+/** Ends the faults of a run, whose data is then compared. */
+export class FaultsEnded extends Error {}
+
+const excusedOf = (run: Run) =>
+  run.events.flatMap((event) => (event.kind === 'excused' ? event.member : []));
+
+/** A member that has refused to start does not have to be ready, and neither has its owner. */
+function waitsOf(run: Run, state: ApplicationState): string[] {
+  const excused = excusedOf(run);
+  if (excused.length === 0) return usualWaits(state);
+  return allMembers(state)
+    .filter(({ name, pod }) => !excused.includes(name) && !isServing(pod))
+    .map(({ name }) => `${name} is not ready`);
+}
+
+/** Ends the run unless the application becomes ready. */
+export async function untilRecovered(run: Run, settleMs = STEP_SETTLE_MS): Promise<void> {
+  const { application, damaged } = run;
+  const { options, timeoutMs } = run.setting;
+  const startMs = steadyMs(systemClock);
+  const wait: ReadyWait = { timeoutMs, settleMs, waitsOf: (state) => waitsOf(run, state) };
+  run.damaged = undefined;
+  if (damaged !== undefined) {
+    // It may run for a moment before it reads the file.
+    const brief = { ...wait, timeoutMs: Math.min(timeoutMs, DAMAGED_MS_MAX), settleMs: 3000 };
+    const isUp = (await untilReady(application, brief, options)).length === 0;
+    if (!isUp) run.record({ kind: 'excused', member: damaged });
+  }
+  const waits = await untilReady(application, wait, options);
+  run.record({
+    kind: 'recovery',
+    after: run.after,
+    waitedMs: steadyMs(systemClock) - startMs,
+    waits,
+  });
+  if (waits.length > 0) throw new Stopped();
+  const isListening = async () =>
+    (await silentMembers(application)).every((name) => excusedOf(run).includes(name));
+  if (await run.until(isListening)) return;
+  run.note(
+    `${(await silentMembers(application)).join(', ')} did not open all its ports again after ${run.after}.`,
+  );
+  throw new FaultsEnded();
+}
+
+/** Also waits for writes, so that the next fault never overlaps with this one. */
+export async function recover(run: Run): Promise<void> {
+  await untilRecovered(run);
+  if (excusedOf(run).length > 0) throw new FaultsEnded();
+  if (run.isPaused) return;
+  const { workloads, timeoutMs } = run.setting;
+  const written = await Promise.all(
+    workloads.map(async (workload) => {
+      const fromMs = systemClock.now();
+      if (await run.untilWritten(workload, fromMs, Math.min(RECONNECT_MS, timeoutMs))) return true;
+      // The Service or the password may have changed, and an application would be restarted then.
+      await workload.reconnect();
+      return await run.untilWritten(workload, fromMs);
+    }),
+  );
+  run.hasWaitedForWrites = !written.every(Boolean);
+  if (run.hasWaitedForWrites) throw new FaultsEnded();
+}

@@ -1,0 +1,81 @@
+// The flags of `ordinal check`, and the command line that repeats them.
+import type { Command } from 'commander';
+import { goDurationText } from '../../api/meta/go-duration.ts';
+import type { ScenarioName } from '../../check/plan/report.ts';
+import type { WorkloadChoice } from '../../check/plan/workloads/find-databases.ts';
+import type { ApplicationFlags } from '../../host/application/resolve-sources.ts';
+import { withoutLogin } from '../../host/application/secret-texts.ts';
+
+export interface CheckFlags extends ApplicationFlags {
+  readonly setup?: string;
+  readonly postInstall?: string;
+  readonly afterRestart?: string;
+  readonly workload?: WorkloadChoice['workload'];
+  readonly user?: string;
+  readonly password?: string;
+  readonly passwordSecret?: string;
+  readonly write?: string;
+  readonly read?: string;
+  readonly clientImage?: string;
+  readonly maxDowntime?: number;
+  readonly maxLoss?: number;
+  readonly only?: readonly ScenarioName[];
+  readonly skip?: readonly ScenarioName[];
+  readonly explore?: number;
+  readonly seed?: number;
+  readonly replay?: string;
+  readonly timeout?: number;
+  readonly outage?: number;
+  readonly notData?: readonly string[];
+  readonly dryRun?: boolean;
+  readonly nodes?: number;
+  readonly images?: string;
+  readonly in?: string;
+  readonly baseImage?: string;
+  readonly parallel?: number;
+  readonly context?: string;
+  readonly kubeconfig?: string;
+  readonly allowClusterScoped?: boolean;
+  readonly keep?: boolean;
+  readonly output: 'text' | 'json';
+  readonly junit?: string;
+  readonly html?: string;
+  readonly saveHistory?: string;
+  readonly fromHistory?: string;
+}
+
+const NOT_REPEATED = [
+  'only',
+  'skip',
+  'explore',
+  'seed',
+  'replay',
+  'keep',
+  'parallel',
+  'output',
+  'junit',
+  'html',
+  'save-history',
+];
+const DURATIONS = ['max-downtime', 'max-loss', 'timeout', 'outage'];
+
+/** The flags of the command line. Those of the options file are read from it again. */
+export function repeatedWords(command: Command, hide: (text: string) => string): string[] {
+  const valueOf = (name: string, text: string) => {
+    if (name === 'password') return '***';
+    // A password such as "redis" must not garble the name of a chart or a file.
+    if (name === 'set') return text.replaceAll(/(?<==)(?:\\.|[^,\\])*/gs, hide);
+    return /^(write|read|setup|post-install|after-restart)$/.test(name)
+      ? hide(text)
+      : withoutLogin(text);
+  };
+  return command.options.flatMap((option) => {
+    const [name, attribute] = [option.name(), option.attributeName()];
+    if (command.getOptionValueSource(attribute) !== 'cli' || NOT_REPEATED.includes(name)) return [];
+    const flag = option.short ?? `--${name}`;
+    const value = command.getOptionValue(attribute) as string | number | string[];
+    if (option.isBoolean()) return [flag];
+    if (DURATIONS.includes(name)) return [flag, goDurationText(Number(value))];
+    return [value].flat().flatMap((one) => [flag, valueOf(name, String(one))]);
+  });
+}

@@ -1,0 +1,63 @@
+// Chooses the clusters of `ordinal check`, and how many of them run at a time.
+import { availableParallelism, freemem } from 'node:os';
+import type { ClusterSource } from '../../check/checked-cluster.ts';
+import { throwAwayClusters } from '../../check/cluster/throw-away-clusters.ts';
+import { inputError, type ToolsWithFolder } from '../../host/application/application-source.ts';
+import type { Sources } from '../../host/application/resolve-sources.ts';
+import { IS_LINUX } from '../../host/process/known-process.ts';
+import type { CheckFlags } from './check-flags.ts';
+import { ownCluster } from './own-cluster.ts';
+
+/** An application that takes longer to start may need the whole machine. */
+const QUICK_START_MS = 20_000;
+const CLUSTER_BYTES_MIN = 2 ** 30;
+const SCENARIO_CLUSTERS_MAX = 4;
+
+export async function clusterSourceOf(
+  flags: CheckFlags,
+  { current, previous }: Sources,
+  tools: ToolsWithFolder,
+): Promise<ClusterSource> {
+  const { context } = flags;
+  if (context !== undefined)
+    return await ownCluster(
+      { ...flags, context },
+      [current, ...(previous ? [previous] : [])],
+      tools,
+    );
+  if ((flags.kubeconfig ?? flags.allowClusterScoped) !== undefined) {
+    throw inputError('--kubeconfig and --allow-cluster-scoped are options of --context');
+  }
+  const options = {
+    images: flags.images === 'host' ? 'host' : 'strict',
+    in: flags.in,
+    'base-image': flags.baseImage,
+  };
+  return throwAwayClusters({
+    nodes: flags.nodes ?? 3,
+    upOptions: Object.entries(options).flatMap(([name, value]) =>
+      value === undefined ? [] : `--${name}=${value}`,
+    ),
+    isInContainer: flags.in !== undefined || !IS_LINUX,
+    folder: tools.folder,
+    signal: tools.signal,
+  });
+}
+
+/** The result is called when the first cluster runs, so it can see how much memory that takes. */
+export function clusterCounter(flags: CheckFlags): (firstStartMs: number) => number {
+  const freeAtFirst = freemem();
+  return (firstStartMs) => {
+    // Two installations would share their cluster-scoped objects.
+    if (flags.allowClusterScoped) return 1;
+    if (flags.parallel !== undefined) return flags.parallel;
+    if (flags.context !== undefined || flags.in !== undefined || !IS_LINUX) return 1;
+    const bytes = 2 * Math.max(freeAtFirst - freemem(), CLUSTER_BYTES_MIN);
+    const free = Math.min(freemem(), process.constrainedMemory() || Infinity);
+    const fitting = Math.min(availableParallelism(), 1 + Math.floor(free / bytes));
+    if (flags.explore !== undefined) return fitting;
+    // Other clusters would lengthen the downtime that is to be judged.
+    const isAlone = flags.maxDowntime !== undefined || firstStartMs > QUICK_START_MS;
+    return isAlone ? 1 : Math.min(fitting, SCENARIO_CLUSTERS_MAX);
+  };
+}

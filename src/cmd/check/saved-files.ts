@@ -1,0 +1,62 @@
+// Writes and reads the schedules and the histories that `ordinal check` saves.
+import { existsSync, writeFileSync } from 'node:fs';
+import { isJsonObject } from '../../api/meta/object.ts';
+import { errorMessage } from '../../base/errors.ts';
+import { reportOf, type CheckRecord } from '../../check/plan/check-report.ts';
+import { HISTORY_FORMAT } from '../../check/plan/history.ts';
+import { RUNS } from '../../check/plan/report.ts';
+import { scheduleProblem, type Schedule } from '../../check/plan/schedules/schedule.ts';
+import { inputError } from '../../host/application/application-source.ts';
+import { readUserFile, readYamlMapping } from '../../host/application/user-file.ts';
+
+const SCHEDULE_FORMAT = 1;
+const [SCHEDULE_MIB_MAX, HISTORY_MIB_MAX] = [1, 256];
+
+const fileOf = (path: string, mibMax: number) =>
+  ({ path, name: path, mibMax, code: 'ORD_CHECK_INPUT' }) as const;
+
+export function readSchedule(path: string): Schedule {
+  const { format, steps } = readYamlMapping(fileOf(path, SCHEDULE_MIB_MAX));
+  const problem =
+    format === SCHEDULE_FORMAT ? scheduleProblem(steps) : `"format" must be ${SCHEDULE_FORMAT}`;
+  if (problem !== undefined) throw inputError(`${path} is not a schedule: ${problem}`);
+  return steps as unknown as Schedule;
+}
+
+/** Returns the name of a new file in the current folder. An earlier finding is never replaced. */
+export function saveSchedule(steps: Schedule, seed: number): string {
+  let file = `ordinal-schedule-${seed}.json`;
+  for (let number = 2; existsSync(file); number++) file = `ordinal-schedule-${seed}-${number}.json`;
+  const lines = steps.map((step) => `    ${JSON.stringify(step)}`).join(',\n');
+  writeFileSync(file, `{\n  "format": ${SCHEDULE_FORMAT},\n  "steps": [\n${lines}\n  ]\n}\n`);
+  return file;
+}
+
+export const saveRecord = (path: string, record: CheckRecord): void =>
+  writeFileSync(path, `${JSON.stringify(record)}\n`);
+
+export function readRecord(path: string): CheckRecord {
+  const text = readUserFile(fileOf(path, HISTORY_MIB_MAX));
+  try {
+    const record = JSON.parse(text) as CheckRecord;
+    const isKnown = (one: unknown) =>
+      isJsonObject(one) &&
+      one['format'] === HISTORY_FORMAT &&
+      typeof one['name'] === 'string' &&
+      Object.hasOwn(RUNS, one['name']);
+    if (
+      !Array.isArray(record.histories) ||
+      !record.histories.every(isKnown) ||
+      !Array.isArray(record.notes)
+    ) {
+      throw new Error(`it needs histories of format ${HISTORY_FORMAT}`);
+    }
+    // The rules read every part of it, so they find whatever is missing.
+    reportOf(record, () => '');
+    return record;
+  } catch (error) {
+    throw inputError(
+      `${path} is not a history of \`ordinal check --save-history\`: ${errorMessage(error)}`,
+    );
+  }
+}

@@ -1,0 +1,101 @@
+// Damages one file on a volume of the embedded cluster. A short-lived pod does it, so a path or a
+// link cannot lead to a file of the machine.
+import type { Pod } from '../api/generated/types.ts';
+import { nameOf } from '../api/meta/object.ts';
+import { ignoring, isNotFound } from '../api/meta/status-error.ts';
+import { pods } from '../api/resources.ts';
+import { foregroundClock } from '../base/clock.ts';
+import { OrdinalError } from '../base/errors.ts';
+import type { Client } from '../client/client.ts';
+import { poll } from '../client/until-seen.ts';
+import { podsOfClaims } from './replace-volume.ts';
+
+export interface Damage {
+  readonly namespace: string;
+  readonly claim: string;
+  /** Relative to the top of the volume. */
+  readonly file: string;
+  readonly how: 'truncate' | 'flip-bit';
+  readonly labels?: Readonly<Record<string, string>>;
+}
+
+const WAIT_MS_MAX = 60_000;
+
+/** Databases reserve space with zeros, so the middle of the data is not the middle of the file. */
+const PROGRAM = `const fs = require('node:fs');
+const [how, file] = process.argv.slice(1);
+const say = (text) => fs.writeFileSync('/dev/termination-log', text);
+try {
+  const path = require('node:path').join('/volume', require('node:path').join('/', file));
+  const fd = fs.openSync(path, 'r+');
+  const block = Buffer.alloc(65536);
+  let end = fs.fstatSync(fd).size;
+  for (let last = -1; end > 0 && last < 0; end += last + 1) {
+    const length = Math.min(block.length, end);
+    fs.readSync(fd, block, 0, length, (end -= length));
+    last = block.subarray(0, length).findLastIndex(Boolean);
+  }
+  if (end === 0) throw new Error('it has no data');
+  const middle = Math.floor(end / 2);
+  fs.readSync(fd, block, 0, 1, middle);
+  if (how === 'truncate') fs.ftruncateSync(fd, middle);
+  else fs.writeSync(fd, Buffer.of(block[0] ^ 1), 0, 1, middle);
+  fs.fsyncSync(fd);
+  say(String(middle));
+} catch (error) {
+  say(error.code ?? error.message);
+  process.exitCode = 1;
+}`;
+
+/** Returns the offset of the damage. Throws OrdinalError `ORD_BREAK`. */
+export async function damageFile(client: Client, damage: Damage): Promise<number> {
+  const { namespace, claim, file } = damage;
+  const api = client.resource(pods);
+  const [user] = await podsOfClaims(client, namespace, [claim]);
+  const name = {
+    namespace,
+    name: nameOf(await api.create(damagingPod(damage, user?.spec?.nodeName))),
+  };
+  try {
+    const look = async () =>
+      (await api.get(name)).status?.containerStatuses?.[0]?.state?.terminated;
+    const { last } = await poll(look, Boolean, {
+      clock: foregroundClock,
+      timeoutMs: WAIT_MS_MAX,
+      intervalMs: 50,
+    });
+    if (last?.exitCode === 0) return Number(last.message);
+    const cause = last
+      ? (last.message ?? `exit code ${last.exitCode}`)
+      : 'no pod could mount the PVC';
+    throw new OrdinalError('ORD_BREAK', `cannot damage ${file} on pvc/${claim}: ${cause}`);
+  } finally {
+    await api.delete(name, { gracePeriodSeconds: 1 }).catch(ignoring(isNotFound));
+  }
+}
+
+function damagingPod(
+  { namespace, claim, file, how, labels }: Damage,
+  nodeName: string | undefined,
+): Pod {
+  const container = {
+    name: 'damage',
+    image: 'host',
+    // Kubernetes expands $(NAME) in a command, and turns $$ into $.
+    command: ['node', '-e', PROGRAM, how, file.replaceAll('$', '$$$$')],
+    volumeMounts: [{ name: 'volume', mountPath: '/volume' }],
+  };
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { namespace, generateName: 'ordinal-damage-', labels },
+    spec: {
+      nodeName,
+      restartPolicy: 'Never',
+      automountServiceAccountToken: false,
+      tolerations: [{ operator: 'Exists' }],
+      containers: [container],
+      volumes: [{ name: 'volume', persistentVolumeClaim: { claimName: claim } }],
+    },
+  };
+}
