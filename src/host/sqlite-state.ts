@@ -20,7 +20,7 @@ export async function sqliteState(
   const { Database: Sqlite } =
     'Database' in library
       ? library
-      : (library as { default: typeof import('node-sqlite3-wasm') }).default;
+      : (library as { default: { Database: typeof Database } }).default;
   const directory = mkdtempSync(join(folder, 'sqlite-'));
   const file = join(directory, 'copy');
   let database: Database | undefined;
