@@ -51,6 +51,12 @@ export async function startTraffic(
     if (refused[0] && (choice.workload ?? choice.commands) !== undefined) {
       throw new OrdinalError('ORD_CHECK_WORKLOAD', `before any fault, ${refused[0].reason}`);
     }
+    if (limits.maxDowntimeMs !== undefined && workloads.length === 0) {
+      const cause = refused[0]?.reason ?? 'no database was detected';
+      const action = 'choose one with --workload, or give --write and --read';
+      const message = `--max-downtime needs a workload that writes, but ${cause}`;
+      throw new OrdinalError('ORD_CHECK_WORKLOAD', message, { action });
+    }
     // With older writes than the accepted window, a loss of everything can be told from it.
     const warmUpMs = WARM_UP_MS + (limits.maxLossMs ? limits.maxLossMs + WARM_UP_MS : 0);
     if (workloads.length > 0) await sleep(systemClock, warmUpMs, signal);

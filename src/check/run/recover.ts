@@ -50,10 +50,9 @@ export async function untilRecovered(run: Run, settleMs = STEP_SETTLE_MS): Promi
   const isListening = async () =>
     (await silentMembers(application)).every((name) => excusedOf(run).includes(name));
   if (await run.until(isListening)) return;
-  run.note(
-    `${(await silentMembers(application)).join(', ')} did not open all its ports again after ${run.after}.`,
-  );
-  throw new FaultsEnded();
+  const silent = (await silentMembers(application)).join(', ');
+  // The remaining faults cannot be injected, so the run must not pass.
+  throw new Error(`${silent} did not open all its ports again after ${run.after}`);
 }
 
 /** Also waits for writes, so that the next fault never overlaps with this one. */
