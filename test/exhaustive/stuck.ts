@@ -87,7 +87,6 @@ function parallelWait(
     return stop !== undefined && revisionOfPod(stop) === wish.revision ? 'SS-491' : undefined;
   }
   if (hopeless.length < Number(strategy.rollingUpdate?.maxUnavailable ?? 1)) return undefined;
-  const repaired = options.emulatedVersion === '1.37';
-  if (!repaired) return 'SS-455';
-  return old.some((pod) => kindOf(pod) !== KIND.ready) ? undefined : 'SS-491';
+  if (old.every((pod) => kindOf(pod) === KIND.ready)) return 'SS-491';
+  return options.emulatedVersion === '1.37' ? undefined : 'SS-455';
 }

@@ -1,4 +1,5 @@
 // What `ordinal integration` generates, judged by the real tools. No cluster is needed.
+import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,7 +7,6 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { keyOf } from '../../src/api/meta/object.ts';
 import { objectsOf } from '../../src/client/manifest-objects.ts';
-import { missingTools } from '../../src/node/runtime/command-runner.ts';
 import { runCommand } from '../e2e/kubectl.ts';
 import { describeUnless, ordinalWords } from '../e2e/server.ts';
 import { at } from '../source-files.ts';
@@ -15,7 +15,9 @@ const folder = mkdtempSync(join(tmpdir(), 'ordinal-integrations-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const lacking = (tool: string) =>
-  missingTools([tool]).length > 0 ? `there is no ${tool}` : undefined;
+  spawnSync('sh', ['-c', 'command -v "$1"', 'sh', tool]).status === 0
+    ? undefined
+    : `there is no ${tool} in the PATH`;
 
 async function run(command: readonly string[], stdin = ''): Promise<string> {
   const { code, stdout, stderr } = await runCommand(command, { cwd: folder, stdin });
