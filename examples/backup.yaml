@@ -1,5 +1,14 @@
 # Backs up the StatefulSet `web` every night, and verifies the backup by starting a copy of the set.
-# Replace the namespace `default` everywhere, and check the lines marked CHANGE.
+# `ordinal integration backup` prints such a schedule without editing, also for S3 and encryption.
+#
+# Replace the namespace `default` everywhere, and check the lines marked CHANGE. If you install this
+# more than once, give `backup-verify` and `backup-classes` other names in each copy. Then try it:
+#   kubectl create job now --from=cronjob/backup && kubectl get job now --watch
+#   kubectl logs job/now --all-containers
+# While the Job fails, no backup is deleted and the PVC fills up, so alert on failed Jobs.
+#
+# On the embedded cluster it runs unchanged beside `ordinal example web`, with this image:
+#   ordinal image controller --tag localhost/ordinal:backup && ordinal image load ordinal-image.tar
 apiVersion: v1
 kind: ServiceAccount
 metadata: { name: backup, namespace: default }

@@ -1,5 +1,8 @@
 # Lists or restores the backups that the example `backup` has written to its PVC.
-# Replace the namespace `default` everywhere, and check the lines marked CHANGE.
+# Replace the namespace `default` everywhere, and check the lines marked CHANGE. Do not run it while
+# the nightly Job runs, because only one node at a time can mount the PVC.
+#   kubectl apply -f restore.yaml && kubectl logs job/restore --follow --pod-running-timeout=5m
+#   kubectl delete -f restore.yaml    # before the next run; this also removes the permissions
 apiVersion: v1
 kind: ServiceAccount
 metadata: { name: restore, namespace: default }
@@ -32,9 +35,10 @@ spec:
           image: localhost/ordinal:backup # CHANGE: the controller's image
           args:
             - restore
-            - /backups/nightly/ # the latest backup; append a name for another one
+            # The latest backup; append a name from --list for another one.
+            - /backups/nightly/ # CHANGE for `ordinal integration backup`: /backups/scheduled/
             - sts/web # CHANGE: sts/NAME or oset/NAME
-            - --list # CHANGE: remove it to restore what is missing, or use --ordinal=N
+            - --list # CHANGE: remove it to restore what is missing, or use --in-place or --ordinal=N
             # CHANGE without access to Docker Hub: add --image=HELPER_IMAGE
           resources:
             requests: { cpu: 100m, memory: 256Mi }

@@ -8,15 +8,24 @@ import type { Work } from '../volume-copy/work.ts';
 import { backUpFromSnapshots, type NamespaceBackup } from './backup-snapshots.ts';
 import { backUpWithoutSnapshots, copyInUse } from './backup-stopped.ts';
 import { byNamespace, claimUsers } from './claim-users.ts';
-import { isClaim } from './kept-objects.ts';
+import { INCOMPLETE, isClaim } from './kept-objects.ts';
 import { listPods } from './list-pods.ts';
 import { snapshotClasses } from './snapshot-classes.ts';
 import { noSnapshot, type OnFailure } from './snapshots.ts';
 
 /** Failures of one volume. Any other failure, such as a full target, ends the backup. */
-const VOLUME_ERRORS = ['ORD_SNAPSHOT', 'ORD_HELPER_POD', 'ORD_VOLUME_DATA', 'ORD_TIMEOUT'];
+const VOLUME_ERRORS = [
+  'ORD_SNAPSHOT',
+  'ORD_HELPER_POD',
+  'ORD_VOLUME_DATA',
+  'ORD_TIMEOUT',
+  'ORD_BACKUP_HOOK',
+];
 
-export interface ClaimsBackup extends Pick<NamespaceBackup, 'objects' | 'output' | 'mayOmit'> {
+export interface ClaimsBackup extends Pick<
+  NamespaceBackup,
+  'objects' | 'output' | 'mayOmit' | 'hooks'
+> {
   readonly withoutSnapshots: boolean;
   /** False for the backup of one set, which is of no use without the set's data. */
   readonly continuesAfterFailure: boolean;
@@ -25,7 +34,7 @@ export interface ClaimsBackup extends Pick<NamespaceBackup, 'objects' | 'output'
 /** Returns the reason for each PVC, by `namespace/name`, whose data is not in the backup. */
 export async function backUpClaims(
   cluster: OpenCluster,
-  { objects, output, mayOmit, withoutSnapshots, continuesAfterFailure }: ClaimsBackup,
+  { objects, output, mayOmit, hooks, withoutSnapshots, continuesAfterFailure }: ClaimsBackup,
   work: Work,
 ): Promise<Map<string, string>> {
   const missing = new Map<string, string>();
@@ -41,10 +50,11 @@ export async function backUpClaims(
     if (phase === 'Lost') missing.set(keyOf(claim), 'its PersistentVolume no longer exists');
     else if (phase !== 'Bound') continue;
     else if (isTerminating(claim)) missing.set(keyOf(claim), BEING_DELETED);
+    else if (claim.metadata.annotations?.[INCOMPLETE]) onFailure([claim], beingRestored(claim));
     else readable.push(claim);
   }
   for (const claims of byNamespace(readable)) {
-    const namespace = { claims, objects, output, onFailure, mayOmit };
+    const namespace = { claims, objects, output, onFailure, mayOmit, hooks };
     if (withoutSnapshots) await backUpWithoutSnapshots(cluster, namespace, work);
     else await backUpRunning(cluster, namespace, work).catch((error) => onFailure(claims, error));
   }
@@ -52,6 +62,11 @@ export async function backUpClaims(
 }
 
 const BEING_DELETED = 'the PVC is being deleted, so no snapshot or helper pod can use it';
+
+const beingRestored = (claim: PersistentVolumeClaim) =>
+  new OrdinalError('ORD_VOLUME_DATA', `a restore is replacing the data of PVC ${keyOf(claim)}`, {
+    action: 'if it was interrupted, run the same `ordinal restore` again',
+  });
 
 const concernsVolume = (error: unknown) =>
   (error instanceof StatusError && error.code !== 401) ||
@@ -63,7 +78,7 @@ const concernsVolume = (error: unknown) =>
  * copy.
  */
 async function backUpRunning(cluster: OpenCluster, namespace: NamespaceBackup, work: Work) {
-  const { claims, objects, output, onFailure } = namespace;
+  const { claims, objects, output, onFailure, hooks } = namespace;
   const classes = snapshotClasses(cluster.client);
   const [fromSnapshots, direct]: [PersistentVolumeClaim[], PersistentVolumeClaim[]] = [[], []];
   for (const claim of claims) {
@@ -79,7 +94,7 @@ async function backUpRunning(cluster: OpenCluster, namespace: NamespaceBackup, w
   if (direct.length === 0) return;
   const pods = await listPods(cluster.client, namespaceOf(direct[0]!));
   for (const user of claimUsers(direct, { objects, pods })) {
-    await copyInUse(cluster, { ...user, output }, work).catch((error: unknown) => {
+    await copyInUse(cluster, { ...user, output, hooks }, work).catch((error: unknown) => {
       onFailure(user.claims, error);
     });
   }

@@ -1,9 +1,10 @@
-// Reads the two files that describe a backup. Neither is ever encrypted.
+// Reads the files that describe a backup. They are never encrypted.
 import { isJsonObject } from '../api/meta/object.ts';
 import { parseYaml } from '../api/meta/parse-yaml.ts';
 import { damaged, INFO_FILE, parseSums, SUMS_FILE, unlessDamaged } from './backup-format.ts';
-import { sha256, type BackupInfo, type Sums } from './backup-format.ts';
+import { isArchived, sha256, type BackupInfo, type Sums } from './backup-format.ts';
 import type { BackupPlace } from './backup-place.ts';
+import { readVerifications, type Verification } from './verifications.ts';
 
 export interface Description {
   readonly info: BackupInfo;
@@ -14,6 +15,9 @@ export interface DescribedBackup {
   readonly name: string;
   /** Undefined if the description of the backup is damaged. */
   readonly info: BackupInfo | undefined;
+  /** The description is in an archive storage class. */
+  readonly isArchived?: boolean;
+  readonly verifications?: readonly Verification[];
 }
 
 /** Returns undefined if there is no such backup. Throws OrdinalError `ORD_BACKUP_DAMAGED`. */
@@ -37,12 +41,26 @@ export async function describeBackups(
 ): Promise<DescribedBackup[]> {
   const described: DescribedBackup[] = [];
   for (const name of names) {
-    described.push({ name, info: (await readDescription(place, name).catch(unlessDamaged))?.info });
+    const read = Promise.all([readDescription(place, name), readVerifications(place, name)]);
+    described.push(
+      await read.then(
+        ([description, verifications]) => ({ name, info: description?.info, verifications }),
+        (error: unknown) => ({ name, info: unlessDamaged(error), isArchived: isArchived(error) }),
+      ),
+    );
   }
   return described;
 }
 
 export const isPartial = ({ leftOut = [] }: BackupInfo) => leftOut.length > 0;
+
+/** The last verification that failed, of this set if one is named. */
+export const failureOf = ({ verifications = [] }: DescribedBackup, scope?: string) =>
+  verifications.findLast((one) => one.failure !== undefined && (scope ?? one.scope) === one.scope);
+
+/** A backup to rely on, as far as its description shows. */
+export const isGood = (backup: DescribedBackup) =>
+  !!backup.info && !isPartial(backup.info) && !backup.info.previous && !failureOf(backup);
 
 function parseInfo(text: Buffer): BackupInfo | undefined {
   try {
@@ -55,6 +73,7 @@ function parseInfo(text: Buffer): BackupInfo | undefined {
       'divided',
       'recipients',
       'restoredFrom',
+      'covers',
     ];
     const lists = fields.map((field) => value[field]);
     const isValid = lists.every((list) => list === undefined || Array.isArray(list));

@@ -10,6 +10,10 @@ export const INFO_FILE = 'backup.yaml';
 export const OBJECTS_FILE = 'objects.yaml';
 /** Backups of version 0.1.0 lack it. */
 export const OWNERS_FILE = 'owners.json';
+/** The labels of a set's namespace, and the names of its other objects. Older backups lack it. */
+export const NAMESPACE_FILE = 'namespace.json';
+/** Written after the backup, so SHA256SUMS does not list it. */
+export const VERIFICATION_FILE = 'verification.json';
 
 export const FORMAT = 1;
 /** With raw volumes, which earlier versions would leave empty. */
@@ -25,7 +29,7 @@ export function bytesMaxOf(file: string): number {
   // A part has at most 16 MiB before it is encrypted.
   if (file.startsWith('volumes/')) return 17 * MIB;
   // SHA256SUMS reaches its limit at about two million parts.
-  return file === INFO_FILE ? 16 * MIB : 256 * MIB;
+  return file === INFO_FILE || file === VERIFICATION_FILE ? 16 * MIB : 256 * MIB;
 }
 
 /** The content of backup.yaml. */
@@ -37,6 +41,11 @@ export interface BackupInfo {
   readonly set?: string;
   /** The UID of the namespace kube-system, or of the set's namespace. Older backups have none. */
   readonly cluster?: string;
+  readonly identity?: ClusterIdentity;
+  /** `shop.web`: the workloads in the backup of a Helm release or a namespace. */
+  readonly covers?: readonly string[];
+  /** Present if this is the data that a restore in place has replaced. */
+  readonly previous?: PreviousData;
   /** The group and kind of `set`, if it is an operator's object. A set's name may have dots too. */
   readonly setKind?: string;
   /** The backups that its PVCs were restored from. */
@@ -51,6 +60,23 @@ export interface BackupInfo {
   readonly claimsWithoutData?: readonly string[];
   /** The sets that have members in other clusters as well. */
   readonly divided?: readonly DividedSet[];
+}
+
+export interface ClusterIdentity {
+  /** The UID of the namespace kube-system. */
+  readonly system?: string;
+  /** The UIDs of the set's namespace and of its default ServiceAccount. */
+  readonly namespace?: string;
+  readonly account?: string;
+  /** The digest of the cluster's CA, which outlives a namespace and which every tenant can read. */
+  readonly authority?: string;
+}
+
+export interface PreviousData {
+  /** The backup that replaced it. */
+  readonly replacedBy: string;
+  /** It stays when the restore has succeeded. */
+  readonly isKept: boolean;
 }
 
 export interface DividedSet {
@@ -106,7 +132,7 @@ export function nextBackupName(
   return backupName(new Date(ms).toISOString(), set);
 }
 
-function timeOfName(name: string): number {
+export function timeOfName(name: string): number {
   const [, date = '', time = ''] = /^(\d{8})T([\d.]+Z)-/.exec(name) ?? [];
   const day = date.replace(/^(\d{4})(\d\d)/, '$1-$2-');
   return Date.parse(`${day}T${time.replace(/^(\d\d)(\d\d)/, '$1:$2:')}`) || -Infinity;
@@ -183,7 +209,11 @@ export function damaged(
 export const tooLarge = (name: string, file: string) =>
   damaged(name, file, `is larger than the limit of ${bytesMaxOf(file) / MIB} MiB`);
 
-/** For `catch`: a damaged file counts as missing, and all other errors are passed on. */
+export const isArchived = (error: unknown) =>
+  error instanceof OrdinalError && error.code === 'ORD_BACKUP_ARCHIVED';
+
+/** For `catch`: a damaged or archived file counts as missing. All other errors are passed on. */
 export function unlessDamaged(error: unknown): undefined {
-  if (!(error instanceof OrdinalError && error.code === 'ORD_BACKUP_DAMAGED')) throw error;
+  const isDamaged = error instanceof OrdinalError && error.code === 'ORD_BACKUP_DAMAGED';
+  if (!isDamaged && !isArchived(error)) throw error;
 }

@@ -7,11 +7,17 @@ import type { OpenCluster } from '../client/open-cluster.ts';
 import type { DividedSet, LeftOut } from './backup-format.ts';
 import { isClaimOfActiveMember } from './claim-users.ts';
 import { groupKindOf, isClaim, isKept, isOfUser, isVolume, titleOf } from './kept-objects.ts';
-import { namedObjects } from './operated-objects.ts';
-import { readAround, readEverything, type Reading } from './read-objects.ts';
+import {
+  readAround,
+  readEverything,
+  readNamespace,
+  readRelease,
+  type Reading,
+} from './read-objects.ts';
 import { readRollouts } from './rollouts.ts';
 import { otherKindHint, type SetName } from './set-name.ts';
 import { isMemberClaim, isSet } from './set-objects.ts';
+import { subjectObjects } from './subject-objects.ts';
 
 /** Annotations that `ordinal move` writes on the sets at both ends. */
 const MOVE = 'ordinal.dev/move';
@@ -27,15 +33,16 @@ export async function backupObjects(
   cluster: OpenCluster,
   named: SetName | undefined,
 ): Promise<BackupObjects> {
-  const read = named ? await readAround(cluster.client, named) : await readEverything(cluster);
+  const read = await readFor(cluster, named);
   const candidates = storable(read.objects);
-  const select = (objects: KubernetesObject[]) => (named ? namedObjects(objects, named) : objects);
+  const select = (objects: KubernetesObject[]) =>
+    named ? subjectObjects(objects, named) : objects;
   const allSets = select(candidates).filter(isSet);
   const moved = allSets.flatMap((set) => {
     const obstacle = moveObstacle(set);
     return obstacle ? { set, ...obstacle } : [];
   });
-  if (named && moved[0]) {
+  if (named && named.kind !== 'Namespace' && moved[0]) {
     const { set, reason, action } = moved[0];
     const message = `cannot back up ${titleOf(set)}: ${reason}`;
     throw new OrdinalError('ORD_BACKUP_MOVED', message, { action });
@@ -46,10 +53,11 @@ export async function backupObjects(
   const rollouts = await readRollouts(cluster.client, sets);
   const objects = select([...candidates, ...rollouts.objects]).filter((one) => !isMoved(one));
   if (named && objects.length === 0) {
-    const message = `there is no ${named.kind} ${named.name} in namespace ${named.namespace}`;
-    const action =
-      (await otherKindHint(cluster.client, named)) ??
-      `see \`kubectl get ${named.kind.toLowerCase()} -A\``;
+    const where = named.kind === 'Namespace' ? '' : ` in namespace ${named.namespace}`;
+    const message = `there is no ${named.kind} ${named.name}${where}`;
+    const list =
+      named.kind === 'Helm release' ? 'helm list' : `kubectl get ${named.kind.toLowerCase()}`;
+    const action = (await otherKindHint(cluster.client, named)) ?? `see \`${list} -A\``;
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
   const movedSets = moved.map(({ set, reason, action }) => {
@@ -72,6 +80,14 @@ export async function backupObjects(
   };
 }
 
+async function readFor(cluster: OpenCluster, named: SetName | undefined): Promise<Reading> {
+  const { client } = cluster;
+  if (!named) return await readEverything(cluster);
+  if (named.kind === 'Helm release') return await readRelease(client, named);
+  const isNamespace = named.kind === 'Namespace' && !named.custom;
+  return await (isNamespace ? readNamespace(client, named.name) : readAround(client, named));
+}
+
 /** A PVC that was deleted by mistake exists as long as its member runs, and is still its data. */
 function storable(objects: readonly KubernetesObject[]): KubernetesObject[] {
   const isNamespace = (object: KubernetesObject) => groupKindOf(object) === '/Namespace';
@@ -89,7 +105,7 @@ function storable(objects: readonly KubernetesObject[]): KubernetesObject[] {
 const isClaimOf = (set: AnySet, object: KubernetesObject) =>
   isClaim(object) && namespaceOf(object) === namespaceOf(set) && isMemberClaim(object, set);
 
-function moveObstacle(set: AnySet): { reason: string; action: string } | undefined {
+export function moveObstacle(set: AnySet): { reason: string; action: string } | undefined {
   const { annotations = {} } = set.metadata;
   if (MOVE in annotations || MOVER in annotations) {
     return {

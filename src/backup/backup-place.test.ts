@@ -1,4 +1,4 @@
-// What every place for backups does: a folder, a file, a bucket.
+// The places for backups: a folder, a file and a bucket.
 import { execFileSync } from 'node:child_process';
 import {
   existsSync,
@@ -14,19 +14,15 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { sha256 } from './backup-format.ts';
 import type { BackupPlace } from './backup-place.ts';
 import { filePlace } from './file-place.ts';
 import { folderPlace } from './folder-place.ts';
 import { s3Client } from './s3-client.ts';
 import { s3Place } from './s3-place.ts';
+import { DATA, FIRST, PART, placeConformance, SECOND, write } from './testing/place-conformance.ts';
 import { startS3Server, type S3Server } from './testing/s3-server.ts';
 import { s3Settings, type S3Settings } from './s3-settings.ts';
 
-const FIRST = '20261221T010000.000Z-shop.web';
-const SECOND = '20261221T020000.000Z-shop.web';
-const PART = 'volumes/shop/data-web-0.tar.zst.000000';
-const DATA = Buffer.from('data of a volume');
 const DAY_MS = 24 * 3600 * 1000;
 
 let root: string;
@@ -47,17 +43,6 @@ afterAll(async () => {
 const bucket = (prefix: string, nowMs = Date.now) =>
   s3Place(s3Client('bucket', settings), prefix, nowMs);
 
-async function write(place: BackupPlace, name: string, from?: string): Promise<boolean> {
-  const draft = await place.create(name);
-  await draft.write('backup.yaml', Buffer.from('format: 1\n'));
-  const isReused =
-    from !== undefined &&
-    (await draft.reuse(PART, { backup: from, file: PART, digest: sha256(DATA) }));
-  if (!isReused) await draft.write(PART, DATA);
-  await draft.finish(Buffer.from('sums'));
-  return isReused;
-}
-
 const kinds: readonly [string, () => BackupPlace][] = [
   ['a folder', () => folderPlace(join(root, `folder-${places++}`), Date.now)],
   ['a file', () => filePlace(join(root, `file-${places++}.tar`), Date.now)],
@@ -66,59 +51,12 @@ const kinds: readonly [string, () => BackupPlace][] = [
 ];
 
 describe.each(kinds)('%s', (kind, open) => {
-  let place: BackupPlace;
-  beforeEach(() => {
-    s3.objects.clear();
-    place = open();
-  });
-
-  it('has a backup when it is finished, and reads what was written', async () => {
-    expect(await place.list()).toEqual([]);
-    const draft = await place.create(FIRST);
-    await draft.write('backup.yaml', Buffer.from('format: 1\n'));
-    await Promise.all([1, 2, 3].map((n) => draft.write(`${PART}${n}`, Buffer.alloc(n, `${n}`))));
-    expect(await place.list()).toEqual([]);
-    await draft.finish(Buffer.from('sums'));
-    expect(await place.list()).toEqual([FIRST]);
-    expect(String(await place.read(FIRST, 'SHA256SUMS'))).toBe('sums');
-    expect(String(await place.read(FIRST, `${PART}3`))).toBe('333');
-    expect(await place.read(FIRST, 'none')).toBeUndefined();
-  });
-
-  it('has nothing of one that was given up, and loses nothing for it', async () => {
-    await write(place, FIRST);
-    const draft = await place.create(SECOND);
-    await draft.write('backup.yaml', Buffer.from('format: 1\n'));
-    await draft.abandon();
-    expect(await place.list()).toEqual([FIRST]);
-    expect(readdirSync(root).filter((name) => name.endsWith('.part'))).toEqual([]);
-  });
-
-  it('knows the sizes of the files, and reuses a part of the last backup', async () => {
-    await write(place, FIRST);
-    expect((await place.sizes(FIRST)).get(PART)).toBe(DATA.length);
-    expect(await write(place, SECOND, FIRST)).toBe(true);
-    expect(await place.read(SECOND, PART)).toEqual(DATA);
-  });
-
-  it('refuses to read a part that is larger than any that is written', async () => {
-    const draft = await place.create(FIRST);
-    await draft.write('backup.yaml', Buffer.from('format: 1\n'));
-    await draft.write(PART, Buffer.alloc(17 * 2 ** 20 + 1));
-    await draft.finish(Buffer.from('sums'));
-    await expect(place.read(FIRST, PART)).rejects.toThrow('larger than the limit of 17 MiB');
-  });
-
-  it.skipIf(kind === 'a file')('takes over what did not change; each can be removed', async () => {
-    await write(place, FIRST);
-    expect(await write(place, SECOND, FIRST)).toBe(true);
-    expect(await place.list()).toEqual([FIRST, SECOND]);
-    await place.remove(FIRST);
-    expect(await place.list()).toEqual([SECOND]);
-    expect(String(await place.read(SECOND, PART))).toBe('data of a volume');
-    // What is gone has to be written again.
-    expect(await write(place, FIRST, '20200101T000000Z-all')).toBe(false);
-  });
+  beforeEach(() => s3.objects.clear());
+  const leftovers = () => [
+    ...readdirSync(root).filter((name) => name.endsWith('.part')),
+    ...[...s3.objects.keys()].filter((key) => key.includes(SECOND)),
+  ];
+  placeConformance({ open, leftovers, holdsOnlyOne: kind === 'a file' });
 });
 
 it('a folder takes over nothing that its disk has damaged', async () => {

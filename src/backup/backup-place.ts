@@ -13,7 +13,10 @@ export interface BackupPlace {
   sizes(backup: string): Promise<ReadonlyMap<string, number>>;
   /** Does the check of `reuse` in advance. Only places that are cheap to read offer this. */
   checkAhead?(stored: StoredFile): Promise<unknown>;
-  create(backup: string): Promise<BackupDraft>;
+  /** `warn` receives problems that do not stop the backup. */
+  create(backup: string, warn?: (message: string) => void): Promise<BackupDraft>;
+  /** Adds or replaces a file of a finished backup that SHA256SUMS does not list. */
+  amend(backup: string, file: string, content: Buffer): Promise<void>;
   /** If this is interrupted, what is left does not count as a backup. */
   remove(backup: string): Promise<void>;
 }

@@ -8,11 +8,14 @@ import type { HelperRequest } from '../volume-copy/helper-job.ts';
 import { createLeasedJob, newJobName, type LeasedJob } from '../volume-copy/leased-job.ts';
 import { runningUserOf } from '../volume-copy/running-user.ts';
 import type { Work } from '../volume-copy/work.ts';
+import { withHooks } from './backup-hooks.ts';
 import { claimGroups } from './claim-groups.ts';
 import { claimUsers, mountsOf, type ClaimUser } from './claim-users.ts';
 import { listPods } from './list-pods.ts';
 import { omissionTime } from './omitted-files.ts';
 import type { PartWriterOptions } from './part-writer.ts';
+import type { BackupHooks } from './plan-hooks.ts';
+import { deleteRetainedCopies, volumeNamesOf, type Temporary } from './retained-copies.ts';
 import { copyOf, planSnapshots, takeSnapshots, type ClaimSnapshot } from './snapshots.ts';
 import type { OnFailure } from './snapshots.ts';
 import { writeVolumes } from './write-volumes.ts';
@@ -23,13 +26,14 @@ export interface NamespaceBackup {
   readonly objects: readonly KubernetesObject[];
   readonly output: PartWriterOptions;
   readonly onFailure: OnFailure;
+  readonly hooks: BackupHooks;
   /** Snapshots may omit files that the last backup has. Then it may throw OmittedFileNeeded. */
   readonly mayOmit: boolean;
 }
 
 export async function backUpFromSnapshots(
   cluster: OpenCluster,
-  { claims, objects, output, onFailure, mayOmit }: NamespaceBackup,
+  { claims, objects, output, onFailure, mayOmit, hooks }: NamespaceBackup,
   work: Work,
 ): Promise<void> {
   const { client } = cluster;
@@ -50,13 +54,19 @@ export async function backUpFromSnapshots(
     template.spec?.containers[0]?.image === 'host'
       ? undefined
       : withHelper(cluster, { request: { ...first, owner: job.owner }, work: untilFailure }, skip);
+  const temporary: Temporary = { volumes: [], contents: [] };
+  const wanted = { plan, owner: job.owner, omitsUnchangedSince, onFailure };
+  const taking = withHooks(cluster, { claims, hooks, work: untilFailure }, (onCut) =>
+    takeSnapshots(client, { ...wanted, onCut }, untilFailure),
+  );
   try {
-    const wanted = { plan, owner: job.owner, omitsUnchangedSince, onFailure };
-    const taking = takeSnapshots(client, wanted, untilFailure);
     const [snapshots] = await Promise.all([
       taking,
       trial?.catch((error: unknown) => onFailure([], error)),
     ]);
+    temporary.contents.push(
+      ...snapshots.flatMap(({ snapshot }) => snapshot.status?.boundVolumeSnapshotContentName ?? []),
+    );
     warnOfMoments(users, snapshots, work);
     for (const [index, user] of users.entries()) {
       const own = user.claims.flatMap(
@@ -65,23 +75,17 @@ export async function backUpFromSnapshots(
       const readable = { ...user, claims: own.map(({ claim }) => claim) };
       if (own.length === 0) continue;
       const isLast = index === users.length - 1;
-      const member = {
-        user: readable,
-        snapshots: own,
-        job,
-        index,
-        isLast,
-        omitsUnchangedSince,
-        output,
-      };
-      await readSnapshots(cluster, member, work).catch((error: unknown) => {
+      const member = { user: readable, snapshots: own, index, isLast };
+      const common = { job, omitsUnchangedSince, output, temporary };
+      await readSnapshots(cluster, { ...member, ...common }, work).catch((error: unknown) => {
         onFailure(readable.claims, error);
       });
     }
   } finally {
     abandoned.abort();
-    await trial?.catch(skip);
+    await Promise.allSettled([trial, taking]);
     await job.remove();
+    await deleteRetainedCopies(client, { claims, plan, ...temporary }, work);
   }
 }
 
@@ -107,11 +111,13 @@ interface MemberSnapshots {
   readonly isLast: boolean;
   readonly omitsUnchangedSince: number | undefined;
   readonly output: PartWriterOptions;
+  /** Receives the volumes of the copies. */
+  readonly temporary: Temporary;
 }
 
 async function readSnapshots(
   cluster: OpenCluster,
-  { user, snapshots, job, index, isLast, omitsUnchangedSince, output }: MemberSnapshots,
+  { user, snapshots, job, index, isLast, omitsUnchangedSince, output, temporary }: MemberSnapshots,
   work: Work,
 ): Promise<void> {
   const name = `${job.owner.name}-${index}`;
@@ -127,6 +133,13 @@ async function readSnapshots(
       await cluster.client.resource(persistentVolumeClaims).create(copy);
     }
     await helper.start();
+    temporary.volumes.push(
+      ...(await volumeNamesOf(
+        cluster.client,
+        reader.namespace,
+        copies.map(({ claim }) => claim),
+      )),
+    );
     const mounted = { claims: user.claims, snapshotMs: job.createdMs, omitsUnchangedSince, output };
     await writeVolumes(helper, mounted, work);
   } finally {

@@ -9,18 +9,18 @@ import { isForOnePod } from '../volume-copy/plan/helper-pod.ts';
 import { runningUserOf } from '../volume-copy/running-user.ts';
 import { checkTools } from '../volume-copy/volume-archive.ts';
 import type { Work } from '../volume-copy/work.ts';
+import { withHooks } from './backup-hooks.ts';
 import type { NamespaceBackup } from './backup-snapshots.ts';
 import { claimUsers, dataKindOf, mountsOf, podsUsing } from './claim-users.ts';
 import type { ClaimUser } from './claim-users.ts';
 import { listPods } from './list-pods.ts';
-import type { PartWriterOptions } from './part-writer.ts';
 import { leads, refuseUnstoppable } from './plan-stop.ts';
 import { stoppableMember } from './stop-member.ts';
 import { writeVolumes } from './write-volumes.ts';
 
 export async function backUpWithoutSnapshots(
   cluster: OpenCluster,
-  { claims, objects, output, onFailure }: NamespaceBackup,
+  { claims, objects, output, onFailure, hooks }: NamespaceBackup,
   work: Work,
 ): Promise<void> {
   const namespace = namespaceOf(claims[0] ?? {});
@@ -45,13 +45,13 @@ export async function backUpWithoutSnapshots(
     if (!user) return;
     const fail = (error: unknown) => onFailure(user.claims, error);
     // After a failure with one member, no other member is stopped.
-    if (user.set) await copyMember(cluster, { ...user, set: user.set, output }, work);
-    else await copyInUse(cluster, { ...user, output }, work).catch(fail);
+    if (user.set) await copyMember(cluster, { ...user, set: user.set, output, hooks }, work);
+    else await copyInUse(cluster, { ...user, output, hooks }, work).catch(fail);
     left = left.filter((claim) => !user.claims.includes(claim));
   }
 }
 
-type Copying = ClaimUser & { readonly output: PartWriterOptions };
+type Copying = ClaimUser & Pick<NamespaceBackup, 'output' | 'hooks'>;
 
 function readerOf(cluster: OpenCluster, { member, claims }: ClaimUser): HelperRequest {
   // A stopped member cannot be asked any more.
@@ -81,23 +81,30 @@ async function copyMember(
   // Such a volume can be mounted only after the member has stopped, by a second helper.
   const isExclusive = claims.some(isForOnePod);
   const blocker = { ...reader, blocksMember: true, ...(isExclusive && { volumes: [] }) };
-  await stoppable.whileMarked(async () => {
+  const copy = async () => {
     await withHelper(cluster, { request: blocker, work }, async (helper) => {
       await checkTools(helper, claims.map(dataKindOf));
       await stoppable.stop();
       if (isExclusive) await withHelper(cluster, { request: reader, work }, read);
       else await read(helper);
     });
+  };
+  // Annotations usually freeze a file system, on which the member could not stop.
+  const hooks = { ...copying.hooks, ignoreHookAnnotations: true };
+  await withHooks(cluster, { claims, hooks, work }, async () => {
+    await stoppable.whileMarked(copy);
+    await stoppable.awaitReturn();
   });
-  await stoppable.awaitReturn();
 }
 
 /** Only members of sets are stopped. tar fails if a file changes while it is being read. */
 export async function copyInUse(cluster: OpenCluster, copying: Copying, work: Work): Promise<void> {
-  const { claims, output } = copying;
+  const { claims, output, hooks } = copying;
   await warnOfWriters(cluster, copying, work);
   await withHelper(cluster, { request: readerOf(cluster, copying), work }, async (helper) => {
-    await writeVolumes(helper, { claims, output }, work);
+    await withHooks(cluster, { claims, hooks, work }, () =>
+      writeVolumes(helper, { claims, output }, work),
+    );
   });
 }
 

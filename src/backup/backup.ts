@@ -8,19 +8,22 @@ import { backUpClaims } from './backup-claims.ts';
 import type { LeftOut } from './backup-format.ts';
 import { backupObjects } from './backup-objects.ts';
 import type { EncryptionOptions } from './encryption.ts';
+import { readNamespaceFacts } from './namespace-facts.ts';
 import { withFullSnapshotsIfNeeded } from './omitted-files.ts';
 import { openPlace } from './open-place.ts';
 import type { PartWriterOptions } from './part-writer.ts';
-import { readSetName, setKeyOf } from './set-name.ts';
+import type { BackupHooks } from './plan-hooks.ts';
+import type { RetentionPolicy } from './retention.ts';
+import { isSetName, readSubject, setKeyOf } from './set-name.ts';
+import { coveredScopes } from './subject-objects.ts';
 import { writeBackup, type BackupContent } from './write-backup.ts';
 
-export interface BackupOptions extends Partial<Work>, EncryptionOptions {
+export interface BackupOptions
+  extends Partial<Work>, EncryptionOptions, RetentionPolicy, BackupHooks {
   /** A file, a folder, or `s3://bucket/prefix`. */
   readonly to: string;
-  /** `sts/web`, `cassandra/shop`, or nothing for everything. */
+  /** `sts/web`, `mongodb/shop`, `deploy/web`, `release/shop` or `ns/shop`. Default: everything. */
   readonly set?: string | undefined;
-  /** How many backups of the same set and cluster remain afterwards. */
-  readonly keep?: number | undefined;
   /** Stop one member at a time to copy its volumes, instead of taking snapshots. */
   readonly withoutSnapshots?: boolean | undefined;
   /** As `process.env`: has the address and the credentials of S3. */
@@ -41,9 +44,9 @@ export interface BackupResult {
 
 /** Throws OrdinalError, and then leaves nothing behind. A partial backup does not throw. */
 export async function backup(cluster: OpenCluster, options: BackupOptions): Promise<BackupResult> {
-  const { to: target, set: words, keep, recipients, recipientsFiles, environment = {} } = options;
+  const { to: target, set: words, environment = {} } = options;
   const work = withoutRepeatedWarnings(workOf(options));
-  const set = words === undefined ? undefined : await readSetName(words, cluster);
+  const set = words === undefined ? undefined : await readSubject(words, cluster);
   const { place, backup: named } = await openPlace(target, environment);
   if (named !== undefined) {
     const action =
@@ -54,9 +57,20 @@ export async function backup(cluster: OpenCluster, options: BackupOptions): Prom
   for (const { what, reason } of notes) work.warn(`${what}: ${reason}`);
   const startMs = steadyMs(systemClock);
   const leftOut = [...read.leftOut];
+  const namespace =
+    set &&
+    (await readNamespaceFacts(cluster.client, { namespace: set.namespace, stored: objects }));
   const collect = async (output: PartWriterOptions, mayOmit: boolean): Promise<BackupContent> => {
     const withoutSnapshots = options.withoutSnapshots === true;
-    const claims = { objects, output, mayOmit, withoutSnapshots, continuesAfterFailure: !set };
+    const continuesAfterFailure = !set || set.kind === 'Namespace';
+    const claims = {
+      objects,
+      output,
+      mayOmit,
+      withoutSnapshots,
+      continuesAfterFailure,
+      hooks: options,
+    };
     const missing = await backUpClaims(cluster, claims, work);
     for (const [key, reason] of missing) leftOut.push({ what: `data of PVC ${key}`, reason });
     for (const { what, reason } of leftOut) work.warn(`left out: ${what}: ${reason}`);
@@ -64,10 +78,13 @@ export async function backup(cluster: OpenCluster, options: BackupOptions): Prom
       ...(notes.length > 0 && { notes }),
       ...(missing.size > 0 && { claimsWithoutData: [...missing.keys()] }),
       ...(divided.length > 0 && { divided }),
+      ...(set &&
+        !isSetName(set) &&
+        !set.custom && { setKind: set.kind, covers: coveredScopes(objects) }),
     };
-    return { objects, leftOut, details };
+    return { objects, leftOut, details, namespace };
   };
-  const wanted = { cluster, set: set && setKeyOf(set), keep, recipients, recipientsFiles };
+  const wanted = { ...options, cluster, set: set && setKeyOf(set) };
   const written = await withFullSnapshotsIfNeeded(({ mayOmit }) =>
     writeBackup(place, { ...wanted, collect: (output) => collect(output, mayOmit) }, work),
   );

@@ -7,8 +7,9 @@ import { BLOCK_BYTES, type TarEntry } from '../archive/tar-entry.ts';
 import { TarReader } from '../archive/tar-reader.ts';
 import { exists } from '../base/path-exists.ts';
 import { bytesMaxOf, INFO_FILE, isBackupName, SUMS_FILE, tooLarge } from './backup-format.ts';
+import { VERIFICATION_FILE } from './backup-format.ts';
 import { readIntact, type BackupDraft, type BackupPlace } from './backup-place.ts';
-import { removeLeftDrafts, syncFolder } from './folder-place.ts';
+import { readFileOf, removeLeftDrafts, replaceFile, syncFolder } from './folder-place.ts';
 import { openRegularFile, readRange } from './bounded-read.ts';
 import { removeAtTheEnd } from './cleanup/unfinished-files.ts';
 
@@ -28,6 +29,12 @@ export function filePlace(path: string, nowMs: () => number): BackupPlace {
     if (!(await exists(path))) return new Map<string, Part>();
     return await (index ??= readIndex(path));
   };
+  // The archive is never changed, so the result of a verification lies beside it.
+  const besideOf = (backup: string, file: string) => `${path}.${backup}.${file}`;
+  const removeBeside = async () => {
+    for (const old of await place.list())
+      await rm(besideOf(old, VERIFICATION_FILE), { force: true });
+  };
   const place: BackupPlace = {
     async list() {
       const files = [...(await parts()).keys()];
@@ -39,6 +46,7 @@ export function filePlace(path: string, nowMs: () => number): BackupPlace {
       return new Map(own.map(([name, { size }]) => [name.slice(backup.length + 1), size]));
     },
     async read(backup, file) {
+      if (file === VERIFICATION_FILE) return await readFileOf('', '', besideOf(backup, file));
       const part = (await parts()).get(`${backup}/${file}`);
       if (!part) return undefined;
       if (part.size > bytesMaxOf(file)) throw tooLarge(backup, file);
@@ -61,10 +69,14 @@ export function filePlace(path: string, nowMs: () => number): BackupPlace {
           if (content) await draft.write(file, content);
           return content !== undefined;
         },
-        finish: (sums) => draft.finish(sums).finally(() => (index = undefined)),
+        async finish(sums) {
+          await removeBeside();
+          await draft.finish(sums).finally(() => (index = undefined));
+        },
       };
     },
-    remove: () => rm(path, { force: true }),
+    amend: (backup, file, content) => replaceFile(besideOf(backup, file), content),
+    remove: () => removeBeside().then(() => rm(path, { force: true })),
   };
   return place;
 }

@@ -51,6 +51,7 @@ export function folderPlace(root: string, nowMs: () => number): BackupPlace {
         abandon: () => draft.abandon().finally(endWatch),
       };
     },
+    amend: (backup, file, content) => replaceFile(join(root, backup, file), content),
     async remove(backup) {
       const draft = draftOf(backup);
       await rename(join(root, backup), draft);
@@ -105,7 +106,11 @@ function folderDraft({ place, root, backup, folder, isIntact, nowMs }: DraftOpti
   };
 }
 
-async function readFileOf(root: string, backup: string, file: string): Promise<Buffer | undefined> {
+export async function readFileOf(
+  root: string,
+  backup: string,
+  file: string,
+): Promise<Buffer | undefined> {
   try {
     const opened = await openRegularFile(join(root, backup, file));
     if (!opened) throw damaged(backup, file, 'is not a regular file');
@@ -156,6 +161,15 @@ async function writeDurably(path: string, content: Buffer): Promise<void> {
   } finally {
     await file.close();
   }
+}
+
+/** A reader sees the old content or the new one. */
+export async function replaceFile(path: string, content: Buffer): Promise<void> {
+  const draft = `${path}.part`;
+  await rm(draft, { force: true });
+  await writeDurably(draft, content);
+  await rename(draft, path);
+  await syncFolder(dirname(path));
 }
 
 /** Makes the names in a folder survive a power failure. */

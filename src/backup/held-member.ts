@@ -1,7 +1,7 @@
 // Keeps a member of a set away from its volumes. Its pod is deleted, and a finalizer keeps the
 // object. While the name is taken no controller starts the member again, even if this command is
 // killed. A member that is offline has no pod, so it gets a placeholder that never runs.
-import type { ObjectMeta, Pod, PodSpec } from '../api/generated/types.ts';
+import type { Pod, PodSpec } from '../api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../api/meta/object.ts';
 import { ignoring, isAlreadyExists, isConflict, isNotFound } from '../api/meta/status-error.ts';
 import { jobs } from '../api/other-resources.ts';
@@ -23,17 +23,15 @@ const WRITE_MS_MAX = 60_000;
 
 export interface HeldMember {
   /** Resolves when nothing of the member runs any more. */
-  stop(work: Work): Promise<void>;
+  stop(work: Work): Promise<Pod>;
   /** From now on the member stays down until it is released. */
   fill(from: string): Promise<void>;
   /** Lets the member start again. */
   release(): Promise<void>;
-  /** Releases the member if its volumes are untouched. Returns false if it stays down. */
-  giveUp(): Promise<boolean>;
 }
 
 export interface Holder {
-  /** The name of the Job that will fill the volumes. */
+  /** The name of the Job that owns the helper pods which fill the volumes. */
   readonly job: string;
   /** A pod that the namespace admits, for a member that has none. */
   readonly placeholderSpec: () => Promise<PodSpec | undefined>;
@@ -79,11 +77,11 @@ export function heldMember(client: Client, name: ObjectName, holder: Holder): He
       if (!isTerminating(pod)) await api.delete(name, { preconditions: { uid: uidOf(pod) } });
       const isOut = async () => {
         const seen = await get();
-        return seen && uidOf(seen) === uidOf(pod) && hasStopped(seen) ? true : undefined;
+        return seen && uidOf(seen) === uidOf(pod) && hasStopped(seen) ? seen : undefined;
       };
       const graceMs = (pod.spec?.terminationGracePeriodSeconds ?? 0) * 1000;
       const timeoutMs = work.timeoutMs ?? timeoutOf(work) + graceMs;
-      await untilSeen(isOut, { signal, timeoutMs, what: `pod ${nameOf(pod)} has stopped` });
+      return await untilSeen(isOut, { signal, timeoutMs, what: `pod ${nameOf(pod)} has stopped` });
     },
     async fill(from) {
       const mark = async () => {
@@ -95,12 +93,6 @@ export function heldMember(client: Client, name: ObjectName, holder: Holder): He
       await untilSeen(mark, { timeoutMs: WRITE_MS_MAX, what: `pod ${name.name} is marked` });
     },
     release,
-    async giveUp() {
-      const { annotations }: ObjectMeta = (await get())?.metadata ?? {};
-      if (annotations?.[FILLED_FROM] !== undefined) return false;
-      await release();
-      return true;
-    },
   };
 }
 
@@ -124,6 +116,9 @@ async function placeholder({ namespace, name }: ObjectName, holder: Holder): Pro
     },
   };
 }
+
+/** The backup that an unfinished restore has begun to write to the member's volumes. */
+export const unfinishedRestoreOf = ({ metadata }: Pod) => metadata.annotations?.[FILLED_FROM];
 
 const heldBy = ({ metadata }: Pod) => metadata.annotations?.[HELD_BY];
 

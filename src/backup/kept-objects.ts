@@ -12,10 +12,14 @@ import {
 } from '../api/meta/object.ts';
 import { ORDINAL_GROUP } from '../api/ordinal/any-set.ts';
 import { withoutBreakage } from '../api/ordinal/breakage.ts';
+import { REPLACE } from '../api/storage/lost-volume.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../volume-copy/leased-job.ts';
 
 /** On an object that a restore has created and not yet completed: the name of the backup. */
 export const RESTORING = 'ordinal.dev/restoring';
+
+/** On a PVC whose data a restore is replacing: the name of the backup. */
+export const INCOMPLETE = 'ordinal.dev/incomplete';
 
 /** By group and kind: the state of controllers, nodes and storage systems. */
 const NEVER_KEPT = new Set([
@@ -160,6 +164,8 @@ function isBuiltIn(object: KubernetesObject): boolean {
 /** They are true only in the cluster that wrote them. */
 const LOCAL_ANNOTATIONS = [
   RESTORING,
+  INCOMPLETE,
+  REPLACE,
   'kubernetes.io/service-account.uid',
   'pv.kubernetes.io/bind-completed',
   'pv.kubernetes.io/bound-by-controller',

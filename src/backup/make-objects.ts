@@ -34,6 +34,8 @@ export class ObjectMaker {
   readonly created = new Set<KubernetesObject>();
   /** They existed with other contents, and were left unchanged. */
   readonly differing = new Set<KubernetesObject>();
+  /** False as long as this run has written nothing. */
+  hasWritten = false;
   readonly #client: Client;
   readonly #backup: string | undefined;
   #kinds: KindFinder;
@@ -131,6 +133,7 @@ export class ObjectMaker {
       const request = { method: 'POST', path: place.collection, body } as const;
       const created = await this.#client.transport.request(request);
       this.created.add(object);
+      this.hasWritten = true;
       return created as unknown as KubernetesObject;
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
@@ -183,6 +186,7 @@ export class ObjectMaker {
 
   async #patch(path: string, body: object): Promise<KubernetesObject> {
     const contentType = 'application/merge-patch+json';
+    this.hasWritten = true;
     const reply = this.#client.transport.request({ method: 'PATCH', path, contentType, body });
     return (await reply) as unknown as KubernetesObject;
   }

@@ -11,7 +11,7 @@ import { scopeName, scopeOf } from './backup-format.ts';
 import type { DecryptionOptions } from './encryption.ts';
 import { openPlace, type OpenPlace } from './open-place.ts';
 import { readBackup, type ReadBackup } from './read-backup.ts';
-import { readSetName, setKeyOf, type SetName } from './set-name.ts';
+import { isSetName, readSubject, setKeyOf, type SetName } from './set-name.ts';
 
 export interface BackupSource extends Partial<Work>, DecryptionOptions {
   /** A target of `backup`, for its latest backup, or one backup in it. */
@@ -20,6 +20,8 @@ export interface BackupSource extends Partial<Work>, DecryptionOptions {
   readonly set?: string | undefined;
   /** As `process.env`: has the address and the credentials of S3. */
   readonly environment?: Environment;
+  /** Take the newest backup even if it has failed its verification. */
+  readonly allowFailed?: boolean | undefined;
 }
 
 export interface OpenBackup {
@@ -28,15 +30,20 @@ export interface OpenBackup {
   readonly set: SetName | undefined;
 }
 
-export async function openBackup(cluster: OpenCluster, source: BackupSource): Promise<OpenBackup> {
-  const set = source.set === undefined ? undefined : await readSetName(source.set, cluster);
+export async function openBackup(
+  cluster: OpenCluster,
+  source: BackupSource & { readonly isRehearsal?: boolean },
+): Promise<OpenBackup> {
+  const set = source.set === undefined ? undefined : await readSubject(source.set, cluster);
   const open = await openPlace(source.from, source.environment ?? {});
   const scope = set && (await scopeIn(open, set));
   const backup = await readBackup(open, scope, {
     client: cluster.client,
     identityFiles: source.identityFiles,
     warn: source.warn,
-    isOperated: set && (set.custom !== undefined || scope !== scopeName(setKeyOf(set))),
+    allowFailed: source.allowFailed,
+    isRehearsal: source.isRehearsal,
+    isOperated: set && (!isSetName(set) || scope !== scopeName(setKeyOf(set))),
     narrow: (backups) => backupsForThisCluster(cluster, backups),
   });
   return { backup, set, place: open.place };
@@ -45,10 +52,11 @@ export async function openBackup(cluster: OpenCluster, source: BackupSource): Pr
 /** The set `shop` or `shop-rack1` may be in the backup of an operator's object `shop`. */
 async function scopeIn({ place, backup }: OpenPlace, set: SetName): Promise<string> {
   const own = scopeName(setKeyOf(set));
-  if (backup !== undefined || set.custom) return own;
+  if (backup !== undefined || !isSetName(set)) return own;
   const scopes = (await place.list()).map(scopeOf);
   const isOfOwner = (scope: string) => {
-    const [namespace, _kind, name] = scope.split('.');
+    const [namespace, kind = '', name] = scope.split('.');
+    if (['deployment', 'release', 'namespace'].includes(kind)) return false;
     return namespace === set.namespace && !!name && `${set.name}-`.startsWith(`${name}-`);
   };
   return scopes.includes(own) ? own : (scopes.findLast(isOfOwner) ?? own);
@@ -92,6 +100,6 @@ export function warnOfGaps({ name, info }: ReadBackup, { warn }: Work): void {
     warn(`the backup ${name} is partial; it lacks ${what}: ${reason}`);
   }
   for (const { what, reason } of info.notes ?? []) {
-    if (what.startsWith('rollout of ')) warn(`${what}: ${reason}`);
+    if (/^(rollout of|Helm release) /.test(what)) warn(`${what}: ${reason}`);
   }
 }

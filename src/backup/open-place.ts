@@ -26,10 +26,13 @@ export async function openPlace(words: string, environment: Environment): Promis
   if (isBackupName(basename(path)) && !words.endsWith('.tar')) {
     return { place: folderPlace(dirname(path), nowMs), backup: basename(path) };
   }
-  const stats = statSync(path, { throwIfNoEntry: false });
-  // A path that does not exist yet is a file if it has an extension.
-  const isFolder = stats?.isDirectory() ?? (words.endsWith('/') || extname(path) === '');
-  return { place: isFolder ? folderPlace(path, nowMs) : filePlace(path, nowMs) };
+  return { place: isFolder(words) ? folderPlace(path, nowMs) : filePlace(path, nowMs) };
+}
+
+/** A path that does not exist yet is a file if it has an extension. */
+export function isFolder(words: string): boolean {
+  const stats = statSync(resolve(words), { throwIfNoEntry: false });
+  return stats?.isDirectory() ?? (words.endsWith('/') || extname(resolve(words)) === '');
 }
 
 async function openBucket(words: string, environment: Environment): Promise<OpenPlace> {

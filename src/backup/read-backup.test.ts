@@ -67,7 +67,8 @@ it('a set that was backed up in another namespace is found there', async () => {
 it('lists backups with their descriptions and sizes', async () => {
   await read({ 'backup.yaml': 'format: 1\n', 'objects.yaml': objects });
   const listed = await listBackups(folderPlace(root, Date.now));
-  expect(listed).toEqual([{ name: NAME, info: { format: 1 }, size: 167 + objects.length }]);
+  const size = 167 + objects.length;
+  expect(listed).toEqual([{ name: NAME, info: { format: 1 }, size, verifications: [] }]);
 });
 
 it('refuses documents whose aliases add up to a huge size', async () => {

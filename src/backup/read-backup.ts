@@ -7,30 +7,40 @@ import { listOf } from '../volume-copy/plan/tar-messages.ts';
 import { describeBackups, readDescription } from './backup-description.ts';
 import type { DescribedBackup, Description } from './backup-description.ts';
 import { damaged, ENCRYPTED, ENCRYPTED_FORMAT, FORMAT, OBJECTS_FILE } from './backup-format.ts';
-import { OWNERS_FILE, RAW_FORMAT, scopeOf, sha256, volumesOf } from './backup-format.ts';
+import {
+  NAMESPACE_FILE,
+  OWNERS_FILE,
+  RAW_FORMAT,
+  scopeOf,
+  sha256,
+  volumesOf,
+} from './backup-format.ts';
 import type { BackupInfo, VolumeFiles } from './backup-format.ts';
 import type { BackupPlace } from './backup-place.ts';
-import { clusterIdsOf } from './cluster-id.ts';
+import { identityOf, originOf } from './cluster-id.ts';
 import { keyError, openDecryption, type DecryptionOptions } from './encryption.ts';
 import { withFieldOwners, type FieldOwners } from './field-owners.ts';
-import { lastBackup } from './last-backup.ts';
+import { failureText, lastBackup, type Preferences } from './last-backup.ts';
+import { parseNamespaceFacts, type NamespaceFacts } from './namespace-facts.ts';
 import type { OpenPlace } from './open-place.ts';
+import { readVerifications } from './verifications.ts';
 
 export interface ReadBackup {
   readonly name: string;
   readonly info: BackupInfo;
   readonly objects: readonly KubernetesObject[];
   readonly volumes: readonly VolumeFiles[];
+  readonly namespace?: NamespaceFacts | undefined;
   /** The archive of a volume. Throws OrdinalError `ORD_BACKUP_DAMAGED`. */
   data(volume: VolumeFiles): AsyncIterable<Buffer>;
 }
 
-export interface ReadOptions extends DecryptionOptions {
+export interface ReadOptions extends DecryptionOptions, Omit<Preferences, 'here' | 'scope'> {
   /** The backups of its cluster are preferred. */
   readonly client?: Client;
   /** Whether the scope names an operator's object, or a set whose name contains a dot. */
   readonly isOperated?: boolean | undefined;
-  /** Narrows the candidates for the last backup, if none of them is from this cluster. */
+  /** Narrows the candidates for the last backup, unless the newest is from this cluster. */
   readonly narrow?: (backups: readonly DescribedBackup[]) => Promise<readonly DescribedBackup[]>;
   readonly warn?: ((message: string) => void) | undefined;
 }
@@ -55,10 +65,14 @@ export async function readBackup(
     const message = `the backup ${name} has format ${info.format}, which this version does not support`;
     throw new OrdinalError('ORD_BACKUP_FORMAT', message, { action });
   }
+  const verifications = options.isRehearsal ? [] : await readVerifications(place, name);
+  const failure = failureText({ name, info, verifications }, scope);
+  if (failure) options.warn?.(`the backup ${failure}`);
   const read = await readerOf(place, { ...description, name }, options);
   const suffix = info.format === ENCRYPTED_FORMAT ? ENCRYPTED : '';
   const objects = parseObjects((await read(OBJECTS_FILE + suffix)).toString(), name);
   const owners = sums.has(OWNERS_FILE + suffix) ? await read(OWNERS_FILE + suffix) : '{}';
+  const facts = sums.has(NAMESPACE_FILE + suffix) ? await read(NAMESPACE_FILE + suffix) : undefined;
   const sizes = await place.sizes(name);
   const sizeOf = (files: readonly string[]) =>
     files.reduce((sum, file) => sum + (sizes.get(file) ?? 0), 0);
@@ -67,6 +81,7 @@ export async function readBackup(
     info,
     objects: withFieldOwners(objects, parseOwners(owners.toString(), name)),
     volumes: volumesOf(sums).map((volume) => ({ ...volume, bytes: sizeOf(volume.files) })),
+    namespace: facts && parseNamespaceFacts(facts.toString(), name),
     data: ({ files }) => readAhead(files, read),
   };
 }
@@ -153,23 +168,38 @@ export async function listBackups(place: BackupPlace): Promise<ListedBackup[]> {
 async function lastName(
   place: BackupPlace,
   scope: string | undefined,
-  { client, isOperated, narrow, warn }: ReadOptions,
+  options: ReadOptions,
 ): Promise<string> {
+  const { client, isOperated, narrow, warn } = options;
   const names = await place.list();
-  const covers = (name: string) => scope === undefined || ['all', scope].includes(scopeOf(name));
+  const isExact = (name: string) => scope === undefined || ['all', scope].includes(scopeOf(name));
+  const isWider = (name: string) =>
+    /^[^.]+\.(release|namespace)\./.test(scopeOf(name)) &&
+    scopeOf(name).split('.')[0] === scope?.split('.')[0];
   // Backups without a cluster are from versions that did not record the kind either.
   const isOfKind = ({ info }: DescribedBackup) =>
     isOperated === undefined ||
     !info?.set ||
     !info.cluster ||
     (info.setKind !== undefined) === isOperated;
-  const candidates = (await describeBackups(place, names.filter(covers))).filter(isOfKind);
+  const near = names.filter((name) => isExact(name) || isWider(name));
+  const candidates = (await describeBackups(place, near)).filter((one) =>
+    isExact(one.name) ? isOfKind(one) : one.info?.covers?.includes(scope ?? ''),
+  );
   const namespace = (scope ?? candidates.at(-1)?.info?.set)?.split(/[./]/)[0];
-  const clusterIds = client ? await clusterIdsOf(client, namespace) : [];
-  const hasOwn = candidates.some(({ info }) => clusterIds.includes(info?.cluster ?? ''));
-  const choice = lastBackup(narrow && !hasOwn ? await narrow(candidates) : candidates, clusterIds);
+  const here = client ? await identityOf(client, namespace) : {};
+  const origins = candidates.map(({ info }) => originOf(info, here));
+  const isClear = origins.includes('own') && origins.at(-1) !== 'unknown';
+  const narrowed = narrow && !isClear ? await narrow(candidates) : candidates;
+  const choice = lastBackup(narrowed, { ...options, here, scope });
   for (const warning of choice?.warnings ?? []) warn?.(warning);
-  if (choice) return choice.name;
+  if (choice) {
+    const others = [...new Set(names.map(scopeOf))].filter((one) => one !== scopeOf(choice.name));
+    if (scope === undefined && scopeOf(choice.name) !== 'all' && others.length > 0) {
+      warn?.(`using ${choice.name}; the backups of ${listOf(others)} are not restored with it`);
+    }
+    return choice.name;
+  }
   if (scope === undefined) throw missing('there is no backup in this location');
   const setOf = (one: string) => one.slice(one.indexOf('.'));
   const namesake = names

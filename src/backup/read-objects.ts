@@ -1,12 +1,12 @@
 // Lists the objects of a cluster or around one set, and reports the kinds that cannot be read.
 import { nameOf, type KubernetesObject } from '../api/meta/object.ts';
 import { isForbidden, isNotFound, StatusError } from '../api/meta/status-error.ts';
-import { ordinalSets } from '../api/ordinal/any-set.ts';
+import { ordinalSets, type AnySet } from '../api/ordinal/any-set.ts';
 import { networkPolicies } from '../api/other-resources.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { configMaps, persistentVolumeClaims, podDisruptionBudgets } from '../api/resources.ts';
 import { roleBindings, roles, secrets, serviceAccounts } from '../api/resources.ts';
-import { services, statefulSets } from '../api/resources.ts';
+import { deployments, services, statefulSets } from '../api/resources.ts';
 import { volumeSnapshots } from '../api/snapshot/snapshot-resources.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
@@ -14,6 +14,7 @@ import { listAll } from '../client/list-all.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
 import { discoverKinds } from '../client/served-kinds.ts';
 import type { LeftOut } from './backup-format.ts';
+import { currentKinds, renderedKinds } from './helm-release.ts';
 import { isKept, isKeptKind, isOfBackup } from './kept-objects.ts';
 import type { SetName } from './set-name.ts';
 import { isSet, variantsOf } from './set-objects.ts';
@@ -58,7 +59,9 @@ export async function readAround(client: Client, set: SetName): Promise<Reading>
   const { namespace, custom } = set;
   const list = async (kind: ResourceDefinition) =>
     (await listAll(client.resource(kind), { namespace })).items;
-  const sets = [statefulSets, ordinalSets].filter(({ kind }) => custom ?? kind === set.kind);
+  const sets = custom
+    ? [statefulSets, ordinalSets]
+    : [statefulSets, ordinalSets, deployments].filter(({ kind }) => kind === set.kind);
   const essential = [...(custom ? [custom] : []), ...sets, persistentVolumeClaims];
   const lists = await Promise.all(
     (essential as ResourceDefinition[]).map((kind) =>
@@ -89,27 +92,71 @@ export async function readAround(client: Client, set: SetName): Promise<Reading>
 
 function ownAccountOf(objects: readonly KubernetesObject[], set: SetName): string | undefined {
   return objects
-    .filter(isSet)
+    .filter((one): one is AnySet => isSet(one) || one.kind === 'Deployment')
     .filter((one) => set.custom !== undefined || nameOf(one) === set.name)
     .flatMap(variantsOf)
     .map(({ spec }) => spec?.template.spec?.serviceAccountName || 'default')
     .find((name) => name !== 'default');
 }
 
-/** Lists every kind. One that is forbidden in the cluster is listed in the user's namespace. */
-export async function readEverything({ client, namespace }: OpenCluster): Promise<Reading> {
+/** Lists the kinds that a Helm release has, and those that its workloads may need. */
+export async function readRelease(client: Client, { namespace, name }: SetName): Promise<Reading> {
+  const selection = { namespace, labelSelector: `owner=helm,name=${name}` };
+  const records = [
+    ...(await listAll(client.resource(secrets), selection)).items,
+    ...(await listAll(client.resource(configMaps), selection)).items,
+  ];
+  const rendered = renderedKinds(records);
+  const always = [statefulSets, ordinalSets, persistentVolumeClaims, ...SET_KINDS];
+  const isWanted = ({ kind, group }: ResourceDefinition) =>
+    (rendered?.has(kind) ?? true) ||
+    (group !== roles.group && always.some((one) => one.kind === kind && one.group === group));
+  const read = await readNamespace(client, namespace, isWanted);
+  const present = new Set(read.objects.map(({ kind }) => kind));
+  const absent = currentKinds(records).filter((kind) => !present.has(kind));
+  const reason = `the backup has none of its objects of these kinds: ${absent.join(', ')}; after a restore, \`helm upgrade\` creates them`;
+  return { ...read, notes: absent.length > 0 ? [{ what: `Helm release ${name}`, reason }] : [] };
+}
+
+/** Lists the namespaced kinds in one namespace. */
+export async function readNamespace(
+  client: Client,
+  namespace: string,
+  isWanted: (kind: ResourceDefinition) => boolean = () => true,
+): Promise<Reading> {
+  const { kinds, leftOut, notes } = await keptKinds(client);
+  const lists: KubernetesObject[][] = [];
+  for (const versions of kinds) {
+    const kind = versions[0]!;
+    if (!kind.namespaced || !isWanted(kind)) continue;
+    try {
+      lists.push(await listInAnyVersion(client, versions, namespace));
+    } catch (error) {
+      leftOut.push({ what: `${pluralOf(kind)} of ${namespace}`, reason: reasonOf(error) });
+    }
+  }
+  return { objects: lists.flat(), leftOut, notes };
+}
+
+async function keptKinds(client: Client) {
   const { kinds, failures } = await discoverKinds(client);
-  const leftOut: LeftOut[] = [];
-  const notes = await snapshotNotes(client);
+  const [leftOut, notes]: [LeftOut[], LeftOut[]] = [[], []];
   for (const [version, error] of failures) {
     const entry = { what: `API ${version}`, reason: reasonOf(error) };
     if (!METRICS_GROUPS.test(version)) leftOut.push(entry);
     else notes.push({ ...entry, reason: `it stores no objects, and is down: ${entry.reason}` });
   }
+  const kept = kinds.filter(([kind]) => isKeptKind(`${kind?.group}/${kind?.kind}`));
+  return { kinds: kept, leftOut, notes };
+}
+
+/** Lists every kind. One that is forbidden in the cluster is listed in the user's namespace. */
+export async function readEverything({ client, namespace }: OpenCluster): Promise<Reading> {
+  const { kinds, leftOut, notes } = await keptKinds(client);
+  notes.unshift(...(await snapshotNotes(client)));
   const lists: KubernetesObject[][] = [];
   for (const versions of kinds) {
     const kind = versions[0]!;
-    if (!isKeptKind(`${kind.group}/${kind.kind}`)) continue;
     try {
       lists.push(await listInAnyVersion(client, versions));
     } catch (error) {

@@ -1,17 +1,19 @@
 // Creates PVCs and fills them. Until its data is complete a PVC belongs to the Job that fills it,
 // and is deleted with that Job if the command is killed.
 import type { PersistentVolumeClaim } from '../api/generated/types.ts';
-import { keyOf, nameOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
-import { ignoring, isNotFound } from '../api/meta/status-error.ts';
+import { keyOf, nameOf, namespaceOf, uidOf, type KubernetesObject } from '../api/meta/object.ts';
+import { ignoring, isAlreadyExists, isConflict, isNotFound } from '../api/meta/status-error.ts';
 import { persistentVolumeClaims } from '../api/resources.ts';
 import { OrdinalError } from '../base/errors.ts';
+import type { Client } from '../client/client.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
 import { untilSeen } from '../client/until-seen.ts';
 import { createHelper, mountAll, mountPathOf, type Helper } from '../volume-copy/helper-job.ts';
 import type { HelperRequest } from '../volume-copy/helper-job.ts';
 import { withoutPlacement } from '../volume-copy/plan/placement.ts';
 import { checkTools, emptyVolume, writeArchive } from '../volume-copy/volume-archive.ts';
-import type { Work } from '../volume-copy/work.ts';
+import { timeoutOf, type Work } from '../volume-copy/work.ts';
+import { transferAll } from './all-or-first-error.ts';
 import { ownerOfArchive } from './archive-owner.ts';
 import type { VolumeFiles } from './backup-format.ts';
 import { claimUsers, dataKindOf, mountsOf, type ClaimUser } from './claim-users.ts';
@@ -29,7 +31,7 @@ const FILLING_MS_MAX = 24 * 3600 * 1000;
 const NOT_WRITTEN_AGAIN =
   'no data was written to these PVCs, which were restored from this backup before and may have ' +
   'changed since';
-const TO_REPLACE = 'To replace their data, use --ordinal, or delete the set and its PVCs first.';
+const TO_REPLACE = 'To replace their data, use --in-place.';
 
 export interface NamespaceRestore {
   readonly claims: readonly PersistentVolumeClaim[];
@@ -38,10 +40,15 @@ export interface NamespaceRestore {
   readonly backup: ReadBackup;
   readonly volumes: ReadonlyMap<PersistentVolumeClaim, VolumeFiles>;
   readonly ignorePlacement: boolean;
+  /**
+   * The PVCs that are not in `filled` belong to members that are kept stopped. Their set creates
+   * them again as soon as they are missing, so one that exists is empty, and is replaced.
+   */
+  readonly displacesEmpty?: boolean;
   /** Receives each PVC as soon as its data is complete. */
   readonly filled: Set<PersistentVolumeClaim>;
-  /** Holds a PVC while its data is written, so that a failure can be attributed to it. */
-  readonly writing: Set<PersistentVolumeClaim>;
+  /** Receives the error of each PVC whose data could not be written. */
+  readonly failed: Map<PersistentVolumeClaim, unknown>;
 }
 
 interface Filling extends ClaimUser {
@@ -57,7 +64,9 @@ export async function restoreClaims(
 ): Promise<void> {
   const { claims, objects, ignorePlacement, filled } = restore;
   const missing = new Set<PersistentVolumeClaim>();
-  for (const claim of claims) if (!(await isComplete(cluster, claim, work))) missing.add(claim);
+  for (const claim of claims.filter((one) => !filled.has(one))) {
+    if (restore.displacesEmpty || !(await isComplete(cluster, claim, work))) missing.add(claim);
+  }
   const earlier = claims.filter((claim) => !missing.has(claim) && !filled.has(claim)).map(keyOf);
   if (earlier.length > 0) work.warn(`${NOT_WRITTEN_AGAIN}: ${earlier.join(', ')}. ${TO_REPLACE}`);
   const pods = await listPods(cluster.client, namespaceOf(claims[0] ?? {}));
@@ -81,7 +90,7 @@ async function fillTogether(
   restore: NamespaceRestore & { readonly fillings: readonly Filling[] },
   work: Work,
 ): Promise<void> {
-  const { fillings, backup } = restore;
+  const { fillings } = restore;
   const helpers = new Map<Filling, Helper>();
   try {
     for (const filling of fillings) {
@@ -89,12 +98,13 @@ async function fillTogether(
       const helper = await createHelper(cluster, { ...requestFor(filling, restore), count }, work);
       helpers.set(filling, helper);
       for (const claim of filling.missing)
-        await createClaim(cluster, { claim, helper, backup }, work);
+        await createClaim(cluster, { ...restore, claim, helper }, work);
     }
     await startAll([...helpers].toSorted(([a], [b]) => a.missing.length - b.missing.length));
     for (const helper of helpers.values()) await helper.dropMemberLabels();
-    for (const [filling, helper] of helpers)
-      await fill(cluster, { ...restore, filling, helper }, work);
+    await transferAll([...helpers], ([filling, helper]) =>
+      fill(cluster, { ...restore, filling, helper }, work),
+    );
   } catch (error) {
     throw withAdvice(error);
   } finally {
@@ -132,12 +142,13 @@ function requestFor(
 }
 
 async function createClaim(
-  cluster: OpenCluster,
-  { claim, helper, backup }: { claim: PersistentVolumeClaim; helper: Helper; backup: ReadBackup },
+  { client }: OpenCluster,
+  restore: NamespaceRestore & { readonly claim: PersistentVolumeClaim; readonly helper: Helper },
   work: Work,
 ): Promise<void> {
-  const { namespace, name, labels, annotations } = claim.metadata;
-  await cluster.client.resource(persistentVolumeClaims).create({
+  const { claim, helper, backup } = restore;
+  const { namespace = '', name = '', labels, annotations } = claim.metadata;
+  const wanted = {
     ...claim,
     metadata: {
       namespace,
@@ -146,8 +157,21 @@ async function createClaim(
       annotations: { ...annotations, [RESTORED_FROM]: backup.name, [RESTORING]: backup.name },
       ownerReferences: [helper.owner],
     },
-    spec: await bindableSpec(cluster.client, claim, work),
-  });
+    spec: await bindableSpec(client, claim, work),
+  };
+  const api = client.resource(persistentVolumeClaims);
+  if (!restore.displacesEmpty) return void (await api.create(wanted));
+  const isReplaced = (error: unknown) => isNotFound(error) || isConflict(error);
+  const displace = async () => {
+    const empty = await api.get({ namespace, name }).catch(ignoring(isNotFound));
+    if (empty) {
+      const preconditions = { uid: uidOf(empty) };
+      await api.delete({ namespace, name }, { preconditions }).catch(ignoring(isReplaced));
+    }
+    return await api.create(wanted).catch(ignoring(isAlreadyExists));
+  };
+  const waiting = { signal: work.signal, timeoutMs: timeoutOf(work), isEager: true };
+  await untilSeen(displace, { ...waiting, what: `PVC ${keyOf(claim)} can be created` });
 }
 
 async function fill(
@@ -160,20 +184,24 @@ async function fill(
   for (const [index, claim] of filling.missing.entries()) {
     const volume = volumes.get(claim)!;
     const mounted = { ...volume, claim: keyOf(claim), path: mountPathOf(index), tools };
-    restore.writing.add(claim);
-    if (volume.kind === 'raw') await emptyVolume(helper, mounted);
-    await writeArchive(helper, { ...mounted, data: backup.data(volume) }, work);
-    const metadata = { ownerReferences: null };
-    const name = { namespace: namespaceOf(claim), name: nameOf(claim) };
-    const patch = { type: 'merge', body: { metadata } } as const;
-    const kept = await client.resource(persistentVolumeClaims).patch(name, patch);
-    if (kept.metadata.deletionTimestamp !== undefined) {
-      const message = `PVC ${keyOf(claim)} was deleted while it was restored`;
-      throw new OrdinalError('ORD_RESTORE', message);
+    try {
+      if (volume.kind === 'raw') await emptyVolume(helper, mounted);
+      await writeArchive(helper, { ...mounted, data: backup.data(volume) }, work);
+      await detachFromJob(client, claim);
+    } catch (error) {
+      restore.failed.set(claim, error);
+      throw error;
     }
-    restore.writing.delete(claim);
     restore.filled.add(claim);
   }
+}
+
+async function detachFromJob(client: Client, claim: PersistentVolumeClaim): Promise<void> {
+  const name = { namespace: namespaceOf(claim), name: nameOf(claim) };
+  const patch = { type: 'merge', body: { metadata: { ownerReferences: null } } } as const;
+  const kept = await client.resource(persistentVolumeClaims).patch(name, patch);
+  if (kept.metadata.deletionTimestamp === undefined) return;
+  throw new OrdinalError('ORD_RESTORE', `PVC ${keyOf(claim)} was deleted while it was restored`);
 }
 
 function withAdvice(error: unknown): unknown {

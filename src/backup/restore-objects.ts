@@ -11,8 +11,10 @@ import type { Work } from '../volume-copy/work.ts';
 import { byNamespace, claimUsers } from './claim-users.ts';
 import { groupKindOf, isClaim, titleOf } from './kept-objects.ts';
 import { objectMaker } from './make-objects.ts';
+import { storedLabels } from './namespace-facts.ts';
 import type { ReadBackup } from './read-backup.ts';
 import { RESTORED_FROM, restoreClaims, type NamespaceRestore } from './restore-claims.ts';
+import { withExistingClasses } from './restore-class.ts';
 import { restoreSteps } from './restore-order.ts';
 import { RestoreQueue } from './restore-queue.ts';
 import type { Wanted } from './restore-selection.ts';
@@ -29,12 +31,19 @@ export interface ObjectsRestore {
 /** Throws OrdinalError if any object is left, after it has restored all the others. */
 export async function restoreObjects(
   cluster: OpenCluster,
-  { backup, wanted: all, ignorePlacement, owners = [] }: ObjectsRestore,
+  { backup, wanted: selected, ignorePlacement, owners = [] }: ObjectsRestore,
   work: Work,
-): Promise<{ made: number; kept: number; volumes: number }> {
+): Promise<{ made: number; kept: number; volumes: number; hasWritten: boolean }> {
   const { client } = cluster;
+  refuseConflicts(
+    await conflictsOf(
+      cluster,
+      selected.filter(({ skipped }) => !skipped),
+      backup.name,
+    ),
+  );
+  const all = await withExistingClasses(client, selected, work);
   const wanted = all.filter(({ skipped }) => !skipped);
-  refuseConflicts(await conflictsOf(cluster, wanted, backup.name));
   work.signal.throwIfAborted();
   const maker = objectMaker(client, { backup: backup.name, owners });
   const queue = new RestoreQueue({ client, maker }, all, work);
@@ -44,7 +53,7 @@ export async function restoreObjects(
   }
   const objects = wanted.filter(({ obstacle }) => !obstacle).map(({ object }) => object);
   const { before, claims, after } = restoreSteps(objects);
-  await createNamespaces(cluster, objects);
+  await createNamespaces(cluster, { backup, objects }, work);
   await queue.create(before);
   const volumes = new Map(
     wanted.flatMap(({ object, volume, obstacle }) =>
@@ -59,7 +68,9 @@ export async function restoreObjects(
   reportOmissions(all, maker.differing, work);
   const { left } = queue;
   const made = [...new Set([...maker.created, ...filled])].filter((one) => !left.has(one)).length;
-  if (left.size === 0) return { made, kept: wanted.length - made, volumes: [...filled].length };
+  const hasWritten = maker.hasWritten || filled.size > 0;
+  if (left.size === 0)
+    return { made, kept: wanted.length - made, volumes: filled.size, hasWritten };
   for (const [object, reason] of left) work.warn(`not restored: ${titleOf(object)}: ${reason}`);
   throw incomplete(left, { total: wanted.length, cause: [...failures.values()][0] });
 }
@@ -87,7 +98,7 @@ function refuseConflicts(conflicts: ReadonlyMap<KubernetesObject, string | undef
     ([claim, from]) => keyOf(claim) + (from === undefined ? '' : ` (restored from ${from})`),
   );
   const action =
-    'restore one member in place with --ordinal, or a copy with --new-name or --new-namespace';
+    'replace the data of the set with --in-place, that of a lost member with --ordinal, or restore a copy with --new-name or --new-namespace';
   const message = `these PVCs already exist: ${names.join(', ')}`;
   throw new OrdinalError('ORD_RESTORE_EXISTS', message, { action });
 }
@@ -98,38 +109,58 @@ async function liveClaim({ client }: OpenCluster, object: KubernetesObject) {
 }
 
 /** Those that are not in the backup. If one is refused, so are its objects, which are reported. */
-async function createNamespaces({ client }: OpenCluster, objects: readonly KubernetesObject[]) {
+async function createNamespaces(
+  { client }: OpenCluster,
+  { backup, objects }: { backup: ReadBackup; objects: readonly KubernetesObject[] },
+  { warn }: Work,
+) {
   const known = objects.filter((object) => groupKindOf(object) === '/Namespace').map(nameOf);
   for (const name of new Set(objects.map(namespaceOf))) {
     if (name === '' || known.includes(name)) continue;
-    const object = { apiVersion: 'v1', kind: 'Namespace', metadata: { name } };
+    const isOriginal = backup.objects.some((object) => namespaceOf(object) === name);
+    const labels = isOriginal ? storedLabelsOf(backup, name) : undefined;
+    const object = {
+      apiVersion: 'v1',
+      kind: 'Namespace',
+      metadata: { name, ...(labels && { labels }) },
+    };
     const isRefusal = (error: unknown) => error instanceof StatusError && error.code !== 401;
-    await client.resource(namespaces).create(object).catch(ignoring(isRefusal));
+    const created = await client.resource(namespaces).create(object).catch(ignoring(isRefusal));
+    if (created && isOriginal && !labels) {
+      warn(
+        `the namespace ${name} was created without labels, which this backup does not have; apply its Pod Security labels, quotas and backup schedule again`,
+      );
+    }
   }
+}
+
+function storedLabelsOf({ objects, namespace }: ReadBackup, name: string) {
+  const stored = objects.find((one) => groupKindOf(one) === '/Namespace' && nameOf(one) === name);
+  return stored ? storedLabels(stored.metadata.labels ?? {}) : namespace?.labels;
 }
 
 /** If the PVCs of a namespace cannot be filled together, each application is tried by itself. */
 async function fillClaims(
   cluster: OpenCluster,
-  restore: Omit<NamespaceRestore, 'claims' | 'filled' | 'writing'>,
+  restore: Omit<NamespaceRestore, 'claims' | 'filled' | 'failed'>,
   work: Work,
 ) {
   const filled = new Set<PersistentVolumeClaim>();
   const failures = new Map<PersistentVolumeClaim, unknown>();
   const fill = async (claims: readonly PersistentVolumeClaim[]): Promise<void> => {
-    const writing = new Set<PersistentVolumeClaim>();
+    const failed = new Map<PersistentVolumeClaim, unknown>();
     try {
-      await restoreClaims(cluster, { ...restore, claims, filled, writing }, work);
+      await restoreClaims(cluster, { ...restore, claims, filled, failed }, work);
     } catch (error) {
       work.signal.throwIfAborted();
       if (!(error instanceof OrdinalError || error instanceof StatusError)) throw error;
       const applications = byApplication(claims, restore.objects);
       const isLeft = (claim: PersistentVolumeClaim) => !filled.has(claim);
       if (applications.length === 1) {
-        const [failed] = writing;
-        if (failed) failures.set(failed, error);
-        const others = claims.filter((claim) => isLeft(claim) && claim !== failed);
-        for (const claim of others) failures.set(claim, failed ? stoppedAt(failed) : error);
+        const [first] = failed.keys();
+        for (const [claim, cause] of failed) failures.set(claim, cause);
+        const others = claims.filter((claim) => isLeft(claim) && !failed.has(claim));
+        for (const claim of others) failures.set(claim, first ? stoppedAt(first) : error);
       } else for (const own of applications) if (own.some(isLeft)) await fill(own);
     }
   };

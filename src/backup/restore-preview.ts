@@ -1,5 +1,5 @@
 // `ordinal restore --plan`: what a restore would do with each object. It changes nothing.
-import { nameOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
+import { keyOf, nameOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
 import { isNotFound, StatusError } from '../api/meta/status-error.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import { KindFinder, type ServedKind } from '../client/kind-finder.ts';
@@ -11,9 +11,12 @@ import { collectionOf } from './make-objects.ts';
 import { needs } from './object-needs.ts';
 import { openBackup, warnOfGaps } from './open-backup.ts';
 import type { ReadBackup } from './read-backup.ts';
+import { planInPlace } from './restore-in-place.ts';
+import { missingMembers } from './restore-member.ts';
 import { conflictsOf } from './restore-objects.ts';
 import { selectObjects, type Wanted } from './restore-selection.ts';
 import { refuseMemberElsewhere, setOfMember, type RestoreOptions } from './restore.ts';
+import type { RestoredMember } from './restored-members.ts';
 import type { SetName } from './set-name.ts';
 import { isSet, memberClaimParts } from './set-objects.ts';
 
@@ -42,8 +45,15 @@ export async function previewRestore(
   if (set && options.ordinal !== undefined) {
     return { backup: backup.name, objects: memberClaims(backup, set, options.ordinal) };
   }
+  if (set && options.inPlace) {
+    const { members } = await planInPlace(cluster, { backup, subject: set }, work);
+    return { backup: backup.name, objects: members.flatMap(replacedClaims) };
+  }
   const all = selectObjects(backup, { ...options, set });
   const conflicts = await conflictsOf(cluster, all, backup.name);
+  const isCopy = options.newName !== undefined || options.newNamespace !== undefined;
+  const { claims } = await missingMembers(cluster, { backup, wanted: isCopy ? [] : all });
+  for (const claim of conflicts.keys()) if (claims.has(keyOf(claim))) conflicts.delete(claim);
   const kinds = new KindFinder(cluster.client);
   const planned: PlannedObject[] = [];
   for (const wanted of all) {
@@ -127,4 +137,13 @@ function memberClaims(backup: ReadBackup, named: SetName, ordinal: number): Plan
   }
   const remark = `${name}-${ordinal} is stopped, and its present data is lost`;
   return claims.map((object) => ({ object, action: 'overwrite', isClusterScoped: false, remark }));
+}
+
+function replacedClaims({ member, volumes }: RestoredMember): PlannedObject[] {
+  return volumes.map(({ stored, loss }) => ({
+    object: stored,
+    action: 'overwrite',
+    isClusterScoped: false,
+    remark: `${member.name} is stopped${loss ? ', and gets a new volume' : ''}`,
+  }));
 }

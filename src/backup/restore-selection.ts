@@ -4,13 +4,15 @@ import { AWAITS_RESTORE, type AnySet } from '../api/ordinal/any-set.ts';
 import { OrdinalError } from '../base/errors.ts';
 import { assert } from '../base/pure/assert.ts';
 import type { VolumeFiles } from './backup-format.ts';
+import { isRecord } from './helm-release.ts';
 import { isClaim, isRecreated, isVolume } from './kept-objects.ts';
 import { isRestoredWith, namedObjects, ownerOfSets, renameOperated } from './operated-objects.ts';
 import type { ReadBackup } from './read-backup.ts';
 import { inNamespace, renameSet } from './renamed-objects.ts';
 import { versionsOf } from './rollouts.ts';
-import { kindHint, withOtherKind, type SetName } from './set-name.ts';
+import { isSetName, kindHint, withOtherKind, type SetName } from './set-name.ts';
 import { isRevision, isSet } from './set-objects.ts';
+import { subjectObjects } from './subject-objects.ts';
 
 export interface Choice {
   readonly set: SetName | undefined;
@@ -31,14 +33,14 @@ export interface Wanted {
 }
 
 export interface Skipped {
-  readonly by: 'operator' | 'home' | 'new-volume';
+  readonly by: 'operator' | 'home' | 'new-volume' | 'helm';
   readonly reason: string;
 }
 
 /** Throws OrdinalError `ORD_BACKUP_WHAT` or `ORD_RESTORE_NAME`. */
 export function selectObjects(backup: ReadBackup, choice: Choice): Wanted[] {
   const { set, newNamespace } = choice;
-  const found = set ? namedObjects(backup.objects, set) : backup.objects;
+  const found = set ? subjectObjects(backup.objects, set) : backup.objects;
   if (found.length === 0) {
     const what = set ? `no ${set.kind} ${set.name} of namespace ${set.namespace}` : 'no objects';
     const other = set && withOtherKind(set);
@@ -52,6 +54,10 @@ export function selectObjects(backup: ReadBackup, choice: Choice): Wanted[] {
     originals = originals.filter((object) => namespaceOf(object) !== '');
     refuseSeveral(new Set(originals.map(namespaceOf)).size, '--new-namespace', 'namespaces');
   }
+  if (choice.newName !== undefined && !canBeRenamed(backup, set)) {
+    const message = "--new-name works for a set or an operator's object only";
+    throw new OrdinalError('ORD_RESTORE_NAME', message, { action: 'use --new-namespace' });
+  }
   const ownerAt = ownerIndex(originals, { set, backup });
   const owner = originals[ownerAt];
   const versions = originals.map((one) => (isSet(one) ? versionsOf(one, found) : { wanted: one }));
@@ -63,7 +69,7 @@ export function selectObjects(backup: ReadBackup, choice: Choice): Wanted[] {
     object: awaitingOtherClusters(objects[index]!),
     volume: isClaim(original) ? data.get(keyOf(original)) : undefined,
     earlier: 'earlier' in versions[index]! ? (earlier[index] as AnySet) : undefined,
-    skipped: skippedOf(original, { backup, owner, data }),
+    skipped: skippedCopy(original, objects[index]!) ?? skippedOf(original, { backup, owner, data }),
     obstacle: obstacleOf(original, backup),
   }));
   assertKeepsData(originals, wanted);
@@ -97,8 +103,19 @@ function ownerIndex(
   { set, backup }: { set: SetName | undefined; backup: ReadBackup },
 ): number {
   if (set) return set.custom ? 0 : -1;
-  const owner = backup.info.set === undefined ? undefined : ownerOfSets(objects);
+  const { set: key, covers } = backup.info;
+  const owner = key === undefined || covers ? undefined : ownerOfSets(objects);
   return owner ? objects.indexOf(owner) : -1;
+}
+
+const canBeRenamed = ({ info }: ReadBackup, set: SetName | undefined) =>
+  set ? isSetName(set) || !!set.custom : !info.covers;
+
+/** With the original's record, `helm upgrade` of the copy would change or delete the original. */
+function skippedCopy(original: KubernetesObject, copy: KubernetesObject): Skipped | undefined {
+  if (!isRecord(original) || namespaceOf(original) === namespaceOf(copy)) return undefined;
+  const reason = 'it describes the original; `helm upgrade --install` takes the copy over';
+  return { by: 'helm', reason };
 }
 
 function renamed(

@@ -1,21 +1,27 @@
-// Restores what a backup has and the cluster lacks, or the data of one member.
-import { nameOf } from '../api/meta/object.ts';
+// Restores what a backup has and the cluster lacks, or the data of a running set or of one member.
+import { keyOf, nameOf } from '../api/meta/object.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
-import { workOf } from '../volume-copy/work.ts';
+import { workOf, type Work } from '../volume-copy/work.ts';
 import { isClaim } from './kept-objects.ts';
+import { missingFrom } from './namespace-facts.ts';
 import { openBackup, warnOfGaps, type BackupSource } from './open-backup.ts';
 import { namedObjects } from './operated-objects.ts';
+import type { PreviousOptions } from './previous-data.ts';
 import type { ReadBackup } from './read-backup.ts';
-import { restoreMember } from './restore-member.ts';
+import { replaceData } from './replace-data.ts';
+import { restoreInPlace } from './restore-in-place.ts';
+import { missingMembers, restoreMember } from './restore-member.ts';
 import { restoreObjects } from './restore-objects.ts';
 import { selectObjects } from './restore-selection.ts';
 import type { SetName } from './set-name.ts';
 import { isSet, memberClaimParts } from './set-objects.ts';
 
-export interface RestoreOptions extends BackupSource {
+export interface RestoreOptions extends BackupSource, PreviousOptions {
   readonly newName?: string | undefined;
   readonly newNamespace?: string | undefined;
+  /** Replace the data of all members of the running set. */
+  readonly inPlace?: boolean | undefined;
   /** Only the data of this member, in place. */
   readonly ordinal?: number | undefined;
   /** Fill volumes on any node, for a cluster that cannot meet the members' own constraints. */
@@ -25,7 +31,7 @@ export interface RestoreOptions extends BackupSource {
 export interface RestoreResult {
   /** The name of the backup. */
   readonly backup: string;
-  /** The member whose data was restored in place. */
+  /** The members whose data was restored in place, separated by commas. */
   readonly member?: string;
   /** How many objects were created. */
   readonly made: number;
@@ -33,6 +39,10 @@ export interface RestoreResult {
   readonly kept: number;
   /** How many of the created PVCs were filled with data. */
   readonly volumes: number;
+  /** False if the cluster already had everything, so that no data and no object was written. */
+  readonly hasWritten: boolean;
+  /** What the namespace had and the backup does not contain, such as `CronJob/backup`. */
+  readonly toApplyAgain: readonly string[];
 }
 
 /**
@@ -48,21 +58,74 @@ export async function restore(
   refuseMemberElsewhere(options);
   const { backup, set } = await openBackup(cluster, options);
   warnOfGaps(backup, work);
+  const inPlace = {
+    backup: backup.name,
+    made: 0,
+    kept: 0,
+    volumes: 0,
+    hasWritten: true,
+    toApplyAgain: [],
+  };
+  if (set && options.inPlace) {
+    const { members } = await restoreInPlace(cluster, { backup, subject: set, options }, work);
+    return { ...inPlace, member: members.join(', ') };
+  }
   if (set && ordinal !== undefined) {
     const own = setOfMember(backup, set, ordinal);
-    const member = await restoreMember(cluster, backup, { set: own, ordinal, ...work });
-    return { backup: backup.name, member, made: 0, kept: 0, volumes: 0 };
+    return {
+      ...inPlace,
+      member: await restoreMember(cluster, backup, { set: own, ordinal, ...work }),
+    };
   }
-  const wanted = selectObjects(backup, { ...options, set });
+  return await restoreMissing(cluster, { backup, set, options }, work);
+}
+
+async function restoreMissing(
+  cluster: OpenCluster,
+  {
+    backup,
+    set,
+    options,
+  }: { backup: ReadBackup; set: SetName | undefined; options: RestoreOptions },
+  work: Work,
+): Promise<RestoreResult> {
+  const selected = selectObjects(backup, { ...options, set });
+  const isCopy = options.newName !== undefined || options.newNamespace !== undefined;
+  const { members, claims } = await missingMembers(cluster, {
+    backup,
+    wanted: isCopy ? [] : selected,
+  });
+  const wanted = selected.filter(({ object }) => !isClaim(object) || !claims.has(keyOf(object)));
   const ignorePlacement = options.ignorePlacement === true;
   const counts = await restoreObjects(cluster, { backup, wanted, ignorePlacement }, work);
-  return { backup: backup.name, ...counts };
+  const filled = members.flatMap(({ volumes }) => volumes).length;
+  if (members.length > 0) {
+    await replaceData(cluster, { backup, members }, work);
+    const names = members.map(({ member }) => member.name).join(', ');
+    work.warn(`only the missing PVCs of ${names} were restored; the other PVCs keep their data`);
+  }
+  const [namespace] = backup.info.set?.split('/') ?? [];
+  const facts = isCopy ? undefined : backup.namespace;
+  return {
+    backup: backup.name,
+    made: counts.made + filled,
+    kept: counts.kept + claims.size - filled,
+    volumes: counts.volumes + filled,
+    hasWritten: counts.hasWritten || members.length > 0,
+    toApplyAgain: namespace && facts ? await missingFrom(cluster.client, namespace, facts) : [],
+  };
 }
 
 export function refuseMemberElsewhere(options: RestoreOptions): void {
-  const { set, ordinal, newName, newNamespace } = options;
-  const isInPlace = set !== undefined && newName === undefined && newNamespace === undefined;
-  if (ordinal === undefined || isInPlace) return;
+  const { set, ordinal, inPlace, newName, newNamespace } = options;
+  const isOfOriginal = set !== undefined && newName === undefined && newNamespace === undefined;
+  if (inPlace && (!isOfOriginal || ordinal !== undefined)) {
+    const message = '--in-place restores all members of an existing set';
+    const action =
+      'name the set, without --ordinal, --new-name or --new-namespace: ordinal restore SOURCE sts/web --in-place';
+    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
+  }
+  if (ordinal === undefined || isOfOriginal) return;
   const message = '--ordinal restores one member of an existing set in place';
   const action =
     'name the set, without --new-name or --new-namespace: ordinal restore SOURCE sts/web --ordinal 1';

@@ -15,13 +15,17 @@ export interface S3Object {
   readonly bytes: number;
 }
 
+interface Copied {
+  readonly sha256: string | undefined;
+}
+
 export interface S3Client {
   put(key: string, content: Buffer): Promise<void>;
   /** Returns undefined if the object does not exist. Throws ResponseTooLarge. */
   get(key: string, bytesMax: number): Promise<Buffer | undefined>;
   has(key: string): Promise<boolean>;
   /** Returns the server's checksum of the copy if it computes one, or undefined without a copy. */
-  copy(from: string, to: string): Promise<{ readonly sha256: string | undefined } | undefined>;
+  copy(from: string, to: string): Promise<Copied | undefined>;
   delete(key: string): Promise<void>;
   list(prefix: string): Promise<S3Object[]>;
   /** What keys with the prefix have up to the next `/`. */
@@ -43,6 +47,20 @@ export class ResponseTooLarge extends OrdinalError {
   }
 }
 
+export class S3Refusal extends OrdinalError {
+  readonly status: number;
+  /** Such as `AccessDenied`. */
+  readonly reason: string | undefined;
+
+  constructor(what: string, { code, body }: Answer) {
+    const text = body.toString();
+    const [reason] = valuesOf(text, 'Code');
+    const why = [reason, valuesOf(text, 'Message')[0]].filter(Boolean).join(': ');
+    super('ORD_S3', `${what}: ${why.slice(0, 1000) || `HTTP status ${code}`}`);
+    [this.status, this.reason] = [code, reason];
+  }
+}
+
 interface Call {
   readonly method: string;
   readonly key?: string;
@@ -55,11 +73,14 @@ interface Call {
 interface Answer {
   readonly code: number;
   readonly body: Buffer;
+  /** Where the server says that the bucket is. */
+  readonly region?: string | undefined;
 }
 
 export function s3Client(bucket: string, settings: S3Settings): S3Client {
-  const { environment, region } = settings;
-  const endpoint = endpointOf(bucket, settings);
+  const { environment } = settings;
+  let { region } = settings;
+  let endpoint = endpointOf(bucket, settings);
   let dispatcher: Promise<Dispatcher> | undefined;
   const once = async (wanted: Call, credentials: S3Credentials, what: string) => {
     const { method, key = '', query = {}, headers = {}, body } = wanted;
@@ -80,19 +101,28 @@ export function s3Client(bucket: string, settings: S3Settings): S3Client {
     const bytesMax = (answer.statusCode === 200 && wanted.bytesMax) || RESPONSE_BYTES_MAX;
     const content = await readUpTo(answer.body, bytesMax);
     if (!content) throw new ResponseTooLarge(what, bytesMax);
-    return { code: answer.statusCode, body: content };
+    const home = answer.headers['x-amz-bucket-region']?.toString();
+    return { code: answer.statusCode, body: content, region: home };
   };
   const call = async (wanted: Call): Promise<Answer> => {
     const what = `${wanted.method} s3://${bucket}/${wanted.key ?? ''}`;
     for (let tries = 1; ; tries++) {
-      const credentials = { ...(await settings.credentials()), region };
+      const keys = await settings.credentials();
+      const credentials = { ...keys, region };
       const answer = await once(wanted, credentials, what).catch((error: unknown) =>
         failure(what, error),
       );
+      const home = answer instanceof OrdinalError ? undefined : regionIn(answer);
+      if (home && home !== credentials.region && tries < TRIES_MAX) {
+        // Only the region is taken from the answer, so a request never goes to another service.
+        region = home;
+        endpoint = endpointOf(bucket, { ...settings, region });
+        continue;
+      }
       const isFinal = !(answer instanceof OrdinalError) && !mayPass(answer);
       if (isFinal && (answer.code < 300 || answer.code === 404)) return answer;
       if (isFinal || tries === TRIES_MAX) {
-        throw answer instanceof OrdinalError ? answer : refusal(what, answer);
+        throw answer instanceof OrdinalError ? answer : new S3Refusal(what, answer);
       }
       await wait(PAUSE_MS * 2 ** tries);
     }
@@ -109,7 +139,7 @@ async function* listing(call: Caller, query: Record<string, string>, element: st
     const next: Record<string, string> = token === '' ? {} : { 'continuation-token': token };
     const all = { 'list-type': '2', 'encoding-type': 'url', ...query, ...next };
     const answer = await call({ method: 'GET', query: all });
-    if (answer.code === 404) throw refusal('listing the bucket', answer);
+    if (answer.code === 404) throw new S3Refusal('listing the bucket', answer);
     const text = answer.body.toString();
     bytes += text.length;
     yield* valuesOf(text, element);
@@ -130,24 +160,14 @@ function requestsWith(bucket: string, call: Caller): S3Client {
       // Buckets that protect their objects (Object Lock) take none without a checksum.
       const headers = { 'content-md5': createHash('md5').update(body).digest('base64') };
       const answer = await call({ method: 'PUT', key, headers, body });
-      if (answer.code === 404) throw refusal(`PUT ${key}`, answer);
+      if (answer.code === 404) throw new S3Refusal(`PUT ${key}`, answer);
     },
     async get(key, bytesMax) {
       const answer = await call({ method: 'GET', key, bytesMax });
       return answer.code === 404 ? undefined : answer.body;
     },
     has: async (key) => (await call({ method: 'HEAD', key })).code !== 404,
-    async copy(from, to) {
-      const source = `/${bucket}/${from.split('/').map(encodeS3).join('/')}`;
-      const headers = { 'x-amz-copy-source': source, 'x-amz-checksum-algorithm': 'SHA256' };
-      // Whatever keeps the server from copying, such as an archived source, an upload can replace.
-      const answer = await call({ method: 'PUT', key: to, headers }).catch(() => undefined);
-      const text = answer?.body.toString() ?? '';
-      // A server may report a failure after it has sent the status 200.
-      if (!text.includes('<CopyObjectResult')) return undefined;
-      const checksum = Buffer.from(valuesOf(text, 'ChecksumSHA256')[0] ?? '', 'base64');
-      return { sha256: checksum.length === 32 ? checksum.toString('hex') : undefined };
-    },
+    copy: copier(bucket, call),
     async delete(key) {
       await call({ method: 'DELETE', key });
     },
@@ -172,6 +192,41 @@ function requestsWith(bucket: string, call: Caller): S3Client {
   };
 }
 
+/** From the best method to the last resort. Not every service implements the first two. */
+const COPY_METHODS = ['with-checksum', 'plain', 'none'] as const;
+
+function copier(bucket: string, call: Caller): S3Client['copy'] {
+  let method = 0;
+  let first: Promise<unknown> | undefined;
+  const copy = async (from: string, to: string): Promise<Copied | undefined> => {
+    const used = method;
+    if (COPY_METHODS[used] === 'none') return undefined;
+    const headers = {
+      'x-amz-copy-source': `/${bucket}/${from.split('/').map(encodeS3).join('/')}`,
+      ...(COPY_METHODS[used] === 'with-checksum' && { 'x-amz-checksum-algorithm': 'SHA256' }),
+    };
+    try {
+      const text = (await call({ method: 'PUT', key: to, headers })).body.toString();
+      // A server may report a failure after it has sent the status 200.
+      if (!text.includes('<CopyObjectResult')) return undefined;
+      const checksum = Buffer.from(valuesOf(text, 'ChecksumSHA256')[0] ?? '', 'base64');
+      return { sha256: checksum.length === 32 ? checksum.toString('hex') : undefined };
+    } catch (error) {
+      // Whatever keeps the server from copying, such as an archived source, an upload can replace.
+      if (!(error instanceof S3Refusal) || ![400, 501].includes(error.status)) return undefined;
+      method = Math.max(method, used + 1);
+      return await copy(from, to);
+    }
+  };
+  // The first copy finds the method, so that the others are not refused too.
+  return async (from, to) => {
+    if (first) return await first.then(() => copy(from, to));
+    const trial = copy(from, to);
+    first = trial;
+    return await trial;
+  };
+}
+
 /** Names come as in a URL. */
 const keyOf = (name = '') => decodeURIComponent(name.replaceAll('+', ' '));
 
@@ -181,15 +236,19 @@ function valuesOf(xml: string, name: string): string[] {
   return pieces.map((piece) => (piece.split(`</${name}>`, 1)[0] ?? '').replaceAll('&amp;', '&'));
 }
 
-/** On a slow connection the server reports RequestTimeout, as an error of the client. */
+/** A slow connection and a concurrent write are reported as errors of the client. */
 function mayPass({ code, body }: Answer): boolean {
-  return code === 429 || code >= 500 || (code === 400 && body.includes('<Code>RequestTimeout<'));
+  if (code >= 500) return code !== 501;
+  const [reason = ''] = code >= 400 ? valuesOf(body.toString(), 'Code') : [];
+  return code === 408 || code === 429 || ['RequestTimeout', 'OperationAborted'].includes(reason);
 }
 
-function refusal(what: string, { code, body }: Answer): OrdinalError {
-  const text = body.toString();
-  const why = [valuesOf(text, 'Code')[0], valuesOf(text, 'Message')[0]].filter(Boolean).join(': ');
-  return new OrdinalError('ORD_S3', `${what}: ${why.slice(0, 1000) || `HTTP status ${code}`}`);
+/** The region that a server names when a request was sent to, or signed for, another one. */
+function regionIn({ code, body, region }: Answer): string | undefined {
+  if (![301, 307, 400].includes(code)) return undefined;
+  const named = region ?? valuesOf(body.toString(), 'Region')[0];
+  // It becomes part of a host name.
+  return /^[a-z0-9][a-z0-9-]{0,40}$/.exec(named ?? '')?.[0];
 }
 
 function failure(what: string, cause: unknown): OrdinalError {

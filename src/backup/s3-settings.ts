@@ -34,7 +34,11 @@ const HOW_TO_CONFIGURE =
 export async function s3Settings(environment: Environment): Promise<S3Settings> {
   const variable = (name: string) => environment[name] || undefined;
   const keys = keysOf(environment);
-  const profile = keys && !variable('AWS_PROFILE') ? undefined : await profileOf(environment);
+  const hasAll =
+    keys &&
+    (variable('AWS_REGION') ?? variable('AWS_DEFAULT_REGION')) &&
+    (variable('AWS_ENDPOINT_URL_S3') ?? variable('AWS_ENDPOINT_URL'));
+  const profile = hasAll && !variable('AWS_PROFILE') ? undefined : await profileOf(environment);
   const region =
     variable('AWS_REGION') ??
     variable('AWS_DEFAULT_REGION') ??

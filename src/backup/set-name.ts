@@ -9,7 +9,7 @@ import type { OpenCluster } from '../client/open-cluster.ts';
 import { findCustomKind } from '../client/served-kinds.ts';
 
 export interface SetName {
-  /** `StatefulSet`, `OrdinalSet`, or that of `custom`. */
+  /** `StatefulSet`, `OrdinalSet`, that of `custom`, or one of `OTHER_SUBJECTS`. */
   readonly kind: string;
   /** Present for an object whose operator creates the sets. */
   readonly custom?: ResourceDefinition;
@@ -36,14 +36,38 @@ export async function readSetName(
   throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
 }
 
-/** `shop/web`: tells its backups from those of others. */
-export function setKeyOf({ custom, namespace, name }: SetName): string {
-  return `${namespace}/${custom ? `${custom.singular}.` : ''}${name}`;
+/** What can be backed up besides sets, with the words for it. The first is in the backup's name. */
+const OTHER_SUBJECTS: Readonly<Record<string, readonly string[]>> = {
+  Deployment: ['deployment', 'deployments', 'deploy'],
+  'Helm release': ['release', 'helm'],
+  Namespace: ['namespace', 'namespaces', 'ns'],
+};
+
+/** A set, `deploy/web`, `release/shop` or `namespace/shop`. */
+export async function readSubject(word: string, cluster: OpenCluster): Promise<SetName> {
+  return otherSubject(word, cluster.namespace) ?? (await readSetName(word, cluster));
 }
 
-/** The same set before or after `ordinal adopt`. An operator's object has no such name. */
+/** Undefined for a set or an operator's object. */
+export function otherSubject(word: string, namespace: string): SetName | undefined {
+  const [, type = '', name = ''] = /^([a-z]+)(?:\.apps)?\/([a-z0-9][a-z0-9.-]*)$/.exec(word) ?? [];
+  const [kind] = Object.entries(OTHER_SUBJECTS).find(([, words]) => words.includes(type)) ?? [];
+  if (kind === undefined) return undefined;
+  return { kind, namespace: kind === 'Namespace' ? name : namespace, name };
+}
+
+/** False for an operator's object, a Deployment, a Helm release and a namespace. */
+export const isSetName = ({ kind, custom }: SetName) => !custom && !(kind in OTHER_SUBJECTS);
+
+/** `shop/web`: tells its backups from those of others. */
+export function setKeyOf({ kind, custom, namespace, name }: SetName): string {
+  const type = custom?.singular ?? OTHER_SUBJECTS[kind]?.[0];
+  return `${namespace}/${type ? `${type}.` : ''}${name}`;
+}
+
+/** The same set before or after `ordinal adopt`. Nothing else has such a name. */
 export function withOtherKind(set: SetName): SetName | undefined {
-  if (set.custom) return undefined;
+  if (!isSetName(set)) return undefined;
   return { ...set, kind: set.kind === 'StatefulSet' ? 'OrdinalSet' : 'StatefulSet' };
 }
 

@@ -29,6 +29,13 @@ export function setObjects(
   return near.filter((object) => own.has(object) || tests.some((belongs) => belongs(object)));
 }
 
+/** A Deployment or another workload with a pod template, and the objects that belong to it. */
+export function workloadObjects(objects: readonly KubernetesObject[], workload: KubernetesObject) {
+  const near = objects.filter((object) => namespaceOf(object) === namespaceOf(workload));
+  const belongs = belongingTo(workload as AnySet, near);
+  return near.filter((object) => object === workload || belongs(object));
+}
+
 export const isRevision = (object: KubernetesObject): object is ControllerRevision =>
   groupKindOf(object) === 'apps/ControllerRevision';
 

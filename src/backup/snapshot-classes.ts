@@ -18,6 +18,8 @@ export interface SnapshotClass {
   readonly name?: string;
   /** The volume was created by hand and is hidden from this user, so it may have no snapshots. */
   readonly isGuess?: boolean;
+  /** Its `deletionPolicy` is `Retain`. */
+  readonly retains?: boolean;
 }
 
 export interface SnapshotClasses {
@@ -86,5 +88,7 @@ function chooseClass(
 ): SnapshotClass | undefined {
   const own = classes.filter((one) => one.driver === driver);
   const chosen = own.find(isDefaultClass) ?? own[0];
-  return chosen && { name: nameOf(chosen) };
+  return (
+    chosen && { name: nameOf(chosen), ...(chosen.deletionPolicy === 'Retain' && { retains: true }) }
+  );
 }

@@ -24,13 +24,15 @@ import { steadyMs, systemClock } from '../base/clock.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { untilSeen } from '../client/until-seen.ts';
-import type { Work } from '../volume-copy/work.ts';
+import { timeoutOf, type Work } from '../volume-copy/work.ts';
 import { driverOf, snapshotClasses, type SnapshotClass } from './snapshot-classes.ts';
 
 /** Snapshots of large volumes take their time. */
 const SNAPSHOT_MS_MAX = 24 * 3600 * 1000;
-/** Controllers retry, and the controller of another driver may complain first. */
-const ERROR_MS = 5000;
+/** For an error that no retry removes. The controller of another driver may complain first. */
+const FINAL_ERROR_MS = 5000;
+/** The snapshot controller reports these before it has asked any driver. */
+const MISCONFIGURED = /snapshot ?class|CSI PersistentVolumeSource/i;
 /** A snapshot controller takes up a new snapshot within seconds. */
 const UNHEARD_MS = 60_000;
 
@@ -85,12 +87,14 @@ interface SnapshotRequest {
   readonly omitsUnchangedSince: number | undefined;
   /** Called with OrdinalError `ORD_SNAPSHOT`. */
   readonly onFailure: OnFailure;
+  /** Called when all have been cut, which may be long before they are ready. */
+  readonly onCut?: (() => Promise<void>) | undefined;
 }
 
 /** Resolves when all are ready or have failed. They belong to `owner`. */
 export async function takeSnapshots(
   client: Client,
-  { plan, owner, omitsUnchangedSince, onFailure }: SnapshotRequest,
+  { plan, owner, omitsUnchangedSince, onFailure, onCut }: SnapshotRequest,
   work: Work,
 ): Promise<ClaimSnapshot[]> {
   const namespace = namespaceOf(plan.groups[0]?.claims[0] ?? {});
@@ -117,7 +121,7 @@ export async function takeSnapshots(
   const takeGroup = async ({ selector, claims, groupClass }: SnapshotPlan['groups'][number]) => {
     const wanted = selector && groupClass && groupSnapshotOf(selector, newMetadata(), groupClass);
     const group = wanted && (await createGroup(client, wanted));
-    const members = group ? await snapshotsOfGroup(client, group, work) : [];
+    const members = group ? await snapshotsOfGroup(client, { group, claims }, work) : [];
     return await Promise.all(
       claims.map(async (claim) => {
         const isOfClaim = ({ spec }: VolumeSnapshot) =>
@@ -132,13 +136,30 @@ export async function takeSnapshots(
     return undefined;
   };
   const requests = plan.groups.map((group) => takeGroup(group).catch(failing(group.claims)));
+  let taken = (await Promise.all(requests)).flatMap((group) => group ?? []);
+  if (onCut) {
+    taken = await awaitAll(client, { taken, onFailure, isCutEnough: true }, work);
+    await onCut();
+  }
+  return await awaitAll(client, { taken, onFailure, isCutEnough: false }, work);
+}
+
+async function awaitAll(
+  client: Client,
+  wanted: { taken: readonly ClaimSnapshot[]; onFailure: OnFailure; isCutEnough: boolean },
+  work: Work,
+): Promise<ClaimSnapshot[]> {
   const ready: ClaimSnapshot[] = [];
-  for (const taken of (await Promise.all(requests)).flatMap((group) => group ?? [])) {
-    const name = { namespace, name: nameOf(taken.snapshot) };
+  for (const one of wanted.taken) {
+    const { claim } = one;
+    const name = { namespace: namespaceOf(claim), name: nameOf(one.snapshot) };
     const read = async () => await client.resource(volumeSnapshots).get(name);
-    const waiting = untilReady(read, `PVC ${keyOf(taken.claim)}`, work);
-    const snapshot = await waiting.catch(failing([taken.claim]));
-    if (snapshot) ready.push({ ...taken, snapshot });
+    const awaited = { source: `PVC ${keyOf(claim)}`, claim, isCutEnough: wanted.isCutEnough };
+    try {
+      ready.push({ ...one, snapshot: await untilReady(read, awaited, work) });
+    } catch (error) {
+      wanted.onFailure([claim], error);
+    }
   }
   return ready;
 }
@@ -170,13 +191,13 @@ async function createGroup(client: Client, group: VolumeGroupSnapshot) {
 
 async function snapshotsOfGroup(
   client: Client,
-  group: VolumeGroupSnapshot,
+  { group, claims }: Pick<ClaimGroup, 'claims'> & { readonly group: VolumeGroupSnapshot },
   work: Work,
 ): Promise<VolumeSnapshot[]> {
   const namespace = namespaceOf(group);
   const read = async () =>
     await client.resource(volumeGroupSnapshots).get({ namespace, name: nameOf(group) });
-  await untilReady(read, `group ${keyOf(group)}`, work);
+  await untilReady(read, { source: `group ${keyOf(group)}`, claim: claims[0]! }, work);
   const { items } = await client.resource(volumeSnapshots).list({ namespace });
   return items.filter(({ metadata: { ownerReferences = [] } }) =>
     ownerReferences.some(({ uid }) => uid === uidOf(group)),
@@ -185,28 +206,41 @@ async function snapshotsOfGroup(
 
 async function untilReady<T extends VolumeSnapshot | VolumeGroupSnapshot>(
   read: () => Promise<T>,
-  source: string,
-  { signal, timeoutMs = SNAPSHOT_MS_MAX }: Work,
+  {
+    source,
+    claim,
+    isCutEnough,
+  }: { source: string; claim: PersistentVolumeClaim; isCutEnough?: boolean },
+  work: Work,
 ): Promise<T> {
+  const { signal, timeoutMs = SNAPSHOT_MS_MAX } = work;
+  let message: string | undefined;
   const beganMs = steadyMs(systemClock);
   let failedMs: number | undefined;
+  let isReported = false;
   const look = async () => {
     const seen = await read();
     const { status } = seen;
-    if (status?.readyToUse) return seen;
+    if (status?.readyToUse || (isCutEnough && status?.creationTime)) return seen;
     const nowMs = steadyMs(systemClock);
     if (status === undefined && nowMs - beganMs > UNHEARD_MS) {
       throw failure(source, 'no snapshot controller has handled the request');
     }
-    const message = status?.error?.message;
+    message = status?.error?.message;
     failedMs = message === undefined ? undefined : (failedMs ?? nowMs);
-    if (failedMs === undefined || nowMs - failedMs < ERROR_MS) return undefined;
-    throw failure(source, message ?? '');
+    if (message === undefined || nowMs - (failedMs ?? nowMs) < FINAL_ERROR_MS) return undefined;
+    // A CSI driver is asked again after an error, which is cleared when it succeeds.
+    const isFinal = driverOf(claim) === LOCAL_PROVISIONER || MISCONFIGURED.test(message);
+    if (isFinal || nowMs - (failedMs ?? nowMs) > timeoutOf(work)) throw failure(source, message);
+    if (!isReported) work.warn(`the snapshot of ${source} is being retried: ${message}`);
+    isReported = true;
+    return undefined;
   };
   return await untilSeen(look, {
     signal,
     timeoutMs,
     isEager: true,
+    reason: () => message,
     what: `the snapshot of ${source} is ready`,
   });
 }

@@ -2,38 +2,48 @@
 import { keyOf, namespaceOf, nameOf, type KubernetesObject } from '../api/meta/object.ts';
 import { isBlock } from '../api/storage/volume-disk.ts';
 import { systemClock } from '../base/clock.ts';
-import { OrdinalError } from '../base/errors.ts';
+import { errorMessage, OrdinalError } from '../base/errors.ts';
 import { VERSION } from '../base/version.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
 import type { Work } from '../volume-copy/work.ts';
 import { readDescription } from './backup-description.ts';
 import { bytesMaxOf, ENCRYPTED, ENCRYPTED_FORMAT, FORMAT, formatSums } from './backup-format.ts';
-import { INFO_FILE, nextBackupName, OBJECTS_FILE, OWNERS_FILE } from './backup-format.ts';
+import {
+  INFO_FILE,
+  NAMESPACE_FILE,
+  nextBackupName,
+  OBJECTS_FILE,
+  OWNERS_FILE,
+} from './backup-format.ts';
 import { RAW_FORMAT, scopeOf, sha256, SUMS_FILE, unlessDamaged } from './backup-format.ts';
-import type { BackupInfo, LeftOut } from './backup-format.ts';
+import type { BackupInfo, ClusterIdentity, LeftOut } from './backup-format.ts';
 import type { BackupPlace } from './backup-place.ts';
-import { clusterIdsOf } from './cluster-id.ts';
+import { identityOf, mainIdOf, originOf } from './cluster-id.ts';
 import { openEncryption, type Encryption, type EncryptionOptions } from './encryption.ts';
 import { fieldOwners } from './field-owners.ts';
 import { groupKindOf, portable } from './kept-objects.ts';
+import type { NamespaceFacts } from './namespace-facts.ts';
 import type { PartWriterOptions, Written } from './part-writer.ts';
 import { removeOld } from './remove-old.ts';
 import { RESTORED_FROM } from './restore-claims.ts';
+import type { RetentionPolicy } from './retention.ts';
 import { isSet } from './set-objects.ts';
 import type { Earlier } from './volume-index.ts';
 
 export interface BackupContent {
   readonly objects: readonly KubernetesObject[];
   readonly leftOut: readonly LeftOut[];
-  readonly details?: Pick<BackupInfo, 'notes' | 'claimsWithoutData' | 'divided'>;
+  readonly details?: Pick<
+    BackupInfo,
+    'notes' | 'claimsWithoutData' | 'divided' | 'setKind' | 'covers' | 'previous'
+  >;
+  readonly namespace?: NamespaceFacts | undefined;
 }
 
-export interface NewBackup extends EncryptionOptions {
+export interface NewBackup extends EncryptionOptions, RetentionPolicy {
   readonly cluster: OpenCluster;
   /** As in `BackupInfo`; undefined for a backup of everything. */
   readonly set: string | undefined;
-  /** How many backups of the same set and cluster remain afterwards. */
-  readonly keep: number | undefined;
   /** Writes the data of the volumes to `output`, and returns what else the backup contains. */
   collect(output: PartWriterOptions): Promise<BackupContent>;
 }
@@ -44,24 +54,24 @@ export async function writeBackup(
   wanted: NewBackup,
   work: Work,
 ): Promise<Written & { readonly name: string }> {
-  const { cluster, set, keep } = wanted;
+  const { cluster, set } = wanted;
   const encryption = await openEncryption(wanted);
   const created = new Date(systemClock.now()).toISOString();
-  const [clusterIds, names] = await Promise.all([
-    clusterIdsOf(cluster.client, set?.split('/')[0]),
+  const [here, names] = await Promise.all([
+    identityOf(cluster.client, set?.split('/')[0]),
     place.list(),
   ]);
   const name = nextBackupName(created, set, names);
   const earlier = await findEarlier(
     place,
     names.filter((one) => scopeOf(one) === scopeOf(name)),
-    clusterIds,
+    here,
   );
   if (earlier?.info.format === ENCRYPTED_FORMAT && !encryption) {
     work.warn(`this backup is not encrypted, although ${earlier.backup} is; use --recipient`);
   }
   work.signal.throwIfAborted();
-  const draft = await place.create(name);
+  const draft = await place.create(name, work.warn);
   const written = { bytes: 0, newBytes: 0 };
   const stopChecking = checkWhileWaiting(earlier);
   const output = {
@@ -75,31 +85,35 @@ export async function writeBackup(
   let info: BackupInfo;
   try {
     const content = await wanted.collect(output);
-    info = describe(content, { created, set, cluster: clusterIds[0], encryption });
-    await writeObjects(output, info, content.objects);
+    info = describe(content, { created, set, here, encryption });
+    await writeObjects(output, info, content);
     work.signal.throwIfAborted();
     await draft.finish(withinLimit(SUMS_FILE, Buffer.from(formatSums(output.sums))));
   } catch (error) {
-    await draft.abandon();
+    // The first error is the one to report.
+    await draft.abandon().catch((cause: unknown) => {
+      work.warn(`the files of the unfinished backup ${name} are left: ${errorMessage(cause)}`);
+    });
     throw error;
   } finally {
     stopChecking();
   }
-  if (keep !== undefined) await removeOld(place, { name, info, clusterIds, keep }, work);
+  await removeOld(place, { name, info, here, policy: wanted }, work);
   return { name, ...written };
 }
 
 interface Circumstances {
   readonly created: string;
   readonly set: string | undefined;
-  readonly cluster: string | undefined;
+  readonly here: ClusterIdentity;
   readonly encryption: Encryption | undefined;
 }
 
 function describe(
   { objects, leftOut, details }: BackupContent,
-  { created, set, cluster, encryption }: Circumstances,
+  { created, set, here, encryption }: Circumstances,
 ): BackupInfo {
+  const cluster = mainIdOf(here);
   const claims = objects.filter((object) => groupKindOf(object) === '/PersistentVolumeClaim');
   const restoredFrom = new Set(
     claims.flatMap(({ metadata }) => metadata.annotations?.[RESTORED_FROM] ?? []),
@@ -115,7 +129,7 @@ function describe(
     ordinal: VERSION,
     ...(set === undefined ? {} : { set }),
     ...(operated && !isOfSet && { setKind: groupKindOf(operated) }),
-    ...(cluster === undefined ? {} : { cluster }),
+    ...(cluster === undefined ? {} : { cluster, identity: here }),
     ...(restoredFrom.size === 0 ? {} : { restoredFrom: [...restoredFrom] }),
     ...(encryption && { recipients: encryption.recipients }),
     ...(leftOut.length === 0 ? {} : { leftOut }),
@@ -126,7 +140,7 @@ function describe(
 async function writeObjects(
   { draft, encryption, sums }: PartWriterOptions,
   info: BackupInfo,
-  objects: readonly KubernetesObject[],
+  { objects, namespace }: BackupContent,
 ): Promise<void> {
   const { encodeYaml } = await import('../archive/yaml-writer.ts');
   const write = async (file: string, content: Buffer) => {
@@ -143,6 +157,7 @@ async function writeObjects(
     objects.map((object) => encodeYaml(portable(object))).join('---\n'),
   );
   await writeSecret(OWNERS_FILE, JSON.stringify(fieldOwners(objects)));
+  if (namespace) await writeSecret(NAMESPACE_FILE, JSON.stringify(namespace));
 }
 
 /** A backup that a restore would refuse must not succeed. */
@@ -156,12 +171,12 @@ function withinLimit(file: string, content: Buffer): Buffer {
 async function findEarlier(
   place: BackupPlace,
   names: readonly string[],
-  clusterIds: readonly string[],
+  here: ClusterIdentity,
 ): Promise<(Earlier & { readonly info: BackupInfo }) | undefined> {
   let found;
   for (const backup of names.toReversed()) {
     const description = await readDescription(place, backup).catch(unlessDamaged);
-    const isOwn = clusterIds.includes(description?.info.cluster ?? '');
+    const isOwn = originOf(description?.info, here) === 'own';
     if (description && (isOwn || !found)) found = { ...description, place, backup };
     if (isOwn) break;
   }

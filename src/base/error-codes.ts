@@ -409,10 +409,36 @@ export const ERRORS_BY_TOPIC = {
         'An object cannot be restored: the cluster rejected it or does not serve its kind, or a PVC was deleted during the restore.',
       remedy: 'Fix the causes in the message, and run the same command again.',
     },
+    ORD_BACKUP_ARCHIVED: {
+      cause: 'A lifecycle rule has moved files of the backup to an archive storage class.',
+      remedy: 'Have the storage service retrieve them, or choose a newer backup.',
+    },
+    ORD_BACKUP_FAILED: {
+      cause: 'Every backup that could be restored has failed its verification.',
+      remedy: 'Verify it again, or restore it anyway with `--allow-failed`.',
+    },
+    ORD_BACKUP_HOOK: {
+      cause: 'A command that runs in a pod before or after the snapshots has failed.',
+      remedy:
+        'Correct the command. If the one after the snapshots failed, check that the application accepts writes.',
+    },
+    ORD_BACKUP_STALE: {
+      cause: 'No good backup is as recent as `--max-age` requires.',
+      remedy: 'Check the Jobs that take and verify the backups.',
+    },
     ORD_RESTORE_EXISTS: {
       cause: 'PVCs of the backup already exist, and a restore does not overwrite them.',
       remedy:
-        'Restore one member in place with `--ordinal`, or a copy with `--new-name` or `--new-namespace`.',
+        'Replace the data of the set with `--in-place`, or restore a copy with `--new-name` or `--new-namespace`.',
+    },
+    ORD_RESTORE_IN_PLACE: {
+      cause:
+        '`--in-place` cannot replace all data of the set, for example because a member is not in the backup.',
+      remedy: 'Follow the advice in the message. Nothing has been changed.',
+    },
+    ORD_RESTORE_NOTHING: {
+      cause: 'The cluster already has every object and PVC of the backup, so nothing was written.',
+      remedy: 'To replace the data of a running set, use `--in-place`.',
     },
     ORD_RESTORE_MEMBER: {
       cause:

@@ -1,13 +1,19 @@
 // `ordinal backup`: prints what was stored.
 import { formatBytes } from '../api/meta/byte-size.ts';
 import { backup, type BackupOptions } from '../backup/backup.ts';
+import type { BackupHooks } from '../backup/plan-hooks.ts';
+import type { RetentionPolicy } from '../backup/retention.ts';
 import type { ClusterOptions } from '../client/open-cluster.ts';
 import { openCluster } from '../host/cluster/open-cluster.ts';
 import { progressLine } from './progress-line.ts';
 import { untilInterrupted, warn } from './until-interrupted.ts';
 
 export interface BackupCommandOptions
-  extends ClusterOptions, Pick<BackupOptions, 'keep' | 'image' | 'withoutSnapshots'> {
+  extends
+    ClusterOptions,
+    RetentionPolicy,
+    BackupHooks,
+    Pick<BackupOptions, 'image' | 'withoutSnapshots'> {
   readonly timeout?: number;
   readonly recipient?: readonly string[];
   readonly recipientsFile?: readonly string[];
@@ -28,8 +34,7 @@ export async function backupTo(
     onProgress: progressLine(),
     environment: process.env,
   };
-  const { keep, image, withoutSnapshots, timeout: timeoutMs } = options;
-  const wanted = { to, set, keep, image, withoutSnapshots, timeoutMs };
+  const wanted = { ...options, to, set, timeoutMs: options.timeout };
   const keys = { recipients: options.recipient, recipientsFiles: options.recipientsFile };
   const done = await backup(openCluster(options), { ...wanted, ...keys, ...work });
   const amount = `${formatBytes(done.bytes)} of data (${formatBytes(done.newBytes)} new)`;

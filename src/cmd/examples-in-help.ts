@@ -67,6 +67,9 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   integration: ['ordinal integration argocd'],
   'integration kustomize': ['ordinal integration kustomize components/ordinal'],
   'integration helm': ['ordinal integration helm ordinal-helm-plugin'],
+  'integration backup': [
+    'ordinal integration backup s3://bucket/shop oset/db --image IMAGE --s3-secret s3',
+  ],
   'integration argocd': ['ordinal integration argocd >health.yaml'],
   'integration prometheus': ['ordinal integration prometheus --operator | kubectl apply -f -'],
   'post-render': ['helm template db ./chart | ordinal post-render'],

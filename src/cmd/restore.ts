@@ -1,12 +1,19 @@
 // `ordinal restore`: prints what was restored, listed, planned or verified.
 import { formatBytes } from '../api/meta/byte-size.ts';
 import { keyOf } from '../api/meta/object.ts';
+import { staleBackups } from '../backup/backup-age.ts';
+import { failureOf } from '../backup/backup-description.ts';
 import { scopeOf } from '../backup/backup-format.ts';
+import { failureText } from '../backup/last-backup.ts';
 import { openPlace } from '../backup/open-place.ts';
+import type { PreviousOptions } from '../backup/previous-data.ts';
 import { listBackups, type ListedBackup } from '../backup/read-backup.ts';
 import { previewRestore, type PlannedObject } from '../backup/restore-preview.ts';
 import { restore, type RestoreOptions } from '../backup/restore.ts';
+import { hasRules, type RetentionPolicy } from '../backup/retention.ts';
+import { otherSubject, setKeyOf } from '../backup/set-name.ts';
 import { verifyBackup, type MemberResult, type VerifyOptions } from '../backup/verify/verify.ts';
+import { systemClock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { ClusterOptions, OpenCluster } from '../client/open-cluster.ts';
 import { openCluster } from '../host/cluster/open-cluster.ts';
@@ -18,7 +25,11 @@ export interface RestoreCommandOptions
   extends
     ClusterOptions,
     Pick<RestoreOptions, 'newName' | 'newNamespace' | 'ordinal' | 'image' | 'ignorePlacement'>,
-    Pick<VerifyOptions, 'run' | 'withoutIsolation' | 'keep'> {
+    Pick<RestoreOptions, 'inPlace' | 'allowFailed'>,
+    PreviousOptions,
+    RetentionPolicy,
+    Pick<VerifyOptions, 'run' | 'withoutIsolation'> {
+  readonly maxAge?: number;
   readonly timeout?: number;
   readonly identity?: readonly string[];
   readonly list?: boolean;
@@ -35,13 +46,8 @@ export async function restoreFrom(
   set: string | undefined,
   { timeout: timeoutMs, ...options }: RestoreCommandOptions,
 ): Promise<void> {
-  if (!options.verify && (options.run !== undefined || options.withoutIsolation || options.keep)) {
-    throw new OrdinalError(
-      'ORD_VERIFY',
-      '--run, --keep and --without-isolation are options of --verify',
-    );
-  }
-  if (options.list) return await printBackups(from, set, options.namespace);
+  refuseStrayOptions(options);
+  if (options.list) return await printBackups(from, set, options);
   const work = { signal: untilInterrupted(), warn, environment: process.env, timeoutMs };
   const wanted = {
     ...options,
@@ -54,39 +60,96 @@ export async function restoreFrom(
   const cluster = openCluster(options);
   if (options.plan) return await printPlan(cluster, wanted);
   if (options.verify) return await verify(cluster, wanted);
-  const { backup, member, made, kept, volumes } = await restore(cluster, wanted);
+  const { backup, member, made, kept, volumes, ...result } = await restore(cluster, wanted);
+  if (!result.hasWritten) {
+    const message = `nothing was restored from ${backup}: all its objects and PVCs already exist`;
+    const action = 'to replace the data of a running set, use --in-place';
+    throw new OrdinalError('ORD_RESTORE_NOTHING', message, { action });
+  }
   const existing = kept === 0 ? '' : `; ${kept} already existed`;
   const what =
     member === undefined
       ? `${made} objects and ${count(volumes, 'volume')}`
       : `the data of ${member}`;
   print(`restored ${what} from backup ${backup}${existing}\n`);
+  if (result.toApplyAgain.length === 0) return;
+  print('The namespace also had these, which were not restored. Apply them again:\n');
+  for (const one of result.toApplyAgain) print(`  ${one}\n`);
 }
 
-/** Needs no cluster. With a set: its own backups, and those of everything. */
-async function printBackups(from: string, set: string | undefined, namespace?: string) {
+function refuseStrayOptions(options: RestoreCommandOptions): void {
+  if (
+    !options.verify &&
+    (options.run !== undefined || options.withoutIsolation || hasRules(options))
+  ) {
+    const message = '--run, --keep and --without-isolation are options of --verify';
+    throw new OrdinalError('ORD_VERIFY', message);
+  }
+  if (!options.inPlace && (options.previousTo || options.keepPrevious || options.discardPrevious)) {
+    const message =
+      '--previous-to, --keep-previous and --discard-previous are options of --in-place';
+    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message);
+  }
+  if (!options.list && options.maxAge !== undefined) {
+    throw new OrdinalError('ORD_BACKUP_WHAT', '--max-age is an option of --list');
+  }
+}
+
+/** Needs no cluster. With a set: its own backups, and those that contain it. */
+async function printBackups(from: string, set: string | undefined, options: RestoreCommandOptions) {
+  const { namespace, maxAge: maxAgeMs } = options;
   const { place, backup } = await openPlace(from, process.env);
+  const other = set === undefined ? undefined : otherSubject(set, '');
+  const ending = other ? setKeyOf(other).split('/')[1] : set?.split('/').at(-1);
+  const isSetWord =
+    set !== undefined && /^((sts|statefulsets?|oset|ordinalsets?)(\.[^/]+)?\/)?[^/]+$/.test(set);
   const isOfSet = (scope: string) =>
-    (set === undefined || scope.endsWith(`.${set.split('/').at(-1)}`)) &&
+    (ending === undefined || scope.endsWith(`.${ending}`)) &&
+    !(isSetWord && /^[^.]+\.(deployment|release|namespace)\./.test(scope)) &&
     (namespace === undefined || scope.startsWith(`${namespace}.`));
-  const backups = (await listBackups(place)).filter(({ name }) =>
-    backup === undefined ? scopeOf(name) === 'all' || isOfSet(scopeOf(name)) : name === backup,
+  const scopesOf = ({ name, info }: ListedBackup) =>
+    [scopeOf(name), ...(set === undefined ? [] : (info?.covers ?? []))].filter(isOfSet);
+  const backups = (await listBackups(place)).filter((one) =>
+    backup === undefined
+      ? scopeOf(one.name) === 'all' || scopesOf(one).length > 0
+      : one.name === backup,
   );
   if (backups.length === 0) {
     const message = `there is no backup${set === undefined ? '' : ` of ${set}`} in ${from}`;
     throw new OrdinalError('ORD_BACKUP_MISSING', message);
   }
-  print(textTable([['NAME', 'CREATED', 'CONTENTS', 'SIZE', 'STATE'], ...backups.map(backupRow)]));
-  for (const { name, info } of backups) {
-    for (const { what, reason } of info?.leftOut ?? []) print(`${name} lacks ${what}: ${reason}\n`);
+  const header = ['NAME', 'CREATED', 'CONTENTS', 'SIZE', 'STATE', 'VERIFICATION'];
+  print(textTable([header, ...backups.map(backupRow)]));
+  for (const one of backups) {
+    for (const { what, reason } of one.info?.leftOut ?? [])
+      print(`${one.name} lacks ${what}: ${reason}\n`);
+    if (failureOf(one)) print(`${failureText(one)}\n`);
   }
+  if (maxAgeMs === undefined) return;
+  const named = [...new Set(backups.flatMap(scopesOf))].filter((scope) => scope !== 'all');
+  const scopes = named.length > 0 ? named : ['all'];
+  const stale = staleBackups(backups, { nowMs: systemClock.now(), maxAgeMs, scopes });
+  if (stale.length === 0) return;
+  const action = 'check the Jobs that take and verify the backups';
+  throw new OrdinalError('ORD_BACKUP_STALE', stale.join('; '), { action });
 }
 
-function backupRow({ name, info, size }: ListedBackup): string[] {
-  if (!info) return [name, '', '', formatBytes(size), 'damaged'];
+function backupRow(backup: ListedBackup): string[] {
+  const { name, info, size, isArchived, verifications = [] } = backup;
+  if (!info) return [name, '', '', formatBytes(size), isArchived ? 'archived' : 'damaged', ''];
   const part = info.divided?.[0] ? ` (members in ${info.divided[0].cluster})` : '';
-  const state = info.leftOut?.length ? 'partial' : 'complete';
-  return [name, `${info.created}`, `${info.set ?? 'everything'}${part}`, formatBytes(size), state];
+  const whole = info.leftOut?.length ? 'partial' : 'complete';
+  const state = info.previous ? 'replaced data' : whole;
+  const verified = verifications.length > 0 ? 'passed' : 'none';
+  const contents = `${info.set ?? 'everything'}${part}`;
+  return [
+    name,
+    `${info.created}`,
+    contents,
+    formatBytes(size),
+    state,
+    failureOf(backup) ? 'failed' : verified,
+  ];
 }
 
 async function printPlan(cluster: OpenCluster, options: RestoreOptions): Promise<void> {
@@ -100,7 +163,7 @@ async function printPlan(cluster: OpenCluster, options: RestoreOptions): Promise
   const wide = created.filter(({ isClusterScoped }) => isClusterScoped);
   if (objects.some(({ action }) => action === 'conflict')) {
     print(`\nA restore of ${backup} would be refused, because it never overwrites a PVC.\n`);
-  } else if (options.ordinal !== undefined) {
+  } else if (options.ordinal !== undefined || options.inPlace) {
     print(`\nA restore of ${backup} would overwrite ${count(objects.length, 'volume')}.\n`);
   } else print(`\nA restore of ${backup} would create ${count(created.length, 'object')}.\n`);
   if (wide.length === 0) return;

@@ -1,6 +1,7 @@
 // Alerting rules for OrdinalSets, which the usual StatefulSet alerts do not see. The metrics are
 // those of controllers/statefulset/set-metrics.ts.
 import { CONTROLLER_NAME } from '../set-controller/set-controller.ts';
+import { AGE_CHECK } from './backup-schedule.ts';
 
 /** Every replica of the controller reports every set. */
 const bySet = (expression: string, ...more: string[]) =>
@@ -12,6 +13,12 @@ const UPDATED = perSet('status_replicas_updated');
 const NO_PROGRESS = `${bySet('changes(ordinalset_status_replicas_updated[10m])')} == 0`;
 const SET = 'OrdinalSet {{ $labels.namespace }}/{{ $labels.ordinalset }}';
 const WHY = 'Run: ordinal why oset/{{ $labels.ordinalset }} -n {{ $labels.namespace }}';
+
+/** From kube-state-metrics. A check that has never passed counts from its creation. */
+const LAST_AGE_CHECK = ['status_last_successful_time', 'created']
+  .map((metric) => `kube_cronjob_${metric}{cronjob=~".+${AGE_CHECK}"}`)
+  .map((series) => `max by (cluster, namespace, cronjob) (${series})`)
+  .join(' or ');
 
 interface Alert {
   readonly expr: string;
@@ -45,6 +52,13 @@ const ALERTS: Readonly<Record<string, Alert>> = {
     for: '1m',
     severity: 'warning',
     summary: `${SET} cannot continue without a change: {{ $labels.reason }}.`,
+  },
+  OrdinalBackupTooOld: {
+    expr: `time() - (${LAST_AGE_CHECK}) > 2 * 3600`,
+    for: '5m',
+    severity: 'critical',
+    summary: 'CronJob {{ $labels.namespace }}/{{ $labels.cronjob }} finds no recent good backup.',
+    description: 'Read the logs of its last Job, and of the Job that takes the backups.',
   },
   OrdinalControllerDown: {
     expr: `absent(leader_election_master_status{name="${CONTROLLER_NAME}"} == 1)`,

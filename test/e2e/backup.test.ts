@@ -169,18 +169,19 @@ describeWithPods('backups', () => {
     await runCommand(['sh', '-c', damage, 'sh', place, folder], {});
     const { stderr } = await run('restore', folder, 'sts/web', '--new-namespace', 'damaged');
     expect(stderr).toMatch(/not restored: \S+ damaged\/data-web-0: the backup \S+ is damaged/);
-    expect(stderr).toMatch(/damaged\/data-web-1: .* stopped at PVC damaged\/data-web-0/);
+    expect(stderr).toMatch(/StatefulSet damaged\/web: it must not start without .*data-web-0/);
     await server.kubectl('delete', 'namespace', 'damaged', '--wait=false');
   });
 
   test('data are never written over', async () => {
     const { code, stderr } = await run('restore', place, 'sts/web');
     expect(code).toBe(1);
-    expect(stderr).toContain('default/data-web-0, default/data-web-1 (restore one member in place');
+    expect(stderr).toContain('default/data-web-0, default/data-web-1 (replace the data of the set');
     const repeated = await run('restore', place, 'sts/web', '--new-namespace', 'copy');
     expect(repeated.stderr).toMatch(
       /no data was written to .*: copy\/data-web-0, copy\/data-web-1/,
     );
+    expect(repeated).toMatchObject({ code: 1, stdout: '' });
     const other = await run('restore', place, 'sts/web', '--ordinal', '7');
     expect(other).toMatchObject({
       code: 1,

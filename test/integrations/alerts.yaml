@@ -85,3 +85,28 @@ tests:
             exp_annotations:
               summary: No Ordinal controller is the leader, or Prometheus does not scrape it.
               description: Lost pods of OrdinalSets are not replaced, and their other alerts may be silent.
+
+  - name: an age check that has stopped passing, and one that has never passed
+    interval: 1m
+    input_series:
+      - series: 'kube_cronjob_status_last_successful_time{namespace="a",cronjob="db-backup-age"}'
+        values: 0+60x60 3600x150
+      - { series: 'kube_cronjob_created{namespace="a",cronjob="db-backup-age"}', values: 0x210 }
+      - { series: 'kube_cronjob_created{namespace="b",cronjob="db-backup-age"}', values: 0x150 }
+      - { series: 'kube_cronjob_created{namespace="b",cronjob="other"}', values: 0x210 }
+    alert_rule_test:
+      - { eval_time: 110m, alertname: OrdinalBackupTooOld }
+      - eval_time: 140m
+        alertname: OrdinalBackupTooOld
+        exp_alerts:
+          - exp_labels: { namespace: b, cronjob: db-backup-age, severity: critical }
+            exp_annotations:
+              summary: CronJob b/db-backup-age finds no recent good backup.
+              description: &logs Read the logs of its last Job, and of the Job that takes the backups.
+      - eval_time: 200m
+        alertname: OrdinalBackupTooOld
+        exp_alerts:
+          - exp_labels: { namespace: a, cronjob: db-backup-age, severity: critical }
+            exp_annotations:
+              summary: CronJob a/db-backup-age finds no recent good backup.
+              description: *logs

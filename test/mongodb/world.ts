@@ -150,6 +150,17 @@ export class Database {
     return found.cursor.firstBatch.map(({ _id }) => _id);
   }
 
+  /** In one member, which may be a secondary. */
+  async countIn(pod: string): Promise<number> {
+    const count = { count: 'rows', $readPreference: { mode: 'nearest' } };
+    return (await this.at(pod, (run) => run<{ n: number }>(count, 'shop'))).n;
+  }
+
+  async deleteRows(): Promise<void> {
+    const all = { delete: 'rows', deletes: [{ q: {}, limit: 0 }], writeConcern: { w: 'majority' } };
+    await this.at((await this.ready()).primary, (run) => run(all, 'shop'));
+  }
+
   insert(run: RunCommand, _id: number): Promise<unknown> {
     const writeConcern = { w: 'majority', wtimeout: 5000 };
     return run({ insert: 'rows', documents: [{ _id }], writeConcern }, 'shop').then((reply) => {

@@ -1,12 +1,15 @@
 // All scenarios, and the ways to choose among them.
 import { backupScenarios } from './backups.ts';
 import type { Cluster } from './cluster.ts';
+import { databaseRecoveryScenarios } from './database-recoveries.ts';
 import { fencingScenario } from './fencing.ts';
 import { hookScenarios } from './hooks.ts';
+import { installedApplicationScenarios } from './installed-applications.ts';
 import { memberScenarios } from './members.ts';
 import { mongodbScenario } from './mongodb.ts';
 import { postgresqlScenario } from './postgresql.ts';
 import { PROFILES } from './profiles.ts';
+import { recoveryScenarios } from './recoveries.ts';
 import type { Scenario } from './scenario.ts';
 import type { Run } from './suite.ts';
 import { twoClusterScenarios } from './two-clusters.ts';
@@ -16,6 +19,8 @@ import { volumeScenarios } from './volumes.ts';
 
 /** Long ones come first, so that the short ones fill the gaps. */
 export const scenarios: readonly Scenario[] = [
+  ...recoveryScenarios,
+  ...installedApplicationScenarios,
   ...backupScenarios,
   ...verificationScenarios,
   ...twoClusterScenarios,
@@ -26,6 +31,7 @@ export const scenarios: readonly Scenario[] = [
   postgresqlScenario,
   mongodbScenario,
   fencingScenario,
+  ...databaseRecoveryScenarios,
 ];
 
 export interface Selection {

@@ -5,34 +5,41 @@ import { PORT } from '../../operators/mongodb/names.ts';
 import { Database } from '../mongodb/world.ts';
 import { placement } from './profiles.ts';
 import type { Scenario } from './scenario.ts';
+import type { TestNamespace } from './test-namespace.ts';
 
 const ARGS = [
   '--wiredTigerCacheSizeGB=0.25',
   '--setParameter=shutdownTimeoutMillisForSignaledShutdown=500',
 ];
 
+export async function startMongodb(namespace: TestNamespace): Promise<Database> {
+  const { cluster } = namespace;
+  const resources = { requests: { cpu: '20m' }, limits: { cpu: '1', memory: '1Gi' } };
+  const labels = { 'databases.ordinal.dev/mongodb': 'shop' };
+  const containers = [{ name: 'mongod', resources }];
+  const template = { spec: { ...placement(namespace.profile, labels), containers } };
+  const shop = new Database(
+    {
+      plane: cluster.api,
+      spec: { storage: '2Gi', args: ARGS, template },
+      connect: (name, pod, signal) =>
+        connectToPod(cluster.api.connection, { namespace: name, pod, port: PORT, signal }),
+    },
+    namespace.name,
+  );
+  await shop.create({ members: 3 });
+  await namespace.until('three members are ready', () => {
+    return namespace.set('shop')?.status?.readyReplicas === 3;
+  });
+  return shop;
+}
+
 export const mongodbScenario: Scenario = {
   name: 'mongodb',
   runsAlone: true,
   images: ['mongodb'],
   async run({ cluster, namespace, together }) {
-    const resources = { requests: { cpu: '20m' }, limits: { cpu: '1', memory: '1Gi' } };
-    const labels = { 'databases.ordinal.dev/mongodb': 'shop' };
-    const containers = [{ name: 'mongod', resources }];
-    const template = { spec: { ...placement(namespace.profile, labels), containers } };
-    const shop = new Database(
-      {
-        plane: cluster.api,
-        spec: { storage: '2Gi', args: ARGS, template },
-        connect: (name, pod, signal) =>
-          connectToPod(cluster.api.connection, { namespace: name, pod, port: PORT, signal }),
-      },
-      namespace.name,
-    );
-    await shop.create({ members: 3 });
-    await namespace.until('three members are ready', () => {
-      return namespace.set('shop')?.status?.readyReplicas === 3;
-    });
+    const shop = await startMongodb(namespace);
     const { primary } = await shop.ready();
     await shop.at(primary, (run) => shop.insert(run, -1));
 

@@ -20,7 +20,7 @@ id=1
 while :; do sql "insert into ledger values ($id)" && echo $id; id=$((id + 1)); sleep 0.2; done`;
 
 /** The example as it is, plus what places its pods. */
-function placedExample({ profile }: TestNamespace) {
+export function placedExample({ profile }: TestNamespace) {
   const documents = parseAllDocuments(readFileSync(EXAMPLE, 'utf8'));
   const objects = documents.map((document) => document.toJS() as OrdinalSet);
   const pod = objects.find(({ kind }) => kind === 'OrdinalSet')?.spec?.template.spec;
@@ -42,7 +42,7 @@ function writerPod({ profile }: TestNamespace, image: string | undefined) {
   return { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'writer' }, spec };
 }
 
-function primaryOf(namespace: TestNamespace): Promise<string> {
+export function primaryOf(namespace: TestNamespace): Promise<string> {
   return namespace.until('there is one primary', () => {
     const [primary, second] = namespace.podNames(
       (pod) => isRunning(pod) && pod.metadata.labels?.['role'] === 'master',

@@ -6,7 +6,8 @@ import { startEmbeddedCluster } from './embedded-cluster.ts';
 import { defineSuite } from './suite.ts';
 
 const runs = selectRuns({ cluster: 'embedded', slice: 0 }).filter(
-  ({ scenario }) => !scenario.runsAlone && !scenario.needsPeer && !scenario.needsImages,
+  ({ scenario: { runsAlone, needsPeer, needsImages, needsHelm } }) =>
+    !runsAlone && !needsPeer && !needsImages && !needsHelm,
 );
 const noRoot = isRootless ? 'volume sizes and fsGroup need root' : undefined;
 

@@ -16,6 +16,8 @@ export interface Scenario {
   readonly needsPeer?: boolean;
   /** The programs of the machine cannot replace its images, so the quick part leaves it out. */
   readonly needsImages?: true;
+  /** It runs `helm`, so the quick part leaves it out. */
+  readonly needsHelm?: true;
   /** Images of test/real/images.sh, besides busybox. */
   readonly images?: readonly string[];
   run(stage: Stage): Promise<void>;

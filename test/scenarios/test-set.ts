@@ -149,7 +149,7 @@ export class TestSet {
 const FINGERPRINT =
   'cd /data/files; : >>rows; cat id; md5sum rows; stat -c %u id rows; readlink link';
 
-function manifestOf({ cluster, profile }: TestNamespace, name: string, options: SetOptions) {
+export function manifestOf({ cluster, profile }: TestNamespace, name: string, options: SetOptions) {
   const { kind = 'OrdinalSet', version = '1', claims = { data: {} } } = options;
   const matchLabels = { app: name };
   const secure = hardening(profile);

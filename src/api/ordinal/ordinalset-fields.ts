@@ -166,6 +166,15 @@ export const ownSpec = {
     { leaseDurationSeconds: atLeast(10)('The duration of the Lease. Defaults to 30.') },
     about('A member stops when it cannot renew its Lease, and is replaced if its node is lost.'),
   ),
+  memberReplacement: object(
+    {
+      afterSeconds: required(atLeast(1)('How long its volume must have been lost.')),
+    },
+    about(
+      'A member whose volume is lost with its node gets empty volumes, while the other members ' +
+        'have a quorum. Use it only if new members copy the data from their peers.',
+    ),
+  ),
   volumeMigration: object(
     { image: text('The image of the pod that copies the data.') },
     about(

@@ -19,6 +19,8 @@ export interface S3Server {
   readonly downloads: string[];
   /** A download waits for this. */
   beforeDownload?: (key: string) => Promise<void>;
+  /** Returns the status and the contents of an error for a request that is to be refused. */
+  refuse?: (request: IncomingMessage, key: string) => [number, string] | undefined;
   readonly environment: Record<string, string>;
   stop(): Promise<void>;
 }
@@ -89,6 +91,8 @@ async function answer(
     state.timeouts--;
     return end(400, '<Error><Code>RequestTimeout</Code></Error>');
   }
+  const refusal = state.refuse?.(request, key);
+  if (refusal) return end(refusal[0], `<Error>${refusal[1]}</Error>`);
   if (first !== bucket) return end(404, '<Error><Code>NoSuchBucket</Code></Error>');
   const { objects } = state;
   const source = request.headers['x-amz-copy-source'];

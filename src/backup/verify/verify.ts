@@ -1,43 +1,45 @@
 // `ordinal restore --verify`: restores a set into an isolated scratch namespace, checks that its
 // members start, runs a command in them, and deletes the copy.
-import type { Condition, Pod } from '../../api/generated/types.ts';
-import { keyOf, nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
-import { ignoring, isNotFound } from '../../api/meta/status-error.ts';
+import { keyOf, nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
+import { persistentVolumeClaims } from '../../api/resources.ts';
+import { systemClock } from '../../base/clock.ts';
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import { execInPod } from '../../client/exec.ts';
 import type { OpenCluster } from '../../client/open-cluster.ts';
 import { findCustomKind } from '../../client/served-kinds.ts';
-import { untilSeen } from '../../client/until-seen.ts';
 import { dataContainerOf, memberOf, type Member } from '../../volume-copy/plan/member.ts';
 import { withoutPlacement } from '../../volume-copy/plan/placement.ts';
 import { timeoutOf, workOf, type Work } from '../../volume-copy/work.ts';
+import { awaitMembers } from '../await-members.ts';
+import { scopeName } from '../backup-format.ts';
 import { activeOrdinalsOf } from '../claim-users.ts';
+import { recordedIdentity } from '../cluster-id.ts';
 import { groupOf } from '../kept-objects.ts';
-import { listPods } from '../list-pods.ts';
 import { openBackup, warnOfGaps, type BackupSource } from '../open-backup.ts';
 import { ownerOfSets } from '../operated-objects.ts';
-import { works } from '../plan-stop.ts';
 import type { ReadBackup } from '../read-backup.ts';
 import { restoreObjects } from '../restore-objects.ts';
 import { removeOld } from '../remove-old.ts';
 import { selectObjects, type Wanted } from '../restore-selection.ts';
-import { setKeyOf, type SetName } from '../set-name.ts';
+import { deleteRetainedVolumes } from '../retained-copies.ts';
+import { hasRules, type RetentionPolicy } from '../retention.ts';
+import { isSetName, setKeyOf, type SetName } from '../set-name.ts';
 import { isSet } from '../set-objects.ts';
+import { storeVerification } from '../verifications.ts';
 import { isolate, isolateAndCheck, type Isolation } from './isolation.ts';
 import { newScratchName, withScratchNamespace } from './scratch-namespace.ts';
 import { leakOf, trialCopy } from './trial-copy.ts';
+import type { PersistentVolume } from '../../api/generated/types.ts';
 
 const OUTPUT_CHARACTERS_MAX = 4000;
 
-export interface VerifyOptions extends BackupSource {
+export interface VerifyOptions extends BackupSource, RetentionPolicy {
   /** A shell command that has to succeed in every member. */
   readonly run?: string | undefined;
   /** A scratch namespace to use instead of a temporary one. */
   readonly newNamespace?: string | undefined;
   /** Start the copy even if it might reach the original. */
   readonly withoutIsolation?: boolean | undefined;
-  /** After a success, how many backups of the set remain, counting back from the verified one. */
-  readonly keep?: number | undefined;
   /** Receives each member's result as soon as it is known. */
   readonly onMember?: (result: MemberResult) => void;
 }
@@ -65,30 +67,48 @@ export async function verifyBackup(
   options: VerifyOptions,
 ): Promise<VerifyResult> {
   const work = workOf(options);
-  const { backup, set, place } = await openBackup(cluster, options);
+  const source = { ...options, allowFailed: true, isRehearsal: true };
+  const { backup, set: named, place } = await openBackup(cluster, source);
   const { name, info } = backup;
-  const { keep } = options;
+  const set = named ?? (await onlySetOf(cluster, backup));
+  if (!isSetName(set) && !set.custom) {
+    const action = 'name one of its sets: ordinal restore SOURCE sts/web --verify';
+    const message = `--verify starts a copy of one set, and cannot verify a ${set.kind}`;
+    throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
+  }
   // A success for one set says nothing about the other sets in the same backup.
-  const isWhole = info.set !== undefined && (!set || setKeyOf(set) === info.set);
-  if (keep !== undefined && !isWhole) {
+  const isWhole = setKeyOf(set) === info.set;
+  if (hasRules(options) && !isWhole) {
     const message = `--keep needs a verification of the whole backup, and ${name} covers ${info.set ?? 'the whole cluster'}`;
     const action = 'omit --keep, or verify the set or database that was backed up';
     throw new OrdinalError('ORD_VERIFY', message, { action });
   }
-  const result = await verifySet(cluster, { ...options, backup, named: set }, work);
-  const clusterIds = info.cluster === undefined ? [] : [info.cluster];
-  if (keep !== undefined) await removeOld(place, { name, info, clusterIds, keep }, work);
+  const store = async (failure?: string) => {
+    const time = new Date(systemClock.now()).toISOString();
+    const outcome = { scope: scopeName(setKeyOf(set)), time, ...(failure && { failure }) };
+    await storeVerification(place, name, outcome).catch((error: unknown) => {
+      work.warn(`the result could not be stored with the backup: ${errorMessage(error)}`);
+    });
+  };
+  const result = await verifySet(cluster, { ...options, backup, set }, work).catch(
+    async (error: unknown) => {
+      if (error instanceof FailedVerification) await store(error.reason);
+      else if ((error as OrdinalError).code === 'ORD_BACKUP_DAMAGED') await store('it is damaged');
+      throw error;
+    },
+  );
+  await store();
+  await removeOld(place, { name, info, here: recordedIdentity(info), policy: options }, work);
   return result;
 }
 
 async function verifySet(
   cluster: OpenCluster,
-  options: VerifyOptions & { readonly backup: ReadBackup; readonly named: SetName | undefined },
+  options: Omit<VerifyOptions, 'set'> & { readonly backup: ReadBackup; readonly set: SetName },
   work: Work,
 ): Promise<VerifyResult> {
-  const { backup, named } = options;
+  const { backup, set } = options;
   warnOfGaps(backup, work);
-  const set = named ?? (await onlySetOf(cluster, backup));
   const name = options.newNamespace ?? newScratchName();
   const selected = selectObjects(backup, { set, newNamespace: name });
   const leak = leakOf(selected);
@@ -102,16 +122,25 @@ async function verifySet(
       cluster: backup.info.divided?.find((part) => part.set === key)?.cluster,
     });
     const members = membersOf(wanted);
-    if (!members[0]) throw failed(backup, `${set.kind} ${key} has no members to start`);
+    if (!members[0]) {
+      const message = `cannot verify ${backup.name}: ${set.kind} ${key} has no members to start`;
+      throw new OrdinalError('ORD_VERIFY', message);
+    }
     const usesApi = wanted.some(({ object }) => object.kind === 'RoleBinding');
     const isolation = { scratch, member: withoutPlacement(members[0]), usesApi };
     await cutOff(cluster, { ...isolation, isChecked: !options.withoutIsolation }, work);
     const owners = [scratch.owner];
-    await restoreObjects(cluster, { backup, wanted, owners, ignorePlacement: false }, work);
+    try {
+      await restoreObjects(cluster, { backup, wanted, owners, ignorePlacement: false }, work);
+    } finally {
+      await dropVolumesAfterwards(cluster, name, work);
+    }
     const copy = { ...set, namespace: name };
-    await awaitMembers(cluster, { copy, members }, work).catch((error: unknown) => {
+    await awaitMembers(cluster, { set: copy, members }, work).catch((error: unknown) => {
       const isTimeout = error instanceof OrdinalError && error.code === 'ORD_TIMEOUT';
-      throw isTimeout ? failed(backup, error.message) : error;
+      throw isTimeout
+        ? new FailedVerification(backup, 'the members did not become ready', error.message)
+        : error;
     });
     const results: MemberResult[] = [];
     for (const member of members) {
@@ -120,7 +149,8 @@ async function verifySet(
       results.push(result);
     }
     const failing = results.filter(({ failure }) => failure).map(({ member }) => member);
-    if (failing.length > 0) throw failed(backup, `the command failed in ${failing.join(', ')}`);
+    if (failing.length > 0)
+      throw new FailedVerification(backup, `the command failed in ${failing.join(', ')}`);
     const volumes = wanted.filter(({ volume }) => volume).length;
     return { backup: backup.name, members: results, volumes };
   });
@@ -163,54 +193,17 @@ async function cutOff(
   if (doubt) throw notIsolated(doubt);
 }
 
-async function awaitMembers(
-  { client }: OpenCluster,
-  { copy, members }: { copy: SetName; members: readonly Member[] },
-  work: Work,
-): Promise<void> {
-  let obstacles: string[] = [];
-  const look = async () => {
-    const pods = await listPods(client, copy.namespace);
-    obstacles = members.flatMap(({ name }) => {
-      const pod = pods.find((one) => nameOf(one) === name);
-      return pod && works(pod) ? [] : `${name} ${stateOf(pod)}`;
-    });
-    const { custom, namespace, name } = copy;
-    const api = custom && client.resource(custom);
-    const owner = await api?.get({ namespace, name }).catch(ignoring(isNotFound));
-    const ready = owner && readyConditionOf(owner);
-    if (ready && ready.status !== 'True') obstacles.push(`${copy.kind} ${name}: ${ready.message}`);
-    return obstacles.length === 0 || undefined;
-  };
-  await untilSeen(look, {
-    what: 'the restored members are ready',
-    reason: () => obstacles.join('; '),
-    timeoutMs: timeoutOf(work),
-    signal: work.signal,
-  });
-}
-
-function readyConditionOf(object: KubernetesObject): Condition | undefined {
-  const { status } = object as { status?: { conditions?: Condition[] } };
-  return status?.conditions?.find(({ type }) => type === 'Ready');
-}
-
-/** The pod will be deleted, so this is all that the user learns about it. */
-function stateOf(pod: Pod | undefined): string {
-  if (!pod) return 'has no pod';
-  const { conditions = [], initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
-  for (const { name, state, lastState, ready } of [
-    ...initContainerStatuses,
-    ...containerStatuses,
-  ]) {
-    const ended = state?.terminated ?? lastState?.terminated;
-    if (ready || ended?.exitCode === 0) continue;
-    if (ended)
-      return `has a container ${name} that exited with ${ended.exitCode} ${ended.message ?? ''}`.trim();
-    if (state?.waiting?.message) return `cannot start ${name}: ${state.waiting.message}`;
-  }
-  const cause = conditions.find(({ status, message }) => status === 'False' && message)?.message;
-  return cause ? `is not ready: ${cause}` : 'is not ready';
+/** The data of the copy must not outlive it, whatever its storage class retains. */
+async function dropVolumesAfterwards({ client }: OpenCluster, namespace: string, work: Work) {
+  const list = await client
+    .resource(persistentVolumeClaims)
+    .list({ namespace })
+    .catch(() => {});
+  const claims = list?.items ?? [];
+  const volumes = claims.flatMap(({ spec }) => spec?.volumeName ?? []);
+  const isTemporary = ({ spec }: PersistentVolume) =>
+    claims.some((claim) => uidOf(claim) === spec?.claimRef?.uid);
+  await deleteRetainedVolumes(client, { claims, volumes, isTemporary }, work);
 }
 
 async function check(
@@ -239,8 +232,16 @@ async function check(
   return { member: member.name, failure, output };
 }
 
-const failed = ({ name }: ReadBackup, reason: string) =>
-  new OrdinalError('ORD_VERIFY', `the backup ${name} failed its verification: ${reason}`);
+/** The fault is the backup's, not that of the cluster in which it was tried. */
+class FailedVerification extends OrdinalError {
+  /** It is stored unencrypted, so it quotes nothing that the members have printed. */
+  readonly reason: string;
+
+  constructor({ name }: ReadBackup, reason: string, details = reason) {
+    super('ORD_VERIFY', `the backup ${name} failed its verification: ${details}`);
+    this.reason = reason;
+  }
+}
 
 function notIsolated(reason: string): OrdinalError {
   const message = `the copy would not be isolated from the original: ${reason}`;

@@ -3,12 +3,19 @@ import { join } from 'node:path';
 import { Command } from 'commander';
 import { nonEmpty } from '../options.ts';
 import { ROOT, word } from '../../host/shell/printed-commands.ts';
+import { backupScheduleCommand } from './integration-backup.ts';
 
 export function integrationCommand(): Command {
   const command = new Command('integration').description(
-    'generate configuration for kustomize, Helm, Argo CD or Prometheus',
+    'generate configuration for kustomize, Helm, Argo CD, Prometheus or scheduled backups',
   );
-  for (const subcommand of [kustomize(), helm(), argoCd(), prometheus()]) {
+  for (const subcommand of [
+    kustomize(),
+    helm(),
+    argoCd(),
+    prometheus(),
+    backupScheduleCommand(printYaml),
+  ]) {
     command.addCommand(subcommand.showHelpAfterError('(see --help)'));
   }
   return command;

@@ -4,29 +4,59 @@ import type { RestoreCommandOptions } from '../restore.ts';
 import {
   addClusterOptions,
   addHelperOptions,
+  duration,
   nonEmpty,
   repeatable,
   wholeNumber,
 } from '../options.ts';
-import { backupCount } from './backup.ts';
+import { addRetentionOptions } from './backup.ts';
 
 /** As in Kubernetes: an int32. */
 const ORDINAL_MAX = 2 ** 31 - 1;
-const RESTORE_OPTIONS = ['ordinal', 'newName', 'ignorePlacement'];
+const RESTORE_OPTIONS = ['ordinal', 'inPlace', 'newName', 'ignorePlacement'];
 
 export function restoreCommand(): Command {
   const command = new Command('restore')
-    .description('restore missing objects and volumes from a backup')
+    .description('restore missing objects and volumes from a backup, or the data of a running set')
     .argument(
       '<source>',
       'a target of `ordinal backup`, for its latest backup, or one backup in it',
     )
-    .argument('[set]', 'sts/web, oset/web or mongodb/shop (default: everything in the backup)');
-  return addHelperOptions(addClusterOptions(command))
+    .argument(
+      '[set]',
+      'sts/web, oset/web, mongodb/shop, deploy/web, release/shop (Helm) or namespace/shop (default: everything in the backup)',
+    );
+  addRestoreOptions(addHelperOptions(addClusterOptions(command)));
+  addInspectionOptions(command);
+  return addRetentionOptions(command, 'after --verify has succeeded').action(
+    async (source: string, set: string | undefined, options: RestoreCommandOptions) => {
+      const { restoreFrom } = await import('../restore.ts');
+      const { explainForbidden } = await import('../forbidden.ts');
+      await restoreFrom(source, set, options).catch(explainForbidden);
+      process.exit();
+    },
+  );
+}
+
+function addRestoreOptions(command: Command): void {
+  command
+    .option('--in-place', 'stop all members of the running set, replace their data, and start them')
+    .option(
+      '--previous-to <target>',
+      'with --in-place: the folder or bucket for the replaced data (default: the source)',
+      nonEmpty,
+    )
+    .option('--keep-previous', 'with --in-place: keep the replaced data after the set is ready')
     .addOption(
-      new Option('--ordinal <n>', 'replace the data of this member in place').argParser(
-        wholeNumber(ORDINAL_MAX),
+      new Option('--discard-previous', 'with --in-place: do not store the replaced data').conflicts(
+        ['previousTo', 'keepPrevious'],
       ),
+    )
+    .addOption(
+      new Option(
+        '--ordinal <n>',
+        'replace the data of this member only, on new volumes if its own are lost',
+      ).argParser(wholeNumber(ORDINAL_MAX)),
     )
     .option('--new-name <name>', 'give the set, and the objects named after it, another name')
     .option(
@@ -39,6 +69,11 @@ export function restoreCommand(): Command {
       '--ignore-placement',
       'fill volumes on any node, even if the members cannot be scheduled there',
     )
+    .option('--allow-failed', 'take the newest backup even if it has failed its verification');
+}
+
+function addInspectionOptions(command: Command): void {
+  command
     .addOption(
       new Option('--list', 'list the backups in the source').conflicts([
         ...RESTORE_OPTIONS,
@@ -46,6 +81,11 @@ export function restoreCommand(): Command {
         'verify',
         'newNamespace',
       ]),
+    )
+    .option(
+      '--max-age <duration>',
+      'with --list: exit with 1 unless there is a good backup this recent, such as 26h',
+      duration,
     )
     .addOption(
       new Option('--plan', 'show what would be created, and change nothing').conflicts('verify'),
@@ -62,18 +102,7 @@ export function restoreCommand(): Command {
       nonEmpty,
     )
     .option(
-      '--keep <n>',
-      'with --verify: if it succeeds, delete all but the last n backups of the set',
-      backupCount,
-    )
-    .option(
       '--without-isolation',
       'with --verify: start the copy even if it could reach the original',
-    )
-    .action(async (source: string, set: string | undefined, options: RestoreCommandOptions) => {
-      const { restoreFrom } = await import('../restore.ts');
-      const { explainForbidden } = await import('../forbidden.ts');
-      await restoreFrom(source, set, options).catch(explainForbidden);
-      process.exit();
-    });
+    );
 }

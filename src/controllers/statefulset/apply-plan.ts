@@ -16,6 +16,7 @@ import { errorMessage } from '../../base/errors.ts';
 import type { Client, ResourceClient } from '../../client/client.ts';
 import { TransientError } from '../../client/controller-context.ts';
 import type { WriteLog } from '../../workload/write-log.ts';
+import { isToBeReplaced } from './plan/replacement.ts';
 import type { TrackedCache } from './set-caches.ts';
 import { checkSuccessor, withFittingGuard } from './admit-guard.ts';
 import { migrateClaim } from './migrate-claim.ts';
@@ -97,7 +98,7 @@ function applyAction(action: Action, context: ApplyContext): Promise<void> {
     case 'grow-claims':
       return growClaims(action.claims, context);
     case 'delete-claim':
-      return deleteUnbound(action.claim, context);
+      return deleteClaim(action.claim, context);
     case 'migrate-claim':
       return migrateClaim(action.migration, context);
     case 'release-pod':
@@ -220,15 +221,16 @@ async function growClaims({ update }: ClaimChanges, context: ApplyContext): Prom
   }
 }
 
-/** OS-412: refused if the PVC has changed, so one that was bound meanwhile stays. */
-async function deleteUnbound(claim: PersistentVolumeClaim, context: ApplyContext): Promise<void> {
+/** OS-412, OS-413: refused if the PVC has changed, so one that was bound meanwhile stays. */
+async function deleteClaim(claim: PersistentVolumeClaim, context: ApplyContext): Promise<void> {
   const name = { namespace: namespaceOf(claim), name: nameOf(claim) };
   const preconditions = { uid: uidOf(claim), resourceVersion: claim.metadata.resourceVersion };
   const api = context.client.resource(persistentVolumeClaims);
   const deleted = await api.delete(name, { preconditions }).catch(ignoring(isNotFound));
   if (!deleted) return;
   if ('spec' in deleted) record(context, 'claims', deleted);
-  context.events.claimReplaced(nameOf(claim));
+  if (isToBeReplaced(claim)) context.events.memberReplaced(nameOf(claim));
+  else context.events.claimReplaced(nameOf(claim));
 }
 
 async function updateClaim(claim: PersistentVolumeClaim, context: ApplyContext): Promise<void> {

@@ -20,6 +20,8 @@ export interface SetEvents {
   migration(claimName: string, error?: unknown): void;
   /** OS-404: the helper pod was not allowed to run as root. */
   ownersChanged(claimName: string, files: string): void;
+  /** OS-413. */
+  memberReplaced(claimName: string): void;
   /** SS-660: only its start is told; the rest is seen by the deletions. */
   recreateStarted(): void;
   /** OS-101, OS-304, OS-305: what the status says of a set that can't go on. */
@@ -64,6 +66,8 @@ export function createSetEvents(recorder: EventRecorder, set: AnySet): SetEvents
         'SuccessfulDelete',
         `PVC ${claimName} was never bound and is created again from the changed template`,
       ),
+    memberReplaced: (claimName) =>
+      record('MemberReplaced', `PVC ${claimName} was deleted; its member gets an empty volume`),
     resizeRefused: (podName, error) =>
       record(
         'FailedResize',

@@ -18,6 +18,7 @@ import { handsOver } from './cordoned-nodes.ts';
 import { isProtectedFromPruning } from './plan/claim-marks.ts';
 import { isGrowthHeld } from './plan/held-growth.ts';
 import { parsePodName } from './plan/identity.ts';
+import { isToBeReplaced } from './plan/replacement.ts';
 import { groupKeyOf } from './plan/rollout-group.ts';
 import { countsDecide, onlyCountsDiffer } from './plan/status.ts';
 import { isRunningReady, isTerminal } from '../../workload/plan/pod-state.ts';
@@ -184,6 +185,7 @@ function claimEvents(
       wake(claim);
       // OS-410, also when somebody has changed the claim itself.
       if (isGrowthHeld(claim) && !isGrowthHeld(previous)) wakeUsers(claim);
+      if (isToBeReplaced(claim) || isToBeReplaced(previous)) wakeUsers(claim);
       // An earlier set has let go: its successor took the claim for settled until now (SS-264).
       const before = controllerOf(previous);
       if (before?.kind !== caches.informers.sets.resource.kind || controllerOf(claim)) return;

@@ -8,6 +8,7 @@ import type { ControllerContext } from '../../client/controller-context.ts';
 import { createController } from '../../client/controller.ts';
 import { createEventRecorder } from '../../client/event-recorder.ts';
 import { WriteLog } from '../../workload/write-log.ts';
+import { LostVolumes } from './lost-volumes.ts';
 import { rebuildsTheSame, revisionDecider } from './plan/revisions.ts';
 import type { EngineOptions, Plan, Snapshot, Wait } from './plan/snapshot.ts';
 import { ClaimNames } from './claim-names.ts';
@@ -130,6 +131,7 @@ function createMemory(clock: Clock, { statusPeriodMs }: StatefulSetControllerOpt
     failures: new SyncFailures(clock),
     endingPods: new EndingPods(),
     lastLeaders: new LastLeaders(),
+    lostVolumes: new LostVolumes(),
   };
   const forget = (key: string) => {
     for (const part of Object.values(parts)) part.forget(key);

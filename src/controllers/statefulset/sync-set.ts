@@ -21,6 +21,7 @@ import { hasOtherBudget, keepBudgets, leaderBudgetName } from './keep-budget.ts'
 import { parsedSelector } from '../../workload/plan/selector.ts';
 import type { WriteLog } from '../../workload/write-log.ts';
 import { adoptOrphans, claimDependents } from '../../workload/ownership.ts';
+import type { LostVolumes } from './lost-volumes.ts';
 import { messageDelayMs, withAwaitedPod } from './plan/awaited-pod.ts';
 import { guardFaults } from './plan/fence.ts';
 import { isMemberOf, keepsItsOwn, revisionOf } from './plan/identity.ts';
@@ -75,6 +76,7 @@ export interface SyncContext {
   readonly failures: SyncFailures;
   readonly endingPods: EndingPods;
   readonly lastLeaders: LastLeaders;
+  readonly lostVolumes: LostVolumes;
   readonly options: EngineOptions;
   readonly decide: typeof decideUpdateRevision;
   /** Told of every sync that is skipped because of an old cache (SS-801). */
@@ -202,6 +204,8 @@ async function observe(set: AnySet, selector: Selector, context: SyncContext) {
   context.volumes.look(set, pods);
   const { revisions, ...history } = await settleRevisions(set, adopted, { client, decide });
   const claim = (name: string) => caches.claims.get({ namespace: namespaceOf(set), name });
+  const lostForMs =
+    set.spec?.memberReplacement && (await context.lostVolumes.look({ set, pods, claim }, context));
   const claimsVersion = caches.versions().claims;
   const budgets = caches.informers.budgets?.lister;
   const budget = budgets?.get(splitKey(keyOf(set)));
@@ -215,6 +219,7 @@ async function observe(set: AnySet, selector: Selector, context: SyncContext) {
     heldGrowth: caches.heldGrowth(set),
     unmarkedClaims: caches.unmarkedClaims(set),
     isCordoned,
+    lostForMs,
     hasOtherBudget: (pod) => hasOtherBudget(set, pod, budgets?.list(namespaceOf(set)) ?? []),
     group: caches.group(set),
     endingForMs: context.endingPods.look(keyOf(set), pods, steadyMs(clock)),

@@ -32,6 +32,8 @@ const OF_ONE: ReadonlySet<GateName> = new Set([
   'NotFirstUnavailable',
   'MemberJoins',
   'MemberLeaves',
+  'MemberReplaced',
+  'ReplacementHeld',
   'MemberResizes',
   'MemberVerifies',
   'LeaderHandsOver',
@@ -170,6 +172,16 @@ function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Told |
   switch (gate) {
     case 'MemberJoins':
       return { message: "it is joining the application's cluster (hooks.join)", ...hookEvents };
+    case 'MemberReplaced':
+      return {
+        message: 'it is being replaced with a member that has empty volumes',
+        opens: 'wait until its pod and PVCs are deleted; if its node is gone, delete the Node',
+      };
+    case 'ReplacementHeld':
+      return {
+        message: 'it is to be replaced, but the other members have no quorum, or one is starting',
+        opens: 'make the other members ready, or restore a backup with `ordinal restore`',
+      };
     case 'MemberLeaves': {
       const isWanted = placesOf(set).indexOf(parsePodName(name).ordinal) >= 0;
       const then = isWanted ? 'is recreated as a new member' : 'is deleted';

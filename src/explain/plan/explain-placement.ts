@@ -3,6 +3,7 @@ import type { Node, Pod } from '../../api/generated/types.ts';
 import { findCondition } from '../../api/meta/conditions.ts';
 import { keyOf, nameOf, namespaceOf } from '../../api/meta/object.ts';
 import { claimNames } from '../../api/core/volume/claims-of-pod.ts';
+import { isOnNoNode } from '../../api/storage/lost-volume.ts';
 import { classOf } from '../../api/storage/match-volume.ts';
 import {
   chooseNode,
@@ -16,8 +17,10 @@ import { hasMovedGate } from '../../api/ordinal/move-record.ts';
 import { explainClaim } from './explain-claim.ts';
 import type { Facts } from './facts.ts';
 import { kubectl, kubectlWords } from './command.ts';
+import { recoveriesOf } from './lost-volume.ts';
 import { counted, makeReason, type Reason } from './reason.ts';
 import { explainUnfit } from './unfit-nodes.ts';
+import type { PersistentVolumeClaim } from '../../api/generated/types.ts';
 
 /** What keeps the pod from getting a node. */
 export function explainPlacement(pod: Pod, facts: Facts): Reason[] {
@@ -35,7 +38,20 @@ export function explainPlacement(pod: Pod, facts: Facts): Reason[] {
     ];
   }
   const claims = explainClaims(pod, facts);
-  return claims.length > 0 ? claims : [explainNodes(pod, facts)];
+  return claims.length > 0 ? claims : [explainLostVolume(pod, facts) ?? explainNodes(pod, facts)];
+}
+
+function explainLostVolume(pod: Pod, { claims = [], volumes = [], nodes = [] }: Facts) {
+  const isLost = ({ spec }: PersistentVolumeClaim) =>
+    volumes.some((volume) => nameOf(volume) === spec?.volumeName && isOnNoNode(volume, nodes));
+  const claim = claims.find((one) => claimNames(pod).includes(nameOf(one)) && isLost(one));
+  const recoveries = claim && recoveriesOf(pod, claim);
+  if (!claim || !recoveries) return undefined;
+  return makeReason('VolumeLost', {
+    message: `the volume of PVC ${nameOf(claim)} is on a node that no longer exists`,
+    since: pod.metadata.creationTimestamp,
+    ...recoveries,
+  });
 }
 
 /** Claims that must have a volume, or be there at all, before the pod is placed. */
@@ -43,7 +59,17 @@ function explainClaims(pod: Pod, facts: Facts): Reason[] {
   if (!facts.claims) return [];
   return claimNames(pod).flatMap((name) => {
     const claim = facts.claims?.find((candidate) => nameOf(candidate) === name);
-    if (claim) return claim.status?.phase === 'Bound' ? [] : (explainClaim(claim, facts) ?? []);
+    if (claim) {
+      const reason = claim.status?.phase === 'Bound' ? undefined : explainClaim(claim, facts);
+      const isLost = claim.status?.phase === 'Lost' && !claim.metadata.deletionTimestamp;
+      const recoveries = reason && isLost && recoveriesOf(pod, claim);
+      if (!recoveries) return reason ?? [];
+      return makeReason('VolumeLost', {
+        message: reason.message,
+        since: claim.metadata.creationTimestamp,
+        ...recoveries,
+      });
+    }
     return makeReason('ClaimMissing', {
       message: `PVC ${name} does not exist`,
       since: pod.metadata.creationTimestamp,

@@ -70,7 +70,8 @@ function explainTermination(pod: Pod, facts: Facts): Reason {
   const hasStopped = isTerminal(pod) || statuses.every(({ state }) => state?.running === undefined);
   if (finalizers.includes(RESTORE_FINALIZER)) {
     return makeReason('Finalizer', {
-      message: '`ordinal restore --ordinal` keeps it down until its data has been replaced',
+      message:
+        '`ordinal restore --ordinal` or `--in-place` keeps it down until its data has been replaced',
       since,
       opens:
         'if that command was interrupted, run it again. Do not remove the finalizer, because ' +

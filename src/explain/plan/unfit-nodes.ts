@@ -71,7 +71,7 @@ function explainGroup(pod: PodFacts, reason: string, nodes: readonly NodeFacts[]
         text: `${names} cannot access its volume, which is on another node`,
         remedy:
           'make the node that has the volume available; if that ' +
-          'node is permanently gone, the data is lost',
+          'node is permanently gone, delete the Node, and then restore or replace the member',
       };
     default:
       return { text: `${names}: ${reason}`, remedy: 'provide a node without this restriction' };

@@ -43,6 +43,16 @@ export const GATES = {
     wanted: 'join',
     why: "The new member is joining the application's cluster (hooks.join).",
   },
+  MemberReplaced: {
+    rule: 'OS-413',
+    ...GONE,
+    why: 'The member is being replaced: its pod and its PVCs are deleted, and then created again.',
+  },
+  ReplacementHeld: {
+    rule: 'OS-413',
+    ...GONE,
+    why: 'The member is replaced only while the others have a quorum, and no other one is starting.',
+  },
   MemberLeaves: {
     rule: 'OS-307',
     ...GONE,

@@ -4,6 +4,7 @@ import type { PersistentVolumeClaim } from '../../../api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../api/meta/object.ts';
 import { assert } from '../../../base/pure/assert.ts';
 import { fencedSecondsOf } from './guard-container.ts';
+import { isToBeReplaced } from './replacement.ts';
 import { retentionPolicy } from './retention.ts';
 import type { Plan, Snapshot } from './snapshot.ts';
 
@@ -29,7 +30,11 @@ export function assertKeepsData(snapshot: Snapshot, { stages }: Pick<Plan, 'stag
     } else if (action.type === 'delete-claim') {
       const { spec, status } = action.claim;
       const isEmpty = !spec?.volumeName && status?.phase === 'Pending';
-      assert(isEmpty, `the deleted PVC ${nameOf(action.claim)} was never bound`);
+      const mayGo = isEmpty || isToBeReplaced(action.claim);
+      assert(
+        mayGo,
+        `the deleted PVC ${nameOf(action.claim)} was never bound, or is to be replaced`,
+      );
     }
     if (!('claims' in action)) continue;
     for (const claim of action.claims.update) assertOwnersFollowPolicy(snapshot, claim);

@@ -13,7 +13,9 @@ import { isTerminating } from '../../../workload/plan/pod-state.ts';
 import { isBuiltBySet } from './hook-target.ts';
 import { HOOK_DONE, isLeaving } from './hooks.ts';
 import { ordinalOf } from './identity.ts';
+import type { Slot } from './member.ts';
 import { placesOf } from './places.ts';
+import { replacementOf } from './replacement.ts';
 import type { HookCall, Snapshot } from './snapshot.ts';
 
 const known = new WeakMap<AnySet, readonly Range[]>();
@@ -44,13 +46,18 @@ export function joinCall(snapshot: Snapshot, pod: Pod): HookCall | undefined {
 }
 
 /** What status.members is to say; undefined: nobody joins. */
-export function joinedMembers(set: AnySet, pods: readonly Pod[]): string | undefined {
+export function joinedMembers(snapshot: Snapshot, slots: readonly Slot[]): string | undefined {
+  const { set, pods } = snapshot;
   if (!set.spec?.hooks?.join) return undefined;
   const { isMember } = placesOf(set);
   const joined = new Set(ordinalsIn(knownMembers(set)).filter(isMember));
   for (const pod of pods) {
     if (isLeaving(set, pod)) joined.delete(ordinalOf(pod));
     else if (hasJoined(set, pod)) joined.add(ordinalOf(pod));
+  }
+  // OS-413: with empty volumes it has to join again.
+  for (const slot of slots.filter(({ unavailable }) => unavailable)) {
+    if (replacementOf(snapshot, slot, slots)?.step === 'delete') joined.delete(slot.ordinal);
   }
   return formatOrdinals([...joined]);
 }

@@ -13,6 +13,7 @@ import type { Slot } from './member.ts';
 import { migrationOf, migrationWait } from './migration.ts';
 import { buildPod, revisionForNewPod } from './new-pod.ts';
 import { isPending, isTerminal, isTerminating } from '../../../workload/plan/pod-state.ts';
+import { replacementOf } from './replacement.ts';
 import { isBrokenAndOld } from './rollout-reach.ts';
 import { UNKNOWN } from './roster.ts';
 import {
@@ -199,9 +200,16 @@ export function planReplicas(snapshot: Snapshot, layout: Layout, monotonic: bool
     if (state !== undefined && doneWith[index] === state) continue;
     const slot = slots[index] as Slot;
     if (!slot.pod && creations >= CREATIONS_MAX) continue;
-    const { actions, stop, wait } = planSlot(snapshot, slot, { monotonic, slots });
+    const replacement = replacementOf(snapshot, slot, slots);
+    if (replacement?.step === 'held')
+      waits.push(ownWait('ReplacementHeld', podObject(slot.podName)));
+    const { actions, stop, wait } =
+      replacement && replacement.step !== 'held'
+        ? { ...replacement, stop: true, wait: ownWait('MemberReplaced', podObject(slot.podName)) }
+        : planSlot(snapshot, slot, { monotonic, slots });
     if (actions[0]?.type === 'create-pod') creations++;
-    if (slot.isSettled && actions.length === 0 && !wait) doneWith[index] = state ?? UNKNOWN;
+    if (slot.isSettled && actions.length === 0 && !wait && !replacement)
+      doneWith[index] = state ?? UNKNOWN;
     if (actions.length > 0) tasks.push({ ordinal: slot.ordinal, actions });
     if (wait) waits.push(wait, ...claimWaits(snapshot, slot));
     if (!stop || !monotonic) continue;

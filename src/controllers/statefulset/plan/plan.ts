@@ -30,6 +30,7 @@ import {
   maxUnavailableOf,
   planUpdate,
 } from './plan-update.ts';
+import { replacementDueMs } from './replacement.ts';
 import { layOut, type Layout } from './slots.ts';
 import type { Plan, Snapshot, Stage, Wait } from './snapshot.ts';
 import { countStatus } from './status.ts';
@@ -103,6 +104,7 @@ function planMembers(snapshot: Snapshot, layout: Layout, counted: AnySetStatus):
     brokenMs,
     drainMs,
     growth.dueAtMs,
+    replacementDueMs(snapshot),
     departureDueMs(snapshot, layout.condemned),
   );
   const completion = completionWait(snapshot, status);

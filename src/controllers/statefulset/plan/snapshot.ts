@@ -67,6 +67,8 @@ export interface Snapshot {
   readonly claimsVersion?: string;
   /** For how long pods have been seen to end, by uid; one that is not there has just begun. */
   readonly endingForMs?: ReadonlyMap<string, number>;
+  /** For how long the volumes of PVCs have been seen to be lost, by uid (OS-414). */
+  readonly lostForMs?: ReadonlyMap<string, number> | undefined;
   /** What the status is to say of the leader (OS-326). */
   readonly leader?: AnySetStatus['leader'];
   /** The same while nobody leads, with the time since then. */
@@ -133,7 +135,7 @@ export type Action =
   | { readonly type: 'update-claims'; readonly claims: ClaimChanges }
   /** Claims that ask for more than before (OS-401). */
   | { readonly type: 'grow-claims'; readonly claims: ClaimChanges }
-  /** A PVC that was never bound and has an outdated spec (OS-412). */
+  /** A PVC that is unbound and outdated, or that of a replaced member (OS-412, OS-413). */
   | { readonly type: 'delete-claim'; readonly claim: PersistentVolumeClaim }
   /** One step to another storage class (OS-404). */
   | { readonly type: 'migrate-claim'; readonly migration: ClaimMigration }

@@ -45,7 +45,7 @@ export function tellProgress(
   const update = sharedNameOf(revisions.update);
   const isDone = (slot: Slot) =>
     slot.revisionName === update && !slot.unavailable && !verification.pending.has(slot);
-  const members = joinedMembers(set, snapshot.pods);
+  const members = joinedMembers(snapshot, slots);
   const told: AnySetStatus = {
     ...counted,
     updatedAvailableReplicas: slots.filter(isDone).length,

@@ -1,0 +1,57 @@
+// What Helm 3 and 4 store about a release: a Secret or a ConfigMap for each revision. Pure.
+import { gunzipSync } from 'node:zlib';
+import type { Secret } from '../api/generated/types.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
+import { groupKindOf } from './kept-objects.ts';
+
+/** A record has at most 1 MiB when it is compressed. */
+const RECORD_BYTES_MAX = 64 * 2 ** 20;
+
+export const isRecord = (object: KubernetesObject) =>
+  ['/Secret', '/ConfigMap'].includes(groupKindOf(object)) &&
+  object.metadata.labels?.['owner'] === 'helm' &&
+  nameOf(object).startsWith('sh.helm.release.');
+
+export const isRecordOf = (object: KubernetesObject, release: string) =>
+  isRecord(object) && object.metadata.labels?.['name'] === release;
+
+export function isRenderedBy(object: KubernetesObject, release: string): boolean {
+  const { annotations = {} } = object.metadata;
+  return (
+    annotations['meta.helm.sh/release-name'] === release &&
+    annotations['meta.helm.sh/release-namespace'] === namespaceOf(object)
+  );
+}
+
+/** The kinds in the manifests of all revisions. Undefined if a record cannot be decoded. */
+export function renderedKinds(records: readonly KubernetesObject[]): Set<string> | undefined {
+  try {
+    return new Set(records.flatMap((record) => kindsIn(manifestOf(record))));
+  } catch {
+    return undefined;
+  }
+}
+
+const kindsIn = (manifest: string) =>
+  [...manifest.matchAll(/^\s*(?:- )?"?kind"?: *["']?(\w+)/gm)].map(([, kind = '']) => kind);
+
+/** The kinds of the top-level objects of the newest revision. */
+export function currentKinds(records: readonly KubernetesObject[]): string[] {
+  const revisionOf = ({ metadata }: KubernetesObject) => Number(metadata.labels?.['version']);
+  const newest = records.toSorted((one, other) => revisionOf(one) - revisionOf(other)).at(-1);
+  if (!newest || !renderedKinds([newest])) return [];
+  return [
+    ...new Set(
+      manifestOf(newest)
+        .match(/^kind:.*/gm)
+        ?.flatMap(kindsIn),
+    ),
+  ];
+}
+
+function manifestOf(record: KubernetesObject): string {
+  const stored = (record as Secret).data?.['release'] ?? '';
+  const text = record.kind === 'Secret' ? Buffer.from(stored, 'base64').toString() : stored;
+  const json = gunzipSync(Buffer.from(text, 'base64'), { maxOutputLength: RECORD_BYTES_MAX });
+  return (JSON.parse(json.toString()) as { manifest?: string }).manifest ?? '';
+}

@@ -1,0 +1,81 @@
+// What every place for backups does: a folder, a file, and a bucket of any service.
+import { beforeEach, expect, it } from 'vitest';
+import { sha256 } from '../backup-format.ts';
+import type { BackupPlace } from '../backup-place.ts';
+
+export const FIRST = '20261221T010000.000Z-shop.web';
+export const SECOND = '20261221T020000.000Z-shop.web';
+export const PART = 'volumes/shop/data-web-0.tar.zst.000000';
+export const DATA = Buffer.from('data of a volume');
+
+export async function write(place: BackupPlace, name: string, from?: string): Promise<boolean> {
+  const draft = await place.create(name);
+  await draft.write('backup.yaml', Buffer.from('format: 1\n'));
+  const isReused =
+    from !== undefined &&
+    (await draft.reuse(PART, { backup: from, file: PART, digest: sha256(DATA) }));
+  if (!isReused) await draft.write(PART, DATA);
+  await draft.finish(Buffer.from('sums'));
+  return isReused;
+}
+
+interface TestedPlace {
+  /** Returns an empty place. */
+  readonly open: () => BackupPlace;
+  /** The files of unfinished backups. */
+  readonly leftovers: () => string[] | Promise<string[]>;
+  readonly holdsOnlyOne?: boolean;
+}
+
+export function placeConformance({ open, leftovers, holdsOnlyOne }: TestedPlace): void {
+  let place: BackupPlace;
+  beforeEach(() => void (place = open()));
+
+  it('has a backup when it is finished, and reads what was written', async () => {
+    expect(await place.list()).toEqual([]);
+    const draft = await place.create(FIRST);
+    await draft.write('backup.yaml', Buffer.from('format: 1\n'));
+    await Promise.all([1, 2, 3].map((n) => draft.write(`${PART}${n}`, Buffer.alloc(n, `${n}`))));
+    expect(await place.list()).toEqual([]);
+    await draft.finish(Buffer.from('sums'));
+    expect(await place.list()).toEqual([FIRST]);
+    expect(String(await place.read(FIRST, 'SHA256SUMS'))).toBe('sums');
+    expect(String(await place.read(FIRST, `${PART}3`))).toBe('333');
+    expect(await place.read(FIRST, 'none')).toBeUndefined();
+  });
+
+  it('has nothing of one that was given up, and loses nothing for it', async () => {
+    await write(place, FIRST);
+    const draft = await place.create(SECOND);
+    await draft.write('backup.yaml', Buffer.from('format: 1\n'));
+    await draft.abandon();
+    expect(await place.list()).toEqual([FIRST]);
+    expect(await leftovers()).toEqual([]);
+  });
+
+  it('knows the sizes of the files, and reuses a part of the last backup', async () => {
+    await write(place, FIRST);
+    expect((await place.sizes(FIRST)).get(PART)).toBe(DATA.length);
+    expect(await write(place, SECOND, FIRST)).toBe(true);
+    expect(await place.read(SECOND, PART)).toEqual(DATA);
+  });
+
+  it('refuses to read a part that is larger than any that is written', async () => {
+    const draft = await place.create(FIRST);
+    await draft.write('backup.yaml', Buffer.from('format: 1\n'));
+    await draft.write(PART, Buffer.alloc(17 * 2 ** 20 + 1));
+    await draft.finish(Buffer.from('sums'));
+    await expect(place.read(FIRST, PART)).rejects.toThrow('larger than the limit of 17 MiB');
+  });
+
+  it.skipIf(holdsOnlyOne)('takes over what did not change; each can be removed', async () => {
+    await write(place, FIRST);
+    expect(await write(place, SECOND, FIRST)).toBe(true);
+    expect(await place.list()).toEqual([FIRST, SECOND]);
+    await place.remove(FIRST);
+    expect(await place.list()).toEqual([SECOND]);
+    expect(String(await place.read(SECOND, PART))).toBe('data of a volume');
+    // What is gone has to be written again.
+    expect(await write(place, FIRST, '20200101T000000Z-all')).toBe(false);
+  });
+}

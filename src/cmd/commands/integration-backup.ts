@@ -1,0 +1,93 @@
+// Declares the arguments and options of `ordinal integration backup`.
+import { Command, Option } from 'commander';
+import type { BackupSchedule } from '../../integrations/backup-schedule.ts';
+import { duration, nonEmpty } from '../options.ts';
+import { addRetentionOptions } from './backup.ts';
+
+type Options = Omit<BackupSchedule, 'target' | 'set' | 'flags'> & Readonly<Record<string, unknown>>;
+
+const DEFAULT_RETENTION = ['--keep-daily=7', '--keep-weekly=4', '--keep-monthly=6'];
+
+export function backupScheduleCommand(print: (...objects: object[]) => Promise<void>): Command {
+  const command = new Command('backup')
+    .description('print the CronJobs and permissions that back up an application on a schedule')
+    .argument('<target>', 's3://bucket/prefix, or pvc/NAME for an existing PVC')
+    .argument('<set>', 'what to back up, as for `ordinal backup`')
+    .requiredOption('--image <image>', "the controller's image, which the Jobs run", nonEmpty)
+    .option('-n, --namespace <name>', 'namespace of the application', nonEmpty, 'default')
+    .option('--schedule <cron>', 'when to back up', nonEmpty, '30 2 * * *')
+    .option(
+      '--max-age <duration>',
+      'age of the last good backup at which the hourly check fails',
+      durationText,
+      '26h',
+    )
+    .option(
+      '--s3-secret <name>',
+      'Secret whose keys are the AWS_… variables for the bucket',
+      nonEmpty,
+    )
+    .option(
+      '--key-secret <name>',
+      'Secret with the age keys, as `recipients` and `identity`',
+      nonEmpty,
+    )
+    .option('--pull-secret <name>', 'pull secret for the image', nonEmpty)
+    .option('--helper-image <image>', 'image of the helper pods', nonEmpty)
+    .option('--without-snapshots', 'stop one member at a time to copy its volumes')
+    .option(
+      '--before <command>',
+      'a shell command that runs in each pod before the snapshots',
+      nonEmpty,
+    )
+    .option(
+      '--after <command>',
+      'a shell command that runs in each pod after the snapshots',
+      nonEmpty,
+    )
+    .option('--no-verify', 'do not verify the backups of a set')
+    .option(
+      '--run <command>',
+      'a shell command that must succeed in every member of the copy',
+      nonEmpty,
+    )
+    .option('--without-isolation', 'start the copy even if it could reach the original')
+    .addOption(
+      new Option('--pod-security <level>', 'Pod Security level of the scratch namespace').choices([
+        'baseline',
+        'restricted',
+      ]),
+    )
+    .option(
+      '--delete-retained',
+      'let the Jobs change PersistentVolumes and VolumeSnapshotContents, for classes with the policy Retain',
+    );
+  return addRetentionOptions(command, 'after each backup')
+    .addHelpText('after', `\nWithout a --keep option, the Jobs use ${DEFAULT_RETENTION.join(' ')}.`)
+    .action(async (target: string, set: string, options: Options) => {
+      const { backupScheduleObjects } = await import('../../integrations/backup-schedule.ts');
+      await print(...backupScheduleObjects({ ...options, target, set, flags: flagsOf(options) }));
+    });
+}
+
+function durationText(text: string): string {
+  duration(text);
+  return text;
+}
+
+function flagsOf(options: Options): BackupSchedule['flags'] {
+  const given = (...names: string[]) =>
+    names.flatMap((name) => {
+      const value = options[name] as string | number | true | undefined;
+      const flag = `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+      if (value === undefined) return [];
+      return value === true ? flag : `${flag}=${value}`;
+    });
+  const retention = given('keep', 'keepDaily', 'keepWeekly', 'keepMonthly');
+  return {
+    backup: given('withoutSnapshots', 'before', 'after'),
+    verify: given('run', 'withoutIsolation'),
+    retention: retention.length > 0 ? retention : DEFAULT_RETENTION,
+    helper: given('helperImage').map((flag) => flag.replace('--helper-image', '--image')),
+  };
+}

@@ -1,0 +1,98 @@
+// The recoveries with PostgreSQL and MongoDB in a restricted namespace, counting their rows.
+import { expect } from 'vitest';
+import { TIMEOUT } from './backups.ts';
+import { startMongodb } from './mongodb.ts';
+import { placedExample, primaryOf } from './postgresql.ts';
+import { recoverDeletedRows, recoverLostVolume, recoverNamespace } from './recoveries.ts';
+import { replaceLostMember, type Recoverable } from './recoveries.ts';
+import type { Scenario } from './scenario.ts';
+import { isRunning } from './test-namespace.ts';
+
+const ROWS = 50_000;
+const DOCUMENTS = 20;
+
+async function recoverFromAll(app: Recoverable): Promise<void> {
+  await app.expectBackedUp();
+  await app.namespace.ordinal('backup', app.directory, app.word, ...TIMEOUT);
+  await recoverLostVolume(app);
+  await recoverDeletedRows(app);
+  await replaceLostMember(app, 'annotate');
+  await app.expectBackedUp();
+  await recoverNamespace(app);
+}
+
+const common = { profiles: ['hardened'], runsAlone: true, needsRealCluster: true } as const;
+
+export const databaseRecoveryScenarios: readonly Scenario[] = [
+  {
+    ...common,
+    name: 'recover-postgresql',
+    images: ['postgresql', 'node'],
+    async run({ namespace, directory }) {
+      const members = [0, 1, 2].map((ordinal) => `postgresql-${ordinal}`);
+      const sql = (pod: string, query: string) =>
+        namespace.shell(pod, `psql -h /tmp -U postgres -Atc "${query}"`, 'postgresql');
+      const write = async (query: string) => await sql(await primaryOf(namespace), query);
+      const allShow = (query: string, expected: number) =>
+        namespace.until(`each member answers ${expected} to ${query}`, async () => {
+          if (!members.every((pod) => isRunning(namespace.pod(pod)))) return false;
+          const answers = await Promise.all(members.map((pod) => sql(pod, query).catch(String)));
+          return answers.every((answer) => answer === `${expected}`);
+        });
+      await namespace.apply(placedExample(namespace).objects);
+      await allShow('select 1', 1);
+      await write(
+        `create table ledger as select generate_series(1, ${ROWS}) id; create table beat as select 0 n`,
+      );
+      let beat = 0;
+      await recoverFromAll({
+        namespace,
+        directory,
+        word: 'oset/postgresql',
+        name: 'postgresql',
+        async damage() {
+          // This is more WAL than Patroni lets a new primary lag behind.
+          await write('delete from ledger where id > 100');
+          await allShow('select count(*) from ledger', 100);
+        },
+        async expectBackedUp() {
+          await allShow('select count(*) from ledger', ROWS);
+          await write(`update beat set n = ${++beat}`);
+          await allShow('select n from beat', beat);
+        },
+      });
+    },
+  },
+  {
+    ...common,
+    name: 'recover-mongodb',
+    images: ['mongodb', 'node'],
+    async run({ namespace, directory }) {
+      const shop = await startMongodb(namespace);
+      await shop.at((await shop.ready()).primary, async (run) => {
+        for (let id = 0; id < DOCUMENTS; id++) await shop.insert(run, id);
+      });
+      await recoverFromAll({
+        namespace,
+        directory,
+        word: 'mongodb/shop',
+        name: 'shop',
+        async damage() {
+          await shop.deleteRows();
+          expect(await shop.rows()).toEqual([]);
+        },
+        async expectBackedUp() {
+          await namespace.until('each member has all documents', async () => {
+            const counts = [0, 1, 2].map((ordinal) =>
+              shop.countIn(`shop-${ordinal}`).catch(String),
+            );
+            return (await Promise.all(counts)).every((count) => count === DOCUMENTS);
+          });
+          await namespace.until('all are ready', () => namespace.podNames(isRunning).length === 3);
+          await shop.ready();
+          expect(await shop.rows()).toHaveLength(DOCUMENTS);
+        },
+      });
+    },
+  },
+];
