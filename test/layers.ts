@@ -41,6 +41,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   'multicluster/link': [...CLIENT_LAYER, 'net', 'pki'],
   'multicluster/serviceimport': CLIENT_LAYER,
   'multicluster/move': [...CLIENT_LAYER, 'workload', 'volume-copy', 'backup'],
+  reassign: CLIENT_LAYER,
   lint: ['base', 'api', 'apiserver'],
   explain: [...EXPLAINERS, 'net/policy/plan'],
   rollout: EXPLAINERS,

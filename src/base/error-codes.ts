@@ -404,6 +404,11 @@ export const ERRORS_BY_TOPIC = {
       remedy:
         'Fix the cause in the message, such as Pod Security admission, a quota or an image that cannot be pulled.',
     },
+    ORD_REASSIGN: {
+      cause:
+        'A volume cannot be given to another PVC: the old PVC is missing, unbound or in use, the new name is taken, or a wait timed out.',
+      remedy: 'Remove the obstacle that the message names, and run the same command again.',
+    },
     ORD_RESTORE: {
       cause:
         'An object cannot be restored: the cluster rejected it or does not serve its kind, or a PVC was deleted during the restore.',

@@ -28,7 +28,12 @@ export function objectsOf(
 
 function flatten(value: Json, generatesNames: boolean): KubernetesObject[] {
   if (value === null) return [];
-  if (!isJsonObject(value) || typeof value['kind'] !== 'string' || !value['apiVersion']) {
+  if (
+    !isJsonObject(value) ||
+    typeof value['kind'] !== 'string' ||
+    typeof value['apiVersion'] !== 'string' ||
+    !value['apiVersion']
+  ) {
     throw new Error('a document is not an object with apiVersion and kind');
   }
   const { items } = value;

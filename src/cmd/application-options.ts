@@ -28,7 +28,7 @@ export function addApplicationOptions(command: Command): Command {
     );
 }
 
-function addChartOptions(command: Command): Command {
+export function addChartOptions(command: Command): Command {
   return command
     .option(
       '--chart <chart>',

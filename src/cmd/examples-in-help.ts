@@ -10,8 +10,8 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   lint: [
     'ordinal lint --chart ./chart --values prod.yaml',
-    'ordinal lint --chart shop/db --version 2.0.0 --release db',
-    'ordinal lint -f manifests/ --output markdown',
+    'ordinal lint --chart shop/db --version 2.0.0 --previous-version 1.4.2 --release db',
+    'ordinal lint -f new/ --previous old/ --output markdown',
   ],
   up: [
     'ordinal up --detach',
@@ -39,7 +39,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'container serve': ['ordinal container serve --hand-out nobody'],
   why: ['ordinal why', 'ordinal why sts/web', 'ordinal why pod/web-0 --to svc/db:5432'],
   watch: ['ordinal watch sts/web'],
-  plan: ['ordinal plan -f web.yaml', 'helm template db ./chart | ordinal plan -f -'],
+  plan: ['ordinal plan -f web.yaml', 'ordinal plan --release db --chart ./chart'],
   ui: ['ordinal ui --context staging -n shop'],
   df: ['ordinal df --all-namespaces'],
   adopt: ['ordinal adopt sts/web', 'ordinal adopt oset/web'],
@@ -59,6 +59,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'ordinal restore /mnt/backups sts/web --verify',
     'ordinal restore /mnt/backups sts/web --new-namespace copy',
   ],
+  reassign: ['ordinal reassign pvc/data --to data-db-0'],
   move: ['ordinal move sts/web --to other --plan', 'ordinal move sts/web --to other'],
   link: ['ordinal link other --namespaces shop', 'ordinal link other --remove'],
   install: ['ordinal install --image registry.example.com/ordinal:0.1.0 | kubectl apply -f -'],

@@ -31,6 +31,7 @@ import { moveCommand } from './commands/move.ts';
 import { operatorCommand } from './commands/operator.ts';
 import { planCommand } from './commands/plan.ts';
 import { postRenderCommand } from './commands/post-render.ts';
+import { reassignCommand } from './commands/reassign.ts';
 import { resetCommand } from './commands/reset.ts';
 import { restoreCommand } from './commands/restore.ts';
 import { rolloutCommand } from './commands/rollout.ts';
@@ -69,7 +70,13 @@ export function visibleCommands(host?: ProgramHost): Command[] {
       dfCommand,
       uiCommand,
     ],
-    'Back up and move data:': [backupCommand, restoreCommand, moveCommand, linkCommand],
+    'Back up and move data:': [
+      backupCommand,
+      restoreCommand,
+      reassignCommand,
+      moveCommand,
+      linkCommand,
+    ],
     'Use OrdinalSets:': [
       installCommand,
       uninstallCommand,

@@ -48,16 +48,10 @@ const ALTERNATIVES = [
  * command that reads the same file, are ignored. Returns undefined if there is no file.
  */
 export function applyOptionsFile(command: Command, other?: Command): OptionsFile | undefined {
-  const given = command.getOptionValue('config') as string | undefined;
-  const file = given ?? (existsSync(OPTIONS_FILE) ? OPTIONS_FILE : undefined);
-  if (file === undefined) return undefined;
+  const content = readOptionsFile(command.getOptionValue('config') as string | undefined);
+  if (!content) return undefined;
+  const { file, accepted, options } = content;
   const isOnCommandLine = (name: string) => command.getOptionValueSource(name) === 'cli';
-  const { accept = null, ...options } = readYamlMapping({
-    path: file,
-    name: file,
-    mibMax: FILE_MIB_MAX,
-    code: 'ORD_CHECK_INPUT',
-  });
   for (const [key, value] of Object.entries(options)) {
     const option = optionNamed(key, command);
     if (!option && other && optionNamed(key, other)) continue;
@@ -73,7 +67,21 @@ export function applyOptionsFile(command: Command, other?: Command): OptionsFile
       throw invalid(file, `${key} ${problem}`);
     }
   }
-  return { file, accepted: [accept ?? []].flat().map((entry) => acceptanceOf(entry, file)) };
+  return { file, accepted };
+}
+
+export const readAcceptances = (given?: string) => readOptionsFile(given)?.accepted ?? [];
+
+function readOptionsFile(given: string | undefined) {
+  const file = given ?? (existsSync(OPTIONS_FILE) ? OPTIONS_FILE : undefined);
+  if (file === undefined) return undefined;
+  const { accept = null, ...options } = readYamlMapping({
+    path: file,
+    name: file,
+    mibMax: FILE_MIB_MAX,
+    code: 'ORD_CHECK_INPUT',
+  });
+  return { file, options, accepted: [accept ?? []].flat().map((one) => acceptanceOf(one, file)) };
 }
 
 function optionNamed(key: string, { options }: Command): Option | undefined {

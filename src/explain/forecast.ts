@@ -37,6 +37,8 @@ export interface ForecastOptions {
   readonly namespace: string;
   /** Makes text of what is to be done. Absent: for the current context of kubectl. */
   readonly writeStep?: WriteStep;
+  /** The earlier manifest of an object, for a tool that keeps it elsewhere than kubectl does. */
+  readonly appliedOf?: (manifest: KubernetesObject) => KubernetesObject | undefined;
   /** What the operator of a custom object makes of it; undefined: that is not known. */
   readonly foresee?: (
     wanted: KubernetesObject,
@@ -66,7 +68,15 @@ export async function forecast(
     const known = { object: `${manifest.kind}/${nameOf(manifest)}` };
     if (kind) {
       const place = kind.namespaced ? { namespace: namespaceOf(manifest) || namespace } : {};
-      const target = { client, kind, ...place, clock, write, foresee };
+      const target = {
+        client,
+        kind,
+        ...place,
+        clock,
+        write,
+        foresee,
+        applied: options.appliedOf?.(manifest),
+      };
       const { sets = [], ...own } = await forecastOne(manifest, target);
       const ofSets = await forecast(client, sets, { ...options, ...place });
       forecasts.push(
@@ -99,18 +109,24 @@ interface Target {
   readonly clock: Clock;
   readonly write: WriteStep;
   readonly foresee: ForecastOptions['foresee'];
+  readonly applied: KubernetesObject | undefined;
 }
 
 async function forecastOne(
   manifest: KubernetesObject,
-  { client, kind, namespace, clock, write, foresee }: Target,
+  { client, kind, namespace, clock, write, foresee, applied }: Target,
 ): Promise<Omit<Forecast, 'object' | 'namespace'> & Partial<Pick<Foreseen, 'sets'>>> {
   const nowMs = clock.now();
   const place = namespace === undefined ? {} : { namespace };
   const placed = { ...manifest, metadata: { ...manifest.metadata, ...place } };
   const scope = namespace === undefined ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
   const path = `${kind.root}${scope}/${kind.name}`;
-  const { live, wanted, refusal, untried } = await tryApply(placed, { client, path, nowMs });
+  const { live, wanted, refusal, untried } = await tryApply(placed, {
+    client,
+    path,
+    nowMs,
+    applied,
+  });
   const changes = live ? changedFields(live, wanted) : [];
   const known = {
     change: changeOf({ isRefused: refusal !== undefined, isThere: live !== undefined, changes }),

@@ -39,6 +39,8 @@ interface Target {
   /** Of its collection; undefined for a kind that the server does not have. */
   readonly path: string;
   readonly nowMs: number;
+  /** The manifest that was applied before. Default: the one that kubectl has recorded. */
+  readonly applied?: KubernetesObject | undefined;
 }
 
 const DRY_RUN = {
@@ -58,7 +60,10 @@ export async function tryApply(manifest: KubernetesObject, target: Target): Prom
     model: builtinTypes,
     type: type ? ({ form: 'object', name: type } as const) : undefined,
   };
-  const body = live ? applyPatch(lastApplied(live), withAnnotations(manifest), schema) : manifest;
+  const applied = target.applied as JsonObject | undefined;
+  const body = live
+    ? applyPatch(applied ?? lastApplied(live), withAnnotations(manifest), schema)
+    : manifest;
   const contentType = `application/${type ? 'strategic-merge-patch' : 'merge-patch'}+json`;
   try {
     const answer = live

@@ -10,6 +10,8 @@ const see = (title: string, page: string) => `See [${title}](../guides/${page}).
 
 export const NOTES: Readonly<Record<string, string>> = {
   check: see('Checking that your data survives', 'check.md'),
+  lint: see('Finding dangerous upgrades', 'lint.md'),
+  reassign: see('Upgrading safely', 'lint.md#upgrading-safely'),
   up:
     'The feature gates are `MaxUnavailableStatefulSet`, `ContainerStopSignals`, ' +
     '`StatefulSetRecreateStrategy` (1.37), `StatefulSetSemanticRevisionComparison` and ' +

@@ -175,12 +175,17 @@ async function optionsOf(
 
 /** They do not change the verdict, which comes from what really happens. */
 async function printFindings(
-  { flags, tools, accepted }: Invocation,
+  { flags, tools, accepted, secrets }: Invocation,
   sources: Sources,
 ): Promise<readonly WrittenFinding[]> {
   // A chart may need a cluster to be rendered, and installing it names any other fault.
-  const found = await lintSources(sources, tools, accepted).catch(() => []);
-  tools.signal.throwIfAborted();
+  const found = await lintSources(sources, tools, accepted).catch((error: unknown) => {
+    tools.signal.throwIfAborted();
+    showProgress('');
+    const problem = hiding(secrets)(errorMessage(error));
+    warn(terminalLine(`the rules of \`ordinal lint\` were not applied: ${problem}`));
+    return [];
+  });
   const report = writeFindings(found, flags);
   if (report.findings.length > 0) {
     showProgress('');

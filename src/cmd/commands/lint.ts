@@ -5,7 +5,7 @@ import { nonEmpty } from '../options.ts';
 
 export function lintCommand(): Command {
   const command = new Command('lint').description(
-    'find PVCs that an uninstall deletes, and version labels in immutable fields',
+    'find out from manifests alone whether a chart or its upgrade endangers data',
   );
   return addApplicationOptions(command)
     .optionsGroup('Options:')

@@ -1,20 +1,23 @@
 // Declares the arguments and options of `ordinal plan`.
-import { Command, Option } from 'commander';
-import { addClusterOptions, formatOption } from '../options.ts';
+import { Command } from 'commander';
+import { addChartOptions } from '../application-options.ts';
+import { addClusterOptions, formatOption, nonEmpty } from '../options.ts';
 import type { PlanCommandOptions } from '../explain/plan.ts';
 
 export function planCommand(): Command {
   const command = new Command('plan').description(
     'preview what applying manifests would do to sets and their data',
   );
-  return addClusterOptions(command)
-    .addOption(
-      new Option(
-        '-f, --filename <file...>',
-        'manifest files or folders, or - for standard input',
-      ).makeOptionMandatory(),
-    )
+  addClusterOptions(command)
+    .option('-f, --filename <file...>', 'manifest files or folders, or - for standard input')
     .option('-R, --recursive', 'also read the subfolders of folders', false)
+    .option('--release <name>', 'the installed Helm release that --chart upgrades', nonEmpty);
+  return addChartOptions(command)
+    .option(
+      '--config <file>',
+      'a file with accepted findings (default: ordinal-check.yaml, if it exists)',
+      nonEmpty,
+    )
     .addOption(formatOption())
     .addHelpText(
       'after',

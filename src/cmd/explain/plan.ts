@@ -2,18 +2,26 @@
 import { stringify } from 'yaml';
 import { DATABASES_GROUP } from '../../api/ordinal/operator-names.ts';
 import { systemClock } from '../../base/clock.ts';
-import { OrdinalError } from '../../base/errors.ts';
+import { errorMessage, OrdinalError } from '../../base/errors.ts';
+import { terminalLine } from '../../base/terminal-text.ts';
 import { forecast, type Forecast, type ForecastOptions } from '../../explain/forecast.ts';
 import { forecastText } from './forecast-text.ts';
 import type { ClusterOptions } from '../../client/open-cluster.ts';
+import { inputError } from '../../host/application/application-source.ts';
+import { lintApply } from '../../host/application/lint-in-cluster.ts';
+import type { ApplicationFlags } from '../../host/application/resolve-sources.ts';
+import { writeFindings } from '../../host/application/write-findings.ts';
 import { loadOperators } from '../../host/bundled-operators.ts';
 import { openCluster } from '../../host/cluster/open-cluster.ts';
 import { readManifests } from '../../host/cluster/read-manifests.ts';
 import { stepWriter } from '../../host/shell/write-step.ts';
+import type { LintReport } from '../../lint/report/report.ts';
+import { lintText } from '../../lint/report/text.ts';
+import { readAcceptances } from '../options-file.ts';
+import { warn } from '../until-interrupted.ts';
+import { leavingLine, planRelease, type Leaving } from './plan-release.ts';
 
-export interface PlanCommandOptions extends ClusterOptions {
-  readonly filename: readonly string[];
-  readonly recursive: boolean;
+export interface PlanCommandOptions extends ClusterOptions, Omit<ApplicationFlags, 'namespace'> {
   readonly output: 'text' | 'json' | 'yaml';
 }
 
@@ -27,27 +35,83 @@ const foresee: NonNullable<Foresight['foresee']> = (wanted, live) => {
 };
 
 /** Resolves with the exit code: 0 nothing would change, 2 something would, 1 it is not valid. */
-export async function plan(options: PlanCommandOptions): Promise<number> {
-  const manifests = readManifests(options.filename, options.recursive);
-  if (manifests.length === 0) {
-    const action = 'pass files, directories or - (standard input) with -f';
-    throw new OrdinalError('ORD_MANIFEST', 'no manifests were found', { action });
-  }
-  const { client, namespace } = openCluster(options);
-  const forecasts = await forecast(client, manifests, {
-    clock: systemClock,
-    namespace,
-    writeStep: stepWriter(options),
-    foresee,
-  });
+export async function plan(flags: PlanCommandOptions): Promise<number> {
+  const { forecasts, leaving, findings, namespace } = await planOf(flags);
+  const reusesValues = flags.release !== undefined;
+  const report = writeFindings(findings, { ...flags, namespace, reusesValues });
+  const entries = withFindings([...forecasts, ...leaving], report);
+  const hasFindings = report.findings.length + report.accepted.length > 0;
   const text = {
-    json: () => `${JSON.stringify(forecasts, null, 2)}\n`,
-    yaml: () => stringify(forecasts),
-    text: () => forecastText(forecasts),
-  }[options.output]();
+    json: () => `${JSON.stringify(entries, null, 2)}\n`,
+    yaml: () => stringify(entries),
+    text: () =>
+      [
+        forecastText(forecasts),
+        ...leaving.map((one) => `${terminalLine(leavingLine(one))}\n`),
+        hasFindings ? `\n${lintText(report)}` : '',
+      ].join(''),
+  }[flags.output]();
   await new Promise<void>((resolve) => process.stdout.write(text, () => resolve()));
-  const isInvalid = ({ change, immutable = [] }: Forecast) =>
-    change === 'refused' && immutable.length === 0;
   if (forecasts.some(isInvalid)) return 1;
-  return forecasts.every(({ change }) => change === 'none') ? 0 : 2;
+  return leaving.length === 0 && forecasts.every(({ change }) => change === 'none') ? 0 : 2;
+}
+
+const isInvalid = ({ change, immutable = [] }: Forecast) =>
+  change === 'refused' && immutable.length === 0;
+
+async function planOf(flags: PlanCommandOptions) {
+  const manifests = manifestsOf(flags);
+  const accepted = readAcceptances(flags.config);
+  const cluster = openCluster(flags);
+  const { client, namespace } = cluster;
+  const options = { clock: systemClock, namespace, writeStep: stepWriter(flags), foresee };
+  if (!manifests)
+    return { ...(await planRelease(flags, { cluster, accepted, options })), namespace };
+  const forecasts = await forecast(client, manifests, options);
+  // No finding may advise deleting anything for manifests that the server will not take.
+  if (forecasts.some(isInvalid)) return { forecasts, leaving: [], findings: [], namespace };
+  // The forecast and the exit code do not depend on the rules.
+  const findings = await lintApply(manifests, { cluster, accepted }).catch((error: unknown) => {
+    const problem = `the rules of \`ordinal lint\` were not applied: ${errorMessage(error)}`;
+    warn(terminalLine(problem));
+    return [];
+  });
+  // The server has judged these, and the forecast has the way around.
+  const others = findings.filter(({ rule }) => rule !== 'upgrade-rejected');
+  return {
+    forecasts,
+    leaving: [],
+    findings: flags.output === 'text' ? others : findings,
+    namespace,
+  };
+}
+
+/** Undefined for the upgrade of a release. */
+function manifestsOf(flags: PlanCommandOptions) {
+  const { filename, recursive = false, release, chart } = flags;
+  if (!filename && release !== undefined && chart !== undefined) return undefined;
+  if (!filename || (release ?? chart ?? flags.values ?? flags.set) !== undefined) {
+    throw inputError('specify either -f, or --release with --chart and its values');
+  }
+  const manifests = readManifests(filename, recursive);
+  if (manifests.length > 0) return manifests;
+  const action = 'pass files, directories or - (standard input) with -f';
+  throw new OrdinalError('ORD_MANIFEST', 'no manifests were found', { action });
+}
+
+/** The output stays a list of objects. A finding about a hook adds an entry. */
+function withFindings(entries: readonly (Forecast | Leaving)[], report: LintReport): object[] {
+  const keyOf = ({ object, namespace }: Pick<Forecast, 'object' | 'namespace'>) =>
+    `${namespace}/${object.toLowerCase()}`;
+  const known = new Set(entries.map(keyOf));
+  const others = new Map(
+    report.findings
+      .filter((finding) => !known.has(keyOf(finding)))
+      .map(({ object, namespace }) => ({ object, ...(namespace && { namespace }) }))
+      .map((name) => [keyOf(name), { ...name, change: 'none', fields: [] }]),
+  );
+  return [...entries, ...others.values()].map((entry) => {
+    const findings = report.findings.filter((finding) => keyOf(finding) === keyOf(entry));
+    return findings.length > 0 ? { ...entry, findings } : entry;
+  });
 }

@@ -3,7 +3,6 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { Command } from 'commander';
 import { terminalLine } from '../../base/terminal-text.ts';
-import { inputError } from '../../host/application/application-source.ts';
 import { lintSources } from '../../host/application/lint-sources.ts';
 import {
   OPTIONS_FILE,
@@ -35,10 +34,6 @@ export async function lint(command: Command): Promise<number> {
     const options = applyOptionsFile(command, checkCommand());
     if (options) warn(`using the options in ${options.file}`);
     const flags = command.opts<LintFlags>();
-    // No rule compares two versions, so a clean report would say nothing about the upgrade.
-    if ((flags.previous ?? flags.previousVersion) !== undefined) {
-      throw inputError('lint does not judge upgrades', 'use `ordinal check --only upgrade`');
-    }
     folder = tiedFolder();
     const tools = { signal, environment: process.env, folder: folder.path };
     const sources = await resolveSources(flags, { ...tools, allowsNoPods: true });

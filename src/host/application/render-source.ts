@@ -1,5 +1,5 @@
 // The objects that installing an application would create, found without a cluster.
-import { basename } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { hookEventsOf } from '../../api/helm-hooks.ts';
 import { isJsonObject, type KubernetesObject } from '../../api/meta/object.ts';
 import { otherResources } from '../../api/other-resources.ts';
@@ -10,7 +10,9 @@ import {
   type ApplicationSource,
   type ChartSource,
   type Tools,
+  type ToolsWithFolder,
 } from './application-source.ts';
+import { withLookupServer, type ApiReader } from './lookup-server.ts';
 import { chartArguments, helmProblem, runHelm } from './run-helm.ts';
 import { redact, secretTextsOf } from './secret-texts.ts';
 
@@ -21,6 +23,16 @@ export async function renderSource(
 ): Promise<KubernetesObject[]> {
   if (source.kind === 'chart') return await renderChart(source, [], tools);
   return withNamespaces(source.objects, source.namespace);
+}
+
+/** As `helm upgrade` renders the chart when `lookup` gets its answers from `read`. */
+export function renderUpgrade(source: ChartSource, read: ApiReader, tools: ToolsWithFolder) {
+  return withLookupServer({ read, folder: tools.folder }, (kubeconfig) => {
+    const flags = ['--is-upgrade', '--dry-run=server', '--disable-openapi-validation'];
+    // kubectl's cache of discovery would otherwise grow in the user's home with each run.
+    const environment = { ...tools.environment, KUBECACHEDIR: dirname(kubeconfig) };
+    return renderChart(source, [...flags, `--kubeconfig=${kubeconfig}`], { ...tools, environment });
+  });
 }
 
 /** `flags` are further options of `helm template`. */
@@ -36,7 +48,7 @@ async function renderChart(source: ChartSource, flags: readonly string[], tools:
 }
 
 /** Reads what helm has rendered. */
-function objectsOfRelease(manifest: string, name: string): KubernetesObject[] {
+export function objectsOfRelease(manifest: string, name: string): KubernetesObject[] {
   const isTest = (object: KubernetesObject) =>
     hookEventsOf(object).length > 0 && hookEventsOf(object).every((on) => on.startsWith('test'));
   // A hook may leave its name to the API server.
@@ -44,7 +56,7 @@ function objectsOfRelease(manifest: string, name: string): KubernetesObject[] {
   return objects.filter((object) => !isTest(object));
 }
 
-function withNamespaces(objects: readonly KubernetesObject[], namespace: string) {
+export function withNamespaces(objects: readonly KubernetesObject[], namespace: string) {
   const clusterKinds = new Set([
     ...[...builtinResources, ...otherResources]
       .filter(({ namespaced }) => !namespaced)

@@ -22,6 +22,8 @@ export function writeFindings(findings: readonly Finding[], flags: WritingFlags)
   const isSolved = errors.length > 0 && errors.every(({ solved }) => solved);
   const valuesFiles = errors.flatMap(({ solved }) => solved?.valuesFile ?? []);
   const upgrade = isSolved ? upgradeCommand(flags, valuesFiles) : undefined;
+  const hasCommands = open.some(({ steps }) => steps.some(({ commands }) => commands));
+  const assumesRelease = hasCommands && flags.chart !== undefined && flags.release === undefined;
   return {
     findings: open.map((finding) => writeFinding(finding, flags)),
     accepted: findings.flatMap((finding) =>
@@ -30,8 +32,12 @@ export function writeFindings(findings: readonly Finding[], flags: WritingFlags)
         : { ...writeFinding(finding, flags), reason: finding.accepted },
     ),
     ...(upgrade === undefined ? {} : { upgrade }),
+    ...(assumesRelease && { note: RELEASE_NOTE }),
   };
 }
+
+const RELEASE_NOTE =
+  'The names in the commands are those of a release named check. For yours, pass --release and -n.';
 
 function writeFinding(finding: Finding, flags: WritingFlags): WrittenFinding {
   const { rule, severity, object, message, scenarios } = finding;
@@ -69,7 +75,11 @@ function checkStep(scenarios: readonly string[], flags: WritingFlags): WrittenSt
       '--only': scenarios.join(),
     }),
   ];
-  const missing = hasUnprintedValues(flags) ? ', with your other values added' : '';
+  const lacking = [
+    hasUnprintedValues(flags) && 'your other values',
+    upgrades && (flags.previous ?? flags.previousVersion) === undefined && '--previous',
+  ].filter((text) => text !== false);
+  const missing = lacking.length > 0 ? `, with ${lacking.join(' and ')} added` : '';
   const how = `See what happens on a throw-away cluster${missing}:`;
   return { how, commands: [ordinalCommand('check', ...words)] };
 }

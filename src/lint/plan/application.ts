@@ -1,8 +1,8 @@
 // One version of an application, decoded and indexed, so that the rules take linear time.
 import { hookEventsOf } from '../../api/helm-hooks.ts';
+import { DecodeError } from '../../api/meta/decode-context.ts';
 import { decodeObject } from '../../api/meta/decode.ts';
 import type { Json, KubernetesObject } from '../../api/meta/object.ts';
-import { StatusError } from '../../api/meta/status-error.ts';
 import { builtinTypes } from '../../api/meta/type-model.ts';
 import { identityOf, isBuiltIn } from './object-names.ts';
 import { workloadOf, type Workload } from './workload.ts';
@@ -10,6 +10,8 @@ import { workloadOf, type Workload } from './workload.ts';
 export interface Application {
   /** By `identityOf`, with hooks. */
   readonly objects: ReadonlyMap<string, KubernetesObject>;
+  /** The same as they were written, with their nulls. */
+  readonly manifests: ReadonlyMap<string, KubernetesObject>;
   /** By the `identityOf` of their objects. */
   readonly workloads: ReadonlyMap<string, Workload>;
   /** The workloads that mount a PVC, by its `NAMESPACE/NAME`. */
@@ -27,8 +29,9 @@ export function applicationOf(rendered: readonly KubernetesObject[]): Applicatio
     try {
       objects.set(identityOf(object), decoded(object));
     } catch (error) {
-      if (!(error instanceof StatusError)) throw error;
-      malformed.set(object, error.message);
+      if (!(error instanceof DecodeError)) throw error;
+      // A hook may never run.
+      if (!isHook(object)) malformed.set(object, error.message);
     }
   }
   for (const [identity, object] of objects) {
@@ -39,10 +42,11 @@ export function applicationOf(rendered: readonly KubernetesObject[]): Applicatio
       append(users, `${workload.namespace}/${name}`, workload);
     }
   }
-  return { objects, workloads, users, malformed };
+  const manifests = new Map(rendered.map((object) => [identityOf(object), object]));
+  return { objects, manifests, workloads, users, malformed };
 }
 
-function append<T>(lists: Map<string, T[]>, key: string, item: T): void {
+export function append<T>(lists: Map<string, T[]>, key: string, item: T): void {
   const list = lists.get(key);
   if (list) list.push(item);
   else lists.set(key, [item]);
@@ -54,7 +58,10 @@ function decoded(object: KubernetesObject): KubernetesObject {
   // The schemas in CRDs are large, and the rules read none of them.
   const isKnown = isBuiltIn(object) && object.kind !== 'CustomResourceDefinition';
   const type = isSet ? 'StatefulSet' : object.kind;
-  if (!(isSet || isKnown) || !builtinTypes.type(type)) return object;
+  if (!(isSet || isKnown) || !builtinTypes.type(type)) {
+    const metadata = decodeObject(object.metadata as Json, { type: 'ObjectMeta' }).object;
+    return { ...object, metadata };
+  }
   const { object: fields } = decodeObject(object as unknown as Json, { type });
   return { ...(fields as unknown as KubernetesObject), apiVersion: object.apiVersion };
 }
@@ -70,4 +77,13 @@ export function objectsOfKind<T extends KubernetesObject>(
   kind: string,
 ): T[] {
   return [...objects.values()].filter((one) => one.kind === kind && isBuiltIn(one)) as T[];
+}
+
+/** An object of a built-in kind in the namespace of a workload. */
+export function objectNear<T extends KubernetesObject>(
+  { objects }: Application,
+  { namespace }: Workload,
+  [kind, name]: readonly [kind: string, name: string | undefined],
+): T | undefined {
+  return objects.get(`${kind}/${namespace}/${name}`) as T | undefined;
 }

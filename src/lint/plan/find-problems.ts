@@ -3,10 +3,30 @@ import { nameOf, type KubernetesObject } from '../../api/meta/object.ts';
 import type { Change, Rule } from './change.ts';
 import { RULE_NAMES, type Acceptance, type Finding, type RuleName } from './finding.ts';
 import { identityOf } from './object-names.ts';
+import { dataLeftBehind } from './rules/data-left-behind.ts';
+import { dataNotOnPvc } from './rules/data-not-on-pvc.ts';
+import { evictionBlocked } from './rules/eviction-blocked.ts';
+import { majorVersion } from './rules/major-version.ts';
+import { noReadinessProbe } from './rules/no-readiness-probe.ts';
+import { pvcDeleted } from './rules/pvc-deleted.ts';
 import { pvcDeletedOnUninstall } from './rules/pvc-deleted-on-uninstall.ts';
+import { rollingUpdateOnRwo } from './rules/rolling-update-on-rwo.ts';
+import { secretNeedsLookup } from './rules/secret-needs-lookup.ts';
+import { secretRegenerated } from './rules/secret-regenerated.ts';
+import { upgradeRejected } from './rules/upgrade-rejected.ts';
 import { versionInImmutableField } from './rules/version-in-immutable-field.ts';
 
-const IMPLEMENTATIONS: Partial<Record<RuleName, Rule>> = {
+const IMPLEMENTATIONS: Record<RuleName, Rule> = {
+  'pvc-deleted': pvcDeleted,
+  'data-left-behind': dataLeftBehind,
+  'upgrade-rejected': upgradeRejected,
+  'major-version': majorVersion,
+  'secret-regenerated': secretRegenerated,
+  'secret-needs-lookup': secretNeedsLookup,
+  'rolling-update-on-rwo': rollingUpdateOnRwo,
+  'data-not-on-pvc': dataNotOnPvc,
+  'eviction-blocked': evictionBlocked,
+  'no-readiness-probe': noReadinessProbe,
   'pvc-deleted-on-uninstall': pvcDeletedOnUninstall,
   'version-in-immutable-field': versionInImmutableField,
 };
@@ -25,9 +45,9 @@ const SHORT_KINDS: Readonly<Record<string, string>> = {
 
 /** Errors come first. */
 export function findProblems(change: Change, accepted: readonly Acceptance[]): Finding[] {
-  const live = new Map(change.renders.live?.map((object) => [identityOf(object), object]));
+  const { live } = change;
   const findings = RULE_NAMES.flatMap((rule) =>
-    (IMPLEMENTATIONS[rule]?.(change) ?? []).map((problem): Finding => {
+    IMPLEMENTATIONS[rule](change).map((problem): Finding => {
       const identity = identityOf(problem.object);
       const reason = [
         ...[problem.object, change.after.objects.get(identity), live.get(identity)].map(

@@ -3,6 +3,16 @@ import type { KubernetesObject } from '../../api/meta/object.ts';
 
 /** What each rule finds, in the order in which findings are reported. */
 export const RULES = {
+  'pvc-deleted': 'The upgrade deletes a PVC.',
+  'data-left-behind': 'After the upgrade, pods start without their data.',
+  'upgrade-rejected': 'The upgrade changes an immutable field.',
+  'major-version': 'The new version of a database cannot simply open the old files.',
+  'secret-regenerated': 'A password or key on which stored data depends changes.',
+  'secret-needs-lookup': 'A generated password or key is kept only by Helm.',
+  'rolling-update-on-rwo': 'A Deployment rolls over a ReadWriteOnce PVC.',
+  'data-not-on-pvc': 'A database keeps its files outside a PVC.',
+  'eviction-blocked': 'A PodDisruptionBudget allows no eviction.',
+  'no-readiness-probe': 'A set with several members has no readiness probe.',
   'pvc-deleted-on-uninstall': 'Uninstalling the application deletes a PVC.',
   'version-in-immutable-field': 'An immutable field has a label with a version.',
 } as const;

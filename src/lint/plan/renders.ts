@@ -15,12 +15,14 @@ export interface Renders {
   readonly repeated?: Objects | undefined;
   /** `current` as an upgrade renders it, when `lookup` finds `previous`, or else `current`. */
   readonly upgraded?: Objects | undefined;
-  /** Why the chart refused to render `upgraded`. */
+  /** Why `upgraded` could not be rendered. */
   readonly refusal?: string | undefined;
-  /** The objects of `previous` as a cluster has them. */
+  /** Those objects of `previous` that a cluster has, as it has them. */
   readonly live?: Objects | undefined;
+  /** The `NAMESPACE/NAME` of the PVCs that this cluster has, if they could be listed. */
+  readonly liveClaims?: ReadonlySet<string> | undefined;
   /** The path of the chart's value that sets a key of a Secret, by `NAMESPACE/SECRET/KEY`. */
-  readonly valuePaths?: ReadonlyMap<string, string> | undefined;
+  readonly valuePaths?: ReadonlyMap<string, readonly string[]> | undefined;
 }
 
 /** The API server's rules for the kind of an object, if they are known. */

@@ -1,5 +1,6 @@
 // The objects that run pods for good, and the PVCs that these pods mount.
 import type {
+  Container,
   LabelSelector,
   PersistentVolumeClaim,
   Pod,
@@ -39,13 +40,18 @@ const MEMBERS_MAX = 10_000;
 export function workloadOf(object: KubernetesObject): Workload | undefined {
   const isOurs = object.kind === 'OrdinalSet' && object.apiVersion.startsWith(`${ORDINAL_GROUP}/`);
   if (!isOurs && !(KINDS.includes(object.kind) && isBuiltIn(object))) return undefined;
+  return podsOf(object);
+}
+
+/** Also takes a Job. */
+export function podsOf(object: KubernetesObject): Workload {
   // The other kinds have a part of the fields of a set.
   const { spec } = object as AnySet;
   const template = object.kind === 'Pod' ? (object as Pod) : spec?.template;
   const pod: Partial<PodSpec> = template?.spec ?? {};
   const replicas = spec?.replicas ?? 1;
   // A set that is scaled to zero probably has the PVC of its first member.
-  const isSet = isOurs || object.kind === 'StatefulSet';
+  const isSet = object.kind === 'OrdinalSet' || object.kind === 'StatefulSet';
   const length = isSet ? Math.min(Math.max(replicas, 1), MEMBERS_MAX) : 0;
   const start = spec?.ordinals?.start ?? 0;
   const members = Array.from({ length }, (_, index) => `${nameOf(object)}-${start + index}`);
@@ -71,3 +77,15 @@ export function workloadOf(object: KubernetesObject): Workload | undefined {
     deletesClaims: spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete',
   };
 }
+
+export const mountsOf = ({ volumeMounts = [] }: Container, { volume }: Disk) =>
+  volumeMounts.filter(({ name }) => name === volume);
+
+/** The containers that mount one of the disks, without init containers. */
+export const containersOn = ({ pod }: Workload, disks: readonly Disk[]) =>
+  (pod.containers ?? []).filter((one) => disks.some((disk) => mountsOf(one, disk).length > 0));
+
+export const allContainers = ({ pod }: Workload) => [
+  ...(pod.containers ?? []),
+  ...(pod.initContainers ?? []),
+];

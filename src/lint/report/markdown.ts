@@ -2,10 +2,11 @@
 import { summaryOf, UPGRADE_TEXT, type LintReport, type WrittenFinding } from './report.ts';
 
 export function lintMarkdown(report: LintReport): string {
-  const { findings, accepted, upgrade } = report;
+  const { findings, accepted, upgrade, note } = report;
   const paragraphs = [
     '## ordinal lint',
     summaryOf(report),
+    ...(note === undefined ? [] : [escaped(note)]),
     ...findings.flatMap(findingParagraphs),
     ...(upgrade === undefined ? [] : ['### Upgrade', UPGRADE_TEXT, codeBlock([upgrade])]),
     ...(accepted.length === 0 ? [] : ['### Accepted']),

@@ -23,6 +23,8 @@ export interface LintReport {
   readonly accepted: readonly (WrittenFinding & { readonly reason: string })[];
   /** The command that upgrades safely after the commands of all errors, if they are enough. */
   readonly upgrade?: string;
+  /** What the commands assume. */
+  readonly note?: string;
 }
 
 export const hasErrors = ({ findings }: LintReport) =>

@@ -15,11 +15,12 @@ function findingLines(finding: WrittenFinding): string[] {
 }
 
 export function lintText(report: LintReport): string {
-  const { findings, accepted, upgrade } = report;
+  const { findings, accepted, upgrade, note } = report;
   const paragraphs = [
     ...findings.map(findingLines),
     ...accepted.map(({ object, rule, reason }) => [`accepted: ${object} [${rule}]`, `  ${reason}`]),
     ...(upgrade === undefined ? [] : [[UPGRADE_TEXT, `      ${upgrade}`]]),
+    ...(note === undefined ? [] : [[note]]),
     [summaryOf(report)],
   ];
   return paragraphs.map((lines) => `${lines.map(terminalLine).join('\n')}\n`).join('\n');

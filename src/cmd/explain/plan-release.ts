@@ -1,0 +1,87 @@
+// `ordinal plan --release`: what upgrading an installed Helm release to a chart would do.
+import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
+import type { FieldChange } from '../../api/meta/changed-fields.ts';
+import type { OpenCluster } from '../../client/open-cluster.ts';
+import { forecast, type Forecast, type ForecastOptions } from '../../explain/forecast.ts';
+import { inputError } from '../../host/application/application-source.ts';
+import { lintRelease } from '../../host/application/lint-in-cluster.ts';
+import { resolveSources, type ApplicationFlags } from '../../host/application/resolve-sources.ts';
+import { redact } from '../../host/application/secret-texts.ts';
+import { tiedFolder } from '../../host/lifecycle/tied-folder.ts';
+import { isHook } from '../../lint/plan/application.ts';
+import type { Acceptance } from '../../lint/plan/finding.ts';
+import { identityOf } from '../../lint/plan/object-names.ts';
+import { untilInterrupted } from '../until-interrupted.ts';
+
+export interface Leaving extends Pick<Forecast, 'object' | 'namespace' | 'fields'> {
+  readonly change: 'delete' | 'keep';
+}
+
+interface Setting {
+  readonly cluster: OpenCluster;
+  readonly accepted: readonly Acceptance[];
+  readonly options: ForecastOptions;
+}
+
+export async function planRelease(flags: ApplicationFlags, setting: Setting) {
+  const { cluster, options } = setting;
+  const folder = tiedFolder();
+  try {
+    const tools = { signal: untilInterrupted(), environment: process.env, folder: folder.path };
+    const { current } = await resolveSources({ ...flags, namespace: cluster.namespace }, tools);
+    if (current.kind !== 'chart') throw inputError('--release needs --chart');
+    const { findings, previous, upgraded, live, secrets } = await lintRelease(
+      current,
+      setting,
+      tools,
+    );
+    const applied = new Map(previous.map((object) => [identityOf(object), object]));
+    const appliedOf = (object: KubernetesObject) => applied.get(identityOf(object));
+    // Helm does not update the CRDs of a chart's crds folder, which are not in the release.
+    const wanted = upgraded.filter(
+      (one) => !isHook(one) && (one.kind !== 'CustomResourceDefinition' || appliedOf(one)),
+    );
+    const forecasts = await forecast(cluster.client, wanted.map(managed), {
+      ...options,
+      appliedOf,
+    });
+    const staying = new Set(upgraded.map(identityOf));
+    return {
+      findings,
+      forecasts: forecasts.map((one) => ({ ...one, fields: hidden(one.fields, secrets) })),
+      leaving: live.filter((one) => !isHook(one) && !staying.has(identityOf(one))).map(leavingOf),
+    };
+  } finally {
+    folder.remove();
+  }
+}
+
+/** Helm gives this label to all objects. */
+function managed(object: KubernetesObject): KubernetesObject {
+  const labels = { ...object.metadata.labels, 'app.kubernetes.io/managed-by': 'Helm' };
+  return { ...object, metadata: { ...object.metadata, labels } };
+}
+
+function hidden(fields: readonly FieldChange[], secrets: readonly string[]): FieldChange[] {
+  return fields.map((change) => {
+    const text = JSON.stringify([change.from, change.to]);
+    return redact(text, secrets) === text ? change : { ...change, from: '***', to: '***' };
+  });
+}
+
+function leavingOf(object: KubernetesObject): Leaving {
+  const isKept = object.metadata.annotations?.['helm.sh/resource-policy'] === 'keep';
+  const namespace = namespaceOf(object);
+  return {
+    object: `${object.kind}/${nameOf(object)}`,
+    ...(namespace !== '' && { namespace }),
+    change: isKept ? 'keep' : 'delete',
+    fields: [],
+  };
+}
+
+export function leavingLine({ object, namespace, change }: Leaving): string {
+  const place = namespace === undefined ? '' : ` in ${namespace}`;
+  const fate = change === 'keep' ? 'is kept' : 'will be deleted';
+  return `${object.toLowerCase()}${place} leaves the release, and ${fate}`;
+}

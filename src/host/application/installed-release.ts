@@ -1,0 +1,52 @@
+// Reads a release as Helm has stored it in a cluster.
+import { gunzipSync } from 'node:zlib';
+import type { JsonObject, KubernetesObject } from '../../api/meta/object.ts';
+import { configMaps, secrets } from '../../api/resources.ts';
+import type { OpenCluster } from '../../client/open-cluster.ts';
+import { inputError, type Tools } from './application-source.ts';
+import { objectsOfRelease, withNamespaces } from './render-source.ts';
+
+export interface InstalledRelease {
+  /** With hooks. */
+  readonly objects: readonly KubernetesObject[];
+  /** Those that the user has given. */
+  readonly values: JsonObject;
+}
+
+interface StoredRelease {
+  readonly manifest?: string;
+  readonly hooks?: readonly { readonly manifest: string }[];
+  readonly config?: JsonObject | null;
+}
+
+/** Far more than a Secret of 1 MiB holds in compressed manifests. */
+const RELEASE_BYTES_MAX = 64 * 2 ** 20;
+
+/** The revision from which `helm upgrade` starts: the deployed one, even after a failed upgrade. */
+export async function readRelease(
+  name: string,
+  { client, namespace }: OpenCluster,
+  { environment }: Tools,
+): Promise<InstalledRelease> {
+  const selection = {
+    namespace,
+    labelSelector: `owner=helm,name=${name},status in (deployed,failed)`,
+  };
+  const isInConfigMaps = /^configmaps?$/.test(environment['HELM_DRIVER'] ?? '');
+  const { items } = isInConfigMaps
+    ? await client.resource(configMaps).list(selection)
+    : await client.resource(secrets).list(selection);
+  const versionOf = ({ metadata }: KubernetesObject) => Number(metadata.labels?.['version']);
+  const revisions = [...items].sort((left, right) => versionOf(right) - versionOf(left));
+  const deployed = revisions.find(({ metadata }) => metadata.labels?.['status'] === 'deployed');
+  const text = (deployed ?? revisions[0])?.data?.['release'];
+  if (text === undefined) {
+    const action = 'check its name and -n with `helm list --all-namespaces`';
+    throw inputError(`there is no Helm release ${name} in namespace ${namespace}`, action);
+  }
+  const packed = Buffer.from(isInConfigMaps ? text : atob(text), 'base64');
+  const json = gunzipSync(packed, { maxOutputLength: RELEASE_BYTES_MAX }).toString();
+  const { manifest = '', hooks = [], config } = JSON.parse(json) as StoredRelease;
+  const all = [manifest, ...hooks.map((hook) => hook.manifest)].join('\n---\n');
+  return { objects: withNamespaces(objectsOfRelease(all, name), namespace), values: config ?? {} };
+}

@@ -1,0 +1,80 @@
+// Applies the rules of lint to a change of what a cluster has, for `ordinal plan`.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
+import { lastApplied } from '../../api/meta/patch/apply-patch.ts';
+import { ignoring, isForbidden, isNotFound } from '../../api/meta/status-error.ts';
+import { persistentVolumeClaims } from '../../api/resources.ts';
+import type { Client } from '../../client/client.ts';
+import { KindFinder } from '../../client/kind-finder.ts';
+import { listAll } from '../../client/list-all.ts';
+import type { OpenCluster } from '../../client/open-cluster.ts';
+import { lintObjects } from '../../lint/lint-objects.ts';
+import type { Acceptance } from '../../lint/plan/finding.ts';
+import type { ChartSource, ToolsWithFolder } from './application-source.ts';
+import { readRelease } from './installed-release.ts';
+import { lintChart } from './lint-sources.ts';
+import { renderSource, renderUpgrade, withNamespaces } from './render-source.ts';
+import { secretTextsOf } from './secret-texts.ts';
+
+type Objects = readonly KubernetesObject[];
+
+interface Setting {
+  readonly cluster: OpenCluster;
+  readonly accepted: readonly Acceptance[];
+}
+
+/** As `kubectl apply` would change the cluster. */
+export async function lintApply(manifests: Objects, { cluster, accepted }: Setting) {
+  const current = withNamespaces(manifests, cluster.namespace);
+  const present = await readPresent(cluster.client, current);
+  const previous = present.live.map((object): KubernetesObject => {
+    const { apiVersion, kind } = object;
+    const metadata = { name: nameOf(object), namespace: namespaceOf(object) };
+    return { ...lastApplied(object), apiVersion, kind, metadata };
+  });
+  return lintObjects({ current, previous, ...present }, accepted).findings;
+}
+
+/** As `helm upgrade --reset-then-reuse-values` would change the installed release. */
+export async function lintRelease(chart: ChartSource, setting: Setting, tools: ToolsWithFolder) {
+  const { cluster, accepted } = setting;
+  const { objects: previous, values } = await readRelease(chart.release, cluster, tools);
+  const valuesFile = join(tools.folder, 'installed-values.json');
+  writeFileSync(valuesFile, JSON.stringify(values), { mode: 0o600 });
+  const source = { ...chart, values: [valuesFile, ...chart.values] };
+  const [upgraded, withoutCluster, present] = await Promise.all([
+    renderUpgrade(source, (path) => readPath(cluster.client, path), tools),
+    // It only shows what is generated, and a chart may need its cluster.
+    renderSource(source, tools).catch(() => undefined),
+    readPresent(cluster.client, previous),
+  ]);
+  const current = withoutCluster ?? upgraded;
+  const renders = { current, upgraded, previous, ...present, release: source.release };
+  const findings = await lintChart(renders, { source, tools, accepted });
+  return { findings, previous, upgraded, live: present.live, secrets: secretTextsOf(source) };
+}
+
+const readPath = (client: Client, path: string) =>
+  client.transport.request({ method: 'GET', path }).catch(ignoring(isNotFound));
+
+async function readPresent(client: Client, objects: Objects) {
+  const kinds = new KindFinder(client);
+  const live: KubernetesObject[] = [];
+  for (const object of objects.filter((one) => nameOf(one) !== '')) {
+    const [kind, namespace] = [await kinds.find(object), namespaceOf(object)];
+    if (!kind) continue;
+    const scope = kind.namespaced ? `/namespaces/${encodeURIComponent(namespace)}` : '';
+    const path = `${kind.root}${scope}/${kind.name}/${encodeURIComponent(nameOf(object))}`;
+    const found = (await readPath(client, path)) as KubernetesObject | undefined;
+    if (found) live.push({ ...found, metadata: { ...found.metadata, namespace } });
+  }
+  const namespaces = [...new Set(objects.map(namespaceOf))].filter(Boolean);
+  const lists = await Promise.all(
+    namespaces.map((namespace) => listAll(client.resource(persistentVolumeClaims), { namespace })),
+  ).catch(ignoring(isForbidden));
+  const names = lists?.flatMap(({ items }) =>
+    items.map((one) => `${namespaceOf(one)}/${nameOf(one)}`),
+  );
+  return { live, liveClaims: names && new Set(names) };
+}

@@ -1,0 +1,105 @@
+// What the API server gets, and what it says, when Helm updates an object.
+import { DEFAULT_VERSION } from '../../api/emulated-version.ts';
+import type { PersistentVolumeClaim, Service, StatusCause } from '../../api/generated/types.ts';
+import type { KindRules, RuleContext } from '../../api/kind-rules.ts';
+import { changedFields, type FieldChange } from '../../api/meta/changed-fields.ts';
+import { jsonEqual } from '../../api/meta/json-equal.ts';
+import type { JsonObject, KubernetesObject } from '../../api/meta/object.ts';
+import { applyPatch } from '../../api/meta/patch/apply-patch.ts';
+import { applyMergePatch } from '../../api/meta/patch/merge-patch.ts';
+import { applyStrategicMerge } from '../../api/meta/patch/strategic-merge.ts';
+import { builtinTypes } from '../../api/meta/type-model.ts';
+import { isHook } from './application.ts';
+import { stillExists, type Change } from './change.ts';
+import { identityOf, isBuiltIn } from './object-names.ts';
+
+const CONTEXT: RuleContext = {
+  featureGates: new Map(),
+  emulatedVersion: DEFAULT_VERSION,
+  now: '2000-01-01T00:00:00Z',
+};
+
+/** Stands for the address that the cluster has given to a Service. */
+export const ALLOCATED_IP = '192.0.2.1';
+
+interface Versions {
+  /** The manifest that was applied before. Its fields are removed if `wanted` lacks them. */
+  readonly original: object;
+  readonly wanted: KubernetesObject;
+  readonly stored: KubernetesObject;
+}
+
+/** A three-way merge, which keeps the fields that the cluster has set. */
+function mergedObject({ original, wanted, stored }: Versions): KubernetesObject {
+  const model = builtinTypes;
+  const name = isBuiltIn(wanted) && model.type(wanted.kind) ? wanted.kind : undefined;
+  const type = name === undefined ? undefined : ({ form: 'object', name } as const);
+  const patch = applyPatch(asJson(original), asJson(wanted), { model, type });
+  const merged =
+    name === undefined
+      ? applyMergePatch(asJson(stored), patch)
+      : applyStrategicMerge(asJson(stored), patch, { type: name, model });
+  return structuredClone(merged) as unknown as KubernetesObject;
+}
+
+const asJson = (object: object) => object as JsonObject;
+
+/** The object as a cluster has it some time after its creation. */
+function storedObject(manifest: KubernetesObject, rules: KindRules): KubernetesObject {
+  const object = structuredClone(manifest);
+  rules.applyDefaults(object, CONTEXT);
+  if (object.kind === 'Service') {
+    const { spec = {} } = object as Service;
+    if (spec.type !== 'ExternalName') spec.clusterIP ||= ALLOCATED_IP;
+  }
+  object.metadata.uid = 'stored';
+  rules.prepareForCreate(object, CONTEXT);
+  Object.assign(object.metadata, { uid: 'stored', resourceVersion: '1' });
+  if (object.kind === 'PersistentVolumeClaim') {
+    const claim = object as PersistentVolumeClaim;
+    claim.spec = { ...claim.spec, volumeName: claim.spec?.volumeName ?? 'bound' };
+    claim.status = { phase: 'Bound', capacity: claim.spec.resources?.requests ?? {} };
+  }
+  return object;
+}
+
+export interface Update {
+  readonly stored: KubernetesObject;
+  /** With the server's defaults. */
+  readonly updated: KubernetesObject;
+  readonly rules: KindRules;
+}
+
+/** Undefined if the upgrade does not update the object, or the rules of its kind are not known. */
+export function updateOf(wanted: KubernetesObject, change: Change): Update | undefined {
+  const identity = identityOf(wanted);
+  const [original, live] = [change.applied.objects.get(identity), change.live.get(identity)];
+  if (!original || isHook(wanted) || isHook(original) || !stillExists(original, change)) {
+    return undefined;
+  }
+  if (!live && jsonEqual(original, wanted)) return undefined;
+  const rules = change.rulesOf(wanted);
+  // Helm does not update the CRDs of a chart's crds folder.
+  if (!rules || wanted.kind === 'CustomResourceDefinition') return undefined;
+  const present = change.before.objects.get(identity);
+  const stored = live && present ? present : storedObject(original, rules);
+  const updated = mergedObject({ original, wanted, stored });
+  rules.applyDefaults(updated, CONTEXT);
+  rules.prepareForUpdate(updated, stored, CONTEXT);
+  return { stored, updated, rules };
+}
+
+export interface Rejection {
+  readonly causes: readonly StatusCause[];
+  readonly changes: readonly FieldChange[];
+}
+
+/** Only what is wrong with the change, not what would also be wrong with a new object. */
+export function rejectionOf({ stored, updated, rules }: Update): Rejection | undefined {
+  const ofUpdate = rules.validateUpdate(updated, stored, CONTEXT);
+  if (ofUpdate.length === 0) return undefined;
+  const keyOf = ({ field, message }: StatusCause) => `${field} ${message}`;
+  const anyway = new Set(rules.validate(updated, CONTEXT).map(keyOf));
+  const causes = ofUpdate.filter((cause) => !anyway.has(keyOf(cause)));
+  return causes.length === 0 ? undefined : { causes, changes: changedFields(stored, updated) };
+}

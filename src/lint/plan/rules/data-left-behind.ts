@@ -1,0 +1,188 @@
+// Finds pods that will start without their old data.
+import type { PersistentVolumeClaim } from '../../../api/generated/types.ts';
+import { compareQuantities, parseQuantity } from '../../../api/meta/quantity.ts';
+import { objectNear } from '../application.ts';
+import { isDeleted, type Change, type Rule } from '../change.ts';
+import { stopCommands } from '../commands.ts';
+import { placeOf } from '../data-paths.ts';
+import type { Command, Problem } from '../finding.ts';
+import { movedPath, type MovedPath } from '../moved-path.ts';
+import { labelOf, listText } from '../object-names.ts';
+import { mountPathsOf, replacementOf, successionsOf } from '../successors.ts';
+import type { Disk, Workload } from '../workload.ts';
+
+interface Case {
+  readonly old: Workload;
+  readonly next: Workload;
+  readonly isGuess: boolean;
+  readonly disk: Disk;
+  readonly change: Change;
+}
+
+export const dataLeftBehind: Rule = (change) =>
+  successionsOf(change).flatMap(({ old, next, isGuess }) =>
+    old.disks
+      .filter(
+        (disk) => mountPathsOf(old, disk).length > 0 && isInCluster(old, disk, change) !== false,
+      )
+      .flatMap(
+        (disk) =>
+          (next ? problemOf({ old, next, isGuess, disk, change }) : unused(old, disk, change)) ??
+          [],
+      ),
+  );
+
+/** Undefined without a cluster. */
+const isInCluster = ({ namespace }: Workload, { claims }: Disk, { renders }: Change) =>
+  renders.liveClaims && claims.some((claim) => renders.liveClaims?.has(`${namespace}/${claim}`));
+
+function problemOf(found: Case): Problem | undefined {
+  const { old, next, disk, change } = found;
+  const claims = new Set(old.namespace === next.namespace ? disk.claims : []);
+  const kept = next.disks.find((one) => one.claims.some((claim) => claims.has(claim)));
+  if (kept) return movedOnDisk(found, kept);
+  const replacement = replacementOf(found, disk, change);
+  if (replacement) return replaced(found, replacement);
+  return isStillUsed(old, disk, change) ? undefined : dropped(found);
+}
+
+const isStillUsed = ({ namespace }: Workload, { claims }: Disk, { after }: Change) =>
+  claims.some((claim) => after.users.has(`${namespace}/${claim}`));
+
+function moveBetween({ old, next, disk, change }: Case, nextDisk: Disk): MovedPath | undefined {
+  return movedPath(
+    { application: change.before, workload: old, disk },
+    { application: change.after, workload: next, disk: nextDisk },
+  );
+}
+
+const pathAdvice = ({ keep }: MovedPath) =>
+  `Keep ${keep}, or move the files in an init container before the application starts.`;
+
+function movedOnDisk(found: Case, kept: Disk): Problem | undefined {
+  const move = moveBetween(found, kept);
+  if (!move) return undefined;
+  return {
+    severity: move.isCertain ? 'error' : 'warning',
+    object: found.next.object,
+    message: `${move.what}. It ${move.isCertain ? 'will' : 'may'} start without the data in ${listText(found.disk.claims)}.`,
+    steps: [{ how: pathAdvice(move) }],
+    scenarios: ['upgrade'],
+  };
+}
+
+function replaced(found: Case, replacement: Disk): Problem {
+  const { old, next, isGuess, disk, change } = found;
+  const { object } = next;
+  const [from, to] = [listText(disk.claims), listText(replacement.claims)];
+  const whose = labelOf(old.object) === labelOf(object) ? '' : ` of ${labelOf(old.object)}`;
+  const claim = objectNear<PersistentVolumeClaim>(change.after, next, [
+    KIND,
+    replacement.claims[0],
+  ]);
+  const isPrepared =
+    claim?.spec?.volumeName ?? claim?.spec?.dataSource ?? claim?.spec?.dataSourceRef;
+  if ((!replacement.template && (!claim || isPrepared)) || isInCluster(next, replacement, change)) {
+    const message = `Its pods will use ${to} instead of ${from}${whose}, and the manifests do not show what is in it.`;
+    return {
+      severity: 'warning',
+      object,
+      message,
+      steps: [{ how: `Make sure that ${to} has the data.` }],
+    };
+  }
+  const message = `Its pods will start on the new, empty PVC ${to}. The data is in ${from}${whose}.`;
+  if (old.namespace !== next.namespace || isStillUsed(old, disk, change)) {
+    const how = 'Keep the present names, or copy the data with ordinal backup and ordinal restore.';
+    return { severity: 'error', object, message, steps: [{ how }] };
+  }
+  const move = moveBetween(found, replacement);
+  const obstacles = [
+    isGuess &&
+      `First make sure that ${labelOf(object)} is the successor of ${labelOf(old.object)}.`,
+    claim &&
+      !fitsVolume(claim, found) &&
+      `Give ${to} the storage class, access modes and size of ${from}, since the upgrade cannot change them.`,
+    disk.claims.length > replacement.claims.length &&
+      `No new PVC takes the data in ${listText(disk.claims.slice(replacement.claims.length))}.`,
+    move && `${move.what}. ${pathAdvice(move)}`,
+  ].filter((text) => typeof text === 'string');
+  const users = change.before.users.get(`${old.namespace}/${disk.claims[0]}`) ?? [old];
+  const commands = [...users.flatMap(stopCommands), ...reassignCommands(found, replacement)];
+  const steps = [
+    ...obstacles.map((how) => ({ how })),
+    { how: 'Stop the old pods, and give the volume to the new PVC:', commands },
+  ];
+  return {
+    severity: 'error',
+    object,
+    message,
+    steps,
+    ...(obstacles.length === 0 && { solved: {} }),
+  };
+}
+
+const KIND = 'PersistentVolumeClaim';
+
+function reassignCommands({ old, disk, change }: Case, { claims, template }: Disk): Command[] {
+  const { release } = change.renders;
+  const owner = template || release === undefined ? [] : ['--release', release];
+  return disk.claims.slice(0, claims.length).map((from, index) => ({
+    program: 'ordinal',
+    args: ['reassign', `pvc/${from}`, '--to', claims[index] ?? '', ...owner, '-n', old.namespace],
+  }));
+}
+
+/** Whether the manifest of the new PVC can be applied to a copy of the old one. */
+function fitsVolume({ spec = {} }: PersistentVolumeClaim, { old, disk, change }: Case): boolean {
+  const source =
+    disk.template ?? objectNear<PersistentVolumeClaim>(change.before, old, [KIND, disk.claims[0]]);
+  const present = source?.spec;
+  if (!present) return false;
+  const sizeOf = ({ resources }: typeof spec) =>
+    parseQuantity(resources?.requests?.['storage'] ?? 0);
+  return (
+    [undefined, present.storageClassName].includes(spec.storageClassName) &&
+    String(spec.accessModes) === String(present.accessModes) &&
+    compareQuantities(sizeOf(spec), sizeOf(present)) === 0
+  );
+}
+
+function dropped({ old, next, disk }: Case): Problem {
+  const paths = mountPathsOf(old, disk);
+  const isOnOtherDisk = (next.pod.containers ?? []).some((container) =>
+    paths.some((path) =>
+      next.disks.some(({ volume }) => volume === placeOf(container, path)?.volume),
+    ),
+  );
+  const isOnEmptyDir = next.pod.volumes?.some(
+    ({ name, emptyDir }) => emptyDir && name === disk.volume,
+  );
+  const isCertain = next.disks.length === 0 || isOnEmptyDir === true || isOnOtherDisk;
+  const how =
+    'Keep persistence switched on. The name or the default of its value may have changed.';
+  return {
+    severity: isCertain ? 'error' : 'warning',
+    object: next.object,
+    message: `Its pods will no longer mount ${listText(disk.claims)}, so they start without the data in ${paths[0]}.`,
+    steps: [{ how }],
+    scenarios: ['upgrade'],
+  };
+}
+
+/** The PVCs of a removed component. Those that are deleted with it are reported as such. */
+function unused(old: Workload, disk: Disk, change: Change): Problem | undefined {
+  const claim = objectNear(change.before, old, [KIND, disk.claims[0]]);
+  const isGone = disk.template ? old.deletesClaims : claim && isDeleted(claim, change);
+  if (isGone || isStillUsed(old, disk, change) || !isDeleted(old.object, change)) return undefined;
+  return {
+    severity: 'warning',
+    object: old.object,
+    message: `The new version does not have this workload, and nothing will use the data in ${listText(disk.claims)}.`,
+    steps: [
+      {
+        how: 'If the data is still needed, migrate it. Otherwise delete the PVCs after the upgrade.',
+      },
+    ],
+  };
+}

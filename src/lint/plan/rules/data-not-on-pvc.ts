@@ -1,0 +1,41 @@
+// Finds databases whose files are on an emptyDir or in the container's own file system.
+import type { Container } from '../../../api/generated/types.ts';
+import type { Application } from '../application.ts';
+import type { Rule } from '../change.ts';
+import { dataPathsOf, isAboutData, placeOf } from '../data-paths.ts';
+import { databaseOf } from '../databases.ts';
+import type { Problem } from '../finding.ts';
+import type { Workload } from '../workload.ts';
+
+export const dataNotOnPvc: Rule = ({ after }) =>
+  [...after.workloads.values()].flatMap((workload) => {
+    // Further containers with the image of a database are usually its clients.
+    const container = workload.pod.containers?.find(databaseOf);
+    return (container && problemOf(container, workload, after)) ?? [];
+  });
+
+function problemOf(container: Container, workload: Workload, after: Application) {
+  const database = databaseOf(container);
+  const { object, disks, pod } = workload;
+  if (!database || (database.mayBeCache && disks.length === 0)) return undefined;
+  const settings = [...dataPathsOf(container, workload, after)].filter(([name]) =>
+    isAboutData(name),
+  );
+  const ofDataVolumes = (container.volumeMounts ?? []).filter(({ name }) => /data/.test(name));
+  const paths = [...settings.map(([, path]) => path), ...ofDataVolumes.map((one) => one.mountPath)];
+  const storageOf = (path: string) => {
+    const name = placeOf(container, path)?.volume;
+    if (name === undefined) return "in the container's own file system";
+    const isDisk = disks.some(({ volume }) => volume === name);
+    const volume = pod.volumes?.find((one) => one.name === name);
+    return !isDisk && volume?.emptyDir ? 'on an emptyDir' : undefined;
+  };
+  const [path] = paths;
+  if (path === undefined || !(database.variable ? [path] : paths).every(storageOf))
+    return undefined;
+  // With a command of its own and no volume, the image may only serve as a client.
+  if (container.command && !placeOf(container, path) && disks.length === 0) return undefined;
+  const message = `${database.name} keeps its files in ${path}, ${storageOf(path)}. They are lost with the pod.`;
+  const steps = [{ how: `Switch persistence on, or mount a PVC at ${path}.` }];
+  return { severity: 'warning', object, message, steps, scenarios: ['restart'] } satisfies Problem;
+}

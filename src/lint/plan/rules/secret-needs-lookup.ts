@@ -1,0 +1,17 @@
+// Finds generated passwords and keys that only `helm upgrade` keeps.
+import type { Rule } from '../change.ts';
+import { changingCredentials, SECRET_SCENARIOS, valuesText } from '../changing-credentials.ts';
+import type { Problem } from '../finding.ts';
+
+export const secretNeedsLookup: Rule = (change) =>
+  changingCredentials(change).flatMap((credentials): Problem[] => {
+    const kept = credentials.filter(({ isKeptByHelm }) => isKeptByHelm);
+    const object = kept[0]?.holder;
+    if (!object) return [];
+    const message = `The chart generates ${valuesText(kept)}, and keeps it only through lookup or an install hook. It changes under Argo CD and after a reinstall, while the data on the PVCs keeps the old one.`;
+    const how =
+      "Put the present value into the chart's values, or into a Secret that the chart does not generate.";
+    return [
+      { severity: 'warning', object, message, steps: [{ how }], scenarios: SECRET_SCENARIOS },
+    ];
+  });

@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest';
+import { deployment, linesOf, mountAt, set } from '../manifests.fixture.ts';
+
+const found = linesOf('data-not-on-pvc');
+
+test('the files of a database are on an emptyDir, or beside its PVC', () => {
+  const container = { image: 'mysql:8.4', ...mountAt('/var/lib/mysql') };
+  const pod = { volumes: [{ name: 'data', emptyDir: {} }] };
+  expect(found({ current: [deployment('db', { container, pod })] })).toMatch(
+    /^warning: .*emptyDir/,
+  );
+  expect(found({ current: [set('db', { container: { image: 'postgres:17' } })] })).toMatch(
+    /own file system/,
+  );
+  expect(found({ current: [set('db', { container })] })).toBe('');
+});

@@ -1,0 +1,28 @@
+import { expect, test } from 'vitest';
+import { annotated, claim, linesOf, object, set } from '../manifests.fixture.ts';
+
+const found = linesOf('pvc-deleted');
+
+test('a PVC that leaves the release is deleted, unless it is kept or already gone', () => {
+  const [previous, current] = [[claim('db')], [set('db')]];
+  expect(found({ previous, current })).toMatch(/^error: .*annotate .*resource-policy=keep/);
+  const kept = annotated(claim('db'), { 'helm.sh/resource-policy': 'keep' });
+  expect(found({ previous: [kept], current })).toBe('');
+  expect(found({ previous, current, live: [kept] })).toBe('');
+  expect(found({ previous, current, live: [] })).toBe('');
+});
+
+test('a retention policy deletes the PVCs of a removed set, and of removed members', () => {
+  const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete', whenScaled: 'Delete' };
+  const of = (replicas: number) => [
+    set('db', { spec: { replicas, persistentVolumeClaimRetentionPolicy } }),
+  ];
+  expect(found({ previous: of(1), current: [] })).toMatch(/^error: .*data-db-0.*--cascade=orphan/);
+  expect(found({ previous: of(2), current: of(1) })).toMatch(/^error: .*deletes data-db-1 with/);
+  expect(found({ previous: [set('db')], current: [] })).toBe('');
+});
+
+test('a removed custom resource with storage is a warning', () => {
+  const previous = [object('example.com/v1 Cluster', 'db', { spec: { storage: { size: '1Gi' } } })];
+  expect(found({ previous, current: [] })).toMatch(/^warning: .*annotate cluster.example.com\/db/);
+});

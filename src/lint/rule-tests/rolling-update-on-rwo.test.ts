@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest';
+import { claim, deployment, linesOf } from '../manifests.fixture.ts';
+
+const found = linesOf('rolling-update-on-rwo');
+
+const recreating = deployment('db', { spec: { strategy: { type: 'Recreate' } } });
+
+test('it is a standing danger with ReadWriteOnce and a rolling update', () => {
+  expect(found({ current: [deployment('db'), claim('db')] })).toMatch(/^warning: /);
+  expect(found({ current: [recreating, claim('db')] })).toBe('');
+  expect(
+    found({ current: [deployment('db'), claim('db', { accessModes: ['ReadWriteMany'] })] }),
+  ).toBe('');
+});
+
+test('it is an error in the upgrade that brings it', () => {
+  const current = [deployment('db', { container: { image: 'app:2' } }), claim('db')];
+  expect(found({ previous: [recreating, claim('db')], current })).toMatch(
+    /^error: .*delete deployment/,
+  );
+  expect(found({ previous: [deployment('db'), claim('db')], current })).toMatch(
+    /^warning: This upgrade/,
+  );
+});

@@ -1,0 +1,13 @@
+import { expect, test } from 'vitest';
+import { linesOf, secret, secretAs, set } from '../manifests.fixture.ts';
+
+const found = linesOf('secret-needs-lookup');
+
+test('a password is generated without a cluster, and kept with one', () => {
+  const of = (value: string) => [set('db', { container: secretAs('PASSWORD') }), secret(value)];
+  expect(found({ current: of('a'), repeated: of('b'), upgraded: of('a') })).toMatch(
+    /^warning: .*Argo CD/,
+  );
+  expect(found({ current: of('a'), repeated: of('b'), upgraded: of('c') })).toBe('');
+  expect(found({ current: of('a'), repeated: of('a') })).toBe('');
+});

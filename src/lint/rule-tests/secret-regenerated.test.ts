@@ -1,0 +1,35 @@
+import { expect, test } from 'vitest';
+import { annotated, linesOf, secret, secretAs, set, workload } from '../manifests.fixture.ts';
+
+const found = linesOf('secret-regenerated');
+
+const changed = (...objects: ReturnType<typeof set>[]) =>
+  found({
+    previous: [...objects, secret('first')],
+    current: [...objects, secret('second')],
+    upgraded: [...objects, secret('third')],
+  });
+
+test('the password of a database changes, and no value is shown', () => {
+  const text = changed(
+    set('db', { container: { image: 'postgres:17', ...secretAs('POSTGRES_PASSWORD') } }),
+  );
+  expect(text).toMatch(/^error: This upgrade changes/);
+  expect(text).not.toMatch(/first|second|third/);
+});
+
+test('an encryption key matters even without a PVC, and the password of a mail server never', () => {
+  const using = (name: string) =>
+    workload('apps/v1 Deployment', 'app', { container: secretAs(name) });
+  expect(changed(using('APP_ENCRYPTION_KEY'))).toMatch(/^error: /);
+  expect(changed(set('db'), using('SMTP_PASSWORD'))).toBe('');
+});
+
+test('a Job stores a password, but Redis does not', () => {
+  const job = workload('batch/v1 Job', 'setup', { container: secretAs('DB_PASSWORD') });
+  expect(changed(set('db'), annotated(job, { 'helm.sh/hook': 'post-install' }))).toMatch(
+    /^error: .*statefulset\/db/,
+  );
+  const redis = set('db', { container: { image: 'redis:8', ...secretAs('REDIS_PASSWORD') } });
+  expect(changed(redis, job)).toMatch(/^warning: /);
+});

@@ -1,0 +1,161 @@
+// What giving a volume to another PVC needs next. The progress is kept on the PersistentVolume,
+// whose reclaim policy is Retain from before the old PVC is deleted until the new one is bound.
+import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
+import { nameOf, uidOf } from '../../api/meta/object.ts';
+
+export interface Request {
+  readonly namespace: string;
+  readonly from: string;
+  readonly to: string;
+  /** The Helm release that is to adopt the new PVC. */
+  readonly release?: string | undefined;
+}
+
+export interface Snapshot {
+  readonly old: PersistentVolumeClaim | undefined;
+  readonly next: PersistentVolumeClaim | undefined;
+  readonly volume: PersistentVolume | undefined;
+  /** The pods that mount the old PVC. */
+  readonly users: readonly Pod[];
+}
+
+export type Step =
+  | { readonly do: 'refuse'; readonly problem: string; readonly action: string }
+  | { readonly do: 'wait'; readonly until: string }
+  | { readonly do: 'retain'; readonly patch: object; readonly claim: PersistentVolumeClaim }
+  | { readonly do: 'delete'; readonly uid: string }
+  | { readonly do: 'reserve' | 'restore'; readonly patch: object }
+  | { readonly do: 'create'; readonly claim: PersistentVolumeClaim }
+  | { readonly do: 'nothing' };
+
+interface Progress {
+  readonly from: string;
+  readonly uid: string;
+  readonly policy: string;
+  readonly claim: PersistentVolumeClaim;
+}
+
+const PROGRESS = 'apps.ordinal.dev/reassignment';
+/** On the new PVC. It shows a repeated command that its work is done. */
+const ORIGIN = 'apps.ordinal.dev/reassigned-from';
+/** These describe the old binding or the old owner. */
+const OF_OLD_CLAIM = /^((pv|volume|kubectl)\.kubernetes\.io|meta\.helm\.sh)\/|provisioner$/;
+const MANAGED_BY = 'app.kubernetes.io/managed-by';
+
+function progressOf({ metadata }: PersistentVolume): Progress | undefined {
+  const text = metadata.annotations?.[PROGRESS];
+  return text === undefined ? undefined : (JSON.parse(text) as Progress);
+}
+
+export function isBeingReassigned(volume: PersistentVolume, request: Request): boolean {
+  const progress = progressOf(volume);
+  return progress?.from === request.from && progress.claim.metadata.namespace === request.namespace;
+}
+
+const refuse = (problem: string, action: string): Step => ({ do: 'refuse', problem, action });
+
+export function nextStep(snapshot: Snapshot, request: Request): Step {
+  const { old, next, volume } = snapshot;
+  const { from, to, namespace } = request;
+  const progress = volume && progressOf(volume);
+  if (volume && progress) return continuation({ ...snapshot, volume }, progress, request);
+  const isDone = next?.metadata.annotations?.[ORIGIN] === from && next.status?.phase === 'Bound';
+  if (!old && isDone) return { do: 'nothing' };
+  if (!old) return refuse(`PVC ${from} does not exist in ${namespace}`, 'check its name and -n');
+  if (!volume || volume.spec?.claimRef?.uid !== uidOf(old)) {
+    return refuse(`PVC ${from} is not bound to a volume`, 'name the PVC that has the data');
+  }
+  if (next) return nameTaken(to);
+  const claim = newClaim(old, volume, request);
+  const policy = volume.spec.persistentVolumeReclaimPolicy ?? 'Retain';
+  const text = JSON.stringify({ from, uid: uidOf(old), policy, claim } satisfies Progress);
+  const patch = patchOf(volume, { persistentVolumeReclaimPolicy: 'Retain' }, text);
+  return whileInUse(snapshot, request) ?? { do: 'retain', patch, claim };
+}
+
+const nameTaken = (to: string) =>
+  refuse(`PVC ${to} already exists`, 'if its data is not needed, delete it and run this again');
+
+function whileInUse({ users }: Snapshot, { from }: Request): Step | undefined {
+  if (users.length === 0) return undefined;
+  const names = users.map(nameOf).join(', ');
+  return users.every(({ metadata }) => metadata.deletionTimestamp)
+    ? { do: 'wait', until: `pod ${names} is gone` }
+    : refuse(`pod ${names} uses PVC ${from}`, 'delete its workload, or scale it to zero');
+}
+
+function continuation(
+  snapshot: Snapshot & { readonly volume: PersistentVolume },
+  { from, uid, policy, claim }: Progress,
+  request: Request,
+): Step {
+  const { old, next, volume } = snapshot;
+  const { claimRef, persistentVolumeReclaimPolicy } = volume.spec ?? {};
+  const to = nameOf(claim);
+  if (to !== request.to || from !== request.from) {
+    const action = `finish that with \`ordinal reassign pvc/${from} --to ${to}\``;
+    return refuse(`the volume of PVC ${from} is already on its way to ${to}`, action);
+  }
+  if (persistentVolumeReclaimPolicy !== 'Retain') {
+    const problem = `the reclaim policy of PersistentVolume ${nameOf(volume)} was changed`;
+    return refuse(problem, 'set it to Retain, and run this again');
+  }
+  if (next?.spec?.volumeName && next.spec.volumeName !== nameOf(volume)) return nameTaken(to);
+  if (old && uidOf(old) === uid) {
+    const deletion: Step = old.metadata.deletionTimestamp
+      ? { do: 'wait', until: `PVC ${from} is gone` }
+      : { do: 'delete', uid };
+    return whileInUse(snapshot, request) ?? deletion;
+  }
+  if (claimRef?.uid === uid || !claimRef) {
+    const reference = { namespace: request.namespace, name: to, uid: null, resourceVersion: null };
+    return { do: 'reserve', patch: patchOf(volume, { claimRef: reference }) };
+  }
+  if (claimRef.name !== to || claimRef.namespace !== request.namespace) {
+    const problem = `PersistentVolume ${nameOf(volume)} was given to PVC ${claimRef.name}`;
+    return refuse(problem, 'find out who did that; the volume is retained');
+  }
+  if (!next) return { do: 'create', claim };
+  const isBound = next.status?.phase === 'Bound' && volume.status?.phase === 'Bound';
+  if (!isBound || claimRef.uid !== uidOf(next) || next.metadata.deletionTimestamp) {
+    return { do: 'wait', until: `PVC ${to} is bound` };
+  }
+  return { do: 'restore', patch: patchOf(volume, { persistentVolumeReclaimPolicy: policy }, null) };
+}
+
+/** It applies only to the volume as it was judged. */
+function patchOf({ metadata }: PersistentVolume, spec: object, progress?: string | null): object {
+  const annotations = progress === undefined ? {} : { [PROGRESS]: progress };
+  return { metadata: { resourceVersion: metadata.resourceVersion, annotations }, spec };
+}
+
+function newClaim(
+  { metadata, spec = {} }: PersistentVolumeClaim,
+  volume: PersistentVolume,
+  { namespace, from, to, release }: Request,
+): PersistentVolumeClaim {
+  const { [MANAGED_BY]: _manager, ...labels } = metadata.labels ?? {};
+  const kept = Object.entries(metadata.annotations ?? {}).filter(
+    ([key]) => !OF_OLD_CLAIM.test(key),
+  );
+  // The chart brings its own labels and annotations, with which the old ones would conflict.
+  const own =
+    release === undefined
+      ? { labels, annotations: Object.fromEntries(kept) }
+      : {
+          labels: { [MANAGED_BY]: 'Helm' },
+          annotations: {
+            'meta.helm.sh/release-name': release,
+            'meta.helm.sh/release-namespace': namespace,
+          },
+        };
+  const { dataSource: _source, dataSourceRef: _reference, selector: _selector, ...rest } = spec;
+  const annotations = { ...own.annotations, [ORIGIN]: from };
+  const storageClassName = volume.spec?.storageClassName ?? '';
+  return {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: to, namespace, labels: own.labels, annotations },
+    spec: { ...rest, storageClassName, volumeName: nameOf(volume) },
+  };
+}
