@@ -1,0 +1,73 @@
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { persistentVolumeClaims, persistentVolumes, pods } from '../../src/api/resources.ts';
+import { systemClock } from '../../src/base/clock.ts';
+import { startControlPlane, type ControlPlane } from '../../src/testing.ts';
+import { reassignVolume } from '../../src/reassign/reassign-volume.ts';
+
+const namespace = 'default';
+let plane: ControlPlane;
+beforeAll(async () => void (plane = await startControlPlane()));
+afterAll(() => plane.stop());
+
+const claimNamed = (name: string) =>
+  plane.client.resource(persistentVolumeClaims).get({ namespace, name });
+const volumeNamed = (name: string) => plane.client.resource(persistentVolumes).get({ name });
+
+/** A PVC and its volume of the same name, which is reclaimed with the PVC. */
+async function createBound(name: string): Promise<void> {
+  const common = { accessModes: ['ReadWriteOnce' as const], storageClassName: 'by-hand' };
+  const [size, hostPath] = [{ storage: '1Mi' }, { path: '/nowhere' }];
+  await plane.client.resource(persistentVolumes).create({
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name },
+    spec: { ...common, capacity: size, hostPath, persistentVolumeReclaimPolicy: 'Delete' },
+  });
+  await plane.client.resource(persistentVolumeClaims).create({
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { namespace, name },
+    spec: { ...common, resources: { requests: size }, volumeName: name },
+  });
+  await expect.poll(async () => (await claimNamed(name)).status?.phase).toBe('Bound');
+}
+
+function reassign(from: string, to: string, killedAfter?: string) {
+  const onStep = (step: string) => {
+    if (step === killedAfter) throw new Error('killed');
+  };
+  const options = { client: plane.client, clock: systemClock, timeoutMs: 60_000, onStep };
+  return reassignVolume({ namespace, from, to, release: 'db' }, options);
+}
+
+test('it resumes after a kill at each step, and the volume is retained until it is bound', async () => {
+  await createBound('old');
+  for (const step of ['retain', 'delete', 'reserve', 'create']) {
+    await expect(reassign('old', 'new', step)).rejects.toThrow('killed');
+    expect((await volumeNamed('old')).spec?.persistentVolumeReclaimPolicy).toBe('Retain');
+    await expect(reassign('old', 'other')).rejects.toThrow('already on its way to new');
+  }
+  expect(await reassign('old', 'new')).toBe('old');
+  expect(await reassign('old', 'new')).toBe('old');
+  expect(await claimNamed('new')).toMatchObject({
+    metadata: { annotations: { 'meta.helm.sh/release-name': 'db' } },
+    status: { phase: 'Bound' },
+  });
+  expect((await volumeNamed('old')).spec?.persistentVolumeReclaimPolicy).toBe('Delete');
+});
+
+test('it changes nothing while something is in the way', async () => {
+  await Promise.all(['used', 'taken'].map(createBound));
+  await expect(reassign('used', 'taken')).rejects.toThrow('PVC taken already exists');
+  await expect(reassign('used', 'bad-')).rejects.toThrow('is invalid');
+  await expect(reassign('absent', 'free')).rejects.toThrow('does not exist');
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'used' } }];
+  await plane.client.resource(pods).create({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { namespace, name: 'user' },
+    spec: { containers: [{ name: 'main', image: 'none' }], volumes },
+  });
+  await expect(reassign('used', 'free')).rejects.toThrow('pod user uses PVC used');
+  expect((await volumeNamed('used')).spec?.persistentVolumeReclaimPolicy).toBe('Delete');
+});
