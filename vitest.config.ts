@@ -50,6 +50,7 @@ export default defineConfig(({ mode }) => ({
             ...(mode === 'unit' ? WITH_PODS : []),
             'test/cassandra/real.test.ts',
             'test/check/suite.test.ts',
+            'test/drivers/conformance.test.ts',
             'test/mongodb/real.test.ts',
             'test/move/real.test.ts',
             'test/real/suite.test.ts',

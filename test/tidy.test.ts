@@ -55,6 +55,7 @@ const entryPoints = [
   'test/cassandra/writer.ts',
   'test/check/run.mjs',
   'test/check/vitest.config.ts',
+  'test/drivers/vitest.config.ts',
   'test/minio/minio-suite.ts',
   'test/minio/vitest.config.ts',
   'test/mongodb/vitest.config.ts',

@@ -1,9 +1,12 @@
 // ZooKeeper: one znode for each ID.
 import { once } from 'node:events';
-import { connect } from 'node:net';
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { connect as connectTls } from 'node:tls';
 import zookeeper, { type Exception } from 'node-zookeeper-client';
-import { authorityOf, DATA_NAME, Failure, onClose, USUAL_RATE, type Driver } from '../driver.ts';
+import type { Address } from '../../plan/workloads/agent-messages.ts';
+import { authorityOf, DATA_NAME, Failure, onClose, tlsOptionsOf, USUAL_RATE } from '../driver.ts';
+import type { Driver, Target } from '../driver.ts';
 
 /** The names of a znode's children must fit into one answer. */
 const IDS_PER_PARENT = 1000;
@@ -26,17 +29,36 @@ function settle<T>(
   });
 }
 
+function dial(target: Target): Socket {
+  const { host, port } = target;
+  const socket = target.tls ? connectTls({ host, port, ...tlsOptionsOf(target) }) : connect(port, host);
+  onClose(target, () => socket.destroySoon());
+  return socket.setNoDelay();
+}
+
+/** The library has no TLS, so it connects to a port of this process that adds it. */
+async function tunnelTo(target: Target): Promise<Address> {
+  const server = createServer({ noDelay: true }, (inner) => {
+    const outer = dial(target).on('error', () => inner.destroy());
+    inner.on('error', () => outer.destroy()).pipe(outer).pipe(inner);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const { port } = server.address() as AddressInfo;
+  onClose(target, () => server.close());
+  return { host: '127.0.0.1', port };
+}
+
 export const driver: Driver = {
   writesPerSecond: USUAL_RATE,
   concurrency: 16,
   async connect(target) {
-    if (target.tls) throw new Error('the ZooKeeper client does not support TLS');
     // The library retries silently, so this command also reports why a server cannot be reached.
-    const probe = connect(target);
+    const probe = dial(target);
     probe.write('srvr');
     const status = await text(probe);
-    if (/not currently serving/.test(status)) throw new Error(status);
-    const client = zookeeper.createClient(authorityOf(target), {
+    if (!/^(Mode:|srvr is not executed)/m.test(status))
+      throw new Error(/not currently serving/.test(status) ? status : 'the connection was closed');
+    const client = zookeeper.createClient(authorityOf(target.tls ? await tunnelTo(target) : target), {
       retries: 0,
       sessionTimeout: 10_000,
     });

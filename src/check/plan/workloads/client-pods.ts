@@ -25,7 +25,7 @@ export interface ClientPlace {
 
 export const AGENT_FILE = 'agent.cjs.gz';
 /** Runs the compressed program whose path is the first argument. */
-const UNPACK = `const text = require('node:zlib').gunzipSync(require('node:fs').readFileSync(process.argv[1]));
+export const UNPACK = `const text = require('node:zlib').gunzipSync(require('node:fs').readFileSync(process.argv[1]));
 new Function('require', text)(require);`;
 const NOBODY = 65_534;
 

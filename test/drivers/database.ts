@@ -1,0 +1,119 @@
+// A server in a lab, with the agent that writes to it and reads from it.
+import type { ChildProcess } from 'node:child_process';
+import { expect, vi } from 'vitest';
+import type { WriteRun } from '../../src/check/plan/traffic.ts';
+import type { Access, Login, Route, Tls } from '../../src/check/plan/workloads/agent-messages.ts';
+import { PROTOCOLS } from '../../src/check/plan/workloads/protocols.ts';
+import { startAgent, type Agent } from './agent.ts';
+import { Lab } from './lab.ts';
+import { hostsOf, PASSWORD, type Server } from './servers/server.ts';
+
+/** A JVM on a busy machine. */
+const START = { timeout: 240_000, interval: 500 };
+const WRITES_MIN = 150;
+
+const idsOf = (ranges: readonly (readonly [number, number])[]) =>
+  ranges.flatMap(([first, last]) => Array.from({ length: last - first + 1 }, (_, n) => first + n));
+
+export const acknowledgedIn = (runs: readonly WriteRun[]): number[] =>
+  idsOf(runs.filter(({ outcome }) => outcome === 'acknowledged').map(({ ids }) => ids));
+
+export class Database {
+  readonly lab = new Lab();
+  readonly access: Access;
+  readonly route: Route;
+  /** All writes so far. */
+  readonly runs: WriteRun[] = [];
+  readonly #server: Server;
+  readonly #agent: Promise<Agent>;
+  #members: ChildProcess[] = [];
+
+  constructor(server: Server) {
+    const { port, sentinelPort, workload, tls } = server;
+    const hosts = hostsOf(this.lab, server.roles.length);
+    this.#server = server;
+    this.#agent = startAgent(workload, this.lab.host(100));
+    this.access = {
+      login: { ...server.user, password: PASSWORD },
+      tls: tls ? (tls === 'mutual' ? this.lab.certificate : {}) : null,
+    };
+    this.route = {
+      members: hosts.map((host, index) => ({ member: `db-${index}`, host, port })),
+      sentinels: sentinelPort ? hosts.map((host) => ({ host, port: sentinelPort })) : [],
+      forwardsWrites: PROTOCOLS[workload].forwardsWrites ?? false,
+    };
+  }
+
+  async create(): Promise<void> {
+    await this.#agent;
+    this.#server.prepare?.(this.lab);
+    this.start();
+    await vi.waitFor(() => this.#server.initialize?.(this.lab), START);
+    await this.untilRoles();
+  }
+
+  start(): void {
+    const { lab } = this;
+    this.#members = this.route.members.map((_, one) => lab.start(this.#server.member(lab, one)));
+  }
+
+  async untilRoles(): Promise<void> {
+    const check = async () => {
+      const roles = Object.values(await this.#roles()).sort();
+      if (roles.join() === this.#server.roles.join()) return;
+      throw new Error(`${JSON.stringify(await this.read())}\n${this.lab.log}`);
+    };
+    await vi.waitFor(check, START);
+  }
+
+  /** Kills the leader, or else the first member, and returns its name. */
+  async killLeader(): Promise<string> {
+    const roles = await this.#roles();
+    const names = this.route.members.map(({ member }) => member);
+    const name = names.find((one) => roles[one] === 'leader') ?? 'db-0';
+    await this.lab.kill(this.#members.filter((_, index) => names[index] === name));
+    return name;
+  }
+
+  async logIn(logins: readonly Login[], transports: readonly (Tls | null)[] = [this.access.tls]) {
+    return await (await this.#agent).call('logIn', { route: this.route, logins, transports });
+  }
+
+  /** Writes until `isEnough`, and returns the new writes. */
+  async write(isEnough = (runs: WriteRun[]) => acknowledgedIn(runs).length >= WRITES_MIN) {
+    const agent = await this.#agent;
+    const known = this.runs.length;
+    const collect = async () => {
+      this.runs.push(...(await agent.call('collect', { known: this.runs.length })));
+      return this.runs.slice(known);
+    };
+    await agent.call('write', { route: this.route, access: this.access, firstId: 1, share: 1 });
+    try {
+      await expect.poll(async () => isEnough(await collect()) || this.runs.at(-1)).toBe(true);
+    } finally {
+      await agent.call('pause', null);
+    }
+    return await collect();
+  }
+
+  /** The IDs that each member has, or its error. */
+  async read(): Promise<Record<string, number[] | string>> {
+    const reads = await (await this.#agent).call('read', this.#asking);
+    return Object.fromEntries(
+      reads.map((read) => [read.member, 'ids' in read ? idsOf(read.ids) : read.error]),
+    );
+  }
+
+  async close(): Promise<void> {
+    await this.lab.close();
+    await (await this.#agent).stop();
+  }
+
+  async #roles() {
+    return await (await this.#agent).call('roles', this.#asking);
+  }
+
+  get #asking() {
+    return { members: this.route.members, access: this.access };
+  }
+}

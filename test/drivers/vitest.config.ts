@@ -1,0 +1,11 @@
+import { defineConfig } from 'vitest/config';
+
+export default defineConfig({
+  test: {
+    include: ['test/drivers/conformance.test.ts'],
+    expect: { poll: { timeout: 60_000, interval: 250 } },
+    testTimeout: 420_000,
+    hookTimeout: 420_000,
+    reporters: ['verbose'],
+  },
+});
