@@ -52,7 +52,11 @@ function conformance(server: Server): void {
   });
 
   test('each member has the acknowledged writes, however often it is read', async () => {
-    const present = acknowledgedIn(await database.write());
+    const runs = await database.write();
+    // A time limit can pass on a busy machine, but a healthy server refuses nothing.
+    const errors = runs.flatMap(({ error }) => error ?? []);
+    expect(errors.filter((error) => !/no answer|time(d )?out/i.test(error))).toEqual([]);
+    const present = acknowledgedIn(runs);
     await expectIds(database, { present });
     await expectIds(database, { present });
   });

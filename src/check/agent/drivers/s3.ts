@@ -19,9 +19,11 @@ export const driver: Driver = {
   async connect(target) {
     const client = httpClient(target);
     const { user: accessKeyId, password: secretAccessKey } = target.login;
-    let region = 'us-east-1';
+    let knownRegion = 'us-east-1';
     /** The error `tolerated` counts as success. */
     const send = async (method: string, path: string, tolerated?: string): Promise<HttpAnswer> => {
+      // Another request may learn the region while this one is under way.
+      const region = knownRegion;
       const body = Buffer.from(path.startsWith('/') ? path : '');
       const request = { method, url: client.urlOf(`/${DATA_NAME}${path}`), headers: {}, body };
       const headers =
@@ -33,7 +35,7 @@ export const driver: Driver = {
         return answer;
       const expected = elementOf('Region', answer.body);
       if (!expected || expected === region) throw failureOf(answer);
-      region = expected;
+      knownRegion = expected;
       return await send(method, path, tolerated);
     };
     const location = await send('GET', '?location=', 'NoSuchBucket');

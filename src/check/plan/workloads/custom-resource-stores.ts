@@ -10,7 +10,7 @@ export interface CustomResourceStore {
 }
 
 /** Each pattern matches `KIND.GROUP`. */
-const KNOWN_KINDS: readonly (readonly [RegExp, WorkloadName])[] = [
+const KNOWN_KINDS: readonly (readonly [RegExp, CustomResourceStore['workload']])[] = [
   [/^Cluster\.postgresql\.|^SGCluster\.|^Kubegres\./, 'postgres'],
   [/^(postgres(ql)?(Cluster)?\.(?!db\.)|PerconaPGCluster\.)/i, 'postgres'],
   [/^(PerconaXtraDBCluster|PerconaServerMySQL|InnoDBCluster|MariaDB|MySQL(Cluster)?)\./i, 'mysql'],
@@ -23,6 +23,10 @@ const KNOWN_KINDS: readonly (readonly [RegExp, WorkloadName])[] = [
   [/^RabbitmqCluster\./, 'rabbitmq'],
   [/^NatsCluster\./, 'nats'],
   [/^ZookeeperCluster\./i, 'zookeeper'],
+  // These keep data too, and by default on an emptyDir.
+  [/^(Prometheus|Alertmanager|ThanosRuler)\.monitoring\.|^Grafana\./, 'files'],
+  [/^(V[MLT](Single|Cluster)|VMAlertmanager|VMDistributed)\./, 'files'],
+  [/^(ClickHouse(Keeper)?Installation|CassandraDatacenter|(K8ssandra|Scylla|Crdb)Cluster)\./, 'files'],
 ];
 
 /** These kinds describe volumes or pods without being a store, or are stores by their pods. */
