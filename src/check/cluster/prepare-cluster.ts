@@ -25,6 +25,9 @@ const RECOVERY_MS = 60_000;
 const COPY_START_MS = 10_000;
 const FIRST_WRITE_MS = 30_000;
 const SETTLE_MS = 1000;
+/** A container runs before its server listens. A command that did not reach it may be repeated. */
+const TOO_EARLY = /connection refused|container not found/i;
+const LISTENING_MS_MAX = 60_000;
 /** The statuses in a checkpoint say that the pods are ready until their nodes report otherwise. */
 const COPY_SETTLE_MS = 600;
 
@@ -141,13 +144,14 @@ export class Preparer {
       NAMESPACE: first?.namespace ?? '',
       STATE_DIR: application.installation.stateFolder,
     };
-    const failure = await runShell(
-      postInstall,
-      toolsFor(application.cluster, this.#options),
-      variables,
+    const { last: failure } = await poll(
+      () => runShell(postInstall, toolsFor(application.cluster, this.#options), variables),
+      (problem) => !TOO_EARLY.test(problem ?? ''),
+      { timeoutMs: LISTENING_MS_MAX, intervalMs: SETTLE_MS, signal: this.#options.signal },
     );
-    if (failure !== undefined)
-      throw new OrdinalError('ORD_CHECK_INSTALL', `--post-install failed: ${failure}`);
+    if (failure === undefined) return;
+    const message = [`--post-install failed: ${failure}`, ...(await evidenceOf(application))];
+    throw new OrdinalError('ORD_CHECK_INSTALL', message.join('\n'));
   }
 
   async #untilStarted(
@@ -160,11 +164,8 @@ export class Preparer {
       untilReady(application, { ...wait, timeoutMs, isFirstStart: true }, this.#options),
     );
     if (waits.length === 0) return;
-    const { why, logs } = await diagnose(application, []);
-    const log = logs.flatMap(({ member, lines }) =>
-      lines.map((line) => `log of ${member}: ${line}`),
-    );
-    const message = [`${what} did not become ready: ${waits.join('; ')}`, why, ...log].join('\n');
+    const evidence = await evidenceOf(application);
+    const message = [`${what} did not become ready: ${waits.join('; ')}`, ...evidence].join('\n');
     throw new OrdinalError('ORD_CHECK_INSTALL', message);
   }
 
@@ -247,4 +248,10 @@ async function refuseHostPrograms(application: Application, options: CheckOption
         'see `ordinal doctor`; run the check with sudo or --in docker, or use the programs of this machine with --images host',
     },
   );
+}
+
+async function evidenceOf(application: Application) {
+  const { why, logs } = await diagnose(application, []);
+  const log = logs.flatMap(({ member, lines }) => lines.map((line) => `log of ${member}: ${line}`));
+  return [why, ...log];
 }

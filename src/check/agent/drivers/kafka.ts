@@ -50,9 +50,19 @@ async function connectWith(target: Target, sasl: SASLOptions | undefined): Promi
   return cluster;
 }
 
+/** A listener that requires SASL hangs up on other clients, and says why only in a handshake. */
+async function connectWithoutPassword(target: Target): Promise<Cluster> {
+  try {
+    return await connectWith(target, undefined);
+  } catch (error) {
+    if (!/Closed connection/.test((error as Error).message)) throw error;
+    return await connectWith(target, { mechanism: 'plain', username: DATA_NAME, password: '-' });
+  }
+}
+
 async function connect(target: Target): Promise<Cluster> {
   const { user: username, password } = target.login;
-  if (password === undefined) return await connectWith(target, undefined);
+  if (password === undefined) return await connectWithoutPassword(target);
   let denial: unknown;
   for (const mechanism of MECHANISMS) {
     try {

@@ -1,7 +1,7 @@
 // S3, as MinIO and similar servers provide it: one object for each ID.
 import { encodeS3, signS3 } from '../../../backup/s3-signature.ts';
 import { systemClock } from '../../../base/clock.ts';
-import { DATA_NAME, Failure, USUAL_RATE, type Driver } from '../driver.ts';
+import { DATA_NAME, Failure, type Driver } from '../driver.ts';
 import { httpClient, type HttpAnswer } from '../http-client.ts';
 
 const elementOf = (name: string, xml: string) => new RegExp(`<${name}>([^<]*)<`).exec(xml)?.[1];
@@ -14,7 +14,8 @@ function failureOf({ status, body }: HttpAnswer): Error {
 }
 
 export const driver: Driver = {
-  writesPerSecond: USUAL_RATE,
+  // Each object is a file on the server, and the check flushes and compares those too.
+  writesPerSecond: 25,
   concurrency: 8,
   async connect(target) {
     const client = httpClient(target);
