@@ -43,7 +43,9 @@ function conformance(server: Server): void {
     const { login, tls } = database.access;
     const logins = [{ ...login, password: 'wrong-password' }, login];
     // A wrong login comes first, because ZooKeeper checks only who may create the first znode.
-    await expect.poll(() => database.logIn(logins.slice(0, 1))).toMatchObject({ obstacle: 'login' });
+    await expect
+      .poll(() => database.logIn(logins.slice(0, 1)))
+      .toMatchObject({ obstacle: 'login' });
     const withoutPassword = await database.logIn([{ ...login, password: undefined }]);
     expect(withoutPassword).toMatchObject({ obstacle: 'login' });
     await expect

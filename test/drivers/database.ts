@@ -9,7 +9,7 @@ import { Lab } from './lab.ts';
 import { hostsOf, PASSWORD, type Server } from './servers/server.ts';
 
 /** A JVM on a busy machine. */
-const START = { timeout: 240_000, interval: 500 };
+const START = { timeout: 600_000, interval: 500 };
 const WRITES_MIN = 150;
 
 const idsOf = (ranges: readonly (readonly [number, number])[]) =>

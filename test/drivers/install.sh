@@ -28,7 +28,8 @@ from_conda minio minio-server
 from_conda mongodb mongodb
 from_conda rabbitmq rabbitmq-server
 from_conda opensearch-2 opensearch=2.19.1
-from_maven kafka org.apache.kafka:kafka_2.13:4.0.0 org.apache.zookeeper:zookeeper:3.9.3 io.dropwizard.metrics:metrics-core:4.1.12.1
+from_maven kafka org.apache.kafka:kafka_2.13:4.0.0 org.apache.zookeeper:zookeeper:3.9.3 io.dropwizard.metrics:metrics-core:4.1.12.1 \
+  commons-cli:commons-cli:1.5.0
 
 # OpenSearch has passwords and TLS only with this plugin. Maven lacks the patch version that conda-forge has.
 security=$PWD/opensearch-2/libexec/opensearch/plugins/opensearch-security

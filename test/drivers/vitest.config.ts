@@ -4,8 +4,8 @@ export default defineConfig({
   test: {
     include: ['test/drivers/conformance.test.ts'],
     expect: { poll: { timeout: 60_000, interval: 250 } },
-    testTimeout: 420_000,
-    hookTimeout: 420_000,
+    testTimeout: 900_000,
+    hookTimeout: 900_000,
     reporters: ['verbose'],
   },
 });

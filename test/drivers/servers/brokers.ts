@@ -29,7 +29,9 @@ function prepareKafka(lab: Lab, count: number, protocol: string): void {
       ssl.keystore.type=PEM
       ssl.keystore.location=tls.pem`,
     );
-    lab.run(`${JAVA} kafka.tools.StorageTool format -t b3JkaW5hbC1kcml2ZXJzIQ -c ${index}.properties`);
+    lab.run(
+      `${JAVA} kafka.tools.StorageTool format -t b3JkaW5hbC1kcml2ZXJzIQ -c ${index}.properties`,
+    );
   }
 }
 
@@ -39,8 +41,11 @@ const kafka = (tls: boolean): Server => ({
   needs: ['java', LIBRARIES],
   port: 9092,
   user: { user: 'app' },
-  ...(tls ? { tls: 'server', roles: ['peer'] } : { failsOver: true, roles: ['peer', 'peer', 'peer'] }),
-  prepare: (lab) => (tls ? prepareKafka(lab, 1, 'SASL_SSL') : prepareKafka(lab, 3, 'SASL_PLAINTEXT')),
+  ...(tls
+    ? { tls: 'server', roles: ['peer'] }
+    : { failsOver: true, roles: ['peer', 'peer', 'peer'] }),
+  prepare: (lab) =>
+    tls ? prepareKafka(lab, 1, 'SASL_SSL') : prepareKafka(lab, 3, 'SASL_PLAINTEXT'),
   member: (_, index) => `exec ${JAVA} kafka.Kafka ${index}.properties`,
 });
 
@@ -122,7 +127,8 @@ const zookeeper = (tls: boolean): Server => ({
     ? { tls: 'mutual', roles: ['leader'] }
     : { failsOver: true, roles: ['follower', 'follower', 'leader'] }),
   prepare: (lab) => prepareZookeeper(lab, tls ? 1 : 3, tls),
-  member: (_, index) => `exec ${JAVA} org.apache.zookeeper.server.quorum.QuorumPeerMain ${index}.cfg`,
+  member: (_, index) =>
+    `exec ${JAVA} org.apache.zookeeper.server.quorum.QuorumPeerMain ${index}.cfg`,
   // ZooKeeper accepts every password, and only an ACL makes one of them the right one.
   initialize(lab) {
     const digest = createHash('sha1').update(`app:${PASSWORD}`).digest('base64');

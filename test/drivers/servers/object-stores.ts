@@ -19,13 +19,14 @@ const minio = (tls: boolean): Server => ({
 
 const HOME = installed('opensearch-2/libexec/opensearch');
 const SECURITY = `${HOME}/plugins/opensearch-security`;
-const ENVIRONMENT = `export OPENSEARCH_JAVA_HOME=${installed('opensearch-2/lib/jvm')}
+/** It does not run on the newer JDK that conda-forge installs with it. */
+const ENVIRONMENT = `export OPENSEARCH_JAVA_HOME=$(realpath "$(command -v java)" | sed 's|/bin/java$||')
   export OPENSEARCH_PATH_CONF=$HOME/config OPENSEARCH_TMPDIR=$HOME`;
 
 const opensearch: Server = {
   title: 'OpenSearch with TLS',
   workload: 'elasticsearch',
-  needs: [SECURITY],
+  needs: ['java', SECURITY],
   port: 9200,
   tls: 'server',
   user: { user: 'admin' },

@@ -2,7 +2,8 @@
 import type { Lab } from '../lab.ts';
 import { hostsOf, PASSWORD, type Server } from './server.ts';
 
-const TLS = '--port 0 --tls-cert-file ~/tls.crt --tls-key-file ~/tls.key --tls-ca-cert-file ~/tls.crt';
+const TLS =
+  '--port 0 --tls-cert-file ~/tls.crt --tls-key-file ~/tls.key --tls-ca-cert-file ~/tls.crt';
 const base = { workload: 'redis', needs: ['redis-server'], port: 6379 } as const;
 
 const redisServer = (lab: Lab, index: number, options: string) =>

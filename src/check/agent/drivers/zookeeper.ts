@@ -31,7 +31,9 @@ function settle<T>(
 
 function dial(target: Target): Socket {
   const { host, port } = target;
-  const socket = target.tls ? connectTls({ host, port, ...tlsOptionsOf(target) }) : connect(port, host);
+  const socket = target.tls
+    ? connectTls({ host, port, ...tlsOptionsOf(target) })
+    : connect(port, host);
   onClose(target, () => socket.destroySoon());
   return socket.setNoDelay();
 }
@@ -40,7 +42,10 @@ function dial(target: Target): Socket {
 async function tunnelTo(target: Target): Promise<Address> {
   const server = createServer({ noDelay: true }, (inner) => {
     const outer = dial(target).on('error', () => inner.destroy());
-    inner.on('error', () => outer.destroy()).pipe(outer).pipe(inner);
+    inner
+      .on('error', () => outer.destroy())
+      .pipe(outer)
+      .pipe(inner);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { port } = server.address() as AddressInfo;
@@ -58,10 +63,13 @@ export const driver: Driver = {
     const status = await text(probe);
     if (!/^(Mode:|srvr is not executed)/m.test(status))
       throw new Error(/not currently serving/.test(status) ? status : 'the connection was closed');
-    const client = zookeeper.createClient(authorityOf(target.tls ? await tunnelTo(target) : target), {
-      retries: 0,
-      sessionTimeout: 10_000,
-    });
+    const client = zookeeper.createClient(
+      authorityOf(target.tls ? await tunnelTo(target) : target),
+      {
+        retries: 0,
+        sessionTimeout: 10_000,
+      },
+    );
     const { user, password } = target.login;
     if (user && password !== undefined)
       client.addAuthInfo('digest', Buffer.from(`${user}:${password}`));

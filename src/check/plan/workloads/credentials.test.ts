@@ -43,7 +43,10 @@ test('the administrator comes before the application, and replication comes last
 
 test('a *_FILE variable names the password among mounted files, without its line break', () => {
   const env = variables({ POSTGRES_PASSWORD_FILE: '/auth/b' });
-  const { logins } = credentialsOf({ image: 'postgres', ...env, ...mounted }, { a: 'x', b: 'one\n' });
+  const { logins } = credentialsOf(
+    { image: 'postgres', ...env, ...mounted },
+    { a: 'x', b: 'one\n' },
+  );
   expect(logins[0]).toMatchObject({ password: 'one', source: 'key b of Secret auth' });
 });
 

@@ -26,7 +26,10 @@ const KNOWN_KINDS: readonly (readonly [RegExp, CustomResourceStore['workload']])
   // These keep data too, and by default on an emptyDir.
   [/^(Prometheus|Alertmanager|ThanosRuler)\.monitoring\.|^Grafana\./, 'files'],
   [/^(V[MLT](Single|Cluster)|VMAlertmanager|VMDistributed)\./, 'files'],
-  [/^(ClickHouse(Keeper)?Installation|CassandraDatacenter|(K8ssandra|Scylla|Crdb)Cluster)\./, 'files'],
+  [
+    /^(ClickHouse(Keeper)?Installation|CassandraDatacenter|(K8ssandra|Scylla|Crdb)Cluster)\./,
+    'files',
+  ],
 ];
 
 /** These kinds describe volumes or pods without being a store, or are stores by their pods. */

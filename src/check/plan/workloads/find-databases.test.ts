@@ -12,7 +12,10 @@ const port = (containerPort: number) => ({ ports: [{ containerPort }] });
 
 test.each<[string, Partial<Container>]>([
   ['postgres', { image: 'example.com/team/timescaledb-ha:pg17@sha256:00' }],
-  ['postgres', { image: 'own', volumeMounts: [{ name: 'data', mountPath: '/var/lib/postgresql' }] }],
+  [
+    'postgres',
+    { image: 'own', volumeMounts: [{ name: 'data', mountPath: '/var/lib/postgresql' }] },
+  ],
   ['mysql', { image: 'own', ...port(3306) }],
   ['redis', { image: 'own', command: ['sh', '-c', 'exec valkey-server /etc/valkey.conf'] }],
   ['mongodb', { image: 'percona/percona-server-mongodb:8' }],

@@ -23,7 +23,12 @@ export function store(
 }
 
 export const secret = (name: string, stringData: Record<string, string>): KubernetesObject =>
-  ({ apiVersion: 'v1', kind: 'Secret', metadata: metadataOf(name), stringData }) as KubernetesObject;
+  ({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: metadataOf(name),
+    stringData,
+  }) as KubernetesObject;
 
 export const customResource = (apiVersion: string, kind: string, spec: object): KubernetesObject =>
   ({ apiVersion, kind, metadata: metadataOf('db'), spec }) as KubernetesObject;
