@@ -80,7 +80,8 @@ async function logIn(driver: Driver, request: LoginRequest): Promise<LoginAnswer
     for (const [position, login] of request.logins.entries()) {
       let opened;
       try {
-        opened = await openForWriting(driver, request.route, { login, tls });
+        const access = { login, tls, connectMsMax: driver.firstLoginMsMax };
+        opened = await openForWriting(driver, request.route, access);
         const { session } = opened;
         const writeOnce = async () => {
           await session.prepare?.();

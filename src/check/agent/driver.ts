@@ -28,6 +28,8 @@ export interface Driver {
   readonly writesPerSecond: number;
   /** How many writes a session may have in flight. */
   readonly concurrency: number;
+  /** How long the server may take to check a password that it has not seen before. */
+  readonly firstLoginMsMax?: number;
   connect(target: Target): Promise<Session>;
   /** Classifies an error of the protocol's library. */
   kindOf?(error: Error & { readonly code?: unknown }): FailureKind | undefined;

@@ -15,7 +15,11 @@ export interface OpenSession {
   readonly close: () => void;
 }
 
-export type Destination = Omit<Target, 'signal'>;
+interface Patience {
+  readonly connectMsMax?: number | undefined;
+}
+
+export type Destination = Omit<Target, 'signal'> & Patience;
 
 export async function within<T>(limitMs: number, work: Promise<T>): Promise<T> {
   let timer;
@@ -54,7 +58,7 @@ export async function open(
     return session;
   };
   try {
-    const session = await within(CONNECT_MS_MAX, connect());
+    const session = await within(destination.connectMsMax ?? CONNECT_MS_MAX, connect());
     return { session, member: destination.member, close: () => closing.abort() };
   } catch (error) {
     closing.abort();
@@ -66,7 +70,7 @@ export async function open(
 export async function openForWriting(
   driver: Driver,
   route: Route,
-  access: Access,
+  access: Access & Patience,
 ): Promise<OpenSession> {
   const shared = { ...access, memberCount: route.members.length };
   const requireLeader = async (session: Session) => {

@@ -1,6 +1,6 @@
 // Elasticsearch and OpenSearch: one document for each ID, in an index with a copy on each data
 // node.
-import { DATA_NAME, Failure, USUAL_RATE, type Driver, type Target } from '../driver.ts';
+import { DATA_NAME, Failure, type Driver, type Target } from '../driver.ts';
 import { httpClient } from '../http-client.ts';
 
 const PAGE_DOCUMENTS = 10_000;
@@ -44,8 +44,11 @@ function requester(target: Target) {
 }
 
 export const driver: Driver = {
-  writesPerSecond: USUAL_RATE,
-  concurrency: 16,
+  // Each write in flight needs a connection, and a busy JVM cannot finish many handshakes in time.
+  writesPerSecond: 50,
+  concurrency: 2,
+  // Passwords are hashed with bcrypt, which takes seconds in a cold JVM with little CPU.
+  firstLoginMsMax: 15_000,
   async connect(target) {
     const send = requester(target);
     const { nodes = {} } = await send('GET /_nodes/_local?filter_path=nodes.*.name');
