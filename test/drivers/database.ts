@@ -89,7 +89,9 @@ export class Database {
     };
     await agent.call('write', { route: this.route, access: this.access, firstId: 1, share: 1 });
     try {
-      await expect.poll(async () => isEnough(await collect()) || this.runs.at(-1)?.error).toBe(true);
+      await expect
+        .poll(async () => isEnough(await collect()) || this.runs.at(-1)?.error)
+        .toBe(true);
     } finally {
       await agent.call('pause', null);
     }
