@@ -1,6 +1,6 @@
-// `ordinal backup` and `restore` of a running set with 512 MiB in eight files, in turns with restic
+// `ordinal backup` and `restore` of a running set with data in eight files, in turns with restic
 // on the same files. restic takes no snapshot and starts no pod; it always encrypts.
-// Usage: node bench/backup.mjs [--rounds 3] [--encrypt]
+// Usage: node bench/backup.mjs [--rounds 3] [--mebibytes 512] [--encrypt]
 import { spawnSync } from 'node:child_process';
 import {
   appendFileSync,
@@ -21,17 +21,21 @@ import { podOf, withServer } from './pod-server.mjs';
 import { setOf } from './stateful-set.mjs';
 
 const { values: options } = parseArgs({
-  options: { rounds: { type: 'string', default: '3' }, encrypt: { type: 'boolean' } },
+  options: {
+    rounds: { type: 'string', default: '3' },
+    mebibytes: { type: 'string', default: '512' },
+    encrypt: { type: 'boolean' },
+  },
 });
+const MEBIBYTES = Number(options.mebibytes);
 const STEPS = {
-  first: 'first backup of 512 MiB',
+  first: `first backup of ${MEBIBYTES} MiB`,
   same: 'backup, nothing changed',
   line: 'backup, one line appended to one file',
   restore: 'restore',
 };
 /** A backup trusts the change time of a file only if it is a few seconds old, as at night. */
 const SETTLE_MS = 3000;
-const MEBIBYTES = 512;
 const namespace = 'default';
 const name = 'rows';
 const command = fileURLToPath(new URL('../bin/ordinal.js', import.meta.url));
@@ -152,7 +156,9 @@ async function createSet(client, source) {
   ];
   main.readinessProbe = { exec: { command: ['test', '-e', '/tmp/full'] }, periodSeconds: 1 };
   spec.volumes = [{ name: 'source', hostPath: { path: source } }];
-  await client.resource(statefulSets).create(setOf(name, spec, { storage: '1Gi' }));
+  await client
+    .resource(statefulSets)
+    .create(setOf(name, spec, { storage: `${Math.max(2 * MEBIBYTES, 1024)}Mi` }));
   for (;;) {
     const { status } = await client.resource(statefulSets).get({ namespace, name });
     if (status?.readyReplicas === 1) return;

@@ -10,6 +10,8 @@ import { isRunning } from './test-namespace.ts';
 
 const ROWS = 50_000;
 const DOCUMENTS = 20;
+/** Otherwise each member has 300 MiB of empty journal files, which every step would copy. */
+const SMALL_JOURNAL = '--wiredTigerEngineConfigString=log=(file_max=1MB,prealloc=false)';
 
 async function recoverFromAll(app: Recoverable): Promise<void> {
   await app.expectBackedUp();
@@ -68,7 +70,7 @@ export const databaseRecoveryScenarios: readonly Scenario[] = [
     name: 'recover-mongodb',
     images: ['mongodb', 'node'],
     async run({ namespace, directory }) {
-      const shop = await startMongodb(namespace);
+      const shop = await startMongodb(namespace, [SMALL_JOURNAL]);
       await shop.at((await shop.ready()).primary, async (run) => {
         for (let id = 0; id < DOCUMENTS; id++) await shop.insert(run, id);
       });

@@ -62,6 +62,7 @@ const note = (word: string) => `echo ${word} >>/data/log; sync /data/log`;
 export const installedApplicationScenarios: readonly Scenario[] = [
   {
     name: 'deployment-hooks',
+    profiles: ['hardened'],
     images: ['node'],
     async run({ namespace, directory }) {
       const hook = (word: string) => JSON.stringify(['sh', '-c', note(word)]);
@@ -89,6 +90,7 @@ export const installedApplicationScenarios: readonly Scenario[] = [
   },
   {
     name: 'helm-release',
+    profiles: ['hardened'],
     images: ['node'],
     needsHelm: true,
     async run({ db, namespace, directory }) {

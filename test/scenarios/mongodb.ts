@@ -12,7 +12,10 @@ const ARGS = [
   '--setParameter=shutdownTimeoutMillisForSignaledShutdown=500',
 ];
 
-export async function startMongodb(namespace: TestNamespace): Promise<Database> {
+export async function startMongodb(
+  namespace: TestNamespace,
+  moreArgs: readonly string[] = [],
+): Promise<Database> {
   const { cluster } = namespace;
   const resources = { requests: { cpu: '20m' }, limits: { cpu: '1', memory: '1Gi' } };
   const labels = { 'databases.ordinal.dev/mongodb': 'shop' };
@@ -21,7 +24,7 @@ export async function startMongodb(namespace: TestNamespace): Promise<Database> 
   const shop = new Database(
     {
       plane: cluster.api,
-      spec: { storage: '2Gi', args: ARGS, template },
+      spec: { storage: '2Gi', args: [...ARGS, ...moreArgs], template },
       connect: (name, pod, signal) =>
         connectToPod(cluster.api.connection, { namespace: name, pod, port: PORT, signal }),
     },

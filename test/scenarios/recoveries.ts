@@ -133,6 +133,7 @@ const ALL = [0, 1, 2];
 export const recoveryScenarios: readonly Scenario[] = [
   {
     name: 'restore-in-place',
+    profiles: ['placed'],
     images: ['node'],
     async run({ db, namespace, directory }) {
       await db.start(3);
@@ -165,6 +166,7 @@ export const recoveryScenarios: readonly Scenario[] = [
   },
   {
     name: 'lost-volume',
+    profiles: ['hardened'],
     rows: ['Replace a member whose volume is lost'],
     images: ['node'],
     needsRealCluster: true,
