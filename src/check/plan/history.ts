@@ -100,6 +100,9 @@ export function eventsOf<K extends EventKind>({ events }: History, kind: K): Eve
 export const faultsOf = (history: History): EventOf<'step'>[] =>
   eventsOf(history, 'step').filter(({ fault }) => fault !== undefined);
 
+export const excusedIn = ({ events }: Pick<History, 'events'>): string[] =>
+  events.flatMap((event) => (event.kind === 'excused' ? event.member : []));
+
 export const filesAt = (history: History, moment: 'before' | 'after') =>
   eventsOf(history, 'files').find((event) => event.moment === moment);
 

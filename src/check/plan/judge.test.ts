@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import type { WrittenFile } from '../../api/ordinal/written-files.ts';
+import { reportOf } from './check-report.ts';
 import { redactHistory, type History, type HistoryEvent, type MemberFiles } from './history.ts';
 import { judge } from './judge.ts';
+import { exitCodeOf } from './report.ts';
 import type { IdRange, MemberRead, WriteRun } from './traffic.ts';
 
 const group = {
@@ -181,4 +183,29 @@ test('passwords in logs are hidden', () => {
     text.replaceAll('sesame', '***'),
   );
   expect(judge(history, '').failures[0]?.evidence).toContain('log of db-0: bad login ***');
+});
+
+test('a member that could never be read leaves the check incomplete', () => {
+  const members = [{ name: 'db-0' }, { name: 'db-1' }];
+  const layout = { groups: [{ ...group, members }], databases: [database], refused: [] } as never;
+  const run = (replica: MemberRead) => {
+    const runs: WriteRun[] = [{ ids: [1, 9], startMs: 0, endMs: 90, outcome: 'acknowledged' }];
+    const events: HistoryEvent[] = [
+      { kind: 'writes', atMs: 99, database: 'db', runs },
+      {
+        kind: 'reads',
+        atMs: 99,
+        database: 'db',
+        members: [leader([1, 9]), replica],
+        isFinal: true,
+      },
+    ];
+    return historyOf(events, { layout });
+  };
+  const report = (...histories: History[]) =>
+    reportOf({ histories, notes: [], seconds: 1 }, () => '');
+  const refused = run({ member: 'db-1', error: 'connection refused' });
+  expect(report(refused).stores).toMatchObject([{ unreadMembers: ['db-1'] }]);
+  expect(exitCodeOf(report(refused))).toBe(2);
+  expect(exitCodeOf(report(refused, run({ member: 'db-1', ids: [[1, 9]] })))).toBe(0);
 });

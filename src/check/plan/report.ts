@@ -128,6 +128,8 @@ export interface CheckedStore extends StoreSummary {
   readonly verified: 'writes' | 'files' | 'nothing';
   /** What was compared, or why nothing was. */
   readonly detail: string;
+  /** The members that no scenario could read, so that nothing is known of their data. */
+  readonly unreadMembers?: readonly string[];
 }
 
 export interface Exploration {
@@ -158,10 +160,12 @@ export interface CheckReport {
 }
 
 /** 1 if a scenario failed, and 2 if the check is incomplete or no scenario could run. */
-export function exitCodeOf({ scenarios }: Pick<CheckReport, 'scenarios'>): 0 | 1 | 2 {
+export function exitCodeOf({ scenarios, stores }: CheckReport): 0 | 1 | 2 {
   if (scenarios.some(({ result }) => result === 'failed')) return 1;
   const hasRun = scenarios.some(({ result }) => result === 'passed');
-  return hasRun && !scenarios.some(({ isError }) => isError) ? 0 : 2;
+  const isIncomplete =
+    scenarios.some(({ isError }) => isError) || stores.some(({ unreadMembers }) => unreadMembers);
+  return hasRun && !isIncomplete ? 0 : 2;
 }
 
 export const toSeconds = (ms: number): number => Math.round(ms / 100) / 10;

@@ -9,7 +9,7 @@ import {
   findDatabases,
   type WorkloadChoice,
 } from './workloads/find-databases.ts';
-import { writeOutcomes } from './write-outcome.ts';
+import { writeOutcomes, type Comparison } from './write-outcome.ts';
 
 /** From manifests, for `--dry-run`. */
 export function plannedStores(subject: Subject, choice: WorkloadChoice): StoreSummary[] {
@@ -42,8 +42,17 @@ export function checkedStores(histories: readonly History[]): CheckedStore[] {
     .map((group) => storeOf(group, histories));
 }
 
+/** Returns the error for each member. */
+function neverRead(finals: readonly Comparison[]): Map<string, string> {
+  const read = new Set(finals.flatMap(({ readable }) => readable.map(({ member }) => member)));
+  const failed = finals.flatMap(({ unreadable }) => unreadable);
+  return new Map(
+    failed.flatMap(({ member, error }) => (read.has(member) ? [] : [[member, error]])),
+  );
+}
+
 function storeOf(
-  { object, images, isStore }: GroupLayout,
+  { object, images, isStore, members: own }: GroupLayout,
   histories: readonly History[],
 ): CheckedStore {
   const read = histories.flatMap((history) => {
@@ -58,14 +67,16 @@ function storeOf(
   if (first) {
     const { workload, credentials, endpoint } = first.database;
     const members = first.finals.flatMap(({ readable }) => readable.map(({ member }) => member));
-    const unread = first.finals.flatMap(({ unreadable }) => unreadable.map(({ member }) => member));
+    const unread = neverRead(read.flatMap(({ finals }) => finals));
     const detail = [
       workload === 'commands'
         ? 'written and read with your commands'
         : `written to ${endpoint}, and read from ${members.join(', ')}`,
-      ...(unread.length > 0 ? [`${unread.join(', ')} could not be read`] : []),
+      ...[...unread].map(([member, error]) => `${member} could not be read: ${error}`),
     ].join('; ');
-    return { object, images, workload, credentials, verified: 'writes', detail };
+    const unreadMembers = own.map(({ name }) => name).filter((name) => isStore && unread.has(name));
+    const gap = unreadMembers.length > 0 && { unreadMembers };
+    return { object, images, workload, credentials, verified: 'writes', detail, ...gap };
   }
   const changes = histories.flatMap(fileChanges).filter(({ before }) => before.group === object);
   const files = Math.max(0, ...changes.map(({ stored }) => stored.length));

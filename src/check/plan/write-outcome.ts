@@ -1,5 +1,5 @@
 // Compares what the clients of one database have written with what its members have at the end.
-import { eventsOf, faultsOf, type EventOf, type History } from './history.ts';
+import { eventsOf, excusedIn, faultsOf, type EventOf, type History } from './history.ts';
 import { commonTo, countOf, unionOf, without, type Ids } from './id-ranges.ts';
 import type { MemberRead, Role, WriteRun } from './traffic.ts';
 
@@ -47,7 +47,7 @@ export interface WriteOutcome {
 }
 
 export function writeOutcomes(history: History): WriteOutcome[] {
-  const excused = eventsOf(history, 'excused').map(({ member }) => member);
+  const excused = excusedIn(history);
   return eventsOf(history, 'writes').map(({ database, runs }) => {
     const read = eventsOf(history, 'reads').find((one) => one.database === database && one.isFinal);
     const members = read?.members.filter(({ member }) => !excused.includes(member));

@@ -47,16 +47,22 @@ export function explorationLines({ seed, schedules, errors, failure }: Explorati
   ];
 }
 
-export function conclusionOf({ scenarios, sets, seconds }: CheckReport): string {
+export function conclusionOf({ scenarios, sets, stores, seconds }: CheckReport): string {
   const count = (result: string) =>
     `${scenarios.filter((one) => one.result === result).length} ${result}`;
   const counts = ['passed', 'failed', 'skipped'].map(count).join(', ');
   const errors = scenarios.filter(({ isError }) => isError).map(({ name }) => name);
-  const limit =
-    errors.length > 0
-      ? ` The check is incomplete, because an error ended ${errors.join(', ')}.`
-      : '';
-  return `Checked ${sets.join(', ') || 'nothing'} in ${Math.round(seconds)}s: ${counts}.${limit}`;
+  const unread = stores.flatMap(({ unreadMembers = [] }) => unreadMembers);
+  const gaps = [
+    ...(errors.length > 0 ? [`an error ended ${errors.join(', ')}`] : []),
+    ...(unread.length > 0 ? [`${unread.join(', ')} could never be read`] : []),
+  ];
+  const isBlind = stores.length > 0 && stores.every(({ verified }) => verified === 'nothing');
+  return [
+    `Checked ${sets.join(', ') || 'nothing'} in ${Math.round(seconds)}s: ${counts}.`,
+    ...(gaps.length > 0 ? [`The check is incomplete, because ${gaps.join(', and ')}.`] : []),
+    ...(isBlind ? ['No data was verified.'] : []),
+  ].join(' ');
 }
 
 /** Leaves out what the failure before it has already shown. */

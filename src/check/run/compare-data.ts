@@ -1,5 +1,6 @@
 // The end of a run: a new client writes, and then every member is read.
 import { steadyMs, systemClock } from '../../base/clock.ts';
+import { excusedIn } from '../plan/history.ts';
 import { countOf } from '../plan/id-ranges.ts';
 import type { MemberRead } from '../plan/traffic.ts';
 import { acknowledgedOf, compareReads } from '../plan/write-outcome.ts';
@@ -49,7 +50,7 @@ async function readUntilSettled(run: Run, workload: Workload): Promise<MemberRea
   const { timeoutMs, layout, lagging } = run.setting;
   const acknowledged = acknowledgedOf(workload.writes);
   const known = layout.databases.find(({ name }) => name === workload.database.name)?.members ?? [];
-  const excused = run.events.flatMap((event) => (event.kind === 'excused' ? event.member : []));
+  const excused = excusedIn(run);
   let [mostRead, progressMs] = [-1, 0];
   for (;;) {
     const reads = await workload.read();

@@ -3,6 +3,7 @@ import { steadyMs, systemClock } from '../../base/clock.ts';
 import { silentMembers } from '../observe/ports.ts';
 import { untilReady, usualWaits, type ReadyWait } from '../observe/until-ready.ts';
 import { allMembers, isServing, type ApplicationState } from '../plan/application-state.ts';
+import { excusedIn } from '../plan/history.ts';
 import { Stopped, type Run } from './run.ts';
 
 const STEP_SETTLE_MS = 400;
@@ -14,12 +15,9 @@ const DAMAGED_MS_MAX = 20_000;
 /** Ends the faults of a run, whose data is then compared. */
 export class FaultsEnded extends Error {}
 
-const excusedOf = (run: Run) =>
-  run.events.flatMap((event) => (event.kind === 'excused' ? event.member : []));
-
 /** A member that has refused to start does not have to be ready, and neither has its owner. */
 function waitsOf(run: Run, state: ApplicationState): string[] {
-  const excused = excusedOf(run);
+  const excused = excusedIn(run);
   if (excused.length === 0) return usualWaits(state);
   return allMembers(state)
     .filter(({ name, pod }) => !excused.includes(name) && !isServing(pod))

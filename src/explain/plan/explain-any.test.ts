@@ -36,6 +36,28 @@ describe('a pod', () => {
     );
   });
 
+  test.each([
+    [25, true],
+    [2, false],
+    [200, false],
+  ])('that exits with 1 after %i s, without a new event, is blamed on its probe: %s', (run, is) => {
+    const terminated = { exitCode: 1, startedAt: secondsAgo(run), finishedAt: secondsAgo(0) };
+    const status = { state: { terminated } };
+    const pod = podNamed('a', { container: { livenessProbe: probe }, status });
+    const events = [
+      warningAbout(pod, 'Unhealthy', 'Liveness probe failed: connection refused'),
+      warningAbout(pod, 'Killing', 'Container c failed liveness probe, will be restarted'),
+    ].map((event) => ({ ...event, lastTimestamp: secondsAgo(600) }));
+    expect(textAbout(pod, { events }).includes('liveness probe')).toBe(is);
+  });
+
+  test('whose probe prints a table shows its rows', () => {
+    const pod = podNamed('a', { container: { readinessProbe: probe }, status: {} });
+    const said = 'Readiness probe failed: Key     Value\n---     -----\nSealed  true\n';
+    const events = [warningAbout(pod, 'Unhealthy', said)];
+    expect(textAbout(pod, { events })).toContain('Key Value; Sealed true');
+  });
+
   test('is not well between two crashes', () => {
     const since = (seconds: number) => {
       const state = { running: { startedAt: secondsAgo(seconds) } };

@@ -1,5 +1,5 @@
 // What is known of a probe that fails: what its node said, and whether it asks at the wrong port.
-import type { Container, ContainerStatus, Pod } from '../../api/generated/types.ts';
+import type { Container, ContainerStatus, Pod, Probe } from '../../api/generated/types.ts';
 import { parseTime } from '../../base/pure/time.ts';
 import { eventTime, newestEvent, type Facts } from './facts.ts';
 import { listed } from './reason.ts';
@@ -19,10 +19,28 @@ function newestFailure(pod: Pod, probe: ProbeName, facts: Facts) {
   );
 }
 
-/** What the node said when it last failed; undefined: it has not, as far as the events tell. */
+/** The output of its last failure, on one line. Undefined: no event reports a failure. */
 export function probeFailure(pod: Pod, probe: ProbeName, facts: Facts): string | undefined {
   const event = newestFailure(pod, probe, facts);
-  return event && (event.message ?? '').replace(/^\w+ probe (failed|errored)[^:]*: ?/, '').trim();
+  const output = event && (event.message ?? '').replace(/^\w+ probe (failed|errored)[^:]*: ?/, '');
+  // The cause can be on any line, for example in a row of a table.
+  return output
+    ?.split('\n')
+    .map((line) => line.replaceAll(/\s+/g, ' ').trim())
+    .filter((line) => !/^[-=+| ]*$/.test(line))
+    .join('; ');
+}
+
+/** The times of a container are rounded to seconds, and a program needs a moment to stop. */
+const STOP_SECONDS = 3;
+
+/** Whether a run ended just when this probe would stop it, if it failed from the start. */
+function fitsProbe(probe: Probe, runSeconds: number): boolean {
+  const { initialDelaySeconds = 0, periodSeconds = 10, timeoutSeconds = 1 } = probe;
+  const { failureThreshold = 3 } = probe;
+  const earliest = initialDelaySeconds + periodSeconds * (failureThreshold - 1);
+  const latest = earliest + periodSeconds + timeoutSeconds + STOP_SECONDS;
+  return runSeconds >= Math.max(earliest - 1, 1) && runSeconds <= latest;
 }
 
 /** Exit codes of a program that was told to stop, or killed. */
@@ -34,16 +52,18 @@ export function deadlyProbe(
   { name, state, lastState }: ContainerStatus,
   facts: Facts,
 ): { probe: ProbeName; said: string } | undefined {
-  const { exitCode = 1, startedAt } = state?.terminated ?? lastState?.terminated ?? {};
+  const { exitCode = 1, startedAt, finishedAt } = state?.terminated ?? lastState?.terminated ?? {};
+  const runSeconds = ((parseTime(finishedAt) ?? NaN) - (parseTime(startedAt) ?? NaN)) / 1000;
   for (const probe of ['liveness', 'startup'] as const) {
-    const failure = containerOf(pod, name)?.[`${probe}Probe`] && newestFailure(pod, probe, facts);
-    if (!failure) continue;
+    const settings = containerOf(pod, name)?.[`${probe}Probe`];
+    const failure = newestFailure(pod, probe, facts);
+    if (!settings || !failure) continue;
     const isOfLastRun = (parseTime(eventTime(failure)) ?? 0) >= (parseTime(startedAt) ?? 0);
-    // Nodes tell of the same thing ever more rarely: the last run may have no event of its own.
+    // Nodes limit the rate of events, so the last run may have none of its own.
     const killing = newestEvent(facts, pod, ({ message = '' }) =>
       message.includes(`${name} failed ${probe} probe`),
     );
-    if (killing && (isOfLastRun || STOPPED.has(exitCode))) {
+    if (killing && (isOfLastRun || STOPPED.has(exitCode) || fitsProbe(settings, runSeconds))) {
       return { probe, said: probeFailure(pod, probe, facts) ?? '' };
     }
   }

@@ -33,6 +33,15 @@ describe('a Service', () => {
     expect(text).not.toContain('patch');
   });
 
+  test.each([{ active: 'true' }, { 'example.com/instance-role': 'rw' }, { state: 'primary' }])(
+    'that selects by %j, which the members set, keeps its selector',
+    (role) => {
+      const text = textAbout(service({ selector: { ...labels, ...role } }), { pods });
+      expect(text).toContain('no member has the label');
+      expect(text).not.toContain('patch');
+    },
+  );
+
   test('whose selector matches nothing names the nearest pod, if one is near', () => {
     const text = textAbout(service({ selector: { app: 'apii' } }), { pods });
     expect(text).toContain(

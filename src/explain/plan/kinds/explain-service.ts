@@ -102,6 +102,36 @@ function explainNoPod(service: Service, facts: Facts): Reason {
     const commands = [whyCommand(leaderless)];
     return makeReason('NoPodYet', { message, opens: 'find out why:', commands });
   }
+  return explainNoRole(service, facts, nothing) ?? explainSelector(service, facts, nothing);
+}
+
+/** A label of this kind is set at run time, by the members or by their operator. */
+const ROLE = /(?<![a-z])(role|leader|master|primary|active|standby)(?![a-z])/i;
+const STANDARD_LABEL = /^(app|name|component|release|app\.kubernetes\.io\/.*)$/;
+
+/** Without its role label, the selector would send the leader's traffic to the other members. */
+function explainNoRole(service: Service, { pods }: Facts, nothing: string): Reason | undefined {
+  const labels = Object.entries(service.spec?.selector ?? {});
+  const roles = labels.filter(
+    ([key, value]) => !STANDARD_LABEL.test(key) && ROLE.test(`${key}=${value}`),
+  );
+  const others = Object.fromEntries(labels.filter((label) => !roles.includes(label)));
+  if (roles.length === 0 || roles.length === labels.length) return undefined;
+  const members = pods.filter(
+    (pod) => !isTerminal(pod) && matches(selectorFromMap(others), pod.metadata.labels),
+  );
+  const first = members.find((pod) => !isRunningReady(pod)) ?? members[0];
+  if (!first) return undefined;
+  const role = labelText(Object.fromEntries(roles));
+  return makeReason('NoPodYet', {
+    message: `${nothing}: no member has the label ${role}, which the application or its operator usually sets`,
+    opens: 'find out why no member has that role:',
+    commands: [isRunningReady(first) ? kubectl('logs', first) : whyCommand(first)],
+  });
+}
+
+function explainSelector(service: Service, facts: Facts, nothing: string): Reason {
+  const selector = service.spec?.selector ?? {};
   const near = nearestPod(service, facts.pods);
   const labels = near?.metadata.labels ?? {};
   const differing = Object.keys(selector).filter((key) => labels[key] !== selector[key]);

@@ -16,6 +16,10 @@ data:
     # An addition that timed out may have succeeded. The cluster then needs this member to be healthy.
     join() {
       find_own_id || return
+      {{- if ne .Values.bug "cannot-rejoin" }}
+      # A member that has lost its data may not return under its old ID.
+      if echo "$members" | grep -q "^$id, started,"; then ask member remove "$id" && id= || return; fi
+      {{- end }}
       [ -n "$id" ] || { ask endpoint health && ask member add "$POD_NAME" --peer-urls "$(url $ordinal 2380)"; }
     }
   start.sh: |
@@ -28,11 +32,14 @@ data:
     fi
     {{- end }}
     state=new
-    if [ $ordinal != 0 ] && [ ! -d /data/etcd/member/wal ]; then
-      until join; do sleep 0.5; done
+    ordinals=$ordinal
+    # Member 0 founds the cluster, unless member 1 is already part of one.
+    if [ ! -d /data/etcd/member/wal ] && { [ $ordinal != 0 ] || curl -fso /dev/null --max-time 3 "$(url 1 2379)/version"; }; then
+      until join && find_own_id && [ -n "$id" ]; do sleep 0.5; done
       state=existing
+      ordinals=$(echo "$members" | sed 's|.*//db-\([0-9]*\)[^,]*:2380.*|\1|')
     fi
-    cluster=$(for n in $(seq 0 $ordinal); do echo "db-$n=$(url $n 2380)"; done | paste -sd,)
+    cluster=$(for n in $ordinals; do echo "db-$n=$(url $n 2380)"; done | paste -sd,)
     exec etcd --name "$POD_NAME" --data-dir /data/etcd --strict-reconfig-check=false \
       --initial-cluster "$cluster" --initial-cluster-state $state \
       --listen-peer-urls http://0.0.0.0:2380 --initial-advertise-peer-urls "$(url $ordinal 2380)" \

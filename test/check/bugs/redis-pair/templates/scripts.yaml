@@ -7,7 +7,16 @@ data:
   start.sh: |
     cd /srv/redis/data
     if [ ! -e redis.conf ]; then
-      if [ "$POD_NAME" = db-0 ]; then touch redis.conf; else echo 'replicaof db-0.db 6379' >redis.conf; fi
+      primary=db-0.db
+      {{- if ne .Values.bug "wipes-replicas" }}
+      # A member that has lost its disk must follow its peer, which would otherwise copy the empty data.
+      peer=db-$((1 - ${POD_NAME##*-})).db
+      if timeout 2 redis-cli -h $peer info keyspace | grep -q keys=; then
+        printf '%s\n' 'replicaof no one' 'config rewrite' | redis-cli -h $peer || exit
+        primary=$peer
+      fi
+      {{- end }}
+      if [ "$POD_NAME.db" = $primary ]; then touch redis.conf; else echo "replicaof $primary 6379" >redis.conf; fi
       sync -f .
     fi
     sleep {{ .Values.startSeconds }}

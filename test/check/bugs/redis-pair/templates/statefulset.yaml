@@ -17,7 +17,7 @@ spec:
           image: localhost/redis:1
           imagePullPolicy: Never
           command: [sh, /scripts/start.sh]
-          {{- if ne .Values.bug "no-hand-over" }}
+          {{- if not (has .Values.bug (list "no-hand-over" "wipes-replicas")) }}
           lifecycle:
             preStop: { exec: { command: [sh, /scripts/hand-over.sh] } }
           {{- end }}
