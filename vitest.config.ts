@@ -36,6 +36,7 @@ export default defineConfig(({ mode }) => ({
     // By itself it would give up after a second, which a busy machine needs now and then.
     expect: { poll: { timeout: 20_000 } },
     maxWorkers: 2,
+    setupFiles: ['test/seed-properties.ts'],
     // Servers of tests leave the images of whoever runs the tests alone.
     env: { XDG_DATA_HOME: join(tmpdir(), 'ordinal-tests') },
     projects: [

@@ -141,7 +141,7 @@ try {
   runProgram('growth.mjs');
   runProgram('requests.mjs', { words: against });
   runProgram('load.mjs');
-  runProgram('way-out.mjs');
+  runProgram('egress.mjs');
   runProgram('services.mjs');
   runProgram('ingresses.mjs');
   runProgram('images.mjs');

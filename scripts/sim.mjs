@@ -1,4 +1,4 @@
-// `npm run sim`: runs the simulation (docs/guides/simulation.md).
+// `npm run sim`: runs the simulation (docs/contributing/simulation.md).
 //   npm run sim -- SEED [--trace] [--only 1,2,3] [--without name,…] [--bug name] [--no-shrink]
 //   npm run sim -- --seeds N [--from SEED] [--step S] [--jobs J]
 //   npm run sim -- SEED --database                          its one set runs a database

@@ -11,23 +11,19 @@ export { controllerFor, watching, type ControllerForOptions } from './operator/c
 export type { OperatorContext, ReconcileContext } from './operator/reconcile-context.ts';
 export { webhookFor, type Webhook, type WebhookOptions } from './operator/webhooks/webhook-for.ts';
 export { writeProgramImage, type ProgramImage } from './host/image/program-image.ts';
-export {
-  keptData as storedData,
-  type KeptData as StoredData,
-  type KeptDataOptions as StoredDataOptions,
-} from './operator/kept-data.ts';
+export { storedData, type StoredData, type StoredDataOptions } from './operator/stored-data.ts';
 export { keepSnapshots, snapshotsField, type SnapshotOptions } from './operator/keep-snapshots.ts';
 export { markPod, type PodMarks } from './operator/mark-pod.ts';
 export { logInByScram } from './operator/scram.ts';
 export { outputInPod } from './operator/output-in-pod.ts';
-export { isPodReady, podTrouble as podProblem } from './operator/pod-trouble.ts';
+export { isPodReady, podProblem } from './operator/pod-problem.ts';
 export { isPodUpToDate } from './operator/pod-up-to-date.ts';
 export {
   needsAction,
-  toldConditions as updateConditions,
+  updateConditions,
   waitsForUser,
   type Waiting,
-} from './operator/told-conditions.ts';
+} from './operator/update-conditions.ts';
 export { BlockedError } from './operator/blocked-error.ts';
 export { nameConflict, refuseForeign, type Ownership } from './operator/refuse-foreign.ts';
 export { FIRST_VARIANT, variantAnnotations, variantToKeep } from './operator/template-variant.ts';
@@ -98,6 +94,10 @@ export type { Runnable } from './base/runnable.ts';
 // Earlier names of the above, which programs may still use.
 export { scheduleFault } from './api/batch/cron-schedule.ts';
 export { rightsOf } from './operator/define-operator.ts';
-export { keptData, type KeptData, type KeptDataOptions } from './operator/kept-data.ts';
-export { podTrouble } from './operator/pod-trouble.ts';
-export { toldConditions } from './operator/told-conditions.ts';
+export {
+  storedData as keptData,
+  type StoredData as KeptData,
+  type StoredDataOptions as KeptDataOptions,
+} from './operator/stored-data.ts';
+export { podProblem as podTrouble } from './operator/pod-problem.ts';
+export { updateConditions as toldConditions } from './operator/update-conditions.ts';

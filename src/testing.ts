@@ -221,12 +221,12 @@ export async function heal(
   object?: string,
   { namespace = 'default' }: Pick<Breaking, 'namespace'> = {},
 ): Promise<void> {
-  const { findBroken, mendTarget, targetsOf } = await import('./faults/inject-faults.ts');
+  const { findBroken, healTarget, targetsOf } = await import('./faults/inject-faults.ts');
   const targets =
     object === undefined
       ? (await findBroken(client)).map(({ target }) => target)
       : targetsOf([object], namespace);
-  for (const target of targets) await mendTarget(client, target);
+  for (const target of targets) await healTarget(client, target);
 }
 
 /** The earlier name of `heal`. */

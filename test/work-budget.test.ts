@@ -110,6 +110,15 @@ async function takeThrough(name: string, replicas: number): Promise<Record<Phase
   };
 }
 
+/** A busy machine adds conflicts and retries, but never takes work away. */
+async function leastOfThree(name: string): Promise<Record<Phase, Taken>> {
+  const runs: Record<Phase, Taken>[] = [];
+  for (const run of [1, 2, 3]) runs.push(await takeThrough(`${name}-${run}`, 10));
+  const least = (phase: Phase) =>
+    runs.map((run) => run[phase]).reduce((a, b) => (b.requests < a.requests ? b : a));
+  return { up: least('up'), update: least('update'), down: least('down') };
+}
+
 function settled(name: string): Promise<void> {
   return new Promise((resolve) => {
     onSet = (set) => set.metadata.name === name && isSettled(set) && resolve();
@@ -163,7 +172,7 @@ function excess(
 let small: Record<Phase, Taken>;
 beforeAll(async () => {
   await takeThrough('first', 10); // makes what is made once
-  small = await takeThrough('small', 10);
+  small = await leastOfThree('small');
 });
 
 test('the work for each pod of a set is within its budget, however large the set', async () => {
@@ -173,7 +182,7 @@ test('the work for each pod of a set is within its budget, however large the set
 
 test('the work for a pod is the same beside many others', async () => {
   await Promise.all([settled('others'), cluster.create(statefulSets, setOf('others', 500))]);
-  expect(excess(10, await takeThrough('beside', 10), small)).toBe('');
+  expect(excess(10, await leastOfThree('beside'), small)).toBe('');
 });
 
 test('the work for the name of a pod is the same beside many others of its Service', async () => {

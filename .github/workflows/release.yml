@@ -1,5 +1,6 @@
-# Publishes the controller's image for amd64 and arm64, with SBOMs, when a tag vX.Y.Z is pushed. The image is
-# ghcr.io/OWNER/REPOSITORY:X.Y.Z of whoever hosts the repository.
+# Runs all of CI when a tag vX.Y.Z is pushed, and then publishes the controller's image for amd64 and arm64 with SBOMs, as
+# ghcr.io/OWNER/REPOSITORY:X.Y.Z, and its chart, as ghcr.io/OWNER/charts/ordinal. The npm package is published only if the
+# repository has the secret NPM_TOKEN.
 name: Release
 on:
   push:
@@ -7,7 +8,12 @@ on:
 permissions:
   contents: read
 jobs:
-  image:
+  test:
+    uses: ./.github/workflows/ci.yml
+    with:
+      full: true
+  publish:
+    needs: test
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:
@@ -20,6 +26,8 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 24
+          registry-url: https://registry.npmjs.org
+      - uses: azure/setup-helm@v4
       - uses: oras-project/setup-oras@v1
       - uses: anchore/sbom-action/download-syft@v0
         id: syft
@@ -40,11 +48,13 @@ jobs:
           done
           # A scanner cannot see the npm packages inside the program's bundles.
           "$SYFT" scan file:package-lock.json --output spdx-json=npm.spdx.json
+      - name: Build the package and the chart
+        run: .ci/release build "$RUNNER_TEMP/release" "$IMAGE"
       - name: Run the image
         run: |
           docker load --input amd64.tar
           docker run --rm --read-only "$IMAGE-amd64" --version
-      - name: Publish
+      - name: Publish the image and the chart
         env:
           TOKEN: ${{ github.token }}
         run: |
@@ -56,3 +66,11 @@ jobs:
           for sbom in amd64 arm64 npm; do
             oras attach --artifact-type application/spdx+json "$IMAGE" "$sbom.spdx.json:application/spdx+json"
           done
+          helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
+          .ci/release publish-chart "$RUNNER_TEMP/release" "oci://ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/charts"
+      - name: Publish the package
+        env:
+          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
+        run: |
+          [ -n "$NODE_AUTH_TOKEN" ] || { echo '::warning::The package was not published, because NPM_TOKEN is not set.'; exit; }
+          .ci/release publish-package "$RUNNER_TEMP/release"

@@ -2,7 +2,7 @@
 // with the volumes, and are never generated again while something depends on the old values.
 import { randomBytes } from 'node:crypto';
 import { BlockedError, storedData, nameConflict, needsAction } from 'ordinalset';
-import { peerCertificates, secrets, type KeptDataOptions } from 'ordinalset';
+import { peerCertificates, secrets, type StoredDataOptions } from 'ordinalset';
 import type { Login } from './cql.ts';
 import { childName, labelsOf, nameOf, namespaceOf, purgeCommand } from './names.ts';
 import { FILES_DIR } from './node-script.ts';
@@ -16,7 +16,7 @@ export interface Credentials extends Login {
 const DEFAULT_USERNAME = 'admin';
 
 /** For the objects that belong to the data. */
-export function retentionOptions({ client, cassandra }: Context): KeptDataOptions {
+export function retentionOptions({ client, cassandra }: Context): StoredDataOptions {
   const goesWithOwner = cassandra.spec.whenDeleted === 'Delete';
   return { client, owner: cassandra, goesWithOwner, labels: labelsOf(cassandra) };
 }

@@ -22,7 +22,7 @@ export interface ResourceDefinition<T extends KubernetesObject = KubernetesObjec
   readonly verbs: readonly Verb[];
   /** Subresource names: `status`, `scale`, `log` … */
   readonly subresources: readonly string[];
-  /** What every request is warned of, when the resource is on its way out (API-114). */
+  /** What every request is warned of, when the resource is deprecated (API-114). */
   readonly deprecation?: string;
   /** Only of custom resources: what their definition says. */
   readonly custom?: CustomKind;

@@ -1,4 +1,4 @@
-// What every answer about a version says that is on its way out (API-114).
+// What every answer about a version says that is deprecated (API-114).
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 
 /** One text or none. */

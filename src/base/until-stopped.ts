@@ -7,7 +7,7 @@ export interface StopRequest {
 
 export interface Stoppable {
   stop(request: StopRequest): Promise<void>;
-  /** Told when a second signal ends the process at once. */
+  /** Called when a second signal ends the process at once. */
   onAbandon?(): void;
 }
 

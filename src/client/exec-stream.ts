@@ -140,7 +140,7 @@ function keepAlive(socket: WebSocket, { stdin }: ExecCommand): void {
 /** Pieces of up to 64 KiB that may wait for whoever takes them. */
 const WAITING_MAX = 32;
 
-/** PodOperations on one piece after the other; the socket is not read while too many wait. */
+/** Passes on one piece after the other; the socket is not read while too many wait. */
 function inTurn(
   take: (piece: Buffer) => void | Promise<void>,
   { socket, fail }: { socket: WebSocket; fail: (error: unknown) => void },

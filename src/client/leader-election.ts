@@ -29,7 +29,7 @@ export interface LeaderElectionOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Told about every change of leadership, as an event of the lease (client-go's). */
+  /** Called for every change of leadership, as an event of the lease (client-go's). */
   readonly recorder?: EventRecorder;
   /** What the work writes through; opened by each renewal, shut when the lease may be lost. */
   readonly fence?: Pick<WriteFence, 'extend' | 'close'>;

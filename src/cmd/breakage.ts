@@ -10,7 +10,7 @@ import {
 import {
   breakTargets,
   findBroken,
-  mendTarget,
+  healTarget,
   targetsOf,
   textOf,
   type BrokenObject,
@@ -45,7 +45,7 @@ export async function breakObjects(words: readonly string[], options: BreakOptio
   const what = wanted.map((breakage) => BROKEN_TEXT[breakage]).join(' and ');
   const lasts = wanted.some((breakage) => breakage !== 'kill');
   for (const target of targets) {
-    const cure = lasts ? `; to heal it, run: ${mendCommandOf(target, options)}` : '';
+    const cure = lasts ? `; to heal it, run: ${healCommandOf(target, options)}` : '';
     say(`${textOf(target)} ${what}${cure}`);
     const isNode = target.resource.kind === 'Node';
     if (isNode) (await foretellLoss(client, target.name)).forEach(say);
@@ -53,7 +53,7 @@ export async function breakObjects(words: readonly string[], options: BreakOptio
 }
 
 /** Without words all that is broken, in all namespaces. */
-export async function mendObjects(
+export async function healObjects(
   words: readonly string[],
   options: ClusterOptions,
 ): Promise<void> {
@@ -64,7 +64,7 @@ export async function mendObjects(
       : targetsOf(words, namespace);
   if (targets.length === 0) say('no faults are injected');
   for (const target of targets) {
-    const wasBroken = await mendTarget(client, target);
+    const wasBroken = await healTarget(client, target);
     say(`${textOf(target)} ${wasBroken ? 'is healed' : 'had no injected fault'}`);
   }
 }
@@ -93,7 +93,7 @@ function printBroken(found: readonly BrokenObject[], { output }: BreakOptions): 
   process.stdout.write(textTable([['NAMESPACE', 'OBJECT', 'BROKEN', 'SINCE'], ...rows]));
 }
 
-function mendCommandOf(target: Target, { namespace, context, kubeconfig }: ClusterOptions): string {
+function healCommandOf(target: Target, { namespace, context, kubeconfig }: ClusterOptions): string {
   const option = (name: string, value?: string) => (value === undefined ? [] : [name, value]);
   return ordinalCommand(
     'heal',

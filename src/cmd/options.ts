@@ -83,7 +83,9 @@ export function baseImageOption(): Option {
 
 /** Of commands that tell something; `up` has its own words for it. */
 export function outputOption(): Option {
-  return new Option('--output <format>', 'output format').choices(['text', 'json']).default('text');
+  return new Option('-o, --output <format>', 'output format')
+    .choices(['text', 'json'])
+    .default('text');
 }
 
 /** Of commands that look at a cluster. */

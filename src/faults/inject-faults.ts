@@ -66,7 +66,7 @@ async function breakTarget(client: Client, target: Target, breakage: Breakage): 
 }
 
 /** Returns whether anything was broken. */
-export async function mendTarget(client: Client, target: Target): Promise<boolean> {
+export async function healTarget(client: Client, target: Target): Promise<boolean> {
   const object = await read(client, target);
   const own = breakageNames.filter((name) => breakageState(object, name));
   if (own.length === 0) return false;

@@ -76,7 +76,7 @@ export interface NodeAgentOptions extends KubeletSettings {
   readonly port?: (() => Promise<number | undefined>) | undefined;
   /** Where it connects from to reach its pods, now; undefined: from anywhere. */
   readonly agentAddress?: (() => string | undefined) | undefined;
-  /** Told of a pod's address before each start of a container, which waits for its policies. */
+  /** Called with a pod's address before each start of a container, which waits for its policies. */
   readonly guardPod?: PodWorkerOptions['guardPod'];
   /** Has the node send heartbeats more often than every 10 s. */
   readonly heartbeatMs?: number;

@@ -1,5 +1,5 @@
 // Ends a reconciliation early with a reason that belongs in the status.
-import type { Waiting } from './told-conditions.ts';
+import type { Waiting } from './update-conditions.ts';
 
 /** The operator catches it and reports `waiting` in its `Ready` condition. */
 export class BlockedError extends Error {

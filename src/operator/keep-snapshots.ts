@@ -7,7 +7,7 @@ import { nameOf, namespaceOf, type KubernetesObject } from '../api/meta/object.t
 import { groupVersion } from '../api/resource-definition.ts';
 import { volumeSnapshots } from '../api/snapshot/snapshot-resources.ts';
 import type { ControllerContext } from '../client/controller-context.ts';
-import type { Waiting } from './told-conditions.ts';
+import type { Waiting } from './update-conditions.ts';
 
 /** For the spec of a kind. */
 export const snapshotsField = field.object(
@@ -50,7 +50,7 @@ const SCHEDULED = 'ordinal.dev/scheduled';
 const madeMs = ({ metadata }: KubernetesObject) => Date.parse(metadata.creationTimestamp ?? '');
 
 /**
- * Takes the one that is due and removes the oldest. The result is for `toldConditions`. It needs
+ * Takes the one that is due and removes the oldest. The result is for `updateConditions`. It needs
  * `may(volumeSnapshots, 'list', 'create', 'delete')`.
  */
 export async function keepSnapshots(

@@ -1,7 +1,7 @@
 // Keeps an operator from overwriting an object that only has the name of one of its own.
 import { controllerOf, isTerminating, nameOf, type KubernetesObject } from '../api/meta/object.ts';
 import { BlockedError } from './blocked-error.ts';
-import { needsAction } from './told-conditions.ts';
+import { needsAction } from './update-conditions.ts';
 
 export interface Ownership {
   readonly owner: KubernetesObject;

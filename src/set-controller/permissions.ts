@@ -1,5 +1,5 @@
 // Everything that the controller may do in a cluster. Its ClusterRole is generated from this file,
-// and docs/guides/controller.md explains it to administrators.
+// and docs/reference/controller.md explains it to administrators.
 import { may, type Right } from '../api/custom/rights.ts';
 import { ordinalSets } from '../api/ordinal/any-set.ts';
 import { limitRanges, newEvents, resourceQuotas } from '../api/other-resources.ts';

@@ -4,9 +4,9 @@
 export interface CommitQueueOptions<Item> {
   /** Makes the group durable; rejects when nothing of it was. */
   commit: (group: readonly Item[]) => Promise<void>;
-  /** Told of a group once it is durable. Must not throw. */
+  /** Called with a group once it is durable. Must not throw. */
   publish: (group: readonly Item[]) => void;
-  /** Told of all items that are lost by a failed commit: its group and what was decided on it. */
+  /** Called with all items that are lost by a failed commit: its group and what was decided on it. */
   fail: (items: readonly Item[], error: unknown) => void;
   /** How many of those that wait, at least one, go into the next group; absent: all. */
   groupLength?: (waiting: readonly Item[]) => number;

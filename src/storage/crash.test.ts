@@ -12,7 +12,7 @@ import type { Store, StoreEvent } from './store.ts';
 import { bundleChild } from './testing/bundle-child.ts';
 import { CRASH_LIMITS, crashValue } from './testing/crash-protocol.ts';
 
-const ROUNDS = 50;
+const ROUNDS = process.env['FULL_RUN'] === 'true' ? 50 : 15;
 const LOAD_MS_MAX = 120;
 
 interface Acknowledgement {

@@ -23,7 +23,7 @@ export interface Ownership<T extends KubernetesObject> {
   readonly ownerResource: ResourceDefinition;
   /** Kind of the dependents. */
   readonly resource: ResourceDefinition<T>;
-  /** Told of each adopted object as it is stored now. */
+  /** Called for each adopted object as it is stored now. */
   readonly onAdopted?: (adopted: T) => void;
   /** Given to what is adopted, taken from what is released. */
   readonly finalizer?: string;

@@ -4,7 +4,7 @@ import { pod } from './manifests.ts';
 import { describeWithPods, ordinalWords, TestServer } from './server.ts';
 import { TestMachine } from './test-machine.ts';
 import { until } from './until.ts';
-import { users } from './way-out-pods.ts';
+import { users } from './egress-pods.ts';
 
 const ANSWER = `require('node:http').createServer((asked, answer) => answer.end('web ' + asked.url)).listen(8000)`;
 

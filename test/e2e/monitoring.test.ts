@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { shell } from './manifests.ts';
 import { describeUnless, noPods, ordinalWords } from './server.ts';
 import { until } from './until.ts';
-import { PodsOfMachine, users } from './way-out-pods.ts';
+import { PodsOfMachine, users } from './egress-pods.ts';
 
 /** Prints status and body of a URL, asked with the pod's token and authority. */
 const SCRAPE = `

@@ -4,7 +4,7 @@ import { missingTools } from '../../src/node/runtime/command-runner.ts';
 import { pod } from './manifests.ts';
 import { describeUnless, describeWithKubectl, noPods, ordinalWords, TestServer } from './server.ts';
 import { until } from './until.ts';
-import { PodsOfMachine, users } from './way-out-pods.ts';
+import { PodsOfMachine, users } from './egress-pods.ts';
 
 const ANSWER = `
 for (const port of [8080, 8081]) {
@@ -159,7 +159,7 @@ describeUnless(noPods ?? noNft, 'NetworkPolicies', () => {
       await untilOnly('web', [`${db}:8080`, 'db:5432'], [`${db}:8081`]);
     });
 
-    test('hold a new pod from its first moment, on the way out too', async () => {
+    test('hold a new pod from its first moment, for egress too', async () => {
       const dns = {
         namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } },
         podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } },

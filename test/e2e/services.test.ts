@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { describeWithPods, ordinalWords, TestServer } from './server.ts';
 import { TestMachine } from './test-machine.ts';
 import { until } from './until.ts';
-import { PodsOfMachine, users } from './way-out-pods.ts';
+import { PodsOfMachine, users } from './egress-pods.ts';
 
 /** Says who it is, to who has said something or nothing more, and to who sends a datagram. */
 const ANSWER = `

@@ -179,7 +179,7 @@ function requests(fault: RequestFault): Fault {
   });
 }
 
-/** The mood of a pod that is not on its way out. */
+/** The mood of a pod that is not terminating. */
 function feel(cluster: Cluster, step: Step, mood: PodMood): void {
   const living = [...cluster.history.objects(pods).values()].filter((pod) => !isTerminating(pod));
   const pod = pickFrom(living, step);

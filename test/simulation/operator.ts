@@ -32,7 +32,7 @@ export class Operator {
         set,
       ]),
     );
-    for (const set of sets.values()) this.#mendTemplate(set);
+    for (const set of sets.values()) this.#healTemplate(set);
     for (const pod of history.objects(pods).values()) {
       const set = sets.get(controllerOf(pod)?.uid ?? '');
       if (set && isBroken(pod)) this.#endCanary(set);
@@ -41,7 +41,7 @@ export class Operator {
   }
 
   /** SS-492: a template that never gets ready is mended first. */
-  #mendTemplate(set: StatefulSet): void {
+  #healTemplate(set: StatefulSet): void {
     if (set.spec?.template.spec?.containers[0]?.image !== BROKEN_IMAGE) return;
     const containers = [{ name: 'main', image: IMAGES[1] }];
     const { users } = this.#cluster;

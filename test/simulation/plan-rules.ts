@@ -97,7 +97,7 @@ export function isReady(pod: Pod): boolean {
   return pod.status?.phase === 'Running' && ready?.status === 'True';
 }
 
-/** Ready for minReadySeconds, and not on its way out. */
+/** Ready for minReadySeconds, and not terminating. */
 function isSettled(pod: Pod | undefined, { set, nowMs }: Snapshot): boolean {
   return pod !== undefined && pod.metadata.deletionTimestamp === undefined && isUp(pod, set, nowMs);
 }

@@ -1,7 +1,7 @@
 // One run of one scenario: a time of faults, then a time in which everything must come right.
 import { createHash } from 'node:crypto';
 import { seededRandom } from '../../src/base/random.ts';
-import { appsWorkloads, createApps, mendApps } from './apps/apps-workloads.ts';
+import { appsWorkloads, createApps, healApps } from './apps/apps-workloads.ts';
 import { Cluster } from './cluster.ts';
 import { unfinishedDatabase } from './database-liveness.ts';
 import { databaseWorkloads, replaceDamaged, tidyUp } from './database-workloads.ts';
@@ -105,7 +105,7 @@ async function comeRightAsDatabase(cluster: Cluster): Promise<void> {
     ...unfinishedDatabase(cluster),
     ...(cluster.apps?.unfinished() ?? []),
   ];
-  const help = () => Promise.all([tidyUp(cluster), mendApps(cluster)]);
+  const help = () => Promise.all([tidyUp(cluster), healApps(cluster)]);
   await comeRightWith(cluster, help, unfinishedIn);
   if (cluster.world.violation) return;
   const replace = async () => {

@@ -27,7 +27,7 @@ export interface CustomKind {
   readonly apiVersions: ReadonlySet<string>;
   /** The definition is being deleted: there are no new objects. */
   readonly isEnding: boolean;
-  /** Said with every reply of a version that is on its way out (API-114). */
+  /** Said with every reply of a version that is deprecated (API-114). */
   readonly deprecation: string | undefined;
   /** Set when objects are converted by a webhook, from and to the stored version. */
   readonly conversion: WebhookConversion | undefined;

@@ -85,7 +85,7 @@ class ConnectionPool extends Agent {
   }
 }
 
-/** PodOperations over a connection in the way of Node.js. */
+/** Returns a connection through the callback that Node.js expects. */
 function opened(
   connection: Promise<Duplex>,
   callback: (error: Error | null, socket: Duplex) => void,

@@ -129,7 +129,7 @@ export function createWebhookStore(options: WebhookStoreOptions): WebhookStore {
   };
 }
 
-/** PodOperations events on, one group after the other, each when it is converted. */
+/** Passes events on, one group after the other, each when it is converted. */
 class ConvertingSink implements WatchSink {
   readonly #conversions: Conversions;
   readonly #sink: WatchSink;

@@ -16,7 +16,7 @@ const GONE = 'the client has gone';
 
 export interface StreamingContext {
   readonly clock: Clock;
-  /** Told of every stream that is open. */
+  /** Called for every stream that is open. */
   readonly track: (running: LongRunning) => void;
 }
 

@@ -82,7 +82,7 @@ const tableOf = (text: string) => JSON.parse(text) as Table;
 const getTable = async (path: string) =>
   tableOf((await call(path, { headers: { accept: KUBECTL_TABLE } })).text);
 
-test('API-114: lists and watches of what is on its way out say so', async () => {
+test('API-114: lists and watches of a deprecated version carry a warning', async () => {
   await api.ok(`POST ${NS}/endpoints`, { metadata: { name: 'e' } });
   const [list, watch] = [
     await call(`${NS}/endpoints`),

@@ -79,12 +79,14 @@ async function startCluster(options: readonly string[]): Promise<CheckedCluster>
   };
 }
 
+const ZONE_LETTERS = 'abcdefghijklmnopqrstuvwxyz';
+
 /** Charts spread their members over zones, and a node without a zone would not count. */
 async function prepareNodes({ client, clientNode }: CheckedCluster): Promise<void> {
   const api = client.resource(nodes);
   const names = (await api.list()).items.map(nameOf).filter((name) => name !== clientNode);
   for (const [index, name] of names.entries()) {
-    const labels = { 'topology.kubernetes.io/zone': `zone-${'abc'[index % 3]}` };
+    const labels = { 'topology.kubernetes.io/zone': `zone-${ZONE_LETTERS[index] ?? index + 1}` };
     await api.patch({ name }, { type: 'merge', body: { metadata: { labels } } });
   }
   if (clientNode === undefined) return;

@@ -11,7 +11,7 @@ import {
 import { StatusError } from '../../api/meta/status-error.ts';
 import { persistentVolumeClaims } from '../../api/resources.ts';
 import { systemClock } from '../../base/clock.ts';
-import { mendTarget } from '../../faults/inject-faults.ts';
+import { healTarget } from '../../faults/inject-faults.ts';
 import { isServing, restartsOf } from '../plan/application-state.ts';
 import { claimsOf } from '../plan/subject.ts';
 import { objectName, type Run } from '../run/run.ts';
@@ -50,7 +50,7 @@ export const diskFull: Fault = async (run, { members, names, begin }) => {
       try {
         await expand(run, claim);
       } finally {
-        await mendTarget(run.client, target);
+        await healTarget(run.client, target);
       }
     }
   };

@@ -1,7 +1,7 @@
 // The faults `power-loss` and `partition` take nodes away for a while.
 import { isConditionTrue } from '../../api/meta/conditions.ts';
 import { nodes } from '../../api/resources.ts';
-import { mendTarget } from '../../faults/inject-faults.ts';
+import { healTarget } from '../../faults/inject-faults.ts';
 import { allMembers, isServing } from '../plan/application-state.ts';
 import type { Run } from '../run/run.ts';
 import { breakAll, type Fault, type Lasting } from './fault.ts';
@@ -52,7 +52,7 @@ function outage(run: Run, names: readonly string[], afterReturn: () => Promise<u
       ),
     async heal() {
       run.step(`${away} ${names.length > 1 ? 'return' : 'returns'}`);
-      await Promise.all(targetsOf(names).map((target) => mendTarget(run.client, target)));
+      await Promise.all(targetsOf(names).map((target) => healTarget(run.client, target)));
       for (const name of names) {
         if (!(await run.until(() => isNodeReady(name))))
           throw new Error(`node ${name} did not return`);

@@ -1,7 +1,7 @@
 // The faults `crash` and `pause` kill and freeze the processes of members.
 import { nameOf } from '../../api/meta/object.ts';
 import { ignoring, isNotFound } from '../../api/meta/status-error.ts';
-import { mendTarget } from '../../faults/inject-faults.ts';
+import { healTarget } from '../../faults/inject-faults.ts';
 import { restartsOf } from '../plan/application-state.ts';
 import type { Member } from '../plan/subject.ts';
 import type { Run } from '../run/run.ts';
@@ -41,7 +41,7 @@ export const pause: Fault = async (run, { members, names, begin }) => {
     run.step(`${names} continues`);
     // A liveness probe or an operator may have replaced the pod.
     await Promise.all(
-      targets.map((one) => mendTarget(run.client, one).catch(ignoring(isNotFound))),
+      targets.map((one) => healTarget(run.client, one).catch(ignoring(isNotFound))),
     );
   };
   return { heal, away: names };

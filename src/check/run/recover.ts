@@ -46,7 +46,7 @@ export async function untilRecovered(run: Run, settleMs = STEP_SETTLE_MS): Promi
   });
   if (waits.length > 0) throw new Stopped();
   const isListening = async () =>
-    (await silentMembers(application)).every((name) => excusedOf(run).includes(name));
+    (await silentMembers(application)).every((name) => excusedIn(run).includes(name));
   if (await run.until(isListening)) return;
   const silent = (await silentMembers(application)).join(', ');
   // The remaining faults cannot be injected, so the run must not pass.
@@ -56,7 +56,7 @@ export async function untilRecovered(run: Run, settleMs = STEP_SETTLE_MS): Promi
 /** Also waits for writes, so that the next fault never overlaps with this one. */
 export async function recover(run: Run): Promise<void> {
   await untilRecovered(run);
-  if (excusedOf(run).length > 0) throw new FaultsEnded();
+  if (excusedIn(run).length > 0) throw new FaultsEnded();
   if (run.isPaused) return;
   const { workloads, timeoutMs } = run.setting;
   const written = await Promise.all(

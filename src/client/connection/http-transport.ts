@@ -38,9 +38,9 @@ export interface HttpConnection {
   readonly token?: string | (() => Promise<string>);
   /** Sent with every request. */
   readonly headers?: RequestHeaders;
-  /** Told when a request was refused that was made at a time; true: another may fare better. */
+  /** Called when a request was refused that was made at a time; true: another may fare better. */
   readonly refused?: (sinceMs: number) => boolean;
-  /** Told how the server has answered the request for a WebSocket: 101, or why not. */
+  /** Called with how the server has answered the request for a WebSocket: 101, or why not. */
   readonly onUpgrade?: (path: string, code: number) => void;
   /** `http://host:port`; before what the environment says. */
   readonly proxyUrl?: string;
@@ -315,7 +315,7 @@ function parseObject(text: string): JsonObject | undefined {
   }
 }
 
-/** PodOperations one event a line to the handler (API-508) until end, stop or abort. */
+/** Passes one event per line to the handler (API-508) until end, stop or abort. */
 function readWatch(
   { body }: Response,
   handler: WatchHandler,

@@ -125,7 +125,7 @@ function addScenarioOptions(command: Command): void {
     )
     .option(
       '--outage <duration>',
-      'how long a node stays away, or a leader is paused (default: until writes succeed again, up to 20s)',
+      'how long a node stays away, or a leader is paused (default: until writes succeed again, for at most 20s or --max-downtime)',
       duration,
     )
     .option(

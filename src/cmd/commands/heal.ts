@@ -12,8 +12,8 @@ export function healCommand(): Command {
       'the objects, such as node/ordinal-1, pod/web-1 or pvc/data-web-1 (default: all faults)',
     );
   return addClusterOptions(command).action(async (words: string[], options: ClusterOptions) => {
-    const { mendObjects } = await import('../breakage.ts');
-    await mendObjects(words, options);
+    const { healObjects } = await import('../breakage.ts');
+    await healObjects(words, options);
     process.exit();
   });
 }

@@ -104,7 +104,7 @@ function controller(): Command {
   ).choices(['linux/amd64', 'linux/arm64']);
   return new Command('controller')
     .description('build the image that `ordinal install` needs, and write it to an archive')
-    .option('--output <file>', 'the archive to write', nonEmpty, 'ordinal-image.tar')
+    .option('-o, --output <file>', 'the archive to write', nonEmpty, 'ordinal-image.tar')
     .option('--tag <name>', 'name of the image', nonEmpty, `ordinal:${VERSION}`)
     .addOption(platform)
     .addOption(baseImageOption())

@@ -262,7 +262,7 @@ function outputOptions(): Option[] {
       'ORDINAL_AT_LOGIN',
     ),
     new Option('--no-at-login', 'stop starting the cluster at login'),
-    new Option('--output <format>', 'format of the ready message and the log')
+    new Option('-o, --output <format>', 'format of the ready message and the log')
       .choices(['text', 'json'])
       .default('text')
       .env('ORDINAL_OUTPUT'),

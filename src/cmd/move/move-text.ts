@@ -31,7 +31,7 @@ export function eventText(event: MoveEvent): string {
   if (event.type !== 'copied') {
     const words = {
       copies: 'copying',
-      'operations-over': 'operations over',
+      'hands-over': 'hands over',
       stops: 'stops',
       stays: 'restarts in its previous cluster',
     };

@@ -166,7 +166,7 @@ function imageCommand({ name }: OperatorDefinition): Command {
       `name and tag of the image (default: ${name} with the version in package.json)`,
       nonEmpty,
     )
-    .option('--output <file>', 'path of the image archive to write', nonEmpty, 'image.tar')
+    .option('-o, --output <file>', 'path of the image archive to write', nonEmpty, 'image.tar')
     .action((options: { readonly tag?: string; readonly output: string }) => {
       const { version = 'latest', ...program } = project();
       const { output, tag = `${name}:${version}` } = options;

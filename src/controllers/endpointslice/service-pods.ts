@@ -69,7 +69,7 @@ interface PodChange {
   readonly pod?: Pod;
 }
 
-/** Told of a Service that is new or different, one that is gone, and one whose pods changed. */
+/** Called with a Service that is new or different, one that is gone, and one whose pods changed. */
 type Listener = (key: string, news: 'service' | 'gone' | 'pods') => void;
 
 /** Which pods each Service selects, kept up with what the informers tell. */

@@ -18,7 +18,7 @@ export interface HookRunnerOptions {
   readonly clock: Clock;
   readonly recorder: EventRecorder;
   readonly runInPod: RunInPod | undefined;
-  /** Told of each pod that was marked, as it is stored now. */
+  /** Called for each pod that was marked, as it is stored now. */
   readonly onMarked: (set: AnySet, pod: Pod) => void;
   readonly enqueueAfter: (key: string, delayMs: number) => void;
 }

@@ -79,13 +79,13 @@ export interface SyncContext {
   readonly lostVolumes: LostVolumes;
   readonly options: EngineOptions;
   readonly decide: typeof decideUpdateRevision;
-  /** Told of every sync that is skipped because of an old cache (SS-801). */
+  /** Called for every sync that is skipped because of an old cache (SS-801). */
   readonly onStale: (cache: TrackedCache) => void;
-  /** Told that the set of a key is gone: nothing is to be remembered of it (SS-802). */
+  /** Called when the set of a key is gone, so that its state is dropped (SS-802). */
   readonly onGone: (key: string) => void;
   /** Takes a set over several clusters: it has workers of its own. */
   readonly onDivided: (set: AnySet) => Promise<void>;
-  /** Told of every decision, before it is carried out. */
+  /** Called for every decision, before it is carried out. */
   readonly onPlan: (snapshot: Snapshot, plan: Plan) => void;
 }
 

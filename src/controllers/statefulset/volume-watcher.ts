@@ -27,7 +27,7 @@ export interface VolumeWatcherOptions {
   readonly runInPod: RunInPod | undefined;
   readonly measureVolumes?: MeasureVolumes | undefined;
   readonly enqueueAfter: (key: string, delayMs: number) => void;
-  /** Told of each claim that has grown, as it is stored now. */
+  /** Called for each claim that has grown, as it is stored now. */
   readonly onGrown: (set: AnySet, claim: PersistentVolumeClaim) => void;
 }
 

@@ -57,14 +57,14 @@ export function explainGate(snapshot: Snapshot, wait: Wait): Reason | undefined 
   });
 }
 
-interface Told {
+interface Explanation {
   readonly message: string;
   readonly opens: string;
   readonly byItself?: boolean;
   readonly commands?: readonly Command[];
 }
 
-function tell(snapshot: Snapshot, wait: Wait, name: string): Told {
+function tell(snapshot: Snapshot, wait: Wait, name: string): Explanation {
   const { set } = snapshot;
   switch (wait.gate) {
     case 'EarlierSlot':
@@ -103,7 +103,7 @@ function tell(snapshot: Snapshot, wait: Wait, name: string): Told {
   }
 }
 
-function tellUpdate(snapshot: Snapshot, wait: Wait, name: string): Told {
+function tellUpdate(snapshot: Snapshot, wait: Wait, name: string): Explanation {
   const { set } = snapshot;
   const { gate, object, ordinals } = wait;
   switch (gate) {
@@ -163,7 +163,7 @@ function turnOf({ waitsFor: { field } }: Wait): string {
 }
 
 /** Members of an OrdinalSet that wait for a hook. */
-function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Told | undefined {
+function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Explanation | undefined {
   const pod = pods.find((one) => nameOf(one) === name);
   const hookEvents = {
     opens: 'wait for the hook to succeed; the events show its progress:',
@@ -222,7 +222,11 @@ function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Told |
 }
 
 /** What else only members of an OrdinalSet wait for. */
-function tellOrdinal({ set, pods }: Snapshot, gate: GateName, name: string): Told | undefined {
+function tellOrdinal(
+  { set, pods }: Snapshot,
+  gate: GateName,
+  name: string,
+): Explanation | undefined {
   switch (gate) {
     case 'HeirMissing':
       return {

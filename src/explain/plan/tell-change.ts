@@ -17,7 +17,7 @@ import { ownersOf, subjectOf, type Happening } from './happening.ts';
 import { counted } from './reason.ts';
 
 /** `text` follows the name of the object. */
-interface Told extends Pick<Happening, 'reason' | 'lastLines'> {
+interface Change extends Pick<Happening, 'reason' | 'lastLines'> {
   readonly text: string;
   readonly isTrouble?: boolean;
 }
@@ -38,7 +38,7 @@ export function tellChange<T extends KubernetesObject>(
     return [...tellChange(before, undefined, facts), ...tellChange(undefined, after, facts)];
   }
   const name = `${object.kind}/${nameOf(object)}`;
-  const told: Told[] = after
+  const told: Change[] = after
     ? [
         ...(before ? [] : [{ reason: 'Made', text: 'was created' }]),
         ...tellDeletion(before, after),
@@ -56,15 +56,15 @@ export function tellChange<T extends KubernetesObject>(
   }));
 }
 
-const when = (isSo: boolean, reason: string, text: string, isTrouble = false): Told[] =>
+const when = (isSo: boolean, reason: string, text: string, isTrouble = false): Change[] =>
   isSo ? [{ reason, text, isTrouble }] : [];
 
-function tellDeletion(before: KubernetesObject | undefined, after: KubernetesObject): Told[] {
+function tellDeletion(before: KubernetesObject | undefined, after: KubernetesObject): Change[] {
   const begins = isTerminating(after) && !(before && isTerminating(before));
   return when(begins, 'Stopping', after.kind === 'Pod' ? 'is terminating' : 'is being deleted');
 }
 
-function tellPod(before: types.Pod | undefined, pod: types.Pod, facts: Facts): Told[] {
+function tellPod(before: types.Pod | undefined, pod: types.Pod, facts: Facts): Change[] {
   if (isTerminating(pod)) return [];
   const node = pod.spec?.nodeName ?? '';
   const [was, is] = [before !== undefined && isReady(before), isReady(pod)];
@@ -136,7 +136,7 @@ export function newCrashes(before: types.Pod | undefined, pod: types.Pod): types
 function tellClaim(
   before: types.PersistentVolumeClaim | undefined,
   claim: types.PersistentVolumeClaim,
-): Told[] {
+): Change[] {
   const [had, has] = [before, claim].map((one) => one?.status?.capacity?.['storage']);
   const isBound = claim.status?.phase === 'Bound' && before?.status?.phase !== 'Bound';
   return [
@@ -155,7 +155,7 @@ interface Workload extends KubernetesObject {
   readonly status?: Partial<types.StatefulSetStatus & types.DaemonSetStatus>;
 }
 
-function tellWorkload(before: Workload | undefined, workload: Workload): Told[] {
+function tellWorkload(before: Workload | undefined, workload: Workload): Change[] {
   const [had, has] = [before?.spec?.replicas, workload.spec?.replicas];
   const isChanged =
     before !== undefined && !semanticEqual(before.spec?.template, workload.spec?.template);
@@ -180,7 +180,7 @@ function doneWith({ metadata, spec, status = {} }: Workload): number | undefined
   return isSeen && counts.every((count = 0) => count === wanted) ? wanted : undefined;
 }
 
-function tellJob(before: types.Job | undefined, job: types.Job): Told[] {
+function tellJob(before: types.Job | undefined, job: types.Job): Change[] {
   const end = before && endOf(before) ? undefined : endOf(job);
   return [
     ...when(end?.type === 'Complete', 'Complete', 'is complete'),
@@ -188,7 +188,7 @@ function tellJob(before: types.Job | undefined, job: types.Job): Told[] {
   ];
 }
 
-function tellNode(before: types.Node | undefined, node: types.Node): Told[] {
+function tellNode(before: types.Node | undefined, node: types.Node): Change[] {
   const [was, is] = [before, node].map((one) => findCondition(one?.status?.conditions, 'Ready'));
   const state = was?.status === is?.status ? undefined : is?.status;
   const [wasClosed, isClosed] = [before, node].map((one) => one?.spec?.unschedulable === true);
@@ -205,7 +205,7 @@ type Teller = (
   before: KubernetesObject | undefined,
   after: KubernetesObject,
   facts: Facts,
-) => Told[];
+) => Change[];
 
 const TELLERS = new Map<string, Teller>([
   ['Pod', tellPod as Teller],

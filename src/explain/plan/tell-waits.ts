@@ -49,7 +49,7 @@ export function tellTurns(set: AnySet, facts: Facts): Map<string, Happening> {
   return told;
 }
 
-/** Told when they happen (tell-change.ts), or the usual course of things. */
+/** Reported when they happen (tell-change.ts), or the usual course of things. */
 const UNTOLD = new Set(
   (
     'ContainerCrashes ContainerRestarts PodEnded PodEvicted JobFailed Cordoned PodStops JobRuns ' +

@@ -84,7 +84,7 @@ function hasAuthority(path: string): boolean {
   }
 }
 
-/** The head of a store of format 1 (storage/record-codec.ts). */
+/** The head of a store of format 1 (storage/legacy-file.ts). */
 const STORE_HEAD = Buffer.from('ORDS\0\0\0\x01', 'latin1');
 const CHUNK_BYTES = 1024 * 1024;
 

@@ -61,7 +61,7 @@ export interface AcquireOptions {
   readonly id: string;
   /** Whoever has the directory loses it. */
   readonly takeOver: boolean;
-  /** Told what is waited for when it takes longer. */
+  /** Called with what is waited for when it takes longer. */
   readonly onWait: (reason: string) => void;
   /** Tests bring their own. */
   readonly disk?: DiskAbilities;

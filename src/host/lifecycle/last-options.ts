@@ -14,7 +14,7 @@ interface LastStart extends MachinePorts {
   /** Where it served, so that kubeconfigs and resolvers that are in use stay right. */
   readonly port?: number | undefined;
   readonly dnsPort?: number | undefined;
-  /** Where the user sees it who called sudo: see show-caller.ts. */
+  /** Where the user who called sudo sees it; see sudo-caller.ts. */
   readonly seen?: SeenPlace | undefined;
 }
 

@@ -66,7 +66,7 @@ export interface LaunchOptions {
   readonly log: LogSettings;
   /** Descriptor of the data directory's lock, which the server goes on to hold. */
   readonly lock: number;
-  /** Told of the process as soon as there is one. */
+  /** Called with the process as soon as there is one. */
   readonly onStart: (child: ChildProcess) => void;
 }
 

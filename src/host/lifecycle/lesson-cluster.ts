@@ -5,7 +5,7 @@ import { systemClock } from '../../base/clock.ts';
 import { silentLogger } from '../../base/logger.ts';
 import { systemRandom } from '../../base/random.ts';
 import { loadKubeconfig } from '../../client/connection/kubeconfig.ts';
-import { breakTargets, mendTarget, targetsOf } from '../../faults/inject-faults.ts';
+import { breakTargets, healTarget, targetsOf } from '../../faults/inject-faults.ts';
 import { startTiedCluster } from './tied-cluster.ts';
 import { startLesson, type Lesson } from '../../lesson/lesson.ts';
 import { MANIFESTS } from '../../lesson/manifests.ts';
@@ -35,7 +35,7 @@ export async function startLessonCluster(runtime: string): Promise<RunningLesson
       connection: loadKubeconfig({ path: kubeconfigPath }),
       turnOff: (node) => breakTargets(client, targets(node), ['stop']),
       async mend(node) {
-        for (const target of targets(node)) await mendTarget(client, target);
+        for (const target of targets(node)) await healTarget(client, target);
       },
     };
     const lesson = await startLesson(cluster, { clock: systemClock, random: systemRandom });

@@ -28,7 +28,7 @@ export interface StopPodsOptions {
   /** What is known of the pods: their grace periods and preStop hooks count. */
   readonly pods: readonly Pod[];
   readonly logger: Logger;
-  /** Told of those that are left, at first and when some have ended. */
+  /** Called with those that are left, at first and when some have ended. */
   readonly onWaiting?: (pods: readonly WaitingPod[]) => void;
   /** Kills what is left when it is aborted. */
   readonly hurry?: AbortSignal | undefined;

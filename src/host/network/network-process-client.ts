@@ -19,10 +19,10 @@ import type { AccessPolicy } from '../../net/egress/plan/access.ts';
 import type { AddressPlan } from '../../node/runtime/cluster-network.ts';
 import type { CommandRunner } from '../../node/runtime/command-runner.ts';
 import {
-  createWayOutNamespace,
+  createEgressNamespace,
   leadOut,
-  WAY_OUT_PENDING,
-} from '../../node/runtime/sandbox/way-out-namespace.ts';
+  EGRESS_PENDING,
+} from '../../node/runtime/sandbox/egress-namespace.ts';
 import type { Traffic } from '../../net/services/plan/traffic.ts';
 import type {
   DoorReport,
@@ -52,7 +52,7 @@ export interface NetworkProcessClientOptions {
 }
 
 export interface NetworkProcessClient extends ZoneFollower, TrafficFollower {
-  /** There is a pod, or will be: it needs names and the way out. */
+  /** There is a pod, or will be: it needs DNS and egress. */
   want(): void;
   /** Whether the kernel carries what pods ask Services for. */
   setCarrier(isKernel: boolean): void;
@@ -133,7 +133,7 @@ class Link implements NetworkProcessClient {
   want(): void {
     if (this.#isWanted) return;
     this.#isWanted = true;
-    writeFileSync(WAY_OUT_PENDING, '');
+    writeFileSync(EGRESS_PENDING, '');
     void this.#makeNamespace();
     this.#begin();
   }
@@ -209,7 +209,7 @@ class Link implements NetworkProcessClient {
   /** While the process starts, as both take their time. */
   #makeNamespace(): Promise<void> {
     const { runner, plan, logger } = this.#options;
-    this.#namespace ??= createWayOutNamespace(runner, plan)
+    this.#namespace ??= createEgressNamespace(runner, plan)
       .then(
         (problem) => {
           if (problem) logger.warn('pods cannot reach addresses outside the cluster', { problem });
@@ -219,7 +219,7 @@ class Link implements NetworkProcessClient {
           logger.error('the pod network is incomplete', { error: errorMessage(error) });
         },
       )
-      .finally(() => rmSync(WAY_OUT_PENDING, { force: true }));
+      .finally(() => rmSync(EGRESS_PENDING, { force: true }));
     return this.#namespace;
   }
 

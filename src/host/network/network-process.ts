@@ -1,4 +1,4 @@
-// The program that is the way out of a cluster and answers names in it. It lives in the machine's
+// The program that carries the egress of a cluster and answers its DNS. It lives in the machine's
 // network, outlives the server that started it, and serves the next one.
 import { rmSync, watchFile } from 'node:fs';
 import { createServer, type Socket } from 'node:net';

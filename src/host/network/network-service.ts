@@ -1,4 +1,4 @@
-// What the network process does: joins the way out, the cluster's names and the machine's.
+// What the network process does: it joins egress, the cluster's DNS and the machine's.
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { connect, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
@@ -23,7 +23,7 @@ import { createSocksDialer } from '../../net/services/socks-dialer.ts';
 import { openEgress } from '../../net/egress/egress.ts';
 import { hostDns } from '../../node/host-files.ts';
 import { parseResolvConf } from '../../node/plan/pod-dns.ts';
-import { DNS_SERVICE_ADDRESS, WAY_OUT_ADDRESS } from '../../node/runtime/cluster-network.ts';
+import { DNS_SERVICE_ADDRESS, EGRESS_ADDRESS } from '../../node/runtime/cluster-network.ts';
 import { commandRunner } from '../../node/runtime/command-runner.ts';
 import {
   clusterAddressPlan,
@@ -34,7 +34,7 @@ import {
   type NamespaceSocketsOptions,
 } from '../../node/runtime/sandbox/namespace-sockets.ts';
 import { podDialers } from '../../node/runtime/sandbox/pod-dialer.ts';
-import { leadOut, WAY_OUT_NAMESPACE, WIRE } from '../../node/runtime/sandbox/way-out-namespace.ts';
+import { leadOut, EGRESS_NAMESPACE, WIRE } from '../../node/runtime/sandbox/egress-namespace.ts';
 import { machineFile, RESOLV_CONF } from './machine-files.ts';
 
 export interface NetworkService extends Pick<Services, 'redirect' | 'setCarrier'> {
@@ -76,11 +76,11 @@ export async function openNetworkService(
   const plan = clusterAddressPlan(runtimeDir);
   const runner = commandRunner(enter);
   const inCluster = { runner, clock: systemClock };
-  const sockets = namespaceSockets({ ...inCluster, namespace: WAY_OUT_NAMESPACE });
+  const sockets = namespaceSockets({ ...inCluster, namespace: EGRESS_NAMESPACE });
   const dialers = podDialers(inCluster);
   const [dnsSocket, wireSocket] = await Promise.all([
     sockets.bind(DNS_SERVICE_ADDRESS, DNS_PORT),
-    sockets.bind(WAY_OUT_ADDRESS, WIRE.port),
+    sockets.bind(EGRESS_ADDRESS, WIRE.port),
   ]);
   let zone = zoneOf(orders);
   const resolving = resolvingBy(() => zone, orders.domain);
@@ -90,7 +90,7 @@ export async function openNetworkService(
     clock: systemClock,
     random: systemRandom,
     policy: orders.policy,
-    hostAddress: WAY_OUT_ADDRESS,
+    hostAddress: EGRESS_ADDRESS,
     clusterNetworks: plan.clusterNetworks,
     wire: { ...WIRE, address: plan.gateway },
     wireSocket,
@@ -184,7 +184,7 @@ function machineResolver(domain: string): Forwarder {
   });
   const hosts = machineFile(HOSTS, (text) => {
     const zone = new Zone('hosts.invalid');
-    zone.replace(HOSTS, hostsRecords(text, { hostAddress: WAY_OUT_ADDRESS, domain }));
+    zone.replace(HOSTS, hostsRecords(text, { hostAddress: EGRESS_ADDRESS, domain }));
     return zone;
   });
   const forwarder = createForwarder({

@@ -5,7 +5,7 @@ import { systemClock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { EmbeddedOptions } from '../../embedded/embedded-options.ts';
 import { CLUSTER_DOMAIN } from '../../embedded/network.ts';
-import { DNS_SERVICE_ADDRESS, WAY_OUT_ADDRESS } from '../../node/runtime/cluster-network.ts';
+import { DNS_SERVICE_ADDRESS, EGRESS_ADDRESS } from '../../node/runtime/cluster-network.ts';
 import { commandRunner, missingTools } from '../../node/runtime/command-runner.ts';
 import { clusterAddressPlan } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { parseResolvConf } from '../../node/plan/pod-dns.ts';
@@ -87,7 +87,7 @@ export function createPodNetworking(
     traffic,
     policies,
     dns: {
-      hostAddress: WAY_OUT_ADDRESS,
+      hostAddress: EGRESS_ADDRESS,
       follower: {
         follow: (names) => link.follow(names),
         replace: (owner, records) => link.replace(owner, records),

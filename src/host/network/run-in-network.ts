@@ -23,11 +23,11 @@ export interface RunOptions {
 }
 
 /** In steps of 50 ms; a cluster whose server is away may have none. */
-const WAY_OUT_TRIES = 60;
+const EGRESS_TRIES = 60;
 
 /**
  * $1 has files to be seen in place of the machine's, which say how names are looked up; $2 and $3
- * are who calls, if the cluster has user ids of its own. $4 is how often to look for the way out,
+ * are who calls, if the cluster has user ids of its own. $4 is how often to look for the egress,
  * which may still be in the making. Then the program.
  */
 const SCRIPT = `set -e
@@ -60,7 +60,7 @@ export async function run({ dataDir, namespace, argv }: RunOptions): Promise<nev
   }
   const files = writeFiles(namespace);
   const ids = enter.isOtherUser ? [process.getuid?.(), process.getgid?.()] : ['', ''];
-  const tries = requestNetwork(runtime) ? WAY_OUT_TRIES : 0;
+  const tries = requestNetwork(runtime) ? EGRESS_TRIES : 0;
   const settings = [files, ...ids, tries].map(String);
   const script = ['sh', '-c', SCRIPT, 'ordinal', ...settings, ...argv];
   const [command = '', ...args] = [...enter.argv, 'unshare', '--mount', ...script];

@@ -37,7 +37,7 @@ export interface HelperPodOptions extends Work {
   readonly set: SetName;
   /** The text of the bundled agent. */
   readonly agent: Buffer;
-  /** Told of the compressed bytes that pass. */
+  /** Called with the compressed bytes that pass. */
   readonly onPassed: (bytes: number) => void;
 }
 
@@ -213,7 +213,7 @@ function connect(
   // The next pass is told.
   broken.catch(() => {});
   const frames = readFrames(answers);
-  /** PodOperations on what the receiver has, until it says something else. */
+  /** Passes on what the receiver has, until it says something else. */
   const answer = async (): Promise<PassResult | undefined> => {
     for (;;) {
       const next = await frames.next();

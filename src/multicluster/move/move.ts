@@ -46,7 +46,7 @@ import { Waiter } from './waiter.ts';
 export type MoveEvent =
   | { readonly type: 'waits'; readonly what: string }
   | ({ readonly type: 'copied'; readonly pods: string[]; readonly isLast: boolean } & Pass)
-  | { readonly type: 'copies' | 'operations-over' | 'stops' | 'stays'; readonly pods: string[] }
+  | { readonly type: 'copies' | 'hands-over' | 'stops' | 'stays'; readonly pods: string[] }
   | { readonly type: 'updated'; readonly fields: readonly string[]; readonly at: string }
   | { readonly type: 'starts'; readonly pods: string[]; readonly at: string };
 
@@ -397,7 +397,7 @@ class Mover {
   ): Promise<void> {
     const { operations, clock, tell, warn } = this.#options;
     const { side, pod, hook } = step;
-    tell({ type: 'operations-over', pods: [nameOf(pod)] });
+    tell({ type: 'hands-over', pods: [nameOf(pod)] });
     try {
       await operations.runHook(sites[side], { set: sets[side], pod, hook });
       this.#handedOver = { uid: uidOf(pod), atMs: steadyMs(clock) };

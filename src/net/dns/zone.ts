@@ -14,7 +14,7 @@ const SPECIFICATION_VERSION = '1.1.0';
 export class Zone {
   /** `cluster.local`. */
   readonly name: string;
-  /** Told of every change. */
+  /** Called for every change. */
   onReplace: ((owner: string, records: readonly DnsRecord[]) => void) | undefined;
   readonly #byOwner = new Map<string, readonly DnsRecord[]>();
   readonly #byName = new Map<string, DnsRecord[]>();

@@ -1,4 +1,4 @@
-// Reads and writes the few kinds of IPv4 packets that the way out deals with: TCP's first, UDP, and
+// Reads and writes the few kinds of IPv4 packets that egress deals with: TCP's first, UDP, and
 // the refusals of both. RFC 791, 768, 9293, 792. What comes in is a stranger's and may be anything.
 
 export interface Packet {

@@ -33,7 +33,7 @@ export interface HttpRoutingOptions extends PortListenersOptions {
   readonly arePodsPlain: boolean;
   readonly servesIngresses: boolean;
   readonly servesGateways: boolean;
-  /** Told which ports are open, whenever that may have changed. */
+  /** Called with which ports are open, whenever that may have changed. */
   readonly onPorts: (ports: Ports) => void;
 }
 

@@ -8,7 +8,7 @@ import {
   BRIDGE_NAME,
   DNS_SERVICE_ADDRESS,
   SERVICE_NETWORK,
-  WAY_OUT_ADDRESS,
+  EGRESS_ADDRESS,
 } from '../../node/runtime/cluster-network.ts';
 import { runOrThrow, type CommandRunner } from '../../node/runtime/command-runner.ts';
 import { BRIDGE_RULES, NO_POLICY_RULES, nftPolicies } from './plan/nft-policies.ts';
@@ -30,7 +30,7 @@ export interface KernelPoliciesOptions {
 const NETWORK = {
   bridge: BRIDGE_NAME,
   services: SERVICE_NETWORK,
-  served: [DNS_SERVICE_ADDRESS, WAY_OUT_ADDRESS],
+  served: [DNS_SERVICE_ADDRESS, EGRESS_ADDRESS],
 };
 const FAILURE = { code: 'ORD_NFT', what: 'the kernel rejected the NetworkPolicy rules' } as const;
 const RETRY_MS = 5000;

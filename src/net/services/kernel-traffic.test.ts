@@ -67,7 +67,7 @@ socket.send('?', 80, process.argv[1], () => console.log('asks'));
 setInterval(() => socket.send('?', 80, process.argv[1]), 20);`;
 
 /** Whatever has no rule is lost there. */
-const NO_WAY_OUT = `link add out type veth peer name lost
+const NO_EGRESS = `link add out type veth peer name lost
 link set lost up
 link set out up
 route add default dev out src 10.244.0.1
@@ -130,7 +130,7 @@ describe.skipIf(!isPossible && process.env['NOTHING_MISSING'] !== 'true')(
       const { command, args } = clusterNamespaceCommand(options);
       expect(spawnSync(command, args, { encoding: 'utf8' }).stderr).toBe('');
       runner = commandRunner(enterClusterNamespace(options.stateDir));
-      await runner.run(['ip', '-batch', '-'], NO_WAY_OUT);
+      await runner.run(['ip', '-batch', '-'], NO_EGRESS);
       kernel = createCarrier();
       await Promise.all([2, 3].map(startPod));
     });

@@ -21,7 +21,7 @@ export interface KernelTrafficOptions {
   /** For files of ours. */
   readonly dir: string;
   readonly logger: Logger;
-  /** Told once it is known whether the kernel does it. */
+  /** Called once it is known whether the kernel does it. */
   readonly onCarrier: (isKernel: boolean) => void;
 }
 

@@ -352,3 +352,51 @@ test('a postStart hook holds up the containers after it', () => {
   expect(started(input)).toEqual([]);
   expect(started({ ...input, hooking: new Set() })).toEqual(['b#0']);
 });
+
+describe('restart rules', () => {
+  const rule = (action: string, operator: string, ...values: number[]) => ({
+    action,
+    exitCodes: { operator, values },
+  });
+
+  test.each([
+    ['Never', 'OnFailure', [], 1, true],
+    ['Always', 'Never', [], 1, false],
+    ['Always', 'Never', [rule('Restart', 'In', 42)], 42, true],
+    ['Always', 'Never', [rule('Restart', 'In', 42)], 1, false],
+    ['Never', 'Never', [rule('Restart', 'NotIn', 0, 1)], 2, true],
+    ['Never', 'Never', [rule('Restart', 'NotIn', 0, 1)], 1, false],
+  ])('pod %s, container %s, %j, exit code %i: %s', (ofPod, own, rules, code, restarts) => {
+    const one = container('one', { restartPolicy: own, restartPolicyRules: rules } as never);
+    for (const place of ['containers', 'initContainers']) {
+      const given = pod({ restartPolicy: ofPod, [place]: [one] } as never);
+      const input = snapshot({ pod: given, containers: [exited('one', code)] });
+      expect(started(input)).toEqual(restarts ? ['one#1'] : []);
+      expect(computePodActions(input).ending).toBe(!restarts);
+    }
+  });
+
+  test('RestartAllContainers stops the others, and starts again from the init containers', () => {
+    const restartPolicyRules = [rule('RestartAllContainers', 'In', 88)];
+    const main = container('main', { restartPolicy: 'Never', restartPolicyRules } as never);
+    const given = pod({
+      restartPolicy: 'Never',
+      initContainers: [container('init')],
+      containers: [main, container('other')],
+    });
+    const first = [exited('init', 0, { startedAtMs: NOW - 2000 }), exited('main', 88)];
+    const after = (...more: ContainerView[]) =>
+      snapshot({ pod: given, containers: [...first, ...more], nowMs: NOW + 100 });
+    // It was started before the exit was seen.
+    const late = { startedAtMs: NOW + 1 };
+    expect(stopped(after(view('other', late)))).toEqual(['other-0']);
+    expect(started(after(view('other', late)))).toEqual([]);
+    const killed = exited('other', 137, late);
+    expect(started(after(killed))).toEqual(['init#1']);
+    const init = exited('init', 0, { attempt: 1, startedAtMs: NOW + 10 });
+    expect(started(after(killed, init))).toEqual(['main#1', 'other#1']);
+    const again = { attempt: 1, startedAtMs: NOW + 20 };
+    const running = after(killed, init, view('main', again), view('other', again));
+    expect([...stopped(running), ...started(running)]).toEqual([]);
+  });
+});

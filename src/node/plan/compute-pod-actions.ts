@@ -5,13 +5,13 @@ import { ActionList } from './action-list.ts';
 import { deadlineOf } from './grant-pod.ts';
 import { planEnding } from './plan-ending.ts';
 import { planInit } from './plan-init.ts';
-import { policyAllowsRestart } from './plan-restart.ts';
 import { planRunning } from './plan-running.ts';
 import { withGarbage, withVolumes } from './plan-upkeep.ts';
 import { NO_ACTIONS, earliest } from './pod-actions.ts';
 import type { PodActions } from './pod-actions.ts';
 import { newestContainer, steadyTime } from './pod-snapshot.ts';
 import type { PodSnapshot, SandboxView } from './pod-snapshot.ts';
+import { shouldRestart, supersededRunning, withSuperseded } from './restart-rules.ts';
 
 /** True for a pod that must not run (any more), whatever its containers do. */
 function mustEnd({ pod, gone, verdict }: PodSnapshot): boolean {
@@ -28,7 +28,8 @@ function mustEnd({ pod, gone, verdict }: PodSnapshot): boolean {
 /** True if the container's last attempt means that it is never started again. */
 function isFinished(snapshot: PodSnapshot, container: Container): boolean {
   const last = newestContainer(snapshot, container.name);
-  return last?.state === 'exited' && !policyAllowsRestart(snapshot.pod, last);
+  if (last?.state !== 'exited' || last.isSuperseded) return false;
+  return !shouldRestart(snapshot.pod.spec, container, last.exitCode);
 }
 
 /** The pod has no working sandbox: makes one if there is still something to run. */
@@ -42,7 +43,8 @@ function planSandbox(snapshot: PodSnapshot): PodActions {
     return actions.actions();
   }
   const started = snapshot.containers.length > 0;
-  if (started && spec?.restartPolicy === 'Never') return planEnding(snapshot);
+  const hasOwnPolicy = spec?.containers.some(({ restartPolicy }) => restartPolicy !== undefined);
+  if (started && spec?.restartPolicy === 'Never' && !hasOwnPolicy) return planEnding(snapshot);
   const left = (spec?.containers ?? []).filter((container) => !isFinished(snapshot, container));
   return left.length === 0 ? planEnding(snapshot) : { ...NO_ACTIONS, createSandbox: true };
 }
@@ -70,7 +72,8 @@ function planContainers(actions: ActionList, snapshot: PodSnapshot, sandbox: San
 }
 
 /** The next actions for the pod; see PodActions. Throws nothing, changes nothing. */
-export function computePodActions(snapshot: PodSnapshot): PodActions {
+export function computePodActions(seen: PodSnapshot): PodActions {
+  const snapshot = withSuperseded(seen);
   if (mustEnd(snapshot)) return planEnding(snapshot);
   const sandbox = snapshot.sandboxes.find(({ ready }) => ready);
   const actions = sandbox === undefined ? planSandbox(snapshot) : planPod(snapshot, sandbox);
@@ -84,6 +87,9 @@ export function computePodActions(snapshot: PodSnapshot): PodActions {
 
 function planPod(snapshot: PodSnapshot, sandbox: SandboxView): PodActions {
   const actions = new ActionList(snapshot);
+  const superseded = supersededRunning(snapshot);
+  for (const view of superseded) actions.stop(view, 'All containers of the pod are restarted', 0);
+  if (superseded.length > 0) return actions.actions();
   const progress = planInit(actions, snapshot, sandbox.id);
   if (progress === 'failed') return planEnding(snapshot);
   for (const container of snapshot.pod.spec?.ephemeralContainers ?? []) {

@@ -9,10 +9,10 @@ import type {
   PodStatus,
 } from '../../api/generated/types.ts';
 import { formatTime } from '../../base/pure/time.ts';
-import { policyAllowsRestart } from './plan-restart.ts';
 import { isSidecar, newestContainer, previousContainer, steadyTime } from './pod-snapshot.ts';
 import type { ContainerView, PodSnapshot } from './pod-snapshot.ts';
 import type { ContainerWait } from './pod-actions.ts';
+import { RESTARTING_ALL, shouldRestart } from './restart-rules.ts';
 
 const INITIALIZING = 'PodInitializing';
 const CREATING = 'ContainerCreating';
@@ -113,11 +113,14 @@ function endedStates(item: ContainerInput, view: ContainerView): States {
   const { input, container, kind, previous } = item;
   const { snapshot, runtimeName, ended } = input;
   const terminated = terminatedState(view, runtimeName);
+  if (view.isSuperseded && !ended) {
+    return { state: { waiting: { reason: RESTARTING_ALL } }, lastState: { terminated } };
+  }
   const restarts =
     !ended &&
     kind !== 'ephemeral' &&
     snapshot.pod.metadata.deletionTimestamp === undefined &&
-    (isSidecar(container) || policyAllowsRestart(snapshot.pod, view)) &&
+    shouldRestart(snapshot.pod.spec, container, view.exitCode) &&
     !(kind === 'init' && !isSidecar(container) && view.exitCode === 0);
   const wait = input.waits.find(({ containerId }) => containerId === view.id);
   const failure = snapshot.startFailures.get(container.name);

@@ -2,7 +2,7 @@
 // of it and what is probed. Pure: the worker carries it out and looks again when something changed.
 import type { Container, Pod, PodStatus } from '../../api/generated/types.ts';
 import { computePodActions } from './compute-pod-actions.ts';
-import { grantPod, type Grant, type GrantView, type Told } from './grant-pod.ts';
+import { grantPod, type Grant, type GrantView, type PodEvent } from './grant-pod.ts';
 import { earliest, type PodActions } from './pod-actions.ts';
 import { allContainers, steadyTime, type PodSnapshot } from './pod-snapshot.ts';
 import { podStatus } from './pod-status.ts';
@@ -25,7 +25,7 @@ export interface PodDecision {
   readonly grant: Grant;
   /** With the resources that the node has granted it. */
   readonly pod: Pod;
-  readonly told: readonly Told[];
+  readonly told: readonly PodEvent[];
   readonly actions: PodActions;
   /** Undefined: nobody wants to know any more. */
   readonly status: PodStatus | undefined;

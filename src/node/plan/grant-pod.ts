@@ -33,7 +33,7 @@ export interface GrantView {
 }
 
 /** An event about the pod. */
-export interface Told {
+export interface PodEvent {
   readonly type: 'Normal' | 'Warning';
   readonly reason: string;
   readonly message: string;
@@ -41,7 +41,7 @@ export interface Told {
 
 export interface Granting {
   readonly grant: Grant;
-  readonly told: readonly Told[];
+  readonly told: readonly PodEvent[];
 }
 
 /** When the pod runs out of spec.activeDeadlineSeconds, in milliseconds since the epoch. */
@@ -68,7 +68,7 @@ function judge(before: Grant, view: GrantView): Granting {
     return { grant: before, told: [] };
   }
   const refusal = before.admitted ? undefined : view.admit(pod);
-  const told: Told[] = refusal ? [warning(refusal.reason, refusal.message)] : [];
+  const told: PodEvent[] = refusal ? [warning(refusal.reason, refusal.message)] : [];
   const grant = { ...before, admitted: true, verdict: refusal };
   const deadlineMs = deadlineOf({ ...pod, status });
   if (deadlineMs === undefined || nowMs < deadlineMs || finished) return { grant, told };
@@ -93,4 +93,8 @@ function allocate(before: Grant, { pod, admitResize }: GrantView): Granting {
   };
 }
 
-const warning = (reason: string, message: string): Told => ({ type: 'Warning', reason, message });
+const warning = (reason: string, message: string): PodEvent => ({
+  type: 'Warning',
+  reason,
+  message,
+});

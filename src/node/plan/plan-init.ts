@@ -1,10 +1,10 @@
 // Init containers run one after the other; sidecars among them keep running beside the rest.
 import type { Container } from '../../api/generated/types.ts';
 import type { ActionList } from './action-list.ts';
-import { policyAllowsRestart } from './plan-restart.ts';
 import { planRunning } from './plan-running.ts';
 import { isSidecar, newestContainer } from './pod-snapshot.ts';
 import type { ContainerView, PodSnapshot } from './pod-snapshot.ts';
+import { shouldRestart } from './restart-rules.ts';
 
 /** `done`: the other containers may start. `failed`: they never will. */
 export type InitProgress = 'done' | 'busy' | 'failed';
@@ -42,7 +42,7 @@ function planInitContainer(actions: ActionList, step: Step): InitProgress {
   }
   if (latest.state !== 'exited') return 'busy';
   if (latest.exitCode === 0) return 'done';
-  if (!policyAllowsRestart(snapshot.pod, latest)) return 'failed';
+  if (!shouldRestart(snapshot.pod.spec, container, latest.exitCode)) return 'failed';
   actions.start(container);
   return 'busy';
 }

@@ -2,16 +2,9 @@
 import type { Container, Pod } from '../../api/generated/types.ts';
 import { goDurationText } from '../../api/meta/go-duration.ts';
 import { newestContainer, podText, steadyTime } from './pod-snapshot.ts';
-import type { ContainerView, PodSnapshot } from './pod-snapshot.ts';
+import type { PodSnapshot } from './pod-snapshot.ts';
 import type { ContainerStart, ContainerWait } from './pod-actions.ts';
 import { restartGate } from './restart-backoff.ts';
-
-/** By the restart policy: `ended` is the container's last attempt. */
-export function policyAllowsRestart(pod: Pod, ended: ContainerView): boolean {
-  const policy = pod.spec?.restartPolicy ?? 'Always';
-  if (policy === 'Always') return true;
-  return policy === 'OnFailure' && ended.exitCode !== 0;
-}
 
 /** The message of a container that waits in CrashLoopBackOff. */
 function backOffMessage(pod: Pod, name: string, delayMs: number): string {

@@ -53,8 +53,8 @@ export function planRunning(
     if (resizeOf(container, running) === 'update') actions.resize(container, running);
     return false;
   }
-  const sidecar = container.restartPolicy === 'Always';
-  const restart = found.always || sidecar || snapshot.pod.spec?.restartPolicy !== 'Never';
+  const policy = container.restartPolicy ?? snapshot.pod.spec?.restartPolicy;
+  const restart = found.always || policy !== 'Never';
   const message = restart ? `${found.message}, will be restarted` : found.message;
   actions.stop(running, message, found.graceSeconds);
   return true;

@@ -11,6 +11,7 @@ import { hasStarted } from './pod-phase.ts';
 import type { PodPhase } from './pod-phase.ts';
 import { isSidecar } from './pod-snapshot.ts';
 import type { PodVerdict } from './pod-snapshot.ts';
+import { containersThatRestartAll } from './restart-rules.ts';
 
 export interface ConditionsInput {
   readonly spec: PodSpec;
@@ -25,6 +26,8 @@ export interface ConditionsInput {
   readonly resizePending: PodVerdict | undefined;
   /** A running container does not have its new resources yet. */
   readonly resizing: boolean;
+  /** Containers are being stopped because one has exited with a code that restarts them all. */
+  readonly restartsAll?: boolean;
   /** Why the node has evicted the pod. */
   readonly eviction?: string | undefined;
   readonly nowMs: number;
@@ -39,6 +42,7 @@ export const OWN_CONDITIONS: readonly string[] = [
   'ContainersReady',
   'PodResizePending',
   'PodResizeInProgress',
+  'AllContainersRestarting',
 ];
 
 type Verdict = Pick<PodCondition, 'status' | 'reason' | 'message'>;
@@ -107,6 +111,13 @@ export function podConditions(input: ConditionsInput): PodCondition[] {
   ];
   if (resizePending) verdicts.push(['PodResizePending', { ...TRUE, ...resizePending }]);
   if (resizing) verdicts.push(['PodResizeInProgress', TRUE]);
+  if (containersThatRestartAll(input.spec).length > 0) {
+    const restarting = { ...TRUE, reason: 'RestartAllContainersStarted' };
+    verdicts.push([
+      'AllContainersRestarting',
+      input.restartsAll ? restarting : { status: 'False' },
+    ]);
+  }
   if (input.eviction !== undefined) {
     const message = input.eviction;
     verdicts.push(['DisruptionTarget', { ...TRUE, reason: BY_NODE, message }]);

@@ -1,6 +1,7 @@
 // The phase of a pod from the states of its containers (upstream: getPhase).
 import type { ContainerStatus, PodSpec } from '../../api/generated/types.ts';
 import { isSidecar } from './pod-snapshot.ts';
+import { RESTARTING_ALL, shouldRestart } from './restart-rules.ts';
 
 export type PodPhase = 'Pending' | 'Running' | 'Succeeded' | 'Failed';
 
@@ -42,6 +43,16 @@ export function hasStarted(statuses: readonly ContainerStatus[]): boolean {
   );
 }
 
+/** Its last attempt has ended, and it will not be started again. */
+function isOver(spec: PodSpec, { name, state, lastState }: ContainerStatus): boolean {
+  const all = [...(spec.initContainers ?? []), ...spec.containers];
+  const container = all.find((one) => one.name === name) ?? { name };
+  if (state?.terminated) return !shouldRestart(spec, container, state.terminated.exitCode);
+  if (state?.waiting?.reason === RESTARTING_ALL) return false;
+  const policy = container.restartPolicy ?? spec.restartPolicy;
+  return policy === 'Never' && !shouldRestart(spec, container, lastState?.terminated?.exitCode);
+}
+
 type InitState = 'pending' | 'failed' | 'done';
 
 function initState({ state, lastState }: ContainerStatus): InitState {
@@ -51,10 +62,10 @@ function initState({ state, lastState }: ContainerStatus): InitState {
 }
 
 /**
- * Init containers proper that are pending or have failed; sidecars that are not up yet are
+ * Init containers proper that are pending or have failed for good; sidecars that are not up yet are
  * pending.
  */
-function initialization({ spec, initStatuses, statuses }: PhaseInput): {
+function initialization({ spec, initStatuses, statuses, ended }: PhaseInput): {
   pending: boolean;
   failed: boolean;
 } {
@@ -68,7 +79,7 @@ function initialization({ spec, initStatuses, statuses }: PhaseInput): {
     } else {
       const state = status === undefined ? 'pending' : initState(status);
       if (state === 'pending' && !hasStarted(statuses)) pending = true;
-      if (state === 'failed') failed = true;
+      if (state === 'failed' && status && (ended || isOver(spec, status))) failed = true;
     }
   }
   return { pending, failed };
@@ -78,7 +89,7 @@ function initialization({ spec, initStatuses, statuses }: PhaseInput): {
 export function podPhase(input: PhaseInput): PodPhase {
   const { spec, initStatuses, statuses, ended } = input;
   const { pending, failed } = initialization(input);
-  if (failed && (spec.restartPolicy === 'Never' || ended)) return 'Failed';
+  if (failed) return 'Failed';
   const sidecars = initStatuses.filter(({ name }) =>
     (spec.initContainers ?? []).some((init) => init.name === name && isSidecar(init)),
   );
@@ -88,8 +99,6 @@ export function podPhase(input: PhaseInput): PodPhase {
   if (ended && (pending || counts.waiting > 0)) return 'Failed';
   if (pending || counts.waiting > 0) return 'Pending';
   if (running > 0) return 'Running';
-  const policy = spec.restartPolicy ?? 'Always';
-  if (!ended && policy === 'Always') return 'Running';
-  if (counts.stopped === counts.succeeded) return 'Succeeded';
-  return ended || policy === 'Never' ? 'Failed' : 'Running';
+  if (!ended && !statuses.every((status) => isOver(spec, status))) return 'Running';
+  return counts.stopped === counts.succeeded ? 'Succeeded' : 'Failed';
 }

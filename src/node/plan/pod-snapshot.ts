@@ -31,6 +31,8 @@ export interface ContainerView {
   readonly imageDigest?: string | undefined;
   /** The resources it runs with; undefined if that is no longer known. */
   readonly resources?: ResourceRequirements | undefined;
+  /** All containers of the pod have been restarted since, or are about to be. */
+  readonly isSuperseded?: boolean;
 }
 
 /** Newest probe results of a container; undefined while there is none (or no probe). */
@@ -107,7 +109,7 @@ export function steadyTime({ steadyMs, nowMs }: PodSnapshot): number {
   return steadyMs ?? nowMs;
 }
 
-/** The latest attempt of a container, in one sandbox if given. */
+/** The latest attempt of a container. With a sandbox: of the pod's present run in it. */
 export function newestContainer(
   snapshot: PodSnapshot,
   name: string,
@@ -116,7 +118,8 @@ export function newestContainer(
   let newest: ContainerView | undefined;
   for (const container of snapshot.containers) {
     if (container.name !== name) continue;
-    if (sandboxId !== undefined && container.sandboxId !== sandboxId) continue;
+    if (sandboxId !== undefined && (container.sandboxId !== sandboxId || container.isSuperseded))
+      continue;
     if (newest === undefined || container.attempt > newest.attempt) newest = container;
   }
   return newest;

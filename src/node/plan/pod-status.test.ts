@@ -277,3 +277,29 @@ test('addresses, start time and generation', () => {
   const later = status({ previous: { startTime: EARLIER } });
   expect(later.startTime).toBe(EARLIER);
 });
+
+describe('restart rules', () => {
+  const withRule = (action: string, ofPod: string) => {
+    const restartPolicyRules = [{ action, exitCodes: { operator: 'In', values: [42] } }];
+    const main = { name: 'main', restartPolicy: 'Never', restartPolicyRules };
+    return pod({ restartPolicy: ofPod, containers: [main, { name: 'other' }] } as never);
+  };
+
+  test.each([
+    [42, 'Running'],
+    [1, 'Failed'],
+    [0, 'Succeeded'],
+  ])('after exit code %i the pod is %s', (code, phase) => {
+    const containers = [exited('main', code), exited('other', 0)];
+    expect(status({ pod: withRule('Restart', 'Never'), containers }).phase).toBe(phase);
+  });
+
+  test('a condition reports the restart of all containers, and the pod keeps running', () => {
+    const given = withRule('RestartAllContainers', 'Never');
+    const during = status({ pod: given, containers: [exited('main', 42), view('other')] });
+    expect(condition(during, 'AllContainersRestarting')?.status).toBe('True');
+    const stopped = status({ pod: given, containers: [exited('main', 42), exited('other', 137)] });
+    expect(condition(stopped, 'AllContainersRestarting')?.status).toBe('False');
+    expect(stopped.phase).toBe('Running');
+  });
+});

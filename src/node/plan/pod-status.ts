@@ -10,6 +10,7 @@ import type { PodPhase } from './pod-phase.ts';
 import { newestContainer } from './pod-snapshot.ts';
 import type { PodSnapshot } from './pod-snapshot.ts';
 import { resizeOf } from './resize.ts';
+import { supersededRunning, withSuperseded } from './restart-rules.ts';
 
 export type { StatusInput } from './container-statuses.ts';
 
@@ -60,7 +61,8 @@ function isResizing(snapshot: PodSnapshot): boolean {
 }
 
 /** The new status; fields that others own (`qosClass`, foreign conditions …) are kept. */
-export function podStatus(input: StatusInput): PodStatus {
+export function podStatus(seen: StatusInput): PodStatus {
+  const input = { ...seen, snapshot: withSuperseded(seen.snapshot) };
   const { snapshot, previous } = input;
   const { pod, nowMs } = snapshot;
   const init = containerStatuses(input, 'init');
@@ -88,6 +90,7 @@ export function podStatus(input: StatusInput): PodStatus {
     generation,
     resizePending: snapshot.resizePending,
     resizing: isResizing(snapshot),
+    restartsAll: supersededRunning(snapshot).length > 0,
     eviction: snapshot.verdict?.reason === EVICTED ? snapshot.verdict.message : undefined,
     nowMs,
   });

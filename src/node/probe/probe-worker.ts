@@ -16,7 +16,7 @@ export interface ProbeWorkerOptions {
   /** When the container started, in milliseconds since the epoch. */
   readonly startedAtMs: number;
   readonly run: () => Promise<ProbeOutcome>;
-  /** Told of each run that counts. */
+  /** Called for each run that counts. */
   readonly onRun?: (success: boolean) => void;
   /** A single run failed. */
   readonly onFailure: (output: string) => void;

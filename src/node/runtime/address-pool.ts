@@ -1,4 +1,4 @@
-// PodOperations out the pod addresses of one node. What is in use is known from the pods' records;
+// Allocates the pod addresses of one node. What is in use is known from the pods' records;
 // only the position after the last one given is kept here, so that an address rests as long as
 // possible.
 import { OrdinalError } from '../../base/errors.ts';

@@ -17,10 +17,10 @@ export const KUBERNETES_SERVICE_ADDRESS = '10.96.0.1';
 export const DNS_SERVICE_ADDRESS = '10.96.0.10';
 
 /**
- * The way out of the cluster, and what pods know as the machine. The last address of its network,
+ * The gateway of the cluster, and what pods know as the machine. The last address of its network,
  * which no Service is ever given.
  */
-export const WAY_OUT_ADDRESS = '10.111.255.255';
+export const EGRESS_ADDRESS = '10.111.255.255';
 
 /** Nodes and pods per node that fit in the plan. */
 const NODES_MAX = 256;

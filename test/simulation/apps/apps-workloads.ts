@@ -50,7 +50,7 @@ export async function createApps({ users }: Cluster, random: Random): Promise<vo
 }
 
 /** A template that never gets ready is mended by who has written it. */
-export async function mendApps(cluster: Cluster): Promise<void> {
+export async function healApps(cluster: Cluster): Promise<void> {
   const [deployment] = cluster.history.objects(deployments).values();
   if (deployment?.spec?.template.spec?.containers[0]?.image !== BROKEN_IMAGE) return;
   await changeDeployment(cluster, { template: templateOf('front', IMAGES[1]) });

@@ -24,7 +24,7 @@ interface Loss {
 export interface PeersOptions {
   readonly links: LinkedClusters;
   readonly clock: Clock;
-  /** Told when a lost cluster answers again. */
+  /** Called when a lost cluster answers again. */
   readonly onBack: () => void;
 }
 

@@ -24,7 +24,7 @@ export interface UpdateProgress {
   readonly dueAtMs?: number;
 }
 
-type Told = Pick<AnySetCondition, 'status' | 'reason' | 'message' | 'lastUpdateTime'>;
+type Progress = Pick<AnySetCondition, 'status' | 'reason' | 'message' | 'lastUpdateTime'>;
 
 interface Circumstances {
   readonly counted: AnySetStatus;
@@ -53,7 +53,7 @@ export function tellProgress(
     ...(members ? { members } : {}),
     ...(revisions.failed === undefined ? {} : { failedRevision: revisions.failed }),
   };
-  const withCondition = (progress: Told): AnySetStatus => ({
+  const withCondition = (progress: Progress): AnySetStatus => ({
     ...told,
     conditions: [
       ...setCondition<AnySetCondition>(
@@ -98,7 +98,7 @@ export function tellProgress(
   return followDeadline(snapshot, { told, slots }, withCondition);
 }
 
-function undone({ status }: AnySet, revision: string): Told {
+function undone({ status }: AnySet, revision: string): Progress {
   const { reason, message: before } = findCondition(status?.conditions, 'Progressing') ?? {};
   const message =
     reason === 'VerifyFailed'
@@ -132,7 +132,7 @@ function wasComplete({ metadata, status }: AnySet): boolean {
 function followDeadline(
   snapshot: Snapshot,
   { told, slots }: { told: AnySetStatus; slots: readonly Slot[] },
-  withCondition: (progress: Told) => AnySetStatus,
+  withCondition: (progress: Progress) => AnySetStatus,
 ): UpdateProgress {
   const { set, nowMs } = snapshot;
   const seconds = set.spec?.progressDeadlineSeconds ?? DEADLINE_SECONDS;

@@ -148,7 +148,11 @@ test('more connections are broken off than HTTP/2 lets a client reset, and other
   const lasting = await near.tunnel.open(pod);
   const breakOff = async () => {
     const local = new PassThrough();
-    join(local, await near.tunnel.open(pod));
+    const stream = await near.tunnel.open(pod);
+    // The pod does not see the reset of a connection that it has not accepted yet.
+    stream.write('hello');
+    await once(stream, 'data');
+    join(local, stream);
     local.destroy(new Error('reset'));
   };
   for (let round = 0; round < 30; round++) await Promise.all(Array.from({ length: 50 }, breakOff));

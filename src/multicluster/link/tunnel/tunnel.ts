@@ -20,7 +20,7 @@ export interface TunnelTools extends MachineSockets {
 }
 
 /** A line of the news. */
-interface Told {
+interface PeerState {
   readonly port: number | undefined;
   readonly carriesPods: boolean;
   readonly news: unknown;
@@ -41,7 +41,7 @@ export class LinkTunnel implements Tunnel {
   #asking: ClientHttp2Session | undefined;
   #answering: TLSSocket | undefined;
   /** What the other side has said last on `#asking`. */
-  #told: Told | undefined;
+  #told: PeerState | undefined;
   #listener: Server | undefined;
   #port: number | undefined;
   #peerPort: number | undefined;
@@ -85,7 +85,7 @@ export class LinkTunnel implements Tunnel {
     this.#announcing ??= this.#tools.clock.schedule(0, () => {
       this.#announcing = undefined;
       const { carriesPods } = this.#tools;
-      const told: Told = { port: this.#port, carriesPods, news: this.#options.news() };
+      const told: PeerState = { port: this.#port, carriesPods, news: this.#options.news() };
       const line = `${JSON.stringify(told)}\n`;
       // Who is behind gets the latest when it has caught up.
       for (const reader of this.#readers) {
@@ -191,7 +191,7 @@ export class LinkTunnel implements Tunnel {
   #ask(session: ClientHttp2Session): void {
     this.#asking = session;
     const news = openStream(session, post('/news'));
-    readLines<Told | null>(news, (told) => {
+    readLines<PeerState | null>(news, (told) => {
       if (this.#asking !== session || this.#isClosed || !told) return;
       this.#told = told;
       if (this.#options.settings.dial && Number.isInteger(told.port)) this.#peerPort = told.port;

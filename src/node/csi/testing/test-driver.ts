@@ -33,7 +33,7 @@ export interface TestDriverOptions {
   readonly pathOf: (path: string) => string;
   /** Really mounts; else volumes appear as links. */
   readonly mounts: boolean;
-  /** Told of each call: `NodePublishVolume {…}`. */
+  /** Called for each call: `NodePublishVolume {…}`. */
   readonly onCall: (name: string, request: object) => void;
 }
 

@@ -40,7 +40,7 @@ export class TarExtraction implements RewriterOutput {
     this.#queue.push(path);
   }
 
-  /** PodOperations over what was written; resolves when more may come. */
+  /** Passes on what was written; resolves when more may come. */
   async flush(): Promise<void> {
     const queue = this.#queue;
     this.#queue = [];

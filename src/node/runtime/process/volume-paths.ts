@@ -11,14 +11,14 @@ const AFTER = String.raw`(?=$|[/\s"'\`:,;)<>|&}\]])`;
 /** A path with other characters would need quotes, and nobody knows whose. */
 const PLAIN_PATH = /^[\w./@+-]+$/;
 
-type Told = Pick<ContainerConfig, 'argv' | 'env' | 'mounts'> & {
+type Invocation = Pick<ContainerConfig, 'argv' | 'env' | 'mounts'> & {
   readonly workingDir?: string | undefined;
 };
 
 const escapePattern = (text: string) => text.replace(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
 
 /** `argv` may be that of a further program of the container. */
-export function withVolumePaths<Config extends Told>(config: Config, root: string): Config {
+export function withVolumePaths<Config extends Invocation>(config: Config, root: string): Config {
   const { argv, env, workingDir, mounts } = config;
   const texts = [...argv, ...env.map(({ value }) => value)];
   const isOwnWork = texts.some((text) => text.includes(ROOT_VARIABLE));

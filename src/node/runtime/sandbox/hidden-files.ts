@@ -20,11 +20,11 @@ like() {
   chmod "$(stat -c %a "$1")" "$top$1"
 }
 hidden=$1
-# Every node of the cluster makes it, one after the other; whoever was killed there holds up nobody.
-tries=0
+# The nodes of a cluster take turns. The kernel releases the lock of one that is killed.
 mkdir -p "\${hidden%/*}"
-until mkdir "$hidden.lock" 2>/dev/null || [ $((tries += 1)) -gt 100 ]; do sleep 0.1; done
-trap 'rm -rf "$hidden.lock" "$hidden.new"' EXIT
+exec 9<"\${hidden%/*}"
+flock 9
+trap 'rm -rf "$hidden.new"' EXIT
 top=$hidden.new
 rm -rf "$top"
 mkdir -p "$top"

@@ -196,7 +196,7 @@ function abilities({ refusal, rootless, missing, steps }: Findings): SandboxAbil
     cgroups,
     missingTools: missing,
   } as const;
-  const wayOut = works('vxlan') && works('aside');
+  const hasEgress = works('vxlan') && works('aside');
   const runtime: RuntimeAbilities = {
     podAddress: true,
     hostname: true,
@@ -210,7 +210,7 @@ function abilities({ refusal, rootless, missing, steps }: Findings): SandboxAbil
     ...(ids === 'single' ? { oneUserOnly: ONE_USER_ONLY } : { ownFilesAreRoots: rootless }),
     notes: [
       ...notes(facts),
-      ...(wayOut ? [] : [NO_WAY_OUT]),
+      ...(hasEgress ? [] : [NO_EGRESS]),
       ...(works('disk') ? [] : [NO_VOLUME_SIZES]),
     ],
   };
@@ -229,7 +229,7 @@ const ONE_USER_ONLY =
   'files, and images that switch from root to another user do not. To get subordinate ' +
   'IDs, install newuidmap (package uidmap or shadow-utils) and util-linux 2.38, and run ' +
   '`usermod --add-subuids 100000-165535 --add-subgids 100000-165535 NAME` as root.';
-const NO_WAY_OUT =
+const NO_EGRESS =
   'Pods cannot reach addresses outside the cluster: egress requires vxlan in the kernel, ' +
   'and tc (from iproute2) or nft.';
 /** What follows from a false `volumeSizes`. */

@@ -51,7 +51,7 @@ import type { SandboxAbilities } from './probe-sandbox.ts';
 import { pauseProcess, processSpace, startPause } from './process-space.ts';
 import type { ContainerRootOptions } from './root-draft.ts';
 import { becomeUser, needsUserNamespace } from './user-calls.ts';
-import { wayOutMade } from './way-out-namespace.ts';
+import { untilEgressExists } from './egress-namespace.ts';
 
 export interface SandboxRuntimeOptions extends PodRuntimeOptions {
   /** 0 to 255: chooses the pod network (cluster-network.ts). */
@@ -168,7 +168,7 @@ async function setUpPod(
     await createOwnUsers(tools, pod, ['/', stateDir]);
   }
   if (pod.config.processes === 'pod') await startPause(tools.runner, stateDir, pod);
-  await wayOutMade(clock);
+  await untilEgressExists(clock);
 }
 
 /** An overlay below all, as in containers of others, can't show files under other ids. */

@@ -13,7 +13,7 @@ export function isPodReady(pod: Pod | undefined): boolean {
  * if nothing of that is so. With `terminationMessagePolicy: FallbackToLogsOnError` it has the
  * program's complaint.
  */
-export function podTrouble(pod: Pod | undefined): string | undefined {
+export function podProblem(pod: Pod | undefined): string | undefined {
   if (!pod || isTerminating(pod)) return undefined;
   for (const { state, lastState } of pod.status?.containerStatuses ?? []) {
     const end = state?.terminated ?? (state?.waiting && lastState?.terminated);

@@ -16,7 +16,7 @@ export interface Waiting {
   readonly isQuiet?: boolean;
 }
 
-type Told = KubernetesObject & {
+type WithConditions = KubernetesObject & {
   status?: { conditions?: readonly Condition[] | undefined } | undefined;
 };
 
@@ -32,7 +32,11 @@ const STALLED_AFTER_MS = 10 * 60_000;
  * The value for the condition `Stalled`. A problem that may still pass, such as a lost majority,
  * counts once the object has not been ready for ten minutes.
  */
-export function waitsForUser(object: Told, waiting: Waiting | undefined, clock: Clock): boolean {
+export function waitsForUser(
+  object: WithConditions,
+  waiting: Waiting | undefined,
+  clock: Clock,
+): boolean {
   if (waiting?.isStalled) return true;
   const ready = findCondition(object.status?.conditions, 'Ready');
   if (!waiting?.needsHelp || ready?.status !== 'False' || ready.reason !== waiting.reason) {
@@ -42,8 +46,8 @@ export function waitsForUser(object: Told, waiting: Waiting | undefined, clock: 
 }
 
 /** Its conditions with these: false for what waits, true with a text, as it was without. */
-export function toldConditions(
-  object: Told,
+export function updateConditions(
+  object: WithConditions,
   byType: Readonly<Record<string, Waiting | string | undefined>>,
   { clock, recorder }: { readonly clock: Clock; readonly recorder: EventRecorder },
 ): readonly Condition[] {

@@ -8,17 +8,17 @@ import {
   BRIDGE_NAME,
   DNS_SERVICE_ADDRESS,
   type AddressPlan,
-  WAY_OUT_ADDRESS,
+  EGRESS_ADDRESS,
 } from '../cluster-network.ts';
 import type { CommandRunner } from '../command-runner.ts';
 import { ROUTE_PODS } from './cluster-namespace.ts';
 
 /** Inside the cluster namespace: the file by which it can be entered. */
-export const WAY_OUT_NAMESPACE = '/run/ordinal/way-out';
+export const EGRESS_NAMESPACE = '/run/ordinal/way-out';
 /** Inside the cluster namespace: exists while that is being made, for pods to wait. */
-export const WAY_OUT_PENDING = '/run/ordinal/way-out.pending';
+export const EGRESS_PENDING = '/run/ordinal/way-out.pending';
 
-/** The ends of the vxlan device; its far end is a UDP socket at WAY_OUT_ADDRESS. */
+/** The ends of the vxlan device; its far end is a UDP socket at EGRESS_ADDRESS. */
 export const WIRE = {
   port: 24_789,
   network: 0x6f7264,
@@ -55,7 +55,7 @@ done
 echo 8 >conf/cable/arp_ignore # how it is reached is told by leadOut()
 ip -batch - <<END
 link set lo up
-addr add ${WAY_OUT_ADDRESS}/32 dev cable
+addr add ${EGRESS_ADDRESS}/32 dev cable
 link set cable up
 neigh add ${gateway} lladdr ${CLUSTER_MAC} nud permanent dev cable
 route add ${podNetwork} via ${gateway} dev cable onlink
@@ -72,7 +72,7 @@ match='filter add dev cable ingress protocol ip pref'
 tc -batch - <<END || nft -f - <<END2
 qdisc add dev cable clsact
 $match 1 u32 match ip dst ${DNS_SERVICE_ADDRESS} match u16 53 0xffff at 22 flowid 1:1
-$match 1 u32 match ip dst ${WAY_OUT_ADDRESS} match ip protocol 17 0xff \\
+$match 1 u32 match ip dst ${EGRESS_ADDRESS} match ip protocol 17 0xff \\
   match u16 ${WIRE.port} 0xffff at 22 flowid 1:1
 $match 2 u32 match ip protocol 17 0xff $aside
 $match 2 u32 match ip protocol 6 0xff match u8 0x02 0x12 at 33 $aside
@@ -81,7 +81,7 @@ table netdev ordinal {
   chain aside {
     type filter hook ingress device cable priority 0;
     ip daddr ${DNS_SERVICE_ADDRESS} th dport 53 accept
-    ip daddr ${WAY_OUT_ADDRESS} udp dport ${WIRE.port} accept
+    ip daddr ${EGRESS_ADDRESS} udp dport ${WIRE.port} accept
     ip protocol udp fwd to wire
     tcp flags & (syn | ack) == syn fwd to wire
   }
@@ -101,7 +101,7 @@ route del ${podNetwork} dev eth0
 END
   done
 fi
-space=${WAY_OUT_NAMESPACE}
+space=${EGRESS_NAMESPACE}
 form=
 [ -e $space.form ] && read -r form <$space.form
 if [ "$form" != ${FORM} ]; then
@@ -118,10 +118,10 @@ if [ "$form" != ${FORM} ]; then
 link add ${CABLE} address ${CLUSTER_MAC} mtu ${MTU} type veth \\
   peer name cable address ${OUR_MAC} mtu ${MTU} netns $space
 link set ${CABLE} up
-route add default via ${WAY_OUT_ADDRESS} dev ${CABLE} onlink src ${gateway}
+route add default via ${EGRESS_ADDRESS} dev ${CABLE} onlink src ${gateway}
 END
   echo ${PATIENCE_SECONDS} >neigh/${CABLE}/mcast_solicit
-  vxlan="type vxlan id ${WIRE.network} dstport ${WIRE.port} remote ${WAY_OUT_ADDRESS} nolearning"
+  vxlan="type vxlan id ${WIRE.network} dstport ${WIRE.port} remote ${EGRESS_ADDRESS} nolearning"
   problem=$(
     ip link add wire netns $space address ${WIRE.mac} $vxlan 2>&1 || lacks=vxlan
     nsenter --net=$space sh -c "$1" 2>&1 && [ -z "$lacks" ]
@@ -136,7 +136,7 @@ cat $space.problem
  * Makes it, unless it is there. `runner` enters the cluster namespace. Returns why pods can't
  * leave, if so; throws OrdinalError `ORD_WAY_OUT` when not even names can be served.
  */
-export async function createWayOutNamespace(
+export async function createEgressNamespace(
   runner: CommandRunner,
   plan: AddressPlan,
 ): Promise<string | undefined> {
@@ -155,12 +155,12 @@ const PENDING_CHECK_MS = 20;
 const PENDING_MS_MAX = 10_000;
 
 /**
- * The first pod comes sooner than its way out. Not a command that waits: with many pods they would
+ * The first pod comes sooner than the namespace. Not a command that waits: with many pods they would
  * keep the processors from what they wait for.
  */
-export async function wayOutMade(clock: Clock): Promise<void> {
+export async function untilEgressExists(clock: Clock): Promise<void> {
   const startMs = steadyMs(clock);
-  while (existsSync(WAY_OUT_PENDING) && steadyMs(clock) - startMs < PENDING_MS_MAX) {
+  while (existsSync(EGRESS_PENDING) && steadyMs(clock) - startMs < PENDING_MS_MAX) {
     await sleep(clock, PENDING_CHECK_MS);
   }
 }
@@ -176,7 +176,7 @@ export interface Taken {
 }
 
 export async function leadOut(runner: CommandRunner, { packets, names }: Taken): Promise<void> {
-  const beyond = `${WAY_OUT_ADDRESS} dev ${CABLE}`;
+  const beyond = `${EGRESS_ADDRESS} dev ${CABLE}`;
   const commands = [
     packets ? `neigh replace ${beyond} lladdr ${OUR_MAC} nud permanent` : `neigh del ${beyond}`,
     `addr ${names ? 'del' : 'add'} ${DNS_SERVICE_ADDRESS}/32 dev ${BRIDGE_NAME}`,

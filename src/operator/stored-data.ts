@@ -9,7 +9,7 @@ import type { Client } from '../client/client.ts';
 
 type Texts = Record<string, string>;
 
-export interface KeptDataOptions {
+export interface StoredDataOptions {
   readonly client: Client;
   readonly owner: KubernetesObject;
   /** It is deleted with its owner; else it stays. */
@@ -17,7 +17,7 @@ export interface KeptDataOptions {
   readonly labels: Texts;
 }
 
-export interface KeptData {
+export interface StoredData {
   /** As text, also of a Secret; empty if it is not there. */
   readonly data: Readonly<Texts>;
   /** It was there without the labels: somebody else has made it. */
@@ -27,11 +27,11 @@ export interface KeptData {
 }
 
 /** It needs `may(resource, 'get', 'create', 'update')`. */
-export async function keptData(
+export async function storedData(
   resource: ResourceDefinition<Secret> | ResourceDefinition<ConfigMap>,
   name: string,
-  { client, owner, goesWithOwner, labels }: KeptDataOptions,
-): Promise<KeptData> {
+  { client, owner, goesWithOwner, labels }: StoredDataOptions,
+): Promise<StoredData> {
   const api = client.resource<Secret | ConfigMap>(resource);
   const coding = resource.kind === 'Secret' ? 'base64' : 'utf8';
   const place = { namespace: namespaceOf(owner), name };

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { describeWithPods } from './server.ts';
 import { MACHINE_ADDRESS, type TestMachine } from './test-machine.ts';
 import { until } from './until.ts';
-import { PodsOfMachine, users } from './way-out-pods.ts';
+import { PodsOfMachine, users } from './egress-pods.ts';
 
 /** A web server of the machine, at one of its addresses. */
 async function listenOnMachine(machine: TestMachine, port: number, host: string) {
@@ -22,7 +22,7 @@ async function listenOnMachine(machine: TestMachine, port: number, host: string)
 const WEB = '198.51.100.7';
 const METADATA = '169.254.169.254 80';
 
-describeWithPods('the way out', () => {
+describeWithPods('egress', () => {
   describe.each(users)('of a server that runs as %s', (_name, user) => {
     const pods = new PodsOfMachine();
     beforeAll(() => pods.start(user));

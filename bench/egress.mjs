@@ -1,4 +1,4 @@
-// The way out of pods against a direct connection over loopback: throughput, short connections, and
+// Compares the egress of pods with a direct connection over loopback: throughput, short connections, and
 // what the process that carries them takes. Runs in a network namespace of its own, so nothing
 // leaves the machine.
 import { spawn, spawnSync } from 'node:child_process';
@@ -23,7 +23,7 @@ if (process.env.ORDINAL_BENCH_PARENT !== undefined) {
 } else {
   const user = process.getuid() === 0 ? [] : ['--user', '--map-root-user'];
   const script = 'ip link set lo up && exec "$@"';
-  const command = [...user, '--net', 'sh', '-c', script, 'sh', process.execPath, at('way-out.mjs')];
+  const command = [...user, '--net', 'sh', '-c', script, 'sh', process.execPath, at('egress.mjs')];
   const env = { ...process.env, ORDINAL_BENCH_PARENT: namespaceOf('self') };
   process.exit(spawnSync('unshare', command, { stdio: 'inherit', env }).status ?? 1);
 }
@@ -62,7 +62,7 @@ function startServer(onDone) {
 async function measure({ client, data }) {
   let onDone;
   const port = await startServer((figures) => onDone(figures));
-  const program = readFileSync(at('way-out-client.mjs'), 'utf8');
+  const program = readFileSync(at('egress-client.mjs'), 'utf8');
   const argv = ['--input-type=module', '--eval', program, '--'];
   const direct = () => {
     spawn(process.execPath, [...argv, '127.0.0.1', `${port}`], { stdio: 'inherit' });

@@ -1,5 +1,5 @@
 // What measures a connection, in a pod and beside it. Arguments: address and port of the server of
-// way-out.mjs, to which it also tells its figures, one JSON line.
+// egress.mjs, to which it also tells its figures, one JSON line.
 import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { connect } from 'node:net';

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { secrets } from '../api/resources.ts';
-import { keptData } from './kept-data.ts';
+import { storedData } from './stored-data.ts';
 import { fakeCluster } from './testing/fake-cluster.ts';
 
 function setUp() {
   const cluster = fakeCluster();
   const open = (goesWithOwner = false, labels = { app: 'db' }) =>
-    keptData(secrets, 'users', { ...cluster, goesWithOwner, labels });
+    storedData(secrets, 'users', { ...cluster, goesWithOwner, labels });
   return { ...cluster, open, stored: () => cluster.api.list(secrets)[0] };
 }
 

@@ -6,7 +6,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../../base/clock.ts';
-import { addressPlan, WAY_OUT_ADDRESS } from '../cluster-network.ts';
+import { addressPlan, EGRESS_ADDRESS } from '../cluster-network.ts';
 import { commandRunner, type CommandRunner } from '../command-runner.ts';
 import { temporaryDirectory, waitFor } from '../testing/runtime-test-kit.ts';
 import {
@@ -15,7 +15,7 @@ import {
   removeClusterNamespace,
 } from './cluster-namespace.ts';
 import { probeSandbox } from './probe-sandbox.ts';
-import { createWayOutNamespace, leadOut, WAY_OUT_NAMESPACE, WIRE } from './way-out-namespace.ts';
+import { createEgressNamespace, leadOut, EGRESS_NAMESPACE, WIRE } from './egress-namespace.ts';
 import { namespaceSockets } from './namespace-sockets.ts';
 
 const { refusal, rootless } = await probeSandbox();
@@ -31,7 +31,7 @@ connection.on('error', ({ code }) => console.log(code));
 setTimeout(() => process.exit(), 1000);`;
 
 describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'true')(
-  'the way out',
+  'the egress namespace',
   () => {
     let dir = '';
     let runner: CommandRunner;
@@ -51,7 +51,7 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
     });
 
     const sockets = () =>
-      namespaceSockets({ runner, namespace: WAY_OUT_NAMESPACE, clock: systemClock });
+      namespaceSockets({ runner, namespace: EGRESS_NAMESPACE, clock: systemClock });
 
     /** Hides programs of the machine inside the namespace only. */
     const hide = async (...tools: string[]) => {
@@ -61,8 +61,8 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
 
     /** Protocol, and flags of TCP, of what comes aside while the program above runs. */
     const seen = async () => {
-      const problem = await createWayOutNamespace(runner, addressPlan());
-      wire = await sockets().bind(WAY_OUT_ADDRESS, WIRE.port);
+      const problem = await createEgressNamespace(runner, addressPlan());
+      wire = await sockets().bind(EGRESS_ADDRESS, WIRE.port);
       const packets = new Set<string>();
       wire.on('message', (frame) => {
         const ip = frame.subarray(22);
@@ -92,14 +92,14 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
     });
 
     test('is made once, and packets wait until somebody takes them', async () => {
-      expect(await createWayOutNamespace(runner, addressPlan())).toBe(undefined);
+      expect(await createEgressNamespace(runner, addressPlan())).toBe(undefined);
       const space = async () =>
         (await runner.run(['stat', '-c', '%i', '/run/ordinal/way-out'])).stdout;
       const before = await space();
       const sending = runner.run([process.execPath, '--eval', PROGRAM]);
-      expect(await createWayOutNamespace(runner, addressPlan())).toBe(undefined);
+      expect(await createEgressNamespace(runner, addressPlan())).toBe(undefined);
       expect(await space()).toBe(before);
-      wire = await sockets().bind(WAY_OUT_ADDRESS, WIRE.port);
+      wire = await sockets().bind(EGRESS_ADDRESS, WIRE.port);
       let count = 0;
       wire.on('message', () => count++);
       await sending;

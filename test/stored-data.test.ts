@@ -2,7 +2,7 @@ import { afterAll, expect, test } from 'vitest';
 import { isConflict } from '../src/api/meta/status-error.ts';
 import { secrets } from '../src/api/resources.ts';
 import { startControlPlane } from '../src/testing.ts';
-import { keptData } from '../src/operator/kept-data.ts';
+import { storedData } from '../src/operator/stored-data.ts';
 
 const plane = await startControlPlane({ controllers: '' });
 afterAll(() => plane.stop());
@@ -13,7 +13,7 @@ const owner = {
   metadata: { namespace: 'default', name: 'shop', uid: 'u' },
 };
 const open = (name: string, goesWithOwner = false, labels = { db: 'shop' }) =>
-  keptData(secrets, name, { client, owner, goesWithOwner, labels });
+  storedData(secrets, name, { client, owner, goesWithOwner, labels });
 const stored = async (name: string) =>
   (await client.resource(secrets).get({ namespace: 'default', name })).metadata;
 

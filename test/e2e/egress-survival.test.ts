@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { pod } from './manifests.ts';
 import { describeWithPods, isRunning } from './server.ts';
 import { until } from './until.ts';
-import { PodsOfMachine } from './way-out-pods.ts';
+import { PodsOfMachine } from './egress-pods.ts';
 
 /** Notes each time that it had no name for so long, and each connection to the outside. */
 const GAP_MS = 2000;

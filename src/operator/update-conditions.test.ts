@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { systemClock } from '../base/clock.ts';
-import { needsAction, waitsForUser } from './told-conditions.ts';
+import { needsAction, waitsForUser } from './update-conditions.ts';
 
 const SINCE = '2026-01-01T00:00:00Z';
 const ready = {

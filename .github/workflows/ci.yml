@@ -1,0 +1,50 @@
+# Runs the stages of .ci/run side by side: the ordinary ones for each push, and all of them every night and for a release.
+name: CI
+on:
+  push:
+    branches: ['**']
+  pull_request:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_call:
+    inputs:
+      full: { type: boolean, default: false }
+  workflow_dispatch:
+    inputs:
+      full: { description: Run everything with new seeds, type: boolean, default: false }
+permissions:
+  contents: read
+env:
+  MODE_OPTION: ${{ (inputs.full || github.event_name == 'schedule') && '--full' || '' }}
+jobs:
+  list:
+    runs-on: ubuntu-24.04
+    outputs:
+      stages: ${{ steps.list.outputs.stages }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - id: list
+        run: echo "stages=$(.ci/run ${MODE_OPTION:+"$MODE_OPTION"} --list | jq -cR 'split(" ")')" >>"$GITHUB_OUTPUT"
+  stage:
+    needs: list
+    name: ${{ matrix.stage }}
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: ${{ fromJSON(needs.list.outputs.stages) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+      - uses: mamba-org/setup-micromamba@v2
+      - name: Run the stage as root, as pods and loop devices need
+        env:
+          STAGE: ${{ matrix.stage }}
+        run: sudo env PATH="$PATH" .ci/run ${MODE_OPTION:+"$MODE_OPTION"} "$STAGE"
