@@ -26,7 +26,6 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 24
-          registry-url: https://registry.npmjs.org
       - uses: azure/setup-helm@v4
       - uses: oras-project/setup-oras@v1
       - uses: anchore/sbom-action/download-syft@v0
@@ -73,4 +72,6 @@ jobs:
           NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
         run: |
           [ -n "$NODE_AUTH_TOKEN" ] || { echo '::warning::The package was not published, because NPM_TOKEN is not set.'; exit; }
+          registry=$(npm config get registry)
+          npm config set "${registry#https:}:_authToken=$NODE_AUTH_TOKEN"
           .ci/release publish-package "$RUNNER_TEMP/release"

@@ -5,15 +5,15 @@ import type { Node, PersistentVolume } from '../generated/types.ts';
 /** On a PVC of an OrdinalSet, with the value `true`: its member gets empty volumes (OS-413). */
 export const REPLACE = 'apps.ordinal.dev/replace';
 
-/** A disk of a zone outlives all nodes there, which an autoscaler may remove. */
-const OF_ZONE = /zone|region/i;
+/** A disk of a zone or any other place outlives all nodes there, which an autoscaler may remove. */
+const OF_ONE_NODE = /^metadata\.name$|(^|\/)(host|node)-?(name|id)?$/i;
 
 /** True if the volume is tied to single nodes, and none of them exists any more. */
 export function isOnNoNode(volume: PersistentVolume, nodes: readonly Node[]): boolean {
   const required = volume.spec?.nodeAffinity?.required;
   if (!required || nodes.length === 0) return false;
   const isLocal = required.nodeSelectorTerms.every(({ matchExpressions = [], matchFields = [] }) =>
-    [...matchExpressions, ...matchFields].some(({ key }) => !OF_ZONE.test(key)),
+    [...matchExpressions, ...matchFields].some(({ key }) => OF_ONE_NODE.test(key)),
   );
   return isLocal && !nodes.some((node) => matchesNodeSelector(required, node));
 }
