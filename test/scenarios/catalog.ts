@@ -1,5 +1,6 @@
 // All scenarios, and the ways to choose among them.
 import { backupScenarios } from './backups.ts';
+import { chartUpgradeScenarios } from './chart-upgrades.ts';
 import type { Cluster } from './cluster.ts';
 import { databaseRecoveryScenarios } from './database-recoveries.ts';
 import { fencingScenario } from './fencing.ts';
@@ -31,6 +32,7 @@ export const scenarios: readonly Scenario[] = [
   postgresqlScenario,
   mongodbScenario,
   fencingScenario,
+  ...chartUpgradeScenarios,
   ...databaseRecoveryScenarios,
 ];
 
