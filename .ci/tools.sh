@@ -94,3 +94,7 @@ install_databases() {
 install_linters() {
   conda_program actionlint actionlint && conda_program shellcheck shellcheck
 }
+
+install_servers() {
+  install_for_pods && install_galera && install_java && test/drivers/install.sh "$tools/servers"
+}

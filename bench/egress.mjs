@@ -1,4 +1,4 @@
-// Compares the egress of pods with a direct connection over loopback: throughput, short connections, and
+// Compares egress with a direct connection over loopback: throughput, short connections, and
 // what the process that carries them takes. Runs in a network namespace of its own, so nothing
 // leaves the machine.
 import { spawn, spawnSync } from 'node:child_process';

@@ -61,6 +61,7 @@ const entryPoints = [
   'test/mongodb/vitest.config.ts',
   'test/move/vitest.config.ts',
   'test/real/run.mjs',
+  'test/seed-properties.ts',
   'test/real/storage/bundle.mjs',
   'test/real/vitest.config.ts',
   'test/exhaustive/exhaustive.mjs',

@@ -6,7 +6,7 @@ export interface CommitQueueOptions<Item> {
   commit: (group: readonly Item[]) => Promise<void>;
   /** Called with a group once it is durable. Must not throw. */
   publish: (group: readonly Item[]) => void;
-  /** Called with all items that are lost by a failed commit: its group and what was decided on it. */
+  /** Called with the items that a failed commit loses: its group and what was decided on it. */
   fail: (items: readonly Item[], error: unknown) => void;
   /** How many of those that wait, at least one, go into the next group; absent: all. */
   groupLength?: (waiting: readonly Item[]) => number;

@@ -15,7 +15,7 @@ import { NO_TRAFFIC, type Traffic } from './plan/traffic.ts';
 /** By owner: `Service default/web`, `Pod default/web-0`. */
 export type TrafficContent = readonly (readonly [owner: string, traffic: Traffic])[];
 
-/** Called when the ports of an owner on the machine have been tried; why some are closed, if any. */
+/** Called when an owner's ports on the machine have been tried, with why some are closed. */
 export type DoorReport = (owner: string, problems: readonly string[]) => void;
 
 export interface TrafficFollower {

@@ -155,8 +155,8 @@ const PENDING_CHECK_MS = 20;
 const PENDING_MS_MAX = 10_000;
 
 /**
- * The first pod comes sooner than the namespace. Not a command that waits: with many pods they would
- * keep the processors from what they wait for.
+ * The first pod comes sooner than the namespace. Not a command that waits: with many pods they
+ * would keep the processors from what they wait for.
  */
 export async function untilEgressExists(clock: Clock): Promise<void> {
   const startMs = steadyMs(clock);
