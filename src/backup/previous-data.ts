@@ -72,7 +72,8 @@ export async function previousData(
         const action = 'name another location with --previous-to, or add --discard-previous';
         throw new OrdinalError('ORD_RESTORE', message, { action, cause });
       });
-      work.warn(`the previous data is stored as ${sourceOf(name)}`);
+      const limit = options.keepPrevious ? '' : ', until the set is ready';
+      work.warn(`the previous data is stored as ${sourceOf(name)}${limit}`);
     },
     list: async () => (await stored()).map(({ name }) => sourceOf(name)),
     async drop() {

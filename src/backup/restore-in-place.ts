@@ -1,8 +1,12 @@
 // `ordinal restore --in-place`: returns all members of a running set to a backup at once, so that
 // none of them can pass its newer data on to the others.
-import { controllerOf, keyOf, nameOf } from '../api/meta/object.ts';
+import type { Secret } from '../api/generated/types.ts';
+import { jsonEqual } from '../api/meta/json-equal.ts';
+import { controllerOf, keyOf, nameOf, namespaceOf } from '../api/meta/object.ts';
+import type { KubernetesObject } from '../api/meta/object.ts';
+import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
 import { isDivided, type AnySet } from '../api/ordinal/any-set.ts';
-import { persistentVolumeClaims } from '../api/resources.ts';
+import { persistentVolumeClaims, secrets } from '../api/resources.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import { listAll } from '../client/list-all.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
@@ -12,7 +16,7 @@ import { awaitMembers } from './await-members.ts';
 import { moveObstacle } from './backup-objects.ts';
 import { activeOrdinalsOf, isClaimOfActiveMember, podsUsing } from './claim-users.ts';
 import { resetRecords } from './coordination-records.ts';
-import { isOfBackup } from './kept-objects.ts';
+import { groupKindOf, isOfBackup } from './kept-objects.ts';
 import { listPods } from './list-pods.ts';
 import type { BackupSource } from './open-backup.ts';
 import { namedObjects } from './operated-objects.ts';
@@ -108,7 +112,28 @@ export async function planInPlace(cluster: OpenCluster, { backup, subject }: Sub
   if (members.length === 0)
     throw refusal(what, `the backup ${backup.name} has none of its data`, 'choose another backup');
   await refuseNewerData(cluster, { what, subject, sets, members }, work);
+  await warnOfSecrets(
+    cluster,
+    names.flatMap((one) => namedObjects(backup.objects, one)),
+    work,
+  );
   return { sets, members };
+}
+
+/** Most databases store their passwords with the data, which then no longer match the Secrets. */
+async function warnOfSecrets({ client }: OpenCluster, stored: KubernetesObject[], { warn }: Work) {
+  const changed = new Set<string>();
+  for (const secret of stored.filter((one): one is Secret => groupKindOf(one) === '/Secret')) {
+    const name = { namespace: namespaceOf(secret), name: nameOf(secret) };
+    const isHidden = (error: unknown) => isNotFound(error) || isForbidden(error);
+    const live = await client.resource(secrets).get(name).catch(ignoring(isHidden));
+    if (live && !jsonEqual(live.data ?? {}, secret.data ?? {})) changed.add(name.name);
+  }
+  if (changed.size === 0) return;
+  warn(
+    `Secret ${[...changed].join(', ')} has changed since the backup and stays as it is, but the restored data may expect the earlier passwords or keys; ` +
+      'to get those back too, delete the Secret and restore once more without --in-place',
+  );
 }
 
 /** A volume that stays as it is, or a pod that keeps running, would bring the newer data back. */

@@ -211,7 +211,7 @@ export const BUGS: readonly Bug[] = [
     reports: ['https://redis.io/docs/latest/operate/oss_and_stack/management/replication/'],
     scenario: 'empty-disk',
     reason: 'lost-writes',
-    shows: /earlier/,
+    shows: /All \d+ writes/,
     needsWorkload: true,
   },
   {

@@ -11,7 +11,7 @@ import { tiedFolder } from '../../host/lifecycle/tied-folder.ts';
 import { isHook } from '../../lint/plan/application.ts';
 import type { Acceptance } from '../../lint/plan/finding.ts';
 import { identityOf } from '../../lint/plan/object-names.ts';
-import { untilInterrupted } from '../until-interrupted.ts';
+import { untilInterrupted, warn } from '../until-interrupted.ts';
 
 export interface Leaving extends Pick<Forecast, 'object' | 'namespace' | 'fields'> {
   readonly change: 'delete' | 'keep';
@@ -23,6 +23,11 @@ interface Setting {
   readonly options: ForecastOptions;
 }
 
+/** The forecast's own commands are for kubectl apply. */
+const SEE_FINDINGS = { how: 'follow the commands of the finding upgrade-rejected', commands: [] };
+const REUSES_VALUES =
+  'this previews `helm upgrade --reset-then-reuse-values`; without that flag, --set and --values make Helm forget the installed values';
+
 export async function planRelease(flags: ApplicationFlags, setting: Setting) {
   const { cluster, options } = setting;
   const folder = tiedFolder();
@@ -30,6 +35,7 @@ export async function planRelease(flags: ApplicationFlags, setting: Setting) {
     const tools = { signal: untilInterrupted(), environment: process.env, folder: folder.path };
     const { current } = await resolveSources({ ...flags, namespace: cluster.namespace }, tools);
     if (current.kind !== 'chart') throw inputError('--release needs --chart');
+    if (flags.set?.length || flags.values?.length) warn(REUSES_VALUES);
     const { findings, previous, upgraded, live, secrets } = await lintRelease(
       current,
       setting,
@@ -48,7 +54,11 @@ export async function planRelease(flags: ApplicationFlags, setting: Setting) {
     const staying = new Set(upgraded.map(identityOf));
     return {
       findings,
-      forecasts: forecasts.map((one) => ({ ...one, fields: hidden(one.fields, secrets) })),
+      forecasts: forecasts.map((one) => ({
+        ...one,
+        fields: hidden(one.fields, secrets),
+        ...(one.wayAround?.length ? { wayAround: [SEE_FINDINGS] } : {}),
+      })),
       leaving: live.filter((one) => !isHook(one) && !staying.has(identityOf(one))).map(leavingOf),
     };
   } finally {

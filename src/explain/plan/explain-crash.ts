@@ -126,6 +126,9 @@ const OUTSIDE: readonly [RegExp, (suspects: () => string[]) => string][] = [
   ],
 ];
 
+/** The exit code after SIGKILL. */
+const KILLED = 137;
+
 function remedyOf(pod: Pod, status: ContainerStatus, facts: Facts): { opens: string } {
   const ended = status.state?.terminated ?? status.lastState?.terminated;
   if (NEVER_RAN.includes(ended?.reason ?? ''))
@@ -144,6 +147,9 @@ function remedyOf(pod: Pod, status: ContainerStatus, facts: Facts): { opens: str
   }
   if (ended?.exitCode === 0) {
     return { opens: 'the main process of the container must keep running; see the logs:' };
+  }
+  if (ended?.exitCode === KILLED) {
+    return { opens: 'it was killed, or its node went down; if that repeats, see the logs:' };
   }
   return { opens: 'fix the error that makes the application exit; see the logs:' };
 }

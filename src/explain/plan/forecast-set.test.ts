@@ -169,6 +169,18 @@ it('a pod that no node can hold ends the update, and says why', () => {
 });
 
 describe('fields that can not change', () => {
+  it('never delete a set together with the PVCs that it owns', () => {
+    const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete' };
+    const owning = { ...web, spec: { ...web.spec, persistentVolumeClaimRetentionPolicy } };
+    const selector = { matchLabels: { app: 'other' } };
+    const { wayAround } = forecast(owning as StatefulSet, { selector });
+    expect(wayAround.flatMap(({ commands }) => commands)).toEqual([
+      'kubectl delete statefulset/web -n shop --cascade=orphan',
+      expect.stringMatching(/seq 0 2.*kubectl delete pod "web-\$i" -n shop/),
+      'kubectl apply -f MANIFEST',
+    ]);
+  });
+
   it('need a new set around the running pods', () => {
     const { immutable, wayAround, rollout } = forecast(web, { serviceName: 'other' });
     expect(immutable).toEqual(['spec.serviceName']);

@@ -38,11 +38,24 @@ export function wayAround(
       : 'recreate the set; its pods keep running, but a pod that ' +
         'fails in the meantime is not replaced:',
     commands: [
-      kubectl('delete', live, ...(isLost ? [] : ['--cascade=orphan'])),
+      ...(isLost ? deletionWithPods(live) : [kubectl('delete', live, '--cascade=orphan')]),
       kubectlWords('apply', '-f', 'MANIFEST'),
     ],
   };
   return [...growth, recreation];
+}
+
+/** With `whenDeleted: Delete` the set owns its PVCs, so they must be orphaned with the pods. */
+function deletionWithPods(live: AnySet): Step['commands'] {
+  const policy = live.spec?.persistentVolumeClaimRetentionPolicy;
+  if (policy?.whenDeleted !== 'Delete') return [kubectl('delete', live)];
+  const first = ordinalStart(live);
+  const pod = ['pod', `${nameOf(live)}-$i`, '-n', namespaceOf(live), '--ignore-not-found'];
+  const ordinals = { first, last: first + placesOf(live).count - 1 };
+  return [
+    kubectl('delete', live, '--cascade=orphan'),
+    { ...kubectlWords('delete', ...pod), ordinals },
+  ];
 }
 
 const STORAGE = /^spec\.volumeClaimTemplates\[([^\]]+)\]\.spec\.resources\.requests\.storage$/;

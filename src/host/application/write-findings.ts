@@ -19,7 +19,10 @@ export type WritingFlags = ApplicationFlags &
 export function writeFindings(findings: readonly Finding[], flags: WritingFlags): LintReport {
   const open = findings.filter(({ accepted }) => accepted === undefined);
   const errors = open.filter(({ severity }) => severity === 'error');
-  const isSolved = errors.length > 0 && errors.every(({ solved }) => solved);
+  // The commands of an accepted error are not printed, so nothing can be promised of the upgrade.
+  const isSolved =
+    errors.length > 0 &&
+    findings.every((one) => one.severity !== 'error' || (one.solved && open.includes(one)));
   const valuesFiles = errors.flatMap(({ solved }) => solved?.valuesFile ?? []);
   const upgrade = isSolved ? upgradeCommand(flags, valuesFiles) : undefined;
   const hasCommands = open.some(({ steps }) => steps.some(({ commands }) => commands));
