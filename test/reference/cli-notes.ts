@@ -26,7 +26,7 @@ export const NOTES: Readonly<Record<string, string>> = {
     see('Networking', 'networking.md#reaching-the-cluster-from-your-machine'),
   image: `These commands also work while no cluster runs. ${see('Container images', 'images.md')}`,
   'image rm': 'An image is deleted with its last name.',
-  'image controller': see('Build the image', 'controller.md#build-the-image'),
+  'image controller': 'See [Build the image](controller.md#build-the-image).',
   container: see('Running the cluster as a service', 'containers.md#as-a-service'),
   doctor: 'See [Supported machines](machines.md).',
   why:
@@ -51,8 +51,8 @@ export const NOTES: Readonly<Record<string, string>> = {
   move: `\`--context\` and \`-n\` select the source. ${see('Moving a set', 'move.md')}`,
   link: `\`--remove\` also works if the other cluster is unreachable. ${see('Links', 'link.md')}`,
   envtest: see('Testing with envtest', 'testing.md#in-go-with-envtest'),
-  install: see('Running the controller on Kubernetes', 'controller.md'),
-  uninstall: see('Uninstall', 'controller.md#uninstall'),
+  install: see('Running in production', 'production.md'),
+  uninstall: see('Uninstall', 'production.md#uninstall'),
   adopt: see('Converting a running StatefulSet', 'ordinalset.md#converting-a-running-statefulset'),
   rollout:
     '`undo`, `restart` and `resume` return when the API server has stored the change, unless you ' +
@@ -62,7 +62,7 @@ export const NOTES: Readonly<Record<string, string>> = {
   'post-render':
     'It reads up to 32 MiB of manifests from standard input. ' +
     see('Helm', 'integrations.md#charts-that-hard-code-statefulset'),
-  controller: see('Running it outside the cluster', 'controller.md#running-it-outside-the-cluster'),
+  controller: 'See [Running it outside the cluster](controller.md#running-it-outside-the-cluster).',
   learn: see('the guide', 'learn.md'),
   operator: see('Writing an operator', 'operator.md'),
   break: see('Fault injection', 'break.md'),
