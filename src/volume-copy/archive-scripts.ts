@@ -17,6 +17,8 @@ export const FAILED = 'ordinal-failed:';
 export const DIGEST = 'ordinal-digest:';
 /** The digest of an archive before it is compressed. */
 export const CONTENT = 'ordinal-content:';
+/** Printed by `untilReceived` when its script has ended. */
+export const ENDED = 'ordinal-ended:';
 /** Printed each time tar has read another `CHECKPOINT_BYTES`. */
 export const CHECKPOINT = 'ordinal-checkpoint';
 
@@ -81,6 +83,19 @@ const compress = (compression: Compression | undefined) =>
 const decompress = (compression: Compression | undefined) =>
   compression && step('decompress', DECOMPRESS[compression]);
 
+/**
+ * Gives a script the first `inputBytes` of standard input, and exits only when that is closed.
+ *
+ * A container runtime closes its connection as soon as a command exits. The next ping of the API
+ * server then resets the connection, and the output that a slow reader has not taken yet is lost.
+ */
+export function untilReceived(script: string, inputBytes: number): string {
+  const input = inputBytes === 0 ? ':' : copy(`${inputBytes}`);
+  return `${input} | {\n${script}\n}\ncode=$?; echo ${ENDED} >&2; cat >/dev/null; exit $code`;
+}
+
+const copy = (bytes: string) => `dd bs=128K iflag=count_bytes,fullblock status=none count=${bytes}`;
+
 /** Writes the archive of the volume at `path` to standard output. */
 export function packScript(path: string, { kind, compression }: Packing): string {
   const options = `${IN_RECORDS} ${WITH_CHECKPOINTS} ${EXCLUSIONS}`;
@@ -122,8 +137,6 @@ export function packSelection(
   { compression, withContentDigest }: SelectionOutput,
 ): { script: string; input: Buffer } {
   const tar = `${TAR_CREATE} --no-recursion --no-unquote --null`;
-  const copy = (bytes: string) =>
-    `dd bs=128K iflag=count_bytes,fullblock status=none count=${bytes}`;
   const measure = `size=$(${copy(`${names.length}`)} |
   LC_ALL=C ${tar} --blocking-factor=1 --totals --file=/dev/null --files-from=- 2>&1)
 size=\${size##*Total bytes written: }

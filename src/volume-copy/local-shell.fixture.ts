@@ -13,21 +13,30 @@ interface ShellOptions {
 
 export function localShell({ uid, path, alter = (piece) => piece }: ShellOptions = {}): Shell {
   return {
-    async exec(script, { stdin = Buffer.alloc(0), onStdout } = {}) {
+    async exec(script, { stdin = Buffer.alloc(0), onStdout, onStderr } = {}) {
       const env = { PATH: [path, process.env['PATH']].filter(Boolean).join(':') };
       const child = spawn('/bin/sh', ['-c', script], { env, cwd: '/', uid, gid: uid });
       const closed = once(child, 'close');
-      const stderr = child.stderr.toArray();
+      const stderr: Buffer[] = [];
+      child.stderr.on('data', (piece: Buffer) => {
+        stderr.push(piece);
+        onStderr?.(piece);
+      });
       Readable.from(stdin)
         .map(alter)
         .pipe(child.stdin.on('error', () => {}));
       const stdout: Buffer[] = [];
-      for await (const piece of child.stdout) {
-        if (onStdout) await onStdout(alter(piece as Buffer));
-        else stdout.push(piece as Buffer);
+      try {
+        for await (const piece of child.stdout) {
+          if (onStdout) await onStdout(alter(piece as Buffer));
+          else stdout.push(piece as Buffer);
+        }
+      } catch (error) {
+        child.stdin.destroy();
+        throw error;
       }
       const [exitCode] = (await closed) as [number];
-      return { exitCode, stdout: Buffer.concat(stdout), stderr: Buffer.concat(await stderr) };
+      return { exitCode, stdout: Buffer.concat(stdout), stderr: Buffer.concat(stderr) };
     },
   };
 }

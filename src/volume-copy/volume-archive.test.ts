@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { noGnuPrograms, skipWithout } from '../node/runtime/needs-tools.fixture.ts';
-import type { Packing } from './archive-scripts.ts';
+import { ENDED, type Packing } from './archive-scripts.ts';
 import { CHECK_COPY, COPY_VOLUME } from './copy-scripts.ts';
 import { decompress } from './decompress.ts';
 import type { Shell } from './helper-job.ts';
@@ -142,6 +142,36 @@ describe.skipIf(noGnuPrograms)('archives', () => {
   it('a raw volume is all of its bytes', async () => {
     const archive = await read(shell, { kind: 'raw', compression: 'gz' }, 'from/file');
     expect(execFileSync('gzip', ['-d'], { input: archive }).toString()).toBe('content');
+  });
+
+  it('a script does not exit before a slow reader has all of its output', async () => {
+    const events: string[] = [];
+    // As through an API server: the output is still on its way when the script has finished.
+    const delayed: Shell = {
+      async exec(script, { stdin, onStdout, onStderr }: any) {
+        const pieces: Buffer[] = [];
+        const deliver = async () => {
+          for (const piece of pieces.splice(0)) await onStdout(piece);
+        };
+        let hasEnded = false;
+        async function* watched() {
+          yield* stdin;
+          events.push('input closed');
+        }
+        return await shell.exec(script, {
+          stdin: watched(),
+          onStdout: (piece) => (hasEnded ? onStdout(piece) : void pieces.push(piece)),
+          onStderr(piece) {
+            onStderr(piece);
+            if (!piece.includes(ENDED)) return;
+            setImmediate(() => ((hasEnded = true), void deliver()));
+          },
+        });
+      },
+    };
+    const onData = () => void events.push('data');
+    await readArchive(delayed, { ...GZIP, path: at('from'), claim: 'data', onData }, work);
+    expect(events).toEqual(['data', 'input closed']);
   });
 
   it('a stream that loses its end fails, although every program succeeded', async () => {

@@ -7,11 +7,18 @@ import { OrdinalError } from '../base/errors.ts';
 import type { ExecOutcome } from '../client/exec.ts';
 import { CHECKPOINT, CHECKPOINT_BYTES, CONTENT, DIGEST, emptyScript } from './archive-scripts.ts';
 import { FAILED, inspectScript, LIST_TOOLS, listScript, packScript } from './archive-scripts.ts';
-import { packSelection, undeletableScript, unpackScript } from './archive-scripts.ts';
+import {
+  ENDED,
+  packSelection,
+  undeletableScript,
+  unpackScript,
+  untilReceived,
+} from './archive-scripts.ts';
 import type { Compression, DataKind, Packing } from './archive-scripts.ts';
 import type { Selection, SelectionOutput } from './archive-scripts.ts';
 import { decompress } from './decompress.ts';
-import { outputOf, type Shell, type Streams } from './helper-job.ts';
+import { outputOf, type Shell } from './helper-job.ts';
+import { OutputReceipt } from './output-receipt.ts';
 import { listOf, summarizeExtraction } from './plan/tar-messages.ts';
 import { timeoutOf, type Work } from './work.ts';
 
@@ -96,16 +103,17 @@ export function prepareSelection(
   const { script, input } = packSelection(volume.path, volume, volume);
   let decide = (_isWanted: boolean) => {};
   const decision = new Promise<boolean>((resolve) => (decide = resolve));
-  async function* stdin() {
-    if (await decision) yield input;
-  }
   const onData = async (piece: Buffer) => {
     if (await decision) await volume.onData(piece);
   };
   const transfer = watchReading(volume, work);
   // The time without data counts from `read`.
   transfer.end();
-  const reading = readOutput(shell, { ...volume, script, input: stdin(), onData }, transfer);
+  const reading = readOutput(
+    shell,
+    { ...volume, script, input, isWanted: decision, onData },
+    transfer,
+  );
   const ended = reading.then(ignore, ignore);
   return {
     async read() {
@@ -125,32 +133,47 @@ const ignore = () => {};
 const watchReading = ({ claim }: MountedVolume, work: Work) =>
   watchTransfer(`reading PVC ${claim}`, work);
 
+interface ScriptReader extends VolumeReader {
+  readonly script: string;
+  readonly input?: Buffer;
+  /** The script gets its input when this resolves. */
+  readonly isWanted?: Promise<boolean>;
+}
+
 async function readOutput(
   shell: Shell,
-  reader: VolumeReader & { readonly script: string; readonly input?: Streams['stdin'] },
+  { script, input = Buffer.alloc(0), isWanted, onData, onRead }: ScriptReader,
   transfer: ReturnType<typeof watchTransfer>,
 ): Promise<Report> {
+  const receipt = new OutputReceipt(transfer.digestSoFar);
+  async function* stdin() {
+    if ((await isWanted) === false) return;
+    yield input;
+    await receipt.confirmed;
+  }
   const onStdout = async (piece: Buffer) => {
     transfer.add(piece);
-    await reader.onData(piece);
+    await receipt.whileTaking(onData(piece));
   };
   let checkpoints = 0;
   const onStderr = (piece: Buffer) => {
+    receipt.onStderr(piece);
     const count = piece.toString().split(CHECKPOINT).length - 1;
     if (count === 0) return;
     checkpoints += count;
     transfer.extend();
-    reader.onRead?.(checkpoints * CHECKPOINT_BYTES);
+    onRead?.(checkpoints * CHECKPOINT_BYTES);
   };
-  const streams = { onStdout, onStderr, signal: transfer.signal };
-  const run = shell.exec(reader.script, {
-    ...streams,
-    ...(reader.input && { stdin: reader.input }),
-  });
-  const report = reportOf(await run.finally(transfer.end));
-  if (report.failed.length > 0) throw transfer.failure(report);
-  transfer.verify(report);
-  return report;
+  const streams = { stdin: stdin(), onStdout, onStderr, signal: transfer.signal };
+  try {
+    const report = reportOf(await shell.exec(untilReceived(script, input.length), streams));
+    if (report.failed.length > 0) throw transfer.failure(report);
+    transfer.verify(report);
+    return report;
+  } finally {
+    transfer.end();
+    receipt.end();
+  }
 }
 
 export interface IncomingArchive extends MountedVolume {
@@ -259,7 +282,7 @@ function reportOf({ exitCode, stderr }: ExecOutcome): Report {
   const text = stderr.toString();
   const valuesOf = (mark: string) =>
     [...text.matchAll(new RegExp(`${mark}(.*)`, 'g'))].map(([, value = '']) => value);
-  const marks = new RegExp(`(${FAILED}|${DIGEST}|${CONTENT}).*\n`, 'g');
+  const marks = new RegExp(`(${FAILED}|${DIGEST}|${CONTENT}|${ENDED}).*\n`, 'g');
   const checkpoints = new RegExp(`(tar: )?${CHECKPOINT}\n?`, 'g');
   return {
     failed: [...valuesOf(FAILED), ...(exitCode === 0 ? [] : [`exit code ${exitCode}`])],
@@ -300,8 +323,9 @@ function watchTransfer(what: string, work: Work) {
       extend();
     },
     extend,
+    digestSoFar: () => hash.copy().digest('hex'),
     verify({ digest }: Report) {
-      if (digest === hash.digest('hex')) return;
+      if (digest === hash.copy().digest('hex')) return;
       const message = `the stream was cut off or changed on its way (${bytes} bytes seen here)`;
       throw failure({ failed: [], messages: [message] });
     },

@@ -133,7 +133,8 @@ export class Command {
     return outcome as ExecOutcome;
   }
 
-  async #run(script: string, { stdin = '', onStdout, signal }: ExecCommand): Promise<ExecOutcome> {
+  async #run(script: string, call: ExecCommand): Promise<ExecOutcome> {
+    const { stdin = '', onStdout, onStderr, signal } = call;
     // The streams of a child process are sockets, which a script cannot open as /dev/fd/N.
     const child = spawn('sh', ['-c', `exec 9>&2; { ( ${script}\n) 2>&9; echo "\n$?" >&9; } | cat`]);
     const end = () => [child.stdin, child.stdout].forEach((stream) => stream.destroy());
@@ -147,13 +148,21 @@ export class Command {
       for await (const piece of counted(child.stdout)) await onStdout(piece);
       return Buffer.alloc(0);
     };
+    const readErrors = async () => {
+      const pieces: Buffer[] = [];
+      for await (const piece of child.stderr as AsyncIterable<Buffer>) {
+        pieces.push(piece);
+        onStderr?.(piece);
+      }
+      return Buffer.concat(pieces);
+    };
     const isClosedEarly = ({ code }: NodeJS.ErrnoException) =>
       code === 'EPIPE' || code === 'ERR_STREAM_PREMATURE_CLOSE';
     const feeding = pipeline(input, child.stdin).catch((error: Error) => {
       if (!isClosedEarly(error)) throw error;
     });
     try {
-      const [stdout, errors] = await Promise.all([read(), buffer(child.stderr), feeding]);
+      const [stdout, errors] = await Promise.all([read(), readErrors(), feeding]);
       const [, stderr = '', code] = /^(.*)\n(\d+)\n$/s.exec(errors.toString()) ?? [];
       return { exitCode: Number(code ?? 1), stdout, stderr: Buffer.from(stderr) };
     } finally {
