@@ -1,5 +1,10 @@
 // Shows what your operator sees when a node fails. The test registers nodes and renews their
-// Leases, as kubelets do. Run it with `node --test`; docs/guides/nodes.md has the details.
+// Leases, as kubelets do. Run it with `node --test`.
+//
+// To adapt it: a pod with `spec.nodeName` needs no Node, but is then removed after 40 seconds. The
+// scheduler needs a Node with a `capacity` and the condition Ready; the controller `node-lifecycle`
+// then removes its initial taint. A Node stays alive while you renew its Lease, or change the
+// `lastHeartbeatTime` of that condition.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { leases, nodes, pods } from 'ordinalset';

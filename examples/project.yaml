@@ -1,5 +1,7 @@
 # Runs a project folder as a Deployment, without an image. A saved change is served half a second later.
 # Replace /my/project with your folder: ordinal example project | sed "s|/my/project|$PWD|" | kubectl apply -f -
+# Any program that reloads by itself works as the command, such as `tsx watch`, `air` or `uvicorn --reload`,
+# if it is in the project or below /usr or /opt. It must listen on $PORT.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,5 +1,5 @@
-// The file format of checkpoints (docs/guides/checkpoints.md): a header with the format's number,
-// the parts one after the other, an index in JSON, and a trailer with the index's length and CRC.
+// The file format of checkpoints (docs/reference/embedded-cluster.md): a header with the format's
+// number, the parts, an index in JSON, and a trailer with the index's length and CRC.
 import {
   closeSync,
   constants,

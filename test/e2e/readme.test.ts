@@ -76,7 +76,7 @@ describeWithKubectl('the first steps of the documents', () => {
   });
 
   test('a project folder without an image: saved, and the new code answers', async () => {
-    const page = commandsIn('docs/guides/from-kind.md', '## Running your code', '## Sharing seed');
+    const page = commandsIn('docs/guides/dev-loop.md', '## Running your code', '## Sharing seed');
     const save = (answer: string) =>
       writeFileSync(
         join(home, 'server.js'),

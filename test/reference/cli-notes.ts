@@ -57,13 +57,13 @@ export const NOTES: Readonly<Record<string, string>> = {
   rollout:
     '`undo`, `restart` and `resume` return when the API server has stored the change, unless you ' +
     'pass `--wait`. The error codes are `ORD_ROLLOUT_FAILED`, `ORD_TIMEOUT` and, for a refused ' +
-    `change, \`ORD_ROLLOUT\`. ${see('kubectl rollout', 'integrations.md#kubectl-rollout')}`,
+    `change, \`ORD_ROLLOUT\`. ${see('Rollout status', 'ordinalset.md#rollout-status')}`,
   integration: see('Integrations', 'integrations.md'),
   'post-render':
     'It reads up to 32 MiB of manifests from standard input. ' +
     see('Helm', 'integrations.md#charts-that-hard-code-statefulset'),
   controller: 'See [Running it outside the cluster](controller.md#running-it-outside-the-cluster).',
-  learn: see('the guide', 'learn.md'),
+  learn: 'See [The interactive lesson](../tutorial.md#the-interactive-lesson).',
   operator: see('Writing an operator', 'operator.md'),
   break: see('Fault injection', 'break.md'),
   heal: '`ordinal mend` is an alias.',
