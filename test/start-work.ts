@@ -1,6 +1,6 @@
 // Counts what the launcher and the server do from `ordinal up --detach` to `ordinal down`, by the
-// coverage that V8 writes when the server is ready and when each of them exits.
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+// coverage that V8 writes when each of them exits.
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import type { Profiler } from 'node:inspector';
 import { join } from 'node:path';
 import { isRunning, makeDataDirectory, ordinal, type ReadyLine } from './e2e/server.ts';
@@ -16,29 +16,12 @@ export interface ProgramWork {
   readonly busiest: string;
 }
 
-export type StartPart = 'launcher' | 'untilReady' | 'afterReady';
-
-/** Has the server write its coverage when it reports that it is ready. */
-const PRELOAD = `
-const fs = require('node:fs');
-const { writeSync } = fs;
-fs.writeSync = (file, text, ...rest) => {
-  if (typeof text === 'string' && text.startsWith('{"ready":')) require('node:v8').takeCoverage();
-  return writeSync(file, text, ...rest);
-};`;
-
-export async function countStart(): Promise<Record<StartPart, ProgramWork>> {
+export async function countStart(): Promise<Record<'launcher' | 'server', ProgramWork>> {
   const folder = makeDataDirectory();
   const coverage = join(folder, 'coverage');
   const place = ['--data-dir', join(folder, 'data')];
   // V8 does not count calls in cached code, and the work of the sandbox depends on the machine.
-  const preload = join(folder, 'preload.cjs');
-  writeFileSync(preload, PRELOAD);
-  const env = {
-    NODE_V8_COVERAGE: coverage,
-    NODE_OPTIONS: `--require "${preload}"`,
-    XDG_CACHE_HOME: join(folder, 'cache'),
-  };
+  const env = { NODE_V8_COVERAGE: coverage, XDG_CACHE_HOME: join(folder, 'cache') };
   const options = ['--detach', '--runtime', 'process', '--port', '0', '--output', 'json'];
   try {
     const { code, stdout, stderr } = await ordinal(['up', ...place, ...options], { env });
@@ -48,10 +31,10 @@ export async function countStart(): Promise<Record<StartPart, ProgramWork>> {
     await until('the server has exited', () => !isRunning(pid));
     // The names are `coverage-PID-TIME-0.json`.
     const files = readdirSync(coverage).toSorted();
-    const [untilReady = '', afterReady = ''] = files.filter((name) => name.includes(`-${pid}-`));
+    const server = files.find((name) => name.includes(`-${pid}-`)) ?? '';
     const launcher = files.find((name) => !name.includes(`-${pid}-`)) ?? '';
     const work = (name: string) => workIn(join(coverage, name));
-    return { launcher: work(launcher), untilReady: work(untilReady), afterReady: work(afterReady) };
+    return { launcher: work(launcher), server: work(server) };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

@@ -206,18 +206,17 @@ test('the work for the name of a pod is the same beside many others of its Servi
 /** About a tenth more than they take. To stay within it, load what is new on first use. */
 const START_BUDGETS = {
   launcher: { functions: 500, calls: 4_900 },
-  untilReady: { functions: 1_030, calls: 5_600 },
-  afterReady: { functions: 2_450, calls: 250_000, requests: 122 },
+  server: { functions: 3_480, calls: 255_600, requests: 122 },
 };
 
 test.skipIf(process.platform !== 'linux')(
   'the start of a cluster is within its budget',
   async () => {
     const taken = await countStart();
-    for (const program of ['launcher', 'untilReady', 'afterReady'] as const) {
+    for (const program of ['launcher', 'server'] as const) {
       const work = taken[program];
       for (const [kind, allowed] of Object.entries(START_BUDGETS[program])) {
-        const count = work[kind as keyof typeof START_BUDGETS.afterReady];
+        const count = work[kind as keyof typeof START_BUDGETS.server];
         const what = `${kind} of ${program}; most calls went to ${work.busiest}`;
         expect(count, what).toBeLessThanOrEqual(allowed);
         // Either the counting is broken, or the budget should be lowered.

@@ -26,7 +26,7 @@ export interface ApiServer extends Runnable {
   address(): AddressInfo;
   /** Opens one more listener. Throws OrdinalError when the address is not to be had. */
   listen(address: OwnAddress): Promise<AddressInfo>;
-  /** Does what the first connection waits for otherwise. */
+  /** Loads the HTTP and TLS code now, instead of on the first connection. */
   readonly prepare: () => Promise<void>;
   /** Serves a connection that the caller has accepted. */
   readonly accept: (socket: Socket) => void;

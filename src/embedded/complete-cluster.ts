@@ -1,5 +1,5 @@
-// The second half of a start: the default objects, the bundled CRDs, the controllers and the
-// kubelets. Part of the composition root.
+// Adds the default objects, the bundled CRDs, the controllers and the kubelets to a started API
+// server. Part of the composition root.
 import { builtinResources } from '../api/resources.ts';
 import { bootstrapPolicy } from '../apiserver/authorization/bootstrap-policy.ts';
 import {

@@ -26,13 +26,6 @@ export interface EmbeddedOptions extends ApiOptions, Pick<LinkSettings, 'tunnels
   readonly guard?: GuardProgram | undefined;
   /** For Ingresses and Gateways; absent: nobody serves them. */
   readonly http?: HttpSettings | undefined;
-  /**
-   * A new cluster gets its default objects, controllers and kubelets only for the first connection
-   * or for `prepare()`. Until then, `client` may lack them.
-   */
-  readonly completesLater?: boolean;
-  /** The store has just been unpacked from a checkpoint. No pod runs, as in a new cluster. */
-  readonly isCopy?: boolean;
   /** Called when the namespaces exist, and before any client is served. */
   readonly createMoreDefaults?: (admin: Client) => Promise<void>;
 }

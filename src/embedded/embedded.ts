@@ -21,7 +21,7 @@ import type { ControllerContext } from '../client/controller-context.ts';
 import { createClient } from '../client/create-client.ts';
 import { createInformerFactory } from '../client/informer-factory.ts';
 import { createApi, createApiServer, type Api } from './create-api.ts';
-import type { ClusterCore } from './complete-cluster.ts';
+import { completeCluster, type ClusterCore } from './complete-cluster.ts';
 import type { EmbeddedOptions } from './embedded-options.ts';
 import { createDns } from './network.ts';
 import { createInProcessTransport, OUR_AGENT } from './in-process-transport.ts';
@@ -35,11 +35,11 @@ export interface Embedded {
   readonly dnsPorts: readonly number[];
   /** As administrator, in process. */
   readonly client: Client;
-  /** Does what the first connection waits for otherwise. */
+  /** Loads the HTTP and TLS code now, instead of on the first connection. */
   readonly prepare: () => Promise<void>;
   /** Serves a connection to the address in `apiServer`, with the certificate given there. */
   readonly accept: ApiServer['accept'];
-  /** Lets go of everything; pods go on running. */
+  /** Stops all components. Pods keep running. */
   stop(): Promise<void>;
 }
 
@@ -55,26 +55,16 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
     return part;
   };
   const state: StartState = { isSynced: false, isReady: false, isStopping: false };
-  let completing: Promise<void> | undefined;
   const stop = async () => {
     state.isStopping = true;
-    await completing?.catch(() => {});
     await stopAll(started.splice(0));
   };
   try {
-    const mayServe = promised<void>();
-    const beforeServing = () => mayServe.promise.then(() => (isDeferred ? complete() : undefined));
+    const defaults = promised<void>();
+    const beforeServing = () => defaults.promise;
     const { core, server, dns } = await startCore(options, { state, start, beforeServing });
-    const startRest = async () => {
-      const { completeCluster } = await import('./complete-cluster.ts');
-      await completeCluster(options, core, mayServe.resolve);
-      state.isReady = true;
-    };
-    const complete = () => (state.isStopping ? undefined : (completing ??= startRest()));
-    // Old data may need repairs, and running pods have to be adopted: a failure must be reported.
-    const isDeferred = options.completesLater === true && (core.isNew || options.isCopy === true);
-    await (isDeferred ? checkRuntimes(options) : complete());
-    mayServe.resolve();
+    await completeCluster(options, core, defaults.resolve);
+    state.isReady = true;
     return {
       server: core.server.url,
       certificates: core.certificates,
@@ -90,10 +80,6 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
     );
     throw error;
   }
-}
-
-async function checkRuntimes({ nodes }: EmbeddedOptions): Promise<void> {
-  await Promise.all(nodes.map(({ runtime }) => runtime.start().then(() => runtime.stop())));
 }
 
 interface Starting {

@@ -1,6 +1,6 @@
-// A disk that is full ends no server: neither its own log, nor those of its pods, nor what it
-// records. Only a pod that fills it is evicted. The store is in memory here; what it does on a full
-// disk is tested in its room.
+// A full disk does not stop a running server, whether its log, its pods' logs or its records fill
+// it. Only a pod that fills it is evicted. That server's store is in memory; src/storage tests the
+// store on a full disk.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,7 @@ const refusal =
   spawnSync(unshare, probe).status === 0 ? undefined : 'mounting is not permitted here';
 const missingKubectl = kubectlPath === undefined ? 'there is no kubectl in the PATH' : undefined;
 
-/** $1 is a folder; then the words that `ordinal` stands for. What it prints is looked at. */
+/** $1 is a folder, and the other arguments run `ordinal`. The test checks the output. */
 const SCRIPT = `
 folder=$1; shift
 disk=$folder/disk
@@ -46,6 +46,14 @@ kubectl wait --for=condition=Ready pod/later --timeout=5s
 "$@" down $options --now
 `;
 
+/** The keys fit on this disk, but the store does not. */
+const START_SCRIPT = `
+disk=$1/tiny; shift
+mkdir $disk
+mount -t tmpfs -o size=200k tiny $disk
+"$@" up --data-dir $disk/data --detach --port 0 --runtime process
+`;
+
 let folder: string;
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'ordinal-full-'));
@@ -53,7 +61,14 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 describeUnless(missingKubectl ?? refusal, 'a full disk', () => {
-  test('ends neither the server nor its work', async () => {
+  test('fails `up --detach` if the default objects cannot be stored', async () => {
+    const script = ['sh', '-ec', START_SCRIPT, 'sh', folder, ...ordinalWords];
+    const { code, stdout, stderr } = await runCommand([...SPACE, '--mount-proc', ...script]);
+    expect({ code, stdout }).toEqual({ code: 1, stdout: '' });
+    expect(stderr).toContain('ENOSPC');
+  });
+
+  test('stops neither the server nor its controllers', async () => {
     const talks = pod('talks', shell('while :; do echo a line; sleep 0.01; done'));
     const ends = pod('ends', shell(`until [ -e ${folder}/end ]; do sleep 0.1; done; exit 3`), {
       restartPolicy: 'Never',

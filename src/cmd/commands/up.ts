@@ -25,6 +25,8 @@ import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-lo
 import { warn } from '../until-interrupted.ts';
 import { announce } from '../up/announce.ts';
 
+type TypedOptions = UpOptions & PlaceOptions & { config?: string; from?: string };
+
 export function upCommand(): Command {
   const command = new Command('up').description(
     'start a cluster, in the foreground unless you pass --detach',
@@ -38,7 +40,7 @@ export function upCommand(): Command {
     ...outputOptions(),
   ];
   for (const option of options) command.addOption(option);
-  return command.action(async (typed: UpOptions & PlaceOptions & { config?: string }) => {
+  return command.action(async (typed: TypedOptions) => {
     const logger = loggerAt(typed.logLevel, typed.output === 'json');
     const isGiven = (name: string) => command.getOptionValueSource(name) !== 'default';
     const given = new Set(Object.keys(typed).filter(isGiven));

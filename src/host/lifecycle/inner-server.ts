@@ -56,7 +56,7 @@ async function run({ keepCompiledCode }: ProgramHost): Promise<number> {
     return 1;
   }
   report({ ready: running.ready });
-  void running.completed.then(keepCompiledCode);
+  setImmediate(keepCompiledCode);
   try {
     return await untilStopped(
       stoppable(running, { ...options, logger: log.json ? logger : undefined }),

@@ -32,8 +32,6 @@ export interface ServeOptions {
   readonly ownership: Ownership;
   /** What `up` was called with, for the record. */
   readonly called: Readonly<Record<string, unknown>>;
-  /** The data has just been unpacked from a checkpoint. */
-  readonly isCopy: boolean;
   readonly durability: 'disk' | 'memory';
   /** Path that the user is told; the server itself writes that of the data directory. */
   readonly kubeconfig: string;

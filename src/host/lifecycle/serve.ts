@@ -3,7 +3,6 @@ import { createSocket } from 'node:dgram';
 import { mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
 import { pods } from '../../api/resources.ts';
 import type { CertificateFiles, Certificates } from '../../apiserver/identity/certificates.ts';
 import { kubeconfigText } from '../../apiserver/identity/kubeconfig-file.ts';
@@ -70,8 +69,6 @@ export interface ReadyMessage extends MachinePorts {
 
 export interface RunningServer {
   readonly ready: ReadyMessage;
-  /** Resolves when what follows the ready message has been loaded too. It never rejects. */
-  readonly completed: Promise<void>;
   /** Stops the pods gracefully, then the server. */
   stop(how: StopRequest): Promise<void>;
 }
@@ -131,8 +128,6 @@ export async function serve(
     ],
     ...volumeStorage(options, { directory: directory.volumes, controllers, logger }),
     controllers,
-    completesLater: !opensMorePorts(options),
-    isCopy: options.isCopy,
     createMoreDefaults: (admin) => publishRegistry(admin, registry, logger),
     http: http.settings,
     tunnels: tunnelsOf(options, network && outside && { outside, pods: network.pods }, logger),
@@ -145,6 +140,7 @@ export async function serve(
     emulatedVersion: options.emulatedVersion,
     auditLog: auditLog && { policy, write: (event) => auditLog.write(event) },
   });
+  await embedded.prepare();
   if (apiServer) await openSecurePort(embedded, apiServer.address, outside);
   const parts = { embedded, nodes, network, http, registry, auditLog, keeper };
   return watchOver({ ...parts, directory, options, logger });
@@ -156,11 +152,6 @@ function publishRegistry(client: Client, registry: LocalRegistry | undefined, lo
       error: errorMessage(error),
     });
   });
-}
-
-/** Controllers open these ports, and the ready message has to report them or their errors. */
-function opensMorePorts({ http, socksPort, layout }: ServeOptions): boolean {
-  return Object.values(http.asked).some(Boolean) || socksPort !== 0 || layout !== undefined;
 }
 
 function tunnelsOf(
@@ -221,17 +212,6 @@ function becomeReady({
   return ready;
 }
 
-async function complete({ embedded, logger }: WatchedServer): Promise<void> {
-  // By then, whoever waits for the server has been told.
-  await setImmediate();
-  try {
-    await embedded.prepare();
-  } catch (error) {
-    logger.error('the controllers could not be started', { error: errorMessage(error) });
-    process.emit('SIGTERM', 'SIGTERM');
-  }
-}
-
 /** Tells others that it runs, and stops it in good order. */
 function watchOver(watched: WatchedServer): RunningServer {
   const { embedded, nodes, network, auditLog, keeper, directory, options, logger } = watched;
@@ -250,12 +230,9 @@ function watchOver(watched: WatchedServer): RunningServer {
   });
   const nodesFor = (count: number) => createNodes({ ...options, nodes: count }, directory, logger);
   const settled = endAbsentNodes({ directory, nodes, nodesFor, client: embedded.client, logger });
-  const completed = complete(watched);
   return {
     ready,
-    completed,
     async stop(how) {
-      await completed;
       tell({ stopping: { pods: [] } });
       await settled;
       const { items } = await embedded.client.resource(pods).list();

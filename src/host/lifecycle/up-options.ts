@@ -15,8 +15,6 @@ export interface UpOptions extends PortOptions {
   readonly name: string;
   /** `dataDir` is where it is if nobody says anything. */
   readonly isDefaultPlace: boolean;
-  /** The checkpoint that has been unpacked into `dataDir` for this start. */
-  readonly from?: string;
   readonly port: number;
   readonly kubeconfig: string | undefined;
   readonly nodes: number;

@@ -236,7 +236,6 @@ function serveOptions({
     name: options.name,
     ownership: held.ownership,
     called: { ...comparedOptions({ ...options }), detach: options.detach },
-    isCopy: options.from !== undefined,
     durability: options.durability,
     kubeconfig: options.kubeconfig ?? directory.kubeconfig,
     nodes: options.nodes,
