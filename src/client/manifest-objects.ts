@@ -3,6 +3,13 @@ import { isJsonObject, type Json, type KubernetesObject } from '../api/meta/obje
 import { parseYaml } from '../api/meta/parse-yaml.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 
+/**
+ * Helm's built-in objects and functions. Rendered manifests contain other Go templates, such as
+ * `{{ $labels.pod }}` in the alerts of Prometheus.
+ */
+const HELM_ACTION =
+  /\{\{[^}\n]*(\.(Values|Release|Chart|Capabilities|Files)\b|\b(include|toYaml|tpl) )/;
+
 /** The objects of a text; `file` is for errors. Throws OrdinalError `ORD_MANIFEST`. */
 export function objectsOf(
   text: string,
@@ -51,7 +58,7 @@ function flatten(value: Json, generatesNames: boolean): KubernetesObject[] {
 export function yamlHint(problem: string, text: string): string {
   if (problem.includes('aliasing')) return 'use fewer YAML aliases';
   if (problem.includes('max depth')) return 'nest the values less deeply';
-  if (/\{\{-? *[.$a-z]/.test(text)) return 'this looks like a Helm template; render it first';
+  if (HELM_ACTION.test(text)) return 'this looks like a Helm template; render it first';
   if (problem.includes('apiVersion and kind')) {
     return 'pass only Kubernetes manifests, without values or other YAML files';
   }

@@ -5,6 +5,7 @@ import type { BackupHooks } from '../backup/plan-hooks.ts';
 import type { RetentionPolicy } from '../backup/retention.ts';
 import type { ClusterOptions } from '../client/open-cluster.ts';
 import { openCluster } from '../host/cluster/open-cluster.ts';
+import { printFirstLine } from './first-line.ts';
 import { progressLine } from './progress-line.ts';
 import { untilInterrupted, warn } from './until-interrupted.ts';
 
@@ -28,6 +29,7 @@ export async function backupTo(
   set: string | undefined,
   options: BackupCommandOptions,
 ): Promise<number> {
+  printFirstLine(`backing up ${set ?? 'the cluster'}`);
   const work = {
     signal: untilInterrupted(),
     warn,

@@ -4,6 +4,7 @@ import { OrdinalError } from '../base/errors.ts';
 import type { ClusterOptions } from '../client/open-cluster.ts';
 import { openCluster } from '../host/cluster/open-cluster.ts';
 import { reassignVolume } from '../reassign/reassign-volume.ts';
+import { printFirstLine } from './first-line.ts';
 
 export interface ReassignFlags extends ClusterOptions {
   readonly to: string;
@@ -14,6 +15,7 @@ export interface ReassignFlags extends ClusterOptions {
 export async function reassign(claim: string, flags: ReassignFlags): Promise<void> {
   const [from, to] = [claimName(claim), claimName(flags.to)];
   const { client, namespace } = openCluster(flags);
+  printFirstLine(`reassigning the volume of PVC ${from} to PVC ${to}`);
   const texts: Readonly<Record<string, string>> = {
     retain: 'The volume is retained while it has no PVC.\n',
     delete: `PVC ${from} is deleted.\n`,

@@ -17,6 +17,7 @@ import { systemClock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { ClusterOptions, OpenCluster } from '../client/open-cluster.ts';
 import { openCluster } from '../host/cluster/open-cluster.ts';
+import { printFirstLine } from './first-line.ts';
 import { progressLine } from './progress-line.ts';
 import { textTable } from './text-table.ts';
 import { untilInterrupted, warn } from './until-interrupted.ts';
@@ -59,6 +60,7 @@ export async function restoreFrom(
   };
   const cluster = openCluster(options);
   if (options.plan) return await printPlan(cluster, wanted);
+  printFirstLine(options.verify ? 'verifying the backup' : `restoring ${set ?? 'the backup'}`);
   if (options.verify) return await verify(cluster, wanted);
   const { backup, member, made, kept, volumes, ...result } = await restore(cluster, wanted);
   if (!result.hasWritten) {

@@ -63,7 +63,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 describeUnless(missingKubectl ?? refusal, 'a full disk', () => {
   test('fails `up --detach` if the default objects cannot be stored', async () => {
     const script = ['sh', '-ec', START_SCRIPT, 'sh', folder, ...ordinalWords];
-    const { code, stdout, stderr } = await runCommand([...SPACE, '--mount-proc', ...script]);
+    const { code, stdout, stderr } = await runCommand([...SPACE, '--mount-proc', ...script], {});
     expect({ code, stdout }).toEqual({ code: 1, stdout: '' });
     expect(stderr).toContain('ENOSPC');
   });

@@ -30,6 +30,15 @@ export function decodeTextFile(bytes: Uint8Array): string {
   throw new Error('is binary, or UTF-16 without a byte order mark; save it as UTF-8');
 }
 
+/** For keys and certificates, whose comments may be in any encoding. Never throws. */
+export function decodePemFile(bytes: Buffer): string {
+  try {
+    return decodeText(bytes);
+  } catch {
+    return bytes.toString();
+  }
+}
+
 /** The same as `decodeText`, for files that are written again. */
 export function readEncodedText(bytes: Uint8Array): EncodedText {
   const found = MARKS.find(([, mark]) => mark.every((byte, index) => bytes[index] === byte));

@@ -141,6 +141,14 @@ users:
     expect(loadKubeconfig({ path }).token).toBe('Köln');
   });
 
+  test('a CA file may be in UTF-16, or have comments that are not UTF-8', () => {
+    const path = config({}, { 'certificate-authority': 'ca.crt' });
+    writeFileSync(join(folder, 'ca.crt'), Buffer.from('\ufeffPEM', 'utf16le'));
+    expect(String(loadKubeconfig({ path }).ca)).toBe('PEM');
+    writeFileSync(join(folder, 'ca.crt'), Buffer.from('Köln\nPEM', 'latin1'));
+    expect(String(loadKubeconfig({ path }).ca)).toMatch(/\nPEM$/);
+  });
+
   test('API-1105: a user that acts as another says so with every request', () => {
     const extra = { 'example.test/team': ['a', 'b'] };
     const user = { token: 't', as: 'jane', 'as-groups': ['dev', 'ops'], 'as-user-extra': extra };

@@ -6,7 +6,7 @@ import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { parse, YAMLParseError } from 'yaml';
 import { isJsonObject } from '../../api/meta/object.ts';
-import { decodeText } from '../../api/meta/text-encoding.ts';
+import { decodePemFile, decodeText } from '../../api/meta/text-encoding.ts';
 import { errorMessage, OrdinalError, systemErrorCode } from '../../base/errors.ts';
 import { isGivenText } from '../../base/given-text.ts';
 import { readExecConfig } from './exec-config.ts';
@@ -246,7 +246,8 @@ function dataOrFile(entry: Entry, name: string): Buffer | undefined {
   const data = text(entry, `${name}-data`);
   if (data !== undefined) return Buffer.from(data, 'base64');
   const file = text(entry, name);
-  return file === undefined ? undefined : Buffer.from(readText(resolve(entry.folder, file)));
+  if (file === undefined) return undefined;
+  return Buffer.from(decodePemFile(readBytes(resolve(entry.folder, file))));
 }
 
 /** For a certificate or a key in a file. */
@@ -265,7 +266,7 @@ function identityOf(user: Entry): Pick<HttpConnection, 'identity'> {
 function tokenReader(path: string): () => Promise<string> {
   return async () => {
     try {
-      return (await readFile(path, 'utf8')).trim();
+      return decodeText(await readFile(path)).trim();
     } catch (cause) {
       throw unreadable(path, cause);
     }

@@ -31,5 +31,6 @@ async function readInput(): Promise<string> {
       throw new OrdinalError('ORD_MANIFEST', message);
     }
   }
-  return Buffer.concat(chunks).toString();
+  const { decodeUserFile } = await import('../../host/application/user-file.ts');
+  return decodeUserFile(Buffer.concat(chunks), { name: 'the input', code: 'ORD_MANIFEST' });
 }

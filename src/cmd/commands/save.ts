@@ -3,6 +3,7 @@ import { Command } from 'commander';
 import { formatBytes } from '../../api/meta/byte-size.ts';
 import { terminalLine } from '../../base/terminal-text.ts';
 import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';
+import { printFirstLine } from '../first-line.ts';
 import { dataDirOption, nameOption, nonEmpty } from '../options.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 
@@ -22,6 +23,7 @@ export function saveCommand(): Command {
     .action(async (file: string, options: PlaceOptions & { images: boolean }) => {
       const { saveCheckpoint } = await import('../../checkpoint/save.ts');
       const { dataDir } = resolvePlace(options);
+      printFirstLine(`saving the cluster to ${file}`);
       const how = { dataDir, withImages: options.images, signal: untilInterrupted(), warn };
       const { bytes, volumes, imageNames, includedImages } = await saveCheckpoint(file, how);
       const images = options.images ? ` and ${counted(includedImages, 'image')}` : '';

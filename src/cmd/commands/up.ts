@@ -22,6 +22,7 @@ import {
   wholeNumber,
 } from '../options.ts';
 import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';
+import { printFirstLine } from '../first-line.ts';
 import { warn } from '../until-interrupted.ts';
 import { announce } from '../up/announce.ts';
 
@@ -64,6 +65,7 @@ export function upCommand(): Command {
 }
 
 async function seedFrom(file: string, asked: UpOptions): Promise<void> {
+  if (asked.output !== 'json') printFirstLine(`unpacking the checkpoint ${file}`);
   const { seedCluster } = await import('../../checkpoint/load.ts');
   await seedCluster(file, { ...asked, warn });
 }

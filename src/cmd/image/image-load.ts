@@ -4,6 +4,7 @@ import { formatBytes } from '../../api/meta/byte-size.ts';
 import { canonicalName, loadSource, type Loaded } from '../../host/image/load-source.ts';
 import { familiarReference, parseImageReference } from '../../node/image/reference.ts';
 import { dataDirectory } from '../../host/directory/data-directory.ts';
+import { printFirstLine } from '../first-line.ts';
 import { shortId } from './image-list.ts';
 import { interruptible } from './image-pull.ts';
 import { openImages } from '../../host/image/place-images.ts';
@@ -22,6 +23,7 @@ export async function loadImages({ dataDir, sources, tag }: LoadImagesOptions): 
   return await interruptible(async (signal) => {
     const { store } = await openImages(dataDirectory(dataDir));
     for (const source of sources) {
+      printFirstLine(`loading ${source === '-' ? 'standard input' : source}`);
       for (const image of await loadSource(store, source, { signal, name })) report(image);
     }
     // The build before has lost its name.

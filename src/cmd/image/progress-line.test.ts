@@ -24,7 +24,7 @@ test('a terminal has one line, which is rewritten and gone at the end', () => {
   expect(written).toEqual([
     `${start}app:1: contacting the registry`,
     `${start}app:1: 1 MB of 2 MB`,
-    `${start}app:1: 2 MB of 2 MB, unpacks`,
+    `${start}app:1: 2 MB of 2 MB, unpacking`,
     start,
   ]);
 });
@@ -34,11 +34,11 @@ test('a line that is too long for the terminal is cut: it could not be rewritten
   expect(written).toEqual(['\r\u001B[Kapp:1: co']);
 });
 
-test('a log has a line now and then, and none for what is quick', () => {
+test('a log has a first line at once, and then a line every ten seconds', () => {
   const { written, update, line } = follow(false);
   update(200, 1_000_000);
   update(10_000, 1_500_000);
   update(10_100, 2_000_000);
   line.end();
-  expect(written).toEqual(['app:1: 1.5 MB of 2 MB\n']);
+  expect(written).toEqual(['app:1: contacting the registry\n', 'app:1: 1.5 MB of 2 MB\n']);
 });

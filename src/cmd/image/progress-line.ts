@@ -36,7 +36,7 @@ export function createProgressLine(
     const line = text.slice(0, (output.columns ?? COLUMNS) - 1);
     output.write(isTerminal ? `${TO_LINE_START}${line}` : `${text}\n`);
   };
-  if (isTerminal) tell(`${what}: contacting the registry`);
+  tell(`${what}: contacting the registry`);
   return {
     update({ doneBytes, totalBytes }) {
       const isWhole = doneBytes >= totalBytes;
@@ -44,7 +44,7 @@ export function createProgressLine(
       toldMs = nowMs();
       const part = `${formatBytes(doneBytes)} of ${formatBytes(totalBytes)}`;
       if (!isWhole) tell(`${what}: ${part}`);
-      else if (isTerminal) tell(`${what}: ${part}, unpacks`);
+      else if (isTerminal) tell(`${what}: ${part}, unpacking`);
     },
     end() {
       if (isTerminal) output.write(TO_LINE_START);

@@ -19,6 +19,7 @@ import { preview } from '../../multicluster/move/preview.ts';
 import { readSide, type Site } from '../../multicluster/move/site.ts';
 import type { Journey } from '../../multicluster/move/situation.ts';
 import { fillOf, summaries } from '../df.ts';
+import { printFirstLine } from '../first-line.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { arrivalText, ASSUMED_BYTES_PER_SECOND, eventText, planText } from './move-text.ts';
 import { answeringClient } from '../../multicluster/move/answering-client.ts';
@@ -52,6 +53,8 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   const here = open(options, options.context ?? 'this cluster');
   const other = { context: options.to, ...(kubeconfig ? { kubeconfig } : {}) };
   const there = open(other, options.to);
+  if (!options.plan)
+    printFirstLine(`moving ${words} ${options.back ? 'back from' : 'to'} ${options.to}`);
   const name = await readSetName(words, here).catch((error: unknown) => {
     if (!(error instanceof OrdinalError) || error.code !== 'ORD_BACKUP_WHAT') throw error;
   });

@@ -34,6 +34,13 @@ export function readUserFile({ path, name, mibMax, code }: UserFile): string {
     const message = `cannot read ${name}: ${system ?? errorMessage(cause)}`;
     throw new OrdinalError(code, message, { action, cause });
   }
+  return decodeUserFile(bytes, { name, code });
+}
+
+export function decodeUserFile(
+  bytes: Buffer,
+  { name, code }: Pick<UserFile, 'name' | 'code'>,
+): string {
   try {
     return decodeTextFile(bytes);
   } catch (cause) {

@@ -57,6 +57,9 @@ test('UTF-16 is read if it has a byte order mark, and is named if it has none', 
 test.each([
   ['a:\n\tb: 1', 'indent with spaces'],
   ['name: {{ .Release.Name }}', 'looks like a Helm template'],
+  ['name: {{ include "app.name" . }}', 'looks like a Helm template'],
+  ['text: "{{ $labels.pod }}"\na: [', 'correct the YAML syntax'],
+  ['{apiVersion: v1, kind: Secret, type: "{{ .Labels.pod }}"}', 'metadata.name'],
   ['replicas: 3', 'without values'],
   ['a: [', 'correct the YAML syntax'],
 ])('the hint for %j fits it', (text, hint) => {

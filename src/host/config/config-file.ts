@@ -1,7 +1,7 @@
 // `ordinal up --config`: the file gives the options that the command line does not.
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { decodeText } from '../../api/meta/text-encoding.ts';
+import { decodeTextFile } from '../../api/meta/text-encoding.ts';
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import { readUpTo } from '../../base/read-up-to.ts';
 import type { Layout } from '../../embedded/layout.ts';
@@ -39,7 +39,7 @@ export function optionsOfFile(path: string, given: Set<string>): Partial<UpOptio
 
 function readText(path: string): string {
   try {
-    return decodeText(readUpTo(path === '-' ? 0 : path, FILE_MIB_MAX));
+    return decodeTextFile(readUpTo(path === '-' ? 0 : path, FILE_MIB_MAX));
   } catch (cause) {
     const message = `cannot read the configuration file ${path}: ${errorMessage(cause)}`;
     throw new OrdinalError('ORD_CONFIG', message, { cause });

@@ -2,6 +2,7 @@
 // user names for a host, and at need the machine's own authorities.
 import { readFile } from 'node:fs/promises';
 import { createSecureContext, rootCertificates, type SecureContext } from 'node:tls';
+import { decodePemFile } from '../../../api/meta/text-encoding.ts';
 import { errorMessage, systemErrorCode } from '../../../base/errors.ts';
 import type { Environment } from '../../../client/connection/proxy.ts';
 import { RegistryFailure } from './registry-failure.ts';
@@ -64,7 +65,7 @@ export async function machineAuthorities(env: Environment): Promise<string[]> {
 
 async function readPem(field: string, file: string): Promise<string> {
   try {
-    return await readFile(file, 'utf8');
+    return decodePemFile(await readFile(file));
   } catch (cause) {
     const reason = systemErrorCode(cause) ?? errorMessage(cause);
     throw fileFault(`cannot read the ${field} ${file}: ${reason}`, cause);
