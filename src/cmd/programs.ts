@@ -10,12 +10,14 @@ export const programs = {
   'image-program': () => import('../host/image/image-program.ts'),
 };
 
-/** The two commands that users wait for most do not load the options of all others. */
+/** The commands that users wait for most do not load the options of all others. */
 async function ordinal(host: ProgramHost): Promise<void> {
   const { runCommandLine } = await import('./command-line.ts');
   switch (process.argv[2]) {
     case 'up':
       return await runCommandLine([(await import('./commands/up.ts')).upCommand()]);
+    case 'lint':
+      return await runCommandLine([(await import('./commands/lint.ts')).lintCommand()]);
     case 'ui':
       return await runCommandLine([(await import('./commands/ui.ts')).uiCommand()]);
     default:

@@ -12,6 +12,7 @@ import {
 } from '../../host/application/resolve-sources.ts';
 import { writeFindings } from '../../host/application/write-findings.ts';
 import { tiedFolder } from '../../host/lifecycle/tied-folder.ts';
+import { misdirected } from '../../lint/plan/acceptance.ts';
 import { lintMarkdown } from '../../lint/report/markdown.ts';
 import { hasErrors } from '../../lint/report/report.ts';
 import { lintSarif } from '../../lint/report/sarif.ts';
@@ -37,7 +38,11 @@ export async function lint(command: Command): Promise<number> {
     folder = tiedFolder();
     const tools = { signal, environment: process.env, folder: folder.path };
     const sources = await resolveSources(flags, { ...tools, allowsNoPods: true });
-    const report = writeFindings(await lintSources(sources, tools, options?.accepted), flags);
+    const findings = await lintSources(sources, tools, options?.accepted);
+    for (const { rule, object } of misdirected(options?.accepted ?? [], findings)) {
+      warn(`${options?.file} accepts ${rule} for ${object}, but no finding is about that object`);
+    }
+    const report = writeFindings(findings, flags);
     const formats = {
       text: () => lintText(report),
       json: () => `${JSON.stringify(report, null, 2)}\n`,

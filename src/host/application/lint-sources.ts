@@ -1,7 +1,6 @@
 // Renders the versions of an application and judges them. No cluster is involved.
 import type { KubernetesObject } from '../../api/meta/object.ts';
 import { OrdinalError } from '../../base/errors.ts';
-import { lintObjects } from '../../lint/lint-objects.ts';
 import type { Acceptance, Finding } from '../../lint/plan/finding.ts';
 import type { Renders } from '../../lint/plan/renders.ts';
 import type { ChartSource, ToolsWithFolder } from './application-source.ts';
@@ -10,6 +9,9 @@ import { renderSource, renderUpgrade } from './render-source.ts';
 import type { Sources } from './resolve-sources.ts';
 import { valuePathsOf } from './value-paths.ts';
 
+/** They take as long to load as helm takes for a small chart, so both happen at once. */
+const loadRules = () => import('../../lint/lint-objects.ts');
+
 /** `writeFindings` makes a report of the result. It runs helm only as often as it has to. */
 export async function lintSources(
   sources: Sources,
@@ -17,9 +19,10 @@ export async function lintSources(
   accepted: readonly Acceptance[] = [],
 ): Promise<Finding[]> {
   const source = sources.current;
-  const [current, previous] = await Promise.all([
+  const [current, previous, { lintObjects }] = await Promise.all([
     renderSource(source, tools),
     sources.previous && renderSource(sources.previous, tools),
+    loadRules(),
   ]);
   if (source.kind !== 'chart') return lintObjects({ current, previous }, accepted).findings;
   let renders: Renders = { current, previous, release: source.release };
@@ -54,6 +57,7 @@ interface ChartContext {
 
 /** As `lintObjects`, but it asks the chart how to pin a password that would change. */
 export async function lintChart(renders: Renders, { source, tools, accepted }: ChartContext) {
+  const { lintObjects } = await loadRules();
   const { findings } = lintObjects(renders, accepted);
   const needsPin = ({ rule, severity, accepted: reason }: Finding) =>
     rule === 'secret-regenerated' && severity === 'error' && reason === undefined;

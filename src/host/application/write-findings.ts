@@ -61,7 +61,10 @@ function commandText({ program, args, outputFile }: Command, flags: WritingFlags
   const words = [...args, ...clusterWords(flags, '--context')];
   if (program === 'ordinal') return ordinalCommand(...words);
   const text = [program, ...words].map(word).join(' ');
-  return outputFile === undefined ? text : `${text} >${word(outputFile)}`;
+  if (outputFile === undefined) return text;
+  const saving = `${text} >${word(outputFile)}`;
+  // The file has a password.
+  return process.platform === 'win32' ? saving : `(umask 077 && ${saving})`;
 }
 
 function checkStep(scenarios: readonly string[], flags: WritingFlags): WrittenStep {

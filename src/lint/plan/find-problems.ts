@@ -1,5 +1,5 @@
 // Applies all rules, and marks the findings that the user has accepted.
-import { nameOf, type KubernetesObject } from '../../api/meta/object.ts';
+import { isAbout } from './acceptance.ts';
 import type { Change, Rule } from './change.ts';
 import { RULE_NAMES, type Acceptance, type Finding, type RuleName } from './finding.ts';
 import { identityOf } from './object-names.ts';
@@ -34,15 +34,6 @@ const IMPLEMENTATIONS: Record<RuleName, Rule> = {
 /** Followed by the name of a rule. The value of the annotation is the reason. */
 const ACCEPT_ANNOTATION = 'lint.ordinal.dev/accept-';
 
-const SHORT_KINDS: Readonly<Record<string, string>> = {
-  PersistentVolumeClaim: 'pvc',
-  PodDisruptionBudget: 'pdb',
-  StatefulSet: 'sts',
-  OrdinalSet: 'oset',
-  Deployment: 'deploy',
-  Service: 'svc',
-};
-
 /** Errors come first. */
 export function findProblems(change: Change, accepted: readonly Acceptance[]): Finding[] {
   const { live } = change;
@@ -60,10 +51,4 @@ export function findProblems(change: Change, accepted: readonly Acceptance[]): F
   );
   const rank = ({ severity }: Finding) => (severity === 'error' ? 0 : 1);
   return findings.toSorted((left, right) => rank(left) - rank(right));
-}
-
-function isAbout({ object: named }: Acceptance, object: KubernetesObject): boolean {
-  const kinds = [object.kind.toLowerCase(), SHORT_KINDS[object.kind]];
-  const [kind = '', name] = named?.split('/') ?? [];
-  return named === undefined || (name === nameOf(object) && kinds.includes(kind.toLowerCase()));
 }
