@@ -134,6 +134,7 @@ try {
   runProgram('envtest.mjs');
   runProgram('checkpoint.mjs');
   runProgram('check.mjs');
+  runProgram('check-writes.mjs');
   runProgram('lint.mjs');
   runProgram('many-pods.mjs');
   runProgram('library.mjs');

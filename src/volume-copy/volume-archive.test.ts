@@ -10,7 +10,7 @@ import { noGnuPrograms, skipWithout } from '../node/runtime/needs-tools.fixture.
 import { ENDED, type Packing } from './archive-scripts.ts';
 import { CHECK_COPY, COPY_VOLUME } from './copy-scripts.ts';
 import { decompress } from './decompress.ts';
-import type { Shell } from './helper-job.ts';
+import type { Shell, Streams } from './helper-job.ts';
 import { localShell } from './local-shell.fixture.ts';
 import { checkReplacement, replace, stage, unstage } from './replace-volume.ts';
 import { checkDeletable, checkTools, emptyVolume, readArchive } from './volume-archive.ts';
@@ -148,14 +148,15 @@ describe.skipIf(noGnuPrograms)('archives', () => {
     const events: string[] = [];
     // As through an API server: the output is still on its way when the script has finished.
     const delayed: Shell = {
-      async exec(script, { stdin, onStdout, onStderr }: any) {
+      async exec(script, streams) {
+        const { onStdout, onStderr } = streams as Required<Streams>;
         const pieces: Buffer[] = [];
         const deliver = async () => {
           for (const piece of pieces.splice(0)) await onStdout(piece);
         };
         let hasEnded = false;
         async function* watched() {
-          yield* stdin;
+          yield* streams?.stdin as AsyncIterable<Buffer>;
           events.push('input closed');
         }
         return await shell.exec(script, {
