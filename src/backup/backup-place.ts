@@ -11,6 +11,8 @@ export interface BackupPlace {
   read(backup: string, file: string): Promise<Buffer | undefined>;
   /** The size of each file of a backup. */
   sizes(backup: string): Promise<ReadonlyMap<string, number>>;
+  /** Whether data of the backup has to be retrieved first. Only buckets have archives. */
+  isArchived?(backup: string): Promise<boolean>;
   /** Does the check of `reuse` in advance. Only places that are cheap to read offer this. */
   checkAhead?(stored: StoredFile): Promise<unknown>;
   /** `warn` receives problems that do not stop the backup. */

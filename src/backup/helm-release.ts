@@ -1,11 +1,8 @@
 // What Helm 3 and 4 store about a release: a Secret or a ConfigMap for each revision. Pure.
-import { gunzipSync } from 'node:zlib';
 import type { Secret } from '../api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
+import { decodeHelmRecord } from '../archive/helm-record.ts';
 import { groupKindOf } from './kept-objects.ts';
-
-/** A record has at most 1 MiB when it is compressed. */
-const RECORD_BYTES_MAX = 64 * 2 ** 20;
 
 export const isRecord = (object: KubernetesObject) =>
   ['/Secret', '/ConfigMap'].includes(groupKindOf(object)) &&
@@ -51,7 +48,5 @@ export function currentKinds(records: readonly KubernetesObject[]): string[] {
 
 function manifestOf(record: KubernetesObject): string {
   const stored = (record as Secret).data?.['release'] ?? '';
-  const text = record.kind === 'Secret' ? Buffer.from(stored, 'base64').toString() : stored;
-  const json = gunzipSync(Buffer.from(text, 'base64'), { maxOutputLength: RECORD_BYTES_MAX });
-  return (JSON.parse(json.toString()) as { manifest?: string }).manifest ?? '';
+  return decodeHelmRecord(stored, { isSecret: record.kind === 'Secret' }).manifest ?? '';
 }

@@ -36,7 +36,8 @@ export function isFolder(words: string): boolean {
 }
 
 async function openBucket(words: string, environment: Environment): Promise<OpenPlace> {
-  const match = /^s3:\/\/([a-z0-9][a-z0-9.-]+)(?:\/+(.*?))?\/*$/.exec(words);
+  // Google allows `_` in a name, Backblaze capitals, and Ceph has `tenant:bucket`.
+  const match = /^s3:\/\/([A-Za-z0-9][\w.:-]+)(?:\/+(.*?))?\/*$/.exec(words);
   if (!match) {
     const action = 'use the form s3://bucket/prefix';
     throw new OrdinalError('ORD_S3', `${words} is not a valid S3 location`, { action });

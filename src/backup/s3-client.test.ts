@@ -6,6 +6,7 @@ import { s3Settings } from './s3-settings.ts';
 it.each([
   ['backups', 'eu-central-1', 'https://backups.s3.eu-central-1.amazonaws.com'],
   ['my.backups', 'eu-central-1', 'https://s3.eu-central-1.amazonaws.com/my.backups'],
+  ['Old_Backups', 'us-east-1', 'https://s3.us-east-1.amazonaws.com/Old_Backups'],
   ['backups', 'cn-north-1', 'https://backups.s3.cn-north-1.amazonaws.com.cn'],
 ])('the bucket %s in %s is at %s', (bucket, region, address) => {
   expect(endpointOf(bucket, { region })).toBe(address);

@@ -1,5 +1,6 @@
 // The few requests of S3 that backups need, tried again where the server or the network fails.
 import { createHash } from 'node:crypto';
+import { unescape } from 'node:querystring';
 import { setTimeout as wait } from 'node:timers/promises';
 import { Agent, type Dispatcher } from 'undici';
 import { systemClock } from '../base/clock.ts';
@@ -13,6 +14,7 @@ export interface S3Object {
   readonly key: string;
   readonly modifiedMs: number;
   readonly bytes: number;
+  readonly storageClass: string | undefined;
 }
 
 interface Copied {
@@ -24,6 +26,8 @@ export interface S3Client {
   /** Returns undefined if the object does not exist. Throws ResponseTooLarge. */
   get(key: string, bytesMax: number): Promise<Buffer | undefined>;
   has(key: string): Promise<boolean>;
+  /** Whether the object has to be retrieved before it can be read. */
+  isArchived(key: string): Promise<boolean>;
   /** Returns the server's checksum of the copy if it computes one, or undefined without a copy. */
   copy(from: string, to: string): Promise<Copied | undefined>;
   delete(key: string): Promise<void>;
@@ -31,6 +35,9 @@ export interface S3Client {
   /** What keys with the prefix have up to the next `/`. */
   folders(prefix: string): Promise<string[]>;
 }
+
+/** The objects of other classes can be read at once, except in Intelligent-Tiering's archives. */
+export const ARCHIVE_CLASSES = ['GLACIER', 'DEEP_ARCHIVE'];
 
 const TRIES_MAX = 6;
 const PAUSE_MS = 200;
@@ -73,8 +80,7 @@ interface Call {
 interface Answer {
   readonly code: number;
   readonly body: Buffer;
-  /** Where the server says that the bucket is. */
-  readonly region?: string | undefined;
+  readonly headers: Dispatcher.ResponseData['headers'];
 }
 
 export function s3Client(bucket: string, settings: S3Settings): S3Client {
@@ -101,8 +107,7 @@ export function s3Client(bucket: string, settings: S3Settings): S3Client {
     const bytesMax = (answer.statusCode === 200 && wanted.bytesMax) || RESPONSE_BYTES_MAX;
     const content = await readUpTo(answer.body, bytesMax);
     if (!content) throw new ResponseTooLarge(what, bytesMax);
-    const home = answer.headers['x-amz-bucket-region']?.toString();
-    return { code: answer.statusCode, body: content, region: home };
+    return { code: answer.statusCode, body: content, headers: answer.headers };
   };
   const call = async (wanted: Call): Promise<Answer> => {
     const what = `${wanted.method} s3://${bucket}/${wanted.key ?? ''}`;
@@ -144,6 +149,10 @@ async function* listing(call: Caller, query: Record<string, string>, element: st
     bytes += text.length;
     yield* valuesOf(text, element);
     const [nextToken] = valuesOf(text, 'NextContinuationToken');
+    if (!nextToken && valuesOf(text, 'IsTruncated')[0] === 'true') {
+      const message = 'the service returns only part of a listing, because it lacks ListObjectsV2';
+      throw new OrdinalError('ORD_S3', message, { action: 'upgrade it, or use another location' });
+    }
     if (!nextToken) return;
     if (nextToken === token) break;
     token = nextToken;
@@ -167,6 +176,12 @@ function requestsWith(bucket: string, call: Caller): S3Client {
       return answer.code === 404 ? undefined : answer.body;
     },
     has: async (key) => (await call({ method: 'HEAD', key })).code !== 404,
+    async isArchived(key) {
+      const { headers } = await call({ method: 'HEAD', key });
+      if (headers['x-amz-restore']?.includes('ongoing-request="false"')) return false;
+      const storageClass = headers['x-amz-storage-class']?.toString() ?? '';
+      return 'x-amz-archive-status' in headers || ARCHIVE_CLASSES.includes(storageClass);
+    },
     copy: copier(bucket, call),
     async delete(key) {
       await call({ method: 'DELETE', key });
@@ -175,9 +190,10 @@ function requestsWith(bucket: string, call: Caller): S3Client {
       const objects: S3Object[] = [];
       for await (const text of listing(call, { prefix }, 'Contents')) {
         objects.push({
-          key: keyOf(valuesOf(text, 'Key')[0]),
+          key: keyOf(valuesOf(text, 'Key')[0] ?? '', prefix),
           modifiedMs: Date.parse(valuesOf(text, 'LastModified')[0] ?? ''),
           bytes: Number(valuesOf(text, 'Size')[0] ?? 0),
+          storageClass: valuesOf(text, 'StorageClass')[0],
         });
       }
       return objects.filter(({ key }) => key.startsWith(prefix));
@@ -185,7 +201,7 @@ function requestsWith(bucket: string, call: Caller): S3Client {
     async folders(prefix) {
       const folders: string[] = [];
       for await (const text of listing(call, { prefix, delimiter: '/' }, 'CommonPrefixes')) {
-        folders.push(keyOf(valuesOf(text, 'Prefix')[0]));
+        folders.push(keyOf(valuesOf(text, 'Prefix')[0] ?? '', prefix));
       }
       return folders;
     },
@@ -202,7 +218,7 @@ function copier(bucket: string, call: Caller): S3Client['copy'] {
     const used = method;
     if (COPY_METHODS[used] === 'none') return undefined;
     const headers = {
-      'x-amz-copy-source': `/${bucket}/${from.split('/').map(encodeS3).join('/')}`,
+      'x-amz-copy-source': `/${encodeS3(bucket)}/${from.split('/').map(encodeS3).join('/')}`,
       ...(COPY_METHODS[used] === 'with-checksum' && { 'x-amz-checksum-algorithm': 'SHA256' }),
     };
     try {
@@ -227,8 +243,11 @@ function copier(bucket: string, call: Caller): S3Client['copy'] {
   };
 }
 
-/** Names come as in a URL. */
-const keyOf = (name = '') => decodeURIComponent(name.replaceAll('+', ' '));
+/** Names are requested as in a URL, but some services ignore that, for keys or for folders. */
+function keyOf(listed: string, prefix: string): string {
+  const decoded = unescape(listed.replaceAll('+', ' '));
+  return decoded.startsWith(prefix) ? decoded : listed;
+}
 
 /** The contents of all elements of a name: the answers are flat enough for that. */
 function valuesOf(xml: string, name: string): string[] {
@@ -244,9 +263,9 @@ function mayPass({ code, body }: Answer): boolean {
 }
 
 /** The region that a server names when a request was sent to, or signed for, another one. */
-function regionIn({ code, body, region }: Answer): string | undefined {
+function regionIn({ code, body, headers }: Answer): string | undefined {
   if (![301, 307, 400].includes(code)) return undefined;
-  const named = region ?? valuesOf(body.toString(), 'Region')[0];
+  const named = headers['x-amz-bucket-region']?.toString() ?? valuesOf(body.toString(), 'Region')[0];
   // It becomes part of a host name.
   return /^[a-z0-9][a-z0-9-]{0,40}$/.exec(named ?? '')?.[0];
 }
@@ -269,11 +288,13 @@ export function endpointOf(
   bucket: string,
   { endpoint: own = '', region }: Pick<S3Settings, 'endpoint' | 'region'>,
 ): string {
+  const path = encodeS3(bucket);
   if (own === '') {
     const server = `s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
     // The server's certificate is good for one more label, not for two.
-    return bucket.includes('.') ? `https://${server}/${bucket}` : `https://${bucket}.${server}`;
+    const isLabel = /^[a-z0-9-]+$/.test(bucket);
+    return isLabel ? `https://${bucket}.${server}` : `https://${server}/${path}`;
   }
-  if (URL.canParse(own)) return `${own.replace(/\/$/, '')}/${bucket}`;
+  if (URL.canParse(own)) return `${own.replace(/\/$/, '')}/${path}`;
   throw new OrdinalError('ORD_S3', `the S3 endpoint is not a valid URL: ${own}`);
 }

@@ -3,7 +3,7 @@
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import { bytesMaxOf, isBackupName, SUMS_FILE, tooLarge } from './backup-format.ts';
 import { readIntact, type BackupPlace } from './backup-place.ts';
-import { ResponseTooLarge, S3Refusal, type S3Client } from './s3-client.ts';
+import { ARCHIVE_CLASSES, ResponseTooLarge, S3Refusal, type S3Client } from './s3-client.ts';
 
 /** No part takes this long to write, so the command that began the draft has ended. */
 const DRAFT_MS_MAX = 24 * 3600 * 1000;
@@ -48,6 +48,7 @@ export function s3Place(s3: S3Client, prefix: string, nowMs: () => number): Back
         (await s3.list(folder)).map(({ key, bytes }) => [key.slice(folder.length), bytes]),
       );
     },
+    isArchived: (backup) => hasArchivedFiles(s3, keyOf(backup, '')),
     async create(backup, warn) {
       await removeLeftDrafts(warn);
       return {
@@ -76,6 +77,18 @@ export function s3Place(s3: S3Client, prefix: string, nowMs: () => number): Back
     },
   };
   return place;
+}
+
+/**
+ * Amazon leaves objects of less than 128 KB where they are, so the description of an archived backup
+ * can still be read. Its files are archived together, and the largest one stands for them.
+ */
+async function hasArchivedFiles(s3: S3Client, folder: string): Promise<boolean> {
+  const classes = [...ARCHIVE_CLASSES, 'INTELLIGENT_TIERING'];
+  const [largest] = (await s3.list(folder))
+    .filter(({ storageClass = '' }) => classes.includes(storageClass))
+    .toSorted((one, other) => other.bytes - one.bytes);
+  return largest !== undefined && (await s3.isArchived(largest.key));
 }
 
 function archived(backup: string, file: string): OrdinalError {

@@ -2,6 +2,7 @@
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { formatSums, sha256 } from './backup-format.ts';
 import type { BackupPlace } from './backup-place.ts';
+import { openPlace } from './open-place.ts';
 import { listBackups, readBackup } from './read-backup.ts';
 import { removeOld } from './remove-old.ts';
 import { s3Client } from './s3-client.ts';
@@ -36,6 +37,49 @@ it('an archived backup is listed as such, and does not keep a newer one from bei
   expect((await readBackup({ place }, 'shop.web')).name).toBe(NEW);
   const named = readBackup({ place, backup: OLD }, 'shop.web');
   await expect(named).rejects.toMatchObject({ code: 'ORD_BACKUP_ARCHIVED' });
+});
+
+const RETRIEVING = 'ongoing-request="true"';
+const RETRIEVED = 'ongoing-request="false", expiry-date="Fri, 01 Jan 2027 00:00:00 GMT"';
+
+it.for<[string, Record<string, string>, boolean]>([
+  ['GLACIER', {}, true],
+  ['DEEP_ARCHIVE', { 'x-amz-restore': RETRIEVING }, true],
+  ['DEEP_ARCHIVE', { 'x-amz-restore': RETRIEVED }, false],
+  ['GLACIER_IR', {}, false],
+  ['INTELLIGENT_TIERING', {}, false],
+  ['INTELLIGENT_TIERING', { 'x-amz-archive-status': 'ARCHIVE_ACCESS' }, true],
+])('a backup whose large files alone are in %s with %j: archived is %s', async (row) => {
+  const [storageClass, more, isArchived] = row;
+  for (const name of [OLD, NEW]) await write(name);
+  const headers = { 'x-amz-storage-class': storageClass, ...more };
+  const part = { content: Buffer.alloc(200_000), modified: '', headers };
+  server.objects.set(`${OLD}/volumes/shop/data.tar.gz.000000`, part);
+  expect(await place.isArchived?.(OLD)).toBe(isArchived);
+  expect(await place.isArchived?.(NEW)).toBe(false);
+});
+
+it.for(['a+b', '100%'])('a service that does not encode the prefix %s is understood', async (at) => {
+  ({ place } = await openPlace(`s3://bucket/${at}`, server.environment));
+  server.rewriteListing = decodeURIComponent;
+  await write(OLD);
+  expect(await place.list()).toEqual([OLD]);
+  await place.remove(OLD);
+  expect(server.objects.size).toBe(0);
+});
+
+it('a listing that cannot be continued is an error, because it lacks the newest backups', async () => {
+  for (const day of [1, 2, 3, 4]) await write(`2026120${day}T010000.000Z-all`);
+  server.rewriteListing = (xml) => xml.replaceAll('NextContinuationToken', 'NextMarker');
+  await expect(place.list()).rejects.toThrow('only part of a listing');
+});
+
+it.for(['my_backups', 'MyBackups', 'tenant:backups'])('a bucket may be called %s', async (name) => {
+  const other = await startS3Server(name);
+  onTestFinished(() => other.stop());
+  ({ place } = await openPlace(`s3://${name}/shop`, other.environment));
+  await write(OLD);
+  expect(await place.list()).toEqual([OLD]);
 });
 
 it('what a bucket refuses to delete is named, and the next backup succeeds', async () => {

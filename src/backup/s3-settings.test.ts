@@ -83,6 +83,29 @@ it('a profile provides keys and the region, or a role to assume', async () => {
   expect(requests.map((query) => query.get('Action'))).toEqual(['AssumeRole']);
 });
 
+it('with keys in the environment, requests are signed for the region of the profile', async () => {
+  const config = '[default]\r\nregion = eu-north-1\r\n[profile far]\r\nregion = ap-south-1\r\n';
+  writeFileSync(join(home, '.aws/config'), config);
+  const { AWS_REGION: _, ...keys } = s3.environment;
+  const regionWith = async (variables: Record<string, string>) => {
+    let region: string | undefined;
+    s3.refuse = ({ headers }) => void (region = headers.authorization?.split('/')[2]);
+    await uploadTwice({ ...keys, ...variables });
+    return region;
+  };
+  expect(await regionWith({})).toBe('eu-north-1');
+  expect(await regionWith({ AWS_PROFILE: 'far' })).toBe('ap-south-1');
+  expect(await regionWith({ AWS_PROFILE: 'far', AWS_DEFAULT_REGION: 'auto' })).toBe('auto');
+});
+
+it("the endpoint for S3 in a profile's services comes before its general one", async () => {
+  const endpoint = s3.environment['AWS_ENDPOINT_URL'];
+  const profile = `[default]\nservices = own\nendpoint_url = ${base['AWS_ENDPOINT_URL_STS']}\n`;
+  const services = `[services own]\ns3 =\n  endpoint_url = ${endpoint}\n`;
+  writeFileSync(join(home, '.aws/config'), profile + services);
+  expect(await s3Settings({ HOME: home })).toMatchObject({ endpoint });
+});
+
 it('a web identity token is exchanged once, and again before the credentials expire', async () => {
   await uploadTwice(webIdentity('jwt'));
   expect(requests.map((query) => [query.get('RoleArn'), query.get('WebIdentityToken')])).toEqual([

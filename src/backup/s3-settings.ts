@@ -47,6 +47,7 @@ export async function s3Settings(environment: Environment): Promise<S3Settings> 
   const endpointFor = (service: string) =>
     variable(`AWS_ENDPOINT_URL_${service}`) ??
     variable('AWS_ENDPOINT_URL') ??
+    profile?.services?.[`${service.toLowerCase()}.endpoint_url`] ??
     profile?.values['endpoint_url'];
   const settings = { region, endpoint: endpointFor('S3'), environment };
   if (keys) return { ...settings, credentials: async () => keys };
@@ -103,8 +104,9 @@ async function profileOf(environment: Environment) {
   };
   const { parseKnownFiles } = await import('./aws-providers.ts');
   const name = named || 'default';
-  const values = (await parseKnownFiles(files))[name];
-  if (values) return { name, files, values };
+  const sections = await parseKnownFiles(files);
+  const values = sections[name];
+  if (values) return { name, files, values, services: sections[`services.${values['services']}`] };
   if (!named) return undefined;
   const action = 'check AWS_PROFILE, ~/.aws/config and ~/.aws/credentials';
   throw new OrdinalError('ORD_S3', `the AWS profile ${name} does not exist`, { action });

@@ -121,7 +121,12 @@ async function printBackups(from: string, set: string | undefined, options: Rest
     throw new OrdinalError('ORD_BACKUP_MISSING', message);
   }
   const header = ['NAME', 'CREATED', 'CONTENTS', 'SIZE', 'STATE', 'VERIFICATION'];
-  print(textTable([header, ...backups.map(backupRow)]));
+  const rows: string[][] = [];
+  for (const one of backups) {
+    const isArchived = one.isArchived === true || (await place.isArchived?.(one.name)) === true;
+    rows.push(backupRow({ ...one, isArchived }));
+  }
+  print(textTable([header, ...rows]));
   for (const one of backups) {
     for (const { what, reason } of one.info?.leftOut ?? [])
       print(`${one.name} lacks ${what}: ${reason}\n`);
@@ -149,7 +154,7 @@ function backupRow(backup: ListedBackup): string[] {
     `${info.created}`,
     contents,
     formatBytes(size),
-    state,
+    isArchived ? `${state}, archived` : state,
     failureOf(backup) ? 'failed' : verified,
   ];
 }

@@ -105,7 +105,7 @@ type Plan = ReturnType<typeof planOf>;
 function planOf(wanted: BackupSchedule) {
   const { target, set, verify } = wanted;
   const claim = /^pvc\/([a-z0-9][a-z0-9.-]*)$/.exec(target)?.[1];
-  if (claim === undefined && !/^s3:\/\/[a-z0-9]/.test(target)) {
+  if (claim === undefined && !/^s3:\/\/[A-Za-z0-9]/.test(target)) {
     throw refusal(`a Job cannot write to ${target}`, 'specify s3://bucket/prefix or pvc/NAME');
   }
   const [, type, own] = /^([a-z][a-z0-9.-]*)\/([a-z0-9][a-z0-9.-]*)$/.exec(set) ?? [];

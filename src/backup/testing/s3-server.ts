@@ -5,8 +5,17 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
+interface StoredObject {
+  content: Buffer;
+  modified: string;
+  /** Such as `x-amz-storage-class`. */
+  headers?: Record<string, string>;
+}
+
 export interface S3Server {
-  readonly objects: Map<string, { content: Buffer; modified: string }>;
+  readonly objects: Map<string, StoredObject>;
+  /** Changes a page of a listing. */
+  rewriteListing?: (xml: string) => string;
   /** Bodies of objects that came over the wire. */
   readonly uploads: string[];
   /** Answers so many requests with an error of its own. */
@@ -93,7 +102,7 @@ async function answer(
   }
   const refusal = state.refuse?.(request, key);
   if (refusal) return end(refusal[0], `<Error>${refusal[1]}</Error>`);
-  if (first !== bucket) return end(404, '<Error><Code>NoSuchBucket</Code></Error>');
+  if (decodeURIComponent(first ?? '') !== bucket) return end(404, '<Error><Code>NoSuchBucket</Code></Error>');
   const { objects } = state;
   const source = request.headers['x-amz-copy-source'];
   const wanted =
@@ -101,7 +110,11 @@ async function answer(
   const found = objects.get(wanted);
   const modified = new Date(0).toISOString();
   if (request.method === 'DELETE') return end(objects.delete(key) ? 204 : 204);
-  if (request.method === 'GET' && key === '') return end(200, listing(objects, url.searchParams));
+  if (request.method === 'GET' && key === '') {
+    const page = listing(objects, url.searchParams);
+    return end(200, state.rewriteListing?.(page) ?? page);
+  }
+  if (request.method === 'HEAD' && found) return void response.writeHead(200, found.headers).end();
   if (request.method === 'GET') {
     state.downloads.push(key);
     await state.beforeDownload?.(key);
@@ -135,11 +148,13 @@ function listing(objects: S3Server['objects'], query: URLSearchParams): string {
   const parts = entries.slice(start, next).map((key) => {
     const name = encodeURIComponent(key);
     if (isFolded) return `<CommonPrefixes><Prefix>${name}</Prefix></CommonPrefixes>`;
-    const { modified, content } = objects.get(key) ?? {};
+    const { modified, content, headers } = objects.get(key) ?? {};
+    const storageClass = headers?.['x-amz-storage-class'] ?? 'STANDARD';
     const facts = `<LastModified>${modified}</LastModified><Size>${content?.length}</Size>`;
-    return `<Contents><Key>${name}</Key>${facts}</Contents>`;
+    return `<Contents><Key>${name}</Key>${facts}<StorageClass>${storageClass}</StorageClass></Contents>`;
   });
   if (next < entries.length) {
+    parts.push('<IsTruncated>true</IsTruncated>');
     parts.push(`<NextContinuationToken>${next}</NextContinuationToken>`);
   }
   return `<ListBucketResult>${parts.join('')}</ListBucketResult>`;

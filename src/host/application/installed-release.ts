@@ -1,7 +1,7 @@
 // Reads a release as Helm has stored it in a cluster.
-import { gunzipSync } from 'node:zlib';
 import type { JsonObject, KubernetesObject } from '../../api/meta/object.ts';
 import { configMaps, secrets } from '../../api/resources.ts';
+import { decodeHelmRecord } from '../../archive/helm-record.ts';
 import type { OpenCluster } from '../../client/open-cluster.ts';
 import { inputError, type Tools } from './application-source.ts';
 import { objectsOfRelease, withNamespaces } from './render-source.ts';
@@ -12,15 +12,6 @@ export interface InstalledRelease {
   /** Those that the user has given. */
   readonly values: JsonObject;
 }
-
-interface StoredRelease {
-  readonly manifest?: string;
-  readonly hooks?: readonly { readonly manifest: string }[];
-  readonly config?: JsonObject | null;
-}
-
-/** Far more than a Secret of 1 MiB holds in compressed manifests. */
-const RELEASE_BYTES_MAX = 64 * 2 ** 20;
 
 /** The revision from which `helm upgrade` starts: the deployed one, even after a failed upgrade. */
 export async function readRelease(
@@ -44,9 +35,9 @@ export async function readRelease(
     const action = 'check its name and -n with `helm list --all-namespaces`';
     throw inputError(`there is no Helm release ${name} in namespace ${namespace}`, action);
   }
-  const packed = Buffer.from(isInConfigMaps ? text : atob(text), 'base64');
-  const json = gunzipSync(packed, { maxOutputLength: RELEASE_BYTES_MAX }).toString();
-  const { manifest = '', hooks = [], config } = JSON.parse(json) as StoredRelease;
+  const record = decodeHelmRecord(text, { isSecret: !isInConfigMaps });
+  const { manifest = '', hooks = [] } = record;
+  const values = (record.config ?? {}) as JsonObject;
   const all = [manifest, ...hooks.map((hook) => hook.manifest)].join('\n---\n');
-  return { objects: withNamespaces(objectsOfRelease(all, name), namespace), values: config ?? {} };
+  return { objects: withNamespaces(objectsOfRelease(all, name), namespace), values };
 }
