@@ -2,7 +2,7 @@
 // object. While the name is taken no controller starts the member again, even if this command is
 // killed. A member that is offline has no pod, so it gets a placeholder that never runs.
 import type { Pod, PodSpec } from '../api/generated/types.ts';
-import { isTerminating, nameOf, uidOf } from '../api/meta/object.ts';
+import { isTerminating, uidOf } from '../api/meta/object.ts';
 import { ignoring, isAlreadyExists, isConflict, isNotFound } from '../api/meta/status-error.ts';
 import { jobs } from '../api/other-resources.ts';
 import { RESTORE_FINALIZER } from '../api/ordinal/restore-finalizer.ts';
@@ -24,6 +24,8 @@ const WRITE_MS_MAX = 60_000;
 export interface HeldMember {
   /** Resolves when nothing of the member runs any more. */
   stop(work: Work): Promise<Pod>;
+  /** The pods that `stop` has stopped, with their final status. */
+  readonly stopped: readonly Pod[];
   /** From now on the member stays down until it is released. */
   fill(from: string): Promise<void>;
   /** Lets the member start again. */
@@ -57,7 +59,9 @@ export function heldMember(client: Client, name: ObjectName, holder: Holder): He
     };
     await untilSeen(free, { timeoutMs: WRITE_MS_MAX, what: `pod ${name.name} is released` });
   };
+  const stopped: Pod[] = [];
   return {
+    stopped,
     async stop(work) {
       const { signal } = work;
       const take = async () => {
@@ -81,7 +85,13 @@ export function heldMember(client: Client, name: ObjectName, holder: Holder): He
       };
       const graceMs = (pod.spec?.terminationGracePeriodSeconds ?? 0) * 1000;
       const timeoutMs = work.timeoutMs ?? timeoutOf(work) + graceMs;
-      return await untilSeen(isOut, { signal, timeoutMs, what: `pod ${nameOf(pod)} has stopped` });
+      const out = await untilSeen(isOut, {
+        signal,
+        timeoutMs,
+        what: `pod ${name.name} has stopped`,
+      });
+      stopped.push(out);
+      return out;
     },
     async fill(from) {
       const mark = async () => {

@@ -12,13 +12,15 @@ export const isRecord = (object: KubernetesObject) =>
 export const isRecordOf = (object: KubernetesObject, release: string) =>
   isRecord(object) && object.metadata.labels?.['name'] === release;
 
-export function isRenderedBy(object: KubernetesObject, release: string): boolean {
+/** The release in the object's own namespace that has rendered it. */
+export function releaseOf(object: KubernetesObject): string | undefined {
   const { annotations = {} } = object.metadata;
-  return (
-    annotations['meta.helm.sh/release-name'] === release &&
-    annotations['meta.helm.sh/release-namespace'] === namespaceOf(object)
-  );
+  const isNear = annotations['meta.helm.sh/release-namespace'] === namespaceOf(object);
+  return isNear ? annotations['meta.helm.sh/release-name'] : undefined;
 }
+
+export const isRenderedBy = (object: KubernetesObject, release: string) =>
+  releaseOf(object) === release;
 
 /** The kinds in the manifests of all revisions. Undefined if a record cannot be decoded. */
 export function renderedKinds(records: readonly KubernetesObject[]): Set<string> | undefined {

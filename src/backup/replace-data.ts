@@ -19,6 +19,7 @@ import type { ReadBackup } from './read-backup.ts';
 import { helperFor, Refill } from './refill-volumes.ts';
 import { RESTORED_FROM, restoreClaims } from './restore-claims.ts';
 import type { RestoredMember } from './restored-members.ts';
+import { refuseUsedClaim } from './unused-claims.ts';
 
 export interface Replacement {
   readonly backup: ReadBackup;
@@ -62,6 +63,7 @@ export async function replaceData(cluster: OpenCluster, wanted: Replacement, wor
   try {
     await transferAll(refills, (refill) => refill.prepare());
     await allOrFirstError(steps.map(({ held }) => held.stop(work)));
+    for (const step of steps) await refuseFilledMeanwhile(cluster, step);
     await transferAll(refills, (refill) => refill.check());
     if (!isIncomplete) await wanted.beforeChange?.(refills);
     await stageAll(refills, work);
@@ -82,6 +84,20 @@ export async function replaceData(cluster: OpenCluster, wanted: Replacement, wor
     await Promise.allSettled(releasing);
     await job.remove();
     await Promise.all(releasing);
+  }
+}
+
+const historyOf = ({ target, held }: Step) => ({ first: target.member.pod, stopped: held.stopped });
+
+/** A member whose PVC was missing or empty may have started before it was stopped. */
+async function refuseFilledMeanwhile({ client }: OpenCluster, step: Step): Promise<void> {
+  for (const { stored } of step.target.volumes.filter(({ loss }) => loss === 'empty')) {
+    const name = { namespace: namespaceOf(stored), name: nameOf(stored) };
+    const claim = await client
+      .resource(persistentVolumeClaims)
+      .get(name)
+      .catch(ignoring(isNotFound));
+    if (claim) await refuseUsedClaim(client, claim, historyOf(step));
   }
 }
 
@@ -144,7 +160,13 @@ async function recreateLost(
     filled: new Set(all.filter(({ loss }) => !loss).map(({ stored }) => stored)),
     failed: new Map(),
     ignorePlacement: false,
-    displacesEmpty: true,
+    async beforeDisplacing(claim: PersistentVolumeClaim) {
+      const isOwner = ({ target }: Step) =>
+        target.volumes.some(({ stored }) => nameOf(stored) === nameOf(claim));
+      for (const step of affected.filter(isOwner)) {
+        await refuseUsedClaim(cluster.client, claim, historyOf(step));
+      }
+    },
   };
   await restoreClaims(cluster, restore, work);
   await annotate(cluster, [restore], { [RESTORING]: null });

@@ -42,9 +42,9 @@ export interface NamespaceRestore {
   readonly ignorePlacement: boolean;
   /**
    * The PVCs that are not in `filled` belong to members that are kept stopped. Their set creates
-   * them again as soon as they are missing, so one that exists is empty, and is replaced.
+   * them again as soon as they are missing, so one that exists is replaced, unless this throws.
    */
-  readonly displacesEmpty?: boolean;
+  readonly beforeDisplacing?: (existing: PersistentVolumeClaim) => Promise<void>;
   /** Receives each PVC as soon as its data is complete. */
   readonly filled: Set<PersistentVolumeClaim>;
   /** Receives the error of each PVC whose data could not be written. */
@@ -65,7 +65,7 @@ export async function restoreClaims(
   const { claims, objects, ignorePlacement, filled } = restore;
   const missing = new Set<PersistentVolumeClaim>();
   for (const claim of claims.filter((one) => !filled.has(one))) {
-    if (restore.displacesEmpty || !(await isComplete(cluster, claim, work))) missing.add(claim);
+    if (restore.beforeDisplacing || !(await isComplete(cluster, claim, work))) missing.add(claim);
   }
   const earlier = claims.filter((claim) => !missing.has(claim) && !filled.has(claim)).map(keyOf);
   if (earlier.length > 0) work.warn(`${NOT_WRITTEN_AGAIN}: ${earlier.join(', ')}. ${TO_REPLACE}`);
@@ -146,7 +146,7 @@ async function createClaim(
   restore: NamespaceRestore & { readonly claim: PersistentVolumeClaim; readonly helper: Helper },
   work: Work,
 ): Promise<void> {
-  const { claim, helper, backup } = restore;
+  const { claim, helper, backup, beforeDisplacing } = restore;
   const { namespace = '', name = '', labels, annotations } = claim.metadata;
   const wanted = {
     ...claim,
@@ -160,12 +160,13 @@ async function createClaim(
     spec: await bindableSpec(client, claim, work),
   };
   const api = client.resource(persistentVolumeClaims);
-  if (!restore.displacesEmpty) return void (await api.create(wanted));
+  if (!beforeDisplacing) return void (await api.create(wanted));
   const isReplaced = (error: unknown) => isNotFound(error) || isConflict(error);
   const displace = async () => {
-    const empty = await api.get({ namespace, name }).catch(ignoring(isNotFound));
-    if (empty) {
-      const preconditions = { uid: uidOf(empty) };
+    const existing = await api.get({ namespace, name }).catch(ignoring(isNotFound));
+    if (existing) {
+      await beforeDisplacing(existing);
+      const preconditions = { uid: uidOf(existing) };
       await api.delete({ namespace, name }, { preconditions }).catch(ignoring(isReplaced));
     }
     return await api.create(wanted).catch(ignoring(isAlreadyExists));

@@ -9,6 +9,7 @@ import { openBackup, warnOfGaps, type BackupSource } from './open-backup.ts';
 import { namedObjects } from './operated-objects.ts';
 import type { PreviousOptions } from './previous-data.ts';
 import type { ReadBackup } from './read-backup.ts';
+import { warnOfMissingRelease } from './release-hint.ts';
 import { replaceData } from './replace-data.ts';
 import { restoreInPlace } from './restore-in-place.ts';
 import { missingMembers, restoreMember } from './restore-member.ts';
@@ -103,6 +104,10 @@ async function restoreMissing(
     await replaceData(cluster, { backup, members }, work);
     const names = members.map(({ member }) => member.name).join(', ');
     work.warn(`only the missing PVCs of ${names} were restored; the other PVCs keep their data`);
+  }
+  if (!isCopy && (set ?? backup.info.set)) {
+    const restored = selected.map(({ object }) => object);
+    await warnOfMissingRelease(cluster.client, { backup, restored }, work);
   }
   const [namespace] = backup.info.set?.split('/') ?? [];
   const facts = isCopy ? undefined : backup.namespace;

@@ -1,15 +1,18 @@
 // With the policy `Retain`, the temporary volumes and snapshots of a backup or a verification would
-// outlive it. They are deleted here, with those of earlier runs, or named if that is not allowed.
+// outlive it. Only those that this run has created are deleted. A name proves nothing, so what only
+// looks like the copy of an earlier run is reported.
 import type { PersistentVolume, PersistentVolumeClaim } from '../api/generated/types.ts';
-import { nameOf, namespaceOf, uidOf } from '../api/meta/object.ts';
+import { isTerminating, nameOf, namespaceOf, uidOf } from '../api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
 import { jobs } from '../api/other-resources.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { persistentVolumeClaims, persistentVolumes, storageClasses } from '../api/resources.ts';
 import { volumeGroupSnapshotContents } from '../api/snapshot/group-snapshot-resources.ts';
+import { volumeGroupSnapshots } from '../api/snapshot/group-snapshot-resources.ts';
+import type { VolumeGroupSnapshot } from '../api/snapshot/group-snapshot-resources.ts';
 import type { VolumeGroupSnapshotContent } from '../api/snapshot/group-snapshot-resources.ts';
-import { volumeSnapshotContents } from '../api/snapshot/snapshot-resources.ts';
-import type { VolumeSnapshotContent } from '../api/snapshot/snapshot-resources.ts';
+import { volumeSnapshotContents, volumeSnapshots } from '../api/snapshot/snapshot-resources.ts';
+import type { VolumeSnapshot, VolumeSnapshotContent } from '../api/snapshot/snapshot-resources.ts';
 import { errorMessage } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { listAll } from '../client/list-all.ts';
@@ -23,17 +26,68 @@ export interface Temporary {
   readonly contents: string[];
 }
 
+type Content = VolumeSnapshotContent | VolumeGroupSnapshotContent;
+
 /** The snapshots and PVCs of a backup are named after its Job, which is the first group. */
 const OF_BACKUP = new RegExp(`^(${BACKUP_MANAGER}-[a-z0-9]{5})(-\\d+){1,2}$`);
 
 const unlessHidden = ignoring((error) => isForbidden(error) || isNotFound(error));
 
+/** A PVC may also be bound to a volume that existed. Provisioners name a new one after its PVC. */
+export const isProvisionedFor = (volume: string, claimUid: string | undefined) =>
+  !!claimUid && volume.includes(claimUid);
+
+/** The volumes that were provisioned for these PVCs. */
 export async function volumeNamesOf(client: Client, namespace: string, claims: readonly string[]) {
   const api = client.resource(persistentVolumeClaims);
   const found = await Promise.all(
     claims.map((name) => api.get({ namespace, name }).catch(unlessHidden)),
   );
-  return found.flatMap((claim) => claim?.spec?.volumeName ?? []);
+  return found.flatMap((claim) => {
+    const name = claim?.spec?.volumeName ?? '';
+    return isProvisionedFor(name, claim?.metadata.uid) ? name : [];
+  });
+}
+
+/**
+ * Gives the content of a temporary snapshot the policy `Delete`, so that it is deleted with the
+ * snapshot even if the command is killed. `deleteRetainedCopies` reports what this could not do.
+ */
+export async function stopRetaining(
+  client: Client,
+  snapshot: VolumeSnapshot | VolumeGroupSnapshot,
+): Promise<void> {
+  const name = { namespace: namespaceOf(snapshot), name: nameOf(snapshot) };
+  const change = async <T extends Content>(kind: ResourceDefinition<T>, bound?: string) => {
+    const content = bound && (await client.resource(kind).get({ name: bound }));
+    if (!content || sourceOf(content).uid !== uidOf(snapshot) || !isRetained(content)) return;
+    await setPolicyDelete(client, kind, content);
+  };
+  try {
+    if (snapshot.kind === volumeGroupSnapshots.kind) {
+      const { status } = await client.resource(volumeGroupSnapshots).get(name);
+      await change(volumeGroupSnapshotContents, status?.boundVolumeGroupSnapshotContentName);
+    } else {
+      const { status } = await client.resource(volumeSnapshots).get(name);
+      await change(volumeSnapshotContents, status?.boundVolumeSnapshotContentName);
+    }
+  } catch {
+    // Most users may not read the contents, and most classes do not retain them.
+  }
+}
+
+const sourceOf = ({ spec }: Content) =>
+  'volumeSnapshotRef' in spec ? spec.volumeSnapshotRef : spec.volumeGroupSnapshotRef;
+
+const isRetained = ({ spec }: Content) => spec.deletionPolicy === 'Retain';
+
+async function setPolicyDelete<T extends Content>(
+  client: Client,
+  kind: ResourceDefinition<T>,
+  content: T,
+): Promise<void> {
+  const body = { metadata: { uid: uidOf(content) }, spec: { deletionPolicy: 'Delete' } };
+  await client.resource(kind).patch({ name: nameOf(content) }, { type: 'merge', body });
 }
 
 /** Call it when the Job of the backup is gone. It never throws. */
@@ -44,48 +98,79 @@ export async function deleteRetainedCopies(
 ): Promise<void> {
   const { claims, plan, volumes, contents } = backup;
   const namespace = namespaceOf(claims[0] ?? {});
-  const isTemporary = ({ spec }: PersistentVolume) =>
-    spec?.claimRef?.namespace === namespace && OF_BACKUP.test(spec.claimRef.name ?? '');
-  await deleteRetainedVolumes(client, { claims, volumes, isTemporary }, work);
-  const classes = [...plan.classes.values(), ...plan.groups.map(({ groupClass }) => groupClass)];
-  const isKnown = classes.some((one) => one?.retains);
+  const isTemporary = (volume: PersistentVolume) =>
+    volumes.includes(nameOf(volume)) && jobOf(namespace, volume.spec?.claimRef) !== undefined;
+  const others = await deleteRetainedVolumes(client, { claims, volumes, isTemporary }, work);
+  const released = others.filter(({ status }) => status?.phase === 'Released');
+  const found = released.map((volume) => ({
+    name: `pv/${nameOf(volume)}`,
+    job: jobOf(namespace, volume.spec?.claimRef),
+  }));
   try {
-    const [first] = contents;
-    const api = client.resource(volumeSnapshotContents);
-    const left = isKnown || !first ? undefined : await api.get({ name: first }).catch(unlessHidden);
-    if (!isKnown && left?.spec.deletionPolicy !== 'Retain') return;
-    if (plan.groups.some(({ groupClass }) => groupClass)) {
-      await deleteContents(client, volumeGroupSnapshotContents, { namespace, contents });
+    const retained = await deleteRetainedContents(client, { plan, contents });
+    for (const { kind, content } of retained) {
+      const job = jobOf(namespace, sourceOf(content));
+      found.push({ name: `${kind}/${nameOf(content)}`, job });
     }
-    await deleteContents(client, volumeSnapshotContents, { namespace, contents });
   } catch (error) {
     work.warn(leftText('VolumeSnapshotContents', contents, error));
   }
+  await warnOfEarlierCopies(client, { namespace, found }, work);
 }
 
-type Content = VolumeSnapshotContent | VolumeGroupSnapshotContent;
+/** The Job of the backup that a PVC or a snapshot is named after. */
+function jobOf(
+  namespace: string,
+  source: { namespace?: string | undefined; name?: string | undefined } | undefined,
+): string | undefined {
+  return source?.namespace === namespace ? OF_BACKUP.exec(source.name ?? '')?.[1] : undefined;
+}
 
-async function deleteContents<T extends Content>(
+/** Deletes those of `contents` that are still retained. Returns all other retained ones. */
+async function deleteRetainedContents(
   client: Client,
-  kind: ResourceDefinition<T>,
-  { namespace, contents }: { namespace: string; contents: readonly string[] },
-): Promise<void> {
-  const api = client.resource(kind);
-  for (const content of (await listAll(api, {})).items) {
-    const { spec }: Content = content;
-    const source =
-      'volumeSnapshotRef' in spec ? spec.volumeSnapshotRef : spec.volumeGroupSnapshotRef;
-    if (spec.deletionPolicy !== 'Retain' || source.namespace !== namespace) continue;
-    const name = nameOf(content);
-    const [, job] = OF_BACKUP.exec(source.name ?? '') ?? [];
-    // Another backup may be running.
-    const isOver = async (owner: string) =>
-      !(await client.resource(jobs).get({ namespace, name: owner }).catch(ignoring(isNotFound)));
-    if (!contents.includes(name) && !(job && (await isOver(job)))) continue;
-    const body = { metadata: { uid: uidOf(content) }, spec: { deletionPolicy: 'Delete' } };
-    await api.patch({ name }, { type: 'merge', body }).catch(ignoring(isNotFound));
-    await api.delete({ name }).catch(ignoring(isNotFound));
+  { plan, contents }: { plan: SnapshotPlan; contents: readonly string[] },
+): Promise<{ kind: string; content: Content }[]> {
+  const api = client.resource(volumeSnapshotContents);
+  const groupClasses = plan.groups.flatMap(({ groupClass }) => groupClass ?? []);
+  if (![...plan.classes.values(), ...groupClasses].some(({ retains }) => retains)) {
+    // The policy of a default class is not known.
+    const [name] = contents;
+    const left = name && (await api.get({ name }).catch(unlessHidden));
+    if (!left || !isRetained(left)) return [];
   }
+  const others: { kind: string; content: Content }[] = [];
+  for (const content of (await listAll(api, {})).items.filter(isRetained)) {
+    const name = nameOf(content);
+    if (contents.includes(name)) {
+      const deletion = { preconditions: { uid: uidOf(content) } };
+      await setPolicyDelete(client, volumeSnapshotContents, content);
+      await api.delete({ name }, deletion).catch(ignoring(isNotFound));
+    } else others.push({ kind: 'volumesnapshotcontent', content });
+  }
+  if (groupClasses.length === 0) return others;
+  const groups = (await listAll(client.resource(volumeGroupSnapshotContents), {})).items;
+  const kind = 'volumegroupsnapshotcontent';
+  return [...others, ...groups.filter(isRetained).map((content) => ({ kind, content }))];
+}
+
+async function warnOfEarlierCopies(
+  client: Client,
+  { namespace, found }: { namespace: string; found: { name: string; job: string | undefined }[] },
+  { warn }: Work,
+): Promise<void> {
+  const left: string[] = [];
+  for (const { name, job } of found) {
+    if (job === undefined) continue;
+    // Another backup may be running.
+    const reading = client.resource(jobs).get({ namespace, name: job });
+    if (await reading.then(() => false, isNotFound)) left.push(name);
+  }
+  if (left.length === 0) return;
+  warn(
+    `these are retained, and their names suggest that an earlier backup has left them: ${left.join(', ')}; ` +
+      'check them, set their policy to Delete, and delete them',
+  );
 }
 
 export interface TemporaryVolumes {
@@ -96,30 +181,36 @@ export interface TemporaryVolumes {
   readonly isTemporary: (volume: PersistentVolume) => boolean;
 }
 
-/** Lets their provisioner delete them as soon as their PVCs are gone. It never throws. */
+/**
+ * Lets their provisioner delete them as soon as their PVCs are gone. Returns the other retained
+ * volumes that it has seen. It never throws.
+ */
 export async function deleteRetainedVolumes(
   client: Client,
   { claims, volumes, isTemporary }: TemporaryVolumes,
   { warn }: Work,
-): Promise<void> {
+): Promise<PersistentVolume[]> {
   try {
     const names = new Set(claims.flatMap(({ spec }) => spec?.storageClassName || []));
     const classes = await Promise.all(
       [...names].map((name) => client.resource(storageClasses).get({ name }).catch(unlessHidden)),
     );
-    if (!classes.some((one) => one?.reclaimPolicy === 'Retain')) return;
+    if (!classes.some((one) => one?.reclaimPolicy === 'Retain')) return [];
     const api = client.resource(persistentVolumes);
-    for (const volume of (await listAll(api, {})).items.filter(isTemporary)) {
-      const isProvisioned = volume.metadata.annotations?.['pv.kubernetes.io/provisioned-by'];
-      if (!isProvisioned || volume.spec?.persistentVolumeReclaimPolicy !== 'Retain') continue;
+    const retained = (await listAll(api, {})).items.filter(
+      (volume) => volume.spec?.persistentVolumeReclaimPolicy === 'Retain' && !isTerminating(volume),
+    );
+    for (const volume of retained.filter(isTemporary)) {
       const spec = { persistentVolumeReclaimPolicy: 'Delete' };
       const body = { metadata: { uid: uidOf(volume) }, spec };
       await api
         .patch({ name: nameOf(volume) }, { type: 'merge', body })
         .catch(ignoring(isNotFound));
     }
+    return retained.filter((volume) => !isTemporary(volume));
   } catch (error) {
     warn(leftText('PersistentVolumes', volumes, error));
+    return [];
   }
 }
 

@@ -265,7 +265,8 @@ function mayPass({ code, body }: Answer): boolean {
 /** The region that a server names when a request was sent to, or signed for, another one. */
 function regionIn({ code, body, headers }: Answer): string | undefined {
   if (![301, 307, 400].includes(code)) return undefined;
-  const named = headers['x-amz-bucket-region']?.toString() ?? valuesOf(body.toString(), 'Region')[0];
+  const named =
+    headers['x-amz-bucket-region']?.toString() ?? valuesOf(body.toString(), 'Region')[0];
   // It becomes part of a host name.
   return /^[a-z0-9][a-z0-9-]{0,40}$/.exec(named ?? '')?.[0];
 }

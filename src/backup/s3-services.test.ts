@@ -59,14 +59,17 @@ it.for<[string, Record<string, string>, boolean]>([
   expect(await place.isArchived?.(NEW)).toBe(false);
 });
 
-it.for(['a+b', '100%'])('a service that does not encode the prefix %s is understood', async (at) => {
-  ({ place } = await openPlace(`s3://bucket/${at}`, server.environment));
-  server.rewriteListing = decodeURIComponent;
-  await write(OLD);
-  expect(await place.list()).toEqual([OLD]);
-  await place.remove(OLD);
-  expect(server.objects.size).toBe(0);
-});
+it.for(['a+b', '100%'])(
+  'a service that does not encode the prefix %s is understood',
+  async (at) => {
+    ({ place } = await openPlace(`s3://bucket/${at}`, server.environment));
+    server.rewriteListing = decodeURIComponent;
+    await write(OLD);
+    expect(await place.list()).toEqual([OLD]);
+    await place.remove(OLD);
+    expect(server.objects.size).toBe(0);
+  },
+);
 
 it('a listing that cannot be continued is an error, because it lacks the newest backups', async () => {
   for (const day of [1, 2, 3, 4]) await write(`2026120${day}T010000.000Z-all`);

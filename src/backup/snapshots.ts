@@ -25,6 +25,7 @@ import { errorMessage, OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { untilSeen } from '../client/until-seen.ts';
 import { timeoutOf, type Work } from '../volume-copy/work.ts';
+import { stopRetaining } from './retained-copies.ts';
 import { driverOf, snapshotClasses, type SnapshotClass } from './snapshot-classes.ts';
 
 /** Snapshots of large volumes take their time. */
@@ -94,9 +95,32 @@ interface SnapshotRequest {
 /** Resolves when all are ready or have failed. They belong to `owner`. */
 export async function takeSnapshots(
   client: Client,
-  { plan, owner, omitsUnchangedSince, onFailure, onCut }: SnapshotRequest,
+  request: SnapshotRequest,
   work: Work,
 ): Promise<ClaimSnapshot[]> {
+  const { onFailure, onCut } = request;
+  const created: AnySnapshot[] = [];
+  try {
+    let taken = await requestAll(client, { ...request, created }, work);
+    if (onCut) {
+      taken = await awaitAll(client, { taken, onFailure, isCutEnough: true }, work);
+      await onCut();
+    }
+    return await awaitAll(client, { taken, onFailure, isCutEnough: false }, work);
+  } finally {
+    await Promise.all(created.map((snapshot) => stopRetaining(client, snapshot)));
+  }
+}
+
+type AnySnapshot = VolumeSnapshot | VolumeGroupSnapshot;
+
+/** `created` receives each snapshot, also if the request for another one fails. */
+async function requestAll(
+  client: Client,
+  request: SnapshotRequest & { readonly created: AnySnapshot[] },
+  work: Work,
+): Promise<ClaimSnapshot[]> {
+  const { plan, owner, omitsUnchangedSince, onFailure, created } = request;
   const namespace = namespaceOf(plan.groups[0]?.claims[0] ?? {});
   let count = 0;
   const newMetadata = () => ({
@@ -116,12 +140,15 @@ export async function takeSnapshots(
         if (!isNotFound(cause) && !isForbidden(cause)) throw cause;
         throw noSnapshot(claim, errorMessage(cause));
       });
+    created.push(snapshot);
     return { claim, snapshot, moment: uidOf(snapshot) };
   };
   const takeGroup = async ({ selector, claims, groupClass }: SnapshotPlan['groups'][number]) => {
     const wanted = selector && groupClass && groupSnapshotOf(selector, newMetadata(), groupClass);
     const group = wanted && (await createGroup(client, wanted));
+    if (group) created.push(group);
     const members = group ? await snapshotsOfGroup(client, { group, claims }, work) : [];
+    created.push(...members);
     return await Promise.all(
       claims.map(async (claim) => {
         const isOfClaim = ({ spec }: VolumeSnapshot) =>
@@ -136,12 +163,7 @@ export async function takeSnapshots(
     return undefined;
   };
   const requests = plan.groups.map((group) => takeGroup(group).catch(failing(group.claims)));
-  let taken = (await Promise.all(requests)).flatMap((group) => group ?? []);
-  if (onCut) {
-    taken = await awaitAll(client, { taken, onFailure, isCutEnough: true }, work);
-    await onCut();
-  }
-  return await awaitAll(client, { taken, onFailure, isCutEnough: false }, work);
+  return (await Promise.all(requests)).flatMap((group) => group ?? []);
 }
 
 async function awaitAll(
@@ -204,7 +226,7 @@ async function snapshotsOfGroup(
   );
 }
 
-async function untilReady<T extends VolumeSnapshot | VolumeGroupSnapshot>(
+async function untilReady<T extends AnySnapshot>(
   read: () => Promise<T>,
   {
     source,

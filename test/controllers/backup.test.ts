@@ -9,10 +9,12 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { afterAll, expect, test } from 'vitest';
 import { backup, openCluster, restore } from '../../src/index.ts';
 import { resourceQuotas } from '../../src/api/other-resources.ts';
-import { clusterRoles, configMaps, services, statefulSets } from '../../src/api/resources.ts';
+import { clusterRoles, configMaps, secrets } from '../../src/api/resources.ts';
+import { services, statefulSets } from '../../src/api/resources.ts';
 import { sha256 } from '../../src/backup/backup-format.ts';
 import { previewRestore } from '../../src/backup/restore-preview.ts';
 import { ordinalSets } from '../../src/api/ordinal/any-set.ts';
@@ -131,4 +133,45 @@ test('a set that is named with the wrong kind is pointed out', async () => {
   await expect(backup(open, { to, set: 'sts/db' })).rejects.toMatchObject(hint);
   await backup(open, { to, set: 'oset/db' });
   await expect(restore(open, { from: to, set: 'sts/db' })).rejects.toMatchObject(hint);
+});
+
+test('a set that is restored without its Helm release names the release', async () => {
+  const namespace = await cluster.namespace('released');
+  const labels = { app: 'db' };
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'db' }] } };
+  const annotations = {
+    'meta.helm.sh/release-name': 'shop',
+    'meta.helm.sh/release-namespace': namespace,
+  };
+  const [set, record] = [
+    { namespace, name: 'db' },
+    { namespace, name: 'sh.helm.release.v1.shop.v1' },
+  ];
+  await cluster.create(statefulSets, {
+    metadata: { ...set, annotations },
+    spec: { replicas: 0, selector: { matchLabels: labels }, template },
+  });
+  const release = gzipSync(JSON.stringify({ manifest: 'kind: StatefulSet' })).toString('base64');
+  await cluster.create(secrets, {
+    metadata: { ...record, labels: { owner: 'helm', name: 'shop', version: '1' } },
+    stringData: { release },
+  });
+  const open = openCluster({ kubeconfig: cluster.kubeconfig, namespace });
+  const ofSet = await backup(open, { to, set: 'sts/db' });
+  const ofRelease = await backup(open, { to, set: 'release/shop' });
+  const warningsOf = async ({ name }: { name: string }, subject: string) => {
+    const warnings: string[] = [];
+    await cluster.client.resource(statefulSets).delete(set);
+    await restore(open, {
+      from: join(to, name),
+      set: subject,
+      warn: (text) => warnings.push(text),
+    });
+    return warnings.join('\n');
+  };
+  expect(await warningsOf(ofSet, 'sts/db')).toBe('');
+  await cluster.client.resource(secrets).delete(record);
+  expect(await warningsOf(ofSet, 'sts/db')).toMatch(/--install.* back up release\/shop/);
+  expect(await warningsOf(ofRelease, 'sts/db')).toContain('restore release/shop from');
+  expect(await warningsOf(ofRelease, 'release/shop')).toBe('');
 });

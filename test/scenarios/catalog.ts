@@ -11,6 +11,7 @@ import { mongodbScenario } from './mongodb.ts';
 import { postgresqlScenario } from './postgresql.ts';
 import { PROFILES } from './profiles.ts';
 import { recoveryScenarios } from './recoveries.ts';
+import { retainedCopiesScenario } from './retained-copies.ts';
 import type { Scenario } from './scenario.ts';
 import type { Run } from './suite.ts';
 import { twoClusterScenarios } from './two-clusters.ts';
@@ -34,6 +35,7 @@ export const scenarios: readonly Scenario[] = [
   fencingScenario,
   ...chartUpgradeScenarios,
   ...databaseRecoveryScenarios,
+  retainedCopiesScenario,
 ];
 
 export interface Selection {

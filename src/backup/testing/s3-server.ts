@@ -102,7 +102,8 @@ async function answer(
   }
   const refusal = state.refuse?.(request, key);
   if (refusal) return end(refusal[0], `<Error>${refusal[1]}</Error>`);
-  if (decodeURIComponent(first ?? '') !== bucket) return end(404, '<Error><Code>NoSuchBucket</Code></Error>');
+  if (decodeURIComponent(first ?? '') !== bucket)
+    return end(404, '<Error><Code>NoSuchBucket</Code></Error>');
   const { objects } = state;
   const source = request.headers['x-amz-copy-source'];
   const wanted =

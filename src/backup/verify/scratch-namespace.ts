@@ -46,6 +46,8 @@ export interface Scratch {
   readonly name: string;
   /** What has this owner is deleted even if the command is killed. */
   readonly owner: OwnerReference;
+  /** When this verification took the namespace, by the cluster's clock. */
+  readonly sinceMs: number;
 }
 
 export const newScratchName = () => `ordinal-verify-${nameSuffix(systemRandom)}`;
@@ -74,7 +76,7 @@ export async function withScratchNamespace<T>(
   let result: T;
   try {
     if (!isNew) await emptyNamespace(client, request, work);
-    result = await use({ name, owner: lock.owner });
+    result = await use({ name, owner: lock.owner, sinceMs: lock.createdMs });
   } catch (error) {
     await cleanUp().catch((failure: unknown) => work.warn(errorMessage(failure)));
     throw error;

@@ -1,8 +1,8 @@
 // `ordinal restore --verify`: restores a set into an isolated scratch namespace, checks that its
 // members start, runs a command in them, and deletes the copy.
-import { keyOf, nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
+import type { PersistentVolume } from '../../api/generated/types.ts';
+import { keyOf, nameOf, namespaceOf } from '../../api/meta/object.ts';
 import { persistentVolumeClaims } from '../../api/resources.ts';
-import { systemClock } from '../../base/clock.ts';
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import { execInPod } from '../../client/exec.ts';
 import type { OpenCluster } from '../../client/open-cluster.ts';
@@ -14,22 +14,21 @@ import { awaitMembers } from '../await-members.ts';
 import { scopeName } from '../backup-format.ts';
 import { activeOrdinalsOf } from '../claim-users.ts';
 import { recordedIdentity } from '../cluster-id.ts';
-import { groupOf } from '../kept-objects.ts';
+import { groupOf, isClaim } from '../kept-objects.ts';
 import { openBackup, warnOfGaps, type BackupSource } from '../open-backup.ts';
 import { ownerOfSets } from '../operated-objects.ts';
 import type { ReadBackup } from '../read-backup.ts';
 import { restoreObjects } from '../restore-objects.ts';
 import { removeOld } from '../remove-old.ts';
 import { selectObjects, type Wanted } from '../restore-selection.ts';
-import { deleteRetainedVolumes } from '../retained-copies.ts';
+import { deleteRetainedVolumes, isProvisionedFor } from '../retained-copies.ts';
 import { hasRules, type RetentionPolicy } from '../retention.ts';
 import { isSetName, setKeyOf, type SetName } from '../set-name.ts';
 import { isSet } from '../set-objects.ts';
-import { storeVerification } from '../verifications.ts';
+import { storeFailure, storeSuccess } from '../verifications.ts';
 import { isolate, isolateAndCheck, type Isolation } from './isolation.ts';
-import { newScratchName, withScratchNamespace } from './scratch-namespace.ts';
+import { newScratchName, withScratchNamespace, type Scratch } from './scratch-namespace.ts';
 import { leakOf, trialCopy } from './trial-copy.ts';
-import type { PersistentVolume } from '../../api/generated/types.ts';
 
 const OUTPUT_CHARACTERS_MAX = 4000;
 
@@ -83,21 +82,16 @@ export async function verifyBackup(
     const action = 'omit --keep, or verify the set or database that was backed up';
     throw new OrdinalError('ORD_VERIFY', message, { action });
   }
-  const store = async (failure?: string) => {
-    const time = new Date(systemClock.now()).toISOString();
-    const outcome = { scope: scopeName(setKeyOf(set)), time, ...(failure && { failure }) };
-    await storeVerification(place, name, outcome).catch((error: unknown) => {
-      work.warn(`the result could not be stored with the backup: ${errorMessage(error)}`);
-    });
-  };
+  const subject = { place, backup: name, scope: scopeName(setKeyOf(set)) };
   const result = await verifySet(cluster, { ...options, backup, set }, work).catch(
     async (error: unknown) => {
-      if (error instanceof FailedVerification) await store(error.reason);
-      else if ((error as OrdinalError).code === 'ORD_BACKUP_DAMAGED') await store('it is damaged');
-      throw error;
+      if (error instanceof FailedVerification)
+        throw await storeFailure(subject, error.reason, error);
+      const isDamaged = error instanceof OrdinalError && error.code === 'ORD_BACKUP_DAMAGED';
+      throw isDamaged ? await storeFailure(subject, 'it is damaged', error) : error;
     },
   );
-  await store();
+  await storeSuccess(subject, work);
   await removeOld(place, { name, info, here: recordedIdentity(info), policy: options }, work);
   return result;
 }
@@ -133,7 +127,7 @@ async function verifySet(
     try {
       await restoreObjects(cluster, { backup, wanted, owners, ignorePlacement: false }, work);
     } finally {
-      await dropVolumesAfterwards(cluster, name, work);
+      await dropVolumesAfterwards(cluster, { scratch, wanted }, work);
     }
     const copy = { ...set, namespace: name };
     await awaitMembers(cluster, { set: copy, members }, work).catch((error: unknown) => {
@@ -194,15 +188,23 @@ async function cutOff(
 }
 
 /** The data of the copy must not outlive it, whatever its storage class retains. */
-async function dropVolumesAfterwards({ client }: OpenCluster, namespace: string, work: Work) {
+async function dropVolumesAfterwards(
+  { client }: OpenCluster,
+  { scratch, wanted }: { scratch: Scratch; wanted: readonly Wanted[] },
+  work: Work,
+): Promise<void> {
   const list = await client
     .resource(persistentVolumeClaims)
-    .list({ namespace })
+    .list({ namespace: scratch.name })
     .catch(() => {});
-  const claims = list?.items ?? [];
-  const volumes = claims.flatMap(({ spec }) => spec?.volumeName ?? []);
-  const isTemporary = ({ spec }: PersistentVolume) =>
-    claims.some((claim) => uidOf(claim) === spec?.claimRef?.uid);
+  const live = list?.items ?? [];
+  const volumes = live.flatMap(({ spec }) => spec?.volumeName ?? []);
+  // A PVC that could not be filled is already gone.
+  const claims = [...live, ...wanted.map(({ object }) => object).filter(isClaim)];
+  const isTemporary = ({ metadata, spec }: PersistentVolume) =>
+    spec?.claimRef?.namespace === scratch.name &&
+    isProvisionedFor(metadata.name ?? '', spec.claimRef.uid) &&
+    Date.parse(metadata.creationTimestamp ?? '') >= scratch.sinceMs;
   await deleteRetainedVolumes(client, { claims, volumes, isTemporary }, work);
 }
 

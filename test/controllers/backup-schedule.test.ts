@@ -1,0 +1,142 @@
+// What `ordinal integration backup` prints for a bucket. No node runs here, so the tests run each
+// container's command as the kubelet would: with its account, its variables and its mounted keys.
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { generateIdentity, identityToRecipient } from 'age-encryption';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import type { Container, PodSpec } from '../../src/api/generated/types.ts';
+import { cronJobs } from '../../src/api/other-resources.ts';
+import { persistentVolumeClaims, persistentVolumes, secrets } from '../../src/api/resources.ts';
+import { serviceAccounts, statefulSets, storageClasses } from '../../src/api/resources.ts';
+import { snapshotDefinitions } from '../../src/api/snapshot/snapshot-definitions.ts';
+import { volumeSnapshotContents } from '../../src/api/snapshot/snapshot-resources.ts';
+import { deleteRetainedCopies } from '../../src/backup/retained-copies.ts';
+import { startS3Server } from '../../src/backup/testing/s3-server.ts';
+import { applyManifests } from '../../src/client/apply-manifests.ts';
+import { objectsOf } from '../../src/client/manifest-objects.ts';
+import { openCluster } from '../../src/index.ts';
+import { workOf } from '../../src/volume-copy/work.ts';
+import { ordinal } from '../e2e/server.ts';
+import { claimOf, createVolume, useCluster } from './control-plane.ts';
+
+const cluster = useCluster({});
+beforeAll(() => applyManifests(cluster.client, snapshotDefinitions));
+
+async function applySchedule(namespace: string, ...options: string[]): Promise<void> {
+  const words = ['integration', 'backup', 's3://bucket/shop', 'sts/db', '--image=ordinal'];
+  const { stdout } = await ordinal([...words, '-n', namespace, ...options]);
+  await applyManifests(cluster.client, objectsOf(stdout, 'the schedule'));
+}
+
+async function kubeconfigOf(namespace: string, name: string): Promise<string> {
+  const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', metadata: {} };
+  const reply = await cluster.client
+    .resource(serviceAccounts)
+    .createSubresource({ namespace, name, subresource: 'token' }, { ...request, spec: {} });
+  const { token } = (reply as unknown as { status: { token: string } }).status;
+  return cluster.kubeconfig.replace(/( +client-.*\n)+( +token:).*/, `$2 ${token}`);
+}
+
+async function secretData(namespace: string, name = ''): Promise<[string, string][]> {
+  const { data = {} } = await cluster.client.resource(secrets).get({ namespace, name });
+  return Object.entries(data).map(([key, value]) => [key, atob(value)]);
+}
+
+async function runContainer(namespace: string, pod: PodSpec, container: Container) {
+  const root = mkdtempSync(join(tmpdir(), 'ordinal-schedule-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const env: Record<string, string> = { HOME: root, KUBECONFIG: join(root, 'kubeconfig') };
+  // Only the Secret may provide credentials.
+  for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) env[name] = '';
+  writeFileSync(join(root, 'kubeconfig'), await kubeconfigOf(namespace, pod.serviceAccountName!));
+  for (const { secretRef } of container.envFrom ?? []) {
+    Object.assign(env, Object.fromEntries(await secretData(namespace, secretRef?.name)));
+  }
+  let args = container.args ?? [];
+  for (const { name, mountPath } of container.volumeMounts ?? []) {
+    const { secretName } = pod.volumes?.find((volume) => volume.name === name)?.secret ?? {};
+    mkdirSync(join(root, mountPath));
+    for (const [key, value] of await secretData(namespace, secretName)) {
+      writeFileSync(join(root, mountPath, key), value);
+    }
+    args = args.map((word) => word.replace(`=${mountPath}/`, `=${root}${mountPath}/`));
+  }
+  const { code, stdout, stderr } = await ordinal(args, { env });
+  return `${code} ${stdout}${stderr}`;
+}
+
+/** The exit code and the output of each container. */
+async function runCronJob(namespace: string, name: string): Promise<string[]> {
+  const { spec } = await cluster.client.resource(cronJobs).get({ namespace, name });
+  const pod = spec!.jobTemplate.spec!.template.spec!;
+  const results: string[] = [];
+  for (const container of [...(pod.initContainers ?? []), ...pod.containers]) {
+    results.push(await runContainer(namespace, pod, container));
+  }
+  return results;
+}
+
+test('the Jobs take the credentials of the bucket and the keys from Secrets', async () => {
+  const namespace = await cluster.namespace('nightly');
+  const bucket = await startS3Server('bucket');
+  onTestFinished(() => bucket.stop());
+  const identity = await generateIdentity();
+  const keys = { identity, recipients: await identityToRecipient(identity) };
+  for (const [name, stringData] of Object.entries({ s3: bucket.environment, age: keys })) {
+    await cluster.create(secrets, { metadata: { namespace, name }, stringData });
+  }
+  const labels = { app: 'db' };
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'db' }] } };
+  const spec = { replicas: 0, selector: { matchLabels: labels }, template };
+  await cluster.create(statefulSets, { metadata: { namespace, name: 'db' }, spec });
+  await applySchedule(namespace, '--s3-secret=s3', '--key-secret=age');
+
+  const [backup, verify] = await runCronJob(namespace, 'db-backup');
+  expect(backup).toMatch(/^0 \S+\.db: 1 objects/);
+  expect(bucket.uploads).toContainEqual(expect.stringMatching(/^shop\/.*\/objects\.yaml\.age$/));
+  // To get this far, it has decrypted the backup and taken the scratch namespace.
+  expect(verify).toMatch(/^1 .*has no members to start/);
+  expect(await runCronJob(namespace, 'db-backup-age')).toEqual([
+    expect.stringMatching(/^0 NAME.* complete /s),
+  ]);
+});
+
+test('the Jobs name a retained copy, and delete it with --delete-retained', async () => {
+  const namespace = await cluster.namespace('retained');
+  const metadata = { name: 'kept' };
+  await cluster.create(storageClasses, { metadata, provisioner: 'a.b', reclaimPolicy: 'Retain' });
+  const wanted = claimOf(namespace, 'data-db-0', { storageClassName: 'kept' });
+  const claim = await cluster.create(persistentVolumeClaims, wanted);
+  const source = { namespace, name: 'ordinal-backup-b2c4d-0-0' };
+  await createVolume(cluster, 'disk', {
+    claimRef: source,
+    persistentVolumeReclaimPolicy: 'Retain',
+  });
+  await cluster.create(volumeSnapshotContents, {
+    metadata: { name: 'snapshot' },
+    spec: {
+      deletionPolicy: 'Retain',
+      driver: 'a.b',
+      source: { volumeHandle: 'disk' },
+      volumeSnapshotRef: source,
+    },
+  });
+  const plan = { groups: [], classes: new Map([[claim, { retains: true }]]) };
+  const cleanUp = async (...options: string[]) => {
+    await applySchedule(namespace, ...options);
+    const { client } = openCluster({ kubeconfig: await kubeconfigOf(namespace, 'db-backup') });
+    const warnings: string[] = [];
+    const backup = { claims: [claim], plan, volumes: ['disk'], contents: ['snapshot'] };
+    await deleteRetainedCopies(client, backup, workOf({ warn: (text) => warnings.push(text) }));
+    return warnings;
+  };
+  expect(await cleanUp()).toEqual([
+    expect.stringMatching(/PersistentVolumes .*: disk; .*forbidden/),
+    expect.stringMatching(/VolumeSnapshotContents .*: snapshot; .*forbidden/),
+  ]);
+  expect(await cleanUp('--delete-retained')).toEqual([]);
+  const volume = await cluster.get(persistentVolumes, { name: 'disk' });
+  expect(volume?.spec?.persistentVolumeReclaimPolicy).toBe('Delete');
+  expect(await cluster.get(volumeSnapshotContents, { name: 'snapshot' })).toBeUndefined();
+});
