@@ -1,6 +1,6 @@
 // The layout of a backup in every location: a folder of ordinary files, described in
-// docs/guides/backup-storage.md. SHA256SUMS lists all other files and is written last; without it
-// the backup does not count.
+// docs/reference/backup-storage.md. SHA256SUMS lists all other files and is written last; without
+// it the backup does not count.
 import { createHash } from 'node:crypto';
 import { OrdinalError } from '../base/errors.ts';
 import type { Compression, DataKind } from '../volume-copy/archive-scripts.ts';

@@ -80,8 +80,8 @@ export function s3Place(s3: S3Client, prefix: string, nowMs: () => number): Back
 }
 
 /**
- * Amazon leaves objects of less than 128 KB where they are, so the description of an archived backup
- * can still be read. Its files are archived together, and the largest one stands for them.
+ * Amazon leaves objects of less than 128 KB where they are, so the description of an archived
+ * backup can still be read. Its files are archived together, and the largest one stands for them.
  */
 async function hasArchivedFiles(s3: S3Client, folder: string): Promise<boolean> {
   const classes = [...ARCHIVE_CLASSES, 'INTELLIGENT_TIERING'];

@@ -1,5 +1,5 @@
-// A restore deletes a PVC that was missing or empty when it began, or that the set has created since.
-// The member may have started in between, so it first makes sure that nothing has run on that PVC.
+// A restore deletes a PVC that was missing or empty when it began, or that the set has created
+// since. The member may have started in between, so it first makes sure that nothing has run on it.
 import type { ContainerStatus, PersistentVolumeClaim, Pod } from '../api/generated/types.ts';
 import { isTerminating, keyOf, nameOf, namespaceOf, uidOf } from '../api/meta/object.ts';
 import { OrdinalError } from '../base/errors.ts';

@@ -55,8 +55,9 @@ export const retainedCopiesScenario: Scenario = {
     /** The names of the objects that refer to the namespace or to its scratch namespace. */
     const namesOf = async (kinds: string) => {
       const list = await api.kubectl(['get', kinds, '-o', 'json']);
-      const own = objectsOf(list, kinds).filter((one) => JSON.stringify(one).includes(name));
-      return own.map(({ metadata }) => metadata.name ?? '').sort();
+      const { items } = JSON.parse(list) as { items: { metadata: { name: string } }[] };
+      const own = items.filter((one) => JSON.stringify(one).includes(name));
+      return own.map(({ metadata }) => metadata.name).sort();
     };
     afterwards(async () => {
       await setDeletionPolicy(cluster, 'Delete');
