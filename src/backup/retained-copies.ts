@@ -18,12 +18,18 @@ import type { Client } from '../client/client.ts';
 import { listAll } from '../client/list-all.ts';
 import { BACKUP_MANAGER } from '../volume-copy/leased-job.ts';
 import type { Work } from '../volume-copy/work.ts';
-import type { SnapshotPlan } from './snapshots.ts';
+import type { SnapshotClass } from './snapshot-classes.ts';
 
 /** The names of the PersistentVolumes and VolumeSnapshotContents that this run has caused. */
 export interface Temporary {
   readonly volumes: string[];
   readonly contents: string[];
+}
+
+/** The classes of a backup's snapshots. */
+interface UsedClasses {
+  readonly groups: readonly { readonly groupClass: SnapshotClass | undefined }[];
+  readonly classes: ReadonlyMap<PersistentVolumeClaim, SnapshotClass>;
 }
 
 type Content = VolumeSnapshotContent | VolumeGroupSnapshotContent;
@@ -93,7 +99,7 @@ async function setPolicyDelete<T extends Content>(
 /** Call it when the Job of the backup is gone. It never throws. */
 export async function deleteRetainedCopies(
   client: Client,
-  backup: Temporary & { claims: readonly PersistentVolumeClaim[]; plan: SnapshotPlan },
+  backup: Temporary & { claims: readonly PersistentVolumeClaim[]; plan: UsedClasses },
   work: Work,
 ): Promise<void> {
   const { claims, plan, volumes, contents } = backup;
@@ -129,7 +135,7 @@ function jobOf(
 /** Deletes those of `contents` that are still retained. Returns all other retained ones. */
 async function deleteRetainedContents(
   client: Client,
-  { plan, contents }: { plan: SnapshotPlan; contents: readonly string[] },
+  { plan, contents }: { plan: UsedClasses; contents: readonly string[] },
 ): Promise<{ kind: string; content: Content }[]> {
   const api = client.resource(volumeSnapshotContents);
   const groupClasses = plan.groups.flatMap(({ groupClass }) => groupClass ?? []);
