@@ -2,7 +2,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 
-/** They become an ordinary user, and with them whatever their process would run next. */
+/** They switch to a non-root user, which would affect whatever their process runs next. */
 const CHANGE_THEIR_PROCESS = [
   'src/node/runtime/sandbox/sandbox-rootless.test.ts',
   'src/node/image/store/unpack-rootless.test.ts',

@@ -1,4 +1,4 @@
-// The facts about types that stand in src/api, as data for the scripts that derive from them.
+// Reads the facts about types from src/api, as data for the scripts that generate code from them.
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';

@@ -1,4 +1,4 @@
-// The front door: everything that users of the library may rely on, by name.
+// The library's entry point: everything that its users may rely on, by name.
 export * from './api/index.ts';
 export { createOperator, type Operator, type OperatorOptions } from './operator/create-operator.ts';
 export {

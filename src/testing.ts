@@ -153,7 +153,7 @@ async function startInProcess(options: ControlPlaneOptions, logger: Logger): Pro
 const complainers = new WeakMap<Client, Set<() => string[]>>();
 
 /**
- * Applies the definitions of an operator and runs it in this process, with the rights that its
+ * Applies the CRDs of an operator and runs it in this process, with the permissions that its
  * manifests give it and no others. Stop it before the control plane.
  */
 export async function startOperator(

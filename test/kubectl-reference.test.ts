@@ -6,7 +6,7 @@ import { at } from './source-files.ts';
 
 const DOCUMENT = 'docs/reference/kubectl.md';
 
-/** Titles of tests, as they stand in the source. */
+/** Titles of tests, as they appear in the source. */
 const TITLE = /^ *test\(\s*['"`](.*)['"`],/gm;
 
 interface Proof {

@@ -71,7 +71,9 @@ export function exportsOf({ text }: SourceFile): string[] {
   ];
 }
 
-/** What a file takes of others, by their path: names, or true where it may be all of them. */
+/**
+ * What a file imports from other files, by their path: names, or true where it may be all of them.
+ */
 export function importedNames(file: SourceFile): [target: string, names: true | string[]][] {
   const folder = posix.dirname(file.path);
   const pathOf = (specifier: string) => posix.join(folder, specifier);

@@ -26,7 +26,7 @@ test('texts are written when they differ, and never over what somebody wrote mea
   await expect(second.write({ password: 'b' })).rejects.toSatisfy(isConflict);
 });
 
-test('it has its owner only while it is to go with it, and knows what is of others', async () => {
+test('it has an owner only while it must be deleted with it, and recognizes foreign data', async () => {
   await (await open('two', true)).write({});
   expect((await stored('two')).ownerReferences).toMatchObject([{ uid: 'u', controller: true }]);
   await (await open('two')).write({});

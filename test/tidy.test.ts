@@ -114,7 +114,7 @@ test(`lines have at most ${LINE_LENGTH_MAX} characters`, () => {
 });
 
 test('there are no default exports, no `export *` and no `any`', () => {
-  /** The one list of names that two doors have. */
+  /** The one list of names that two entry points export. */
   const both = "export * from './api/index.ts';";
   const banned = /^export default|^export \*|(:|\bas|<|\|) any\b(?! )|<any>|\bany\[\]/;
   const found = linesWhere(
@@ -173,7 +173,7 @@ test('what only tests use is named so', () => {
 });
 
 test('what is exported is imported by somebody', () => {
-  /** It has the names of another module, for which it stands in. */
+  /** It has the names of another module, which it replaces. */
   const actor = 'src/storage/testing/model-files.ts';
   const taken = new Map<string, Set<string>>();
   const whole = new Set<string>();

@@ -1,6 +1,6 @@
-// What a pod of a set may cost, whether the set is small or large: counted, not timed. Who makes
-// something look at all pods at every event is told here, with the functions that grew. The
-// start of a cluster has a budget too.
+// What a pod of a set may cost, whether the set is small or large: counted, not timed. A change
+// that visits all pods at every event fails here, with the functions that grew. The start of a
+// cluster has a budget too.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { StatefulSet } from '../src/api/generated/types.ts';
 import type { KubernetesObject } from '../src/api/meta/object.ts';
@@ -14,7 +14,7 @@ import { countCalls, type CallCounter, type FunctionCalls } from './function-cal
 import { countStart } from './start-work.ts';
 
 interface Work {
-  /** To the API server, by controllers and by the node that is played. */
+  /** To the API server, by controllers and by the simulated node. */
   readonly requests: number;
   /** Writes that the store has committed. */
   readonly commits: number;

@@ -46,7 +46,7 @@ async function clone() {
   console.log(`${member}: cloned ${primary}`);
 }
 
-/** Says whom to follow, anew at every start: the last line of the file counts. */
+/** Configures which member to follow, at every start. The last line of the file takes effect. */
 async function follow() {
   const host = await hostAddress(primary);
   const conninfo = `host=${host} port=5432 user=postgres application_name=${member}`;

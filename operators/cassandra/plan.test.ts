@@ -99,7 +99,7 @@ const empty = (node: string) => ({ pods: { [node]: {} }, reports: { [node]: 'wai
 const task = (node: string, line: string) => ({ [node]: `host ${idOf(node)}\ntask ${line}` });
 const NEWCOMER = { nodes: FOUR, members: { 'a-1': {} }, ring: { 'a-1': undefined } };
 
-test('a ring at rest costs no JVM', () => {
+test('an idle ring starts no JVM', () => {
   expect(planned({})).toMatchObject({
     says: undefined,
     maintenance: undefined,

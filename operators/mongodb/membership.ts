@@ -146,7 +146,7 @@ function additions(membership: Membership, targets: Targets): Change[] {
     .map((member) => putMember(membership, 'add', member));
 }
 
-/** The targets that stand in this relation to the member's current settings. */
+/** The targets that have this relation to the member's current settings. */
 function targetsWhere(
   { members }: Membership,
   targets: Targets,

@@ -27,7 +27,7 @@ export {
 } from './meta/object.ts';
 export { addFinalizer, containsFinalizer, removeFinalizer } from './meta/finalizers.ts';
 
-// What stands in statuses, and what the API says when it refuses.
+// The contents of statuses, and the errors of the API.
 export {
   findCondition,
   isConditionTrue,

@@ -68,7 +68,7 @@ export async function publishServer(options: BootstrapOptions): Promise<void> {
   ]);
 }
 
-/** What API servers of others need, to know by whom a request that we pass on was made. */
+/** What extension API servers need to identify the user of a request that we proxy. */
 function authenticationMap(
   authorities: NonNullable<BootstrapOptions['authorities']>,
 ): ConfigMap & { data: Record<string, string> } {

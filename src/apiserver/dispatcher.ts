@@ -128,7 +128,7 @@ function toStatusError(
   if (error instanceof StatusError) return error;
   const { method, path } = exchange;
   if (error instanceof OrdinalError) {
-    // The machine's fault, not ours, and told with every write until somebody has mended it.
+    // A fault of the machine, which every write reports until it is fixed.
     logger.warn('request refused', { method, path, error: error.message });
     return internalError(error.message);
   }

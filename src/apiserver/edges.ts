@@ -29,7 +29,7 @@ export type EdgeOptions = Pick<
   readonly resources?: readonly ResourceDefinition[];
   /** Resources of definitions; the same list while nothing changes. Default: none. */
   readonly customResources?: () => readonly ResourceDefinition[];
-  /** Figures of other components, shown with the server's own at /metrics. */
+  /** Metrics of other components, shown with the server's own at /metrics. */
   readonly componentMetrics?: { render(): string };
 };
 

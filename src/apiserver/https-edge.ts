@@ -182,7 +182,7 @@ export function createHttpsEdge({ tls, dispatcher, clock, logger }: HttpsEdgeOpt
     return http;
   };
   let http: Http2SecureServer | undefined;
-  // Late: given authorities of ours, Node.js first reads the hundred that it brings along.
+  // Done late, because Node.js first reads its hundred bundled CAs when it is given ours.
   const wired = () => (http ??= wire());
   return {
     accept(socket) {

@@ -68,7 +68,7 @@ function newSeries(labels: RequestLabels): Series {
   return { labels: labelText(labels), codes: new Map(), latency };
 }
 
-/** Counters that start at zero; `others`: figures of other components, to be shown with them. */
+/** Counters that start at zero; `others` adds the metrics of other components. */
 export function createMetrics(others?: { render(): string }): Metrics {
   const all = new Map<string, Series>();
   let running = 0;

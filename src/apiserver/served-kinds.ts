@@ -267,7 +267,7 @@ const kinds: ReadonlyMap<string, ServedKind> = new Map(
   servedKinds.map((served) => [keyOf(served.resource), served]),
 );
 
-/** What is particular about a resource; undefined for custom ones, and for figures. */
+/** What is particular about a resource; undefined for custom resources and metrics. */
 export function servedKind(definition: ResourceDefinition): ServedKind | undefined {
   return kinds.get(keyOf(definition));
 }

@@ -1,4 +1,4 @@
-// What Services promise, for webhooks and API servers of others behind them.
+// What Services promise, for webhooks and extension API servers behind them.
 import { PassThrough } from 'node:stream';
 import { beforeEach, expect, test } from 'vitest';
 import type { NodeDialer } from './dialers.ts';

@@ -14,7 +14,7 @@ test('API-105: whatever a text holds, it can be read back', () => {
   fc.assert(property, { numRuns: 2_000 });
 });
 
-test('texts of several lines stand in lines, those with tabs between quotes, as Go has them', () => {
+test('multi-line strings are written as blocks, and quoted if they have tabs, as in Go', () => {
   const lines = { a: 'one\ntwo\n', b: 'one\ttwo', c: '\t\n', d: 'x\n\ty\n' };
   const quoted = ['b: "one\\ttwo"', 'c: "\\t\\n"', 'd: "x\\n\\ty\\n"', ''];
   expect(encodeYaml(lines)).toBe(['a: |', '  one', '  two', ...quoted].join('\n'));

@@ -1,5 +1,5 @@
-// Where something went wrong, for those who have to mend it: with the causes, which messages leave
-// out (`fetch failed`).
+// Formats an error for debugging, with its stack and the causes that messages leave out (`fetch
+// failed`).
 
 /** Errors may go round in a circle. */
 const CAUSES_MAX = 5;

@@ -1,4 +1,4 @@
-// Arguments that should name a file, and may be what stands in one instead.
+// Arguments that normally name a file, but may be the content itself.
 
 /**
  * True for the text of a YAML or JSON file. It may hold keys, so no error shows it: say "the given

@@ -1,4 +1,4 @@
-// Structured logging as the rooms see it; cmd/ chooses where the lines go.
+// The interface for structured logging. cmd/ chooses where the lines are written.
 
 export type LogFields = Record<string, unknown>;
 

@@ -1,4 +1,4 @@
-// Figures that components publish beside those of the API server, in Prometheus' text form.
+// Metrics that components publish beside those of the API server, in the Prometheus text format.
 
 export interface Metric {
   /** The full name, as in the reference where it has one. */
@@ -16,7 +16,7 @@ export interface Histogram extends Omit<Metric, 'type'> {
 /** In the order in which they are shown. */
 export type MetricLabels = Readonly<Record<string, string>>;
 
-/** Where a component puts its figures. */
+/** Where a component puts its metrics. */
 export interface MetricSink {
   /** Counts up by one. */
   count(metric: Metric, labels: MetricLabels): void;
@@ -24,7 +24,9 @@ export interface MetricSink {
   /** Ends a series, when what it tells of is gone. */
   remove(metric: Metric, labels: MetricLabels): void;
   observe?(metric: Histogram, labels: MetricLabels, value: number): void;
-  /** `update` is called before the figures are read: for what changes too often to be told. */
+  /**
+   * `update` is called before the metrics are read, for values that change too often to be pushed.
+   */
   beforeReading?(update: () => void): void;
 }
 

@@ -1,7 +1,7 @@
 // What an operator in development and our API server agree on, so that its webhooks are called
 // though nothing reaches its machine: it keeps WebSockets open, and each carries one connection.
 
-/** Followed by the name of a line. Whoever may `post` to this path may answer for that name. */
+/** Followed by the name of a line. A user who may `post` to this path may answer for that name. */
 export const WEBHOOK_LINE_PATH = '/webhook-lines/';
 export const WEBHOOK_LINE_PROTOCOL = 'line.ordinal.dev';
 /** A webhook at `https://NAME` with this ending is called over the line of that name. */

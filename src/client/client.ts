@@ -34,7 +34,7 @@ export interface WatchSelection extends ListSelection {
 export interface WriteOptions {
   dryRun?: boolean;
   fieldManager?: string;
-  /** With `apply`: take over fields of others. */
+  /** With `apply`: take over the fields of other managers. */
   force?: boolean;
   signal?: AbortSignal;
 }

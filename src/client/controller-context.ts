@@ -17,11 +17,11 @@ export interface ControllerContext {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Where figures go; absent: nowhere. */
+  /** Receives the metrics. If it is absent, they are dropped. */
   readonly metrics?: MetricSink;
 }
 
-/** What API servers of others serve behind the one that the client talks to. */
+/** What extension API servers serve behind the one that the client talks to. */
 export interface RemoteTypes {
   /** Of those that answer now. */
   resources(): readonly ResourceDefinition[];

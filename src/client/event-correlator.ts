@@ -22,7 +22,7 @@ export interface EventRecord {
 }
 
 export interface CorrelatedEvent {
-  /** False: write `event` anew; true: its count, lastTimestamp and message changed. */
+  /** False: create `event`. True: only its count, lastTimestamp and message have changed. */
   readonly seen: boolean;
   readonly event: Event;
   readonly record: EventRecord;

@@ -103,7 +103,7 @@ describe('correlation', () => {
     });
   });
 
-  test('an event that expired on the server is written anew, with its count', async () => {
+  test('an event that expired on the server is recreated, with its count', async () => {
     record('a');
     await settle();
     api.beforeRequest = ({ method }) => {

@@ -18,7 +18,7 @@ import type { CreateEventRecorder, EventRecorder } from './controller-context.ts
 import type { CorrelatedEvent, Occurrence } from './event-correlator.ts';
 import { EventCorrelator } from './event-correlator.ts';
 
-/** client-go's figures. */
+/** The same limits as in client-go. */
 const QUEUE_MAX = 1000;
 const TRIES_MAX = 12;
 const RETRY_MS = 10_000;

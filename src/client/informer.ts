@@ -23,7 +23,7 @@ export interface Lister<T> {
 }
 
 /**
- * Keeps a cache of one resource in step with the server; survives resets, 410, silence. `start()`
+ * Keeps a cache of one resource in sync with the server; survives resets, 410, silence. `start()`
  * resolves at once, also when there is no server yet: wait with `synced()`.
  */
 export interface Informer<T extends KubernetesObject> extends Runnable {

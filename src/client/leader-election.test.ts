@@ -207,7 +207,7 @@ test('a leader whose lease was taken resigns at once', async () => {
   await a.stop();
 });
 
-test('changes of others to labels of the lease do not matter', async () => {
+test("other clients' changes to the labels of the Lease do not matter", async () => {
   const a = candidate('a');
   await a.start();
   await run(1000);

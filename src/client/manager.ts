@@ -13,8 +13,8 @@ export interface ManagerOptions {
   readonly controllers: readonly Runnable[];
   readonly leaderElection?: Omit<LeaderElectionOptions, 'onStartedLeading' | 'onStoppedLeading'> & {
     /**
-     * Called when leadership ended by itself; the controllers have stopped. Time to exit. Whoever
-     * can exit without waiting for them does so in `onLeaseLost`.
+     * Called when leadership ended by itself; the controllers have stopped. Time to exit. A caller
+     * that can exit without waiting for them does so in `onLeaseLost`.
      */
     readonly onLost: () => void;
   };

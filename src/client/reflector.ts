@@ -1,6 +1,7 @@
-// Keeps a sink in step with one resource on the server: lists, then watches, for ever. It comes
-// back after resets, 410, silence and nonsense, with back-off; the sink sees complete states and
-// single changes, in order. Times are those of client-go's reflector (API-510 … API-514).
+// Keeps a sink in sync with one resource on the server: lists, then watches, until it is stopped.
+// It retries with back-off after resets, 410, silence and invalid responses. The sink sees complete
+// states and single changes, in order. The timings are those of client-go's reflector (API-510 …
+// API-514).
 import type { KubernetesObject } from '../api/meta/object.ts';
 import { isJsonObject, keyOf } from '../api/meta/object.ts';
 import type { Status } from '../api/generated/types.ts';

@@ -7,8 +7,8 @@ export interface WatchSessionOptions {
   /** Handles one event; throwing ends the session with that error. */
   event(event: WatchEvent): void;
   /**
-   * How long nothing may come, in milliseconds; asked anew for each wait. What the server asks us
-   * to wait does not count.
+   * The longest allowed silence in milliseconds, read again for each wait. A delay that the server
+   * asks for does not count.
    */
   silenceMs(): number;
   clock: Clock;

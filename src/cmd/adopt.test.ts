@@ -17,7 +17,7 @@ it('says what the chart needs, with the release if it is known', () => {
   expect(helmWarning(set({ labels }), 'StatefulSet')).toContain('The Helm release still');
 });
 
-it('is silent about the sets of others', () => {
+it('is silent about third-party sets', () => {
   const labels = { 'app.kubernetes.io/managed-by': 'Kustomize' };
   expect(helmWarning(set({ labels }), 'StatefulSet')).toBeUndefined();
 });

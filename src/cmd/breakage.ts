@@ -1,4 +1,4 @@
-// `ordinal break` and `ordinal mend`: what they say about what is done by the API.
+// `ordinal break` and `ordinal heal`: print the faults that were injected or removed.
 import { BROKEN_TEXT, selectedBreakages, type BreakageFlags } from '../api/ordinal/breakage.ts';
 import { systemClock } from '../base/clock.ts';
 import { parseTime } from '../base/pure/time.ts';

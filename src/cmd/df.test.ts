@@ -9,7 +9,7 @@ const claim = (name: string): PersistentVolumeClaim => ({
   spec: { resources: { requests: { storage: '1Gi' } } },
 });
 
-test('a claim has the figures of its mount, and its pods; without one its size alone', () => {
+test('a PVC has the usage of its mount, and its pods; without a mount it has only its size', () => {
   const pvcRef = { namespace: 'shop', name: 'data' };
   const volume = [{ pvcRef, capacityBytes: 100, usedBytes: 40, availableBytes: 50 }, {}];
   const told = [

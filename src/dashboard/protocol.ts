@@ -28,7 +28,7 @@ export interface ClusterView {
   readonly hasLesson: boolean;
 }
 
-/** A mailbox in small. */
+/** A compact replica card. */
 export interface Mini {
   readonly ordinal: number;
   readonly tone: Tone;

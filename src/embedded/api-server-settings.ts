@@ -4,7 +4,9 @@ import type { AuthorizationMode } from '../apiserver/authorization/authorizer.ts
 import type { KeyedCertificate } from '../pki/certificate-authority.ts';
 
 export interface ApiServerSettings {
-  /** Of the secure port. Whoever listens there passes the connections to `Embedded.accept`. */
+  /**
+   * Of the secure port. The caller listens there, and passes the connections to `Embedded.accept`.
+   */
   readonly address: { readonly host: string; readonly port: number };
   /** The certificate of that port. Pods still get the cluster's own. */
   readonly serving: KeyedCertificate;

@@ -52,7 +52,9 @@ export const OF_OTHERS: readonly string[] = [...WAYS_IN, 'serviceimport', ...OPE
 
 const controllerNames: readonly string[] = [...OWN_CONTROLLERS, ...OF_OTHERS];
 
-/** Without nodes of ours, whoever plays the nodes also binds the pods: `*` leaves these out. */
+/**
+ * Without our nodes, the client that simulates the nodes also binds the pods, so `*` omits these.
+ */
 const FOR_NODES: ReadonlySet<string> = new Set([
   'scheduler',
   'volumesnapshot',

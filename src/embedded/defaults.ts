@@ -197,7 +197,7 @@ const DEFAULT_ACCOUNT: ServiceAccount = {
   metadata: { name: 'default', namespace: 'default' },
 };
 
-/** Gives whoever may look at pods the right to their figures, as metrics-server does. */
+/** Lets users who may view pods read their metrics too, as metrics-server does. */
 function metricsReader(): ClusterRole {
   const aggregate = 'rbac.authorization.k8s.io/aggregate-to-';
   const labels = Object.fromEntries(

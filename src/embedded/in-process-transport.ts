@@ -1,5 +1,5 @@
 // The API server as a function call: the same requests through the same handlers, without a socket
-// and without JSON. Part of the composition root, for it joins two rooms.
+// and without JSON. Part of the composition root, because it joins two modules.
 import { setMaxListeners } from 'node:events';
 import type { ApiHandler, ApiRequest, ApiResponse, UserInfo } from '../apiserver/api-request.ts';
 import { isResourcePath, resourceNotServed } from '../apiserver/request-info.ts';

@@ -113,7 +113,7 @@ export class Machine implements Runnable {
     this.#cable = createCable(options.transport, options.clock);
   }
 
-  /** As it was left: what is broken stays so until it is mended. */
+  /** Restores the previous state: injected faults stay until they are healed. */
   start(): Promise<void> {
     return (this.#started = this.#start());
   }
@@ -275,7 +275,7 @@ export class Machine implements Runnable {
       this.#connect(agent);
       return await started;
     }
-    // It can't register before its cable is mended.
+    // The kubelet cannot register until the network fault is healed.
     started.catch((error: unknown) =>
       logger.error('the kubelet of a node did not start', { error: errorMessage(error) }),
     );

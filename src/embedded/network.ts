@@ -32,7 +32,7 @@ export interface ClusterNetworkOptions {
     readonly podAddress: string;
     /** What pods know as the machine; by default they are in its network. */
     readonly hostAddress?: string;
-    /** Answers pods also while we are away; wanted when there are any. */
+    /** Answers the pods' queries while the server is down. It is started with the first pod. */
     readonly follower?: ZoneFollower & { want(): void };
     /** Resolver settings of pods that look up names as the machine does; default: its file. */
     readonly machine?: () => DnsSettings;

@@ -9,7 +9,7 @@ import { createClient } from '../client/create-client.ts';
 import { createFakeApi } from '../client/testing/fake-api.ts';
 import { closeAbsentNodes, settleNodes } from './nodes.ts';
 
-test('absent nodes of ours are not ready and take nothing; those of others are left alone', async () => {
+test('absent nodes of ours are not ready and take nothing; third-party nodes are left alone', async () => {
   const clock = new ManualClock();
   const api = createFakeApi({ clock, random: seededRandom(1) });
   const client = createClient(api.transport);

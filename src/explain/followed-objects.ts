@@ -1,5 +1,5 @@
-// The objects of some resources, kept in step with a cluster: each change is reported, also those
-// that were missed while the cluster was out of reach.
+// The objects of some resources, kept in sync with a cluster: each change is reported, also those
+// that were missed while the cluster was unreachable.
 import { keyOf, type KubernetesObject } from '../api/meta/object.ts';
 import { isForbidden, isNotFound } from '../api/meta/status-error.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';

@@ -25,7 +25,7 @@ export interface Forecast extends Partial<SetForecast<string>> {
   readonly namespace?: string;
   readonly change: 'none' | 'create' | 'update' | 'refused';
   readonly fields: readonly FieldChange[];
-  /** What the API server says against it, or the engine of OrdinalSets. */
+  /** Why the API server or the OrdinalSet controller would reject it. */
   readonly refusal?: string;
   /** Why the server could not be asked; defaults are ours then. */
   readonly untried?: string;

@@ -1,4 +1,4 @@
-// Reads what explanations need, and no more than that: with the rights of a reader, on any cluster.
+// Reads only what explanations need. It works on any cluster with read-only permissions.
 import type { Node, Pod } from '../api/generated/types.ts';
 import { isJsonObject, nameOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
 import { isForbidden, isNotFound } from '../api/meta/status-error.ts';

@@ -37,7 +37,7 @@ export interface WhyOptions {
   readonly custom?: { readonly resource: ResourceDefinition; readonly name?: string };
 }
 
-/** Explains with the rights of `client`. Throws StatusError: for what is not there, above all. */
+/** Explains with the permissions of `client`. Throws StatusError, mostly for a missing object. */
 export async function why(client: Client, options: WhyOptions): Promise<Explanation[]> {
   const { clock, namespace, object, custom, withOthers = false } = options;
   const kind = object?.kind ?? (withOthers && !custom ? undefined : 'StatefulSet');

@@ -1,5 +1,5 @@
-// Breaks what users want broken, and mends it: nodes, pods and volumes (`ordinal break`). What is
-// to be done stands in annotations (api/ordinal/breakage.ts), so it outlives the server.
+// Injects and heals faults of nodes, pods and volumes (`ordinal break`). The requests are stored in
+// annotations (api/ordinal/breakage.ts), so they survive a restart of the server.
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf, splitKey } from '../api/meta/object.ts';
 import type { KubernetesObject } from '../api/meta/object.ts';

@@ -105,7 +105,7 @@ function assertFits({ resource, name }: Target, wanted: readonly Breakage[]): vo
 
 const OUR_VERSION = /\+ordinal$/;
 
-/** Nobody would answer for nodes of others. */
+/** No controller would inject a fault into a third-party node. */
 async function assertRunsHere(client: Client, target: Target): Promise<void> {
   const object = await read(client, target);
   if (target.resource.kind === 'PersistentVolumeClaim') return;

@@ -32,7 +32,7 @@ import { CLAIM_SIZE, MANIFESTS, MEMBER_COUNT, type ManifestName } from './manife
 export interface LessonCluster {
   readonly client: Client;
   readonly connection: HttpConnection;
-  /** As `ordinal break node/NAME --stop` and `ordinal mend node/NAME`. */
+  /** As `ordinal break node/NAME --stop` and `ordinal heal node/NAME`. */
   turnOff(node: string): Promise<void>;
   mend(node: string): Promise<void>;
 }

@@ -20,9 +20,9 @@ import type { ObjectReader } from './volume/object-reader.ts';
 /** What a container starts from; without an image, the machine's own files. */
 export interface ContainerRoot {
   readonly image: NodeImage | undefined;
-  /** Why the machine's programs stand in for an image; undefined: they were asked for. */
+  /** Why the machine's programs are used instead of an image; undefined: they were asked for. */
   readonly because?: string | undefined;
-  /** They stand in for an image that may yet come. */
+  /** They replace an image that may still become available. */
   readonly isImageMissing?: boolean;
 }
 
@@ -38,7 +38,7 @@ export interface ContainerImages {
   giveUpMachine(pod: Pod, container: Container): ContainerStartError;
   /** Directories of an image that is a volume. Throws when it can't be had. */
   volume(pod: Pod, source: ImageVolumeSource): Promise<readonly string[]>;
-  /** It has started: the next start begins anew. */
+  /** The container has started, so its state is reset for the next start. */
   started(pod: Pod, container: Container, root: ContainerRoot): void;
   forget(pod: Pod): void;
 }
@@ -47,7 +47,7 @@ export interface ContainerImagesOptions {
   readonly service: ImageService | undefined;
   /** See RootFacts. */
   readonly noImages: string | undefined;
-  /** The programs of the machine never stand in for an image that is missing. */
+  /** A missing image never falls back to the programs of the machine. */
   readonly isStrict?: boolean;
   readonly reader: Pick<ObjectReader, 'secret'>;
   readonly events: PodEvents;
@@ -69,7 +69,7 @@ export function createContainerImages(options: ContainerImagesOptions): Containe
   const noImages = options.noImages ?? (service ? undefined : 'asked');
   /** By pod and container, until the container has started. */
   const pulls = new Map<string, Pull>();
-  /** By pod and container: what the machine's programs could not stand in for. */
+  /** By pod and container: what the machine's programs could not replace. */
   const lacking = new Map<string, string>();
 
   const choose = (pod: Pod, container: Container, pull: Pull | undefined) => {

@@ -16,7 +16,9 @@ export function hostDns(path = '/etc/resolv.conf'): DnsSettings {
   return parseResolvConf(readText(path));
 }
 
-/** The ids of a whole system; a user namespace of an ordinary user often has just one. */
+/**
+ * The number of IDs on a whole system. The user namespace of a non-root user often has only one.
+ */
 const ID_COUNT_ALL = 65_536;
 
 /** May this process give files to any group? Needs root, and a namespace that knows all groups. */

@@ -24,7 +24,7 @@ export class ImageGarbage implements Runnable {
   readonly #options: ImageGarbageOptions;
   readonly #abort = new AbortController();
   #flight: Promise<void> | undefined;
-  /** It was told, and is told anew only when it has changed. */
+  /** The shortage has been reported, and is reported again only after it has changed. */
   #isShort = false;
 
   constructor(options: ImageGarbageOptions) {

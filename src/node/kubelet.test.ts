@@ -470,7 +470,7 @@ describe('writing statuses', () => {
   });
 });
 
-describe('conditions of others', () => {
+describe('third-party conditions', () => {
   test('readiness gates decide on Ready; Ready set False by others is restored', async () => {
     await start();
     const set = async (type: string, value: string) => {

@@ -1,6 +1,5 @@
-// The node agent: keeps the pods that the API server has given to this node running, and tells the
-// API server how they are. Here its parts are put together; what they do stands in theirs:
-// agent-life.ts and pod-workers.ts first.
+// The kubelet: runs the pods that are bound to this node, and reports their status to the API
+// server. This file assembles its parts; read agent-life.ts and pod-workers.ts first.
 import type { Pod } from '../api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../api/meta/object.ts';
 import { pods, services } from '../api/resources.ts';

@@ -182,7 +182,7 @@ export class NodeStatusKeeper implements Runnable {
     await this.#checkStatus();
   }
 
-  /** Writes only what has changed, or when it is time. A lost object is made anew then. */
+  /** Writes only after a change, or when a heartbeat is due. A deleted Node is recreated then. */
   async #checkStatus(): Promise<void> {
     if (steadyMs(this.#options.clock) - this.#reportedMs < STATUS_REPORT_MS) {
       const node = await this.#find();

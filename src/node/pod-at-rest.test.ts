@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { configMaps, pods } from '../api/resources.ts';
 import { AgentHarness, isTrue, testPod } from './testing/agent-harness.ts';
 
-test('the files of a pod at rest follow their config map, minute after minute', async () => {
+test('the files of an idle pod follow their config map, minute after minute', async () => {
   const harness = new AgentHarness();
   onTestFinished(() => harness.close());
   await harness.startAgent();

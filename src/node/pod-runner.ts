@@ -146,7 +146,7 @@ export class PodRunner {
     return this.#state.sandboxes(uidOf(pod)).find(({ ready }) => ready);
   }
 
-  /** Mounts on first use, later keeps files in step. */
+  /** Mounts on first use, later keeps files in sync. */
   async mountVolumes(pod: Pod): Promise<void> {
     const { clock, volumes, report } = this.#options;
     const running = this.#state.mounted(pod) !== undefined || this.#sandbox(pod) !== undefined;

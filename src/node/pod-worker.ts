@@ -253,7 +253,7 @@ export class PodWorker {
     return undefined;
   }
 
-  /** A pod at rest needs no more than that, which costs far less than a whole look. */
+  /** An idle pod needs no more than that, which costs far less than a full sync. */
   #refreshAt(atMs: number | undefined): void {
     const { clock } = this.#options;
     this.#refresh?.cancel();

@@ -131,7 +131,8 @@ export class StatusManager {
       } catch (error) {
         const pod = `${namespaceOf(task.pod)}/${nameOf(task.pod)}`;
         logger.debug('cannot update the pod status', { pod, error: errorMessage(error) });
-        // The first conflict is expected: another has written, and the object was read anew.
+        // The first conflict is expected: another client has written, and the object has been read
+        // again.
         const isExpected = isConflict(error) && failures === 0;
         failures++;
         if (!isExpected) await sleep(clock, backoffMs(failures - 1, RETRY), this.#abort.signal);

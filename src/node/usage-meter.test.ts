@@ -1,4 +1,4 @@
-// The figures behind `kubectl top`: windows, rates, and what has no figures.
+// The metrics behind `kubectl top`: windows, rates, and what has no metrics.
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ManualClock } from '../base/manual-clock.ts';
 import { silentLogger } from '../base/logger.ts';
@@ -25,7 +25,7 @@ beforeEach(async () => {
 const figures = async () => (await meter.usage()).pods[0]?.containers[0];
 
 describe('usage of containers', () => {
-  test('the first figures are the mean since the start', async () => {
+  test('the first metrics are the mean since the start', async () => {
     clock.advance(4000);
     cpuNanoseconds = SECOND_NS;
     const { pods } = await meter.usage();

@@ -18,7 +18,7 @@ import type { ContainerRuntime, ContainerStats, ContainerStatus } from './runtim
 
 /** Shorter windows say little about the use of processors. */
 const WINDOW_MS_MIN = 10_000;
-/** Figures this young are good enough: measuring reads all of /proc for each container. */
+/** Metrics of this age are reused, because measuring reads all of /proc for each container. */
 const REUSE_MS_MAX = 1000;
 const NANOS_PER_MS = 1_000_000;
 const MS_PER_SECOND = 1000;
@@ -54,7 +54,7 @@ const MACHINE = '';
 /** Remembers two earlier measurements; asking at the same time shares one. */
 export class UsageMeter {
   readonly #options: UsageMeterOptions;
-  /** By container id: the last figures, as they were read and as they were told. */
+  /** By container id: the last metrics, as they were read and as they were reported. */
   readonly #counted = new Map<string, Record<'read' | 'told', ContainerStats>>();
   #base: Samples = new Map();
   #latest: { readonly atMs: number; readonly samples: Samples } | undefined;
@@ -65,7 +65,7 @@ export class UsageMeter {
     this.#options = options;
   }
 
-  /** Figures that are at most a second old. */
+  /** Metrics that are at most a second old. */
   async usage(): Promise<NodeUsage> {
     const nowMs = steadyMs(this.#options.clock);
     if (this.#last && nowMs - this.#last.atMs < REUSE_MS_MAX) return this.#last.usage;
@@ -130,7 +130,7 @@ export class UsageMeter {
     { id, name, startedAtMs }: ContainerStatus,
   ): Promise<ContainerUsage | undefined> {
     const { runtime, clock, logger } = this.#options;
-    // One container's figures take a moment: others get their turn in between.
+    // Measuring a container takes a moment, so other work gets its turn in between.
     await new Promise<void>((resolve) => void setImmediate(resolve));
     try {
       const stats = this.#neverLess(id, await runtime.containerStats(id));

@@ -1,5 +1,5 @@
-// Controllers as operators have them: one kind of objects, what belongs to them, and a function
-// that makes the world as an object wants it. Their rights follow from that.
+// Controllers for operators: one kind of object, the objects that it owns, and a function that
+// reconciles them. Their permissions follow from that.
 import { may, type Right } from '../api/custom/rights.ts';
 import { splitKey, type KubernetesObject } from '../api/meta/object.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';

@@ -1,5 +1,5 @@
-// The figures of a controller, in the names that controller-runtime has for them: dashboards and
-// alerts that were made for those work for these.
+// The metrics of a controller. They have the names of controller-runtime, so that its dashboards
+// and alerts work for them.
 import { steadyMs, type Clock } from '../base/clock.ts';
 import type { Histogram, Metric, MetricSink } from '../base/metric-registry.ts';
 import { TerminalError, type Controller, type Reconcile } from '../client/controller-context.ts';

@@ -1,5 +1,5 @@
-// An operator as a value: what it is made of, before anything runs. Its rights, its manifests and
-// its program are all made from this.
+// An operator as a value: what it is made of, before anything runs. Its permissions, its manifests
+// and its program are all derived from this.
 import type { DefinedKind } from '../api/custom/define-custom-kind.ts';
 import { may, policyRules, type Right } from '../api/custom/rights.ts';
 import type { CustomResourceDefinition, PolicyRule } from '../api/generated/types.ts';

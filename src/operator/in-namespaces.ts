@@ -1,4 +1,4 @@
-// Informers that see some namespaces only: they need no rights in the others.
+// Informers that see some namespaces only: they need no permissions in the others.
 import type { KubernetesObject } from '../api/meta/object.ts';
 import type { Informer, InformerFactory } from '../client/informer.ts';
 

@@ -1,4 +1,4 @@
-// What an operator is asked over HTTP: its figures, whether it is alive and whether it is ready.
+// The HTTP endpoints of an operator: its metrics, liveness and readiness.
 import { createServer } from 'node:http';
 import type { MetricRegistry } from '../base/metric-registry.ts';
 import type { Runnable } from '../base/runnable.ts';

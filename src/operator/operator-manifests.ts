@@ -1,5 +1,5 @@
-// The objects that run an operator in a cluster, as an ordinary user with no more rights than it
-// has said that it needs.
+// The objects that run an operator in a cluster, as a non-root user with only the permissions that
+// it declares.
 import { may, policyRules, type Right } from '../api/custom/rights.ts';
 import type { KubernetesObject } from '../api/meta/object.ts';
 import { customResourceDefinitions } from '../api/other-resources.ts';
@@ -18,7 +18,7 @@ export interface ManifestOptions {
   readonly image: string;
   /** Where it runs. The Namespace itself is not among the objects. */
   readonly namespace: string;
-  /** Where it works, with rights in those only; default: in all. */
+  /** The namespaces in which it works and has permissions. The default is all of them. */
   readonly namespaces?: readonly string[];
   /** How many stand by; one of them works. Default 2. */
   readonly replicas?: number;
@@ -38,7 +38,7 @@ const RBAC = 'rbac.authorization.k8s.io';
 const NOBODY = 65_532;
 export const RESOURCES = { requests: { cpu: '50m', memory: '128Mi' } };
 
-/** Definitions, rights, webhooks and the Deployment, in an order in which they can be applied. */
+/** CRDs, RBAC objects, webhooks and the Deployment, in an order in which they can be applied. */
 export function operatorManifests(
   operator: OperatorDefinition,
   options: ManifestOptions,

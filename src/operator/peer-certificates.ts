@@ -3,8 +3,8 @@ import { createPrivateKey } from 'node:crypto';
 import { issuePeer, makeAuthority } from '../pki/certificate-authority.ts';
 
 /**
- * A new authority and the one certificate that it issues, for host names and addresses. All are
- * PEM, the key as PKCS#8, and valid for ten years.
+ * A new CA and the one certificate that it issues, for host names and addresses. All are PEM, the
+ * key as PKCS#8, and valid for ten years.
  */
 export function peerCertificates(wanted: { names: readonly string[]; nowMs: number }) {
   const authority = makeAuthority(wanted.nowMs, `${wanted.names[0]} authority`);

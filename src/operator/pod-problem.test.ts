@@ -16,7 +16,7 @@ test('a pod without a node is described by the scheduler', () => {
   expect(podProblem(podWith({ conditions }))).toBe("can't start: no room");
 });
 
-test('a pod that runs again or is being deleted has no trouble', () => {
+test('a pod that runs again or is being deleted has no problem', () => {
   expect(
     podProblem(podWith({ containerStatuses: [{ state: { running: {} }, lastState }] })),
   ).toBeUndefined();

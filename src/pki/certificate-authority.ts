@@ -1,4 +1,4 @@
-// Makes certificates: authorities, and what they issue for the parts of the cluster.
+// Creates CAs, and the certificates that they issue for the components of the cluster.
 import {
   createPrivateKey,
   generateKeyPairSync,
@@ -82,7 +82,7 @@ export interface Authority {
   readonly notAfterMs: number;
 }
 
-/** What the certificates that an authority (PEM) issues have of it. Throws Error. */
+/** The data of a CA (PEM) that the certificates which it issues refer to. Throws Error. */
 export function readAuthority(certificate: string): Authority {
   const { raw, validTo } = new X509Certificate(certificate);
   const body = partsOf(partAt(partsOf(readDer(raw)), 0, DER.sequence));

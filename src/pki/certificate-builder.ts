@@ -1,4 +1,4 @@
-// Writes X.509 certificates: what stands in them, signed by an authority's key.
+// Encodes X.509 certificates, and signs them with the key of a CA.
 import { createHash, randomBytes, sign, type KeyObject } from 'node:crypto';
 import { contextTag, DER, writeDer, writeOid } from '../api/certificates/der.ts';
 

@@ -92,7 +92,7 @@ export class History {
     }
     this.#start = start;
     this.#compactedRevision = revision;
-    // Cutting moves all the rest, so it waits until an eighth of the array is to go.
+    // Trimming moves all remaining items, so it waits until an eighth of the array can be dropped.
     if (this.#start * 8 < this.#events.length) return;
     this.#events = this.#events.slice(this.#start);
     this.#start = 0;

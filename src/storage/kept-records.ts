@@ -88,7 +88,7 @@ export class KeptRecords {
     return found;
   }
 
-  /** Begins anew with the oldest: what oldestOf() gave was not written. */
+  /** Starts again with the oldest record, because what oldestOf() returned was not written. */
   rewind(): void {
     this.#next = undefined;
     this.#walk = this.#kept.entries();

@@ -47,7 +47,7 @@ export class LogReserve {
     this.#spares = readdirSync(directory).filter((name) => SPARE_NAME.test(name));
   }
 
-  /** How many files there are to go on in. */
+  /** The number of spare files in which the log can continue. */
   get count(): number {
     return this.#spares.length;
   }

@@ -15,8 +15,8 @@ import { StoreCorruptError } from './store-errors.ts';
 import { flushName } from './flush.ts';
 
 /**
- * Stands where the data of format 1 was: versions that know no other would take the directory for
- * an empty one, and begin anew.
+ * Replaces the data file of format 1. Versions that know only that format would otherwise treat the
+ * directory as empty, and create a new store.
  */
 const NOTICE = 'The store is in the files log.* beside this one: format 2 of Ordinal.\n';
 

@@ -161,7 +161,7 @@ describe('an engine that refuses', () => {
   });
 });
 
-describe('an engine that has no room for history', () => {
+describe('an engine that has no space for history', () => {
   /** Keeps records as a disk does. */
   function keepingEngine() {
     const kept = new Map<number, StoreRecord>();

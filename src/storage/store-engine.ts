@@ -47,7 +47,7 @@ export interface StoreEngine {
    * An engine that has rejected must be ready for the next group.
    */
   commit(group: CommitGroup): Promise<void>;
-  /** What is kept now, read anew; undefined if the engine keeps nothing outside of memory. */
+  /** Rereads the stored contents. Returns undefined if the engine keeps everything in memory. */
   read(): StoreContents | undefined;
   close(): Promise<void>;
 }

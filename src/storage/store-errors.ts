@@ -44,7 +44,9 @@ export class StoreLockedError extends OrdinalError {
   }
 }
 
-/** The directory or its files can't be opened (`ORD_STORE_OPEN`), for lack of rights or space. */
+/**
+ * The directory or its files can't be opened (`ORD_STORE_OPEN`), for lack of permissions or space.
+ */
 export class StoreOpenError extends OrdinalError {
   override name = 'StoreOpenError';
   constructor(directory: string, cause: unknown) {

@@ -230,7 +230,7 @@ describe('a server that can not be asked', () => {
   const change = (spec: object) =>
     plane.client.resource(apiServices).patch({ name: NAME }, { type: 'merge', body: { spec } });
 
-  it('is one whose certificate is not of the authority that is named', async () => {
+  it('is one whose certificate is not signed by the specified CA', async () => {
     const { caBundle } = extension;
     const other = await startExtensionServer(['ext.default.svc'], '');
     await other.stop();

@@ -1,4 +1,5 @@
-// From a signing request to a certificate that the API server takes: rights, verdict, signature.
+// From a signing request to a certificate that the API server accepts: permissions, approval and
+// signature.
 import { X509Certificate } from 'node:crypto';
 import { request as httpsRequest } from 'node:https';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-// Definitions that we make ourselves: those of an older version follow, those of others stay.
+// The CRDs that we create: those of an older version are updated, and third-party ones stay.
 import { expect, test } from 'vitest';
 import type { CustomResourceDefinition } from '../../src/api/generated/types.ts';
 import { nameOf } from '../../src/api/meta/object.ts';

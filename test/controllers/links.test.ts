@@ -46,7 +46,7 @@ const startPair = (hasTunnels: boolean) =>
 test.each([
   [false, 'accounts'],
   [true, 'up'],
-])('with tunnels %s each reaches the other API, with few rights', async (hasTunnels, state) => {
+])('with tunnels %s each reaches the other API, with few permissions', async (hasTunnels, state) => {
   const [a, b] = await startPair(hasTunnels);
   await createLink(a, b);
   await createLink(a, b);

@@ -1,4 +1,4 @@
-// An operator as a value: its kind, its rights, its webhooks and its figures.
+// An operator as a value: its kind, its permissions, its webhooks and its metrics.
 import {
   afterAll,
   afterEach,
@@ -174,7 +174,7 @@ describe('a controller', () => {
     expect(other.status).toBeUndefined();
   });
 
-  test('has the rights that follow from that', () => {
+  test('has the permissions that follow from that', () => {
     const lines = rightsOf(reading).map(
       ({ resources, verbs }) => `${resources?.[0]} ${verbs.join()}`,
     );
@@ -242,7 +242,7 @@ describe('a controller', () => {
   });
 });
 
-describe('figures and health', () => {
+describe('metrics and health', () => {
   test('have the names of controller-runtime, and the lease the name of the host', async () => {
     let calls = 0;
     const shaky = operatorWith({

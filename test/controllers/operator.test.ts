@@ -54,7 +54,7 @@ async function start(name: string, options: Partial<OperatorOptions> = {}): Prom
 const writerOf = (namespace: string) => async () =>
   (await cluster.get(configMaps, { namespace, name: 'a' }))?.data?.['by'];
 
-test('what an object owns is mended', async () => {
+test('what an object owns is repaired', async () => {
   const namespace = await cluster.namespace('operator');
   await start('one', { namespace });
   await cluster.create(secrets, { metadata: { namespace, name: 'a' } });

@@ -49,7 +49,7 @@ const createSet = (namespace: string, name: string, template: object) =>
   });
 
 describe('rollouts', () => {
-  it('SS-1001: a broken pod is to be deleted by hand, also when the template is mended', async () => {
+  it('SS-1001: a broken pod has to be deleted by hand, also when the template is fixed', async () => {
     const namespace = await cluster.namespace('broken');
     const web = await createRunningSet(cluster, namespace, { template: templateOf('app:1') });
     await web.run(0);

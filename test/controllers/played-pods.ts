@@ -1,5 +1,5 @@
-// Plays the node of all pods of a cluster that has no node agents: they are placed, run, are ready
-// at once, and end when they are told to.
+// Simulates the node of all pods in a cluster without kubelets. Pods are scheduled, run and become
+// ready at once, and end when they are deleted.
 import { afterAll, beforeAll } from 'vitest';
 import type { Pod } from '../../src/api/generated/types.ts';
 import { isTerminating, nameOf, namespaceOf, uidOf } from '../../src/api/meta/object.ts';

@@ -1,5 +1,5 @@
-// Sets of one rollout group on a real server: however they are changed, members of one set at a
-// time are away.
+// Sets of one rollout group on a real server: however they are changed, only one set at a time has
+// unavailable members.
 import { expect, test } from 'vitest';
 import type { Pod } from '../../src/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../src/api/meta/object.ts';

@@ -168,7 +168,7 @@ describe('the scheduler', () => {
     }
   });
 
-  it('SS-864: a claim that is made anew for a member that has its node gets that node', async () => {
+  it('SS-864: a recreated PVC of a scheduled member gets the node of that member', async () => {
     const namespace = await cluster.namespace('late');
     const spec = { nodeName: 'room-2' };
     const member = podOf(namespace, 'web-0', { claim: 'data-web-0', spec });

@@ -1,5 +1,5 @@
-// `ordinal break` and `ordinal mend` as a user has them: what is broken, what goes on meanwhile,
-// and that it outlives the server.
+// `ordinal break` and `ordinal heal` from the command line: what a fault breaks, what keeps
+// running, and that it survives a restart of the server.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { probeSandbox } from '../../src/node/runtime/sandbox/probe-sandbox.ts';
 import { pod, shell } from './manifests.ts';
@@ -38,7 +38,7 @@ describeWithPods('things broken on purpose', () => {
   });
   afterAll(() => server.dispose());
 
-  test('a node that is cut off is silent until it is mended; its pods run on', async () => {
+  test('a node that is cut off is silent until it is healed; its pods keep running', async () => {
     const id = await startedAt();
     const following = server.following('logs', '--follow', 'b');
     await until('the log is followed', () => following.output().includes('\n'));

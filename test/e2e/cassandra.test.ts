@@ -33,7 +33,7 @@ describeWithPods('ordinal up', () => {
   });
 });
 
-describeWithPods('a Cassandra, with the rights that `ordinal install` gives', () => {
+describeWithPods('a Cassandra, with the permissions that `ordinal install` gives', () => {
   const server = new TestServer('--controllers', '*,-cassandra');
   const folder = mkdtempSync(join(tmpdir(), 'ordinal-stand-in-'));
   const container = {

@@ -172,7 +172,7 @@ describe('API-1401: the JavaScript client', () => {
     expect(expired).toEqual(['ERROR', 410]);
   });
 
-  test('an informer goes on after the server was killed and started anew', async () => {
+  test('an informer resumes after the server was killed and restarted', async () => {
     const other = new TestServer('--nodes', '0');
     await other.start();
     const port = new URL(other.ready.server).port;

@@ -123,7 +123,7 @@ describeUnless(noEngine, 'a cluster in a container', () => {
     expect(await engine.sh(restarts)).toBe('0');
   });
 
-  test('it goes on by itself when the engine starts a killed container again', async () => {
+  test('it resumes by itself when the engine restarts a killed container', async () => {
     await engine.sh(`podman kill ${container}; podman wait ${container}`);
     expect(await engine.run('ordinal status')).toMatchObject({ code: 3 });
     await untilPrints(`podman start ${container}`, container);
@@ -190,7 +190,7 @@ describeUnless(noEngine, 'a cluster in a container', () => {
     expect(await asService(options, commands)).toMatch(/ordinal-0[^]*runtime +sandbox/);
   });
 
-  test('the example for GitLab: without rights, by a name that the certificate has not', async () => {
+  test('the example for GitLab: unprivileged, and by a name that is not in the certificate', async () => {
     const { services, script } = example('gitlab.yml').test;
     engine.machine.hosts(`127.0.0.1 localhost ${services[0].alias}\n`);
     expect(await asService('--publish 127.0.0.1:6443:6443', script)).toContain('ordinal-0');

@@ -91,7 +91,10 @@ function ignoreNotFound(error: unknown): void {
   if (!isNotFound(error)) throw error;
 }
 
-/** Plays kubelet until the status of the set says that all replicas are ready and up to date. */
+/**
+ * Simulates the kubelet until the status of the set reports that all replicas are ready and up to
+ * date.
+ */
 async function untilReady(name: string, replicas: number, seconds = 30): Promise<void> {
   let seen: StatefulSet | undefined;
   await until(
@@ -221,7 +224,7 @@ describe('ordinal controller', () => {
     await relay.close();
   });
 
-  test('the rights that are installed suffice, all of a life through', async () => {
+  test('the installed permissions suffice for the whole life cycle of a set', async () => {
     const place = ['-n', LEASE.namespace];
     const account = ['--image', 'none', '--replicas', '0', '--kinds', 'statefulset', ...place];
     await server.apply((await ordinal(['install', ...account])).stdout);

@@ -104,7 +104,7 @@ describeWithPods('the agent of a node', () => {
   beforeAll(() => server.start());
   afterAll(() => server.dispose());
 
-  test('API-708, API-1105: answers through the server, and has no rights but its own', async () => {
+  test('API-708, API-1105: answers through the server, and has no permissions but its own', async () => {
     await server.apply(pod('web', shell(WAIT_FOR_TERM)));
     await server.kubectl('wait', '--for=condition=Ready', 'pod/web', '--timeout=30s');
     const proxy = '/api/v1/nodes/ordinal-0/proxy';

@@ -1,4 +1,4 @@
-// Names and connections of pods while the server is away, and after the process that carries them
+// Names and connections of pods while the server is down, and after the process that carries them
 // was killed. On a machine of the test's own: see test-machine.ts.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -44,7 +44,7 @@ const SERVICE = {
   spec: { clusterIP: 'None', selector: { pod: 'watcher' }, ports: [{ port: 80 }] },
 };
 
-describeWithPods('while the server is away', () => {
+describeWithPods('while the server is down', () => {
   const pods = new PodsOfMachine();
   const { server } = pods;
   const log = async () => (await server.run(['logs', 'watcher'])).stdout;

@@ -8,7 +8,7 @@ import { users } from './egress-pods.ts';
 
 const ANSWER = `require('node:http').createServer((asked, answer) => answer.end('web ' + asked.url)).listen(8000)`;
 
-/** Prints the answer to a URL at 127.0.0.1, whose authority is in the file. */
+/** Prints the answer to a URL at 127.0.0.1, whose CA is in the file. */
 const ASK = `
 const [url, ca] = process.argv.slice(1);
 const lookup = (_name, _options, done) => done(null, [{ address: '127.0.0.1', family: 4 }]);
@@ -57,7 +57,7 @@ spec:
 
 const PORTS = '{.status.loadBalancer.ingress[0].ports[*].port}';
 
-describeWithPods('ways in', () => {
+describeWithPods('ingress', () => {
   describe.each([
     { runtime: 'sandbox', user: [], ports: [80, 443] },
     {

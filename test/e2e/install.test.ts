@@ -1,4 +1,4 @@
-// The engine as pods in a cluster: the image that the project builds, and the manifests and the
+// The controller as pods in a cluster: the image that the project builds, and the manifests and the
 // chart of `ordinal install`, on a control plane of ours that knows nothing of OrdinalSets.
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -58,7 +58,7 @@ describeWithPods('ordinal install', () => {
       },
     });
 
-  test('serves OrdinalSets as an ordinary user, from a small image', async () => {
+  test('serves OrdinalSets as a non-root user, from a small image', async () => {
     expect(statSync(archive).size).toBeLessThan(BYTES_MAX);
     await server.apply(manifests);
     await server.kubectl('rollout', 'status', ...engine, '--timeout=60s');

@@ -1,4 +1,4 @@
-// Plays the internet for the tests of egress, in a network namespace that the test has made:
+// Simulates the internet for the tests of egress, in a network namespace that the test has made:
 // the addresses are those of documentation. Prints a line when it is ready.
 import { createSocket } from 'node:dgram';
 import { createServer as createWebServer } from 'node:http';

@@ -28,7 +28,7 @@ test('all of it, or the last lines', async () => {
   expect(await logs('--tail', '99999')).toBe(lines.join(''));
 });
 
-test('what is added, also after a full log was begun anew', async () => {
+test('what is added, also after the log was rotated', async () => {
   writeFileSync(log, 'one\ntwo\n');
   const argv = [...ordinalWords, 'logs', '-f', '--tail', '1', '--data-dir', data];
   const following = follow(argv, {});

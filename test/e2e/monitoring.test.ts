@@ -5,7 +5,7 @@ import { describeUnless, noPods, ordinalWords } from './server.ts';
 import { until } from './until.ts';
 import { PodsOfMachine, users } from './egress-pods.ts';
 
-/** Prints status and body of a URL, asked with the pod's token and authority. */
+/** Prints status and body of a URL, asked with the pod's token and CA. */
 const SCRAPE = `
 process.chdir('/var/run/secrets/kubernetes.io/serviceaccount');
 const read = require('node:fs').readFileSync;

@@ -1,4 +1,4 @@
-// A cluster without nodes on macOS and Windows: for real there, and played on Linux.
+// A cluster without nodes on macOS and Windows: for real there, and simulated on Linux.
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -65,7 +65,7 @@ const service = {
 };
 
 describeUnless(noPods ?? noNft, 'NetworkPolicies', () => {
-  // The one with the fewest rights; the test of kernel-policies.ts runs as who runs the tests.
+  // The user with the fewest privileges. The test of kernel-policies.ts runs as the current user.
   describe.each(users.slice(-1))('of a server that runs as %s', (_name, user) => {
     const pods = new PodsOfMachine('--nodes', '2');
     const { server } = pods;
@@ -148,7 +148,7 @@ describeUnless(noPods ?? noNft, 'NetworkPolicies', () => {
       );
     });
 
-    test('open nothing that `break` has cut, and hold when it is mended', async () => {
+    test('open nothing that `break` has cut, and hold when it is healed', async () => {
       const ordinal = (...words: string[]) =>
         pods.machine.run([...ordinalWords, ...words, '--kubeconfig', server.ready.kubeconfig]);
       await ordinal('break', 'node/ordinal-1', '--cut');

@@ -23,7 +23,7 @@ subjects:
 - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: team}
 `;
 
-describeWithKubectl('kubectl and rights', () => {
+describeWithKubectl('kubectl and RBAC', () => {
   const folder = mkdtempSync(join(tmpdir(), 'ordinal-audit-'));
   const auditLog = join(folder, 'audit.log');
   const server = new TestServer('--nodes', '0', '--audit-log', auditLog);
@@ -178,7 +178,7 @@ const IN_POD_CLIENT = `
   (async () => console.log(await ask(inside + 'pods'), await ask(inside + 'secrets')))();
 `;
 
-describeWithPods('rights within a pod', () => {
+describeWithPods('permissions within a pod', () => {
   const server = new TestServer();
   beforeAll(async () => {
     await server.start();

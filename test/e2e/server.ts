@@ -232,7 +232,7 @@ const missingKubectl = kubectlPath === undefined ? 'there is no kubectl in the P
 
 const sandbox = await probeSandbox({ scratchDir: tmpdir() });
 
-/** True where pods are made by an ordinary user, who can't give them supplementary groups. */
+/** True where pods are created by a non-root user, who can't give them supplementary groups. */
 export const isRootless = sandbox.rootless;
 
 /** Runs the suite, or says why not: skipped, but a failure where `NOTHING_MISSING=true`. */

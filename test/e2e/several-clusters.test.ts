@@ -89,7 +89,7 @@ describeWithKubectl('a set over two clusters with `ordinal controller`', () => {
   const [one, two] = [new TestServer(...plain), new TestServer(...plain)];
   afterAll(() => Promise.all([one.dispose(), two.dispose()]));
 
-  /** With the rights of its account. */
+  /** With the permissions of its ServiceAccount. */
   async function startController(server: TestServer): Promise<void> {
     const token = await server.kubectl(
       'create',
@@ -109,7 +109,7 @@ describeWithKubectl('a set over two clusters with `ordinal controller`', () => {
     onTestFinished(async () => void (child.kill(), await ended));
   }
 
-  test('the rights of `install` and `link` are enough', async () => {
+  test('the permissions of `install` and `link` are enough', async () => {
     const install = ['install', '--image', 'none', '--replicas', '0', '-n', 'kube-system'];
     const { stdout: manifests } = await ordinal(install);
     await Promise.all([one, two].map(async (server) => (await server.start()).apply(manifests)));

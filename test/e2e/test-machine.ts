@@ -10,7 +10,7 @@ import { until } from './until.ts';
 
 export const MACHINE_ADDRESS = '192.0.2.10';
 
-/** $1 has the machine's resolv.conf and hosts; then the command that plays the internet. */
+/** $1 has the machine's resolv.conf and hosts; then the command that simulates the internet. */
 const SET_UP = `set -e
 dir=$1; shift
 for name in resolv.conf hosts; do mount --bind "$dir/$name" "$(readlink -f /etc/$name)"; done

@@ -1,4 +1,5 @@
-// Who gets to the page of `ordinal ui`, with which rights, and what it does when connections break.
+// Who can open the dashboard of `ordinal ui`, with which permissions, and what it does when
+// connections break.
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { get, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';

@@ -161,7 +161,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.sees('This workload does not exist');
   });
 
-  test('mailboxes tell of their members; logs of all are one stream, and stay text', async () => {
+  test('replica cards describe their members; the logs of all are one stream, and stay text', async () => {
     await at.go('StatefulSet/default/db/logs');
     const facts =
       /^1 ready db-1 role copy revision #1 node \S+ address 10\.\S+ data-db-1 .* of 64 Mi/;
@@ -184,7 +184,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.sees('The shell has ended.');
   });
 
-  test('figures stand beside their limits', async () => {
+  test('metrics are shown beside their limits', async () => {
     await at.page.getByRole('link', { name: 'Metrics' }).click();
     await at.sees(/Memory limit 256 Mi db-0 \S+ [KM]i \d+ % db-1 .*Disk limit 64 Mi data-db-0/);
     await at.isAccessible();
@@ -214,7 +214,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     expect(await server.field('sts/db', '{.metadata.labels.tier}')).toBe('gold');
   });
 
-  test('an update is a film with the difference beside it, and can be undone', async () => {
+  test('an update is a timeline with the diff beside it, and can be undone', async () => {
     await at.page.getByRole('link', { name: 'Rollout' }).click();
     await server.apply(manifest('green'));
     await settled();
@@ -238,7 +238,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await settled();
   });
 
-  test('a member is replaced, broken and mended; its volume grows and gets a snapshot', async () => {
+  test('a member is replaced, broken and healed; its volume grows and gets a snapshot', async () => {
     const before = await uidOf('pod/db-0');
     await at.mailbox('db-0').getByRole('button').click();
     await at.act(at.button('Replace'), /delete pod\/db-0 -n default/);
@@ -272,7 +272,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.mailbox('db-0').getByRole('button').click();
   });
 
-  test('a member gets empty volumes; its node is cut off and mended', async () => {
+  test('a member gets empty volumes; its node is cut off and healed', async () => {
     const before = await uidOf('pvc/data-db-0');
     await at.act(at.button('Replace with empty volumes'), /delete pvc\/data-db-0/, {
       confirm: 'db-0',
@@ -284,7 +284,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await settled();
   });
 
-  test('who may not ask the nodes gets figures from the metrics API', async () => {
+  test('a user who may not ask the nodes gets metrics from the metrics API', async () => {
     await server.kubectl('create', 'clusterrolebinding', 'ann', '--clusterrole=view', '--user=ann');
     const config = JSON.parse(await server.kubectl('config', 'view', '--raw', '-o', 'json'));
     config.users[0].user.as = 'ann';
@@ -328,7 +328,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     expect(await server.kubectl('exec', 'db-copy-1', '--', 'cat', '/data/note')).toBe('kept\n');
   });
 
-  test('who is scaled away rests, and its volume is left behind until it is deleted', async () => {
+  test('a member that is scaled away leaves its volume behind until that is deleted', async () => {
     await at.act(at.button('Scale'), /scale statefulset\/db -n default --replicas=1$/, {
       Replicas: '1',
     });

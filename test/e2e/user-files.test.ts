@@ -166,7 +166,7 @@ test.each(['ORDINAL_DATA_DIR', 'ORDINAL_KUBECONFIG', 'ORDINAL_NAME'])(
   },
 );
 
-test('compiled code is kept between commands; damaged, it is made anew', async () => {
+test('compiled code is cached between commands, and a damaged cache is recreated', async () => {
   const folder = join(home, '.cache', 'ordinal');
   const version = async () => await run('--version');
   const first = await version();

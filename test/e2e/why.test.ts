@@ -1,4 +1,4 @@
-// `ordinal why` as users call it: as a command, as a plugin of kubectl, and with few rights.
+// `ordinal why` as users call it: as a command, as a plugin of kubectl, and with few permissions.
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';

@@ -18,7 +18,7 @@ const REASONS = new Set([
   'ServiceUnavailable',
 ]); // prettier-ignore
 
-/** Texts that stand in place of a Status (API-116, health). */
+/** Texts that are returned instead of a Status (API-116, health). */
 const PLAIN_ERRORS = /^(404 page not found\n|.*(check|failed|ok|excluded).*)/s;
 
 function parse({ headers, body }: Received): Json | undefined {

@@ -12,7 +12,7 @@ afterAll(() => server.stop());
 test('API-310: whatever is sent, the answer is an object or a Status', async () => {
   const { findings, codes } = await runFuzz(server, { seed: 20_000, requests: REQUESTS });
   expect(findings).toEqual([]);
-  // Most requests are refused; enough must get through to try what is behind the door.
+  // Most requests are rejected; enough must be accepted to exercise the code behind the validation.
   const taken = [...codes].filter(([code]) => code < 300).map(([, count]) => count);
   expect(taken.reduce((sum, count) => sum + count, 0)).toBeGreaterThan(REQUESTS / 20);
 });

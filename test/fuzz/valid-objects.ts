@@ -1,5 +1,5 @@
-// Objects that the server takes, as a start for mutations: what is refused at the door would only
-// ever try the door.
+// Valid objects from which mutations start. Objects that are rejected at once would test only the
+// validation.
 import { signingRequest } from '../../src/api/certificates/signing-request.fixture.ts';
 import type { JsonObject } from '../../src/api/meta/object.ts';
 

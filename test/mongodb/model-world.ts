@@ -1,4 +1,5 @@
-// A control plane without nodes, whose pods are members of the model: this plays their node.
+// A control plane without nodes, whose pods are members of the model: this file simulates their
+// node.
 import { createInformerFactory, findCondition, isConditionTrue, keyOf } from 'ordinalset';
 import { persistentVolumeClaims, pods, secrets, volumeSnapshots } from 'ordinalset';
 import { createController, defineCustomKind, field, splitKey, watchObjects } from 'ordinalset';

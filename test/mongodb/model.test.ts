@@ -1,4 +1,4 @@
-// The operator of MongoDB against the model of replica sets, with the rights of its manifests.
+// The operator of MongoDB against the model of replica sets, with the permissions of its manifests.
 import { keepSnapshots, systemClock, volumeSnapshots } from 'ordinalset';
 import { admit, startOperator, type StartedOperator } from 'ordinalset/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -1,5 +1,5 @@
-// What the controllers beside the engine may delete: claims only as some policy has said, and pods
-// by force only where nobody is left to end them.
+// What the controllers other than the StatefulSet controller may delete: PVCs only as a policy
+// specifies, and pods by force only if no kubelet is left to end them.
 import type { Pod, StatefulSet } from '../../src/api/generated/types.ts';
 import { keyOf, uidOf } from '../../src/api/meta/object.ts';
 import { type AnySet, ordinalSets } from '../../src/api/ordinal/any-set.ts';

@@ -111,7 +111,7 @@ export async function tidyUp(cluster: Cluster): Promise<void> {
   if (!set) return;
   const isWanted = (pod: Pod) => runningOrdinals(set).includes(ordinalOf(nameOf(pod)));
   const broken = (database?.brokenPods ?? []).filter((pod) => !isTerminating(pod));
-  // A leader that is broken and to go stays, and the set says why: it is mended first.
+  // A broken leader is not removed, and the set reports why. It has to be repaired first.
   const needed = broken.find((pod) => leads(set, pod) && !isWanted(pod));
   const held = findCondition(set.status?.conditions, 'Progressing')?.message ?? '';
   if (needed && /the removal of \S+ is blocked/.test(held)) {

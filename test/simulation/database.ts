@@ -222,7 +222,7 @@ export class Database {
       .flatMap((volume) => this.#claimOf(volume)?.metadata.name ?? []);
   }
 
-  /** How the engine runs commands in a member. */
+  /** How the controller runs commands in a member. */
   readonly run = (pod: Pod, { command }: SetHook): Promise<HookOutcome> => {
     const { world } = this.#cluster;
     return new Promise((resolve, reject) => {

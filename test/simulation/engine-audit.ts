@@ -1,4 +1,4 @@
-// Looks over the shoulder of one engine process: every decision, every write, every answer.
+// Audits one process of the StatefulSet controller: every decision, every write, every response.
 import type { PersistentVolumeClaim, StatefulSet } from '../../src/api/generated/types.ts';
 import { findCondition } from '../../src/api/meta/conditions.ts';
 import type { Json, KubernetesObject } from '../../src/api/meta/object.ts';
@@ -18,7 +18,7 @@ export interface Decision {
   readonly plan: Plan;
 }
 
-/** SS-801: newest versions that the engine has got back for its own writes. */
+/** SS-801: newest versions that the controller has got back for its own writes. */
 type Ledger = Map<CacheName, number>;
 
 const ALLOWED: readonly RegExp[] = [

@@ -1,5 +1,5 @@
-// The StatefulSet engine as a process: the real controller, informers and leader election, with an
-// audit that looks over its shoulder.
+// The StatefulSet controller as a process, with the real informers and leader election, and an
+// audit.
 import { controllerRevisions, persistentVolumeClaims, pods } from '../../src/api/resources.ts';
 import { createInformerFactory } from '../../src/client/informer-factory.ts';
 import { createManager } from '../../src/client/manager.ts';

@@ -158,7 +158,7 @@ function node({ nodes: all }: Cluster, { pick }: Step): SupervisedProcess {
   return all[pick % all.length]!;
 }
 
-/** Any client of the server; the engine more often than others. */
+/** Any client of the server; the StatefulSet controller more often than others. */
 function client(cluster: Cluster, step: Step): SupervisedProcess {
   if (step.pick % 3 > 0) return engine(cluster, step);
   return cluster.processes[step.pick % cluster.processes.length]!;

@@ -136,7 +136,7 @@ function wasShared(claimName: string, set: StatefulSet, history: History): boole
   });
 }
 
-/** SS-264, SS-265: the engine keeps off. */
+/** SS-264, SS-265: the controller leaves it alone. */
 function isForeign(owners: readonly OwnerReference[], set: StatefulSet, pod: Pod): boolean {
   return owners.some(({ kind, name, uid, controller }) => {
     if (uid === uidOf(set) || uid === uidOf(pod)) return false;

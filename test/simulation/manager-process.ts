@@ -1,4 +1,4 @@
-// The controllers beside the engine, the real ones, as one process.
+// The real controllers other than the StatefulSet controller, as one process.
 import { NODE_MONITOR_PERIODS } from '../../src/controllers/nodelifecycle/nodelifecycle-controller.ts';
 import {
   noVolumeBackend,

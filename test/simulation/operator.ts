@@ -1,5 +1,5 @@
-// The help that some situations need from a human, with upstream's engine as with ours. It does
-// nothing that would hide an engine that has fallen asleep.
+// The help that some situations need from a human, with upstream's controller as with ours. It does
+// nothing that would hide a controller that is stuck.
 import type { Pod, StatefulSet } from '../../src/api/generated/types.ts';
 import {
   controllerOf,
@@ -40,7 +40,7 @@ export class Operator {
     }
   }
 
-  /** SS-492: a template that never gets ready is mended first. */
+  /** SS-492: a template that never gets ready is fixed first. */
   #healTemplate(set: StatefulSet): void {
     if (set.spec?.template.spec?.containers[0]?.image !== BROKEN_IMAGE) return;
     const containers = [{ name: 'main', image: IMAGES[1] }];
@@ -57,7 +57,7 @@ export class Operator {
 
   #needsHelp(pod: Pod, set: StatefulSet | undefined): boolean {
     if (isTerminating(pod)) return false;
-    // SS-492, SS-333, SS-455: pods of a broken template go when it is mended.
+    // SS-492, SS-333, SS-455: pods of a broken template are deleted when it is fixed.
     if (isBroken(pod)) return set?.spec?.template.spec?.containers[0]?.image !== BROKEN_IMAGE;
     // SS-217, SS-871: the user wants the claim gone, and the pod holds it; or it went in the very
     // moment in which the pod was bound, and the new one waits for a pod.

@@ -1,4 +1,4 @@
-// What every decision of the engine must keep to, whatever it sees: written from the rules, not
+// What every decision of the controller must keep to, whatever it sees: written from the rules, not
 // from the planner. Pure: a snapshot and a plan go in, the broken rule comes out.
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../src/api/generated/types.ts';
 import { controllerOf, nameOf, uidOf } from '../../src/api/meta/object.ts';
@@ -128,7 +128,7 @@ const isResizing = ({ metadata }: Pod) =>
 export const revisionOf = (pod: Pod) =>
   isResizing(pod) ? '' : (pod.metadata.labels?.['controller-revision-hash'] ?? '');
 
-/** SS-561 … SS-564: pods of others are left alone. */
+/** SS-561 … SS-564: the pods of other owners are left alone. */
 function onlyOwnPods({ snapshot }: Seen): string | undefined {
   const { set, pods } = snapshot;
   const stranger = pods.find((pod) => controllerOf(pod)?.uid !== uidOf(set));
@@ -370,7 +370,7 @@ function deleteByUid(seen: Seen): string | undefined {
   return undefined;
 }
 
-/** SS-251 … SS-254, SS-265: references that the engine writes are those of the table. */
+/** SS-251 … SS-254, SS-265: references that the controller writes are those of the table. */
 function claimsByPolicy({ actions, snapshot, start, replicas }: Seen): string | undefined {
   const { set } = snapshot;
   const policy = set.spec?.persistentVolumeClaimRetentionPolicy;

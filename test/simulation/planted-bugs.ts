@@ -5,16 +5,16 @@ import type { Informer, InformerFactory } from '../../src/client/informer.ts';
 import type { TransportRequest } from '../../src/client/transport.ts';
 
 /**
- * `ignores-freshness`: the engine takes every cache for new enough (SS-801).
- * `deletes-without-uid`: the engine deletes whatever pod has the name (SS-807).
- * `forgets-leader`: the engine remembers the last leader only in memory (OS-326).
- * `forgets-syncs`: the disk acknowledges what it has not kept.
- * `loses-events`: now and then a watch leaves out an event and goes on.
+ * `ignores-freshness`: the controller takes every cache for new enough (SS-801).
+ * `deletes-without-uid`: the controller deletes whatever pod has the name (SS-807).
+ * `forgets-leader`: the controller remembers the last leader only in memory (OS-326).
+ * `forgets-syncs`: the disk acknowledges what it has not kept. `loses-events`: now and then a watch
+ * leaves out an event and continues.
  */
 export type PlantedBug =
   'ignores-freshness' | 'deletes-without-uid' | 'forgets-leader' | 'forgets-syncs' | 'loses-events';
 
-/** The informers as an engine with the bug sees them. */
+/** The informers as a controller with the bug sees them. */
 export function factoryOf(factory: InformerFactory, bug: PlantedBug | undefined): InformerFactory {
   if (bug !== 'ignores-freshness') return factory;
   return {
@@ -34,7 +34,7 @@ function alwaysFresh<T extends KubernetesObject>(informer: Informer<T>): Informe
   });
 }
 
-/** A request as an engine with the bug sends it. */
+/** A request as a controller with the bug sends it. */
 export function requestOf(
   request: TransportRequest,
   bug: PlantedBug | undefined,

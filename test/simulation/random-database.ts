@@ -99,7 +99,7 @@ export function randomChange(random: Random): Partial<AnySetSpec> {
   return draws[random.integer(draws.length)]!(random);
 }
 
-/** Ordinals of members, also of those at rest: written from the guide, not from the planner. */
+/** Ordinals of members, including offline ones: written from the guide, not from the planner. */
 export function memberOrdinals({ spec }: AnySet): number[] {
   const removed = (spec?.ordinals?.removed ?? []).map(Number);
   const members: number[] = [];

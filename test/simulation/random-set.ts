@@ -1,4 +1,4 @@
-// The sets that users make, in all the variety that matters to the engine.
+// The sets that users create, in all the variety that matters to the controller.
 import type { PersistentVolumeClaim, StatefulSet } from '../../src/api/generated/types.ts';
 import type { Random } from '../../src/base/random.ts';
 

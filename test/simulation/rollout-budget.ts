@@ -1,5 +1,6 @@
-// Rollouts as users feel them: how many pods are really down at once because the engine has taken
-// them for an update. Decisions are judged by what the engine saw; this is judged by what is.
+// Rollouts as users experience them: how many pods are really down at once because the controller
+// has deleted them for an update. Decisions are judged by what the controller saw; this is judged
+// by the actual state.
 import type { Pod, StatefulSet } from '../../src/api/generated/types.ts';
 import { viewOf } from '../../src/apiserver/registry/stored-view.ts';
 import { keyOf, nameOf, uidOf, type KubernetesObject } from '../../src/api/meta/object.ts';
@@ -32,13 +33,13 @@ export class RolloutBudget {
     });
   }
 
-  /** A life of an engine begins; two of them at once may take a pod each. */
+  /** A controller process starts. Two of them at once may each delete a pod. */
   begin(engine: string): void {
     this.#engines.add(engine);
     if (this.#engines.size > 1) this.blur();
   }
 
-  /** From here on nobody can tell who is to blame: a request of a dead engine has come through. */
+  /** From here on no blame can be assigned, because a request of a dead controller has arrived. */
   blur(): void {
     this.#isBlurred = true;
   }
@@ -51,7 +52,7 @@ export class RolloutBudget {
     }
   }
 
-  /** The engine has deleted a pod. */
+  /** The controller has deleted a pod. */
   deleted(pod: KubernetesObject, { snapshot, plan }: Decision): void {
     const seen = snapshot.pods.find((candidate) => uidOf(candidate) === uidOf(pod));
     const isUpdate = plan.stages.some(

@@ -25,7 +25,7 @@ export interface RunResult {
   readonly digest: string;
   /** Virtual milliseconds until everything was right. */
   readonly elapsedMs: number;
-  /** Decisions of the engine that were looked at. */
+  /** Decisions of the controller that were looked at. */
   readonly plans: number;
 }
 

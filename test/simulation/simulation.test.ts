@@ -76,7 +76,10 @@ describe('seeds', () => {
   });
 });
 
-/** Steps that lose data, or a leader, where an engine takes resting for leaving, or two at once. */
+/**
+ * Steps that lose data or a leader if the controller mistakes an offline member for a removed one,
+ * or takes two down at once.
+ */
 const database = (seed: number, spec: object, ...steps: Parameters<typeof stepsOf>): Scenario => {
   const drawn = databaseScenario(seed);
   const [set] = drawn.sets;
@@ -235,7 +238,7 @@ describe('the simulation finds what is planted', () => {
   });
 
   test('deletes-without-uid', async () => {
-    // The second engine hears of the new template late, and of the pods later still.
+    // The second controller hears of the new template late, and of the pods later still.
     const steps = stepsOf(
       { name: 'second-engine', atMs: 8_000, durationMs: 20_000 },
       { name: 'watch-delay', atMs: 14_000, strength: 0, durationMs: 5_000 },

@@ -112,7 +112,7 @@ function customKind(
     definition,
     listKind: definition.status?.acceptedNames?.listKind ?? spec.names.listKind ?? `${kind}List`,
     schema,
-    // Compiling takes time and the engines: only who uses the rules pays for it.
+    // Compiling is slow and loads the expression engines, so it waits until the rules are used.
     get rules() {
       return (rules ??= makeRules());
     },

@@ -1,4 +1,4 @@
-// Defaults of a schema fit the schema they stand in, and have nothing it does not know (API-1004).
+// The defaults in a schema must match that schema, and have no unknown fields (API-1004).
 import { addAll } from '../meta/add-all.ts';
 import type { StatusCause } from '../generated/types.ts';
 import { DecodeError } from '../meta/decode-context.ts';

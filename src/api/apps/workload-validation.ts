@@ -21,7 +21,9 @@ import {
 } from '../meta/labels.ts';
 import { SelectorError } from '../meta/label-requirement.ts';
 
-/** SS-721: given, well formed and not empty; `kind` stands in the message. */
+/**
+ * SS-721: the selector must be present, well formed and not empty. `kind` appears in the message.
+ */
 export function validateSelector(
   selector: LabelSelector | undefined,
   path: FieldPath,

@@ -1,5 +1,5 @@
-// Selectors in questions about rights that can't be read: they are left out, which asks for more
-// rather than for less, and the answer says so (API-1106).
+// Selectors in access reviews that cannot be parsed. They are ignored, which asks for more
+// permissions rather than fewer, and the response reports that (API-1106).
 import type {
   FieldSelectorRequirement,
   LabelSelectorRequirement,

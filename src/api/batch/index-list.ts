@@ -26,7 +26,7 @@ export function parseIndexes(text: string, completions: number): Indexes {
   return { total, fault: undefined };
 }
 
-/** The first index that stands in both lists. Intervals that cannot be read are passed over. */
+/** The first index that is in both lists. Intervals that cannot be read are skipped. */
 export function commonIndex(one: string, other: string, completions: number): number | undefined {
   const readable = (text: string) =>
     intervalsOf(text, completions).flatMap((interval) => ('fault' in interval ? [] : [interval]));

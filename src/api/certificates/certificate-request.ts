@@ -3,7 +3,7 @@ import { createPublicKey, verify } from 'node:crypto';
 import { contextTag, DER, partAt, partsOf, readDer, readOid, type DerValue } from './der.ts';
 
 export interface CertificateRequest {
-  /** DER, as it stands in the request. */
+  /** DER, as it appears in the request. */
   readonly subject: Buffer;
   readonly publicKey: Buffer;
   readonly commonName: string;

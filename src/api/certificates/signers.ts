@@ -19,7 +19,7 @@ const CHECKS: ReadonlyMap<string, Check> = new Map([
   [KUBELET_SERVING_SIGNER, kubeletServingProblem],
 ]);
 
-/** True for the signers that the signing controller stands in for. */
+/** True for the signers that the signing controller implements. */
 export function isOwnSigner(name: string): boolean {
   return CHECKS.has(name);
 }

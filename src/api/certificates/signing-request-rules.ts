@@ -1,5 +1,5 @@
-// The rules of certificate signing requests for the API server. Who asks is written down by the
-// server; the three parts of an object (itself, /status, /approval) change different things.
+// The rules of certificate signing requests for the API server. The server records the requester;
+// the three parts of an object (itself, /status, /approval) change different things.
 import type {
   CertificateSigningRequest,
   CertificateSigningRequestCondition,

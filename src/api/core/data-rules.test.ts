@@ -9,7 +9,7 @@ const base64 = (text: string) => Buffer.from(text).toString('base64');
 describe('config maps', () => {
   const errorsOf = (body: JsonObject) => create('configmaps', body).errors;
 
-  test('keys are file names, and stand in one of data and binaryData', () => {
+  test('keys are file names, and appear in only one of data and binaryData', () => {
     expect(errorsOf({ data: { '..': '' } })).toEqual([
       `data[..]: Invalid value: "..": must not be '..'`,
     ]);

@@ -82,7 +82,7 @@ export function validateQuantity(name: string, text: string, path: FieldPath): C
   return causes;
 }
 
-/** A resource name as it may stand in any list. */
+/** A resource name that is allowed in any list. */
 export function validateResourceName(name: string, path: FieldPath): Causes {
   const messages = validateQualifiedName(name);
   const causes: StatusCause[] = [];
@@ -93,7 +93,7 @@ export function validateResourceName(name: string, path: FieldPath): Causes {
   return causes;
 }
 
-/** A resource name as it may stand in the resources of a container. */
+/** A resource name that is allowed in the resources of a container. */
 export function validateContainerResourceName(name: string, path: FieldPath): Causes {
   const causes: StatusCause[] = [];
   addAll(causes, validateResourceName(name, path));

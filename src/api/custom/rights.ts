@@ -21,7 +21,7 @@ export function may(
   return { group, resource: [resource, ...part].join('/'), namespaced, verbs };
 }
 
-/** A rule for each resource, in an order that does not depend on that of the rights. */
+/** Returns one rule for each resource. The order does not depend on the order of the arguments. */
 export function policyRules(rights: readonly Right[]): PolicyRule[] {
   const rules = new Map<string, PolicyRule>();
   for (const { group, resource, verbs, names } of rights) {

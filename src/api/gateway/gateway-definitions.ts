@@ -1,5 +1,5 @@
-// The definitions of the Gateway API, with the fields of its standard channel. Whoever applies
-// those of the upstream project puts them in the place of ours.
+// The CRDs of the Gateway API, with the fields of its standard channel. Applying the upstream CRDs
+// replaces ours.
 import type { CustomResourceDefinition } from '../generated/types.ts';
 import type { ResourceDefinition } from '../resource-definition.ts';
 import {

@@ -55,7 +55,7 @@ it('API-102: every text comes back as it was', () => {
   );
 });
 
-it('a value with large integers is written as the engine writes others', () => {
+it('a value with large integers is written as JSON.stringify writes other values', () => {
   const value = { a: [1, 'x', null, undefined], b: undefined, c: {}, d: [], e: { f: [{ g: 1 }] } };
   const large = { ...value, z: 2n ** 60n };
   for (const indent of [0, 1, 2]) {

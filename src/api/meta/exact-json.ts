@@ -1,14 +1,14 @@
 // JSON whose integers keep all their digits. A number of JavaScript is exact up to 2^53,
 // Kubernetes' integers have 64 bits: the larger ones are bigints in our values, all others plain
-// numbers. Objects without such integers, which is nearly all, are read and written by the engine's
-// own functions, at their speed.
+// numbers. Objects without such integers, which is nearly all, are read and written by the fast
+// built-in JSON functions.
 import { setMember, type Json, type JsonObject } from './object.ts';
 
-/** An integer that the engine rounds has at least so many digits. */
+/** An integer that JSON.parse rounds has at least this many digits. */
 export const ROUNDED_DIGITS_MIN = 16;
 const MAY_BE_ROUNDED = new RegExp(`\\d{${ROUNDED_DIGITS_MIN}}`);
 
-/** The largest size of a negative integer of 64 bits; of others it is one less. */
+/** The largest magnitude of a negative 64-bit integer. That of a positive one is one less. */
 const INT64_LIMIT = '9223372036854775808';
 
 function isInt64(digits: string, isNegative: boolean): boolean {
@@ -146,7 +146,7 @@ export function jsonText(value: unknown, indent = 0): string {
   try {
     return JSON.stringify(value, null, indent);
   } catch (error) {
-    // The engine refuses bigints, in words of its own.
+    // JSON.stringify rejects bigints with its own message.
     if (!(error instanceof TypeError && error.message.includes('BigInt'))) throw error;
     return write(value, '\n', ' '.repeat(indent)) ?? 'null';
   }

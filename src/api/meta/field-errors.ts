@@ -3,7 +3,7 @@ import type { StatusCause } from '../generated/types.ts';
 import { orderedGoJson } from './canonical-json.ts';
 import { goQuote } from './go-quote.ts';
 
-/** Where a value stands in an object: `spec.containers[0].ports[1].name`, `data[key]`. */
+/** The path of a value in an object: `spec.containers[0].ports[1].name`, `data[key]`. */
 export class FieldPath {
   readonly #parent: FieldPath | undefined;
   readonly #segment: string;
@@ -53,7 +53,7 @@ export class GoStruct {
   }
 }
 
-/** How a value stands in a message: strings quoted, maps of strings sorted, nothing as null. */
+/** How a value appears in a message: strings quoted, maps of strings sorted, nothing as null. */
 export function renderValue(value: unknown): string {
   if (typeof value === 'string') return goQuote(value);
   if (typeof value === 'bigint') return value.toString();

@@ -263,7 +263,7 @@ export function validateCIdentifier(value: string): string[] {
   return check(value, cIdentifier);
 }
 
-/** A name that can stand in a path; `prefix` for a generateName, which may be `.` or `..`. */
+/** A name that is allowed in a path; `prefix` for a generateName, which may be `.` or `..`. */
 export function validatePathSegmentName(value: string, prefix = false): string[] {
   if (!prefix && (value === '.' || value === '..')) return [`may not be '${value}'`];
   return ['/', '%']

@@ -1,5 +1,5 @@
-// Reads JSON as the API server must: the engine's own fast parser first; only when something is
-// wrong a slower scan finds what Go's decoder would say, or which keys stand twice.
+// Parses JSON for the API server. The fast JSON.parse runs first. Only if something is wrong does a
+// slower scan find the error that Go's decoder would report, or the duplicate keys.
 import { readExact, ROUNDED_DIGITS_MIN, stringEnd } from './exact-json.ts';
 import { goQuote } from './go-quote.ts';
 import type { Json } from './object.ts';
@@ -47,7 +47,7 @@ interface Shape {
   /** How many members all objects of the text have, counting duplicates. */
   readonly members: number;
   readonly depth: number;
-  /** True when there is a number with so many digits that the engine may round it. */
+  /** True when there is a number with so many digits that JSON.parse may round it. */
   readonly hasLongNumber: boolean;
 }
 
@@ -86,7 +86,7 @@ function countMembers(value: Json): number {
   return count;
 }
 
-/** A member or an item as it stands in the text. It knows its parent: paths may be long. */
+/** A member or an item as it appears in the text. It knows its parent: paths may be long. */
 export class Member {
   readonly parent: Member | undefined;
   readonly key: string | number;

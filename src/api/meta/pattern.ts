@@ -1,5 +1,5 @@
-// Regular expressions of users, in the syntax and with the linear time of Go's (RE2). Whoever needs
-// them provides the engine first: it is loaded with the first definition only.
+// Users' regular expressions, with the syntax and the linear time of Go's (RE2). The caller must
+// provide the regex engine first, because it is loaded only with the first CRD.
 import type * as Re2 from 're2js';
 
 type Engine = Pick<typeof Re2, 'RE2JS' | 'RE2JSSyntaxException'>;

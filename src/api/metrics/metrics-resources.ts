@@ -1,5 +1,5 @@
-// metrics.k8s.io/v1beta1, what `kubectl top` and autoscalers read: figures that are measured when
-// somebody asks and never stored. Served only where agents of nodes can be asked.
+// metrics.k8s.io/v1beta1, which `kubectl top` and autoscalers read. The metrics are measured on
+// request and never stored. They are served only if there are kubelets to ask.
 import { define } from '../define-resource.ts';
 import type { KubernetesObject } from '../meta/object.ts';
 import type { ResourceDefinition } from '../resource-definition.ts';

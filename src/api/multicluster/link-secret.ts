@@ -60,7 +60,7 @@ export interface Link {
 export interface LinkedApi {
   readonly server: string;
   readonly token: string;
-  /** PEM. Absent: the authorities that Node.js trusts. */
+  /** PEM. Absent: the CAs that Node.js trusts. */
   readonly ca?: string;
   readonly tlsServerName?: string;
 }

@@ -6,7 +6,7 @@ import { isJsonObject } from '../meta/object.ts';
 import { LINK_NUMBER_MAX, type LinkedPods } from './stand-ins.ts';
 
 export interface LinkTunnel {
-  /** PEM: the authority of this one link, and what it has issued to this cluster. */
+  /** PEM: the CA of this link, and the certificate that it has issued to this cluster. */
   readonly ca: string;
   readonly certificate: string;
   readonly key: string;

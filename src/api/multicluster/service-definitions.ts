@@ -1,5 +1,4 @@
-// The definitions of the Multi-Cluster Services API. Whoever applies those of the upstream project
-// puts them in the place of ours.
+// The CRDs of the Multi-Cluster Services API. Applying the upstream CRDs replaces ours.
 import { conditions, keyedBy, oneOf, port, upTo, withDefault } from '../gateway/schema-parts.ts';
 import type { CustomResourceDefinition } from '../generated/types.ts';
 import { definitionOf, list, object, text, textMap } from '../snapshot/definition-parts.ts';

@@ -1,5 +1,5 @@
 // OrdinalSets (apps.ordinal.dev): StatefulSets without their limits. All fields of a StatefulSet
-// are there with the same meaning; ours are optional, so that one engine works on both kinds.
+// are there with the same meaning; ours are optional, so that one controller works on both kinds.
 import { define } from '../define-resource.ts';
 import type {
   RollingUpdateStatefulSetStrategy,

@@ -1,6 +1,6 @@
-// What is broken on purpose (`ordinal break`) says so itself, by an annotation for each way. Who
-// wants something broken or mended writes `asked` or `mending` there; the controller of breakage
-// does it, and then has the time there, or removes the annotation.
+// The annotations that record injected faults (`ordinal break`), one for each kind of fault. A
+// client writes `asked` to inject the fault, or `mending` to heal it. The controller carries that
+// out, and then writes the time or removes the annotation.
 import type { ObjectMeta } from '../generated/types.ts';
 
 /** How an object can be broken, and what kind it is. */

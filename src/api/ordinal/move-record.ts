@@ -50,7 +50,7 @@ export interface MoveRecord {
   readonly heldOwners?: readonly ManagedFieldsEntry[];
   /** Both specs, without the changes that have yet to reach the other side. */
   readonly specs?: Readonly<Record<Side, SpecHashes>>;
-  /** The data of so many members, the lowest, are at home; those of the others are away. */
+  /** This many members, those with the lowest ordinals, have their data in the home cluster. */
   readonly atHome: number;
   /** Members that neither set runs for now, and the nodes that ran them. */
   readonly stopped?: { readonly ordinals: number[]; readonly nodes: string[] } | undefined;
@@ -95,7 +95,7 @@ export function heldFieldsOf({ spec }: AnySet): HeldFields {
 
 type WithOwn = Pick<MoveRecord, 'own'>;
 
-/** Their ordinals, rising; also of those at rest. */
+/** Their ordinals in ascending order, including those of offline members. */
 export function membersOf({ own: { replicas, ordinals } }: WithOwn): number[] {
   return ordinalsOf({ spec: { replicas, ordinals } } as AnySet);
 }

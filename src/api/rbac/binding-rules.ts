@@ -111,7 +111,7 @@ function validateSubject(subject: RbacSubject, path: FieldPath, namespaced: bool
   return causes;
 }
 
-/** What a binding grants never changes: it is deleted and made anew. */
+/** The role of a binding is immutable. To change it, the binding must be recreated. */
 function sameRole(roleRef: RoleRef, old: RoleRef): Causes {
   const { apiGroup: APIGroup, kind: Kind, name: Name } = roleRef;
   if (APIGroup === old.apiGroup && Kind === old.kind && Name === old.name) return [];

@@ -44,7 +44,7 @@ const device: DeclaredType = {
 /** What is wrong with a selector, in upstream's words. */
 export type SelectorFault = 'too complex' | { readonly error: string };
 
-/** Whoever asks has loaded the engines of expressions. */
+/** The caller must have loaded the expression engines. */
 export function selectorFault(text: string): SelectorFault | undefined {
   const { expression, error } = compileExpression(text, {
     variables: { device: { declared: device } },

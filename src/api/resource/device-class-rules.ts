@@ -43,7 +43,7 @@ function validateClass({ spec }: DeviceClass): Causes {
   return causes;
 }
 
-/** Extended resources must be able to stand in quotas, too. */
+/** Extended resources must be valid names in quotas, too. */
 function isQuotaName(resource: string): boolean {
   return isExtendedResource(resource) && validateQualifiedName(`requests.${resource}`).length === 0;
 }

@@ -1,5 +1,5 @@
-// What the definitions of the snapshot kinds are made of. Whoever installs those of the upstream
-// project puts them in the place of ours: the fields are the same.
+// The parts of the CRDs of the snapshot kinds. Installing the upstream CRDs replaces ours, and the
+// fields are the same.
 import type { CustomResourceDefinition } from '../generated/types.ts';
 import type { ResourceDefinition } from '../resource-definition.ts';
 

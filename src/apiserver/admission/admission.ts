@@ -102,7 +102,7 @@ export function mutate(request: AdmissionRequest): void | Promise<void> {
   return withWarnings(request, () => {
     if (isOn('NodeRestriction', request)) nodeRestriction(request);
     const waiting = isOn('ServiceAccount', request) ? awaitDefaultAccount(request) : undefined;
-    // Of rights, those count that are to be stored.
+    // The escalation check applies to the permissions that will be stored.
     return whenDone(whenDone(waiting, all), () => rbacEscalation(request));
   });
 }

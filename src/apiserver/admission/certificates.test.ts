@@ -6,7 +6,7 @@ import { createTestApi } from '../testing/test-api.ts';
 const REQUESTS = '/apis/certificates.k8s.io/v1/certificatesigningrequests';
 const RBAC = '/apis/rbac.authorization.k8s.io/v1';
 
-it('API-709: approving and signing need rights on the signer, or on all of its domain', async () => {
+it('API-709: approving and signing need permissions on the signer, or on all of its domain', async () => {
   const api = await createTestApi();
   const jane: UserInfo = { name: 'jane', uid: '', groups: ['system:authenticated'] };
   const { request } = signingRequest({ commonName: 'x' });

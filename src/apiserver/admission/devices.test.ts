@@ -1,4 +1,4 @@
-// What is asked about claims for devices beyond their form: expressions, and rights.
+// Admission of claims for devices, beyond validation: their expressions, and permissions.
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Status } from '../../api/generated/types.ts';
 import type { UserInfo } from '../api-request.ts';
@@ -49,7 +49,7 @@ describe('selectors of devices', () => {
   });
 });
 
-describe('rights on devices', () => {
+describe('permissions on devices', () => {
   const claim = (name: string, adminAccess = false) => {
     const exactly = { deviceClassName: 'gpu', ...(adminAccess ? { adminAccess } : {}) };
     return { metadata: { name }, spec: { devices: { requests: [{ name: 'gpu', exactly }] } } };

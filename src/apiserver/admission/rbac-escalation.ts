@@ -1,5 +1,5 @@
-// Nobody grants rights that they don't hold: roles and bindings are checked against the rules of
-// their author, unless the verbs `escalate` or `bind` allow more (API-1105).
+// Prevents privilege escalation: roles and bindings are checked against the permissions of their
+// author, unless the verbs `escalate` or `bind` allow more (API-1105).
 import type {
   ClusterRole,
   ClusterRoleBinding,

@@ -1,4 +1,5 @@
-// API servers of others behind this one: which there are, how they are asked, what they serve.
+// The extension API servers behind this one: which exist, how they are reached, and what they
+// serve.
 import type { Runnable } from '../../base/runnable.ts';
 import { createRemoteApis, type GroupVersions, type RemoteApis } from './remote-apis.ts';
 import { createRemoteClient } from './remote-client.ts';

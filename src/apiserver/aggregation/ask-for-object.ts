@@ -1,4 +1,4 @@
-// Requests of our own controllers to API servers of others: objects out, no bytes.
+// Requests of our own controllers to extension API servers. They return objects, not bytes.
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { jsonText, parseExact } from '../../api/meta/exact-json.ts';

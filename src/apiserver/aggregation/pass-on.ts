@@ -1,5 +1,5 @@
-// Passes requests on to API servers of others, and their answers back: bodies stream both ways, and
-// what leaves HTTP becomes a pair of pipes.
+// Proxies requests to extension API servers. Bodies are streamed in both directions, and an
+// upgraded connection becomes a pair of pipes.
 import { STATUS_CODES, type IncomingMessage } from 'node:http';
 import { pipeline, type Duplex, type Writable } from 'node:stream';
 import type { UserInfo } from '../api-request.ts';

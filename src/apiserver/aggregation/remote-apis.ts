@@ -1,5 +1,4 @@
-// Which group versions are answered by API servers of others: those whose API services name a
-// Service.
+// The group versions that extension API servers answer: those whose APIServices name a Service.
 import type { APIService, APIServiceSpec } from '../../api/generated/types.ts';
 import { isConditionTrue } from '../../api/meta/conditions.ts';
 import { apiServices } from '../../api/other-resources.ts';

@@ -1,4 +1,4 @@
-// API servers of others that are slow to answer, or go away just when they are asked.
+// Extension API servers that answer slowly, or go down during a request.
 import { once } from 'node:events';
 import { createServer as createHttpsServer } from 'node:https';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';

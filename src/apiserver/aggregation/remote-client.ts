@@ -1,4 +1,4 @@
-// Connections to API servers of others: TLS with the certificate of a front proxy, by which they
+// Connections to extension API servers: TLS with the certificate of a front proxy, by which they
 // know that the user named in the headers is one that we have authenticated.
 import { Agent, request as httpRequest } from 'node:http';
 import type { ClientRequestArgs, IncomingMessage, OutgoingHttpHeaders } from 'node:http';

@@ -1,5 +1,5 @@
-// What API servers of others serve, as far as they have told: asked for by the check that says
-// whether they are available, so that one request does for both.
+// The discovery documents of extension API servers. The availability check fetches them, so that
+// one request serves both purposes.
 import { text } from 'node:stream/consumers';
 import { define } from '../../api/define-resource.ts';
 import type { APIServiceSpec } from '../../api/generated/types.ts';

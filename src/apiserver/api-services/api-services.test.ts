@@ -48,7 +48,7 @@ describe('of built-in groups', () => {
     });
   });
 
-  test('a start corrects its own, removes what is gone, and leaves what is of others', async () => {
+  test('a start repairs its own APIServices, removes stale ones, and leaves third-party ones', async () => {
     await start();
     const change = { spec: { versionPriority: 7 } };
     await api.ok(`PATCH ${SERVICES}/v1.apps`, change);

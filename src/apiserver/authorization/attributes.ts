@@ -10,7 +10,7 @@ import { firstSegment, type RequestInfo } from '../request-info.ts';
 export interface ResourceAttributes extends ResourceAction {
   /** The empty string for cluster-scoped objects and for all namespaces. */
   readonly namespace: string;
-  /** What a list or watch is narrowed to; only nodes' agents have rights that depend on it. */
+  /** The field selector of a list or watch. Only the permissions of kubelets depend on it. */
   readonly fieldSelector?: string;
 }
 

@@ -109,7 +109,7 @@ export function defaultPolicy(): DefaultPolicy {
   };
 }
 
-/** A role as it stands in the text. */
+/** A role as it is written in the text. */
 interface WrittenRole {
   /** With the namespace in front, where there is one. */
   readonly name: string;

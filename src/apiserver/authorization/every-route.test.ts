@@ -1,5 +1,5 @@
-// Every route denies by default: a walk over all resources, verbs and subresources as a user
-// without rights. What is served later is walked too.
+// Every route denies by default. This test requests all resources, verbs and subresources as a user
+// without permissions, including any that are added later.
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Status } from '../../api/generated/types.ts';
 import { resourcePath, type ResourceDefinition } from '../../api/resource-definition.ts';
@@ -41,7 +41,7 @@ beforeAll(async () => {
 describe.each(builtinResources.filter(({ resource }) => !FOR_ALL.includes(resource)))(
   'API-1105: $group/$resource',
   (resource) => {
-    it('is closed to users without rights', async () => {
+    it('is closed to users without permissions', async () => {
       for (const line of requestsOf(resource)) {
         const { code, body } = await api.call<Status>(line, { user: nobody, body: {} });
         expect({ line, code, reason: body.reason }).toEqual({

@@ -245,7 +245,7 @@ describe('the agent of a node', () => {
     expect((await asAgent(`GET ${claims}/other`))[0]).toBe(403);
   });
 
-  it('API-1105: that of no node has no rights', async () => {
+  it('API-1105: a kubelet without a node name has no permissions', async () => {
     const user = nodeUser('');
     const reply = await api.call<Status>(`GET ${NODES}`, { user });
     expect([reply.code, reply.body.message]).toEqual([
@@ -273,7 +273,7 @@ describe('the agent of a node', () => {
     ]);
   });
 
-  it('API-1105: has no rights beyond, and nobody else has any by the name alone', async () => {
+  it('API-1105: has no other permissions, and the name alone grants none', async () => {
     expect((await asAgent(`GET ${DEFAULT}/services`))[0]).toBe(200);
     expect((await asAgent(`POST ${DEFAULT}/configmaps`, { metadata: { name: 'x' } }))[0]).toBe(403);
     const user = { ...nodeUser('a'), groups: ['system:authenticated'] };

@@ -1,5 +1,5 @@
-// The pods of the store by the node they are on, kept in step by a watch. Nothing is read or
-// watched before a node's agent asks for something that depends on it.
+// An index of the stored pods by node, kept in sync by a watch. Nothing is read or watched until a
+// kubelet sends a request that needs it.
 import type { Pod } from '../../api/generated/types.ts';
 import { pods } from '../../api/resources.ts';
 import type { Store, StoredEntry } from '../../storage/store.ts';
@@ -25,7 +25,7 @@ export function createNodePods(store: Store): PodsOnNode {
           if (type === 'put') put(fresh, entry);
         }
       },
-      // The store has stopped, or the index failed: whoever asks next reads anew.
+      // The store has stopped, or the index failed: the next request rebuilds it.
       end: () => (index = undefined),
     });
     return fresh;

@@ -1,4 +1,4 @@
-// The role bindings of the store by the subjects they name, kept in step by a watch. Looking up a
+// The role bindings of the store by the subjects they name, kept in sync by a watch. Looking up a
 // user's bindings costs the same however many others there are.
 import type { ClusterRoleBinding, RbacSubject, RoleBinding } from '../../api/generated/types.ts';
 import { clusterRoleBindings, roleBindings } from '../../api/resources.ts';
@@ -35,7 +35,7 @@ export function createRbacIndex(store: Store): RbacIndex {
       for (const entry of entries) add(fresh, entry);
       store.watch(prefix, revision, {
         events: (events) => events.forEach((event) => apply(fresh, event)),
-        // The store has stopped, or the index failed: whoever asks next reads anew.
+        // The store has stopped, or the index failed: the next request rebuilds it.
         end: () => (scopes = undefined),
       });
     }

@@ -1,5 +1,5 @@
-// Which custom resources are served: those of the established definitions in the store, kept in
-// step by a watch. What a definition says is worked out when its resource is first asked for.
+// The custom resources that are served: those of the established CRDs in the store, kept in sync by
+// a watch. A CRD is processed when its resource is first requested.
 import type { CustomResourceDefinition } from '../../api/generated/types.ts';
 import { compileSchemaRules } from '../../api/cel/schema-rules.ts';
 import { customResourcesOf, isEstablished } from '../../api/apiextensions/custom-kind.ts';
@@ -43,7 +43,7 @@ interface Served {
 
 /** The custom resources of a store; it reads the store when it is first asked. */
 export function createCustomResources(store: Store): CustomResources {
-  // Of definitions as they stand in the store: a change of one leaves the others as they are.
+  // Cached for each stored CRD, so that changing one does not affect the others.
   const known = new WeakMap<CustomResourceDefinition, readonly CustomResource[]>();
   const converted = new WeakMap<CustomResource, ResourceStore>();
   const plain = new WeakMap<CustomResource, Store>();

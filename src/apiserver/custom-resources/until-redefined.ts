@@ -1,5 +1,5 @@
-// Watches of custom objects end when their definition changes or goes, as upstream's do: they show
-// objects by the schema that was. Clients begin anew, by the new one.
+// Watches of custom objects end when their CRD is changed or deleted, as upstream's do, because
+// they use the old schema. Clients then start a new watch.
 import type { CustomResource } from '../../api/resource-definition.ts';
 import { isSameKind } from '../../api/apiextensions/custom-kind.ts';
 import { customResourceDefinitions } from '../../api/other-resources.ts';

@@ -1,6 +1,6 @@
 // The store as a version sees it whose objects are converted by a webhook. Handlers read without
-// waiting, so what was not converted yet stops them: `NotConvertedError`. Whoever runs a handler
-// has it converted and runs the handler again.
+// waiting, so what was not converted yet stops them: `NotConvertedError`. The caller then converts
+// the object and runs the handler again.
 import { parseExact } from '../../api/meta/exact-json.ts';
 import type { KubernetesObject } from '../../api/meta/object.ts';
 import { groupVersion } from '../../api/resource-definition.ts';

@@ -1,5 +1,4 @@
-// Owner references that stand in an object twice: the second goes, and the client is told
-// (API-314).
+// Removes duplicate owner references from an object, and warns the client (API-314).
 import { canonicalJson } from '../../api/meta/canonical-json.ts';
 import type { Json, KubernetesObject } from '../../api/meta/object.ts';
 

@@ -386,7 +386,7 @@ test('API-924: of a set only seven fields of the spec may change', async () => {
 });
 
 describe('API-930: the order of a write', () => {
-  test('decoding before rights over the namespace, admission before validation', async () => {
+  test('decoding before permissions in the namespace, admission before validation', async () => {
     const wrong = { metadata: { name: 'Bad_Name' }, spec: { containers: [] } };
     const there = await api.fails(`POST ${PODS}`, wrong);
     expect(there).toMatchObject({ code: 422 });

@@ -105,7 +105,7 @@ test('API-508: however fast it reads, a watcher is told the same as others', asy
   });
 });
 
-test('API-514: who reads again after the history has gone on is told to list anew', async () => {
+test('API-514: a client that resumes after the history was compacted has to list again', async () => {
   await api.store.stop();
   api = await createTestApi({ store: createMemoryStore({ historyLimit: 5 }) });
   const { state, read } = await slowWatch('');

@@ -89,8 +89,8 @@ class WatchSession {
     const { options, from } = this.#plan;
     const { revision } = this.#context.store;
     if (this.#plan.from > revision) {
-      // A store that was begun anew would never get there: the client is told, to list again. Once
-      // the head of the reply is out, whatever goes wrong is an event.
+      // A recreated store would never reach that revision, so the client has to list again. After
+      // the response headers are sent, every error is reported as an event.
       this.#endWith(tooLargeResourceVersion(this.#plan.from, revision).status);
       return;
     }

@@ -43,7 +43,7 @@ describe('requests', () => {
     });
   });
 
-  it('API-1102: a certificate of another authority is no good, a token beside it is', async () => {
+  it('API-1102: a certificate of another CA is rejected, but a token beside it is accepted', async () => {
     const foreign = socketOf({ CN: 'jane' }, false);
     await expect(as({}, foreign)).rejects.toMatchObject({ code: 401 });
     expect((await as({ authorization: 'Bearer fixed' }, foreign)).name).toBe('root');
@@ -78,7 +78,7 @@ describe('a proxy in front of the server', () => {
   const clientCa = makeAuthority(nowMs, 'clients');
   const frontProxy = { ca: proxyCa.certificate, names: ['front'] };
   const ask = createAuthenticator({ reviewToken, clock, frontProxy });
-  /** A connection whose certificate one of the authorities has signed. */
+  /** A connection whose certificate one of the CAs has signed. */
   const socketBy = (ca: KeyedCertificate, user: string) => {
     const { certificate } = issueClient(ca, { user, groups: ['system:masters'], nowMs });
     const { raw, validTo } = new X509Certificate(certificate);

@@ -1,5 +1,5 @@
-// Who is asking: client certificate, bearer token or nobody (API-1101, API-1102); or whom a proxy
-// in front of us, known by a certificate of an authority of its own, says it speaks for.
+// Identifies the user by a client certificate or a bearer token, or as anonymous (API-1101,
+// API-1102). A front proxy, whose certificate has a CA of its own, may name the user instead.
 import { X509Certificate } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { TLSSocket } from 'node:tls';
@@ -38,7 +38,7 @@ const UNTRUSTED: Peer = { kind: 'untrusted', expiresMs: 0 };
 
 /** Proxies that may say in headers for whom they ask. */
 export interface FrontProxy {
-  /** PEM of the authority that signs their certificates, and nobody else's. */
+  /** PEM of the CA that signs their certificates, and nobody else's. */
   readonly ca: string;
   /** Common names of theirs. */
   readonly names: readonly string[];

@@ -1,4 +1,4 @@
-// Signs what certificate signing requests ask for with the cluster's own authority.
+// Signs what certificate signing requests ask for with the cluster's own CA.
 import { createPrivateKey } from 'node:crypto';
 import { parseCertificateRequest } from '../../api/certificates/certificate-request.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -31,7 +31,7 @@ const BACKDATE_MS = 300_000;
 /** Certificates that live shorter than this keep their end in spite of the early begin. */
 const SHORT_MS = 8 * 3_600_000;
 
-/** A signer with the authority's certificate and key (PEM). */
+/** A signer with the CA's certificate and key (PEM). */
 export function createCertificateSigner(ca: KeyedCertificate, clock: Clock): CertificateSigner {
   const key = createPrivateKey(ca.key);
   const authority = readAuthority(ca.certificate);

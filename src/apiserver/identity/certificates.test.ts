@@ -16,7 +16,7 @@ import { memoryFiles } from '../testing/edge-server.ts';
 
 const DAY_MS = 86_400_000;
 
-/** An authority as version 0.1.0 made it. */
+/** A CA as version 0.1.0 created it. */
 function oldAuthority(nowMs: number) {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const subject = subjectName('ordinal-ca');

@@ -45,7 +45,7 @@ export interface CertificateOptions {
 }
 
 const DAY_MS = 86_400_000;
-/** Certificates with less time left than this are made anew. */
+/** Certificates with less time left than this are renewed. */
 const RENEW_BEFORE_MS = 30 * DAY_MS;
 /** Whom the kubeconfig is for (API-1104). */
 const ADMINISTRATOR = 'kubernetes-admin';

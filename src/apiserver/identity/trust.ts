@@ -1,9 +1,9 @@
-// Whom the API server trusts when it connects to webhooks and to other API servers: the authorities
-// that their configuration names, or else those of Node.js and of the machine's administrator.
+// The CAs that the API server trusts when it connects to webhooks and other API servers: those in
+// their configuration, or else those of Node.js and of the machine's administrator.
 import type { ConnectionOptions, SecureContext } from 'node:tls';
 import { tls } from '../../base/late-builtins.ts';
 
-/** PEM of more authorities than Node.js brings along; asked for when they are needed. */
+/** Returns the PEM of CAs in addition to those of Node.js. Called when they are needed. */
 export type MoreAuthorities = () => string;
 
 /** Options of a connection to a server whose configuration has this bundle (PEM, or empty). */

@@ -34,7 +34,10 @@ export interface KubeletServerOptions {
 
 const AGENT = { name: 'system:kubelet', uid: '', groups: [MASTERS_GROUP] };
 
-/** Its certificate is by the cluster's authority, which every pod has: nobody must skip a check. */
+/**
+ * Its certificate is signed by the cluster's CA, which every pod has, so no client has to skip
+ * verification.
+ */
 export function createKubeletServer(options: KubeletServerOptions): HttpsEdge {
   const { node, certificates, clock, logger } = options;
   const { certificate: cert, key } = issueServer(

@@ -1,5 +1,5 @@
-// A node's figures in Prometheus' text form, under the names that kubelets and cAdvisor have for
-// them: rules and dashboards of others select by these names and labels.
+// A node's metrics in the Prometheus text format. They have the names and labels that kubelets and
+// cAdvisor use, because third-party rules and dashboards select by these.
 import type { Pod } from '../../api/generated/types.ts';
 import { keyOf, uidOf } from '../../api/meta/object.ts';
 import { labelText, type MetricLabels } from '../../base/metric-registry.ts';
@@ -136,7 +136,7 @@ export function cadvisorMetrics(
   ].join('');
 }
 
-/** The control group that a kubelet would have for it. */
+/** The cgroup that a kubelet would have for it. */
 function groupOf(pod: Pod): string {
   const quality = pod.status?.qosClass ?? 'BestEffort';
   return `/kubepods${quality === 'Guaranteed' ? '' : `/${quality.toLowerCase()}`}/pod${uidOf(pod)}`;
@@ -157,7 +157,7 @@ const VOLUME: Families<VolumeUsage> = {
   kubelet_volume_stats_used_bytes: ({ usedBytes }) => usedBytes,
 };
 
-/** `/metrics`: the few of a kubelet's own figures that an agent has. */
+/** `/metrics`: the few of upstream's kubelet metrics that ours has. */
 export function agentMetrics({ pods }: NodeUsage, node: string): string {
   const running = pods.reduce((total, { containers }) => total + containers.length, 0);
   // Pods that share a claim tell the same.

@@ -1,4 +1,4 @@
-// The kubelet's summary: figures of the node, of its pods and containers, and of their disks.
+// The kubelet's summary: metrics of the node, of its pods and containers, and of their disks.
 import type { Node, ObjectMeta, Pod } from '../../api/generated/types.ts';
 import { formatTime } from '../../base/pure/time.ts';
 import type {

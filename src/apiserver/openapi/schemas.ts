@@ -85,7 +85,7 @@ function fieldSchema(owner: string, field: FieldModel, docs: TypeDocs): Schema {
   return { ...beside, ...(isWrapped ? { allOf: [own] } : own) };
 }
 
-/** Where a field stands in the reference's type: its fields are numbered in that order. */
+/** The position of a field in the reference's type: its fields are numbered in that order. */
 function fieldOrder(type: string): (field: string) => number {
   const numbers = new Map(
     [...slotsOf(type)].map(([number, slot]) => [slot.form === 'field' ? slot.name : '', number]),

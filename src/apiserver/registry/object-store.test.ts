@@ -77,7 +77,7 @@ test('API-304: a refusal because of a write under way comes when that is durable
   await write;
 });
 
-test('API-304: a refusal because of a write that fails is decided anew', async () => {
+test('API-304: a rejection that depends on a failed write is decided again', async () => {
   await createObject(store, target, { object: object('old'), dryRun: false });
   holds = true;
   const decide = () => ({ action: 'put' as const, object: object('new') });

@@ -90,7 +90,7 @@ export function refuseLarge(object: KubernetesObject, body: unknown): void {
   refuseSize(leastBytes(object));
 }
 
-/** What the JSON of a value takes at least: its texts and names, without making them anew. */
+/** A lower bound for the JSON size of a value: its strings and keys, without serializing them. */
 function leastBytes(value: unknown): number {
   if (typeof value === 'string') return value.length + 2;
   if (typeof value !== 'object' || value === null) return 1;

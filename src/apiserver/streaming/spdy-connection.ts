@@ -1,5 +1,5 @@
 // The server's side of a SPDY/3.1 connection over any byte stream: a socket, or the messages of a
-// WebSocket. Clients open the streams; each is an ordinary duplex stream to the rest of the room.
+// WebSocket. Clients open the streams; each is an ordinary duplex stream to the rest of the module.
 import { Duplex } from 'node:stream';
 import { createHeaderCodec, type HeaderCodec, type SpdyHeaders } from './spdy-headers.ts';
 import {

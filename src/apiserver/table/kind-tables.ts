@@ -23,7 +23,7 @@ export const plainTable: KindTable = {
 
 type AnyTable = KindTable<KubernetesObject>;
 
-/** Figures are no objects that are kept. */
+/** Metrics are not stored objects. */
 const figures = new Map<ResourceDefinition, AnyTable>([
   [nodeMetrics, nodeMetricsTable as unknown as AnyTable],
   [podMetrics, podMetricsTable as unknown as AnyTable],

@@ -1,4 +1,4 @@
-// A running API server edge over any handler, with fresh certificates, for tests of this room.
+// A running API server edge over any handler, with fresh certificates, for tests of this module.
 import { silentLogger, type Logger } from '../../base/logger.ts';
 import { systemClock, type Clock } from '../../base/clock.ts';
 import { MASTERS_GROUP, type ApiHandler } from '../api-request.ts';

@@ -1,5 +1,5 @@
-// An API server of somebody else, for tests of aggregation: it keeps `things` in memory and notes
-// who asked. It lets in only who has a certificate of the authority for front proxies.
+// An extension API server for tests of aggregation. It keeps `things` in memory and records who
+// asked. It admits only clients with a certificate of the front proxy CA.
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';

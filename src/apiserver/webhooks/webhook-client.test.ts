@@ -47,7 +47,7 @@ test('API-930: only certificates of its bundle are trusted, and only for the rig
   await other.stop();
 });
 
-test('API-930: without a bundle the authorities of the machine are trusted', async () => {
+test('API-930: without a bundle the CAs of the machine are trusted', async () => {
   const { url, caBundle } = server.clientConfig();
   const ca = Buffer.from(caBundle, 'base64').toString();
   expect(await call({ url }, () => ca)).toMatchObject(allowed);

@@ -34,7 +34,7 @@ export interface WebhookClient {
 
 /** Longer answers are refused: a review is an object and a patch of it. */
 const ANSWER_BYTES_MAX = 3 * 1024 * 1024;
-/** Connections are kept by authority; more of them are forgotten together. */
+/** Connections are pooled for each CA. Beyond this many pools, all are dropped. */
 const AGENTS_MAX = 64;
 const SHOWN_BODY_MAX = 512;
 const BAD_REQUEST = 400;

@@ -61,7 +61,7 @@ interface Part {
 }
 
 function startsWith(bytes: Buffer, prefix: Buffer): boolean {
-  // Faster than to ask the engine, for so few bytes of so many items.
+  // Faster than a built-in function, for so few bytes of so many items.
   for (let index = prefix.length - 1; index >= 0; index--) {
     if (bytes[index] !== prefix[index]) return false;
   }

@@ -28,7 +28,7 @@ const SHORT_REQUEST = frame(HEADERS, { stream: 1, flags: 5 }, [0x82, 0x84, 0x87,
 
 /** A client of Go sends a path of 100,000 characters like this, and waits for an answer. */
 function startOfLongRequest(stream: number): Buffer {
-  // A literal for `:path`, then its length, of which 127 stand in the first byte.
+  // A literal for `:path`, then its length, of which 127 are in the first byte.
   const length = [0x7f, (99_873 & 0x7f) | 0x80, ((99_873 >> 7) & 0x7f) | 0x80, 99_873 >> 14];
   return frame(HEADERS, { stream }, [0x04, ...length, ...Buffer.alloc(1_000, 'x')]);
 }

@@ -112,7 +112,7 @@ async function transformedList(response: ListResponse, context: ResponseContext)
   return table(objects, { ...tableRequest(context, transform.version), resource, metadata });
 }
 
-/** What is said of a version that is on its way out, and of the request (API-114). */
+/** The warnings about a deprecated API version and about the request (API-114). */
 function warningsAbout(
   resource: ResourceDefinition | undefined,
   own: readonly string[] = [],

@@ -1,6 +1,6 @@
-// What was found out about a list that is made anew at every event, though nearly all of its items
-// are those of the list before, in the same order: only what has changed need be looked at. Items
-// are compared, never read, which costs next to nothing for a thousand of them.
+// Caches results for a list that is rebuilt at every event, although nearly all of its items and
+// their order stay the same. Only changed items are processed again. Items are compared by
+// identity, which is cheap even for a thousand.
 
 /** So many items may have gone between two that are still there. */
 const GAP_MAX = 8;

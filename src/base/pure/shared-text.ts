@@ -4,8 +4,8 @@
 let latest = '';
 
 /**
- * The one string that the JavaScript engine keeps of this text, as it does for names of properties:
- * two such strings are compared by their address, others letter by letter.
+ * Returns V8's interned copy of this text, as used for property names. Two such strings are
+ * compared by address instead of character by character.
  */
 export function sharedText(text: string): string {
   if (text === latest) return latest;

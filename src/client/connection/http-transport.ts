@@ -29,7 +29,7 @@ export interface HttpConnection {
   /** PEM of the client certificate and its key. */
   readonly cert?: string | Buffer;
   readonly key?: string | Buffer;
-  /** Reads the two anew where they are files; asked for every request, as those are renewed. */
+  /** Rereads the certificate and key files. Called for every request, because they are renewed. */
   readonly identity?: () => Promise<ClientIdentity | undefined>;
   /**
    * Bearer token; a function is asked for every request, since tokens in files are renewed. Empty:
@@ -204,7 +204,7 @@ async function createAgent(options: HttpTransportOptions): Promise<Dispatcher> {
   const [{ Agent }, tls] = await Promise.all([import('undici'), import('node:tls')]);
   if (!server.startsWith('https:')) return new Agent({ connect });
   try {
-    // Each watch is a connection, and each would read keys and certificates anew.
+    // Each watch has its own connection, and each would read the keys and certificates again.
     return new Agent({ connect: { ...connect, secureContext: tls.createSecureContext(connect) } });
   } catch (error) {
     throw connectionError(server, error);

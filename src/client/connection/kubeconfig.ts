@@ -1,5 +1,5 @@
 // Finds out where the API server is and who we are: from kubeconfig files as kubectl reads them, or
-// from the service account of the pod we run in. The one file of this room that reads files.
+// from the service account of the pod we run in. The one file of this module that reads files.
 import { existsSync, readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';

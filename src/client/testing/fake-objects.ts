@@ -16,7 +16,7 @@ export type FakeObject = KubernetesObject & { spec?: JsonObject; status?: JsonOb
 
 const DEFAULT_GRACE_SECONDS = 30;
 
-/** Kinds born with a phase; their status in the request is ignored as that of others is. */
+/** Kinds that are created with a phase. The status in the request is ignored, as for all kinds. */
 const BIRTH_STATUS: Record<string, JsonObject> = {
   pods: { phase: 'Pending' },
   persistentvolumeclaims: { phase: 'Pending' },

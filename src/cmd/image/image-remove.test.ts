@@ -6,7 +6,7 @@ const image = { id: `sha256:${'a'.repeat(64)}`, references: [one, other] };
 const byTag = { pod: 'default/by-tag', image: 'app:1' };
 const plain = { pod: 'default/plain', image: 'app' };
 
-test('podInNeed() names a pod that asks for the image by the name that is to go', () => {
+test('podInNeed() names a pod that uses the image by the name that is being removed', () => {
   const users = [byTag, plain];
   expect(podInNeed({ image, reference: one }, users)).toBe(byTag.pod);
   expect(podInNeed({ image, reference: other }, users)).toBe(plain.pod);

@@ -54,7 +54,8 @@ export function createNamespaceController(
     if (!namespace.spec?.finalizers?.includes(FINALIZER)) return;
     const nowMs = clock.now();
     const content = await deleteContent(client, namespace, { nowMs, remoteTypes });
-    // What servers of others have of it must not be forgotten, however long they are silent.
+    // Its objects in extension API servers must not be forgotten, however long those are
+    // unreachable.
     const isDone = isEmpty(content) && content.silent.length === 0;
     try {
       if (isDone) await finalize(namespace);

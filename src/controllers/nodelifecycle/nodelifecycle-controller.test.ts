@@ -17,7 +17,7 @@ import { createNodeLifecycleController } from './nodelifecycle-controller.ts';
 const PREFIX = 'node.kubernetes.io/';
 const LEASES = 'kube-node-lease';
 const timers = new ManualClock();
-/** The wall clock is that of the timers, and so much later: machines are suspended. */
+/** How far the wall clock is ahead of the timers, as after the machine was suspended. */
 let suspendedMs: number;
 let api: FakeApi;
 let client: Client;

@@ -21,8 +21,8 @@ const GROWTH_CHECK_MS = 2000;
 const REFUSED_CHECK_MS = 60_000;
 
 /**
- * SS-874: volumes of ours grow at once, on a disk of their own where the kernel lets them. Volumes
- * of others are grown by their provisioners. Returns when to look again; undefined: it is done.
+ * SS-874: our volumes grow at once, on a disk of their own where the kernel lets them. Third-party
+ * volumes are grown by their provisioners. Returns when to look again; undefined: it is done.
  */
 export async function growClaim(
   claim: PersistentVolumeClaim,

@@ -1,4 +1,4 @@
-// Keeps as many pods as ReplicaSets and ReplicationControllers ask for: one engine for both.
+// Keeps as many pods as ReplicaSets and ReplicationControllers ask for: one controller for both.
 import type { Pod, ReplicaSet } from '../../api/generated/types.ts';
 import {
   controllerOf,

@@ -1,5 +1,6 @@
-// Keeps the status of resource quotas: takes over their limits, and counts what is used. Admission
-// charges what is created; here is found what is gone, has ended, or was charged in vain.
+// Maintains the status of ResourceQuotas: copies their limits, and counts the usage. Admission
+// charges new objects; this controller releases those that were deleted, have ended or were never
+// created.
 import { isEstablished, namesOfDefinition } from '../../api/apiextensions/custom-kind.ts';
 import type { CustomResourceDefinition, ResourceQuota } from '../../api/generated/types.ts';
 import { keyOf, namespaceOf, splitKey } from '../../api/meta/object.ts';

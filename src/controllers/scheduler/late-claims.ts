@@ -1,5 +1,5 @@
-// A claim that is deleted just as its pod is placed is made anew by the pod's set (SS-212). The new
-// one waits for a node, which nobody would choose again: it gets that of the pod.
+// A PVC that is deleted while its pod is being scheduled is recreated by the pod's set (SS-212).
+// The new PVC waits for a node, but the pod is not scheduled again, so it gets the pod's node here.
 import type { Pod } from '../../api/generated/types.ts';
 import type { Client } from '../../client/client.ts';
 import { promiseVolumes } from './bind-pod.ts';

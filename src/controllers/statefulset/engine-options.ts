@@ -1,4 +1,4 @@
-// The engine's options as feature gates give them.
+// The controller's options, derived from the feature gates.
 import { gateEnabled } from '../../api/feature-gates.ts';
 import type { RuleContext } from '../../api/kind-rules.ts';
 import type { EngineOptions } from './plan/snapshot.ts';

@@ -1,5 +1,6 @@
-// Which member of a set led last, and for how long nobody has: a pod that is gone does not tell.
-// The status keeps it across restarts (OS-326). Only the time is measured anew, by our own clock.
+// Tracks the last leader of each set and how long the set has had none, because a deleted pod
+// cannot report that. The status keeps the leader across restarts (OS-326). The time is measured
+// again after a restart, by our own clock.
 import type { Pod } from '../../api/generated/types.ts';
 import { keyOf, uidOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';

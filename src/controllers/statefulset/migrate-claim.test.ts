@@ -15,7 +15,7 @@ import { ordinalSetKind } from './set-kind.ts';
 const gates = { featureGates: new Map<string, boolean>(), emulatedVersion: '1.36' } as const;
 const kit = useController(DEFAULT_OPTIONS, ordinalSetKind(gates));
 
-/** Tells its own writes from those of the engine. */
+/** Distinguishes the test's own writes from those of the controller. */
 const OURS = { fieldManager: 'cluster' };
 
 const mountOf = (pod: Pod, volume: string) =>
@@ -124,7 +124,9 @@ const templateOf = (storageClassName: string) => {
   return [{ ...claim, spec: { ...spec, storageClassName } }];
 };
 
-/** Moves a member to the class `fast`; the nth write of the engine fails. False: there is none. */
+/**
+ * Moves a member to the class `fast`; the nth write of the controller fails. False: there is none.
+ */
 async function migrate(nth: number, when: 'beforeRequest' | 'beforeReply'): Promise<boolean> {
   const cluster = new Cluster(kit);
   const volumeMigration = { image: 'busybox' };

@@ -91,7 +91,9 @@ async function copy(migration: ClaimMigration, context: MigrationContext): Promi
   record(context, await claims.update({ ...next, metadata: marked }));
 }
 
-/** The helper's termination message once it has succeeded. Until then, events tell its trouble. */
+/**
+ * The helper's termination message once it has succeeded. Until then, events report its problems.
+ */
 async function outputOf(
   request: Admission,
   { migration, next }: { migration: ClaimMigration; next: PersistentVolumeClaim },

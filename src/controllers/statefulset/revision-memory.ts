@@ -1,5 +1,5 @@
-// Spares the engine from comparing a set's template with its revisions in every sync: the text of a
-// whole template is made for that, and sometimes a merge and its defaults (SS-522).
+// Spares the controller from comparing a set's template with its revisions in every sync: the text
+// of a whole template is made for that, and sometimes a merge and its defaults (SS-522).
 import type { ControllerRevision } from '../../api/generated/types.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { uidOf } from '../../api/meta/object.ts';

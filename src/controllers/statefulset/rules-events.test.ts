@@ -69,7 +69,7 @@ describe('writing the status', () => {
     expect(kit.set().status).toMatchObject({ readyReplicas: 50 });
   });
 
-  it('SS-550: conditions of others cause no write and vanish with the next one', async () => {
+  it('SS-550: third-party conditions cause no write and vanish with the next one', async () => {
     await kit.create({ replicas: 1 });
     const conditions = [{ type: 'Theirs', status: 'True' }];
     const { client } = kit;

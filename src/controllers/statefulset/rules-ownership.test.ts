@@ -255,7 +255,7 @@ describe('revisions', () => {
     expect(revisionOwner('other-x')).toBe(setUid());
   });
 
-  it('SS-518: those of others are not looked at', async () => {
+  it('SS-518: those of other owners are not looked at', async () => {
     await createRevision('web-x', [foreign]);
     await kit.create({ replicas: 0, revisionHistoryLimit: 0 });
     const names = kit.api.list(controllerRevisions, namespace).map(nameOf);

@@ -43,7 +43,7 @@ export interface SetCaches {
   group(set: AnySet): AnySet[];
   /** The new claims of members that get another storage class. */
   copies(set: AnySet): PersistentVolumeClaim[];
-  /** Claims of its namespace whose file systems grow when their pods start anew. */
+  /** PVCs of its namespace whose file systems grow when their pods are recreated. */
   heldGrowth(set: AnySet): PersistentVolumeClaim[];
   /** PVCs with the names that its templates give, of any ordinal, that Argo CD might prune. */
   unmarkedClaims(set: AnySet): PersistentVolumeClaim[];

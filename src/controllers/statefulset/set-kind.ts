@@ -1,4 +1,4 @@
-// The kinds of sets that the engine works on: StatefulSets, and our OrdinalSets.
+// The kinds of sets that the controller works on: StatefulSets, and our OrdinalSets.
 import type { Gates } from '../../api/apps/statefulset-defaults.ts';
 import { type AnySet, ordinalSets } from '../../api/ordinal/any-set.ts';
 import { withDefaults } from '../../api/ordinal/ordinalset-defaults.ts';
@@ -10,7 +10,7 @@ import type { MeasureVolumes } from './volume-watcher.ts';
 
 export interface SetKind {
   readonly resource: ResourceDefinition<AnySet>;
-  /** The set as the engine is to see it. */
+  /** The set as the controller should see it. */
   readonly read: (stored: AnySet) => AnySet;
   /** What is wrong with a set that was read, a sentence each. */
   readonly faultsOf: (set: AnySet) => readonly string[];

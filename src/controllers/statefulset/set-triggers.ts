@@ -89,7 +89,7 @@ function sameMarks({ metadata: previous }: KubernetesObject, { metadata }: Kuber
   );
 }
 
-/** Until it is ready, and once it is to go, a pod decides nothing but by its end. */
+/** Before a pod is ready, and once it is terminating, only its end can change the plan. */
 const decidesNothing = (pod: Pod) =>
   isTerminating(pod) || (!isRunningReady(pod) && !isTerminal(pod));
 

@@ -37,7 +37,7 @@ export interface StatefulSetControllerOptions extends EngineOptions {
    * set come and go (SS-549); default 100, and more while many sets do. 0: all are written.
    */
   readonly statusPeriodMs?: number;
-  /** Called for every decision before it is carried out: for audits of the engine. */
+  /** Called for every decision before it is carried out: for audits of the controller. */
   readonly onPlan?: (snapshot: Snapshot, plan: Plan) => void;
   /** Called with the first set over several clusters; absent: such sets are refused. */
   readonly loadDivided?: LoadDivided | undefined;

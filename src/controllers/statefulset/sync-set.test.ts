@@ -4,7 +4,7 @@ import { statefulSets } from '../../api/resources.ts';
 import { namespace, useController } from './testing/controller-test-kit.ts';
 import { buildSet, DEFAULT_OPTIONS } from './plan/testing/set-builder.ts';
 
-describe('a set that was made anew while the cache has the old one', () => {
+describe('a set that was recreated while the cache has the old one', () => {
   const kit = useController(DEFAULT_OPTIONS);
   const isPodCreation = (text: string) => text.startsWith('POST pods/');
 

@@ -110,7 +110,7 @@ it('OS-408: a member that does not run for it is told of by its node, and soon',
   expect(size()).toBe('1600Mi');
 });
 
-it('OS-408, SS-801: the engine is told of what it has written beside a sync', async () => {
+it('OS-408, SS-801: the controller learns of its own writes outside a sync', async () => {
   const claim = { ...storedClaim('data-web-0'), status: { capacity: { storage: '1Gi' } } };
   const stored = { ...claim, metadata: { ...claim.metadata, resourceVersion: '7' } };
   const set = buildSet({ volumeClaimTemplates: [claimTemplate('data')] });

@@ -131,7 +131,7 @@ describe('pods of a node that gets a NoExecute taint', () => {
     await pass(60);
     expect(isEvicted('p')).toBe(false);
     expect(eventsOf('p')).toEqual(['TaintManagerEviction: Cancelling deletion of Pod shop/p x1']);
-    // The next time counts anew.
+    // The period starts again the next time.
     await taint(GONE);
     await pass(29);
     expect(isEvicted('p')).toBe(false);
@@ -139,7 +139,7 @@ describe('pods of a node that gets a NoExecute taint', () => {
     expect(isEvicted('p')).toBe(true);
   });
 
-  it('SS-943: another taint in its place does not start the time anew', async () => {
+  it('SS-943: another taint in its place does not restart the period', async () => {
     const tolerations = ['a', 'b'].map((key) => ({
       key,
       operator: 'Exists',

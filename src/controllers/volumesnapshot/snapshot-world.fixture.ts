@@ -1,4 +1,4 @@
-// The snapshot controllers on an API and a disk that are played.
+// The snapshot controllers on a simulated API and disk.
 import type { PersistentVolumeClaim } from '../../api/generated/types.ts';
 import {
   builtinResources,

@@ -1,4 +1,4 @@
-// The life of snapshots against a disk that is played. The real one: test/e2e/volumes.test.ts.
+// The life cycle of snapshots on a simulated disk. test/e2e/volumes.test.ts uses a real one.
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { persistentVolumeClaims } from '../../api/resources.ts';
 import {

@@ -12,7 +12,7 @@ export interface Job {
   readonly note: string;
 }
 
-/** The door to processes, which the command line opens. */
+/** Starts processes. The command line provides the implementation. */
 export interface Programs {
   /** As it is typed here, for this cluster. */
   text(command: Invocation): string;

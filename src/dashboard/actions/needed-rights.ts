@@ -1,4 +1,4 @@
-// Which rights an action needs, and whether the user has them: the server is asked, nobody guesses.
+// The permissions that an action needs. The API server is asked whether the user has them.
 import type { ResourceAttributes } from '../../api/generated/types.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import { persistentVolumeClaims, pods, selfSubjectAccessReviews } from '../../api/resources.ts';

@@ -19,7 +19,9 @@ import {
 const SENTENCES_MAX = 100;
 /** Jobs come and go without end. */
 const WORKLOADS_MAX = 2000;
-/** Who is next is asked of the engine at each change: of a larger set that takes too long. */
+/**
+ * The planner is asked at each change which member is next, which takes too long for a larger set.
+ */
 const TURNS_MEMBERS_MAX = 50;
 
 interface Story {

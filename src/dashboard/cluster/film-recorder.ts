@@ -8,7 +8,7 @@ import { isRunningReady, isTerminal, isTerminating } from '../../workload/plan/p
 import type { Phase, Ref, Scene } from '../protocol.ts';
 
 const SCENES_MAX = 200;
-/** The film of a set that is gone is kept for one that is made again, but not for ever. */
+/** The timeline of a deleted set is kept in case it is recreated, but not forever. */
 const SETS_MAX = 20_000;
 
 export class FilmRecorder {

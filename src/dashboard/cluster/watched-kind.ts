@@ -1,4 +1,4 @@
-// The objects of one resource, as far as the user may list them, kept in step with the server.
+// The objects of one resource, as far as the user may list them, kept in sync with the server.
 import { keyOf, uidOf, type KubernetesObject } from '../../api/meta/object.ts';
 import { isNotFound, StatusError } from '../../api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';

@@ -12,7 +12,8 @@ export function claimView(claim: PersistentVolumeClaim, usage: Usage): ClaimView
   const used = usage.values('disk', keyOf(claim));
   const usedBytes = lastOf(used);
   const room = lastOf(usage.values('room', keyOf(claim))) ?? Infinity;
-  // A volume that is a directory has the room of the whole disk: its claim is the measure then.
+  // A directory volume reports the capacity of the whole disk, so the size of its PVC is used
+  // instead.
   const roomBytes = Math.max(Math.min(room, capacityBytes - (usedBytes ?? 0)), 0);
   const pace = bytesPerMs(usage.timesMs, used);
   const fullInMs = pace > 0 && roomBytes > capacityBytes / 100 ? roomBytes / pace : Infinity;
@@ -31,7 +32,7 @@ export function claimView(claim: PersistentVolumeClaim, usage: Usage): ClaimView
   };
 }
 
-/** Minutes of figures say nothing about what is further away. */
+/** A few minutes of metrics cannot predict anything further away. */
 const FORECAST_MS_MAX = 30 * 86_400_000;
 /** One write is no pace. */
 const RISES_MIN = 3;

@@ -1,4 +1,4 @@
-// The rollout of a set on one line of time: what was recorded, and what the engine is going to do.
+// The timeline of a set's rollout: what was recorded, and what the controller is going to do.
 import type { Workload } from '../cluster/workloads.ts';
 import type { FilmView, Scene } from '../protocol.ts';
 import { revisionViews } from './revision-views.ts';

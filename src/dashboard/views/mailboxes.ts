@@ -1,4 +1,4 @@
-// A set as a row of mailboxes: the numbers are fixed, what is in them comes and goes.
+// A set as a row of replica cards. The ordinals are fixed, while their pods come and go.
 import type { PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
 import { nameOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
@@ -27,7 +27,7 @@ export interface Mailbox {
 /** A range of removed ordinals may have a billion: its first ones show the gap. */
 const GAP_BOXES_MAX = 3;
 
-/** By ordinal: members, those that leave, those at rest with their claims, and gaps. */
+/** By ordinal: members, terminating members, offline members with their PVCs, and gaps. */
 export function mailboxesOf(set: AnySet, workload: Workload, { reports }: Diagnosis): Mailbox[] {
   const places = placesOf(set);
   const pods = new Map(workload.pods.map((pod) => [ordinalOf(pod), pod]));

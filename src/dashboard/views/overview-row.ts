@@ -28,7 +28,7 @@ export function overviewRow(workload: Workload, usage: Usage): Row {
   return { ...ref, ...counts, line: summary, sinceMs: isWell ? lastMs : undefined };
 }
 
-/** Of many, those in trouble are among them. */
+/** If there are too many to show, those with problems are included. */
 function shown(boxes: readonly Mailbox[]): readonly Mailbox[] {
   if (boxes.length <= MINIS_MAX) return boxes;
   const rank = ({ tone }: Mailbox) => ['bad', 'wait', 'ok', 'rest'].indexOf(tone);

@@ -7,7 +7,7 @@ import { noUsage, workloadOf } from './workloads.fixture.ts';
 const tools = { usage: noUsage, write: writeStep };
 const upTo = (count: number) => Array.from({ length: count }, (_, at) => at);
 
-test('mailboxes show gaps, members at rest, those that leave and what others have left', () => {
+test('replica cards show gaps, offline members, terminating members and leftovers of other sets', () => {
   const spec = { replicas: 3, ordinals: { removed: [1], offline: [2] } };
   const workload = workloadOf(spec, { pods: [0, 3, 4], claims: [0, 3, 4, 7] });
   const { members } = workloadView(workload, tools);

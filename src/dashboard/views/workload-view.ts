@@ -25,7 +25,7 @@ export interface ViewTools {
   readonly write: WriteStep;
 }
 
-/** Without `from`, the page is that of the first member in trouble. */
+/** Without `from`, the page is that of the first member with a problem. */
 export function workloadView(workload: Workload, tools: ViewTools, from?: number): WorkloadView {
   const { ref, set, facts } = workload;
   const diagnosis = diagnose(workload);
@@ -113,7 +113,7 @@ function roleOf(pod: Pod, set: AnySet | undefined): string | undefined {
 /** To foresee a rollout takes a plan for each member. */
 const FORESEEN_MEMBERS_MAX = 100;
 
-/** What the engine is still going to do, once the members that it has updated are ready. */
+/** What the controller is still going to do, once the members that it has updated are ready. */
 export function rolloutAhead(set: AnySet, { pods, facts }: Workload): Rollout | undefined {
   const isDone = pods.length === set.spec?.replicas && !isUpdating(set, pods);
   const size = Math.max(pods.length, set.spec?.replicas ?? 1);

@@ -1,4 +1,4 @@
-// A set as its controller sees it: the engine decides on it here as it would there.
+// A set as its controller sees it, so that the planner decides here as it would in the cluster.
 import type { ControllerRevision, Pod } from '../../api/generated/types.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { secondsToMs } from '../../api/meta/duration.ts';

@@ -1,4 +1,4 @@
-// What somebody has broken on purpose (`ordinal break`) is the reason, and can be mended.
+// Explains a problem by an injected fault (`ordinal break`), and suggests healing it.
 import type { Pod } from '../../api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
 import { breakagesOf, BROKEN_TEXT } from '../../api/ordinal/breakage.ts';

@@ -8,7 +8,7 @@ import { suspectMachine } from './plain-process.ts';
 import { containerOf, otherPort, probeCause, probeFailure, probeTarget } from './failed-probe.ts';
 import { makeReason, type Reason } from './reason.ts';
 
-/** One reason for each container that is in trouble; the pod's own when none is. */
+/** One reason for each failing container, or the pod's own reason if none is failing. */
 export function explainContainers(pod: Pod, facts: Facts): Reason[] {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   const sidecars = sidecarsOf(pod);

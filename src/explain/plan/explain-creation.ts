@@ -13,7 +13,7 @@ import { eventTime, newestEvent, type Facts } from './facts.ts';
 import { kubectl, kubectlWords, nameWord } from './command.ts';
 import { makeReason, type Reason } from './reason.ts';
 
-/** What the engine would create now. */
+/** What the controller would create now. */
 export interface Creation {
   readonly pod: Pod;
   readonly claims: readonly PersistentVolumeClaim[];

@@ -1,5 +1,5 @@
-// The gates of the engine as reasons: what members of a set wait for because of each other or of
-// the set's own fields.
+// Turns the planner's gates into reasons: what the members of a set wait for because of each other
+// or of the set's own fields.
 import { setObject } from '../../controllers/statefulset/plan/waits.ts';
 import { formatTime } from '../../base/pure/time.ts';
 import { findCondition } from '../../api/meta/conditions.ts';

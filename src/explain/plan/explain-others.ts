@@ -1,4 +1,4 @@
-// Pods in trouble that no workload tells of: those without owner, and those of kinds of others.
+// Failing pods that no workload explains: those without an owner, and those of third-party kinds.
 import type { Pod } from '../../api/generated/types.ts';
 import { controllerOf, uidOf } from '../../api/meta/object.ts';
 import { isTerminal } from '../../workload/plan/pod-state.ts';

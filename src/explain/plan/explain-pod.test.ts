@@ -190,7 +190,7 @@ describe('what is broken on purpose', () => {
   const since = formatTime(NOW_MS - 60_000);
   const broken = (by: string) => ({ annotations: { [`break.ordinal.dev/${by}`]: since } });
 
-  it('is the reason, and can be mended', () => {
+  it('is the reason, and can be healed', () => {
     const node = buildNode('a');
     const cut = { ...node, metadata: { ...node.metadata, ...broken('cut') } };
     const pod = memberOf(set, 0, { state: 'unready' });

@@ -153,7 +153,7 @@ describe('a broken template', () => {
 describe('a pod that can not be made', () => {
   const pods = members('ready', 'ready');
 
-  it('because of a quota, by its figures', () => {
+  it('because of a quota, with its numbers', () => {
     const quota = {
       apiVersion: 'v1',
       kind: 'ResourceQuota',

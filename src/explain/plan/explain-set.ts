@@ -1,5 +1,5 @@
-// Why a StatefulSet is not done: the engine says what waits for what, and for those that wait for
-// nobody of the set the reason is looked for outside.
+// Explains why a StatefulSet has not converged. The planner reports what waits for what. For
+// members that wait for no other member, the reason is sought outside the set.
 import type { Pod } from '../../api/generated/types.ts';
 import { type AnySet, isDivided } from '../../api/ordinal/any-set.ts';
 import { findCondition } from '../../api/meta/conditions.ts';
@@ -146,7 +146,7 @@ function explainMember(pod: Pod, snapshot: Snapshot, facts: Facts): Reason[] {
   return explainReplacement(pod, explainPod(pod, facts), snapshot);
 }
 
-/** What the engine lets pods wait for besides their own state. */
+/** What the controller makes pods wait for, besides their own state. */
 function gatesByOrdinal(snapshot: Snapshot, { waits }: Plan, facts: Facts): Map<number, Reason[]> {
   const found = new Map<number, Reason[]>();
   for (const wait of waits) {

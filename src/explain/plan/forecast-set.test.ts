@@ -67,7 +67,7 @@ describe('steps', () => {
     expect(rollout).toMatchObject({ leastAvailable: 2, takesMs: 75 * SECOND_MS, stuck: [] });
   });
 
-  it('take as long as a start does, not as long as a pod was away since', () => {
+  it('take as long as a start does, without the time that a pod was down afterwards', () => {
     const pods = readyPods(web).map((pod, ordinal) => {
       const creationTimestamp = formatTime(NOW_MS - 86_400 * SECOND_MS);
       return ordinal === 0 ? pod : { ...pod, metadata: { ...pod.metadata, creationTimestamp } };

@@ -1,5 +1,5 @@
-// Runs the engine's planner forward on a copy of the cluster, in which pods start and stop as they
-// did so far. So what is foretold is what the engine would do.
+// Runs the controller's planner forward on a copy of the cluster, in which pods start and stop as
+// they have so far. The forecast is therefore what the controller would do.
 import type { PersistentVolumeClaim, Pod, PodDisruptionBudget } from '../../api/generated/types.ts';
 import { nameOf } from '../../api/meta/object.ts';
 import { formatTime } from '../../base/pure/time.ts';

@@ -29,7 +29,10 @@ export function habitsOf(pods: readonly Pod[], graceSeconds: number, facts: Fact
   };
 }
 
-/** False when a container has restarted, or the node was away. Others may have had bad moments. */
+/**
+ * False if a container has restarted or the node was down. Other pods may still have been unready
+ * for a while.
+ */
 const isSinceItsStart =
   ({ nodes = [] }: Facts) =>
   ({ metadata, spec, status }: Pod) => {

@@ -1,5 +1,6 @@
-// The oldest wound of StatefulSets: a pod that is not ready is not replaced when its template is
-// corrected, because the set waits for this very pod. Whether that is so is asked of the engine.
+// A well-known problem of StatefulSets: an unready pod is not replaced when its template is
+// corrected, because the set waits for that very pod. The planner is asked whether this is the
+// case.
 import type { Pod } from '../../api/generated/types.ts';
 import { controllerOf, nameOf } from '../../api/meta/object.ts';
 import { revisionForNewPod } from '../../controllers/statefulset/plan/new-pod.ts';

@@ -1,4 +1,4 @@
-// Says in figures and names what upstream's words say of nodes that don't fit a pod.
+// Adds numbers and names to upstream's messages about nodes that do not fit a pod.
 import { formatQuantity, milliQuantity, wholeQuantity } from '../../api/meta/quantity.ts';
 import type { UnfitNode } from '../../controllers/scheduler/plan/choose-node.ts';
 import type { NodeFacts } from '../../controllers/scheduler/plan/node-facts.ts';

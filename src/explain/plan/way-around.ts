@@ -14,7 +14,7 @@ import { parsePodName } from '../../controllers/statefulset/plan/identity.ts';
 
 const IMMUTABLE = /^spec\.(selector|serviceName|podManagementPolicy|volumeClaimTemplates)\b/;
 
-/** The changes that need the set to be made anew. */
+/** The changes that require the set to be recreated. */
 export function immutableChanges(changes: readonly FieldChange[]): FieldChange[] {
   return changes.filter(({ field }) => IMMUTABLE.test(field));
 }

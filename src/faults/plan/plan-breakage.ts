@@ -1,4 +1,4 @@
-// What to do about an object that somebody wants broken or mended: decided by its annotation alone.
+// Decides from an object's annotation alone whether to inject or heal a fault.
 import {
   breakageState,
   refusal,
@@ -42,6 +42,6 @@ export function annotationAfter(
   if (sinceMs === undefined) return state.phase === 'mending' ? null : undefined;
   if (failure !== undefined) return refusal(failure);
   if (isBroken) return state.phase === 'asked' ? formatMicroTime(sinceMs) : undefined;
-  // What stood still has been started anew.
+  // The frozen containers have been restarted.
   return state.phase === 'asked' ? refusal('none of its containers is running') : null;
 }

@@ -1,5 +1,5 @@
-// A cluster in a container has its data in a volume of the engine. Its data directory on this
-// machine says where, and has its kubeconfig.
+// A cluster in a container has its data in a volume of the container engine. Its data directory on
+// this machine records where, and has its kubeconfig.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { OrdinalError, errorMessage, systemErrorCode } from '../../base/errors.ts';
 import { fileId } from '../../storage/open-files.ts';

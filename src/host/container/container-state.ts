@@ -1,4 +1,5 @@
-// What the engine says of the container of a cluster, and the commands of ours that run in it.
+// The state of a cluster's container as the container engine reports it, and the commands of ours
+// that run in it.
 import { OrdinalError } from '../../base/errors.ts';
 import type { ContainerRecord } from './container-record.ts';
 import { askEngine, findEngine, type Engine } from './engine.ts';

@@ -1,4 +1,4 @@
-// The part of `ordinal down` that is the engine's.
+// The part of `ordinal down` that the container engine performs.
 import { readContainerRecord } from './container-record.ts';
 import { lookAt } from './container-state.ts';
 import { releaseDirectory } from '../directory/directory-owner.ts';

@@ -1,5 +1,5 @@
-// The container engine of this machine, by its `docker` or `podman` command: whatever stands behind
-// that, Docker Desktop, Colima, OrbStack or Rancher Desktop.
+// The container engine of this machine, by its `docker` or `podman` command: whatever provides
+// that, such as Docker Desktop, Colima, OrbStack or Rancher Desktop.
 import { execFile, spawn, type ChildProcess, type StdioOptions } from 'node:child_process';
 import { OrdinalError, systemErrorCode } from '../../base/errors.ts';
 
@@ -19,7 +19,7 @@ export interface EngineAnswer {
   readonly stderr: string;
 }
 
-/** An engine whose virtual machine hangs says nothing at all. */
+/** An engine whose virtual machine hangs never answers. */
 const ANSWER_MS = 120_000;
 const GREETING_MS = 30_000;
 const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;

@@ -36,7 +36,7 @@ export async function ensureImage(engine: Engine, recipe: ImageRecipe): Promise<
   return tag;
 }
 
-/** What the engine says goes to standard error. Throws OrdinalError `ORD_IMAGE_BUILD`. */
+/** The engine's output goes to standard error. Throws OrdinalError `ORD_IMAGE_BUILD`. */
 export async function buildImage(
   engine: Engine,
   { root, baseImage }: ImageRecipe,

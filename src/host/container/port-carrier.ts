@@ -1,5 +1,6 @@
-// A process of the machine that opens on its loopback what the cluster has opened on that of its
-// container: node ports, host ports, LoadBalancers. It waits for an engine that is away.
+// A process on the host that opens, on the host's loopback, the ports that the cluster has opened
+// in its container: node ports, host ports and LoadBalancers. It waits if the container engine is
+// down.
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { Duplex } from 'node:stream';
@@ -25,7 +26,7 @@ export interface CarriedPorts {
   readonly closed: Readonly<Record<PortAddress, string>>;
 }
 
-/** Between tries at the engine, and at ports that others have. */
+/** The delay between attempts to reach the engine, and to open ports that are in use. */
 const AGAIN_MS = 3000;
 const END_LOOKS = 250;
 const LOOK_MS = 20;

@@ -1,6 +1,6 @@
-// Ports come and go with Services; an engine publishes only those that it is told at the start. So
-// connections go through the standard streams of one `exec`, as HTTP/2: no more rights are needed
-// than the user has on the engine.
+// Ports open and close with Services, but a container engine publishes only those that are
+// specified at the start. So connections are tunnelled as HTTP/2 through the standard streams of
+// one `exec`, which needs no more permissions than the user has on the engine.
 import { connect, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { Duplex } from 'node:stream';

@@ -1,4 +1,4 @@
-// What the engine is told to make the container of a cluster. Pure.
+// The engine's arguments for creating the container of a cluster. Pure.
 import { OrdinalError } from '../../base/errors.ts';
 import type { ContainerRecord } from './container-record.ts';
 import type { Engine } from './engine.ts';

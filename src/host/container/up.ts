@@ -1,5 +1,5 @@
-// `ordinal up` for a cluster in a container: the volume lasts, the container is made anew for each
-// start, of the image of this very package.
+// `ordinal up` for a cluster in a container. The volume persists; the container is recreated at
+// each start, from the image of this package.
 import { spawn } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { parse } from 'node:path';

@@ -35,7 +35,7 @@ function hasCopiedTraces(directory: DataDirectory): boolean {
   if (record && isServerOfOther(directory, record)) return true;
   const isOwn = isOwnNamespace(directory.runtime);
   if (isOwn !== undefined) return !isOwn;
-  // Plain processes have no namespace; who keeps one stands in its directory.
+  // Plain processes have no namespace. The holder of a namespace runs in its data directory.
   const containers = partsOf(directory, 'c').filter((path) =>
     isAlive(readIdentity(join(path, 'shim'))),
   );

@@ -67,7 +67,7 @@ export function keepDirectory(
   };
 }
 
-/** Opens the file anew each time: what is written to a shared disk is sent when it is closed. */
+/** Reopens the file each time, because writes to a shared disk are sent when the file is closed. */
 function write({ path, inode, isLocalDisk }: Ownership, record: OwnerRecord): void {
   try {
     const descriptor = openSync(path, constants.O_RDWR);

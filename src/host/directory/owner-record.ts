@@ -54,7 +54,7 @@ export function pidNamespace(): string {
   }
 }
 
-/** Bytes of the file: it always has as many, so that writing it anew takes no space of the disk. */
+/** The size of the file is constant, so that rewriting it needs no free disk space. */
 export const RECORD_BYTES = 1024;
 
 export function encodeOwner(record: OwnerRecord): Buffer {

@@ -9,13 +9,12 @@ const PRIVATE = 0o700;
 /** Others may pass, if they know the names of what they are after; they can't look around. */
 const PASSABLE = 0o711;
 const PRIVATE_FILE = 0o600;
-/** Permissions of others to read or write. */
+/** The permissions of other users to read or write. */
 const OTHERS = 0o066;
 
 /**
- * Makes the folders of the data directory and takes the rights of others from all that is there.
- * `hasGuests`: pods run as plain processes of other users, who have to pass on the way to their
- * volumes.
+ * Creates the folders of the data directory, and removes other users' permissions from its content.
+ * `hasGuests`: pods run as plain processes of other users, who must be able to reach their volumes.
  */
 export function protectDirectory(directory: DataDirectory, hasGuests: boolean): void {
   const { root, store, pki, images, nodes, runtime, volumes, ...files } = directory;

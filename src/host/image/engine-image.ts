@@ -14,7 +14,7 @@ const ENGINES: Readonly<Record<string, readonly string[]>> = {
 
 const run = promisify(execFile);
 
-/** Of what an engine complains. */
+/** The longest error output of an engine that is kept. */
 const COMPLAINT_LENGTH_MAX = 2000;
 
 export interface SaveOptions<T> {
@@ -55,7 +55,7 @@ export async function saveFromEngine<T>(
   });
 }
 
-/** Undefined if the engine does not say. */
+/** Undefined if the engine does not report it. */
 async function idOf(
   engine: string,
   name: string,
@@ -88,7 +88,7 @@ async function save<T>(
     signal.throwIfAborted();
     const end = await ended;
     if (systemErrorCode(end) === 'ENOENT') return { complaint: undefined };
-    // An archive that ends too soon is the engine's fault if it says so.
+    // An archive that ends too soon is blamed on the engine if it reports an error.
     if (end === 0) throw error;
     return { complaint: complaint.trim() || 'the command failed' };
   }

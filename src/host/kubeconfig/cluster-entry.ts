@@ -51,8 +51,8 @@ export function itemFor(
 }
 
 /**
- * Whose the items of a name are: `none` there, `ours` (of this very cluster, by its authority),
- * `former` (of an Ordinal on this machine that is no more, or another one), or `foreign`.
+ * Who owns the entries with this name: `none`, `ours` (this cluster, by its CA), `former` (a
+ * deleted or different Ordinal cluster on this machine), or `foreign`.
  */
 export function ownerOf(
   config: Kubeconfig,

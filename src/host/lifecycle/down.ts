@@ -178,7 +178,7 @@ function removeData(directory: DataDirectory): void {
   rmSync(ownerFile, { force: true });
 }
 
-/** The directory may be a mount point, or have things of others. */
+/** The directory may be a mount point, or contain other files. */
 function removeIfEmpty(path: string): void {
   try {
     rmdirSync(path);

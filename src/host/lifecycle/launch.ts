@@ -137,7 +137,7 @@ async function launchPlain(options: LaunchOptions): Promise<LaunchedServer> {
   const output = detachedLog === undefined ? 'inherit' : openSync(detachedLog, 'a', 0o600);
   const unused = Array.from({ length: INHERITED.ready - 3 }, () => 'ignore' as const);
   const child = spawn(process.execPath, serverArguments(), {
-    // Windows lets nobody remove a folder that a process stands in.
+    // Windows cannot remove a folder that is the working directory of a process.
     cwd: parse(process.execPath).root,
     detached: true,
     windowsHide: true,

@@ -34,7 +34,7 @@ export async function logs({ dataDir, follow, tail }: LogsOptions): Promise<numb
     position = await print(descriptor, position);
     if (!follow) break;
     await sleep(systemClock, POLL_MS);
-    // A full log is put aside and begun anew.
+    // A full log is rotated.
     if (fstatSync(descriptor).size < position) position = 0;
   }
   closeSync(descriptor);

@@ -53,7 +53,7 @@ export interface ServeOptions {
   /** A UDP socket of the host's network namespace, to ask its resolvers. */
   readonly forwardFd: number | undefined;
   readonly resolvers: readonly Resolver[];
-  /** Absolute path of authorities that are trusted besides those of Node.js. */
+  /** Absolute path of CAs that are trusted besides those of Node.js. */
   readonly moreAuthorities: string | undefined;
   /** The user who called sudo to start it may ask it to stop: see stop-request.ts. */
   readonly isOfSudo: boolean;

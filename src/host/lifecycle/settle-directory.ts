@@ -1,5 +1,5 @@
-// Data directories are copied, moved and restored. Whoever takes one makes it a cluster of its own
-// first: what it says of places and processes is right here, or forgotten.
+// Data directories are copied, moved and restored. A server that takes one first makes it a
+// separate cluster: the paths and processes that it records are corrected or forgotten.
 import { existsSync, rmSync } from 'node:fs';
 import { endAtLogin } from './at-login.ts';
 import { forgetCopiedTraces } from '../directory/copied-traces.ts';

@@ -1,5 +1,5 @@
-// Who may not send signals to a server can ask it by its API to stop: the user who called sudo to
-// start it has the rights of its administrator.
+// A user who may not send signals to a server can stop it through its API. The user who started it
+// with sudo has the permissions of its administrator.
 import { configMaps } from '../../api/resources.ts';
 import { isAlreadyExists, isNotFound } from '../../api/meta/status-error.ts';
 import { systemClock } from '../../base/clock.ts';

@@ -15,7 +15,7 @@ const sandbox: SandboxAbilities = {
   runtime: {} as SandboxAbilities['runtime'],
 };
 
-/** An ordinary user on a machine where all is well. */
+/** A non-root user on a machine without any problems. */
 const fine: MachineFacts = {
   sandbox,
   isRoot: false,
@@ -59,7 +59,7 @@ test.each([
   expect(remediesOf({ settings: { [name]: value } })).toEqual([]);
 });
 
-test('a container without rights', () => {
+test('an unprivileged container', () => {
   const facts = { ...fine, sandbox: refused, isContainer: true, isRoot: true };
   expect(mainFinding(facts)?.remedies[0]).toMatch(
     /^docker run --cap-add SYS_ADMIN .*--privileged$/,
@@ -90,7 +90,7 @@ test('missing programs, by their packages', () => {
   ]);
 });
 
-test('no control groups in version 2', () => {
+test('no cgroups in version 2', () => {
   const cgroups = { version: undefined, memory: undefined, cpu: undefined };
   const [remedy] = remediesOf({ sandbox: { ...sandbox, cgroups } });
   expect(remedy).toMatch(/^systemd-run --user --scope -p Delegate=yes .* up$/);

@@ -74,7 +74,7 @@ export function forgetAbilities({ root }: DataDirectory): void {
 /** Two versions that are used in turns must not replace each other's answers. */
 const cacheName = (root: string) => `abilities-${VERSION}-${PROBE}-${statSync(root).dev}`;
 
-/** Undefined also where we may not look: a PATH can have folders of others. */
+/** Undefined also without permission: a PATH can contain other users' folders. */
 function changeMs(path: string): number | undefined {
   try {
     return statSync(path).mtimeMs;

@@ -15,7 +15,7 @@ export interface MachineFacts {
   readonly userName: string;
   /** Docker, Podman, Kubernetes: settings are made where the container is started. */
   readonly isContainer: boolean;
-  /** Some system calls are refused to this process, as in containers that were given no rights. */
+  /** Some system calls are refused to this process, as in unprivileged containers. */
   readonly isFiltered: boolean;
   /** Kernel settings by their names for sysctl; without those that this kernel has not. */
   readonly settings: Readonly<Record<string, string>>;
@@ -31,7 +31,7 @@ export interface MachineFacts {
   readonly hasUnifiedCgroups: boolean;
   /** By which the kernel carries connections to Services. */
   readonly hasNft: boolean;
-  /** Of the tools that give an ordinary user further ids. */
+  /** The missing tools among those that give a non-root user subordinate IDs. */
   readonly missingIdTools: readonly string[];
   /** The user has a range of further ids. */
   readonly hasIdRange: boolean;

@@ -1,4 +1,4 @@
-// Settings of the kernel that decide whether ordinary users may make namespaces.
+// The kernel settings that decide whether non-root users may create namespaces.
 import { readText } from '../../node/runtime/process-identity.ts';
 
 const SETTINGS = [

@@ -29,7 +29,7 @@ const runner: CommandRunner = {
   run: async () => ({ exitCode: 0, stdout: '', stderr: '' }),
 };
 
-/** The connection of a link to a process that a test plays. */
+/** The connection of a link to a process that a test simulates. */
 async function connectedLink(
   options: Pick<NetworkProcessClientOptions, 'isCurrent' | 'onMachineDns'>,
 ) {

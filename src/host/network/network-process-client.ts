@@ -45,7 +45,7 @@ export interface NetworkProcessClientOptions {
   readonly runner: CommandRunner;
   /** Has a process started in the machine's network. */
   readonly order: () => void;
-  /** How the machine looks up names, when it is known anew. */
+  /** Called with the machine's DNS settings whenever they have been read again. */
   readonly onMachineDns: (dns: MachineDns) => void;
   readonly clock: Clock;
   readonly logger: Logger;

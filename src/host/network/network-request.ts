@@ -22,7 +22,7 @@ export function watchNetworkRequests(runtimeDir: string, logger: Logger, want: (
   }
 }
 
-/** False: there was never a server that would heed it. */
+/** Returns false if no server has ever run that would act on the request. */
 export function requestNetwork(runtimeDir: string): boolean {
   const folder = join(runtimeDir, FOLDER);
   if (!existsSync(folder)) return false;

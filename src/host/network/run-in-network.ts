@@ -1,5 +1,5 @@
-// `ordinal run`: a program of the machine, with the files and the rights of who calls, in the
-// network of the cluster. Clients of databases that tell each other's addresses need no more.
+// `ordinal run`: runs a program of the machine in the cluster's network, with the caller's files
+// and permissions. That is enough for clients of databases that advertise their members' addresses.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { constants, hostname, tmpdir } from 'node:os';
@@ -22,7 +22,7 @@ export interface RunOptions {
   readonly argv: readonly string[];
 }
 
-/** In steps of 50 ms; a cluster whose server is away may have none. */
+/** Tries are 50 ms apart. A cluster whose server is down may have no egress. */
 const EGRESS_TRIES = 60;
 
 /**

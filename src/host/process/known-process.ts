@@ -41,7 +41,7 @@ export function isRunning(known: KnownProcess | undefined): boolean {
   return known?.witness ? ask(known.pid, known.witness).state !== 'gone' : isAlive(known);
 }
 
-/** For `usesDirectory` of others. */
+/** Lets `usesDirectory` in other processes find this one. */
 export function declareUse(directory: string): void {
   const id = IS_LINUX ? undefined : fileId(directory);
   if (id !== undefined) testifyUse(id);

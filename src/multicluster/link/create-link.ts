@@ -92,7 +92,7 @@ async function joinByTunnel(one: Half, two: Half): Promise<void> {
     const port = opened.find((other) => other.end === peer)?.port;
     if (!tunnel.dial || port === undefined) continue;
     const told = linkSecret({ ...end.link, tunnel: { ...tunnel, dial: { ...tunnel.dial, port } } });
-    // The tunnel starts anew at the same port: it may have been up for a moment already.
+    // The tunnel restarts at the same port: it may have been up for a moment already.
     const annotations = { [STATE_ANNOTATION]: JSON.stringify({ isUp: false, port: ownPort }) };
     const patch = { type: 'merge', body: { metadata: { annotations }, data: told.data } } as const;
     await end.client.resource(secrets).patch(splitKey(keyOf(told)), patch);
@@ -156,7 +156,7 @@ function assertLinkable(own: Seen, other: Seen, hasTunnel: boolean): void {
 async function linkOf(end: Seen, peer: Seen, scope: LinkScope): Promise<Link> {
   const account = await grantAccount(peer.client, { name: end.name, ownName: peer.name, scope });
   const { connection, server = connection.server } = peer;
-  // Where the user checks nothing, or the address is another, the cluster's own authority counts.
+  // If the user's context skips verification or has another address, the cluster's own CA is used.
   const isOwn = connection.insecureSkipTlsVerify || peer.hasTunnels || peer.server !== undefined;
   const ca = (isOwn && account.ca) || connection.ca?.toString();
   const tlsServerName = peer.server === undefined ? connection.tlsServerName : undefined;

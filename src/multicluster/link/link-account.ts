@@ -1,5 +1,6 @@
-// What a cluster has for one that it is linked to: an account with the rights of a link and a
-// lasting token, and the right of its own `ordinal controller` to read the link's Secret.
+// The objects that a cluster has for a linked one: a ServiceAccount with the permissions of a link
+// and a long-lived token, and the permission for its own `ordinal controller` to read the link's
+// Secret.
 import { may, policyRules } from '../../api/custom/rights.ts';
 import type { ClusterRoleBinding, Secret } from '../../api/generated/types.ts';
 import type { KubernetesObject } from '../../api/meta/object.ts';

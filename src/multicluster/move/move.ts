@@ -67,7 +67,7 @@ export type Arrival = Extract<Situation, { type: 'arrived' }> & {
 
 const RETRY_MS = 1000;
 const HOOK_RETRY_MS = 5000;
-/** As for the engine: then the member may lead again. */
+/** As in the controller: after this time the member may lead again. */
 const HANDED_OVER_MS = 60_000;
 const COPY_FAILURES_MAX = 3;
 /** For a member that is stopped to start again where it was, when the command fails. */
@@ -155,7 +155,7 @@ class Mover {
     }
   }
 
-  /** A server that is away for a while, or a write that another came before, ends nothing. */
+  /** Retries while a server is unreachable, and after a write conflict. */
   async #persist<T>(work: () => Promise<T>): Promise<T | undefined> {
     this.#waiter.signal.throwIfAborted();
     try {

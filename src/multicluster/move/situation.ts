@@ -73,7 +73,7 @@ export async function situationOf({ from, to, name, isBack }: Journey): Promise<
   if (target && (isStandIn(source, target) || (isBack && !source))) {
     return { type: 'arrived', set: target, left: source };
   }
-  // The set that it has left may be deleted, also by a move that makes it anew.
+  // The set that it has left may be deleted, also by a move that recreates it.
   const hasCome = annotationOf(source, MOVED_FROM) !== undefined;
   if (source && (!isBack || hasCome)) return { type: 'not-begun', set: source };
   if (isBack && source) {

@@ -99,7 +99,10 @@ export async function surveyOf({ from, to, name }: Route, set: AnySet): Promise<
   };
 }
 
-/** Ours always serve the API, and need a link for it. Who has installed it elsewhere has one. */
+/**
+ * Our clusters always serve the API, and need a link for it. Any other cluster that has it
+ * installed is linked.
+ */
 async function areLinked(...sites: readonly [Site, Site]): Promise<boolean> {
   if (!(await Promise.all(sites.map(({ client }) => isOrdinalCluster(client)))).includes(true))
     return true;

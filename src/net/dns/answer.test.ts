@@ -26,7 +26,7 @@ it.each(['web-0.nginx.shop.svc.cluster.local.corp.test', 'host.docker.internal.c
   },
 );
 
-it('names of others are not ours to answer, even if they look alike', () => {
+it('external names are not answered, even if they look like ours', () => {
   const zone = new Zone('cluster.local');
   const question = { type: 'A' as const, name: 'mycluster.local.corp.test' };
   const query = present(readQuery(encode({ type: 'query', questions: [question] })), 'query');

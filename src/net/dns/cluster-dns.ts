@@ -1,5 +1,5 @@
-// The cluster's DNS: the names of Services and pods as the API has them, answered on sockets. Who
-// answers in our place while we are away is told of the same names.
+// The cluster's DNS server, which answers with the names of the Services and pods in the API. It
+// passes the same names to the process that answers while the server is down.
 import type { InformerFactory } from '../../client/informer.ts';
 import { feedClusterSet } from './clusterset-feeder.ts';
 import { hostRecords } from './machine-names.ts';

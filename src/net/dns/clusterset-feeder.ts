@@ -1,4 +1,4 @@
-// Keeps a Zone in step with the ServiceImports of the API.
+// Keeps a Zone in sync with the ServiceImports of the API.
 import { serviceKeyOf } from '../../api/discovery/slices-of-service.ts';
 import { keyOf, splitKey, type KubernetesObject } from '../../api/meta/object.ts';
 import {

@@ -9,7 +9,7 @@ const POINTER = 0xc000;
 /** Pointers reach no further. */
 const POINTER_MAX = 0x3fff;
 
-/** Where names stand in the message, by their bytes: also every part that ends a name. */
+/** The offsets of names in the message, by their bytes: also every part that ends a name. */
 type Places = Map<string, number>;
 
 /**

@@ -1,4 +1,4 @@
-// Keeps a Zone in step with the Services and EndpointSlices of the API.
+// Keeps a Zone in sync with the Services and EndpointSlices of the API.
 import { serviceKeyOf } from '../../api/discovery/slices-of-service.ts';
 import type { EndpointSlice, Service } from '../../api/generated/types.ts';
 import { keyOf, splitKey } from '../../api/meta/object.ts';

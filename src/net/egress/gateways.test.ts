@@ -1,4 +1,4 @@
-// Both gateways with real sockets on loopback as "outside", and the kernel's part played by the
+// Both gateways with real sockets on loopback as "outside", and the kernel's part simulated by the
 // test.
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { EventEmitter, once } from 'node:events';

@@ -9,7 +9,7 @@ import { askForFlow, failure, type Flow } from '../transport/flow.ts';
 export interface LinkedEgressOptions {
   readonly clock: Clock;
   readonly wire: Pick<Wire, 'send'>;
-  /** Connects to the door; throws Node's error. */
+  /** Connects to the server's link listener. Throws Node's error. */
   readonly dialDoor: () => Promise<Socket>;
 }
 

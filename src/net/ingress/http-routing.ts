@@ -44,7 +44,7 @@ const AGAIN_MS = 15_000;
 /** A list of the same process takes milliseconds. */
 const DEFINITION_MS = 2000;
 
-/** Needs the engine of patterns. `start()` throws OrdinalError for a port that was asked for. */
+/** Needs the regex engine. `start()` throws OrdinalError for a port that was asked for. */
 export function createHttpRouting(
   context: ControllerContext,
   options: HttpRoutingOptions,

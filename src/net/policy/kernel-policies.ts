@@ -1,5 +1,5 @@
-// Has the kernel enforce NetworkPolicies, by rules in the cluster's own network namespace: they
-// hold while the server is away. No program is run until a policy isolates a pod.
+// Enforces NetworkPolicies with kernel rules in the cluster's own network namespace, which stay in
+// effect while the server is down. No program is run until a policy isolates a pod.
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import type { Clock, Timer } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';

@@ -1,5 +1,5 @@
-// Keeps who enforces NetworkPolicies in step with them, with pods and with namespaces, and notes on
-// the policies where nobody can.
+// Keeps the enforcer of NetworkPolicies in sync with the policies, pods and namespaces. If policies
+// cannot be enforced, that is noted on them.
 import type { NetworkPolicy, Pod } from '../../api/generated/types.ts';
 import { jsonEqual } from '../../api/meta/json-equal.ts';
 import { keyOf, splitKey, uidOf } from '../../api/meta/object.ts';

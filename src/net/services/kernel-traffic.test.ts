@@ -203,7 +203,7 @@ describe.skipIf(!isPossible && process.env['NOTHING_MISSING'] !== 'true')(
       expect(await ask(2, { at: 81, times: 1 })).toBe('ECONNREFUSED');
     });
 
-    test('a client stays with its target, also when rules are written anew by another', async () => {
+    test('a client keeps its target, also when another process rewrites the rules', async () => {
       await carry([port({ affinitySeconds: 60 })]);
       const [first = ''] = (await ask(2)).split(',');
       expect(first).toMatch(/^pod-\d/);

@@ -1,5 +1,5 @@
-// Has the kernel carry traffic to Services, by rules in the cluster's own network namespace: they
-// hold while the server is away, and the machine's own rules are not touched.
+// Routes traffic to Services with kernel rules in the cluster's own network namespace. They stay in
+// effect while the server is down, and the machine's own rules are not touched.
 import { errorMessage } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { BRIDGE_NAME } from '../../node/runtime/cluster-network.ts';

@@ -1,4 +1,4 @@
-// Ports of Services on loopback, with the cluster played by the test.
+// Ports of Services on loopback, with the cluster simulated by the test.
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
@@ -32,7 +32,7 @@ beforeEach(async () => {
     wire: { send: (...parts) => packets.push(Buffer.concat(parts)) },
     address: OUR_ADDRESS,
     connect: () => dialFirst(['127.0.0.1'], portOf(pod)),
-    // A node's address, played by one of this machine.
+    // A node's address, simulated by one of this machine.
     nodeSockets: machineSockets,
     isOfNode: (address) => address === '127.0.0.1',
     report: (_owner, problems) => reports.push(problems),

@@ -1,5 +1,5 @@
-// Keeps the traffic of the cluster in step with its Services, endpoint slices, nodes and pods, and
-// tells those who carry it.
+// Keeps the cluster's traffic plan in sync with its Services, EndpointSlices, nodes and pods, and
+// passes it to the data plane.
 import { serviceKeyOf } from '../../api/discovery/slices-of-service.ts';
 import type { EndpointSlice, Node, Pod, Service } from '../../api/generated/types.ts';
 import { jsonEqual } from '../../api/meta/json-equal.ts';

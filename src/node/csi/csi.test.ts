@@ -220,7 +220,7 @@ test('a volume to be attached waits for that, and is in use until it is taken aw
   expect(inUse()).toBeUndefined();
 });
 
-test('the next agent leaves running pods alone, and takes away what is left of others', async () => {
+test('the next kubelet leaves running pods alone, and cleans up after the other pods', async () => {
   await install({ attachRequired: false }, []);
   await createVolume();
   await createPod('stays');
@@ -270,7 +270,7 @@ test('a volume that its driver has made larger is grown on the node', async () =
   expect(status()).toEqual({ phase: 'Bound', capacity: { storage: '2Gi' } });
 });
 
-test('a volume that stands in the pod is made for it, with its secret', async () => {
+test('an inline volume is created for its pod, with its Secret', async () => {
   await install({ volumeLifecycleModes: ['Ephemeral'], podInfoOnMount: true }, ALL);
   await harness.client.resource(secrets).create({
     apiVersion: 'v1',

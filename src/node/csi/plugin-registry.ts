@@ -170,7 +170,9 @@ export class PluginRegistry implements Runnable {
     this.#drivers.set(name, { call, capabilities: new Set(types) });
   }
 
-  /** One that is only started anew stays announced: pods may be about to be scheduled by it. */
+  /**
+   * A driver that only restarts stays registered, because pods may be about to be scheduled for it.
+   */
   async #remove(name: string, { isReplaced }: { isReplaced: boolean }): Promise<void> {
     this.#drivers.delete(name);
     if (!isReplaced) await withdrawDriver(this.#options, name);

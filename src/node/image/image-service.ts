@@ -18,7 +18,7 @@ export interface PullProgress {
   readonly totalBytes: number;
 }
 
-/** Why there is no image: decides whether the machine's programs may stand in. */
+/** Why there is no image: decides whether to fall back to the machine's programs. */
 export type PullFailureKind =
   /** Nobody has it, or nobody gives it to strangers. */
   | 'missing'

@@ -62,7 +62,7 @@ export async function openMachineImages(
     store,
     async pull({ secrets, ...request }) {
       try {
-        // Read anew each time: people correct it while a pull fails.
+        // Reread each time, because users correct the file while a pull is failing.
         const registries = await loadRegistries(registriesFile);
         for (const note of registries.notes) request.onWarning(`registries.yaml: ${note}`);
         const own = [registriesKeyring(registries), userKeyring({ ...user, clock: systemClock })];

@@ -28,7 +28,9 @@ export function mayWrite({ uid, gid, mode }: Access, user: ContainerUser): boole
   return ((mode >> shift) & 0o3) === 0o3;
 }
 
-/** What its event says; only root of the cluster has the rights of who started it. */
+/**
+ * The message of the event. Only the cluster's root has the permissions of the user who started it.
+ */
 export const closedFolder = (path: string, { uid }: ContainerUser): string =>
   `user ${uid} cannot write to ${path}: it belongs to the user who started the server, ` +
   'who is mapped to root in containers. With `runAsUser: 0`, the container can write ' +

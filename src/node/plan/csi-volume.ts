@@ -54,7 +54,7 @@ export function persistentVolume(
   };
 }
 
-/** A volume that stands in the pod itself. */
+/** An inline volume of the pod. */
 export function inlineVolume(pod: Pod, { name, csi }: Volume): CsiVolume | undefined {
   if (csi === undefined) return undefined;
   const secret = csi.nodePublishSecretRef;

@@ -1,7 +1,7 @@
 // The file that `fileKeyRef` points to: `NAME='value'` lines as a POSIX shell reads them.
 
 /**
- * One entry, a comment or nothing. Values stand in single quotes, over several lines if need be;
+ * One entry, a comment or nothing. Values are in single quotes, over several lines if need be;
  * after `NAME=` and a blank there is none.
  */
 const ENTRY =

@@ -98,7 +98,7 @@ export interface NodeConditionsInput {
   readonly nowMs: number;
 }
 
-/** Ours, then those of others; lastTransitionTime changes only with the status. */
+/** Our conditions, then third-party ones; lastTransitionTime changes only with the status. */
 export function nodeConditions(input: NodeConditionsInput): NodeCondition[] {
   const { runtimeName, abilities, memory, disk, previous, nowMs } = input;
   const now = formatTime(nowMs);

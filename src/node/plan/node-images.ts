@@ -26,7 +26,7 @@ export function nodeImages(images: readonly ListedImage[]): ContainerImage[] {
 
 export interface DiskUse {
   readonly capacityBytes: number;
-  /** For ordinary users. */
+  /** The space that is available to non-root users. */
   readonly availableBytes: number;
 }
 

@@ -28,7 +28,7 @@ interface Candidate<T> {
   readonly priority: number;
 }
 
-/** Undefined when nobody is to go. */
+/** Returns undefined if no pod has to be evicted. */
 export function planEviction<T>(
   resource: ScarceResource,
   room: Room,

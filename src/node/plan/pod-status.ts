@@ -75,7 +75,7 @@ export function podStatus(seen: StatusInput): PodStatus {
   const phase = phaseOf(input, parts);
   const wasRefused = previous.phase === 'Failed' && previous.containerStatuses === undefined;
   if (snapshot.sandboxes.length === 0 && (snapshot.verdict !== undefined || wasRefused)) {
-    // A pod that was refused has no containers to speak of, also when the node has started anew.
+    // A rejected pod has no container statuses, also after the node has restarted.
     const startTime = previous.startTime ?? formatTime(nowMs);
     return { ...previous, ...verdictOf(snapshot, previous), phase, startTime };
   }

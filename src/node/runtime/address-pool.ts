@@ -1,5 +1,5 @@
-// Allocates the pod addresses of one node. What is in use is known from the pods' records;
-// only the position after the last one given is kept here, so that an address rests as long as
+// Allocates the pod addresses of one node. What is in use is known from the pods' records; only the
+// position after the last one given is kept here, so that an address stays unused as long as
 // possible.
 import { OrdinalError } from '../../base/errors.ts';
 import { POD_HOST_NUMBERS } from './cluster-network.ts';

@@ -15,7 +15,7 @@ function detailsOf(ofGroup: Record<string, string>) {
   return containerDetails(container, (path) => files[path] ?? '');
 }
 
-test('without control groups the processes are added up', () => {
+test('without cgroups the processes are added up', () => {
   expect(detailsOf({})).toEqual({
     processes: 2,
     anonymousBytes: 6144,
@@ -34,7 +34,7 @@ test('without control groups the processes are added up', () => {
 test.each([
   [1, 'rss 1\ntotal_cache 8\ntotal_rss 7\ntotal_rss_huge 0', 'throttled_time 1500000000'],
   [2, 'anon 7\nfile 8\nanon_thp 0\nfile_mapped 1', 'throttled_usec 1500000'],
-])('control groups of version %i know better', (_version, memory, time) => {
+])('cgroups of version %i are preferred', (_version, memory, time) => {
   const cpu = `nr_periods 30\nnr_throttled 20\n${time}`;
   expect(detailsOf({ '/g/memory.stat': memory, '/g/cpu.stat': cpu })).toMatchObject({
     anonymousBytes: 7,

@@ -1,5 +1,5 @@
-// What the kernel tells of a container beyond processor time and memory in use. Control groups know
-// best; a container that asks for nothing has none, and its processes are added up.
+// The kernel's metrics of a container beyond CPU time and memory usage. They come from its cgroups.
+// A container without requests or limits has none, so its processes are added up.
 import { join } from 'node:path';
 import type { ContainerDetails, TrafficCount } from '../../base/node-connection.ts';
 import { readText } from './process-identity.ts';

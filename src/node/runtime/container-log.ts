@@ -37,7 +37,7 @@ const RETRY_DELAY_MS = 1000;
 const RELAY_WAIT_MS_MAX = 2000;
 const RELAY_POLL_MS = 2;
 
-/** For all reads: a buffer for each made the engine collect its whole heap every few seconds. */
+/** Shared by all reads. With a buffer for each, V8 collected its whole heap every few seconds. */
 const scratch = Buffer.allocUnsafe(CHUNK_BYTES);
 
 export type StreamName = 'stdout' | 'stderr';

@@ -322,7 +322,8 @@ export class Container {
     this.#stopLooking();
     this.#record = { ...this.#record, outcome };
     this.#saveOutcome(outcome);
-    // The outcome knows all that control groups could tell; a stopped server leaves none behind.
+    // The outcome already has everything that the cgroups report, and a stopped server leaves none
+    // behind.
     await this.#options.driver.cleanUpContainer(this.#record);
     this.#forgetShim();
     this.#resolveEnded(outcome.exitCode);

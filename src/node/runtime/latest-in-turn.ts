@@ -1,7 +1,7 @@
 // For an asynchronous setting that a caller changes faster than it takes effect.
 
 /**
- * Applies values one after the other, so that the last one stands in the end; those that were
+ * Applies values one after the other, so that the last one is in effect at the end; those that were
  * overtaken while they waited are skipped. `apply` never rejects.
  */
 export function latestInTurn<Value>(

@@ -397,7 +397,8 @@ export class PodRuntime implements ContainerRuntime {
     try {
       await rm(dir, { recursive: true, force: true });
     } catch {
-      // Other owners or modes (overlayfs, programs of the pod): may need the namespace's rights.
+      // Files with other owners or modes (overlayfs, the pod's programs) may need the namespace's
+      // privileges.
       await this.#driver.runner.run(['rm', '-rf', '--', dir]);
     }
   }

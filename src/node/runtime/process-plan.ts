@@ -20,9 +20,9 @@ export interface ProcessPlan {
   readonly newNamespaces: number;
   /** File of the pid namespace that it joins; undefined: it stays here, or has a new one. */
   readonly pidNamespace: string | undefined;
-  /** In its process: file system, control groups, working directory. */
+  /** Runs in its process: sets up the file system, cgroups and working directory. */
   readonly setUp: (list: CallList) => void;
-  /** At last: user, rights and limits. */
+  /** Runs last: sets the user, capabilities and limits. */
   readonly become: (list: CallList) => void;
   readonly program: Program;
   /** Who may open its input by name, as the machine knows him; absent: as the container does. */

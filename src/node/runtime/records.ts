@@ -29,7 +29,7 @@ export interface ContainerRecord {
   readonly sandboxId: string;
   readonly config: ContainerConfig;
   readonly createdAtMs: number;
-  /** Control groups made for it, deleted with it. */
+  /** The cgroups that were created for it, and are deleted with it. */
   readonly cgroups: readonly string[];
   /** Written when its end has been noticed. */
   readonly outcome: Outcome | undefined;

@@ -30,7 +30,7 @@ export interface RuntimeDriver {
   /** Which of `pods` still have what setUpPod made. */
   livePods(pods: readonly PodRecord[]): Promise<ReadonlySet<string>>;
 
-  /** Makes the control groups that the container's limits need; their directories. */
+  /** Creates the cgroups that the container's limits need, and returns their directories. */
   createCgroups(container: ContainerRecord): readonly string[];
   /** Sets the limits of its record's config while it runs; its groups from now on. */
   updateCgroups(container: ContainerRecord, init: ProcessIdentity): readonly string[];
@@ -58,7 +58,7 @@ export interface RuntimeDriver {
   rootPath(init: ProcessIdentity): string;
   /** Ids of the container's processes. */
   containerPids(container: ContainerRecord, init: ProcessIdentity): number[];
-  /** Memory in use as the control group counts it, if there is one. */
+  /** Memory in use as the cgroup counts it, if there is one. */
   cgroupMemoryBytes(container: ContainerRecord): number | undefined;
 }
 

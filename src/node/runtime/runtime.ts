@@ -52,7 +52,7 @@ export interface PodSandboxConfig {
    * (`hostPID`), or, when absent, each its own.
    */
   readonly processes?: 'pod' | 'node' | undefined;
-  /** Its root is to have no rights over the machine (`hostUsers: false`). */
+  /** Its root user must have no privileges on the machine (`hostUsers: false`). */
   readonly ownUsers?: boolean;
   /** Kernel settings of its own network and shared memory, with dots; sandboxes have them. */
   readonly sysctls?: readonly { readonly name: string; readonly value: string }[];

@@ -88,7 +88,7 @@ export function forgetLaunch(dir: string): void {
   for (const name of ['start', 'start.sh']) rmSync(join(dir, name), { force: true });
 }
 
-/** What went wrong on the way in according to the file `setup`, or undefined if nothing did. */
+/** The setup error that the file `setup` records, or undefined if there was none. */
 export function setupFailure(dir: string): string | undefined {
   const text = readText(join(dir, 'setup')).trimEnd();
   if (!text.endsWith('failed')) return undefined;

@@ -9,7 +9,9 @@ import { prepareHostPath } from './host-path.ts';
 import { isInside } from './sub-path.ts';
 
 const OWN_LOGS = ['pods', 'containers'];
-/** Where agents keep how far they have read, or look for what other engines keep. */
+/**
+ * Where log agents keep their read positions, or look for the files of other container runtimes.
+ */
 const PLACES_OF_AGENTS = ['/var/lib', LOG_DIRECTORY];
 
 export interface NodePlace {

@@ -5,7 +5,7 @@ import { ManualClock } from '../../base/manual-clock.ts';
 import type { Client, ObjectName } from '../../client/client.ts';
 import { createObjectReader } from './object-reader.ts';
 
-test('pods of a namespace share one reading of the authority, unless it was missing', async () => {
+test('pods of a namespace share one reading of the CA, unless it was missing', async () => {
   const asked: string[] = [];
   const get = async ({ namespace, name }: ObjectName) => {
     asked.push(`${namespace}/${name}`);

@@ -41,7 +41,7 @@ export interface ObjectReader {
   token(account: ObjectName, spec: TokenRequestSpec): Promise<TokenRequest>;
 }
 
-/** Nearly every pod has it, and it changes with the cluster's authority alone. */
+/** Nearly every pod has it, and it changes with the cluster's CA alone. */
 const ROOT_CA = 'kube-root-ca.crt';
 const ROOT_CA_MS = 30_000;
 

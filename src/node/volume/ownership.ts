@@ -10,7 +10,9 @@ export interface Ownership {
   /** Skip the volume if its root already has the right group and mode. */
   readonly onRootMismatch: boolean;
   readonly readOnly: boolean;
-  /** False where the agent may not change owners (an ordinary user): the attempt is then enough. */
+  /**
+   * False where the kubelet may not change owners (as a non-root user): the attempt is then enough.
+   */
   readonly mayChangeOwner: boolean;
 }
 

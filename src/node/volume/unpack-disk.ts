@@ -1,5 +1,5 @@
-// Volumes that root has made have a disk each. An ordinary user can't mount one, but may have got
-// the data directory: then what is on the disk becomes an ordinary directory.
+// Volumes that root has created each have a disk. A non-root user who has been given the data
+// directory cannot mount them, so their content is unpacked into plain directories.
 import { mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { OrdinalError } from '../../base/errors.ts';
@@ -12,7 +12,7 @@ export const unpackedDisk = (path: string): string => `${diskFile(path)}.unpacke
 
 /** e2fsck says so when it has repaired something, too. */
 const FSCK_WELL_MAX = 1;
-/** The only complaint that is expected: files of others become those of the user. */
+/** The only expected error: other users' files become those of the current user. */
 const OTHER_OWNERS = /^debugfs |while changing ownership of /;
 
 /**

@@ -1,6 +1,6 @@
 // Copies of volumes, all of one moment: for snapshots, for what is restored from them, for clones.
-// Whoever writes to a volume stands still while it is copied; where the file system can share
-// blocks, that is an instant.
+// A volume's writers are frozen while it is copied; where the file system can share blocks, that is
+// an instant.
 import { rm } from 'node:fs/promises';
 import { OrdinalError } from '../../base/errors.ts';
 import { exists } from '../../base/path-exists.ts';

@@ -115,7 +115,7 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
     for (const one of [path, other]) await disks.create(one, 16 * MIB);
     await disks.attach(path, 'ext4', 'one');
     await inside(`mkdir ${other}`);
-    // `echo` stands in for the program that makes the call.
+    // `echo` replaces the program that makes the call.
     const run = (at: string, disk: string) =>
       runner.run(shutDownCommand(['echo', 'called'], { path: at, file: diskFile(disk) }));
     expect(await run(path, path)).toMatchObject({ exitCode: 0, stdout: 'called\n' });

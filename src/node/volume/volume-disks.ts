@@ -31,8 +31,8 @@ export interface VolumeDisks {
   /** The block device of a raw volume, for a pod. */
   attachRaw(path: string, user: { podUid: string; readOnly: boolean }): Promise<string>;
   /**
-   * Mounts it for a pod; a growth that had to wait for that is finished first. For a pod that has
-   * it already it mends what a full machine has done. False: it can only be read.
+   * Mounts the disk for a pod, and first finishes an expansion that had to wait for that. If the
+   * pod already has it, repairs the effects of a full host disk. Returns false if it is read-only.
    */
   attach(path: string, format: string, podUid: string, options?: MountOptions): Promise<boolean>;
   /** A pod has it since an earlier server. */
@@ -158,8 +158,8 @@ class Disks implements VolumeDisks {
   ): Promise<boolean> {
     return this.#turns.take(path, async () => {
       const isOwn = !(await exists(sharedFile(path)));
-      // A file system turns read-only when its disk finds no room on the machine. Mounted anew it
-      // is well again, once no container has it open.
+      // A file system becomes read-only when the host has no space for its disk. Mounting it again
+      // repairs that, once no container has it open.
       const isKnown = this.#users.get(path)?.has(podUid) === true;
       if (isKnown && isOwn && (await this.#isReadOnly(path))) await this.#unmount(path);
       const isNewMount = await this.#mount(path, formatNamed(format));

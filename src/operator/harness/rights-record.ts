@@ -1,4 +1,4 @@
-// Which rights an operator has used, and which it was refused.
+// Records which permissions an operator has used, and which it was denied.
 import type { Right } from '../../api/custom/rights.ts';
 import { isForbidden } from '../../api/meta/status-error.ts';
 import { parseRequestInfo, type RequestInfo } from '../../apiserver/request-info.ts';
@@ -17,7 +17,7 @@ export class RightsRecord {
     return [...this.#missing];
   }
 
-  /** Those of the rights that no request has needed: `delete pods`. */
+  /** The permissions that no request has needed, such as `delete pods`. */
   unused(rights: readonly Right[]): string[] {
     const names = rights.flatMap(({ group, resource, verbs }) =>
       verbs

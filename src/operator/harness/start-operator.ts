@@ -37,7 +37,7 @@ interface Plane {
 const namespace = 'default';
 const COMPLAINTS_MAX = 5;
 
-/** `complaints` are its last errors and the rights that it lacks. */
+/** `complaints` are its last errors and the permissions that it lacks. */
 export async function startWithItsRights(
   plane: Plane,
   operator: OperatorDefinition,

@@ -29,7 +29,7 @@ export interface WebhookOptions<T extends KubernetesObject> {
   readonly operations?: readonly Operation[];
   /** Only objects with these labels. */
   readonly matchLabels?: Readonly<Record<string, string>>;
-  /** What becomes of a write while the operator is away or the function throws; default `Fail`. */
+  /** What becomes of a write while the operator is down or the function throws; default `Fail`. */
   readonly failurePolicy?: 'Fail' | 'Ignore';
 }
 

@@ -44,7 +44,7 @@ interface Tools extends HandlerTools {
 }
 
 export const WEBHOOK_PORT = 9443;
-/** So soon it is mended when somebody has replaced a configuration or deleted the certificates. */
+/** A replaced configuration or deleted certificates are repaired within this time. */
 const REFRESH_MS = 60_000;
 
 export const secretNameOf = ({ name }: OperatorDefinition) => `${name}-webhooks`;

@@ -1,5 +1,5 @@
-// Changes a template without adding defaults to the parts that stay the same. Whoever writes a
-// field becomes its manager, and the next server-side apply of the manifest may conflict with it.
+// Changes a template without adding defaults to the parts that stay the same. A client that writes
+// a field becomes its manager, and the next server-side apply of the manifest may conflict with it.
 import { jsonEqual } from '../../api/meta/json-equal.ts';
 import { isJsonObject, type Json } from '../../api/meta/object.ts';
 

@@ -148,7 +148,7 @@ class Run {
     const isLarge = this.#random.integer(3) === 0;
     const grown = this.#random.integer(isLarge ? VALUE_BYTES_MAX : 500);
     const isSame = found !== undefined && this.#random.integer(2) === 0;
-    // What rests on a write that is refused, is.
+    // A write that depends on a rejected write is rejected too.
     const isThere = found !== undefined && found === this.#store.get(key);
     const size = isSame ? found.value.length : grown;
     const value = Buffer.alloc(size, `${key} ${this.#random.integer(2 ** 31)} `);

@@ -49,7 +49,7 @@ export async function createApps({ users }: Cluster, random: Random): Promise<vo
   await client.resource(jobs).create(randomJob('batch', random));
 }
 
-/** A template that never gets ready is mended by who has written it. */
+/** The author of a template that never becomes ready fixes it. */
 export async function healApps(cluster: Cluster): Promise<void> {
   const [deployment] = cluster.history.objects(deployments).values();
   if (deployment?.spec?.template.spec?.containers[0]?.image !== BROKEN_IMAGE) return;

@@ -1,5 +1,6 @@
-// One seed: a set over two or three clusters is changed while ways are cut, engines die and
-// clusters are lost. Then all is mended, and it must come right, and go when it is deleted.
+// One seed: a set over two or three clusters is changed while links are cut, controllers die and
+// clusters are lost. Then all faults are healed. The set must converge, and disappear when it is
+// deleted.
 import { nameOf } from '../../../src/api/meta/object.ts';
 import { type AnySetSpec, ordinalSets, type SetCluster } from '../../../src/api/ordinal/any-set.ts';
 import {

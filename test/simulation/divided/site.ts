@@ -1,5 +1,5 @@
-// One of several simulated clusters: the real API server, controllers and engine, a node, and its
-// ways to the others.
+// One of several simulated clusters: the real API server, controllers, a node, and its connections
+// to the others.
 import type { Pod } from '../../../src/api/generated/types.ts';
 import { type AnySet, ordinalSets } from '../../../src/api/ordinal/any-set.ts';
 import { pods } from '../../../src/api/resources.ts';
@@ -38,7 +38,7 @@ export interface SiteOptions {
   readonly sites: ReadonlyMap<string, Site>;
   /** A command in a pod of the site; true: it has succeeded. */
   readonly run: (site: Site, pod: Pod, command: readonly string[]) => boolean;
-  /** May change what the engine sends to another cluster: for planted bugs. */
+  /** May change what the controller sends to another cluster: for planted bugs. */
   readonly onSend?: ((request: TransportRequest) => TransportRequest) | undefined;
 }
 

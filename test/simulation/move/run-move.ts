@@ -56,7 +56,7 @@ export async function runMove(seed: number, bug?: MoveBug): Promise<MoveRun> {
   return { violation: run.world.violation, trace: run.world.trace, blows: run.blows };
 }
 
-/** Without other trouble: one kill as the command's write of this number is sent. */
+/** Injects no other fault than one kill, as the command sends its write of this number. */
 export async function runKilledMove(seed: number, write: number, isBack: boolean) {
   await loadEngines();
   const run = new Run(seed, undefined);

@@ -1,4 +1,4 @@
-// One of the two clusters of a move: the real server, controllers and engine, and played nodes.
+// One of the two clusters of a move: the real server and controllers, and simulated nodes.
 import type { AnySet } from '../../../src/api/ordinal/any-set.ts';
 import { seededRandom, type Random } from '../../../src/base/random.ts';
 import { createInformerFactory } from '../../../src/client/informer-factory.ts';

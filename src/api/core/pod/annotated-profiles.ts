@@ -1,5 +1,5 @@
-// Seccomp and AppArmor profiles that stand in annotations as well as in fields: of new objects both
-// must say the same.
+// Seccomp and AppArmor profiles that are set in both annotations and fields. In a new object, the
+// two must agree.
 import { addAll } from '../../meta/add-all.ts';
 import type {
   AppArmorProfile,

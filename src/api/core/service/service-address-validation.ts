@@ -78,7 +78,7 @@ function validatePolicyFits(spec: ServiceSpec, old?: ServiceSpec): Causes {
   return causes;
 }
 
-/** Both families, and IPv6 alone, are not to be had here but for addresses of others. */
+/** Dual-stack and IPv6-only Services are not supported here, except for external addresses. */
 function validateConfigured(spec: ServiceSpec): Causes {
   const { ipFamilyPolicy, ipFamilies = [], selector = {} } = spec;
   if (spec.clusterIP === 'None' && Object.keys(selector).length === 0) return [];

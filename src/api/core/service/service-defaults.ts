@@ -60,7 +60,8 @@ export function isHeadless(spec: ServiceSpec): boolean {
 /** The families of a new service on a cluster that has only IPv4. */
 export function defaultIpFamilies(spec: ServiceSpec): void {
   if (spec.type === 'ExternalName') return;
-  // Headless services without selector name addresses of others, so of both families.
+  // Headless Services without a selector point to external addresses, which may be of both
+  // families.
   const isForeign = isHeadless(spec) && Object.keys(spec.selector ?? {}).length === 0;
   spec.ipFamilyPolicy ??= isForeign ? 'RequireDualStack' : 'SingleStack';
   // An IPv6 address tells no family here: validation says why.

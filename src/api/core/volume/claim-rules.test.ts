@@ -21,7 +21,7 @@ describe('claims', () => {
     expect(object.status).toEqual({ phase: 'Pending' });
   });
 
-  test('a data source stands in both of its fields', () => {
+  test('a data source is set in both of its fields', () => {
     const source = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: 's' };
     const { object } = create<PersistentVolumeClaim>(CLAIMS, claim({ dataSource: source }));
     expect(object.spec).toMatchObject({ dataSource: source, dataSourceRef: source });

@@ -26,8 +26,8 @@ interface Pair {
 }
 
 /**
- * The fields of `left` that `right` lacks, has with another value, and has anew. Throws
- * TypedValueError for a list whose items have no identity.
+ * The fields that `right` has removed from `left`, modified and added. Throws TypedValueError for a
+ * list whose items have no identity.
  */
 export function compareTyped(schema: TypeSchema, left: Json, right: Json): Comparison {
   const comparer = new Comparer();

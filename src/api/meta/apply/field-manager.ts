@@ -1,5 +1,5 @@
-// The one door to managedFields: what a write of either kind makes of the list of owners
-// (API-640 … API-653). Pure; the API server calls it before admission.
+// The only code that changes managedFields, for both updates and applies (API-640 … API-653). It is
+// pure; the API server calls it before admission.
 import type { ManagedFieldsEntry } from '../../generated/types.ts';
 import { jsonEqual } from '../json-equal.ts';
 import { isJsonObject } from '../object.ts';

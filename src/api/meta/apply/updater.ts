@@ -17,7 +17,7 @@ import type { TypeSchema } from './type-schema.ts';
 export interface Typing {
   readonly schema: TypeSchema;
   readonly apiVersion: string;
-  /** Versions whose field sets are understood; entries of others are forgotten. */
+  /** Versions whose field sets are understood; entries of other versions are dropped. */
   readonly versions: ReadonlySet<string>;
   readonly filter: FieldFilter;
 }

@@ -247,7 +247,7 @@ export class Composer {
     return items;
   }
 
-  /** A map of one member that stands in a list without braces. */
+  /** A map of one member that is written in a list without braces. */
   #pair(): JsonObject {
     this.#tokens.take();
     const map: JsonObject = {};

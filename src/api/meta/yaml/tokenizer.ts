@@ -1,6 +1,6 @@
 // Cuts a YAML text into tokens, one at a time, so that no text costs more memory than it has
-// characters. Indentation becomes tokens too. What may stand where is as in the reference server,
-// whose parser follows YAML 1.1 and is laxer than the standard with what stands in brackets.
+// characters. Indentation becomes tokens too. It accepts the same syntax as the reference server,
+// whose parser follows YAML 1.1 and is laxer than the standard inside brackets.
 import { Cursor, isBreak, isSpace, YamlSyntaxError } from './cursor.ts';
 import { readBlock, readPlain, readQuoted } from './read-text.ts';
 

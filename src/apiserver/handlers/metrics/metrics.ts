@@ -1,5 +1,5 @@
-// Answers metrics.k8s.io: asks the agents of the nodes what their pods use. Nodes without an agent
-// and pods that do not run have no figures, as with metrics-server.
+// Serves metrics.k8s.io by asking the kubelets what their pods use. Nodes without a kubelet and
+// pods that are not running have no metrics, as with metrics-server.
 import type { Node, Pod } from '../../../api/generated/types.ts';
 import { goDurationText } from '../../../api/meta/go-duration.ts';
 import {
@@ -56,7 +56,7 @@ interface Question {
   readonly source: ResourceDefinition;
 }
 
-/** The nodes or pods that are asked about; selectors mean them, not their figures. */
+/** The requested nodes or pods. Selectors apply to them, not to their metrics. */
 function selected<T extends KubernetesObject>(
   { store }: HandlerContext,
   { request, info, source }: Question,

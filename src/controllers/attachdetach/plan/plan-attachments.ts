@@ -37,7 +37,7 @@ export interface AttachmentPlan {
   readonly refused: readonly Pod[];
 }
 
-/** As we name them; those of others are left alone. */
+/** The names that we give them. Third-party ones are left alone. */
 const OUR_NAME = /^csi-[0-9a-f]{64}$/;
 
 export function planAttachments(view: VolumeView): AttachmentPlan {

@@ -1,4 +1,4 @@
-// The rules of a cluster role that gathers those of others by their labels.
+// The rules of a ClusterRole that aggregates other roles by their labels.
 import type { ClusterRole, PolicyRule } from '../../../api/generated/types.ts';
 import { compareBytewise } from '../../../api/meta/canonical-json.ts';
 import { semanticEqual } from '../../../api/meta/json-equal.ts';

@@ -1,4 +1,5 @@
-// Conditions of a deployment. What is said anew goes to the end; what says the same stays as it is.
+// The conditions of a Deployment. A changed condition moves to the end; an unchanged one stays in
+// place.
 import type { DeploymentCondition } from '../../../api/generated/types.ts';
 import { findCondition, removeCondition } from '../../../api/meta/conditions.ts';
 import { formatTime } from '../../../base/pure/time.ts';

@@ -26,8 +26,8 @@ export function availableOf({ status }: ReplicaSet): number {
 }
 
 /**
- * What may be counted on: its status can be older than its size, and tells of pods that are to go
- * even when it has seen that.
+ * The pods that are certainly available. The status can be older than the spec, and even a current
+ * one counts pods that are about to be deleted.
  */
 export function surelyAvailableOf(set: ReplicaSet): number {
   return Math.min(availableOf(set), sizeOf(set));

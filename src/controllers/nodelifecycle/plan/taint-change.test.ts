@@ -46,7 +46,7 @@ describe('NoSchedule taints', () => {
     expect(names(add)).toEqual(['unschedulable:NoSchedule']);
   });
 
-  it('SS-941: go with their condition; those of others stay', () => {
+  it('SS-941: are removed with their condition, while third-party taints stay', () => {
     const taints = [taint('not-ready'), taint('disk-pressure'), taint('out-of-service')];
     const { add, remove } = planNoSchedule(node({ Ready: 'True' }, { taints }));
     expect(add).toEqual([]);

@@ -45,8 +45,8 @@ export function zoneState(nodes: ZoneNodes): ZoneState {
 
 export interface DisruptionPlan {
   /**
-   * `enter`: nobody is ready any more, which nobody can know; all NoExecute taints go. `leave`:
-   * somebody is back; all nodes are given their grace period anew.
+   * `enter`: no node is ready, which may be a fault of the network, so all NoExecute taints are
+   * removed. `leave`: a node is ready again, and all nodes get a new grace period.
    */
   readonly turn: 'enter' | 'leave' | undefined;
   readonly states: ReadonlyMap<string, ZoneState>;

@@ -32,8 +32,8 @@ export function volumeLimitCheck(facts: PodFacts, view: VolumeView): NodeCheck {
 }
 
 /**
- * The candidates that have the drivers of the pod. Where none has one, it may still come to any of
- * them; elsewhere the pod, or the volume that is made for it there, would wait in vain.
+ * The candidates that have the pod's CSI drivers. If none has a driver, it may still be installed
+ * on any of them. Otherwise the pod or its new volume would wait forever on a node without it.
  */
 export function whereDriversAre<C extends { readonly node: NodeFacts }>(
   candidates: readonly C[],

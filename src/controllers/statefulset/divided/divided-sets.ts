@@ -1,5 +1,5 @@
-// The sets over several clusters of one engine. They have a queue of their own, so that a cluster
-// that is slow holds up no other set.
+// The multi-cluster sets of one controller. They have their own queue, so that a slow cluster does
+// not delay other sets.
 import { findCondition } from '../../../api/meta/conditions.ts';
 import { splitKey, uidOf } from '../../../api/meta/object.ts';
 import { isAlreadyExists, isConflict } from '../../../api/meta/status-error.ts';

@@ -1,5 +1,5 @@
-// The other clusters, as all sets of an engine reach them. No request waits for long, and none at
-// all for a cluster that is lost: that is asked beside the syncs until it answers.
+// The connections to the other clusters, which all sets of a controller share. No request waits for
+// long, and none waits for a lost cluster, which is polled outside the syncs until it answers.
 import { isForbidden, StatusError } from '../../../api/meta/status-error.ts';
 import { type Clock, steadyMs } from '../../../base/clock.ts';
 import { errorMessage } from '../../../base/errors.ts';

@@ -26,7 +26,7 @@ import { removeStrays } from './copies.ts';
 import { supply } from './supply.ts';
 import { tellStatus, type Turn } from './turn.ts';
 
-/** `troubles`: by cluster, what has gone wrong so far. */
+/** `troubles` has the errors so far, by cluster. */
 export async function runMembers(turn: Turn, division: Division, troubles: Map<string, string>) {
   const { sight, engine, memory } = turn;
   const { set, nowMs } = sight;
@@ -124,7 +124,7 @@ async function carryOut({ sight, engine, memory }: Turn, decided: MembersPlan, i
       hooks,
       clock: engine.clock,
       events: createSetEvents(engine.recorder, set),
-      // Every sync reads anew, and no member has a lease.
+      // Every sync reads from the API, and no member has a lease.
       writes: new WriteLog(),
       cachedPod: () => undefined,
       lostPods: { release: () => Promise.resolve() },

@@ -1,5 +1,5 @@
-// What an engine keeps of one set over several clusters from sync to sync, and what it does for it
-// beside them. All of it may be lost.
+// What a controller remembers about one multi-cluster set between syncs, and the work that it does
+// for it in the background. All of it may be lost.
 import type { PersistentVolumeClaim, Pod } from '../../../api/generated/types.ts';
 import { isTerminating, keyOf, nameOf, uidOf } from '../../../api/meta/object.ts';
 import type { AnySet, Division, SetHook } from '../../../api/ordinal/any-set.ts';
@@ -57,7 +57,7 @@ export class SetMemory {
   pace = { version: '', pauseMs: 0 };
   readonly #engine: DividedEngine;
   readonly #abort = new AbortController();
-  /** Clusters that have answered since this engine has met the set. */
+  /** Clusters that have answered since this controller first saw the set. */
   readonly #heard = new Set<string>();
   /** By cluster: when the hook may be called for it again. */
   readonly #nextFenceMs = new Map<string, number>();
@@ -93,7 +93,10 @@ export class SetMemory {
     return context === this.#sight?.self ? client : peers.client(context);
   }
 
-  /** Returns at once. Who has not heard from a cluster may be the one that was fenced by it. */
+  /**
+   * Returns at once. A controller that has not heard from a cluster may itself have been fenced by
+   * it.
+   */
   fenceLost(sight: Sight, division: Division): void {
     const hook = sight.set.spec?.hooks?.fence;
     const nowMs = steadyMs(this.#engine.clock);

@@ -78,7 +78,7 @@ async function endRestore({ sight, engine }: Turn): Promise<void> {
   await engine.client.resource(ordinalSets).update({ ...set, metadata });
 }
 
-/** A member that starts in another cluster has other volumes: it joins anew. */
+/** A member that starts in another cluster has other volumes: it joins as a new member. */
 async function divide(turn: Turn, division: Division): Promise<void> {
   const { sight, engine } = turn;
   const { set } = sight;

@@ -19,8 +19,8 @@ export interface Turn {
 export const storedSet = ({ seen, self, set }: Sight): AnySet => seen.get(self)?.set ?? set;
 
 /**
- * Only over the version that was read, and never tried again: the status says who decides.
- * `troubles`: by cluster, what could not be done there.
+ * Writes only over the version that was read, without retries, because the status records which
+ * cluster decides. `troubles` has the errors by cluster.
  */
 export async function tellStatus(
   { sight, engine, memory }: Turn,

@@ -1,4 +1,4 @@
-// All that the engine knows of sets over several clusters before it meets the first.
+// The part of the support for multi-cluster sets that is loaded before the first such set exists.
 import { keyOf } from '../../../api/meta/object.ts';
 import type { AnySet } from '../../../api/ordinal/any-set.ts';
 import type { Controller, ControllerContext } from '../../../client/controller-context.ts';

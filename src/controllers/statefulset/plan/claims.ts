@@ -110,7 +110,7 @@ export const OLD_VOLUME = 'apps.ordinal.dev/old-volume';
 
 type ClaimShape = Pick<PersistentVolumeClaim, 'spec'>;
 
-/** OS-404: true when the data of a claim are to go to a volume of another class. */
+/** OS-404: true when the data of a PVC must move to a volume of another class. */
 export function needsClass(
   { spec }: AnySet,
   found: PersistentVolumeClaim | undefined,

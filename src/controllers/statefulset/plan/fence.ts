@@ -11,7 +11,7 @@ import { ordinalOf } from './identity.ts';
 import { buildPod } from './new-pod.ts';
 import type { Action, EngineOptions, Plan, Snapshot, Stage } from './snapshot.ts';
 
-/** Longer than a server takes to start again; a lost member is away for as long. */
+/** Longer than a restart of the server. A lost member is also unavailable for this long. */
 const LEASE_SECONDS = 30;
 
 const isFenced = ({ spec }: AnySet) => spec?.fencing !== undefined;

@@ -37,7 +37,7 @@ const claimOf = (ordinal: number, asked: string, has = asked): PersistentVolumeC
 
 const iso = (ms: number) => new Date(ms).toISOString();
 
-/** Its file system grows when its pod starts anew. */
+/** Its file system grows when its pod is recreated. */
 function held(ordinal: number, { provisioner = 'ordinal.dev/local', sinceMs = NOW_MS } = {}) {
   const claim = claimOf(ordinal, '2Gi', '1Gi');
   const lastTransitionTime = iso(sinceMs);
@@ -92,7 +92,7 @@ describe('OS-401: a larger template', () => {
   });
 });
 
-describe('OS-410: volumes that grow only when their pods start anew', () => {
+describe('OS-410: volumes that grow only when their pods are recreated', () => {
   const old = (set: AnySet) =>
     members(set, ['ready', 'ready', 'ready']).map((pod) => bornAt(pod, NOW_MS - 60_000));
 
@@ -141,7 +141,7 @@ describe('OS-410: volumes that grow only when their pods start anew', () => {
     expect(grown(paused, old(paused), { claims })).toMatchObject({ actions: [], reason: 'Held' });
   });
 
-  it('nodes of others get time to let a volume grow in use', () => {
+  it('third-party kubelets get time to let a volume grow in use', () => {
     const set = buildOrdinalSet({ replicas: 1 });
     const pods = old(set).slice(0, 1);
     const claims = [held(0, { provisioner: 'ebs.csi.aws.com' })];

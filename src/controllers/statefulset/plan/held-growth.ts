@@ -1,4 +1,4 @@
-// Volumes that have grown, while their file systems can grow only when a pod starts anew: such a
+// Volumes that have grown, while their file systems can grow only when a pod is recreated: such a
 // member is replaced as in an update (OS-410).
 import type { PersistentVolumeClaim, Pod } from '../../../api/generated/types.ts';
 import { findCondition } from '../../../api/meta/conditions.ts';
@@ -9,7 +9,7 @@ import { claimNames } from './claims.ts';
 import type { Snapshot } from './snapshot.ts';
 
 const PROVISIONER = 'volume.kubernetes.io/storage-provisioner';
-/** Nodes of others say the same before they let a volume grow in use, which takes them a while. */
+/** Third-party kubelets report the same before they expand a volume in use, which takes a while. */
 const OTHERS_MS = 120_000;
 
 /** True for what Snapshot.heldGrowth has. */
@@ -41,7 +41,7 @@ function restartsOf(snapshot: Snapshot, pod: Pod, ordinal: number): number[] {
     .filter((ms) => ms !== undefined);
 }
 
-/** True for a member that has to start anew, so that a volume of it grows. */
+/** True for a member that has to be restarted, so that one of its volumes can grow. */
 export function awaitsRestart(snapshot: Snapshot, pod: Pod, ordinal: number): boolean {
   return restartsOf(snapshot, pod, ordinal).some((ms) => ms <= snapshot.nowMs);
 }

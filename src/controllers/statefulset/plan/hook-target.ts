@@ -11,8 +11,9 @@ import type { Snapshot } from './snapshot.ts';
 type Source = Pick<Snapshot, 'set'> & Partial<Pick<Snapshot, 'revisions'>>;
 
 /**
- * False for a pod that the set has only adopted. Whoever may write a set chooses its name, selector
- * and revisions, but can change neither the `generateName` nor the revision label of another pod.
+ * False for a pod that the set has only adopted. A user who may write a set chooses its name,
+ * selector and revisions, but can change neither the `generateName` nor the revision label of
+ * another pod.
  */
 export function isBuiltBySet({ set, revisions }: Source, pod: Pod): boolean {
   const revision = revisionOf(pod);

@@ -70,7 +70,7 @@ function callsBefore({ set }: Snapshot, pod: Pod, why: Why): HookCall[] {
   const { leave, handOver } = (set.kind === 'OrdinalSet' && set.spec?.hooks) || {};
   const { count, isMember } = placesOf(set);
   const hasBegun = isLeaving(set, pod);
-  // A member at rest stays one (OS-203).
+  // An offline member is still a member (OS-203).
   const isForGood = hasBegun || (why === 'condemned' && !isMember(ordinalOf(pod)));
   // There has to be somebody to take over.
   const others = why === 'update' ? count - 1 : count;

@@ -1,6 +1,6 @@
-// Another storage class for claims that have data (OS-404 … OS-407). No claim can change its class.
-// So `data-web-0-next` comes beside `data-web-0`, a pod copies the data while the member is away,
-// and then a new claim of the old name gets the new volume.
+// Migrates PVCs with data to another storage class (OS-404 … OS-407). The class of a PVC is
+// immutable, so `data-web-0-next` is created beside `data-web-0`, a pod copies the data while the
+// member is stopped, and then a new PVC with the old name gets the new volume.
 import type { PersistentVolumeClaim } from '../../../api/generated/types.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../api/meta/object.ts';
 import type { AnySet } from '../../../api/ordinal/any-set.ts';

@@ -1,5 +1,5 @@
 // Which ordinals a set has pods for. Those of a StatefulSet follow each other; an OrdinalSet may
-// have holes (OS-201) and members at rest (OS-202).
+// have holes (OS-201) and offline members (OS-202).
 import type { AnySet } from '../../../api/ordinal/any-set.ts';
 import { MEMBERS_MAX, parseRanges, rangeWith } from '../../../api/ordinal/ordinal-ranges.ts';
 import { RANGES_MAX } from '../../../api/ordinal/set-limits.ts';
@@ -15,7 +15,7 @@ export interface Places {
   readonly ordinalAt: (index: number) => number;
   /** -1: the set is to have no such pod. */
   readonly indexOf: (ordinal: number) => number;
-  /** True for members of the set, also at rest: their claims stay. */
+  /** True for members of the set, including offline ones. Their PVCs are kept. */
   readonly isMember: (ordinal: number) => boolean;
 }
 

@@ -52,8 +52,8 @@ export function planUpdate(
   const deletions = pause
     ? decided.deletions.filter((slot) => isBeingResized(snapshot, slot))
     : decided.deletions;
-  // Missing pods are made first, at the old revision, but for those that a stale claim holds up:
-  // upstream deletes these in vain, and we might hit one that somebody else has just made.
+  // Missing pods are created first, at the old revision, unless a stale PVC blocks them. Upstream
+  // deletes those to no effect, and we might delete a pod that another client has just created.
   const there = deletions.filter((slot) => slot.pod || !staleClaim(snapshot, slot));
   const tasks = there.map((slot) => updateTask(snapshot, slot));
   const resizing = new Map(
@@ -199,8 +199,8 @@ function twoPhases(snapshot: Snapshot, layout: Layout): UpdateDecision {
 }
 
 /**
- * Without a block SS-422 makes a pod anew at the current revision while enough others have it. To
- * delete such a pod before it is ready would go on for ever, so it is left alone.
+ * Without a block SS-422 recreates a pod at the current revision while enough others have it. To
+ * delete such a pod before it is ready would loop forever, so it is left alone.
  */
 function worthDeleting(
   snapshot: Snapshot,

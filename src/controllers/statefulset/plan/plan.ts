@@ -194,7 +194,10 @@ function planSteps(
   return { stages, waits };
 }
 
-/** OS-318: a member that goes does not wait for a lower one to work, nor one that rests for any. */
+/**
+ * OS-318: a member that is removed does not wait for a lower one to be healthy, and one that is
+ * taken offline waits for none.
+ */
 function goesAnyway(
   { set }: Snapshot,
   [highest]: readonly Pod[],

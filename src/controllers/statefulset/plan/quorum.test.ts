@@ -38,7 +38,7 @@ function inTurn(set: AnySet, pods: readonly Pod[]) {
   return { before: actionTexts(before), asked, after: actionTexts(after) };
 }
 
-describe('OS-310: the budget at rest', () => {
+describe('OS-310: the PDB of an idle set', () => {
   const same = (set: AnySet, count: number) =>
     members(
       set,
@@ -57,7 +57,7 @@ describe('OS-310: the budget at rest', () => {
     expect(found).toEqual(wanted);
   });
 
-  it('members at rest count as members; a set without minAvailable has no budget', () => {
+  it('offline members count as members; a set without minAvailable has no PDB', () => {
     const rest = buildOrdinalSet({ replicas: 5, ordinals: { offline: [4] } });
     expect(decide(rest, same(rest, 4)).minAvailable).toBe(3);
     const none = buildOrdinalSet({ minAvailable: undefined });

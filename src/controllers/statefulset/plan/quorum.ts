@@ -20,8 +20,8 @@ import { podObject, targetOf } from './waits.ts';
 const hasLeft = ({ metadata }: Pod) => metadata.annotations?.[HOOK_DONE] === 'leave';
 
 /**
- * OS-323: why no member can ever be taken down, if all that the set may run are needed: those at
- * rest count, and can't be ready.
+ * OS-323: the reason why no member can ever be taken down, if all that the set may run are needed.
+ * Offline members count, and cannot be ready.
  */
 export function neededByAll(set: AnySet): string | undefined {
   const { minAvailable, replicas = 1 } = set.spec ?? {};

@@ -81,7 +81,7 @@ export function hasUnexpectedController(
   });
 }
 
-/** SS-268: such a reference of ours is written anew. */
+/** SS-268: such a reference of ours is rewritten. */
 function hasOwnReferenceWithoutController(
   set: AnySet,
   claim: PersistentVolumeClaim,

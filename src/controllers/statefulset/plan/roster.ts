@@ -1,7 +1,6 @@
-// All pods of a set, each in its place. Of a large set nearly all are as they were at the plan
-// before, so the roster of that one is taken, and brought up to date by those that are not. What
-// every plan asks of all places stands in lists of its own: to read them costs next to nothing, to
-// look at a thousand pods does not.
+// All pods of a set, by ordinal. In a large set nearly all are unchanged since the previous plan,
+// so its roster is reused and updated with the changed ones. What every plan needs to know about
+// all ordinals is kept in separate lists, which are much cheaper to read than a thousand pods.
 import type { Pod } from '../../../api/generated/types.ts';
 import type { AnySet } from '../../../api/ordinal/any-set.ts';
 import { nameOf } from '../../../api/meta/object.ts';

@@ -278,7 +278,7 @@ describe('owners of claims', () => {
     expect(action).toMatchObject({ claims: { conflicting: ['data-web-0'] } });
   });
 
-  it('SS-268: a weak reference of ours is rewritten beside those of others', () => {
+  it('SS-268: a weak reference of ours is rewritten beside third-party ones', () => {
     const set = setWithPolicy('Retain', 'Delete');
     const friends = [
       { apiVersion: 'v1', kind: 'Pod', name: 'another', uid: 'a' },

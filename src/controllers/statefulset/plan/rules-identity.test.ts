@@ -168,7 +168,7 @@ describe('identity', () => {
     expect(volumes).toHaveLength(2);
   });
 
-  it('SS-119: a missing pod-index label alone is left, until the pod is built anew', () => {
+  it('SS-119: a missing pod-index label alone is left, until the pod is recreated', () => {
     const one = buildSet({ replicas: 1 });
     const pods = members(one, ['ready']);
     delete pods[0]?.metadata.labels?.[POD_INDEX];

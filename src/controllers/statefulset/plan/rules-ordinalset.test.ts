@@ -36,7 +36,7 @@ describe('members', () => {
     expect(texts(set, all)).toEqual(['delete web-1 (condemned)']);
   });
 
-  it('OS-202: a member at rest has no pod, and nobody comes for it', () => {
+  it('OS-202: an offline member has no pod, and no other member replaces it', () => {
     expect(ordinalsOf({ ordinals: { offline: ['1'] } })).toEqual([0, 2]);
     expect(ordinalsOf({ replicas: 6, ordinals: { start: 2, offline: ['3-5'] } })).toEqual([
       2, 6, 7,
@@ -52,7 +52,7 @@ describe('members', () => {
     expect(ordinalsOf({ replicas: 2, ordinals: { removed } })).toEqual([0, 1_000_000_000]);
   });
 
-  it('OS-203: claims of a member at rest stay, those of a removed one go by the policy', () => {
+  it('OS-203: the PVCs of an offline member stay, and those of a removed one follow the policy', () => {
     const persistentVolumeClaimRetentionPolicy = { whenScaled: 'Delete', whenDeleted: 'Retain' };
     const volumeClaimTemplates = [claimTemplate('data')];
     const claims = claimsIn([0, 1, 2, 3].map((ordinal) => storedClaim(`data-web-${ordinal}`)));
@@ -224,7 +224,7 @@ describe('hooks', () => {
     expect(texts(set, [first, second, ended])).toEqual(['delete web-2 (condemned)']);
   });
 
-  it('OS-203, OS-307: a member that rests is not asked to leave, and keeps its claims', () => {
+  it('OS-203, OS-307: an offline member is not asked to leave, and keeps its PVCs', () => {
     const volumeClaimTemplates = [claimTemplate('data')];
     const persistentVolumeClaimRetentionPolicy = { whenScaled: 'Delete', whenDeleted: 'Retain' };
     const policy = { persistentVolumeClaimRetentionPolicy, volumeClaimTemplates };
@@ -270,7 +270,7 @@ describe('hooks', () => {
     expect(texts(set, [joined, buildMember(set, 1, { state: 'pending' })])).toEqual([]);
   });
 
-  it('OS-314: who has left is a member no more; who restarts or rests stays one', () => {
+  it('OS-314: a member that has left is no longer one; a restarting or offline member still is', () => {
     const hooksOfAll = { join: { command: ['join'] }, leave: { command: ['leave'] } };
     const ordinals = { offline: [1] };
     const set = buildOrdinalSet({ hooks: hooksOfAll, replicas: 3, ordinals });
@@ -327,7 +327,7 @@ describe('hooks', () => {
       );
     });
 
-    it('nor while all that stay are at rest', () => {
+    it('nor while all that stay are offline', () => {
       const set = buildOrdinalSet({ hooks, leader, replicas: 1, ordinals: { offline: [0] } });
       const pods = led(set, 1, ['terminating', 'ready']).slice(1);
       expect(texts(set, pods)).toEqual([]);

@@ -88,7 +88,7 @@ describe('counts', () => {
     expect(decided.status).toMatchObject({ replicas: 2, readyReplicas: 2 });
   });
 
-  it('SS-550: there are no conditions, and those of others are not kept', () => {
+  it('SS-550: there are no conditions, and third-party ones are not kept', () => {
     const set = buildSet({ replicas: 1 });
     set.status = { replicas: 1, conditions: [{ type: 'Theirs', status: 'True' }] };
     for (const options of [DEFAULT_OPTIONS, OPTIONS_137]) {

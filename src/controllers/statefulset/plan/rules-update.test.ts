@@ -133,7 +133,7 @@ describe('rolling update, one by one', () => {
     expect(revisionsOf({ updateStrategy })).toEqual(['web-new', 'web-new', 'web-new']);
   });
 
-  it('SS-494: a rollout rests while a low pod is unready, and goes on', () => {
+  it('SS-494: a rollout pauses while a low pod is unready, and then resumes', () => {
     const during = (state: PodCondition) =>
       deletedFor({}, [state, 'ready', 'ready'], { updated: [2] });
     expect(during('unready')).toEqual([]);
@@ -347,7 +347,7 @@ describe('stuck rollouts', () => {
     expect(created?.metadata.labels).toMatchObject({ 'controller-revision-hash': 'web-new' });
   });
 
-  it('SS-493: deleted before the template is mended, it comes back broken', () => {
+  it('SS-493: deleted before the template is fixed, it comes back broken', () => {
     const set = buildSet({ replicas: 3 });
     const update = { ...buildSnapshot(set, []).revisions.update };
     const [created] = createdPods(decide(set, members(set, ['ready', 'ready'], 'web-old')));

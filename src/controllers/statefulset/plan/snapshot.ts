@@ -51,7 +51,7 @@ export interface Snapshot {
   readonly claim: (name: string) => PersistentVolumeClaim | undefined;
   /** Claims that its members are being copied to (OS-404); absent: nobody looks for them. */
   readonly copies?: readonly PersistentVolumeClaim[];
-  /** Claims of the namespace whose file systems grow when their pods start anew (OS-410). */
+  /** PVCs of the namespace whose file systems grow when their pods are recreated (OS-410). */
   readonly heldGrowth?: readonly PersistentVolumeClaim[];
   /** PVCs of its templates, of any ordinal, that Argo CD might prune (OS-411). */
   readonly unmarkedClaims?: readonly PersistentVolumeClaim[];

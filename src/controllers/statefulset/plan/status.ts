@@ -82,7 +82,10 @@ const WRITTEN_FIELDS = [
   ...(Object.keys(ownStatus) as (keyof typeof ownStatus)[]),
 ] as const;
 
-/** SS-549; conditions of our own (SS-499, SS-500) are written too, those of others never read. */
+/**
+ * SS-549; conditions of our own (SS-499, SS-500) are written too, and third-party ones are never
+ * read.
+ */
 export function statusDiffers(set: AnySet, status: AnySetStatus): boolean {
   const stored = set.status;
   if ((status.observedGeneration ?? 0) > (stored?.observedGeneration ?? 0)) return true;

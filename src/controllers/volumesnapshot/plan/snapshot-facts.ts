@@ -43,7 +43,7 @@ export function classOf(
   return classes.find((one) => one.driver === LOCAL_PROVISIONER && isDefaultClass(one));
 }
 
-/** Does another controller see to it, which is installed with drivers of others? */
+/** Whether another controller handles it, which is installed with third-party drivers. */
 export function isOfOthers(
   content: { readonly spec: { readonly driver: string } } | undefined,
   snapshotClass: VolumeSnapshotClass | undefined,

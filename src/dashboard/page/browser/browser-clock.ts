@@ -1,4 +1,4 @@
-// The page's only door to time.
+// The dashboard's only access to the system clock.
 import { signal } from '@preact/signals';
 
 export const nowMs = (): number => Date.now();

@@ -1,4 +1,4 @@
-// The lesson's cluster as it is at this moment: each workload as its row of mailboxes.
+// The lesson's cluster as it is at this moment: each workload as a row of replica cards.
 import type { Ref } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { sorted } from '../overview/rows.ts';

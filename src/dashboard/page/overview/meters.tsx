@@ -1,4 +1,4 @@
-// The cluster in four figures.
+// The cluster in four metrics.
 import type { Meter } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { linkTo } from '../place.ts';

@@ -33,7 +33,8 @@ function tell(text: string): void {
 /** Greyed out, with the reason, for a user who may not. */
 export function ActionButton(props: Request & { label?: string; isMain?: boolean }) {
   const { type, target } = props.action;
-  // Only the rights for an advice depend on its value; that of others changes with each key.
+  // Only the permissions for a suggested fix depend on its value. Other values change with each
+  // keystroke.
   const asked = type === 'advice' ? props.action : { type, target };
   const refusal = useTopic('refusal', asked).data ?? undefined;
   return (

@@ -1,4 +1,4 @@
-// The film of a rollout: past, now and plan on one line of time, to go back and forth in.
+// The timeline of a rollout: its past, its present and its plan, which the user can step through.
 import { useEffect, useState } from 'preact/hooks';
 import type { FilmView, Phase, Ref, Scene } from '../../protocol.ts';
 import { later, second } from '../browser/browser-clock.ts';

@@ -1,4 +1,5 @@
-// The row of mailboxes: a fixed number, who is in it now, how full it is, and whom it waits for.
+// The row of replica cards. Each shows an ordinal, its current pod, its disk usage and what it
+// waits for.
 import type { ComponentChild } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { MemberView } from '../../protocol.ts';

@@ -75,7 +75,7 @@ function PodButtons({ view, member }: { view: WorkloadView; member: MemberView }
   );
 }
 
-/** Of what is broken already it is the button that mends. */
+/** For a fault that is already injected, the button heals it. */
 function BreakButton(props: { target: Ref; how: string; verb: string; member: MemberView }) {
   const { target, how, verb, member } = props;
   return member.broken.some(({ kind, name }) => kind === target.kind && name === target.name) ? (

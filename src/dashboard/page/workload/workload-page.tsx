@@ -1,4 +1,4 @@
-// One set: a sentence on what is wrong, its mailboxes, and below them all there is to see of it.
+// The page of one set: a sentence on what is wrong, its replica cards, and the details below them.
 import { useState } from 'preact/hooks';
 import type { MemberView, Ref, WorkloadView } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
@@ -26,7 +26,7 @@ export function WorkloadPage({ target, tab }: { target: Ref; tab: string | undef
   );
   const member = view?.members.find(({ name }) => name === chosen);
   const choose = (name: string) => {
-    // The page stays, though another one may come to have the trouble.
+    // The page stays the same, even if the problem moves to a member on another page.
     setFrom(view?.page.from);
     setChosen(name === chosen ? undefined : name);
   };
@@ -62,7 +62,7 @@ export function WorkloadPage({ target, tab }: { target: Ref; tab: string | undef
   );
 }
 
-/** It is always there: the mailboxes stay in their place while an update goes through them. */
+/** It is always rendered, so that the replica cards do not move during an update. */
 function Verdict({ view }: { view: WorkloadView }) {
   const [worst, ...others] = view.waits;
   const target = refOf(view);
@@ -112,7 +112,7 @@ function Pager({ page, onTurn }: { page: WorkloadView['page']; onTurn: (from: nu
 
 const TABS = ['Rollout', 'Logs', 'Shell', 'Events', 'Metrics', 'YAML'];
 
-/** Below many mailboxes, a tab would open out of sight. */
+/** Below many replica cards, a tab would open out of sight. */
 function bringUp(tabs: HTMLElement): void {
   if (tabs.getBoundingClientRect().top > innerHeight * 0.6) {
     tabs.scrollIntoView({ block: 'center' });

@@ -58,7 +58,7 @@ export function acceptPeer(
   server.on('tlsClientError', (_error, socket) => socket.destroy());
   server.on('secureConnection', (socket) => {
     socket.on('error', () => {});
-    // The authority has issued our own certificate, too.
+    // The CA has issued our own certificate, too.
     const isPeer = socket.getPeerX509Certificate()?.checkHost(settings.peerName) !== undefined;
     if (!isPeer || !socket.alpnProtocol) socket.destroy();
     else onPeer(socket, socket.alpnProtocol === PROTOCOLS.asks ? 'answers' : 'asks');

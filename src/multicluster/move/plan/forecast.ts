@@ -39,7 +39,7 @@ export interface ForecastFacts {
   readonly bytesPerSecond: number;
 }
 
-/** To start two pods, and to know which files are at rest. */
+/** The time to start two pods, and to find the files that are not changing. */
 const COPY_START_SECONDS = 4;
 const LAST_PASS_SECONDS = 1;
 /** For a pod that does not say. */

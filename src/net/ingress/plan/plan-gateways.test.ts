@@ -117,7 +117,7 @@ describe('a route is told', () => {
     expect(whoGets(plan(gatewayWith({}), routes, grantFor('db')).site, 'h/')).toBe(500);
   });
 
-  test('nothing of Gateways of others, whose word stays', () => {
+  test('nothing about third-party Gateways, whose status is kept', () => {
     const theirs = { parentRef: { name: 'theirs' }, controllerName: 'a.b/c', conditions: [] };
     const route = {
       ...routeWith({ parentRefs: [{ name: 'theirs' }] }),

@@ -123,7 +123,7 @@ export class BackendClient {
     return made;
   }
 
-  /** Pods have certificates that no authority of ours knows: as ingress-nginx, we do not check. */
+  /** Pods have certificates that no CA of ours knows: as ingress-nginx, we do not check. */
   async #connect({ address, port }: Target, protocol: Protocol): Promise<Socket> {
     let socket: Socket | undefined;
     try {

@@ -67,7 +67,7 @@ interface Setting extends Partial<Rule> {
   readonly certificates?: Site['certificates'];
 }
 
-/** A door that leads to these ports. */
+/** A listener that forwards to these ports. */
 async function doorTo(
   ports: number[],
   { scheme = 'http', certificates = [], ...more }: Setting = {},
@@ -203,7 +203,7 @@ test('gRPC gets a failure as headers that end the stream', async () => {
   expect([headers['grpc-status'], flags & 1]).toEqual(['5', 1]);
 });
 
-test('a host has the certificate of its Secret, and others one of the authority', async () => {
+test('a host has the certificate of its Secret, and other hosts get one from the CA', async () => {
   const certificates = [{ hostname: '*.shop.test', ...withRsaKey('a.shop.test') }];
   const { port } = await doorFor(echo, { scheme: 'https', certificates });
   const shownTo = async (servername: string) => {

@@ -24,7 +24,7 @@ export interface HttpProxyOptions extends Pick<TlsTerminationOptions, 'issue'> {
 const SILENCE_MS = 60_000;
 /** Longer than clients keep theirs, so that they are the ones to close. */
 const KEEP_ALIVE_MS = 120_000;
-/** So many rules and Services are counted for; then the count begins anew. */
+/** The most rules and Services that have a counter. Beyond that, all counters are reset. */
 const TURNS_MAX = 10_000;
 /** How HTTP/2 begins where no TLS has agreed on it. */
 const PREFACE = 'PRI ';

@@ -1,6 +1,6 @@
-// Ends the TLS of clients, with the certificate of a Secret or else one of the cluster's authority.
-// Each certificate has a server of its own: one of Node.js 20 that changes certificates by name
-// goes on to offer its first one too, where their kinds of keys differ.
+// Terminates TLS, with the certificate of a Secret or else one of the cluster's CA. Each
+// certificate has a server of its own: one of Node.js 20 that changes certificates by name goes on
+// to offer its first one too, where their kinds of keys differ.
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { createSecureContext, createServer, TLSSocket, type Server } from 'node:tls';
@@ -10,7 +10,7 @@ import type { HostCertificate, Site } from '../plan/routes.ts';
 export type KeyPair = Omit<HostCertificate, 'hostname'>;
 
 export interface TlsTerminationOptions {
-  /** A certificate of the cluster's authority. */
+  /** A certificate of the cluster's CA. */
   readonly issue: (names: readonly string[]) => KeyPair;
   readonly site: () => Site;
   readonly onSecure: (socket: TLSSocket) => void;

@@ -87,8 +87,8 @@ function planDirection({ policies, members, dns }: PolicySnapshot, direction: Di
 }
 
 /**
- * Many policies allow the same, such as the DNS: their pods share a passage. The kernel takes only
- * so many rules at once from an ordinary user.
+ * Many policies allow the same traffic, such as DNS, so their pods share a rule. The kernel accepts
+ * only a limited number of rules at once from a non-root user.
  */
 function joined(passages: readonly Passage[], direction: Direction): Passage[] {
   const [own, peers] =

@@ -128,7 +128,7 @@ it('a client is remembered as long as the Service says', () => {
   expect(seconds({ sessionAffinity: 'ClientIP', sessionAffinityConfig })).toBe(60);
 });
 
-describe('other doors', () => {
+describe('other frontends', () => {
   const nodePort = { name: 'http', port: 80, nodePort: 30_080 };
 
   it('a node port is open on every node and on the machine, to all endpoints', () => {

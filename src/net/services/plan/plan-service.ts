@@ -102,7 +102,9 @@ function externalDoors(
   return { inside: [...atPort(external, port), ...outside], outside };
 }
 
-/** Its port of the nodes: a door for all, or one for each that leads to pods of the node only. */
+/**
+ * Its node port: one frontend for all nodes, or one for each node that leads only to its own pods.
+ */
 function nodeDoors(
   { spec }: Service,
   { nodePort = 0 }: ServicePort,

@@ -18,8 +18,9 @@ export interface PortTraffic {
   /** Each of them may be chosen; with none the connection is refused. */
   readonly targets: readonly Target[];
   /**
-   * Only who is on the same node may be chosen: targets by the network of those who ask, of which
-   * the first counts. Who finds none gets no answer while there are targets elsewhere.
+   * Only targets on the client's node may be chosen. They are listed by the clients' network, and
+   * the first match counts. A client without a match gets no answer while there are targets
+   * elsewhere.
    */
   readonly near?: readonly { readonly from: string; readonly targets: readonly Target[] }[];
   /** A client that comes again within this time gets the same target. */

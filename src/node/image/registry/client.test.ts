@@ -399,7 +399,7 @@ mirrors:
   const me = { username: 'me', password: 'geheim', source: 'a file' };
   const keyring = keyringOf({ 'docker.io': [me] });
 
-  test('come first, are told for whom they stand, and never see the logins of others', async () => {
+  test('come first, learn which registry they mirror, and never see the logins of other hosts', async () => {
     addImage(mirror, 'hub/redis', { tags: ['7'] });
     mirror.behave(({ headers }, response) => {
       if (headers.authorization) return false;

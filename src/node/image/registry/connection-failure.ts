@@ -27,7 +27,7 @@ const PASSING: Readonly<Record<string, string>> = {
   UND_ERR_RES_CONTENT_LENGTH_MISMATCH: 'sent less than it announced',
 };
 
-/** Certificates by an authority that we don't know; the machine may know it. */
+/** Certificates by a CA that we don't know; the machine may know it. */
 const UNKNOWN_AUTHORITY = [
   'UNABLE_TO_GET_ISSUER_CERT',
   'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',

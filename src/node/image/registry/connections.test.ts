@@ -55,13 +55,13 @@ const pull = async (name: string, file = '', env: Environment = {}) => {
 const tls = (host: string, settings: string) => `configs: {"${host}": {tls: {${settings}}}}`;
 
 describe('certificates', () => {
-  test('of an authority that the user names, or of any', async () => {
+  test('of a CA that the user names, or of any', async () => {
     const app = `${secure.host}/app:1`;
     expect(await pull(app, tls(secure.host, 'ca_file: ca.pem'))).toBeUndefined();
     expect(await pull(app, tls(secure.host, 'insecure_skip_verify: true'))).toBeUndefined();
   });
 
-  test('of an authority that the machine trusts', async () => {
+  test('of a CA that the machine trusts', async () => {
     const env = { SSL_CERT_FILE: join(folder, 'ca.pem') };
     const file = tls(secure.host, 'insecure_skip_verify: false');
     expect(await pull(`${secure.host}/app:1`, file, env)).toBeUndefined();

@@ -9,7 +9,7 @@ import { createTlsContext, machineAuthorities, type TlsFiles } from './tls-conte
 export interface Connections {
   /** What sends requests to the host of `url`. Throws RegistryFailure for unusable settings. */
   to(url: URL): Promise<Dispatcher>;
-  /** From now on trusts the machine's own authorities too: companies add theirs there. */
+  /** From now on trusts the machine's own CAs too: companies add theirs there. */
   trustMachine(): void;
   close(): Promise<void>;
 }

@@ -81,7 +81,7 @@ export interface UserKeyringOptions {
   readonly helperTimeoutMs?: number;
 }
 
-/** What the user is logged in to. Read anew each time, so that a login helps the next try. */
+/** The user's logins. They are reread each time, so that a new login helps the next try. */
 export function userKeyring(options: UserKeyringOptions): Keyring {
   return {
     async lookup(host, repository) {

@@ -25,7 +25,7 @@ export interface DockerConfig {
   readonly helpers: ReadonlyMap<string, string>;
   /** The program for all other hosts. */
   readonly store: string | undefined;
-  /** Entries that can't be read; without what stands in them. */
+  /** Entries that can't be read; their content is left out. */
   readonly faults: readonly string[];
 }
 

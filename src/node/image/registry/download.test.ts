@@ -136,7 +136,7 @@ describe('a blob', () => {
     ['damaged part', Buffer.alloc(100_000), ['bytes=100000-', undefined]],
     ['damaged whole', Buffer.alloc(content.length), [undefined]],
     ['file too long', Buffer.alloc(content.length + 1), [undefined]],
-  ])('is fetched anew where there is a %s', async (_, part, expected) => {
+  ])('is downloaded again where there is a %s', async (_, part, expected) => {
     await writeFile(file, part);
     await download();
     expect(ranges()).toEqual(expected);

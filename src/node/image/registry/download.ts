@@ -26,7 +26,7 @@ export interface DownloadOptions {
   readonly tries: number;
 }
 
-/** A connection that brought this much was worth it: the patience starts anew. */
+/** A connection that has delivered this much resets the count of retries. */
 const PROGRESS_BYTES = 1024 * 1024;
 
 /** Throws RegistryFailure when no source has the blob or it is not what its digest says. */
@@ -120,7 +120,7 @@ async function receive(
   if (part.length < blob.size) throw incomplete(`sent only ${part.length} of ${blob.size} bytes`);
 }
 
-/** Does the answer go on where the file ends, or begin anew? */
+/** Whether the response continues where the file ends, or starts from the beginning. */
 function continuesAt({ statusCode, headers }: HttpReply, start: number): boolean {
   if (statusCode !== 206) return statusCode === 200;
   const range = headers['content-range'];

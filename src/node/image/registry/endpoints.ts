@@ -47,7 +47,7 @@ export interface Endpoint {
   readonly repository: string;
   /** As people name it and log in to it: `docker.io`, `mirror.lan:5000`. */
   readonly host: string;
-  /** The registry that it stands in for, if it does. */
+  /** The registry that it mirrors, if any. */
   readonly mirrorOf: string | undefined;
 }
 

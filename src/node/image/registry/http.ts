@@ -1,5 +1,5 @@
-// Requests to registries: one try, with the redirects that it leads to. Who asks is authorised one
-// layer above, patience is in retrying.ts.
+// Sends one request to a registry, and follows its redirects. Authorization is one layer above, and
+// retries are in retrying.ts.
 import type { Dispatcher } from 'undici';
 import { connectionFailure, isUnknownAuthority } from './connection-failure.ts';
 import type { Connections } from './connections.ts';

@@ -5,7 +5,7 @@ import { systemErrorCode } from '../../../base/errors.ts';
 import { noRegistries } from './endpoints.ts';
 import { readRegistriesFile, type RegistriesFile } from './registries-file.ts';
 
-/** Permissions of others to read a file, and to pass a folder. */
+/** The permissions of other users to read a file, and to pass a folder. */
 const OTHERS_READ = 0o044;
 const OTHERS_PASS = 0o011;
 

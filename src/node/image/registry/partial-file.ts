@@ -10,7 +10,7 @@ export interface PartialFile {
   /** Bytes that are there. */
   readonly length: number;
   append(chunk: Uint8Array): Promise<void>;
-  /** Begins anew. */
+  /** Empties the file. */
   clear(): Promise<void>;
   /** Is this the content? Nothing can be appended after. */
   isComplete(): boolean;

@@ -16,7 +16,7 @@ export interface BlobOptions {
   /** May have the first part of the blob already. */
   readonly file: string;
   readonly signal: AbortSignal;
-  /** How many bytes of the blob the file has by now; less than before when it began anew. */
+  /** The bytes of the blob that the file has so far. The number falls if the download restarts. */
   readonly onProgress: (bytes: number) => void;
 }
 

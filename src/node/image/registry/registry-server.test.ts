@@ -153,7 +153,7 @@ describe.skipIf(isSkipped)('a registry with certificate and logins', () => {
     }
   });
 
-  test('is not spoken to without its authority', async () => {
+  test('is not contacted without its CA', async () => {
     const error = await failure(resolve(open(), 'app:1'));
     // Without settings this machine's own registries are spoken to in plain http.
     expect(error?.message).toContain('Client sent an HTTP request to an HTTPS server');

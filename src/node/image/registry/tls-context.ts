@@ -1,5 +1,5 @@
-// Whom we trust and who we are on TLS connections: what Node.js brings along, the files that the
-// user names for a host, and at need the machine's own authorities.
+// The CAs and client certificates of TLS connections: the CAs of Node.js, the files that the user
+// names for a host, and if necessary the machine's own CAs.
 import { readFile } from 'node:fs/promises';
 import { createSecureContext, rootCertificates, type SecureContext } from 'node:tls';
 import { decodePemFile } from '../../../api/meta/text-encoding.ts';
@@ -15,7 +15,7 @@ export interface TlsFiles {
   readonly insecureSkipVerify?: boolean | undefined;
 }
 
-/** Where distributions keep the authorities that a machine trusts. */
+/** Where distributions keep the CAs that a machine trusts. */
 const MACHINE_AUTHORITIES = [
   '/etc/ssl/certs/ca-certificates.crt',
   '/etc/pki/tls/certs/ca-bundle.crt',

@@ -1,4 +1,4 @@
-// Goes from endpoint to endpoint and from login to login until one opens the door.
+// Tries each endpoint and each login until one is accepted.
 import type { ImageReference } from '../reference.ts';
 import type { Credential, Keyring } from './credentials.ts';
 import type { Endpoint } from './endpoints.ts';

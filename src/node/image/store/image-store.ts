@@ -95,7 +95,7 @@ export async function openImageStore(options: ImageStoreOptions): Promise<ImageS
     limits: { ...DEFAULT_LIMITS, ...options.limits },
     lowerBytesMax: options.lowerBytesMax ?? LOWER_BYTES_MAX,
   };
-  // Other users must not get at programs of images that run with their owner's rights.
+  // Other users must not be able to run the setuid programs of images.
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   for (const name of STORE_DIRECTORIES) mkdirSync(join(directory, name), { recursive: true });
   await removeLeftovers(context);

@@ -21,12 +21,12 @@ const holder = isRoot ? await startHolder() : undefined;
 becomeOrdinaryUser();
 
 const single = await layerBench(SINGLE_USER);
-await describeLayers('layers of an ordinary user', single);
+await describeLayers('layers of a non-root user', single);
 if (holder) {
   // What newuidmap gives to users in /etc/subuid.
   const prefix = ['nsenter', '--target', `${holder.pid}`, '--user'];
   const range = await layerBench({ ids: 'all', prefix });
-  await describeLayers('layers of an ordinary user with a range of ids', range);
+  await describeLayers('layers of a non-root user with subordinate IDs', range);
 }
 
 async function describeLayers(title: string, bench: LayerBench): Promise<void> {

@@ -75,7 +75,7 @@ export function pipe(list: CallList): { reader: Word; writer: Word } {
   return { reader, writer };
 }
 
-/** Writes `text` into an existing file, as the files of /proc and of control groups want it. */
+/** Writes `text` into an existing file, as the files of /proc and of cgroups require. */
 export function writeText(
   list: CallList,
   path: string,

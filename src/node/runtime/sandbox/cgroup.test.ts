@@ -1,4 +1,4 @@
-// What is written into control groups of either version, seen in ordinary directories.
+// What is written into cgroups of either version, tested on plain directories.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -16,7 +16,7 @@ const limits = { memoryBytes: 4096, cpuMillis: 1500, cpuRequestMillis: 1000 };
 
 const text = (...path: string[]) => readFileSync(join(top, ...path), 'utf8');
 
-test('version 2: our group hands its controllers down anew, and weighs as Kubernetes has it', () => {
+test('version 2: our cgroup delegates its controllers again, and has the weights of Kubernetes', () => {
   const ordinal = join(top, 'ordinal');
   const ability = { version: 2, memory: ordinal, cpu: ordinal } as const;
   expect(createCgroups(ability, 'c', limits)).toEqual([join(ordinal, 'c')]);

@@ -1,4 +1,4 @@
-// Memory and CPU limits through control groups, version 1 or 2, where we may make some.
+// Memory and CPU limits through cgroups of version 1 or 2, where we are allowed to create them.
 import { existsSync, mkdirSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { basename, dirname, join, relative } from 'node:path';

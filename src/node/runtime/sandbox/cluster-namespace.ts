@@ -1,7 +1,7 @@
 // The private cluster namespace: network and mounts (and users, when we are not root) that the
-// server and all pods live in. A sleeping holder process keeps it while the server is away. The
+// server and all pods live in. A sleeping holder process keeps it while the server is down. The
 // launcher starts the server in it with clusterNamespaceCommand(); the server itself needs no
-// rights.
+// privileges.
 import { mkdirSync, readdirSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isPodNetwork } from '../../../api/core/node/pod-network.ts';

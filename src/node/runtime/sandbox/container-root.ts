@@ -129,7 +129,7 @@ function addDevices(draft: Draft): void {
 
 function protectKernelFiles({ options, root, entries }: Draft): void {
   const present = (paths: readonly string[]) => paths.filter((path) => existsSync(path));
-  // An ordinary user may not write there anyway.
+  // A non-root user may not write there anyway.
   for (const path of options.rootless ? [] : present(PROTECTED_PROC)) {
     const target = join(root, path);
     entries.push({ source: target, target, type: 'none', options: 'bind,ro' });

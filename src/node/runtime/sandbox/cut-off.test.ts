@@ -125,7 +125,7 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
       expect(await reached(agentAddress(plan, 1), [c, d])).not.toContain(a);
     });
 
-    test('mended, everybody is there again', async () => {
+    test('after healing, all pods are reachable again', async () => {
       await rejoinPods(runner, plan, 0);
       await expectOnly(c, [c, d]);
       await rejoinPods(runner, plan, 1);

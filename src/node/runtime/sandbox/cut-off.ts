@@ -1,6 +1,6 @@
-// Cuts the pods of a node off from everybody but each other, as if its cable were pulled: packets
-// get lost, nobody is told. By rules of routing, which every kernel has that can lead pods out of
-// the cluster; they hold while the server is away.
+// Disconnects the pods of a node from everything but each other, as if its cable were pulled:
+// packets are dropped silently. It uses routing rules, which every kernel that supports egress has.
+// They stay in effect while the server is down.
 import { OrdinalError } from '../../../base/errors.ts';
 import {
   BRIDGE_NAME,

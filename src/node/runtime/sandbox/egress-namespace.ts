@@ -25,7 +25,7 @@ export const WIRE = {
   mac: '02:6f:72:64:00:04',
 } as const;
 
-/** Raise it when what is made below changes: an older one is made anew. */
+/** Raise this when the setup below changes, so that an older namespace is recreated. */
 const FORM = 1;
 const CABLE = 'ordinal1';
 const CLUSTER_MAC = '02:6f:72:64:00:02';

@@ -10,7 +10,7 @@ export interface FstabEntry {
   /** `none` for bind mounts. */
   readonly type: string;
   readonly options: string;
-  /** Gives no more access to what is below than an ordinary user of the machine has. */
+  /** Gives no more access to the files below than a non-root user of the machine has. */
   readonly asNobody?: boolean;
   /** Shown under the ids of the pod, where it has users of its own. */
   readonly isTranslated?: boolean;

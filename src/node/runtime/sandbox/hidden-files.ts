@@ -1,5 +1,5 @@
-// What only root may read of the machine's files, for containers that have one overlay over them: a
-// layer that hides it. Where a second overlay fits, that one reads as an ordinary user.
+// A layer that hides the machine's files that only root may read, for containers with a single
+// overlay over them. Where a second overlay is possible, that one reads as a non-root user.
 import { runOrThrow, type CommandRunner } from '../command-runner.ts';
 
 /** Inside the cluster namespace. */

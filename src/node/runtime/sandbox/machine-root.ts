@@ -1,5 +1,5 @@
 // The root of a container without an image: the machine's files, copy-on-write, with what is
-// private or volatile there emptied. It sees no more of them than an ordinary user of the machine.
+// private or volatile there emptied. It sees no more of them than a non-root user of the machine.
 import {
   chmodSync,
   lstatSync,
@@ -94,7 +94,7 @@ function rootOf(draft: Draft): string {
   return 'machine';
 }
 
-/** A read-only view of a directory as an ordinary user of the machine has it. */
+/** A read-only view of a directory as a non-root user of the machine sees it. */
 function ordinaryView(directory: string) {
   const options = `lowerdir=${EMPTY_DIRECTORY}:${directory},ro,nodev`;
   return { source: 'overlay', type: 'overlay', options, asNobody: true };
@@ -120,7 +120,7 @@ function addTopDirectory(draft: Draft, path: string): void {
   const { options, root, view, entries } = draft;
   const hasMounts = options.machineMounts().some((mount) => mount.path.startsWith(`${path}/`));
   mkdirSync(join(root, path));
-  // The kernel lets nobody but root look under the mounts of others.
+  // The kernel lets only root look under mounts that another namespace has created.
   if (options.level === 'read-only' || hasMounts) {
     addBind(draft, path, { source: path, readOnly: true });
     return;

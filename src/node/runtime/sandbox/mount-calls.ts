@@ -26,7 +26,7 @@ const FLAGS: Readonly<Record<string, number>> = {
   rbind: MOUNT.BIND | MOUNT.REC,
 };
 
-/** An ordinary user of the machine, by number. */
+/** The ID of an unprivileged user of the machine. */
 const NOBODY = 65_534;
 
 /**
@@ -123,9 +123,9 @@ function mountDevice(list: CallList, { target }: FstabEntry, device: DeviceFile)
 }
 
 /**
- * An overlay opens the files below it with the rights of who mounted it, whoever asks: so root in a
- * container reads no more of the machine than any user. Without the user id of root the kernel
- * leaves out the capabilities about files; they come back with it.
+ * An overlay opens its lower files with the credentials of the user who mounted it, so root in a
+ * container reads no more of the machine than any user. The kernel drops the file capabilities when
+ * the user ID is not root, and restores them with it.
  */
 function asNobody(list: CallList, work: () => void): void {
   const groups = list.word();

@@ -1,6 +1,6 @@
 // `hostUsers: false` where root has started the server: the containers of such a pod are in a user
-// namespace of the pod's own, where root has rights over nothing else. Files keep their owners on
-// the disk, as the pod sees them through mounts that translate ids.
+// namespace of the pod's own, where root has no privileges over anything else. Files keep their
+// owners on the disk, as the pod sees them through mounts that translate ids.
 import { existsSync, lchownSync, lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { CallList, type Word } from '../calls/call-list.ts';

@@ -99,7 +99,7 @@ function creation(pod: PodRecord): CallList {
     connectPod(list, link, { outside, namespace: NAMESPACE_DESCRIPTOR });
     addressPod(list, link);
     writeText(list, ANY_PORT, { text: '0', optional: true });
-    // The kernel takes only groups that the user namespace has: an ordinary user's has few, or one.
+    // The kernel takes only groups that the user namespace has: a non-root user's has few, or one.
     for (const last of [0, GROUP_OF_MANY, GROUP_MAX]) {
       writeText(list, PING_GROUPS, { text: `0 ${last}`, optional: true });
     }
@@ -112,7 +112,7 @@ function creation(pod: PodRecord): CallList {
   return list;
 }
 
-/** As container engines have it: what needs more is to fail here, too, and says so in its pod. */
+/** As in container engines. A pod that needs more must fail here too, unless it asks for more. */
 function mountSharedMemory(list: CallList, pod: PodRecord): void {
   const [type, place] = [list.text('tmpfs'), list.text(podSharedMemory(pod))];
   const flags = MOUNT.NOSUID | MOUNT.NODEV | MOUNT.NOEXEC;
@@ -143,7 +143,7 @@ export async function listPodNamespaces(runner: CommandRunner): Promise<Readonly
   return new Set(listing.stdout.split('\n').filter((line) => line !== ''));
 }
 
-/** As container engines have it: who is not root in a pod may listen at port 80 of it. */
+/** As in container engines, a non-root user in a pod may listen on its port 80. */
 const ANY_PORT = '/proc/sys/net/ipv4/ip_unprivileged_port_start';
 
 /** Which groups may send an ICMP echo without a capability, so that everybody can `ping`. */

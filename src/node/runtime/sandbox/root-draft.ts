@@ -31,7 +31,7 @@ export interface ContainerRootOptions {
   readonly devMount: string;
   /** The pod's shared memory directory in the cluster namespace; undefined: none. */
   readonly shmMount: string;
-  /** Its control groups. */
+  /** Its cgroups. */
   readonly cgroups: readonly string[];
   /** Its /proc shows the processes of the machine. */
   readonly hostProcesses: boolean;
@@ -100,7 +100,7 @@ export function addTranslated({ options, entries }: Draft, source: string, place
 
 export interface BindSource {
   readonly source: string;
-  /** It has data of others. */
+  /** It has files of other users. */
   readonly isTranslated?: boolean;
   readonly readOnly: boolean;
   readonly propagation?: MountPropagation | undefined;

@@ -1,5 +1,5 @@
 // The default runtime: Linux namespaces made with util-linux and iproute2 in the cluster namespace.
-// The same for root and for an ordinary user; what differs is in SandboxAbilities.
+// The same for root and for a non-root user; what differs is in SandboxAbilities.
 import { readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage } from '../../../base/errors.ts';
@@ -171,7 +171,7 @@ async function setUpPod(
   await untilEgressExists(clock);
 }
 
-/** An overlay below all, as in containers of others, can't show files under other ids. */
+/** An overlay at the bottom, as inside a third-party container, cannot map the IDs of files. */
 const canOwnUsers = ({ rootless, rootLevel }: SandboxAbilities) =>
   !rootless && rootLevel === 'overlay';
 
@@ -237,7 +237,7 @@ function prepare(
       const users = ownRoot === undefined ? undefined : open(list, usersFile(pod), OPEN.RDONLY);
       mountAll(list, entries, users);
       changeRoot(list, join(dir, 'root'));
-      // From inside, a container's control groups are the top ones.
+      // From inside, a container's cgroups appear as the root cgroups.
       if (cgroups.length > 0) list.call('unshare', [CLONE.NEWCGROUP]);
       list.call('chdir', [list.text(cwd)]);
       if (users) becomePodRoot(list, users);

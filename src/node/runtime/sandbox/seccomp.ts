@@ -1,5 +1,5 @@
 // Filters for the system calls of containers, in the kernel's small language (classic BPF). Every
-// container that is not privileged is refused device nodes: they would be doors to the machine.
+// container that is not privileged is refused device nodes: they would give access to the machine.
 import type { CallList } from '../calls/call-list.ts';
 import { PRCTL, SECCOMP_MODE_FILTER } from '../calls/linux-calls.ts';
 

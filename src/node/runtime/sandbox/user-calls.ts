@@ -1,5 +1,5 @@
-// The calls that turn the namespace's root into the container's user, with no more rights than the
-// container has elsewhere.
+// The calls that turn the namespace's root into the container's user, with no more privileges than
+// the container has elsewhere.
 import type { CallList } from '../calls/call-list.ts';
 import { CLONE, PRCTL, RLIMIT_NOFILE, SIGKILL } from '../calls/linux-calls.ts';
 import { setIdentity, writeText } from '../calls/processes.ts';
@@ -22,7 +22,8 @@ const CAPABILITY_VERSION = 0x2008_0522;
 
 /**
  * True when the container's user exists only in a user namespace of its own. With the machine's
- * files it is always so for an ordinary user: then all files in volumes are his, whoever runs.
+ * files that is always so for a non-root user, who then owns all files in volumes, whichever user
+ * the container runs as.
  */
 export function needsUserNamespace(
   { user, layers }: Pick<ContainerConfig, 'user' | 'layers'>,

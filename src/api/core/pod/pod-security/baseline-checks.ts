@@ -1,4 +1,5 @@
-// The checks of the level baseline: nothing that is known to give a pod rights over its node.
+// The checks of the baseline level, which forbids the known ways for a pod to gain privileges on
+// its node.
 import type { Container, SELinuxOptions } from '../../../generated/types.ts';
 import { safeSysctls } from '../safe-sysctls.ts';
 import { profileChecks } from './profile-checks.ts';

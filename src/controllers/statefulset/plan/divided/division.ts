@@ -128,7 +128,7 @@ export function isReleased({ set }: Sight, { home }: Division, share: ClusterSha
   return share.context !== home && share.ordinals === '' && !entryOf(set, share.context);
 }
 
-/** A link that is away for so long is not just being renewed. */
+/** A link that is down for this long is not just being renewed. */
 const UNLINKED_MS = 60_000;
 
 function isForgotten(sight: Sight, division: Division, share: ClusterShare): boolean {

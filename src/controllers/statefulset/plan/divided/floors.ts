@@ -9,7 +9,7 @@ export interface Spares {
   readonly minAvailable: number;
   /** How many members are ready, by the clusters that answer. */
   readonly ready: ReadonlyMap<string, number>;
-  /** Where the engine is about to take one down. */
+  /** The cluster in which the controller is about to take a member down. */
   readonly first: string | undefined;
   readonly nowMs: number;
 }

@@ -17,7 +17,9 @@ import { isGated, membersIn, PLACED_GATE, type Sight, withOrdinal } from './sigh
 export interface Placement {
   readonly sight: Sight;
   readonly division: Division;
-  /** The last one that all clusters were seen to have; absent: none since the engine started. */
+  /**
+   * The last one that all clusters were seen to have; absent: none since the controller started.
+   */
   readonly agreed: Division | undefined;
 }
 

@@ -45,7 +45,7 @@ export function readyMembers(sight: Sight): number {
   return [...sight.seen.keys()].flatMap((one) => membersIn(sight, one)).filter(works).length;
 }
 
-/** `troubles`: by cluster, what could not be done there. */
+/** `troubles` has the errors by cluster. */
 export function withReport(
   status: AnySetStatus,
   sight: Sight,

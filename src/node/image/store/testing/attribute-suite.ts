@@ -6,7 +6,7 @@ import { commandRunner } from '../../../runtime/command-runner.ts';
 import { hardLink } from './archive-builder.ts';
 import { namesOfImage, runInImage, type LayerBench } from './overlay-test-kit.ts';
 
-/** Owners that an ordinary user has in a namespace with a range of ids. */
+/** The number of owners that a non-root user has in a namespace with subordinate IDs. */
 const RANGE = 65_536;
 
 export function attributeSuite(bench: LayerBench): void {

@@ -12,13 +12,13 @@ import { openImageStore, type ImageStore, type ImageStoreOptions } from '../imag
 
 type Namespace = Required<Pick<ImageStoreOptions, 'ids' | 'prefix'>>;
 
-/** An ordinary user without further ids. */
+/** A non-root user without subordinate IDs. */
 export const SINGLE_USER: Namespace = {
   ids: 'single',
   prefix: ['unshare', '--user', '--map-root-user'],
 };
 
-/** Of whoever runs the tests. Where an ordinary user gets none, a store still unpacks layers. */
+/** The namespace of the user who runs the tests. A store unpacks layers even without one. */
 export const OWN_NAMESPACE: Namespace = await ownNamespace();
 
 async function ownNamespace(): Promise<Namespace> {

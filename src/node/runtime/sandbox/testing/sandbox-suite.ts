@@ -1,5 +1,5 @@
-// The sandbox's own tests; run as root and as an ordinary user. Each pitfall that was met while
-// finding the design is one of them.
+// The sandbox's own tests, which run as root and as a non-root user. They cover each known pitfall
+// of its design.
 import { spawnSync } from 'node:child_process';
 import {
   existsSync,
@@ -66,7 +66,7 @@ export function sandboxSuite(prepare: () => void): void {
     describe('network', () => networkTests(context));
     describe('file system', () => fileSystemTests(context));
     describe('images', () => imageTests(context));
-    describe('rights', () => rightsTests(context));
+    describe('privileges', () => rightsTests(context));
     describe('limits', () => limitsTests(context));
     describe('propagation', () => propagationTests(context));
   });
