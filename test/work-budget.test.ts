@@ -20,7 +20,7 @@ interface Work {
   readonly commits: number;
   /** Decisions on the set. */
   readonly plans: number;
-  /** Of what is stored, sent and told, as JSON. */
+  /** Of what is stored, sent and reported, as JSON. */
   readonly kilobytes: number;
   /** Of all functions of the source. */
   readonly calls: number;

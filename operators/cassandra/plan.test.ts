@@ -310,7 +310,7 @@ describe('chores', () => {
     expect(planned({ ...given, ledger }).actions.map(([, node]) => node)).toEqual(['a-0', 'b-0']);
   });
 
-  test('repairs come on schedule, node by node; one that fails is told and holds none up', () => {
+  test('repairs come on schedule, node by node; one that fails is reported and does not block the others', () => {
     const { ledger } = planned({ ledger: { repairBegunMs: NOW_MS - 7 * 86_400_000 } });
     const repair = (node: string, id: string) => [
       ['task', node, id, 'repair', '--full', '--partitioner-range'],

@@ -32,7 +32,7 @@ export interface BootstrapOptions {
   readonly targetPort: number;
   /** Where pods reach the API server itself; absent if only by loopback, which is no endpoint. */
   readonly endpoint?: { readonly host: string; readonly port: number } | undefined;
-  /** Authorities (PEM) that clients' certificates are verified with; absent: not told. */
+  /** The CAs (PEM) that verify client certificates. If absent, they are not published. */
   readonly authorities?: { readonly clientCa: string; readonly frontProxyCa: string };
 }
 

@@ -40,17 +40,19 @@ export interface DispatcherOptions extends SystemPathsOptions {
   readonly aggregation?: Aggregation | undefined;
 }
 
-/** Something that goes on after the reply's head: a watch, a log. `stop` ends it in good order. */
+/**
+ * Something that continues after the response headers: a watch, a log. `stop` ends it gracefully.
+ */
 export interface LongRunning {
   stop(): void;
 }
 
 export interface Dispatcher {
-  /** Answers a request. Never throws. `track` is told of replies that go on. */
+  /** Answers a request. Never throws. `track` is called for long-running responses. */
   handle(exchange: Exchange, track: (running: LongRunning) => void): Promise<void>;
   /** Authenticates and asks the core, for upgrades. Throws StatusError. */
   ask(exchange: Exchange): Promise<ApiResponse>;
-  /** True where this server itself goes on in another protocol. Never throws. */
+  /** True if this server itself switches to another protocol. Never throws. */
   isUpgrade(exchange: Exchange): boolean;
   /** Sends whatever was thrown as a Status. */
   fail(exchange: Exchange, error: unknown): Promise<void>;

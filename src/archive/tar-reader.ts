@@ -150,7 +150,7 @@ export class TarReader {
     throw damaged('the archive has an entry with more than 1 MiB of names and attributes');
   }
 
-  /** The map of a sparse file (GNU) may go on in blocks behind the header. */
+  /** The map of a sparse file (GNU) may continue in blocks after the header. */
   #sparse(header: Buffer, more: readonly Buffer[]): void {
     const last = more.at(-1);
     const goesOn = last ? last[504] !== 0 : header[482] !== 0;

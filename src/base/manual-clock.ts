@@ -1,4 +1,4 @@
-// A clock that stands still until it is told to move: for tests and the simulation.
+// A clock that advances only on request, for tests and the simulation.
 import type { Clock, Timer } from './clock.ts';
 
 interface Entry {

@@ -1,4 +1,4 @@
-// The life of a command that runs until it is told to stop.
+// The life cycle of a command that runs until it receives a signal.
 
 export interface StopRequest {
   /** Aborted when it must not take any longer: SIGUSR2, which `ordinal down --now` sends. */

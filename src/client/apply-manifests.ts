@@ -1,4 +1,5 @@
-// Applies objects in order, and waits until a CustomResourceDefinition is served before it goes on.
+// Applies objects in order, and waits until a CustomResourceDefinition is served before it
+// continues.
 import { namesOfDefinition } from '../api/apiextensions/custom-kind.ts';
 import type { CustomResourceDefinition } from '../api/generated/types.ts';
 import { isConditionTrue } from '../api/meta/conditions.ts';

@@ -1,5 +1,5 @@
 // A connection to the API server that can be cut, as a cable: requests then wait, and watches are
-// silent, as when packets get lost. What is plugged in again goes on at once.
+// silent, as when packets get lost. They resume as soon as it is plugged in again.
 import type { Clock } from '../base/clock.ts';
 import type { Transport, TransportRequest, WatchHandler, WatchStream } from './transport.ts';
 

@@ -176,7 +176,7 @@ describe('faults', () => {
     expect(stored().length).toBe(120);
   });
 
-  test('gives up after 12 tries and goes on with the next', async () => {
+  test('gives up after 12 tries and continues with the next', async () => {
     let tries = 0;
     api.beforeRequest = ({ body }) => {
       if ((body as Event).message === 'a' && ++tries) throw new Error('ECONNREFUSED');

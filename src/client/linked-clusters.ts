@@ -27,7 +27,7 @@ export interface LinkedCluster {
   /** What that cluster calls this one. */
   readonly ownName: string;
   /**
-   * The same one for a name, whatever becomes of its link: informers over it go on with new
+   * The same one for a name, whatever becomes of its link: informers over it continue with new
    * credentials. While there is no link it throws OrdinalError `ORD_CONNECTION`.
    */
   readonly client: Client;

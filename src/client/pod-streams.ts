@@ -1,4 +1,4 @@
-// What goes on for as long as somebody looks: the log of a container, and a terminal in one.
+// Long-running streams of a pod: the log of a container, and a terminal in one.
 import type { IncomingMessage, RequestOptions } from 'node:http';
 import { resourcePath } from '../api/resource-definition.ts';
 import { pods } from '../api/resources.ts';

@@ -9,7 +9,7 @@ export interface TokenBucketOptions {
 
 export class TokenBucket {
   readonly #options: TokenBucketOptions;
-  /** Negative: promised to those who were told to wait. */
+  /** Negative if tokens are promised to callers that are waiting. */
   #tokens: number;
   #filledMs: number;
 

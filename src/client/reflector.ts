@@ -26,7 +26,7 @@ export interface ReflectorSink<T> {
   replace(objects: readonly T[], resourceVersion: string): void;
   /** One change. */
   apply(type: 'ADDED' | 'MODIFIED' | 'DELETED', object: T): void;
-  /** Everything up to `resourceVersion` has been told. */
+  /** Everything up to `resourceVersion` has been delivered. */
   progress(resourceVersion: string): void;
 }
 

@@ -307,7 +307,7 @@ test('events postpone the limit on silence', async () => {
   expect(api.requests.length).toBe(before);
 });
 
-test('duplicates are told once', async () => {
+test('duplicates are delivered once', async () => {
   const object = await create('a');
   await start();
   api.sendToWatches({ type: 'ADDED', object });

@@ -1,5 +1,5 @@
-// An informer: reflector in front, cache behind, handlers beside. Everything after the transport
-// is synchronous: when a handler runs, the cache shows at least what the handler is told.
+// An informer: reflector in front, cache behind, handlers beside. Everything after the transport is
+// synchronous: when a handler runs, the cache shows at least the event that the handler receives.
 import type { KubernetesObject } from '../api/meta/object.ts';
 import { deepFreeze, keyOf, uidOf } from '../api/meta/object.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';

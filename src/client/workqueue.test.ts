@@ -100,7 +100,7 @@ describe('delays', () => {
     queue.addWithin('b', 100);
     queue.add('a');
     expect(await drain()).toEqual(['a']);
-    queue.addWithin('a', 150); // the work that goes on may have missed what this is for
+    queue.addWithin('a', 150); // the work in progress may have missed what this is for
     queue.done('a');
     clock.advance(100);
     expect(await drain()).toEqual(['b']);

@@ -1,4 +1,4 @@
-// The options with which `check`, `lint` and `plan` are told what the application is.
+// The options that specify the application for `check`, `lint` and `plan`.
 import type { Command } from 'commander';
 import { nonEmpty, repeatable } from './options.ts';
 

@@ -37,7 +37,7 @@ export async function df(options: DfOptions): Promise<void> {
     process.stdout.write(fills.length === 0 ? 'no PersistentVolumeClaims found\n' : table(fills));
 }
 
-/** A node that does not answer is told, and takes nothing away from the others. */
+/** A node that does not answer is reported, and does not affect the results of the others. */
 export async function summaries(client: Client): Promise<NodeSummary[]> {
   const { items } = await client.resource(nodes).list();
   const answers = items.map(async (node) => {

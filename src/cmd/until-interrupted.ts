@@ -12,5 +12,5 @@ export function untilInterrupted(): AbortSignal {
   return controller.signal;
 }
 
-/** Says it while the command goes on. */
+/** Prints a warning, and lets the command continue. */
 export const warn = (message: string): void => void process.stderr.write(`ordinal: ${message}\n`);

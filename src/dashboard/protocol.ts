@@ -8,7 +8,7 @@ export interface Ref {
   readonly name: string;
 }
 
-/** `bad`: somebody has to act; `wait`: it goes on by itself; `rest`: nothing runs, as is meant. */
+/** `bad`: needs attention; `wait`: progresses by itself; `rest`: nothing runs, as intended. */
 export type Tone = 'ok' | 'wait' | 'bad' | 'rest';
 
 export interface ClusterView {

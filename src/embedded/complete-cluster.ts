@@ -22,7 +22,7 @@ import { clusterIpRangeOf, type Api } from './create-api.ts';
 import { createControllers } from './controllers.ts';
 import { createDefaultObjects, definitionsFor, updateDefinition } from './defaults.ts';
 import type { EmbeddedOptions } from './embedded-options.ts';
-import { createWaysIn } from './http-routing.ts';
+import { createIngress } from './http-routing.ts';
 import { measureOnNodes, runThroughNodes } from './hooks.ts';
 import { layOutNodes } from './lay-out-nodes.ts';
 import { createLinks } from './links.ts';
@@ -85,10 +85,10 @@ export async function completeCluster(
     ...createOperators(options, context, { url: core.server.url, certificates }),
   ];
   const traffic = await createTraffic(options, context);
-  const waysIn = createWaysIn(options, context, certificates);
+  const ingress = createIngress(options, context, certificates);
   await start(context.informers);
   core.onSynced();
-  for (const part of [traffic, policies, waysIn]) if (part) await start(part);
+  for (const part of [traffic, policies, ingress]) if (part) await start(part);
   await Promise.all([...controllers, ...machines.values()].map(start));
   await markNodes(options, starter);
 }

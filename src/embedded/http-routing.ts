@@ -22,7 +22,7 @@ export interface HttpSettings extends Pick<
   loadFront(issue: (names: readonly string[]) => KeyedCertificate): Promise<HttpProxy>;
 }
 
-export function createWaysIn(
+export function createIngress(
   { http, controllers }: { http?: HttpSettings | undefined; controllers: ReadonlySet<string> },
   context: ControllerContext,
   { ca, caKey }: Certificates,

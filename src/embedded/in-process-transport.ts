@@ -66,7 +66,7 @@ function toApiRequest(
   };
 }
 
-/** What is no path is told in plain text. */
+/** An unknown path gets a plain text response. */
 function refuse(response: ApiResponse): void {
   if (response.kind !== 'plain' || response.code !== 404) return;
   throw statusError('NotFound', String(response.body).trim());

@@ -143,8 +143,8 @@ export class Machine implements Runnable {
   }
 
   /**
-   * Containers of the pod that have started before stand still, all others go on. Returns whether
-   * any does, as far as is known.
+   * Freezes the containers of the pod that started before this time, and resumes all others.
+   * Returns whether any is frozen, as far as is known.
    */
   async freeze(pod: Pod, sinceMs: number | undefined): Promise<boolean> {
     const { runtime } = this.#options.node;

@@ -41,7 +41,7 @@ const FOLLOWED = {
 
 /** With more pods than this the order in sets is looked at with the rest, not at each change. */
 const PODS_AT_ONCE_MAX = 500;
-/** Logs that are read at a time; further crashes are told without their last words. */
+/** The most logs that are read at a time. Further crashes are reported without their last lines. */
 const LOGS_MAX = 10;
 /** Kinds are learnt of one after the other: what is wrong for one look only was never so. */
 const LOOKS_TO_TELL = 2;

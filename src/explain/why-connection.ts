@@ -99,7 +99,7 @@ interface Found extends Pick<ConnectionFacts, 'protocol'> {
 
 const placeOf = (pod: Pod | undefined) => (pod ? [namespaceOf(pod)] : []);
 
-/** One that has none yet is still told from others. */
+/** A pod without an address is still distinguished from others. */
 const addressOf = (pod: Pod) => pod.status?.podIP ?? `${namespaceOf(pod)}/${nameOf(pod)}`;
 
 async function readOne(client: Client, to: ConnectionQuestion['to']): Promise<Found> {
@@ -133,7 +133,7 @@ async function readService(client: Client, to: ConnectionQuestion['to']): Promis
     listAll(client.resource(pods), { namespace }),
   ]);
   const backends = backendsOf(slices.items, port.name ?? '');
-  // Pods may be unready because of a policy: then those that would answer are told of.
+  // Pods may be unready because of a policy: then those that would answer are reported.
   const asked = answering(backends).length > 0 ? answering(backends) : backends;
   const byName = new Map(near.items.map((pod) => [nameOf(pod), pod]));
   const servers = asked.map(({ address, port: number, endpoint: { targetRef } }) => ({

@@ -1,4 +1,4 @@
-// Who reads our output may stop, and a server goes on: `ordinal up | head -1`.
+// A server keeps running when the reader of its output stops: `ordinal up | head -1`.
 
 /** Without it, the next line that is written would end the process (EPIPE). */
 export function tolerateUnreadOutput(): void {

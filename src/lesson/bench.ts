@@ -182,9 +182,9 @@ export class Bench {
     await this.#stage.cluster.turnOff(node);
   }
 
-  async mend(node: string): Promise<void> {
+  async heal(node: string): Promise<void> {
     this.#ordinal('heal', `node/${node}`);
-    await this.#stage.cluster.mend(node);
+    await this.#stage.cluster.heal(node);
   }
 
   async untilProbeFails(name: string): Promise<void> {
@@ -208,7 +208,7 @@ export class Bench {
     return this.#journal.sequence(reasons);
   }
 
-  /** Resolves when all that has happened to pods is told. */
+  /** Resolves when all that has happened to pods is reported. */
   async catchUp(): Promise<void> {
     await this.#stage.until('all events are reported', async () =>
       this.#journal.hasCaughtUp(await this.#stage.pods()),

@@ -11,7 +11,7 @@ export class Journal {
   /** Of the experiment that runs. */
   #told: Happening[] = [];
   #listener: ((happening: Happening) => void) | undefined;
-  /** By uid: what was last told of those that are there. */
+  /** The last reported state of each existing pod, by UID. */
   readonly #pods = new Map<string, string>();
 
   note(happening: Happening): void {
@@ -31,7 +31,9 @@ export class Journal {
     this.#listener = listener;
   }
 
-  /** Happenings come a moment after the objects: true when all about these pods is told. */
+  /**
+   * Changes are reported a moment after the objects. True when all about these pods is reported.
+   */
   hasCaughtUp(pods: readonly Pod[]): boolean {
     const isTold = (pod: Pod) => {
       const last = this.#pods.get(uidOf(pod));

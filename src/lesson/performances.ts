@@ -168,7 +168,7 @@ export const PERFORMANCES: { readonly [Id in keyof Verdicts]: Performance<Verdic
       await bench.turnOff(node);
       await bench.deletePodAndOutwait('db-1');
       const meanwhile = await bench.showPods('db');
-      await bench.mend(node);
+      await bench.heal(node);
       await bench.rollout('statefulset/db');
       return {
         waits: meanwhile.some(

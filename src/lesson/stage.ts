@@ -34,7 +34,7 @@ export interface LessonCluster {
   readonly connection: HttpConnection;
   /** As `ordinal break node/NAME --stop` and `ordinal heal node/NAME`. */
   turnOff(node: string): Promise<void>;
-  mend(node: string): Promise<void>;
+  heal(node: string): Promise<void>;
 }
 
 export const NAMESPACE = 'default';
@@ -151,7 +151,7 @@ export class Stage {
   async reset(file: ManifestName | undefined): Promise<void> {
     const { items } = await this.cluster.client.resource(nodes).list();
     for (const node of items)
-      if (breakagesOf(node).length > 0) await this.cluster.mend(nameOf(node));
+      if (breakagesOf(node).length > 0) await this.cluster.heal(nameOf(node));
     const workload = file && objectsIn(file).at(-1);
     const all = (Object.keys(MANIFESTS) as ManifestName[]).flatMap(objectsIn);
     const others = all.filter((object) => nameOf(object) !== workload?.metadata.name);

@@ -119,7 +119,8 @@ export function createNodeConnection(options: ConnectionOptions): NodeConnection
       const { pod } = await podOf(address.namespace, address.pod);
       const { id } = runningContainer(options, pod, address);
       const session = await runtime.attach(id, { stdin });
-      // As the kubelet has it: how the container ended is told by its status, not to who attached.
+      // As in the kubelet, the container's status reports how it ended; the attached client is not
+      // informed.
       return { ...session, exitCode: session.exitCode.then(() => 0) };
     },
     async dial({ namespace, pod: name }, port, via) {
@@ -141,7 +142,7 @@ export function createNodeConnection(options: ConnectionOptions): NodeConnection
   };
 }
 
-/** API-734: what can't be executed is told at the end of the connection, as by a kubelet. */
+/** API-734: what can't be executed is reported at the end of the connection, as by a kubelet. */
 function failedProcess(cause: unknown, stdin: boolean): RemoteProcess {
   const what = 'error executing command in container: failed to exec in container';
   const exitCode = Promise.reject(internalError(`${what}: ${errorMessage(cause)}`));

@@ -344,7 +344,7 @@ describe('probes and hooks', () => {
     expect(status('web-0')?.restartCount).toBe(0);
   });
 
-  test('preStop runs before SIGTERM and uses up grace; its failure is told', async () => {
+  test('preStop runs before SIGTERM and uses up grace; its failure is reported', async () => {
     const order: string[] = [];
     await start({
       onExec: (_config, argv) => {
@@ -420,7 +420,7 @@ describe('writing statuses', () => {
   const statusWrites = () =>
     harness.api.requests.filter(({ path }) => path.endsWith('/pods/web-0/status')).length;
 
-  test('a pod that starts and ends quickly is told of once each time', async () => {
+  test('a pod that starts and ends quickly is reported once each time', async () => {
     await start();
     await create(testPod('web-0'));
     await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
@@ -430,7 +430,7 @@ describe('writing statuses', () => {
     expect(statusWrites()).toBe(2);
   });
 
-  test('of a start that takes longer the state is told', async () => {
+  test('the state of a slow start is reported', async () => {
     await start();
     const volumes = [{ name: 'settings', configMap: { name: 'missing' } }];
     await create(testPod('web-0', { volumes }));

@@ -196,7 +196,7 @@ export class NodeStatusKeeper implements Runnable {
     for (let tries = 1; ; tries++) {
       try {
         const node = await this.#find();
-        // `start()` goes on with it even if the write fails.
+        // `start()` continues with it even if the write fails.
         this.#node = node;
         this.#node = await (node === undefined ? this.#create() : this.#update(node));
         this.#reportedMs = steadyMs(this.#options.clock);

@@ -190,7 +190,7 @@ export class PodRunner {
       .finally(poke);
   }
 
-  /** Told as a failure first, then as a pause, as a kubelet does. */
+  /** Reported as a failure first, then as a back-off, as a kubelet does. */
   #notePullFailure({ name, image = '' }: Container, { reason, message }: ContainerStartError) {
     const nowMs = steadyMs(this.#options.clock);
     const retryAtMs = nowMs + this.#retryDelay(name, RESTART_BACKOFF);

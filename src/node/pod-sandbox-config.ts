@@ -1,4 +1,4 @@
-// What the runtime is told about a pod as a whole.
+// The runtime's configuration for a pod as a whole.
 import { sysctlName } from '../api/core/pod/safe-sysctls.ts';
 import type { Pod } from '../api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../api/meta/object.ts';

@@ -112,7 +112,7 @@ export class PodState {
   }
 
   /**
-   * Takes over from an earlier agent what the API still tells about containers that go on running.
+   * Recovers from the API what an earlier kubelet reported about containers that are still running.
    */
   recover(pod: Pod): void {
     const { runtime, probes } = this.#options;

@@ -53,7 +53,7 @@ export class PodWorker {
   readonly #options: PodWorkerOptions;
   readonly #state: PodState;
   readonly #runner: PodRunner;
-  /** Containers whose back-off has been told in an event, by id. */
+  /** Containers whose back-off has been reported in an event, by id. */
   readonly #told = new Set<string>();
   #pod: Pod;
   #grant: Grant;
@@ -234,8 +234,8 @@ export class PodWorker {
   }
 
   /**
-   * Nothing runs any more: frees what the pod held, then lets its object go. Returns when to go on
-   * with that.
+   * Nothing runs any more: frees what the pod held, then lets its object be deleted. Returns when
+   * to continue that.
    */
   async #end(pod: Pod): Promise<number | undefined> {
     this.#finished = true;

@@ -49,7 +49,7 @@ interface Call<T extends KubernetesObject> {
   readonly signal: AbortSignal;
 }
 
-/** Whoever uses it is told what is missing before anything is sent. */
+/** Using it reports what is missing, before anything is sent. */
 const NO_CONNECTION: HttpConnection = {
   server: 'https://no-connection.invalid',
   identity() {

@@ -2,10 +2,10 @@
 //
 // `lock.<n>` names the owner of generation n; the highest generation counts. It is free when it is
 // empty (released) or its owner is dead (killed). Taking it means making the next generation with
-// link(2), which exactly one process can, and which shows the file only with all its contents.
-// The highest generation is never removed, so a process that comes late with a number already used,
-// or used and cleaned away, finds a higher one when it looks again, and gives way.
-// Whether an owner lives can only be told within its machine and PID namespace.
+// link(2), which exactly one process can, and which shows the file only with all its contents. The
+// highest generation is never removed, so a process that comes late with a number already used, or
+// used and cleaned away, finds a higher one when it looks again, and gives way. Whether an owner
+// lives can only be determined within its machine and PID namespace.
 import { linkSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { systemErrorCode } from '../base/errors.ts';

@@ -54,7 +54,7 @@ function expectWhole(store: Store): void {
 }
 
 describe('data of format 1', () => {
-  test('opens whole, with its history, and goes on', async () => {
+  test('opens whole, with its history, and accepts writes', async () => {
     const store = await started();
     expectWhole(store);
     await store.put('/new', () => Buffer.from('1'));
@@ -79,7 +79,7 @@ describe('data of format 1', () => {
     expectWhole(store);
     await store.put('/new', () => Buffer.from('1'));
     await store.stop();
-    // Somebody has put a backup beside a store that went on.
+    // A backup has been put beside a store that was still in use.
     writeFileSync(file, data);
     await expect(started()).rejects.toMatchObject({
       code: 'ORD_STORE_CORRUPT',

@@ -1,5 +1,5 @@
-// The files that the log goes on in when the current one is full. Their space is taken beforehand,
-// so that a disk which others have filled leaves us room: for what changes, and for deletions.
+// The spare files in which the log continues when the current one is full. Their space is allocated
+// beforehand, so that changes and deletions still work when other programs have filled the disk.
 import { readdirSync } from 'node:fs';
 import { open, rename, rm, stat, statfs, truncate } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 // Adds frames to an open log. A frame is on disk when its write returns; one that failed leaves
 // nothing. What is still needed in the oldest segment is moved on, so that old files go: the log
-// never grows far beyond what it holds, and on a full disk it goes on in the files that it has.
+// never grows far beyond what it holds, and on a full disk it continues in the files that it has.
 import { closeSync, fstatSync, ftruncate, openSync, writev } from 'node:fs';
 import { promisify } from 'node:util';
 import { present } from '../base/pure/assert.ts';
@@ -96,7 +96,7 @@ export class LogWriter {
     this.#look();
   }
 
-  /** The last file to go on in was taken to empty the oldest one, and that came to no end. */
+  /** The last spare file was used to empty the oldest one, and that did not finish. */
   async #regainSpare(): Promise<void> {
     if (!this.isShort || this.#reserve.count > 0) return;
     const [oldest] = this.#segments;
@@ -162,7 +162,7 @@ export class LogWriter {
     void this.#reserve.prepare(needed + (isHalfFull ? 1 : 0));
   }
 
-  /** So many files to go on in are needed after this growth, should the disk be full then. */
+  /** The number of spare files that are needed after this growth, in case the disk is full then. */
   #sparesFor(growth: Growth): number {
     const next = {
       ...growth,
@@ -175,8 +175,8 @@ export class LogWriter {
 
   /**
    * On a full disk all that is needed may be moved together in all files but one: then changes and
-   * deletions go on for ever. A file ends where the next record does not fit, so each may lack as
-   * much as a large one takes.
+   * deletions keep working indefinitely. A file ends where the next record does not fit, so each
+   * may lack as much as a large one takes.
    */
   #hasPlaceFor(
     { bytes, largest, freed }: Growth,

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 
 /**
  * True when the process has a file open that lies directly in `directory`. Undefined when that
- * can't be told: other users' processes can't be looked into, nor any where there is no /proc.
+ * can't be determined: other users' processes can't be looked into, nor any where there is no
+ * /proc.
  */
 export function hasOpenFiles(pid: number, directory: string): boolean | undefined {
   const descriptors = `/proc/${pid}/fd`;

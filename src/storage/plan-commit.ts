@@ -10,7 +10,7 @@ export interface CommitInput {
   history: History;
   /** Events that may remain in the history. */
   historyLimit: number;
-  /** The disk has no room for history; memory goes on to keep it, or no watch could begin. */
+  /** The disk has no space for history; memory still keeps it, or no watch could begin. */
   isShort: boolean;
   /** The group's writes, ascending revisions. */
   events: readonly StoreEvent[];

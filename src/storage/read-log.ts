@@ -1,5 +1,5 @@
-// Reads a log from disk: replays its segments in order and says where to go on. A frame that was
-// being written when the program or the machine died is not there; everything else must be.
+// Reads a log from disk: replays its segments in order and returns where to continue. A frame that
+// was being written when the program or the machine died is not there; everything else must be.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemErrorCode } from '../base/errors.ts';

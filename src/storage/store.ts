@@ -65,7 +65,7 @@ export interface WatchSink {
    * duplicate. A sink that throws is logged and its watch ended. The array is shared: read only.
    */
   events(events: readonly StoreEvent[]): void;
-  /** Called once if the store stops or the watch can't go on; not after `Watch.stop()`. */
+  /** Called once if the store stops or the watch can't continue; not after `Watch.stop()`. */
   end(error?: Error): void;
 }
 

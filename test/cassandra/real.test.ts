@@ -262,7 +262,7 @@ describe.skipIf(refusal)('real Cassandra', () => {
   });
 
   test.skipIf(isShort)(
-    'a broken configuration stops at one node, and a new version mends it',
+    'a broken configuration stops at one node, and a new version fixes it',
     async () => {
       const others = () => Promise.all(['pod shop-b-0', 'pod shop-c-0'].map(uidOf));
       const before = await others();

@@ -15,7 +15,7 @@ async function open(patienceMs: number) {
   const address = all[Math.floor(Math.random() * all.length)]?.address;
   const stream = connect({ host: address, port: 9042, ca, servername: host });
   stream.setTimeout(patienceMs, () => stream.destroy(new Error('no answer')));
-  stream.on('error', () => {}); // whoever reads is told
+  stream.on('error', () => {}); // the reader gets the error
   const run = await logIn(stream, login).catch((error: unknown) => {
     stream.destroy();
     throw error;

@@ -46,31 +46,34 @@ const startPair = (hasTunnels: boolean) =>
 test.each([
   [false, 'accounts'],
   [true, 'up'],
-])('with tunnels %s each reaches the other API, with few permissions', async (hasTunnels, state) => {
-  const [a, b] = await startPair(hasTunnels);
-  await createLink(a, b);
-  await createLink(a, b);
-  for (const [own, other] of [
-    [a, b],
-    [b, a],
-  ] as const) {
-    const listed = [{ name: other.name, ownName: own.name, state }];
-    await expect.poll(() => listLinks(own.client)).toMatchObject(listed);
-    const linked = () => own.links.get(other.name)?.client;
-    const system = { name: 'kube-system' };
-    await expect
-      .poll(() => linked()?.resource(namespaces).get(system))
-      .toEqual(await other.client.resource(namespaces).get(system));
-    await expect(linked()?.resource(secrets).list()).rejects.toThrow('is forbidden');
-  }
-  expect([await removeLink(a.client, b.name), await removeLink(a.client, b.name)]).toEqual([
-    true,
-    false,
-  ]);
-  await expect(
-    b.links.get('a')?.client.resource(namespaces).get({ name: 'default' }),
-  ).rejects.toThrow();
-});
+])(
+  'with tunnels %s each reaches the other API, with few permissions',
+  async (hasTunnels, state) => {
+    const [a, b] = await startPair(hasTunnels);
+    await createLink(a, b);
+    await createLink(a, b);
+    for (const [own, other] of [
+      [a, b],
+      [b, a],
+    ] as const) {
+      const listed = [{ name: other.name, ownName: own.name, state }];
+      await expect.poll(() => listLinks(own.client)).toMatchObject(listed);
+      const linked = () => own.links.get(other.name)?.client;
+      const system = { name: 'kube-system' };
+      await expect
+        .poll(() => linked()?.resource(namespaces).get(system))
+        .toEqual(await other.client.resource(namespaces).get(system));
+      await expect(linked()?.resource(secrets).list()).rejects.toThrow('is forbidden');
+    }
+    expect([await removeLink(a.client, b.name), await removeLink(a.client, b.name)]).toEqual([
+      true,
+      false,
+    ]);
+    await expect(
+      b.links.get('a')?.client.resource(namespaces).get({ name: 'default' }),
+    ).rejects.toThrow();
+  },
+);
 
 test('a cluster is not linked to itself, nor under a second name', async () => {
   const [a, b] = await startPair(false);

@@ -28,7 +28,7 @@ it('a pod with a generic ephemeral volume gets a claim of its own, which goes wi
   await cluster.gone(persistentVolumeClaims, name);
 });
 
-it('a claim of that name that is somebody else’s is left alone, and told of', async () => {
+it('a PVC of that name with another owner is left alone, and reported', async () => {
   const namespace = await cluster.namespace('ephemeral');
   const resources = { requests: { storage: '1Gi' } };
   const spec = { accessModes: ['ReadWriteOnce'], resources };

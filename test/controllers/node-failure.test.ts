@@ -33,7 +33,7 @@ describe('a pod that terminates without end', () => {
     await web.change({ template: template('app:2') });
     expect(await web.podNames()).toBe('web-0 web-1');
     expect([await web.uid(0), await web.uid(1)]).toEqual(before);
-    // The name is free again once the object is gone: then all goes on.
+    // The name is free again once the object is gone: then the set continues.
     await web.finish(1);
     await web.run(1);
     expect(await web.uid(1)).not.toBe(before[1]);
@@ -43,7 +43,7 @@ describe('a pod that terminates without end', () => {
     await cluster.eventually(async () => (await web.set()).status?.updatedReplicas, 3);
   });
 
-  it('SS-944: Parallel goes on with the others', async () => {
+  it('SS-944: Parallel continues with the others', async () => {
     const namespace = await cluster.namespace('parallel');
     const web = await createRunningSet(cluster, namespace, { podManagementPolicy: 'Parallel' });
     await web.run(0);

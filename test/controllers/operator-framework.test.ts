@@ -90,7 +90,7 @@ describe('a kind that is written once', () => {
     await expect(smaller).rejects.toThrow('can only grow');
   });
 
-  test('is told when a rule of it is wrong', async () => {
+  test('is rejected if one of its rules is invalid', async () => {
     const wrong = field.object({}, { rules: [{ rule: 'self.nothing > 1' }] });
     const tried = admit(defineCustomKind({ ...names, spec: wrong }), { spec: {} });
     await expect(tried).rejects.toThrow(/the definition of Cache is invalid.*nothing/s);

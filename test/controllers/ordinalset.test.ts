@@ -28,7 +28,7 @@ async function runningPair(prefix: string) {
   return { namespace, running };
 }
 
-test('OS-501, OS-502: a StatefulSet becomes an OrdinalSet and back; its pods go on', async () => {
+test('OS-501, OS-502: a StatefulSet becomes an OrdinalSet and back; its pods keep running', async () => {
   const { namespace, running } = await runningPair('adopted');
   const name = { namespace, name: 'web' };
   const uids = [await running.uid(0), await running.uid(1)];
@@ -61,7 +61,7 @@ test('OS-501, OS-502: a StatefulSet becomes an OrdinalSet and back; its pods go 
   expect((await cluster.client.resource(pods).list({ namespace })).items).toHaveLength(2);
 });
 
-test('OS-504: who applied a set goes on with its manifest, and can take out fields', async () => {
+test('OS-504: a user who applied a set can keep using its manifest, and remove fields', async () => {
   const namespace = await cluster.namespace('owned');
   const name = { namespace, name: 'web' };
   const manifest = (resource: typeof ordinalSets, replicas: number, labels = {}) => ({

@@ -131,7 +131,7 @@ describe('claims', () => {
   });
 });
 
-it('SS-1006: a name of 52 characters has pods, a longer one is told why it has none', async () => {
+it('SS-1006: a name of 52 characters has pods, a longer one reports why it has none', async () => {
   const namespace = await cluster.namespace('long');
   const fits = 'a'.repeat(52);
   const long = 'b'.repeat(60);

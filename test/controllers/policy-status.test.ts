@@ -70,7 +70,7 @@ it('API-931: fields that a kind does not have are warned of, messages too', asyn
   ]);
 });
 
-it('API-931: each of several kinds is told of, in order; wildcards are not looked at', async () => {
+it('API-931: each of several kinds is reported, in order; wildcards are not looked at', async () => {
   const validations = [{ expression: 'object.spec.replicas > 1' }];
   const rules = [
     ...matching(['', 'apps'], ['v1'], ['pods', 'deployments', 'configmaps', 'pods/status'])

@@ -152,7 +152,7 @@ describe('binding', () => {
     await cluster.eventually(() => claimState(namespace, 'mine'), `Bound ${namespace}-mine`);
   });
 
-  it('SS-865: a class that is not there is told as a warning', async () => {
+  it('SS-865: a class that is not there is reported as a warning', async () => {
     const namespace = await cluster.namespace('absent');
     await makeClaim(namespace, 'c', { storageClassName: namespace });
     await cluster.eventually(

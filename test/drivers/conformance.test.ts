@@ -79,7 +79,7 @@ function conformance(server: Server): void {
   });
 
   if (!server.failsOver) return;
-  test('writes go on when the leader is killed, and the other members have them', async () => {
+  test('writes continue when the leader is killed, and the other members have them', async () => {
     // A replica must have been in touch with its leader before it may take over.
     await expectIds(database, { present: acknowledgedIn(await database.write()) });
     const except = await database.killLeader();

@@ -1,4 +1,4 @@
-// A cluster goes on as it was: after `down`, after a reboot, at the next login.
+// A cluster keeps its options and state: after `down`, after a reboot, at the next login.
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

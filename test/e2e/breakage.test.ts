@@ -109,7 +109,7 @@ describeWithPods('things broken on purpose', () => {
     await server.kubectl('delete', 'pvc', 'data', '--timeout=30s');
   });
 
-  test('what is not there, or can not be broken so, is told', async () => {
+  test('a missing object or an impossible fault is reported', async () => {
     const refusals: readonly (readonly [string, RegExp])[] = [
       ['node/none --cut', /^ordinal: nodes "none" not found/],
       ['node/ordinal-0 --freeze', /inject into node\/ordinal-0: --cut or --stop/],

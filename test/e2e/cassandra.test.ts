@@ -208,7 +208,7 @@ describeWithPods('a Cassandra, with the permissions that `ordinal install` gives
     expect(calls()).toEqual([]);
   });
 
-  test('a broken configuration is told by `why`, and corrected without waiting for the node', async () => {
+  test('a broken configuration is reported by `why`, and corrected without waiting for the node', async () => {
     const untouched = await server.field('pod shop-b-0', '{.metadata.uid}');
     await change({ config: { broken: 1 } });
     await untilSays('NodeFails .*shop-a-0 exited with code 3: .*remove \\[broken\\]');

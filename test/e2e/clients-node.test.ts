@@ -181,7 +181,7 @@ describe('API-1401: the JavaScript client', () => {
     const api = reached.makeApiClient(CoreV1Api);
     const path = `/api/v1/namespaces/${namespace}/configmaps`;
     const informer = makeInformer(reached, path, () => api.listNamespacedConfigMap({ namespace }));
-    // As its documentation says: whoever wants to go on starts it again.
+    // As its documentation says: the caller has to restart it.
     informer.on(
       'error',
       () => void setTimeout(() => void informer.start().catch(() => undefined), 50),

@@ -1,4 +1,4 @@
-// A cluster in a real container, from outside; and its image as a service. The tests go on where
+// A cluster in a real container, from outside; and its image as a service. The tests continue where
 // the one before has ended: an image and a start take seconds each.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -187,7 +187,7 @@ describe('ordinal controller', () => {
     });
   });
 
-  test('SS-810: it goes on after the connection was lost', async () => {
+  test('SS-810: it resumes after the connection was lost', async () => {
     const relay = await startRelay(Number(new URL(server.ready.server).port));
     const kubeconfig = join(folder, 'relayed');
     writeFileSync(

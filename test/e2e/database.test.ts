@@ -1,5 +1,5 @@
 // What volumes are for: a PostgreSQL that is written to while its volume grows and a snapshot is
-// taken, and beside it another that goes on from that snapshot.
+// taken, and beside it another that starts from that snapshot.
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -227,7 +227,7 @@ describeUnless(noPods ?? refusal, 'pods of images', () => {
     await server.kubectl('delete', 'pod', 'away', '--wait=false');
   });
 
-  test.skipIf(isRootless)('servers that start as root and go on as their own user', async () => {
+  test.skipIf(isRootless)('servers that start as root and continue as their own user', async () => {
     const build = async (name: string, image: TestImage) => {
       await images.build(name, image);
       return container(await images.push(name, registry, `library/${name}:1`), { name });

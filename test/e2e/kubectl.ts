@@ -47,7 +47,7 @@ export function runCommand(argv: readonly string[], options: RunOptions): Promis
   });
 }
 
-/** A command that goes on until it is stopped, with what it has printed so far. */
+/** A command that runs until it is stopped, with what it has printed so far. */
 export interface Following {
   readonly child: ChildProcessWithoutNullStreams;
   readonly ended: Promise<void>;

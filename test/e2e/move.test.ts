@@ -89,7 +89,7 @@ describeWithPods('ordinal move', () => {
     expect(await next.kubectl('get', 'namespaces', '-o', 'name')).not.toContain('shop');
   });
 
-  test('goes on after a kill, and back with what was written meanwhile', async () => {
+  test('resumes after a kill, and back with what was written meanwhile', async () => {
     const odd = await inPod(old, 'web-1', `until [ -e /data/life ]; do sleep 0.1; done; ${ODD}`);
     const first = follow([...ordinalWords, ...wordsOf()], old.environment);
     const waiting = { seconds: 120, show: () => first.output() };

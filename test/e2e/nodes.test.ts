@@ -43,7 +43,7 @@ describeWithKubectl('nodes', () => {
     const ready = '{.status.conditions[?(@.type=="Ready")].status}';
     await server.untilField('pod p', ready, { is: 'False' });
     expect(await server.kubectl('get', 'nodes')).toMatch(/^mute +NotReady /m);
-    // The only node: whether it died or we are cut off cannot be told, so nothing is evicted.
+    // The only node: whether it died or we are cut off cannot be determined, so nothing is evicted.
     expect(await server.kubectl('describe', 'node', 'mute')).toMatch(
       /^Taints: +node\.kubernetes\.io\/unreachable:NoSchedule$/m,
     );

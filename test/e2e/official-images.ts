@@ -1,5 +1,5 @@
 // Images as those of PostgreSQL, Redis and nginx are made: their entry points start as root, give
-// the data to their user, and go on as that user.
+// the data to their user, and continue as that user.
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import type { TestImage } from './test-images.ts';

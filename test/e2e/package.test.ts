@@ -114,7 +114,7 @@ describeUnless(redis.code === 0 ? noPods : 'there is no redis-server', 'with nod
     await run(cwd, [process.execPath, '--test', 'dist/'], { IMAGES: 'host' });
   });
 
-  test('a program that has nothing else to do goes on after stop()', async () => {
+  test('a program that has nothing else to do continues after stop()', async () => {
     const program = `
       import { startControlPlane } from 'ordinalset/testing';
       const plane = await startControlPlane({ nodes: 1, images: 'host' });

@@ -53,7 +53,7 @@ describe.skipIf(kubectlPath === undefined)('after kubectl apply', () => {
   const apply = (stdin: string) =>
     runCommand([kubectlPath ?? '', 'apply', '-f', '-'], { env, stdin });
 
-  test('nothing is left to do, and the next change is told of before it is made', async () => {
+  test('nothing is left to do, and the next change is forecast before it is made', async () => {
     expect(await plan(manifest(['A', 'B']))).toMatchObject([
       { change: 'create' },
       { change: 'create' },
@@ -108,7 +108,7 @@ describe.skipIf(kubectlPath === undefined)('after kubectl apply', () => {
     expect(code).toBe(1);
   });
 
-  test('a reader gets an answer by our own defaults, and no secret is told', async () => {
+  test('a reader gets an answer by our own defaults, and no secret is shown', async () => {
     const apiGroup = 'rbac.authorization.k8s.io';
     await plane.client.resource(clusterRoles).create({
       apiVersion: `${apiGroup}/v1`,

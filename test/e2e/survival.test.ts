@@ -1,5 +1,5 @@
-// The server is killed with kill -9 and started again: no acknowledged write is lost, pods go on
-// running untouched, and work goes on where it was. And how it ends in good order.
+// The server is killed with kill -9 and started again: no acknowledged write is lost, pods keep
+// running untouched, and work resumes where it was. It also tests a graceful shutdown.
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -88,7 +88,7 @@ describeWithPods('kill -9 of a server in the foreground', () => {
     await isReady(server, 2);
   });
 
-  test('scaling goes on where it was', async () => {
+  test('scaling resumes where it was', async () => {
     await server.kubectl('scale', 'statefulset', 'web', '--replicas=4');
     await until('web-2 is on its way', async () => {
       return (await server.run(['get', 'pod', 'web-2'])).code === 0;

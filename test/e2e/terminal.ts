@@ -51,7 +51,7 @@ export function inTerminal(
       await until('the command has ended', () => following.child.exitCode !== null, {
         show: () => following.output(),
       });
-      // Lets the waiter go that was never told of a size.
+      // Releases the waiter that never received a size.
       writeFileSync(wanted, '');
       return following.child.exitCode ?? -1;
     },

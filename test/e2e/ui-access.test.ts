@@ -171,7 +171,7 @@ test('a cluster that does not answer is an error, not an empty page', async () =
   expect(result).toMatchObject({ ...failure, stdout: '' });
 });
 
-test('who may list no pods is told so', async () => {
+test('a user who may not list pods gets a message', async () => {
   const file = changedKubeconfig('stranger', { user: { as: 'stranger' } });
   const { code, stderr } = await ordinal(['ui', '--no-open', '--kubeconfig', file]);
   expect([code, stderr]).toEqual([1, expect.stringMatching(/pods is forbidden.*ORD_UI_RIGHTS/)]);

@@ -250,7 +250,7 @@ done`;
     expect(readdirSync(join(server.dataDir, 'volumes/snapshots'))).toEqual([]);
   });
 
-  test('how full claims are is told as by a kubelet', async () => {
+  test('the usage of PVCs is reported as by a kubelet', async () => {
     const path = '/api/v1/nodes/ordinal-0/proxy/metrics';
     const capacity = /^kubelet_volume_stats_capacity_bytes\{.*claim="sized"\} (\d+)$/m;
     const bytes = Number(capacity.exec(await server.kubectl('get', '--raw', path))?.[1]);

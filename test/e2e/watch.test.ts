@@ -120,7 +120,7 @@ test('of one object it tells that and its pods; for programs as JSON', async () 
   expect(following.output()).not.toContain('other');
 }, 120_000);
 
-test('what was wrong before is told, too', async () => {
+test('what was wrong before is reported, too', async () => {
   await plane.client.resource(services).create({
     apiVersion: 'v1',
     kind: 'Service',

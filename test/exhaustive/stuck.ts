@@ -4,8 +4,8 @@ import { hasBudget, inRange, repairs, type Configuration, type Wish } from './co
 import { KIND, kindOf, revisionOfPod, type World } from './world.ts';
 
 /**
- * The rule by which nothing goes on any more in a world where pods and caches have come to rest;
- * undefined: something must go on, or all is done.
+ * The rule that explains why there is no more progress once pods and caches have settled.
+ * Undefined: there must be progress, or everything is done.
  */
 export function waitsForUser(configuration: Configuration, world: World): string | undefined {
   const wish = configuration.wishes[world.wish];

@@ -67,7 +67,7 @@ function leftBehind(
   return isHeldUp || isSurging ? [] : tooMany.map((pod) => `${nameOf(pod)} should not be there`);
 }
 
-/** An update has come to its end, or is held for a reason that is told. */
+/** An update has come to its end, or is held for a reason that is reported. */
 function wrongProgress({ status, metadata }: AnySet): string[] {
   const progress = findCondition(status?.conditions, 'Progressing');
   const isSeen = status?.observedGeneration === metadata.generation;

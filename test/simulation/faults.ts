@@ -122,7 +122,7 @@ export const faults: Readonly<Record<string, Fault>> = {
     const api = cluster.users.client.resource(nodes);
     const write = (taints: object[] | null) =>
       api.patch(name, { type: 'merge', body: { spec: { taints } } }).catch(() => undefined);
-    // Tries go on while the disk is full: the taint must not come after its end.
+    // Retries continue while the disk is full: the taint must not come after its end.
     const tainted = write([{ key: 'example.com/service', effect: 'NoExecute' }]);
     later(cluster, step, () => void tainted.then(() => write(null)));
   },

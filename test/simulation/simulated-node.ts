@@ -20,7 +20,7 @@ import type { World } from './world.ts';
 /** What a pod does from now on, other than running and being ready. */
 export type PodMood = 'unready' | 'failed' | 'succeeded';
 
-/** What nodes are told by faults; pods by uid. */
+/** The behaviour that faults impose on pods, by UID. */
 export class PodMoods {
   readonly #moods = new Map<string, PodMood>();
   /** Pods that don't end. */
@@ -147,7 +147,7 @@ class NodeAgent {
   #end(uid: string): void {
     const ended = this.#options.reality.processes.get(uid);
     this.#options.reality.end(uid);
-    // Whoever waits for the name may go on.
+    // A set that waits for the name may continue.
     for (const [other, pod] of this.#pods) if (keyOf(pod) === ended?.podKey) this.poke(other);
   }
 

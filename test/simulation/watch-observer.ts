@@ -74,9 +74,9 @@ class ObservedWatch {
   readonly #selection: Selection;
   readonly #random: Random;
   readonly #transport: Transport;
-  /** Everything up to here has been told. */
+  /** Everything up to here has been delivered. */
   #revision: number;
-  /** Of the history's events of the resource: the first that was not told. */
+  /** Of the history's events of the resource: the first that was not delivered. */
   #next = 0;
   #stream: WatchStream | undefined;
   #connection = 0;
@@ -132,7 +132,7 @@ class ObservedWatch {
     }, again);
   }
 
-  /** An open watch has told everything that is published. */
+  /** An open watch has delivered everything that is published. */
   checkComplete(): void {
     if (!this.#stream) return;
     const missing = this.#peek();
@@ -179,7 +179,7 @@ class ObservedWatch {
     this.#next = history.events(this.#resource).length;
   }
 
-  /** The next event that this watch is to be told. */
+  /** The next event that this watch must receive. */
   #peek() {
     const events = this.#cluster.history.events(this.#resource);
     for (let index = this.#next; index < events.length; index++) {

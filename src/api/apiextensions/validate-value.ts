@@ -102,7 +102,7 @@ function checkEnum(findings: Findings, place: Place, { value, schema }: Check<Js
 interface Enumeration {
   readonly texts: ReadonlySet<unknown>;
   readonly others: readonly unknown[];
-  /** Characters of all texts, which are told of each wrong value. */
+  /** The total length of all messages, which are reported for each invalid value. */
   readonly length: number;
 }
 

@@ -203,7 +203,7 @@ describe('API-1010: faults', () => {
     expect(errorOf(text)).toContain(`ERROR: <input>:${message}`);
   });
 
-  test('all faults are told, in the order of the text', () => {
+  test('all errors are reported, in the order of the text', () => {
     const text = 'self.zz == 1 && self.yy == 2';
     expect(errorOf(text)).toBe(
       "ERROR: <input>:1:5: undefined field 'zz'\n" +

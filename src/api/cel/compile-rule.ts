@@ -24,7 +24,7 @@ export interface CompiledRule {
   readonly message?: Run;
 }
 
-/** Compiles a rule of a schema. What is wrong with it is told in the result. */
+/** Compiles a rule of a schema. The result contains its errors. */
 export function compileRule(rule: ValidationRule, schema: Schema, isRoot: boolean): CompiledRule {
   const optional = rule.optionalOldSelf === true;
   const self = { schema, isRoot };

@@ -199,7 +199,7 @@ describe('API-1010: checks of a definition', () => {
     expect(found[0]).toContain('unable to convert structural schema to CEL declarations');
   });
 
-  test('all faults of all rules are told', () => {
+  test('all errors of all rules are reported', () => {
     const schema = schemaOf([{ rule: 'self.a > "x"' }, { rule: 'self.b == 1 && self.c == 1' }], {
       a: integer,
     });

@@ -55,7 +55,7 @@ export function compileSchemaRules(root: Schema): SchemaRules | undefined {
 interface Place {
   /** Path to the value; the empty string for the whole object. */
   readonly field: string;
-  /** The value with the old one, when it can be told which that is. */
+  /** The value with the old one, if the two can be correlated. */
   readonly pair: Correlation | undefined;
   /** The nearest pair above. */
   readonly outer: Correlation | undefined;

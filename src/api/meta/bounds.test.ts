@@ -8,7 +8,7 @@ import { patternSize } from './pattern.ts';
 import { canonicalQuantity, parseQuantity } from './quantity.ts';
 
 describe('API-314: causes', () => {
-  it('no more are looked for than are told', () => {
+  it('the search stops at the number that is reported', () => {
     const list = 'x'.repeat(300_000);
     let made = 0;
     function* causes() {
@@ -41,7 +41,7 @@ describe('API-921: complaints about members', () => {
     expect(growth(10_000, { make: deep, run })).toBeLessThan(GROWTH_MAX);
   });
 
-  it('a hundred are told', () => {
+  it('a hundred are reported', () => {
     const twice = Array.from({ length: 500 }, (_, index) => `"k${index}":"","k${index}":""`);
     const text = `{"data":{${twice.join(',')}}}`;
     const { problems } = decodeObject(JSON.parse(text), { type: 'ConfigMap', text });

@@ -210,7 +210,7 @@ describe('the stored form', () => {
     });
   });
 
-  it('API-922: a quantity or time that is none is told before values of a wrong type', () => {
+  it('API-922: an invalid quantity or time is reported before values of a wrong type', () => {
     const claim = (storage: string) => ({
       metadata: { name: 1 },
       spec: { accessModes: 'x', resources: { requests: { storage } } },

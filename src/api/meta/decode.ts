@@ -272,7 +272,7 @@ export function decodeObject(value: Json, options: DecodeOptions): Decoded {
 }
 
 /**
- * Go's decoder goes on after a value of a wrong type and tells the first of them in the end, unless
+ * Go's decoder continues after a value of a wrong type and reports the first one at the end, unless
  * a type that reads its own JSON (quantities, times) refuses a value after it.
  */
 function decodeRoot(value: Json, context: DecodeContext): JsonObject {

@@ -71,12 +71,12 @@ function sortedMap(map: Record<string, string>): Record<string, string> {
 }
 
 /**
- * Characters of faults that are told. A body may be wrong in a hundred thousand places, and a fault
- * may show a whole list: without a bound the answer would be larger than memory.
+ * The total length of the reported errors. A body may be wrong in a hundred thousand places, and an
+ * error may show a whole list: without a bound the answer would be larger than memory.
  */
 const CAUSES_LENGTH_MAX = 1024 * 1024;
 
-/** The causes that are told, in order: all of them, or the first of very many. */
+/** The causes that are reported, in order: all of them, or the first of very many. */
 export function firstCauses(causes: Iterable<StatusCause>): StatusCause[] {
   const first: StatusCause[] = [];
   let length = 0;
@@ -97,7 +97,7 @@ const messageOf = (parts: readonly string[]) => parts.filter((part) => part !== 
 /** Longer texts are not written out before somebody reads the message. */
 const SHORT_MAX = 1000;
 
-/** A cause that shows a value. A large one may be wrong in many ways, of which few are told. */
+/** A cause that shows a value. A large one may be wrong in many ways, of which few are reported. */
 function causeWith(
   reason: string,
   path: FieldLike,

@@ -16,7 +16,7 @@ export interface LinkTunnel {
   readonly number: number;
   /** Port 0: any. Absent: this cluster can't be reached, and only dials. */
   readonly listen?: TunnelAddress;
-  /** Port 0: not known before the other cluster has told it. Absent: it can't be reached. */
+  /** Port 0: not known before the other cluster has reported it. Absent: it can't be reached. */
   readonly dial?: TunnelAddress;
 }
 
@@ -34,7 +34,7 @@ export interface TunnelState {
   /** Where this cluster and the other one listen, or did last. */
   readonly port?: number;
   readonly peerPort?: number;
-  /** Of the other cluster, as it has told last. */
+  /** The pods of the other cluster, as it last reported them. */
   readonly pods?: LinkedPods;
 }
 

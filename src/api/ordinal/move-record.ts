@@ -1,4 +1,4 @@
-// All that a move knows stands on its two sets, so that any command can go on with it.
+// A move keeps all of its state on its two sets, so that any command can resume it.
 import type { ManagedFieldsEntry, PodSpec } from '../generated/types.ts';
 import type { AnySet, AnySetSpec } from './any-set.ts';
 import { fnv32 } from '../meta/fnv.ts';

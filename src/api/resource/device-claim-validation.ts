@@ -190,7 +190,7 @@ function validateSettings(
   ];
 }
 
-/** What a driver is told. */
+/** Validates the configuration that is passed to a driver. */
 export function validateConfiguration(
   { opaque }: { readonly opaque?: OpaqueDeviceConfiguration | undefined },
   path: FieldPath,

@@ -19,7 +19,7 @@ const POOL_MAX = 253;
 const ID_MAX = 32;
 /** A domain, a slash and an identifier. */
 export const QUALIFIED_MAX = 63 + 1 + ID_MAX;
-/** Bytes of what a driver is told, or tells, in its own words. */
+/** The size limit of the opaque data that is passed to a driver or reported by it. */
 const DATA_MAX = 10 * 1024;
 
 /** Subdomains with slashes between them. */

@@ -122,7 +122,7 @@ function refusalOf(
   return refusals[0];
 }
 
-/** Drivers of devices that are new, gone or told of otherwise, in order. */
+/** The drivers of devices that were added, removed or changed, in order. */
 function changedDrivers(
   devices: readonly AllocatedDeviceStatus[],
   before: readonly AllocatedDeviceStatus[],

@@ -23,8 +23,8 @@ const BAD_GATEWAY = 502;
 const NO_REDIRECT = 'the backend attempted to redirect this request, which is not permitted';
 
 /**
- * Asks the other server. Resolves with its answer's head; with undefined when the caller has been
- * told that there is none.
+ * Sends the request to the other server. Resolves with the response headers, or with undefined if
+ * the caller has already received an error.
  */
 export async function askRemote(
   client: RemoteClient,
@@ -70,7 +70,7 @@ function plainPath(path: string): string {
   return encodeURI(decodeURIComponent(path)).replace(/[?#]/g, encodeURIComponent);
 }
 
-/** Gives the answer to the caller. The result stops what goes on after the head. */
+/** Passes the response to the caller. The result stops whatever continues after the headers. */
 export function passBack(exchange: Exchange, answer: RemoteAnswer): { stop(): void } {
   const { message, upgraded } = answer;
   const stop = () => void (upgraded?.socket ?? message).destroy();

@@ -23,7 +23,7 @@ export interface RemoteCall {
   readonly uri: string;
   readonly user: UserInfo;
   readonly headers: OutgoingHttpHeaders;
-  /** Streams go on as they come. */
+  /** Streams are forwarded as they arrive. */
   readonly body?: Readable | Buffer | undefined;
   readonly signal: AbortSignal;
 }

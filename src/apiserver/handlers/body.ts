@@ -39,7 +39,7 @@ export interface DecodedBody extends DecodedObject {
 const SCHEME = 'k8s/pkg/api/legacyscheme/scheme.go:30';
 /** Bytes of a body that an error message shows. */
 const SUMMARY_MAX = 30;
-/** Errors are written to the audit log, and told to whoever may patch but not read. */
+/** Errors are written to the audit log, and returned to users who may patch but not read. */
 const HIDDEN_KINDS: readonly string[] = ['Secret', 'TokenReview'];
 const HIDDEN = '<hidden>';
 

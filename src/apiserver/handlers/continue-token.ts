@@ -1,4 +1,4 @@
-// Where a list in pages goes on: opaque to clients (API-515).
+// Where a paginated list continues. It is opaque to clients (API-515).
 import { posix } from 'node:path';
 import { isJsonObject } from '../../api/meta/object.ts';
 import type { Json, JsonObject } from '../../api/meta/object.ts';
@@ -7,7 +7,7 @@ import { jsonKind } from '../../api/meta/patch/patch-error.ts';
 import { badRequest, statusError, StatusError } from '../../api/meta/status-error.ts';
 
 export interface ContinuePoint {
-  /** The revision of the first page; undefined: go on in the newest state. */
+  /** The revision of the first page; undefined: continue in the newest state. */
   readonly revision: number | undefined;
   /** Last key given, without the prefix of the list. */
   readonly after: string;
@@ -84,7 +84,7 @@ function invalidToken(why: string): StatusError {
   return badRequest(`invalid continue token: continue key is not valid: ${why}`);
 }
 
-/** API-315: the first page's revision is forgotten; the reply has a token to go on without it. */
+/** API-315: the first page's revision has expired; the reply has a token to continue without it. */
 export function expiredContinue(after: string): StatusError {
   const { status } = statusError(
     'Expired',

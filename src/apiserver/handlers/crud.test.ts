@@ -181,7 +181,7 @@ describe('paths and users', () => {
     );
   });
 
-  it('API-317: who is no master is told what is forbidden', async () => {
+  it('API-317: a user outside system:masters learns what is forbidden', async () => {
     const user = { name: 'eve', uid: '', groups: ['system:authenticated'] };
     const eviction = 'POST /api/v1/namespaces/default/pods/p/eviction';
     const { body } = await api.call<Status>(eviction, { user });

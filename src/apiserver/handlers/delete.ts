@@ -33,7 +33,7 @@ export async function handleDelete(
   const reply = asObject ? stored : unstored(successStatus(resource, stored.object));
   return {
     kind: 'object',
-    // API-905: who asked in the old way not to orphan is told that it isn't done yet.
+    // API-905: a client that used the old option not to orphan learns that deletion is pending.
     code: !gone && options.orphanDependents === false ? 202 : 200,
     resource: asObject ? resource : undefined,
     subresource: '',

@@ -46,7 +46,7 @@ export interface HandlerContext {
   readonly removalDelayMs?: number | undefined;
   /** Absent: `serviceaccounts/token` answers 503. */
   readonly tokenIssuer: TokenIssuer | undefined;
-  /** Absent: lists in pages go on as long as the store remembers. */
+  /** If absent, paginated lists continue for as long as the store has their revision. */
   readonly pages: Pick<PageExpiry, 'oldestRevision'> | undefined;
 }
 

@@ -116,7 +116,7 @@ describe('list', () => {
     ]);
   });
 
-  it('API-315: a forgotten continue token is 410 with one that goes on', async () => {
+  it('API-315: an expired continue token gets 410 with a token that continues', async () => {
     await three();
     const { metadata } = await list('?limit=1');
     await create('d');

@@ -128,7 +128,7 @@ function selectedPage(store: Store, { limit }: ListOptions, source: Source): Pag
     const chunk = readChunk(store, source, { after, limit: limit === 0 ? 0 : CHUNK });
     const { revision } = chunk;
     for (const entry of chunk.entries) {
-      // A full page goes on where it ended, whether or not something is found there (API-515).
+      // A full page continues where it ended, whether or not something is found there (API-515).
       if (limit > 0 && found.length === limit) return page(true, revision);
       if (source.selects(viewOf(entry).object)) found.push(entry);
     }

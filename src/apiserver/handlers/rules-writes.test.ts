@@ -62,7 +62,7 @@ describe('warnings', () => {
     }
   });
 
-  test('API-311: the name of an object that goes away is told to be so', async () => {
+  test('API-311: a name conflict with a terminating object reports that it is being deleted', async () => {
     await api.ok(`POST ${MAPS}`, { metadata: { name: 'cm', finalizers: ['example.com/x'] } });
     await api.ok(`DELETE ${MAPS}/cm`);
     for (const query of ['', '?dryRun=All']) {

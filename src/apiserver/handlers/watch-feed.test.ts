@@ -1,4 +1,4 @@
-// Watchers that read slowly, or not at all, are told the same as others.
+// Watchers that read slowly, or not at all, receive the same events as others.
 import fc from 'fast-check';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { createMemoryStore } from '../../storage/memory-store.ts';
@@ -74,7 +74,7 @@ test('API-508: what exists comes in slices, then everything since', async () => 
   expect(state.deliveries).toBe(3);
 });
 
-test('API-508: however fast it reads, a watcher is told the same as others', async () => {
+test('API-508: however fast it reads, a watcher receives the same events as others', async () => {
   const step = fc.oneof(
     fc.record({ do: fc.constant('put'), name: fc.nat(5), size: fc.constantFrom(10, 40_000) }),
     fc.record({ do: fc.constant('delete'), name: fc.nat(5) }),

@@ -1,6 +1,6 @@
-// What one watch is told, as fast as its caller reads. Of a caller who does not keep up only the
-// place where it stands is remembered: what it missed is taken from the store when it reads again,
-// or it is told that this is history. So no caller costs more memory than another.
+// Feeds events to one watch, as fast as its client reads. For a client that falls behind, only its
+// position is remembered. What it missed is read from the store later, or it gets an error if that
+// has been compacted. So no client costs more memory than another.
 import type { Store, StoreEvent, Watch } from '../../storage/store.ts';
 import type { ApiWatchEvent, ApiWatchSink } from '../api-request.ts';
 import { storedAt, viewOf } from '../registry/stored-view.ts';
@@ -22,7 +22,7 @@ export interface FeedOptions {
 export class WatchFeed {
   readonly #options: FeedOptions;
   #revision = 0;
-  /** While objects that exist are told: the last of their keys, and what comes behind them. */
+  /** While existing objects are being sent: the last of their keys, and what follows them. */
   #existing: { after: string; readonly last: (revision: number) => ApiWatchEvent[] } | undefined;
   #watch: Watch | undefined;
   #isOver = false;
@@ -31,12 +31,12 @@ export class WatchFeed {
     this.#options = options;
   }
 
-  /** All changes up to here were told. */
+  /** All changes up to here have been sent. */
   get revision(): number {
     return this.#revision;
   }
 
-  /** True when everything was told. */
+  /** True when everything has been sent. */
   get isCurrent(): boolean {
     return this.#watch !== undefined;
   }
@@ -115,7 +115,7 @@ export class WatchFeed {
       this.#pause();
     };
     const watch = store.watch(selection.prefix, this.#revision, { events, end });
-    // What was missed is told before there is a watch to stop.
+    // Missed events are sent before there is a watch to stop.
     if (isPaused || this.#isOver) watch.stop();
     else this.#watch = watch;
   }

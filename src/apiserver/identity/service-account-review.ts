@@ -66,7 +66,7 @@ export function createServiceAccountReviewer(options: ReviewerOptions): TokenRev
       problemOf(serviceAccounts, namespace, serviceAccount) ??
       (secret && problemOf(secrets, namespace, secret)) ??
       (pod && problemOf(pods, namespace, pod)) ??
-      // The node of a pod's token is only told, not checked.
+      // The node of a pod's token is only reported, not checked.
       (node && !pod ? problemOf(nodes, '', node) : undefined)
     );
   };

@@ -23,7 +23,7 @@ async function names(): Promise<(string | undefined)[]> {
   return items.map(({ metadata }) => metadata.name);
 }
 
-test('an event goes an hour after its last change, and watchers are told', async () => {
+test('an event expires an hour after its last change, and watchers are notified', async () => {
   const task = expireEvents(api);
   const pass = async (minutes: number) => {
     for (let minute = 0; minute < minutes; minute++) {

@@ -1,5 +1,5 @@
-// Lists in pages go on in the past, for five to ten minutes as upstream: clients are written for
-// it, and learn early what to do when their token is too old (API-315).
+// Paginated lists continue at their old revision for five to ten minutes, as upstream's do. Clients
+// rely on that, and learn early to handle an expired token (API-315).
 import type { Store } from '../../storage/store.ts';
 import type { UpkeepTask } from '../upkeep.ts';
 

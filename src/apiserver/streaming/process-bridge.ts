@@ -63,7 +63,7 @@ async function copyOutput(from: Readable | undefined, to: Writable | undefined):
 
 /**
  * Resolves when the process has ended, all output was sent and the client has its status (API-736).
- * A process that goes on without its client reads all that was sent to it, and then its end.
+ * A process that keeps running without its client reads all that was sent to it, and then its end.
  */
 export async function bridgeProcess(
   process: RemoteProcess,

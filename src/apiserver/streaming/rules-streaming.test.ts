@@ -9,7 +9,7 @@ import { startEdgeServer, type EdgeServer } from '../testing/edge-server.ts';
 let edge: EdgeServer;
 let end: (code: number) => void = () => {};
 
-/** A process that says nothing until it is told to end. */
+/** A process that prints nothing until it is stopped. */
 async function handler(): Promise<ApiResponse> {
   return {
     kind: 'process',

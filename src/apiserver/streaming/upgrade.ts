@@ -26,7 +26,7 @@ export interface UpgradeRequest {
 export interface UpgradeContext {
   readonly dispatcher: Dispatcher;
   readonly clock: Clock;
-  /** Remembers what goes on, until the exchange is over. */
+  /** Tracks a long-running response until the exchange is over. */
   readonly track: (exchange: Exchange) => (running: LongRunning) => void;
 }
 
@@ -70,7 +70,7 @@ export function handleUpgrade(
   };
   const connection = { request, socket, head, exchange, release };
   if (!dispatcher.isUpgrade(exchange)) {
-    // The watch itself is told of the server's end.
+    // The watch itself is notified when the server stops.
     const messages = () => acceptMessages(connection, { clock, track: () => {} });
     const acceptor = isWebSocket(connection) ? { acceptMessages: messages } : {};
     const upgrade = { socket, head, release, ...acceptor };

@@ -47,7 +47,7 @@ function columnDefinition({ name, type, format, description, priority }: Column,
 }
 
 function rowObject(object: KubernetesObject, { includeObject, version }: TableRequest) {
-  // The end of the initial events is told in any case.
+  // The end of the initial events is always sent.
   if (includeObject === 'None' && !endsInitialEvents(object)) return null;
   return includeObject === 'Object' ? object : partialMetadata(object, version);
 }

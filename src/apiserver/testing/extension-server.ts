@@ -13,7 +13,7 @@ export interface ExtensionServer {
   /** Headers of the requests for things so far. */
   readonly asked: readonly IncomingHttpHeaders[];
   readonly things: ReadonlyMap<string, object>;
-  /** Cuts all connections, in the middle of whatever goes on. */
+  /** Cuts all connections, in the middle of any request. */
   cut(): void;
   stop(): Promise<void>;
 }
@@ -41,7 +41,7 @@ function send(reply: ServerResponse, code: number, value: object): void {
   reply.writeHead(code, { 'content-type': 'application/json' }).end(JSON.stringify(value));
 }
 
-/** The objects of the server, and who is told of their changes. */
+/** The objects of the server, and the watchers of their changes. */
 function keepThings() {
   const things = new Map<string, Thing>();
   const watchers = new Set<ServerResponse>();

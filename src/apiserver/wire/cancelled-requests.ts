@@ -1,8 +1,8 @@
 // Moves clients that cancel many requests to another HTTP/2 connection, before the protocol library
 // of Node.js ends theirs with all its watches: it allows 1,000 cancelled streams at once and 33 a
-// second after that, says nothing when it counts, and stops counting once the server has asked the
-// client to go elsewhere. What is open goes on until it ends by itself; requests that were on their
-// way are not begun, and clients send them again.
+// second after that, counts silently, and stops counting once the server has asked the client to go
+// elsewhere. What is open continues until it ends by itself; requests that were on their way are
+// not begun, and clients send them again.
 import { constants, type Http2SecureServer, type ServerHttp2Session } from 'node:http2';
 import { steadyMs, type Clock } from '../../base/clock.ts';
 

@@ -20,7 +20,7 @@ export interface Exchange extends ReplyContext {
   /** False when the head of the request says that nothing follows it. */
   readonly hasBody: boolean;
   readonly socket: TLSSocket | undefined;
-  /** Set when the caller wants to go on in another protocol. */
+  /** Set when the caller wants to switch to another protocol. */
   readonly upgrade?: {
     readonly socket: Duplex;
     /** What it has sent beyond its request already. */
@@ -73,7 +73,7 @@ function headersOf(request: IncomingMessage | Http2ServerRequest): IncomingHttpH
 
 /**
  * Reads the request line and headers; the body is left unread. It is over when `last` closes: the
- * reply, or the connection of who may go on in another protocol.
+ * reply, or the connection of a client that may switch to another protocol.
  */
 export function createExchange(
   request: IncomingMessage | Http2ServerRequest,

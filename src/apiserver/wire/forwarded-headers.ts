@@ -24,7 +24,7 @@ const WEB_SOCKET_PROTOCOL = 'sec-websocket-protocol';
 /** Browsers send their token as a protocol. */
 const TOKEN_PROTOCOL = 'base64url.bearer.authorization.k8s.io.';
 
-/** The headers of a request or reply that go on to the other side. */
+/** The headers of a request or reply that are forwarded to the other side. */
 export function passedOn(headers: IncomingHttpHeaders): IncomingHttpHeaders {
   const named = (headers.connection ?? '').toLowerCase().split(/, */);
   const entries = Object.entries(headers).filter(

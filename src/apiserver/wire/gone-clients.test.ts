@@ -1,4 +1,4 @@
-// Clients that go before their answer is there: nothing goes on for them.
+// Clients that disconnect before their response: no work continues for them.
 import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { request as requestHttps } from 'node:https';
@@ -10,7 +10,7 @@ import { startEdgeServer, type EdgeServer } from '../testing/edge-server.ts';
 
 let edge: EdgeServer;
 let asked: () => void;
-/** What went on after the client had gone. */
+/** Whether work continued after the client had disconnected. */
 let goesOn: boolean | undefined;
 
 /** Answers when the caller has gone. */

@@ -8,7 +8,7 @@ import type { TLSSocket } from 'node:tls';
  * that. Throws what ended the connection.
  */
 export async function handshake(socket: TLSSocket): Promise<TLSSocket> {
-  // Whoever uses it later is told by its end.
+  // A later user of it notices that it has ended.
   socket.on('error', () => {});
   await new Promise<void>((resolve, reject) => {
     socket.once('secureConnect', resolve);

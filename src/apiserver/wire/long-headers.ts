@@ -13,7 +13,7 @@ const LOOK_AGAIN_MS = 50;
 /** Looks at which a frame of ours has not left: one alone may be a busy client. */
 const STUCK_MAX = 2;
 const PLAIN_MS = 10_000;
-/** The library could not go on with what has arrived; other errors are those of the socket. */
+/** The library could not process what has arrived; other errors are those of the socket. */
 const GIVEN_UP = 'ERR_HTTP2_ERROR';
 
 interface Look {

@@ -35,7 +35,7 @@ export interface ResponseContext extends ReplyContext {
   readonly pretty: boolean;
   readonly query: URLSearchParams;
   readonly clock: Clock;
-  /** Called with every watch and stream that goes on after the reply's head. */
+  /** Called with every watch and stream that continues after the response headers. */
   readonly onLongRunning: (running: { stop(): void }) => void;
   /** Set when the caller wants a watch as messages: gives the place for them. */
   readonly acceptMessages?: (() => Promise<Reply>) | undefined;

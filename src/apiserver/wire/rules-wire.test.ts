@@ -297,7 +297,7 @@ describe('refusals', () => {
     expect(await closed).toBe(1000);
   });
 
-  test('API-523: what is wrong with the request is told before the switch', async () => {
+  test('API-523: what is wrong with the request is reported before the switch', async () => {
     const { socket } = watchOver('&labelSelector=a+b');
     const code = await new Promise((resolve, reject) => {
       socket.on('unexpected-response', (request, reply) => {

@@ -6,7 +6,7 @@ import { unstored, type ApiWatchSink } from '../api-request.ts';
 import type { Reply } from './reply.ts';
 import { writeWatch } from './watch-writer.ts';
 
-/** A reply whose caller reads nothing until told to. */
+/** A reply whose caller reads nothing until the test allows it. */
 class StuckReply extends EventEmitter implements Reply {
   headersSent = false;
   writableEnded = false;
@@ -71,7 +71,7 @@ function watch() {
 }
 
 describe('API-508: a caller that does not read', () => {
-  it('is sent no more than it can be behind, and goes on when it reads', () => {
+  it('is sent no more than it can be behind, and resumes when it reads', () => {
     const { reply, calls } = watch();
     expect(calls.sent).toBe(1);
     reply.read();

@@ -31,7 +31,7 @@ function frame(events: readonly ApiWatchEvent[], encode: EncodeWatched): Buffer 
   );
 }
 
-/** What the last watcher was told: a thousand others are told the same in the same turn. */
+/** The last event that was sent. A thousand other watchers get the same one in the same turn. */
 let lastTold: { readonly event: ApiWatchEvent; readonly line: Buffer } | undefined;
 
 export const encodePlain: EncodeWatched = ({ encoded }) => encoded;

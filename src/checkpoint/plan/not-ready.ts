@@ -1,5 +1,5 @@
 // In a copy of a cluster no container runs at first. Its objects must say so, or a test that waits
-// for readiness would go on before anything has started.
+// for readiness would continue before anything has started.
 import type { Pod } from '../../api/generated/types.ts';
 import { setCondition } from '../../api/meta/conditions.ts';
 import type { KubernetesObject } from '../../api/meta/object.ts';

@@ -1,4 +1,4 @@
-// Reads `user.exec` of a kubeconfig: which program to ask for credentials, and what it is told.
+// Reads `user.exec` of a kubeconfig: which program to ask for credentials, and with which input.
 import { join } from 'node:path';
 import { isJsonObject, type Json, type JsonObject } from '../../api/meta/object.ts';
 import { OrdinalError } from '../../base/errors.ts';

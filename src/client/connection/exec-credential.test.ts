@@ -76,9 +76,12 @@ test.each([
   [{ command: 'x' }, 'has an unsupported apiVersion'],
   [{ apiVersion: V1 }, 'does not specify a command'],
   [{ apiVersion: V1, command: 'x', interactiveMode: 'Always' }, 'requires a terminal'],
-])('what can not work is told when the kubeconfig is read: %j', (exec, message) => {
-  expect(() => readExecConfig(exec, surroundings)).toThrow(message);
-});
+])(
+  'a configuration that cannot work is reported when the kubeconfig is read: %j',
+  (exec, message) => {
+    expect(() => readExecConfig(exec, surroundings)).toThrow(message);
+  },
+);
 
 test('a relative command stands beside the kubeconfig', () => {
   const read = (command: string) =>

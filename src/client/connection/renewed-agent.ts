@@ -16,8 +16,8 @@ export interface AgentSource {
 }
 
 /**
- * Makes an agent with the first request, and another one whenever `renewed` gives a new identity.
- * What goes on over the connections of the old one may end there.
+ * Creates an agent with the first request, and another one whenever `renewed` gives a new identity.
+ * Requests on the connections of the old one may finish there.
  */
 export function agentSource(
   create: (identity?: ClientIdentity) => Promise<Dispatcher>,

@@ -35,7 +35,7 @@ export function upCommand(): Command {
   const options = [
     ...placeOptions(),
     ...nodeOptions(),
-    ...waysInOptions(),
+    ...ingressOptions(),
     ...containerOptions(),
     ...controllerOptions(),
     ...outputOptions(),
@@ -169,7 +169,7 @@ function podNetwork(text: string): string {
   throw new InvalidArgumentError(`must be ${POD_NETWORK_RULE}`);
 }
 
-function waysInOptions(): Option[] {
+function ingressOptions(): Option[] {
   const port = (scheme: string, usual: string) =>
     new Option(
       `--${scheme}-port <port>`,
@@ -256,7 +256,7 @@ function controllerOptions(): Option[] {
   ];
 }
 
-/** What is told, to whom. */
+/** The options for output and logging. */
 function outputOptions(): Option[] {
   return [
     new Option('-d, --detach', 'run in the background, and return when the cluster is ready')

@@ -23,7 +23,7 @@ export async function watch(words: readonly string[], options: WatchCommandOptio
   const { allNamespaces } = options;
   const what = object ? [object.kind.toLowerCase(), object.name ?? 'objects'].join(' ') : 'all';
   const where = allNamespaces ? 'all namespaces' : `namespace ${namespace}`;
-  // Who has read enough, as `head` and `grep -m` do, is told no more.
+  // Stops when the reader has closed the pipe, as `head` and `grep -m` do.
   process.stdout.once('error', () => process.exit());
   await follow(client, {
     clock: systemClock,

@@ -49,9 +49,8 @@ async function pullOne(images: MachineImages, name: string, signal: AbortSignal)
 }
 
 /**
- * Runs something that cleans up after itself when it is told to stop by Ctrl-C, which then is the
- * exit code. A second one ends it at once; what it leaves is removed by whoever opens the store
- * next.
+ * Runs work that cleans up after itself on Ctrl-C, which then determines the exit code. A second
+ * Ctrl-C exits at once; the next process that opens the store removes the leftovers.
  */
 export async function interruptible(
   work: (signal: AbortSignal) => Promise<number>,

@@ -19,7 +19,7 @@ interface LearnerOptions {
   readonly clock: Clock;
 }
 
-/** A script gives a line for each question, and is not asked to go on. */
+/** A script gives a line for each question, and is not asked to continue. */
 export function createLearner({ input, write, clock }: LearnerOptions): Learner {
   // The terminal itself edits the line, and makes a signal of Ctrl-C.
   const lines = createInterface({ input, terminal: false })[Symbol.asyncIterator]();

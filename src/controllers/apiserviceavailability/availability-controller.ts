@@ -98,7 +98,7 @@ export function createAvailabilityController(
     await tell(registration, verdict);
     if (verdict.status === 'True' || missing) {
       failures.delete(name);
-      // What is missing is told by an event when it comes.
+      // An event announces the missing object when it is created.
       return missing ? undefined : { requeueAfterMs: LOOK_AGAIN_MS };
     }
     const count = failures.get(name) ?? 0;

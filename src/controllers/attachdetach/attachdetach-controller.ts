@@ -119,7 +119,7 @@ export function createAttachDetachController(
   };
 }
 
-/** The pods of the node are told what has become of their volume. */
+/** Reports the state of their volume to the pods of the node. */
 function tellNews(
   previous: VolumeAttachment,
   attachment: VolumeAttachment,

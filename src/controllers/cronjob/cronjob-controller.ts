@@ -78,7 +78,7 @@ async function syncCronJob(
   return { requeueAfterMs: Math.min(plan.nextInMs, LOOK_MS_MAX) };
 }
 
-/** Those that are gone; a failure is told in an event. */
+/** Returns the Jobs that are gone. A failure is reported in an event. */
 async function removeJobs(
   cronJob: CronJob,
   old: readonly Job[],

@@ -92,7 +92,9 @@ class Selection {
     return this.#byService.get(key);
   }
 
-  /** The first one who listens is told of all Services as they come, others of those there are. */
+  /**
+   * The first listener receives all Services as they arrive; later ones receive the existing ones.
+   */
   listen(listener: Listener): () => void {
     this.#listeners.add(listener);
     if (this.#listeners.size === 1) this.#stops = this.#follow();
@@ -130,7 +132,7 @@ class Selection {
 
   #onService(service: Service, selectsTheSame = false): void {
     if (!selectsTheSame) {
-      // Nearly all others are told from them by one label.
+      // One label distinguishes nearly all other pods from them.
       const [label = '', value] = Object.entries(service.spec?.selector ?? {})[0] ?? [];
       const found = this.pods.lister
         .list(namespaceOf(service))

@@ -49,7 +49,7 @@ export async function syncJob(job: Job, context: JobContext): Promise<ReconcileR
   const outcome = outcomeOf(view);
   const plan = outcome ? { ...NO_PODS, remove: view.active } : planPods(view, failed);
   const { done, error } = await carryOut(view, plan, { ...context, isOver: outcome !== undefined });
-  // A job is over only when all its pods are told to end.
+  // A Job is finished only when all of its pods are terminating.
   const isDecided = outcome && done.removed.length === view.active.length;
   const accounts = accountFor(view, { outcome: isDecided ? outcome : undefined, done });
   const written = await writeStatus(job, accounts.status, context);

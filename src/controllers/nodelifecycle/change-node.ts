@@ -1,4 +1,4 @@
-// Writes to nodes that go on from the newest object when somebody else was faster.
+// Writes to nodes, which are retried on the newest object after a conflict.
 import type { Node } from '../../api/generated/types.ts';
 import { nameOf } from '../../api/meta/object.ts';
 import { isConflict, isNotFound } from '../../api/meta/status-error.ts';

@@ -34,7 +34,7 @@ export class ZoneTainter {
     return this.#bucket !== undefined && this.#waiting.size > 0;
   }
 
-  /** The node that has waited longest, if the rate allows one now; it goes on waiting. */
+  /** The node that has waited longest, if the rate allows one now; it stays in the queue. */
   next(): string | undefined {
     const [node] = this.#waiting;
     return node !== undefined && this.#bucket?.tryTake() === true ? node : undefined;

@@ -1,4 +1,4 @@
-// Events about claims: each is told when it is news and then every 15 seconds, not at every look.
+// Events about PVCs. Each is recorded when it is new and then every 15 seconds, not at every sync.
 import type { PersistentVolumeClaim } from '../../api/generated/types.ts';
 import { keyOf } from '../../api/meta/object.ts';
 import { steadyMs, type Clock } from '../../base/clock.ts';

@@ -191,7 +191,7 @@ async function createNode(): Promise<void> {
 }
 
 describe('the end of a claim', () => {
-  it('SS-869: Delete removes data and volume; a failure is told and tried again', async () => {
+  it('SS-869: Delete removes data and volume; a failure is reported and tried again', async () => {
     await createNode();
     await createClass({ provisioner: 'ordinal.dev/local' });
     await createClaim();

@@ -1,4 +1,4 @@
-// Where the data of volumes is: the controllers room touches no disk, so it is told how to.
+// The interface to the data of volumes. Controllers do not access the disk themselves.
 import type { PersistentVolume } from '../../api/generated/types.ts';
 
 /** What became of a new volume. */

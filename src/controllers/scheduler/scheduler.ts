@@ -1,5 +1,5 @@
 // The scheduler: gives every pod without a node the best of those that fit it. Deciding is
-// synchronous, so pods are decided on one after the other; writing goes on in parallel.
+// synchronous, so pods are decided on one after the other; the writes run in parallel.
 import type { Pod, PodDisruptionBudget } from '../../api/generated/types.ts';
 import { matches, selectorFromObject } from '../../api/meta/labels.ts';
 import { keyOf, splitKey } from '../../api/meta/object.ts';

@@ -1,5 +1,5 @@
-// Turns a StatefulSet into an OrdinalSet, or back, while its pods go on (OS-501 … OS-503). At any
-// moment there is a set for them: the new one is there before the old one goes.
+// Turns a StatefulSet into an OrdinalSet, or back, while its pods keep running (OS-501 … OS-503).
+// At any moment there is a set for them: the new one is there before the old one is deleted.
 import type { DeleteOptions } from '../../api/generated/types.ts';
 import { findCondition } from '../../api/meta/conditions.ts';
 import { keptByHelm } from '../../api/meta/helm-release.ts';
@@ -146,7 +146,10 @@ async function keepOwners(
   return await client.resource(resource).patch(name, { type: 'merge', body });
 }
 
-/** With it kubectl goes on as before: what is taken out of the manifest goes from the set. */
+/**
+ * With it, `kubectl apply` works as before: a field that is removed from the manifest is removed
+ * from the set.
+ */
 function appliedAs(type: object, applied = ''): Record<string, string> {
   try {
     const manifest = JSON.parse(applied) as object;

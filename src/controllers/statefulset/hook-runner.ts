@@ -1,5 +1,5 @@
-// Runs hooks in pods, beside the syncs: to leave a cluster can take a database hours. What has
-// begun and what is done stands on the pod, so that another controller can go on (OS-307).
+// Runs hooks in pods, outside the syncs, because a database can take hours to remove a member.
+// Their progress is recorded on the pod, so that another controller can resume (OS-307).
 import type { Pod } from '../../api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
@@ -35,7 +35,7 @@ export class HookRunner {
     this.#options = options;
   }
 
-  /** Returns at once; a hook that runs already goes on. */
+  /** Returns at once; a hook that is already running continues. */
   run(set: AnySet, pod: Pod, call: HookCall): void {
     // A check that hangs must not hold up the hooks before the pod is replaced.
     const key = call.mark === 'verify' ? `${uidOf(pod)} verify` : uidOf(pod);
@@ -48,7 +48,7 @@ export class HookRunner {
     });
   }
 
-  /** What runs in the pods may go on; the next controller calls it again. */
+  /** Hooks may keep running in the pods. The next controller calls them again. */
   stop(): void {
     this.#abort.abort();
   }

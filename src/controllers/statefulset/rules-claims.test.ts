@@ -101,7 +101,7 @@ describe('claims', () => {
     expect(kit.podNames()).toEqual([]);
   });
 
-  it('SS-266: the conflict is told about a claim with another controller', async () => {
+  it('SS-266: the conflict is reported for a claim with another controller', async () => {
     const controllerOfClaim = {
       apiVersion: 'v1',
       kind: 'Thing',

@@ -62,7 +62,7 @@ describe('writing the status', () => {
       await kit.pass(10);
     }
     expect(statusWrites()).toBe(5);
-    // Nothing goes on any more: the last one is told at once.
+    // Nothing is in progress any more, so the last one is recorded at once.
     await run('web-0');
     await kit.pass(1);
     expect(statusWrites()).toBe(1);
@@ -164,7 +164,7 @@ describe('events', () => {
     });
   });
 
-  it('SS-652: a failed creation is told, and one of a name that is taken is not', async () => {
+  it('SS-652: a failed creation is reported, unless the name is taken', async () => {
     kit.refuse(/^POST pods\/web-0/, boom);
     await kit.create({ replicas: 1 });
     const failed = 'FailedCreate: Create Pod web-0 in StatefulSet web failed error: boom';
@@ -222,7 +222,7 @@ describe('events', () => {
     expect((await kit.eventTexts()).join('\n')).toMatch(/FailedUpdate: Update Pod web-0 .*boom/);
   });
 
-  it('SS-657: nothing is told of adoption, release, revisions, scaling and waiting', async () => {
+  it('SS-657: there are no events for adoption, release, revisions, scaling and waiting', async () => {
     await kit.createOrphan('web-0', { labels: { app: 'web', [POD_NAME]: 'web-0' } });
     await kit.client.resource(controllerRevisions).create({
       apiVersion: 'apps/v1',

@@ -85,7 +85,7 @@ it('OS-409: a set whose claims have the names of an older one is refused until t
   await sets.delete({ namespace, name: 'b-web' });
   await kit.pass(30_000);
   expect(kit.podNames()).toEqual(['web-0']);
-  // Who was there first goes on.
+  // The one that was there first continues.
   await sets.create(ofSet('b-web', 'a'));
   await kit.ready('web-0');
   expect(kit.podNames()).toEqual(['web-0', 'web-1']);

@@ -47,7 +47,7 @@ describe('with the gate', () => {
     expect(status?.currentRevision).toBe(status?.updateRevision);
   });
 
-  it('SS-499, SS-660: the condition ends, and the start is told once', async () => {
+  it('SS-499, SS-660: the condition ends, and the start is reported once', async () => {
     await kit.create({ ...parallel, replicas: 2, ...recreate });
     await kit.ready('web-0', 'web-1');
     expect(progress(kit) ?? []).toEqual([]);

@@ -22,9 +22,9 @@ export interface SetEvents {
   ownersChanged(claimName: string, files: string): void;
   /** OS-413. */
   memberReplaced(claimName: string): void;
-  /** SS-660: only its start is told; the rest is seen by the deletions. */
+  /** SS-660: only its start is reported; the rest is seen by the deletions. */
   recreateStarted(): void;
-  /** OS-101, OS-304, OS-305: what the status says of a set that can't go on. */
+  /** OS-101, OS-304, OS-305: what the status reports about a set that is stuck. */
   failed(condition: AnySetCondition): void;
 }
 

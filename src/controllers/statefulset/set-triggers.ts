@@ -93,7 +93,7 @@ function sameMarks({ metadata: previous }: KubernetesObject, { metadata }: Kuber
 const decidesNothing = (pod: Pod) =>
   isTerminating(pod) || (!isRunningReady(pod) && !isTerminal(pod));
 
-/** A set that waits for its quorum goes on when its budget says so (OS-311). */
+/** A set that waits for its quorum continues when its PDB allows it (OS-311). */
 function budgetEvents(controller: Controller, { informers, sets }: SetCaches) {
   const wake = (budget: PodDisruptionBudget) => {
     const owner = controllerOf(budget);

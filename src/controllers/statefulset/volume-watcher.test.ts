@@ -97,7 +97,7 @@ it('OS-408: a member that can not tell is named', async () => {
   );
 });
 
-it('OS-408: a member that does not run for it is told of by its node, and soon', async () => {
+it('OS-408: a member that does not run for it is reported by its node, and soon', async () => {
   answer = filled(20, 80);
   await create({ limit: '10Gi' });
   answer = '';

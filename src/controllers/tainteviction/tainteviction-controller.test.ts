@@ -123,7 +123,7 @@ describe('pods of a node that gets a NoExecute taint', () => {
     expect(isEvicted('later')).toBe(true);
   });
 
-  it('SS-943: stay when the taint goes in time, and are told', async () => {
+  it('SS-943: stay when the taint goes in time, and get an event', async () => {
     await createPod('p', 30);
     await taint(GONE);
     await pass(29);

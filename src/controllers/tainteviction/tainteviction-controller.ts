@@ -76,7 +76,7 @@ export function createTaintEvictionController(context: ControllerContext): Runna
   return inSequence([recorder, controller]);
 }
 
-/** Wakes pods that the changes concern; `cancel` is told of those that are gone. */
+/** Wakes pods that the changes concern; `cancel` is called for those that are gone. */
 function watchPods(
   informer: Informer<Pod>,
   { concerns, cancel }: { concerns: (pod: Pod) => boolean; cancel: (pod: Pod) => void },

@@ -1,4 +1,4 @@
-// Where the data of snapshots is: the controllers room touches no disk, so it is told how to.
+// The interface to the data of snapshots. Controllers do not access the disk themselves.
 import type { PersistentVolume } from '../../api/generated/types.ts';
 
 export interface SnapshotSource {

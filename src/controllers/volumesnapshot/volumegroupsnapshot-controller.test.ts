@@ -117,7 +117,7 @@ it('Retain keeps the data, and another group can have them', async () => {
   expect(members()).toHaveLength(2);
 });
 
-it('a claim that is not bound, or none, is told; nothing is taken', async () => {
+it('an unbound or missing PVC is reported, and no snapshot is taken', async () => {
   await world.createClaim('late', 'Pending', {
     metadata: { namespace, name: 'late', labels: { app: 'late' } },
   });
@@ -126,7 +126,7 @@ it('a claim that is not bound, or none, is told; nothing is taken', async () => 
   expect(world.disk.moments).toEqual([]);
 });
 
-it('a disk that fails is told and tried again', async () => {
+it('a disk that fails is reported and tried again', async () => {
   world.disk.error = new Error('no space left');
   await createGroup();
   expect(group()?.status?.error?.message).toContain('no space left');

@@ -58,7 +58,7 @@ it('a snapshot is ready when its data are there, and its claim may go again', as
   expect(finalizers()).toEqual([]);
 });
 
-it('a disk that fails is told, keeps the claim, and is tried again', async () => {
+it('a disk that fails is reported, keeps the claim, and is tried again', async () => {
   world.disk.error = new Error('no space left');
   await createSnapshot();
   expect(snapshot()?.status).toMatchObject({

@@ -1,4 +1,4 @@
-// Ports of pods and Services on this machine, each a `kubectl port-forward` that goes on.
+// Ports of pods and Services on this machine, each a long-running `kubectl port-forward`.
 import type { Forward, Ref } from '../protocol.ts';
 import type { Invocation, Programs } from './job.ts';
 

@@ -22,7 +22,7 @@ type Note = (figure: Figure, key: string, value: number | bigint | undefined) =>
 
 export interface Usage {
   readonly timesMs: readonly number[];
-  /** One for each time, NaN where nothing was told; `key` is `namespace/name`. */
+  /** One for each time, NaN where nothing was reported; `key` is `namespace/name`. */
   values(figure: Figure, key: string): readonly number[];
 }
 

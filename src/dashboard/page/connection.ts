@@ -1,4 +1,4 @@
-// The socket to the process. When it is lost it is made again, and views that are open go on.
+// The socket to the process. When it is lost it is reopened, and open views resume.
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import type { PageMessage, ProcessMessage, TopicName, Topics } from '../protocol.ts';

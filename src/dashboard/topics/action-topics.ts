@@ -32,7 +32,7 @@ export interface ActionTools {
   readonly isOneNamespace: boolean;
   readonly programs: Programs;
   readonly write: WriteStep;
-  /** Of the process: a backup goes on when its page is closed. */
+  /** Belongs to the process, so a backup continues when its page is closed. */
   readonly signal: AbortSignal;
 }
 

@@ -1,5 +1,5 @@
 // The logs of all members of a workload as one stream. It follows pods that come and containers
-// that start again, and goes on where it was when a connection breaks.
+// that start again, and resumes where it was when a connection breaks.
 import type { ContainerStatus, Pod } from '../../api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import { sleep } from '../../base/clock.ts';

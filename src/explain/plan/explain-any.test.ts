@@ -169,7 +169,7 @@ test('of other kinds nothing is said', () => {
   expect(explainObject(build('ConfigMap', 'a'), buildFacts())).toBeUndefined();
 });
 
-test('of a namespace what is wrong is told, each cause once and the worst first', () => {
+test('the problems of a namespace are reported, each cause once and the worst first', () => {
   const deployments = ['fine', 'half', 'dead'].map((name) =>
     build<types.Deployment>('Deployment', name),
   );

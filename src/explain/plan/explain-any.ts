@@ -21,7 +21,9 @@ import type { Facts } from './facts.ts';
 import { withHelmRemedies } from './helm-remedies.ts';
 import { SEVERITIES, type Explained } from './reason.ts';
 
-/** Causes before what they cause: in this order objects that are equally bad are told of. */
+/**
+ * Causes come before their effects. Objects with equally bad problems are reported in this order.
+ */
 export const EXPLAINED_KINDS = {
   Node: resources.nodes,
   CustomResourceDefinition: others.customResourceDefinitions,
@@ -95,7 +97,7 @@ export function explainNamespace(facts: Facts): Explained[] {
       .map((object) => ROWS[kind].explain(object, facts));
   const cronJobs = new Set(facts.cronJobs?.map(uidOf));
   const used = new Set(facts.pods.flatMap((pod) => claimNames(pod)));
-  // The reasons of their pods are told with the workloads.
+  // The reasons of their pods are reported with the workloads.
   const ways = [...all('Service'), ...all('Ingress')].map((one) => ({
     ...one,
     waits: one.waits.filter(({ about }) => !about?.startsWith('Pod/')),

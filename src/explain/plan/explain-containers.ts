@@ -81,7 +81,7 @@ function explainWaiting(pod: Pod, status: ContainerStatus, facts: Facts): Reason
   });
 }
 
-/** The pod goes on by itself once the object is there. */
+/** The pod continues by itself once the object is there. */
 function missingConfig(pod: Pod, { kind, name }: { kind: string; name: string }): Reason {
   const type = kind.toLowerCase();
   const namespace = pod.metadata.namespace ?? '';

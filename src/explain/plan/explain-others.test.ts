@@ -21,7 +21,7 @@ function podOf(kind: string, name: string, phase: string, exitCode?: number): Po
 const told = (pods: readonly Pod[]) =>
   explainOthers(buildFacts({ pods, sets: [set] })).map(({ object, summary }) => [object, summary]);
 
-test('a Deployment that crashes is told of by one of its pods', () => {
+test('a Deployment that crashes is explained by one of its pods', () => {
   const pods = ['a', 'b', 'c'].map((name) => podOf('ReplicaSet', name, 'Running', 1));
   expect(told(pods)).toEqual([['Pod/a', 'not ready, like 2 more of replicaset/api']]);
 });

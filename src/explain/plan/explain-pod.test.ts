@@ -208,7 +208,7 @@ describe('what is broken on purpose', () => {
     ]);
   });
 
-  it('is told of a volume beside what else there is', () => {
+  it('reports a volume in addition to the other reasons', () => {
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
     const pod = memberOf(set, 0, { spec: { volumes } });
     const claim = {
@@ -228,7 +228,7 @@ describe('pods that have ended', () => {
     ['Job', 'its Job starts another pod'],
     ['ReplicaSet', 'its controller will replace it'],
     [undefined, 'will not be replaced'],
-  ])('of a %s say how, and who goes on', (kind, how) => {
+  ])('of a %s say how, and which pod takes over', (kind, how) => {
     const pod = podWith({ state: { terminated: { exitCode: 7 } } });
     const owner = { apiVersion: 'v1', kind: kind ?? '', name: 'a', uid: 'a', controller: true };
     const ended = {

@@ -122,7 +122,7 @@ function explainEnd(pod: Pod, facts: Facts): Reason {
   });
 }
 
-/** Who goes on with its work. */
+/** The pod that takes over its work. */
 function successorOf(pod: Pod, isFailed: boolean) {
   const owner = controllerOf(pod);
   const commands = isFailed ? [kubectl('logs', pod)] : [];

@@ -55,7 +55,7 @@ describe('the Service of a set', () => {
     expect(waits({ pods, services: [service('ngins', 'web')] })).toEqual([]);
   });
 
-  it('that nobody has made is told of only when nothing else is wrong', () => {
+  it('that has not been created is reported only when nothing else is wrong', () => {
     expect(waits({ pods, services: [] })).toHaveLength(1);
     expect(waits({ pods: members('unready'), services: [] })).toEqual([]);
     expect(waits({ pods })).toEqual([]); // nobody may read Services
@@ -63,7 +63,7 @@ describe('the Service of a set', () => {
 });
 
 describe('members', () => {
-  it('that are ready and up to date wait for nothing, and are told of together', () => {
+  it('that are ready and up to date wait for nothing, and are reported together', () => {
     const pods = deepFreeze(members('ready', 'ready', 'ready'));
     const explained = explainSet(deepFreeze(web), buildFacts({ pods }));
     expect(said(web, { pods })).toEqual(['web-0…2 ready']);
@@ -194,7 +194,7 @@ it('a set that is being deleted names the finalizer that holds it', () => {
   expect(waits).toMatchObject([{ reason: 'SetTerminating', byItself: false }]);
 });
 
-it('an update that was undone is told of, as nothing else happens', () => {
+it('an update that was undone is reported, as nothing else happens', () => {
   const conditions = [{ type: 'Progressing', status: 'False', reason: 'UpdateUndone' }];
   const fill = withDefaults({ featureGates: new Map(), emulatedVersion: '1.36' });
   const set = fill({ ...web, kind: 'OrdinalSet', status: { ...web.status!, conditions } });

@@ -154,7 +154,7 @@ function gatesByOrdinal(snapshot: Snapshot, { waits }: Plan, facts: Facts): Map<
     if (!reason) continue;
     const { first, last } = rangeOf(wait);
     for (let ordinal = first; ordinal <= last; ordinal++) {
-      // What keeps itself waiting is told of in replacement.ts.
+      // A set that waits for itself is explained in replacement.ts.
       const isItself = wait.waitsFor.object === podObject(podNameOf(snapshot.set, ordinal));
       if (isItself && !isOfOne(wait.gate)) continue;
       found.set(ordinal, [...(found.get(ordinal) ?? []), reason]);

@@ -43,7 +43,7 @@ function fitsProbe(probe: Probe, runSeconds: number): boolean {
   return runSeconds >= Math.max(earliest - 1, 1) && runSeconds <= latest;
 }
 
-/** Exit codes of a program that was told to stop, or killed. */
+/** Exit codes of a program that was terminated or killed. */
 const STOPPED = new Set([0, 137, 143]);
 
 /** The probe for which the node has stopped the container. */

@@ -214,7 +214,7 @@ describe('fields that can not change', () => {
   });
 });
 
-it('a restart for only because their labels or annotations change is told of', () => {
+it('a restart only for changed labels or annotations is reported', () => {
   const metadata = { labels: { app: 'web' }, annotations: { checksum: 'x' } };
   const template = { ...web.spec?.template, metadata };
   expect(forecast(web, { template }).notes[0]).toContain(

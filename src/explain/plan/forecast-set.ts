@@ -65,9 +65,9 @@ export function forecastSet(
 ): SetForecast {
   const fields = live ? changedFields(live, wanted) : [];
   const immutable = wanted.kind === 'OrdinalSet' ? [] : immutableChanges(fields);
-  const isAnew = live === undefined || immutable.length > 0;
-  const next = isAnew ? bornAgain(wanted) : withGeneration(wanted, live);
-  const known = isAnew ? withOrphans(live, facts, losesPods(immutable)) : facts;
+  const isCreated = live === undefined || immutable.length > 0;
+  const next = isCreated ? bornAgain(wanted) : withGeneration(wanted, live);
+  const known = isCreated ? withOrphans(live, facts, losesPods(immutable)) : facts;
   const steps = live && immutable.length > 0 ? wayAround(live, { changes: immutable, facts }) : [];
   // Pods that go with their set have shown how long they take, too.
   const rollout =

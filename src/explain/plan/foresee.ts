@@ -366,7 +366,7 @@ class World {
     if (step && this.#habits.startMs !== undefined) step.takesMs = takesMs;
   }
 
-  /** The last one of the pod, as long as it goes on. */
+  /** The last one of the pod, while it is in progress. */
   #openStep(name: string): Step | undefined {
     const step = this.#steps.findLast(({ pod }) => pod === name);
     return step?.takesMs === undefined ? step : undefined;

@@ -1,4 +1,4 @@
-// Members beside each other that wait for the same are told of once, however many there are.
+// Adjacent members that wait for the same thing are reported once, however many there are.
 import type { MemberReport, Reason } from './reason.ts';
 
 export function mergeMembers(reports: readonly MemberReport[]): MemberReport[] {

@@ -103,7 +103,7 @@ export function explained(object: KubernetesObject, findings: Findings): Explain
   };
 }
 
-/** The reason of a part, told of the whole. `name`: `pod api-5c7 and 2 more`. */
+/** The reason of a part, reported for the whole. `name`: `pod api-5c7 and 2 more`. */
 export function reasonAbout(part: KubernetesObject, name: string, reason: Reason): Reason {
   const about = reason.about ?? `${part.kind}/${nameOf(part)}`;
   return { ...reason, about, message: `${name}: ${reason.message}` };

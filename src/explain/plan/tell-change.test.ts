@@ -1,4 +1,4 @@
-// What is told of changes, and of waiting.
+// How changes and waits are described.
 import { expect, test } from 'vitest';
 import type { Deployment, Pod } from '../../api/generated/types.ts';
 import type { KubernetesObject } from '../../api/meta/object.ts';
@@ -73,7 +73,7 @@ test('a workload is scaled, changed and settled', () => {
   ]);
 });
 
-test('a node falls silent; of other kinds nothing is told', () => {
+test('a node falls silent; other kinds are not described', () => {
   const node = (status: string) =>
     build('Node', 'a', { status: { conditions: [{ type: 'Ready', status }] } });
   expect(story([node('True'), node('Unknown'), node('True')])).toEqual([
@@ -87,7 +87,7 @@ const set = observed(buildSet());
 const turns = (pods: readonly Pod[], of = set) =>
   [...tellTurns(of, buildFacts({ pods })).values()].map(({ message }) => message);
 
-test('of a set it is told who is next, and for whom it waits', () => {
+test('for a set it reports which member is next, and what that waits for', () => {
   expect(turns([memberOf(set, 0, { state: 'unready' })])).toEqual([
     'web-1 will not be created until web-0 is ready',
   ]);

@@ -215,7 +215,7 @@ const TELLERS = new Map<string, Teller>([
   ...['StatefulSet', 'OrdinalSet', 'Deployment', 'DaemonSet'].map(
     (kind) => [kind, tellWorkload] as const,
   ),
-  // Of these only that they come and go; what is wrong with them is told by their explanations.
+  // For these, only creation and deletion are reported. Their explanations cover their problems.
   ...['Service', 'Ingress', 'CronJob', 'HorizontalPodAutoscaler', 'NetworkPolicy'].map(
     (kind) => [kind, () => []] as const,
   ),

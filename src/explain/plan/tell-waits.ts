@@ -1,5 +1,5 @@
-// Waiting as something that happens: who waits for whom in a set, and for what anything else waits.
-// Each has a key that stays while it lasts, so that it is told once.
+// Waits as events: which member of a set waits for which, and what any other object waits for. Each
+// wait has a key that is stable while it lasts, so that it is reported once.
 import { nameOf, namespaceOf } from '../../api/meta/object.ts';
 import { type AnySet, isDivided } from '../../api/ordinal/any-set.ts';
 import { faultsOf } from '../../api/ordinal/ordinalset-validation.ts';

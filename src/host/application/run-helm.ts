@@ -22,7 +22,7 @@ export async function runHelm(args: readonly string[], tools: Tools): Promise<To
   return outcome;
 }
 
-/** helm uses TLS for every registry unless it is told otherwise. One on this machine needs none. */
+/** helm uses TLS for every registry by default. One on this machine needs none. */
 export async function runHelmWithRegistry(
   [...args]: readonly string[],
   tools: Tools,

@@ -58,7 +58,7 @@ test.each([
   ]);
 });
 
-test('TLS goes on to the API as it is', async () => {
+test('TLS is forwarded to the API as it is', async () => {
   const apiPort = await listening(createServer((socket) => socket.pipe(socket)));
   const port = await listening(createGate({ ...ready, apiPort: () => apiPort }));
   expect(await text(connect(port, '127.0.0.1').end('\x16hello'))).toBe('\x16hello');

@@ -1,5 +1,5 @@
-// The ports of a cluster's container. On the main one, TLS goes on to the API server, which listens
-// on the loopback only; plain HTTP has the health check and the kubeconfig.
+// The ports of a cluster's container. On the main one, TLS is forwarded to the API server, which
+// listens on the loopback only; plain HTTP has the health check and the kubeconfig.
 import { createServer as createHttpServer, type IncomingMessage } from 'node:http';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { addressedKubeconfig, isAddress } from './addressed-kubeconfig.ts';

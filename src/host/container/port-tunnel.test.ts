@@ -44,7 +44,7 @@ test('listeners on the loopback are found, and nothing else', () => {
   expect(loopbackListeners(table)).toEqual(['127.0.0.1:30080', '127.0.1.2:80']);
 });
 
-test('changes of the ports are told, of the loopback only', async () => {
+test('changes of the ports are reported, of the loopback only', async () => {
   const ports = ['127.0.0.1:1'];
   const { told } = tunnelWith(ports);
   await expect.poll(() => told).toEqual([['127.0.0.1:1']]);

@@ -59,7 +59,9 @@ export interface PortTunnel {
   close(): void;
 }
 
-/** The end on the machine. `onPorts` is told what there is, at once and with every change. */
+/**
+ * The end on the machine. `onPorts` is called with the open ports, at once and with every change.
+ */
 export function openTunnel(wire: Duplex, onPorts: (ports: PortAddress[]) => void): PortTunnel {
   const session = connectSession(wire);
   const news = openStream(session, { ':path': '/ports' });

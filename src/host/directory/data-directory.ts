@@ -21,7 +21,7 @@ export interface DataDirectory {
   readonly logFile: string;
   /** Version 0.1.0 remembered here what the sandbox can do. */
   readonly abilitiesFile: string;
-  /** What `up` was told the last time: see last-options.ts. */
+  /** The options of the last `up`: see last-options.ts. */
   readonly lastFile: string;
   /** Marks the directory as ours, and names its owner: see directory-owner.ts. */
   readonly ownerFile: string;

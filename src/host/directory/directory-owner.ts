@@ -1,6 +1,6 @@
 // One server at a time has a data directory, wherever the other one runs: in this PID namespace, in
-// another container, on another machine that shares the disk. owner.json says who. Why this holds
-// is told in docs/decisions/0016-one-owner.md.
+// another container, on another machine that shares the disk. owner.json names the owner. The
+// reasoning is in docs/decisions/0016-one-owner.md.
 import {
   closeSync,
   constants,
@@ -36,7 +36,7 @@ import {
 } from './owner-record.ts';
 import { replaceFile } from './replace-file.ts';
 
-/** What a process needs to know to go on as the owner, and to notice that it is no more. */
+/** What a process needs to act as the owner, and to notice when it no longer is. */
 export interface Ownership {
   readonly path: string;
   readonly id: string;

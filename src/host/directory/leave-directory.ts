@@ -1,5 +1,5 @@
 // The end of a server that lost its data directory to another one. That one may be elsewhere: then
-// pods that went on here would share their volumes with those that it starts.
+// pods that kept running here would share their volumes with those that it starts.
 import { readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Logger } from '../../base/logger.ts';

@@ -52,7 +52,7 @@ export interface AddContextOptions {
 export interface AddedContext {
   readonly file: string;
   readonly name: string;
-  /** True if kubectl talks to this cluster without being told. */
+  /** True if kubectl talks to this cluster by default. */
   readonly isCurrent: boolean;
 }
 
@@ -117,8 +117,8 @@ export function assertMayAdd(file: string, name: string): void {
 }
 
 /**
- * Takes out again what `up` has added, and nothing else. A file that can't be changed is told to
- * `onProblem` and left for the next time.
+ * Takes out again what `up` has added, and nothing else. A file that can't be changed is reported
+ * to `onProblem` and left for the next time.
  */
 export async function removeContexts(
   directory: DataDirectory,
@@ -162,7 +162,7 @@ function decode(bytes: Buffer | undefined, path: string): EncodedText {
     const decoded = readEncodedText(bytes ?? Buffer.alloc(0));
     if (!decoded.text.includes('\0')) return decoded;
   } catch {
-    // Told below, as for files that are no text at all.
+    // Reported below, as for files that are no text at all.
   }
   throw new OrdinalError('ORD_KUBECONFIG', `${path} is not encoded in UTF-8 or UTF-16`, {
     action: 'the file was not changed; save it in UTF-8, or specify another file with --kubeconfig',

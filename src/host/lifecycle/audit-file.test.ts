@@ -34,7 +34,7 @@ it('API-117: puts a full file aside and keeps nine old ones', async () => {
   expect(await readFile(`${path}.9`, 'utf8')).toBe('{"number":3}\n');
 });
 
-it('API-117: says what it could not write, and goes on', async () => {
+it('API-117: reports what it could not write, and continues', async () => {
   const errors: unknown[] = [];
   const logger: Logger = { ...silentLogger, error: (message) => errors.push(message) };
   const file = createAuditFile({ path: join(folder, 'none', 'audit.log'), logger });

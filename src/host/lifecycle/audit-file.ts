@@ -25,7 +25,7 @@ const OLD_FILES_MAX = 9;
 /** Events that wait while the disk is slow; what is beyond is lost, and said so. */
 const WAITING_MAX = 100_000;
 
-/** Opens nothing yet; what can't be written is told to the logger. */
+/** Opens nothing yet; write errors are logged. */
 export function createAuditFile(options: AuditFileOptions): AuditFile {
   const { path, logger, bytesMax = FILE_BYTES_MAX } = options;
   let waiting: string[] = [];

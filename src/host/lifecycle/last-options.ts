@@ -1,5 +1,6 @@
-// What `up` was told, for the next one: a cluster goes on as it was, also after a reboot. Options
-// that were never given are not kept, so that they follow the defaults of the release.
+// Remembers the options of `up` for the next one, so that a cluster stays the same, also after a
+// reboot. Options that were never given are not kept, so that they follow the defaults of the
+// release.
 import { existsSync, readFileSync } from 'node:fs';
 import { isJsonObject } from '../../api/meta/object.ts';
 import { errorMessage } from '../../base/errors.ts';

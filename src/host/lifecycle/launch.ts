@@ -64,7 +64,7 @@ export interface LaunchOptions {
   /** The server outlives the launcher and logs to this file. */
   readonly detachedLog: string | undefined;
   readonly log: LogSettings;
-  /** Descriptor of the data directory's lock, which the server goes on to hold. */
+  /** Descriptor of the data directory's lock, which the server continues to hold. */
   readonly lock: number;
   /** Called with the process as soon as there is one. */
   readonly onStart: (child: ChildProcess) => void;

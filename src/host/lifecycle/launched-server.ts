@@ -15,9 +15,9 @@ export interface LaunchedServer {
   readonly ready: ReadyMessage;
   /** Stays until the server has ended; the exit code for `up`. */
   untilEnd(): Promise<number>;
-  /** Lets it go on without us. */
+  /** Leaves the server running on its own. */
   leave(): void;
-  /** Ends it at once; its pods go on. */
+  /** Ends it at once; its pods keep running. */
   kill(): void;
 }
 

@@ -34,7 +34,7 @@ export async function startLessonCluster(runtime: string): Promise<RunningLesson
       client,
       connection: loadKubeconfig({ path: kubeconfigPath }),
       turnOff: (node) => breakTargets(client, targets(node), ['stop']),
-      async mend(node) {
+      async heal(node) {
         for (const target of targets(node)) await healTarget(client, target);
       },
     };

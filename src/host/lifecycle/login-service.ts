@@ -52,7 +52,7 @@ const passedOn = ({ environment }: LoginServiceOptions): [string, string][] =>
     value && PASSED_ON.test(name) ? [[name, value]] : [],
   );
 
-/** Only the server is told to stop: it ends its pods, or leaves them to the next one. */
+/** Only the server receives the signal: it ends its pods, or leaves them to the next one. */
 function systemdUnit(options: LoginServiceOptions): string {
   const variables = passedOn(options).map(([name, value]) => {
     return `Environment=${unitWord(`${name}=${value}`)}`;

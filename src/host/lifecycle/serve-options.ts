@@ -1,4 +1,4 @@
-// What a server is told by the program that starts it.
+// The options that a server receives from the program that starts it.
 import type { RuleContext } from '../../api/kind-rules.ts';
 import type { OutsideDialer } from '../../apiserver/dialers.ts';
 import type { ListenAddress } from '../../apiserver/server.ts';
@@ -33,7 +33,7 @@ export interface ServeOptions {
   /** What `up` was called with, for the record. */
   readonly called: Readonly<Record<string, unknown>>;
   readonly durability: 'disk' | 'memory';
-  /** Path that the user is told; the server itself writes that of the data directory. */
+  /** The path that is printed for the user; the server itself writes that of the data directory. */
   readonly kubeconfig: string;
   readonly nodes: number;
   readonly runtime: RuntimeChoice;

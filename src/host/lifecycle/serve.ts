@@ -51,13 +51,13 @@ import type { Outside, RuntimeChoice, ServeOptions } from './serve-options.ts';
 import { lockIdentities, thisProcess } from '../process/known-process.ts';
 import { replaceFile } from '../directory/replace-file.ts';
 import { announceShutdown } from './announce-shutdown.ts';
-import { heedStopRequests } from './stop-request.ts';
+import { watchStopRequests } from './stop-request.ts';
 import { openSecurePort, readApiServerFile } from './secure-port.ts';
 import { stopPods, type StopPodsOptions } from './stop-pods.ts';
 import { VERSION } from '../../base/version.ts';
 import { volumeStorage } from '../volume/volume-storage.ts';
 
-/** What is told to the user, or to the launcher, when the server is ready. */
+/** What is reported to the user, or to the launcher, when the server is ready. */
 export interface ReadyMessage extends MachinePorts {
   readonly server: string;
   readonly kubeconfig: string;
@@ -221,7 +221,7 @@ function watchOver(watched: WatchedServer): RunningServer {
   tell(watched.http.ports());
   watched.http.follow(ready.dnsPort, () => tell(watched.http.ports()));
   const requests = options.isOfSudo
-    ? heedStopRequests(embedded.client, (now) => {
+    ? watchStopRequests(embedded.client, (now) => {
         process.kill(process.pid, now ? 'SIGUSR2' : 'SIGTERM');
       })
     : undefined;
@@ -251,7 +251,7 @@ function watchOver(watched: WatchedServer): RunningServer {
   };
 }
 
-/** Whom the server waits for is told to `down` too, by its record. */
+/** Also records the pods that the server waits for, so that `down` can print them. */
 function tellingWaits(how: StopRequest, tell: ReturnType<typeof recordWriter>): StopRequest {
   return {
     hurry: how.hurry,

@@ -11,7 +11,7 @@ import type { ContainerRuntime, ContainerStatus, PodSandbox } from '../../node/r
 /** Time that a container has after SIGTERM when its pod does not say, in seconds. */
 const GRACE_SECONDS = 30;
 
-/** Whoever is told writes all of them down: of many it is told only now and then. */
+/** Each report lists all pods, so for more than this many, reports are sent only now and then. */
 const TOLD_ONE_BY_ONE_MAX = 20;
 const TELLING_MS = 200;
 

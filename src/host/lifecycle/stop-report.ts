@@ -27,7 +27,7 @@ function listNames(pods: readonly WaitingPod[]): string {
 
 export interface StopReportOptions {
   readonly dataDir: string;
-  /** Without it the terminal is told. */
+  /** Without it, progress is printed on the terminal. */
   readonly logger: Logger | undefined;
 }
 

@@ -27,7 +27,7 @@ export async function askToStop(client: Client, now: boolean): Promise<void> {
 }
 
 /** Calls `stop` for each request; one of an earlier server counts for nothing. */
-export async function heedStopRequests(
+export async function watchStopRequests(
   client: Client,
   stop: (now: boolean) => void,
 ): Promise<{ stop(): Promise<void> }> {

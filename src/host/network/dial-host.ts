@@ -122,7 +122,7 @@ export function startNetworkProcess(): void {
 }
 
 function send(message: DialRequest | object): void {
-  // That the other side is gone is told by 'disconnect'.
+  // The 'disconnect' event reports that the other side is gone.
   process.send?.(message, undefined, {}, () => {});
 }
 

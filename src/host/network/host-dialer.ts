@@ -1,6 +1,6 @@
 // The program that connects and listens, in the host's network namespace, for a server that lives
 // in the cluster's. It talks with dial-host.ts over a private channel, hands over its sockets, and
-// ends with the server. Arguments: those of the network process, which it starts when told to.
+// ends with the server. Arguments: those of the network process, which it starts on request.
 import { fork, spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';

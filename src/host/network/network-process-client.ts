@@ -25,7 +25,7 @@ import {
 } from '../../node/runtime/sandbox/egress-namespace.ts';
 import type { Traffic } from '../../net/services/plan/traffic.ts';
 import type {
-  DoorReport,
+  PortReport,
   TrafficContent,
   TrafficFollower,
 } from '../../net/services/traffic-feeder.ts';
@@ -83,7 +83,7 @@ class Link implements NetworkProcessClient {
   readonly #path: string;
   #content: (() => ZoneContent) | undefined;
   #traffic: (() => TrafficContent) | undefined;
-  #report: DoorReport = () => {};
+  #report: PortReport = () => {};
   /** Undefined: not known yet. */
   #isKernel: boolean | undefined;
   #linked: readonly string[] | undefined;
@@ -110,7 +110,7 @@ class Link implements NetworkProcessClient {
     this.#tell({ kind: 'names', owner, records });
   }
 
-  followTraffic(content: () => TrafficContent, report: DoorReport): void {
+  followTraffic(content: () => TrafficContent, report: PortReport): void {
     this.#traffic = content;
     this.#report = report;
     this.#begin();

@@ -76,7 +76,7 @@ async function obey(server: Socket, message: ServerMessage): Promise<void> {
   }
 }
 
-/** Lets a successor take over; what pods have open goes on. */
+/** Lets a successor take over; the pods' open connections continue. */
 async function retire(server: Socket): Promise<void> {
   if (isRetired) return;
   isRetired = true;

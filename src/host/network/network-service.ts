@@ -148,7 +148,7 @@ function linksBy(dialers: ReturnType<typeof podDialers>, nodeAddress: string) {
   let networks = [STAND_IN_NETWORK];
   return {
     nodeAddress,
-    dialDoor: () => dialers.dial(OWN_NAMESPACE, LINK_LISTENER.port, LINK_LISTENER.address),
+    dialLinkListener: () => dialers.dial(OWN_NAMESPACE, LINK_LISTENER.port, LINK_LISTENER.address),
     isLinked: (address: string) => networks.some((one) => inNetwork(address, one)),
     set: (linked: readonly string[]) => void (networks = [STAND_IN_NETWORK, ...linked]),
   };

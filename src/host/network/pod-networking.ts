@@ -1,6 +1,6 @@
-// The server's part in the network of pods: says to the kernel and to the network process which
-// names there are, where connections to Services go, and which of them policies allow. Both go on
-// while no server is there.
+// The server's part in the pod network. It passes the DNS names, the targets of Services and the
+// NetworkPolicies to the kernel and the network process. Both keep working while the server is
+// down.
 import { systemClock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { EmbeddedOptions } from '../../embedded/embedded-options.ts';

@@ -47,7 +47,7 @@ export function declareUse(directory: string): void {
   if (id !== undefined) testifyUse(id);
 }
 
-/** False for a copy of the directory that it uses; undefined when that can't be told. */
+/** False for a copy of the directory that it uses; undefined when that can't be determined. */
 export function usesDirectory(known: KnownProcess, directory: string): boolean | undefined {
   if (!known.witness) return hasOpenFiles(known.pid, directory);
   const said = ask(known.pid, known.witness);

@@ -84,7 +84,7 @@ export function ownWitness(): WitnessAddress {
   return (address = { port, token: thread.token });
 }
 
-/** Is told to all who ask from now on. */
+/** From now on, this place is reported to every process that asks. */
 export function testifyUse(place: string): void {
   (thread ??= startThread()).call({ use: place });
 }

@@ -22,7 +22,7 @@ const code = 'ORD_OPERATOR';
 
 const json = (value: object) => `${JSON.stringify(value, undefined, 2)}\n`;
 
-/** The result says how to go on. Throws OrdinalError `ORD_OPERATOR`. */
+/** The result lists the next steps. Throws OrdinalError `ORD_OPERATOR`. */
 export function newOperator(given: string, { group, dir }: NewOperatorOptions): string {
   const names = namesOf(given);
   if (!/^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)+$/.test(group)) {

@@ -59,7 +59,10 @@ export function partsOf(content: Buffer): string[] {
 }
 
 /** Names, tags, digests and ids must have been checked: they are parts of paths. */
-/** The largest layer that hosted registries take, and what the cluster's store needs to go on. */
+/**
+ * The largest layer that hosted registries take, and what the cluster's store needs to keep
+ * working.
+ */
 const LIMITS = { blobBytes: 10 * 2 ** 30, reserveBytes: 2 ** 30 };
 
 export class UploadTooLarge extends Error {
@@ -217,7 +220,7 @@ export class PushedImages {
     await this.#place(id, path);
   }
 
-  /** On the disk first: who is told that a blob is there will never send it again. */
+  /** Flushed first, because a client that learns that a blob exists will never send it again. */
   async #place(id: string, path: string): Promise<void> {
     const file = await open(this.#upload(id), 'r+');
     try {

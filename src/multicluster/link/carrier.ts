@@ -12,7 +12,7 @@ export interface TunnelOptions {
   readonly last: TunnelState | undefined;
   /** Where this cluster's API is reached from this process. */
   readonly api: { readonly host: string; readonly port: number };
-  /** What the other cluster is told, as JSON. */
+  /** What is sent to the other cluster, as JSON. */
   readonly news: () => unknown;
   readonly onNews: (news: unknown) => void;
   readonly onState: () => void;

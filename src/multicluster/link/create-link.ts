@@ -73,7 +73,7 @@ export async function createLink(
   return scope;
 }
 
-/** Both listen first and say at which ports; then each is told the other's. */
+/** Both listen first and report their ports; then each receives the port of the other. */
 async function joinByTunnel(one: Half, two: Half): Promise<void> {
   const authority = makeAuthority(systemClock.now(), 'ordinal-link');
   const halves = [

@@ -38,7 +38,9 @@ interface Kept {
   readonly link: Link;
   readonly tunnel: Tunnel;
   readonly number: number;
-  /** As the other cluster has told them; the network may be what it told our last server. */
+  /**
+   * As the other cluster has reported them; the network may be what it reported to our last server.
+   */
   podNetwork: PeerNews['podNetwork'];
   told?: PeerNews['exports'];
   /** What follows from that here. */

@@ -210,7 +210,7 @@ function connect(
     run(ends.sender, 'send', [toSender, toReceiver]),
     run(ends.receiver, 'receive', [toReceiver, answers]),
   ]);
-  // The next pass is told.
+  // The next pass gets this error.
   broken.catch(() => {});
   const frames = readFrames(answers);
   /** Passes on what the receiver has, until it says something else. */

@@ -84,7 +84,7 @@ const UNCONDITIONAL_STEPS = new Set<Step['type']>([
 
 /** Throws OrdinalError or StatusError. Then no member is left stopped, if the clusters answer. */
 export async function move(journey: Journey, options: MoveOptions): Promise<Arrival> {
-  // What is plainly wrong is told before anything is written.
+  // Obvious problems are reported before anything is written.
   await situationOf(journey);
   const unlock = await lock(journey.isBack ? journey.to : journey.from, journey.name, options);
   const mover = new Mover(journey, options);

@@ -28,7 +28,7 @@ test('a Service of 25 pods fits into the 512 bytes of old resolvers', () => {
   expect(decode(bytes)).toMatchObject({ id: 7, flag_tc: false, answers: some(25) });
 });
 
-test('of more there is what fits, and the asker is told', () => {
+test('a larger answer is truncated, and marked so', () => {
   const { answers = [], flags = 0 } = decode(encodeAnswer(packetOf(some(100)), 512));
   expect(flags & TRUNCATED).toBe(TRUNCATED);
   expect(answers.length).toBeGreaterThan(25);

@@ -14,7 +14,7 @@ export interface Listeners {
   stop(): void;
 }
 
-/** The one that was not asked for longest gives way; what it has accepted goes on. */
+/** The least recently used listener is closed; the connections that it has accepted continue. */
 const LISTENERS_MAX = 1000;
 
 export function createListeners({ open, accept }: ListenersOptions): Listeners {

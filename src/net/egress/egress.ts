@@ -47,7 +47,7 @@ export interface EgressOptions extends Pick<
     readonly isLinked: (address: string) => boolean;
     /** As whom programs of the machine ask. */
     readonly nodeAddress: string;
-    readonly dialDoor: () => Promise<Socket>;
+    readonly dialLinkListener: () => Promise<Socket>;
   };
   /** Takes a connection to an address of ours; returns whether it was one. */
   readonly takes: (pod: Socket) => boolean;

@@ -10,12 +10,12 @@ export interface LinkedEgressOptions {
   readonly clock: Clock;
   readonly wire: Pick<Wire, 'send'>;
   /** Connects to the server's link listener. Throws Node's error. */
-  readonly dialDoor: () => Promise<Socket>;
+  readonly dialLinkListener: () => Promise<Socket>;
 }
 
 interface Datagrams {
   /** Undefined: it could not be opened. */
-  readonly door: Promise<Socket | undefined>;
+  readonly upstream: Promise<Socket | undefined>;
   lastMs: number;
   /** Of datagrams that are not written yet. */
   waitingBytes: number;
@@ -40,13 +40,13 @@ export class LinkedEgress {
 
   /** Throws errors with the codes of Node.js. */
   async connect(flow: Flow): Promise<Socket> {
-    const door = await this.#options.dialDoor().catch(() => {
+    const upstream = await this.#options.dialLinkListener().catch(() => {
       throw failure('ENETUNREACH', 'no server has a link');
     });
-    door.allowHalfOpen = true;
-    door.setNoDelay(true).on('error', () => {});
-    await askForFlow(door, flow);
-    return door;
+    upstream.allowHalfOpen = true;
+    upstream.setNoDelay(true).on('error', () => {});
+    await askForFlow(upstream, flow);
+    return upstream;
   }
 
   onDatagram(packet: Packet): void {
@@ -59,8 +59,8 @@ export class LinkedEgress {
     if (flow.waitingBytes > WAITING_BYTES_MAX) return;
     const message = withLength(datagramOf(packet));
     flow.waitingBytes += message.length;
-    void flow.door.then((door) =>
-      door?.write(message, () => (flow.waitingBytes -= message.length)),
+    void flow.upstream.then((upstream) =>
+      upstream?.write(message, () => (flow.waitingBytes -= message.length)),
     );
   }
 
@@ -76,15 +76,15 @@ export class LinkedEgress {
     const { source, sourcePort, destination: address, destinationPort: port } = packet;
     const back = { source: address, sourcePort: port, destination: source };
     const forget = () => void (this.#flows.get(key) === flow && this.#close(key));
-    const opened = (door: Socket) => {
-      readMessages(door, (data) => {
+    const opened = (upstream: Socket) => {
+      readMessages(upstream, (data) => {
         flow.lastMs = steadyMs(clock);
         wire.send(udpHeader({ ...back, destinationPort: sourcePort }, data.length), data);
       });
-      return door.once('end', forget).once('close', forget).resume();
+      return upstream.once('end', forget).once('close', forget).resume();
     };
-    const door = this.connect({ protocol: 'udp', source, address, port }).then(opened, forget);
-    const flow: Datagrams = { door, lastMs: 0, waitingBytes: 0 };
+    const upstream = this.connect({ protocol: 'udp', source, address, port }).then(opened, forget);
+    const flow: Datagrams = { upstream, lastMs: 0, waitingBytes: 0 };
     this.#sweep ??= clock.schedule(SWEEP_MS, () => this.#sweepIdle());
     return flow;
   }
@@ -99,7 +99,7 @@ export class LinkedEgress {
   }
 
   #close(key: string): void {
-    void this.#flows.get(key)?.door.then((door) => door?.end());
+    void this.#flows.get(key)?.upstream.then((upstream) => upstream?.end());
     this.#flows.delete(key);
   }
 }

@@ -90,7 +90,7 @@ export function refusal(packet: Packet): Buffer {
   return answer;
 }
 
-/** Codes of ICMP's "destination unreachable", by what the sender's program is told. */
+/** Codes of ICMP's "destination unreachable", by the error that the sender's program gets. */
 export const UNREACHABLE = {
   /** "Network is unreachable" */
   network: 0,

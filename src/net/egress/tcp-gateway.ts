@@ -165,7 +165,9 @@ function refusalOf(packet: Packet, because: 'closed' | 'nowhere' | 'nobody'): Bu
   return unreachable(packet, because === 'closed' ? 'prohibited' : 'network');
 }
 
-/** What the pod is told; nothing where nobody answered, as without us. */
+/**
+ * The response to the pod. There is none if the destination did not answer, as without a gateway.
+ */
 function answerTo(packet: Packet, code: string | undefined): Buffer | undefined {
   if (code === 'ETIMEDOUT') return undefined;
   if (code === 'ENETUNREACH') return unreachable(packet, 'network');

@@ -105,7 +105,7 @@ class Flows implements UdpGateway {
     if (oldest !== undefined && this.#flows.size >= FLOWS_MAX) this.#close(oldest);
     const socket = createSocket();
     const flow: Flow = { socket, pod, peers: new Map(), lastMs: steadyMs(clock), answered: false };
-    socket.on('error', () => {}); // told to who sends, above
+    socket.on('error', () => {}); // reported to the sender, above
     socket.on('message', (data, remote) => {
       const source = flow.peers.get(`${remote.address} ${remote.port}`);
       if (source === undefined) return;

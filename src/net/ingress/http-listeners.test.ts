@@ -14,32 +14,32 @@ function machine(asked: AskedPorts, taken: readonly number[] = []) {
     },
     stop: () => {},
   };
-  const doors = new HttpListeners({ front, asked, portMappings: [] }, (port) =>
+  const listeners = new HttpListeners({ front, asked, portMappings: [] }, (port) =>
     claimed.has(port) ? 'a pod' : undefined,
   );
-  return { doors, open, claimed };
+  return { listeners, open, claimed };
 }
 
 test('no port is opened before somebody needs one; then the first that is free', async () => {
-  const { doors, open } = machine({}, [80, 443, 8443]);
-  await doors.openAsked();
-  await doors.settleShared(false);
+  const { listeners, open } = machine({}, [80, 443, 8443]);
+  await listeners.openAsked();
+  await listeners.settleShared(false);
   expect(open.size).toBe(0);
-  await doors.settleShared(true);
-  expect(doors.ports).toEqual({ http: 8080, https: ANY + 1 });
+  await listeners.settleShared(true);
+  expect(listeners.ports).toEqual({ http: 8080, https: ANY + 1 });
 });
 
 test('a port is left to a pod that wants it, unless it was asked for', async () => {
-  const { doors, open, claimed } = machine({ https: [443] });
-  await doors.openAsked();
-  await doors.settleShared(true);
+  const { listeners, open, claimed } = machine({ https: [443] });
+  await listeners.openAsked();
+  await listeners.settleShared(true);
   claimed.add(80).add(443);
-  await doors.settleShared(true);
+  await listeners.settleShared(true);
   expect([...open]).toEqual([443, 8080]);
 });
 
 test('a port that was asked for is had, or its flag is named', async () => {
-  await expect(machine({ http: [81] }, [81]).doors.openAsked()).rejects.toMatchObject({
+  await expect(machine({ http: [81] }, [81]).listeners.openAsked()).rejects.toMatchObject({
     message: '127.0.0.1:81 is in use',
     action: expect.stringContaining('--http-port'),
   });

@@ -12,7 +12,7 @@ export interface HttpListener {
   readonly port: number;
   /** For all requests from now on. */
   serve(content: Pick<Entrance, 'site' | 'ports'>): void;
-  /** Requests that are under way go on. */
+  /** Requests in progress continue. */
   close(): void;
 }
 
@@ -74,9 +74,9 @@ export class HttpListeners {
   /** Once they are open they stay, so that their numbers do. */
   async settleShared(isNeeded: boolean): Promise<void> {
     for (const scheme of SCHEMES) {
-      const door = this.#shared.get(scheme);
-      if (this.#asked[scheme] || (door ? !this.#claimOn(door.port) : !isNeeded)) continue;
-      door?.close();
+      const listener = this.#shared.get(scheme);
+      if (this.#asked[scheme] || (listener ? !this.#claimOn(listener.port) : !isNeeded)) continue;
+      listener?.close();
       this.#shared.delete(scheme);
       const usual = usualPorts(scheme, this.#mappings);
       await this.#openFirst(scheme, [...usual.filter((port) => !this.#claimOn(port)), 0]);
@@ -85,7 +85,7 @@ export class HttpListeners {
 
   serveShared(siteOf: (scheme: Scheme) => Entrance['site']): void {
     const { ports } = this;
-    for (const [scheme, door] of this.#shared) door.serve({ site: siteOf(scheme), ports });
+    for (const [scheme, listener] of this.#shared) listener.serve({ site: siteOf(scheme), ports });
   }
 
   /** Those at the own addresses of Gateways. False: some are to be tried again. */
@@ -94,17 +94,17 @@ export class HttpListeners {
     // Of two Gateways that ask for one address the older has it.
     const free = plans.filter(({ port }) => !this.#claimOn(port)).toReversed();
     const wanted = new Map(free.map((plan) => [keyOf(plan), plan]));
-    for (const [key, door] of this.#own) {
+    for (const [key, listener] of this.#own) {
       if (wanted.has(key)) continue;
-      door.close();
+      listener.close();
       this.#own.delete(key);
     }
     this.#closed.clear();
     for (const [key, plan] of wanted) {
       try {
-        const door = this.#own.get(key) ?? (await this.#front.open(plan));
-        this.#own.set(key, door);
-        door.serve({ site: plan.site, ports: this.ports });
+        const listener = this.#own.get(key) ?? (await this.#front.open(plan));
+        this.#own.set(key, listener);
+        listener.serve({ site: plan.site, ports: this.ports });
       } catch (error) {
         this.#closed.set(`${plan.address}:${plan.port}`, whyClosed(error));
       }
@@ -119,7 +119,7 @@ export class HttpListeners {
   }
 
   stop(): void {
-    for (const door of [...this.#shared.values(), ...this.#own.values()]) door.close();
+    for (const listener of [...this.#shared.values(), ...this.#own.values()]) listener.close();
     this.#front.stop();
   }
 

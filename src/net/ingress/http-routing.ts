@@ -1,5 +1,5 @@
-// Serves Ingresses and Gateways of our classes: one plan of them all, told to the listeners and
-// then to the objects.
+// Serves Ingresses and Gateways of our classes: one plan of them all, which is passed to the
+// listeners and then written to the objects' status.
 import {
   gatewayClasses,
   gateways,

@@ -35,7 +35,7 @@ require('node:net').createServer((socket) => {
   udp.bind(5353, () => console.log('up'));
 });`;
 
-/** Asks address and port as often as told; prints the answers. */
+/** Asks address and port the given number of times; prints the answers. */
 const CLIENT = `
 const [address, port, times, protocol] = process.argv.slice(1);
 const net = require('node:net');
@@ -167,7 +167,7 @@ describe.skipIf(!isPossible && process.env['NOTHING_MISSING'] !== 'true')(
       expect(await ask(2, { times: 1, protocol: 'udp' })).toBe('pod-3 for 10.244.0.2');
     });
 
-    test('a socket that goes on sending finds another target when its own has gone', async () => {
+    test('a socket that keeps sending finds another target when its own has gone', async () => {
       const to = (number: number) => [{ address: `10.244.0.${number}`, port: 5353 }];
       await carry([port({ protocol: 'udp', targets: to(3) })]);
       const argv = [...enter(2), process.execPath, '--eval', SENDER, VIRTUAL];
@@ -217,7 +217,7 @@ describe.skipIf(!isPossible && process.env['NOTHING_MISSING'] !== 'true')(
       expect(await ask(2)).not.toBe(first);
     });
 
-    test('keeps to the node where it is told to', async () => {
+    test('stays on the node where that is specified', async () => {
       const near = [
         { from: '10.244.0.0/24', targets: [{ address: '10.244.0.3', port: 8080 }] },
         { from: '10.244.1.0/24', targets: [] },

@@ -37,7 +37,7 @@ export async function serveConnections(
   onConnection: (client: Socket) => void,
 ): Promise<() => void> {
   const server = await sockets.listen(at);
-  // One from another process can't be told these before.
+  // These cannot be set beforehand on a socket from another process.
   Object.assign(server, { allowHalfOpen: true, pauseOnConnect: true });
   server.on('connection', onConnection);
   server.on('error', () => {}); // no descriptor was left: the client asks again

@@ -25,7 +25,7 @@ export interface PortListenersOptions {
   readonly report: (owner: string, problems: readonly string[]) => void;
 }
 
-interface Door {
+interface Listener {
   readonly owner: string;
   /** Changes while it is open. */
   port: PortTraffic;
@@ -39,7 +39,7 @@ const AGAIN_MS = 15_000;
 export class PortListeners {
   readonly #options: PortListenersOptions;
   readonly #wanted = new Map<string, Traffic>();
-  readonly #open = new Map<string, Door>();
+  readonly #open = new Map<string, Listener>();
   readonly #again = new Map<string, Timer>();
 
   constructor(options: PortListenersOptions) {
@@ -49,11 +49,11 @@ export class PortListeners {
   replace(owner: string, traffic: Traffic): void {
     this.#again.get(owner)?.cancel();
     this.#again.delete(owner);
-    const wanted = this.#doorsOf(traffic);
+    const wanted = this.#frontendsOf(traffic);
     if (wanted.size === 0) this.#wanted.delete(owner);
     else this.#wanted.set(owner, traffic);
-    for (const [key, door] of this.#open) {
-      if (door.owner === owner && !wanted.has(key)) this.#close(key, door);
+    for (const [key, listener] of this.#open) {
+      if (listener.owner === owner && !wanted.has(key)) this.#close(key, listener);
     }
     if (wanted.size === 0) return;
     const tries = [...wanted].map(([key, { port, at }]) => this.#try(key, owner, { port, at }));
@@ -65,7 +65,7 @@ export class PortListeners {
   stop(): void {
     for (const timer of this.#again.values()) timer.cancel();
     this.#wanted.clear();
-    for (const [key, door] of this.#open) this.#close(key, door);
+    for (const [key, listener] of this.#open) this.#close(key, listener);
   }
 
   async #try(
@@ -79,17 +79,17 @@ export class PortListeners {
       const arePods = [known.owner, owner].every((one) => one.startsWith('Pod '));
       return arePods ? undefined : `${at.address}:${at.port} is already used by ${known.owner}`;
     }
-    const door = known ?? this.#openDoor(owner, port, at);
-    door.port = port;
-    this.#open.set(key, door);
-    const problem = await door.problem;
-    if (problem !== undefined && this.#open.get(key) === door) this.#open.delete(key);
+    const listener = known ?? this.#openListener(owner, port, at);
+    listener.port = port;
+    this.#open.set(key, listener);
+    const problem = await listener.problem;
+    if (problem !== undefined && this.#open.get(key) === listener) this.#open.delete(key);
     return problem;
   }
 
-  #openDoor(owner: string, port: PortTraffic, at: Destination): Door {
+  #openListener(owner: string, port: PortTraffic, at: Destination): Listener {
     let isClosed = false;
-    const door: Door = {
+    const listener: Listener = {
       owner,
       port,
       close: () => void (isClosed = true),
@@ -98,17 +98,17 @@ export class PortListeners {
     const { sockets, onConnection, onDatagram } = this.#options;
     const opened =
       port.protocol === 'tcp'
-        ? serveConnections(sockets, at, (client) => onConnection(door.port, client))
-        : serveDatagrams(sockets, at, (datagram) => onDatagram(door.port, datagram));
-    door.problem = opened.then(
+        ? serveConnections(sockets, at, (client) => onConnection(listener.port, client))
+        : serveDatagrams(sockets, at, (datagram) => onDatagram(listener.port, datagram));
+    listener.problem = opened.then(
       (close) => {
         if (isClosed) close();
-        else door.close = close;
+        else listener.close = close;
         return undefined;
       },
       (error: unknown) => `${at.address}:${at.port} ${whyClosed(error)}`,
     );
-    return door;
+    return listener;
   }
 
   #report(owner: string, all: readonly (string | undefined)[]): void {
@@ -119,23 +119,24 @@ export class PortListeners {
     this.#again.set(owner, this.#options.clock.schedule(AGAIN_MS, retry));
   }
 
-  /** Connections that it has accepted go on; another pod that waits for the port gets it. */
-  #close(key: string, door: Door): void {
+  /** Connections that it has accepted continue; another pod that waits for the port gets it. */
+  #close(key: string, listener: Listener): void {
     this.#open.delete(key);
-    door.close();
+    listener.close();
     for (const [owner, traffic] of this.#wanted) {
-      if (owner !== door.owner && this.#doorsOf(traffic).has(key)) this.replace(owner, traffic);
+      if (owner !== listener.owner && this.#frontendsOf(traffic).has(key))
+        this.replace(owner, traffic);
     }
   }
 
-  #doorsOf({ ports }: Traffic): Map<string, { port: PortTraffic; at: Destination }> {
-    const doors = ports.flatMap((port) =>
+  #frontendsOf({ ports }: Traffic): Map<string, { port: PortTraffic; at: Destination }> {
+    const frontends = ports.flatMap((port) =>
       this.#options.addressesOf(port).map((at) => {
         const key = `${port.protocol} ${at.address} ${at.port}`;
         return [key, { port, at }] as const;
       }),
     );
-    return new Map(doors);
+    return new Map(frontends);
   }
 }
 

@@ -10,10 +10,10 @@ import { createController } from '../../client/controller.ts';
 import { watchObjects } from '../../client/watches.ts';
 import { createEventRecorder } from '../../client/event-recorder.ts';
 import { balancerAddress } from './plan/plan-service.ts';
-import type { DoorReport } from './traffic-feeder.ts';
+import type { PortReport } from './traffic-feeder.ts';
 
 export interface PortReporter extends Runnable {
-  readonly report: DoorReport;
+  readonly report: PortReport;
 }
 
 const SERVICE = 'Service ';
@@ -23,7 +23,7 @@ export function createPortReporter(context: ControllerContext): PortReporter {
   const recorder = createEventRecorder({ ...context, component: 'service-proxy' });
   const serviceInformer = informers.informer(services);
   const podInformer = informers.informer(pods);
-  /** Problems of each owner, as they were told last. */
+  /** Problems of each owner, as they were last reported. */
   const told = new Map<string, readonly string[]>();
 
   const reconcile = async (key: string) => {

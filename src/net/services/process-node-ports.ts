@@ -7,14 +7,14 @@ import { machineSockets } from './listener-sockets.ts';
 import { createServiceProxy } from './service-proxy.ts';
 import { processTraffic } from './plan/process-traffic.ts';
 import type { PolicyEnforcer } from '../policy/policy-feeder.ts';
-import type { DoorReport, TrafficFollower } from './traffic-feeder.ts';
+import type { PortReport, TrafficFollower } from './traffic-feeder.ts';
 
 export const PLAIN_POLICIES: PolicyEnforcer = {
   obstacle: () => 'pods run as plain processes in the host network',
 };
 
 export function createProcessNodePorts(): TrafficFollower {
-  let report: DoorReport = () => {};
+  let report: PortReport = () => {};
   /** Of each owner: ports that are not opened here. */
   const refused = new Map<string, readonly string[]>();
   const services = createServiceProxy({

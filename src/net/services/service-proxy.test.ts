@@ -116,7 +116,7 @@ test('where the kernel does not lead, ports answer at the node’s own address, 
   await expect(ask(port)).rejects.toThrow('ECONNREFUSED');
 });
 
-test('a port that is taken is told, and opened when it is free', async () => {
+test('a port that is in use is reported, and opened when it is free', async () => {
   const other = createServer();
   await listening(other);
   const port = portOf(other);

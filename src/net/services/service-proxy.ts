@@ -33,7 +33,7 @@ export interface Services {
   /** Nothing but this is carried from now on; connections that are open stay. */
   serve(content: TrafficContent): void;
   redirect(owner: string, traffic: Traffic): void;
-  /** Whether the kernel carries what pods ask for; until it is told, it does. */
+  /** Sets whether the kernel carries the pods' traffic. By default it does. */
   setCarrier(isKernel: boolean): void;
   /** Where a connection of a pod goes; undefined: it is for no Service. */
   decide(destination: Destination, client: string): Decision | undefined;
@@ -55,9 +55,9 @@ class Carrier implements Services {
   readonly #options: ServiceProxyOptions;
   readonly #table: ServiceTable;
   readonly #datagrams: ClusterDatagrams;
-  readonly #doors: PortListeners;
+  readonly #listeners: PortListeners;
   /** At addresses of nodes; undefined while the kernel leads from there. */
-  #nodeDoors: PortListeners | undefined;
+  #nodeListeners: PortListeners | undefined;
   readonly #traffic = new Map<string, Traffic>();
   readonly #open = new Set<Socket>();
   #onLast = () => {};
@@ -66,15 +66,15 @@ class Carrier implements Services {
     this.#options = options;
     this.#table = new ServiceTable(options);
     this.#datagrams = new ClusterDatagrams(options);
-    this.#doors = new PortListeners({
-      ...this.#doorEvents,
+    this.#listeners = new PortListeners({
+      ...this.#listenerEvents,
       ...options,
       sockets: machineSockets,
       addressesOf: ({ outside }) => outside,
     });
   }
 
-  get #doorEvents(): Pick<PortListenersOptions, 'onConnection' | 'onDatagram'> {
+  get #listenerEvents(): Pick<PortListenersOptions, 'onConnection' | 'onDatagram'> {
     return {
       onConnection: (port, client) => void this.#accept(port, client),
       onDatagram: (port, datagram) => void this.#send(port, datagram),
@@ -96,26 +96,26 @@ class Carrier implements Services {
     if (traffic.ports.length + traffic.virtual.length === 0) this.#traffic.delete(owner);
     else this.#traffic.set(owner, traffic);
     this.#table.replace(owner, traffic);
-    this.#doors.replace(owner, traffic);
-    this.#nodeDoors?.replace(owner, traffic);
+    this.#listeners.replace(owner, traffic);
+    this.#nodeListeners?.replace(owner, traffic);
   }
 
   setCarrier(isKernel: boolean): void {
     if (isKernel) {
-      this.#nodeDoors?.stop();
-      this.#nodeDoors = undefined;
+      this.#nodeListeners?.stop();
+      this.#nodeListeners = undefined;
     }
-    if (isKernel || this.#nodeDoors) return;
+    if (isKernel || this.#nodeListeners) return;
     const { clock, nodeSockets: sockets, isOfNode } = this.#options;
-    this.#nodeDoors = new PortListeners({
-      ...this.#doorEvents,
+    this.#nodeListeners = new PortListeners({
+      ...this.#listenerEvents,
       clock,
       sockets,
       addressesOf: ({ inside }) => inside.filter(({ address }) => isOfNode(address)),
       // Where a program of a node has the port itself, it answers.
       report: () => {},
     });
-    for (const [owner, traffic] of this.#traffic) this.#nodeDoors.replace(owner, traffic);
+    for (const [owner, traffic] of this.#traffic) this.#nodeListeners.replace(owner, traffic);
   }
 
   decide(destination: Destination, client: string): Decision | undefined {
@@ -154,8 +154,8 @@ class Carrier implements Services {
   }
 
   retire(): Promise<void> {
-    this.#doors.stop();
-    this.#nodeDoors?.stop();
+    this.#listeners.stop();
+    this.#nodeListeners?.stop();
     this.#datagrams.stop();
     return new Promise((resolve) => {
       this.#onLast = resolve;

@@ -61,7 +61,7 @@ it('a client keeps its target until it stays away too long, or the target goes',
   expect(seen.size).toBe(2);
 });
 
-it('keeps to the client’s node where it is told to', () => {
+it('keeps to the client’s node where that is specified', () => {
   serve({ near: [{ from: '10.244.1.0/24', targets: targets.slice(0, 1) }] });
   expect(given('10.244.1.9')).toEqual(['10.244.0.2']);
   expect(given('10.244.0.9')).toEqual(['nobody']);

@@ -18,7 +18,7 @@ export class ServiceTable {
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #byOwner = new Map<string, Traffic>();
-  readonly #byDoor = new Map<string, PortTraffic>();
+  readonly #byFrontend = new Map<string, PortTraffic>();
   /** By Service port and client. */
   readonly #clients = new Map<string, Remembered>();
 
@@ -29,17 +29,19 @@ export class ServiceTable {
 
   replace(owner: string, traffic: Traffic): void {
     for (const port of this.#byOwner.get(owner)?.ports ?? []) {
-      for (const door of port.inside) this.#byDoor.delete(doorKey(port.protocol, door));
+      for (const frontend of port.inside)
+        this.#byFrontend.delete(frontendKey(port.protocol, frontend));
     }
     this.#byOwner.set(owner, traffic);
     for (const port of traffic.ports) {
-      for (const door of port.inside) this.#byDoor.set(doorKey(port.protocol, door), port);
+      for (const frontend of port.inside)
+        this.#byFrontend.set(frontendKey(port.protocol, frontend), port);
     }
   }
 
   /** What is asked for at an address of the cluster. */
-  find(protocol: PortTraffic['protocol'], door: Destination): PortTraffic | undefined {
-    return this.#byDoor.get(doorKey(protocol, door));
+  find(protocol: PortTraffic['protocol'], frontend: Destination): PortTraffic | undefined {
+    return this.#byFrontend.get(frontendKey(protocol, frontend));
   }
 
   /** Does a Service have this address, at whatever port? */
@@ -75,6 +77,6 @@ export function isSame(one: Target, other: Target): boolean {
   return one.address === other.address && one.port === other.port;
 }
 
-function doorKey(protocol: string, { address, port }: Destination): string {
+function frontendKey(protocol: string, { address, port }: Destination): string {
   return `${protocol} ${address} ${port}`;
 }

@@ -11,11 +11,11 @@ import { createInformerFactory } from '../../client/informer-factory.ts';
 import { createFakeApi } from '../../client/testing/fake-api.ts';
 import { settle } from '../../client/testing/settle.ts';
 import { createServiceTraffic } from './service-traffic.ts';
-import type { DoorReport, TrafficContent } from './traffic-feeder.ts';
+import type { PortReport, TrafficContent } from './traffic-feeder.ts';
 
 const OWNER = 'Service shop/web';
 let client: Client;
-let report: DoorReport;
+let report: PortReport;
 let content: () => TrafficContent;
 let changes: string[];
 
@@ -27,7 +27,7 @@ beforeEach(async () => {
   const context = { client, informers, clock, random, logger: silentLogger };
   changes = [];
   const follower = {
-    followTraffic: (all: typeof content, tell: DoorReport) => ([content, report] = [all, tell]),
+    followTraffic: (all: typeof content, tell: PortReport) => ([content, report] = [all, tell]),
     redirect: (owner: string) => changes.push(owner),
   };
   const traffic = createServiceTraffic(context, { served: [], follower });

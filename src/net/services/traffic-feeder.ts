@@ -16,11 +16,11 @@ import { NO_TRAFFIC, type Traffic } from './plan/traffic.ts';
 export type TrafficContent = readonly (readonly [owner: string, traffic: Traffic])[];
 
 /** Called when an owner's ports on the machine have been tried, with why some are closed. */
-export type DoorReport = (owner: string, problems: readonly string[]) => void;
+export type PortReport = (owner: string, problems: readonly string[]) => void;
 
 export interface TrafficFollower {
   /** Called once, when all is known; from then on every change goes to `redirect()`. */
-  followTraffic(content: () => TrafficContent, report: DoorReport): void;
+  followTraffic(content: () => TrafficContent, report: PortReport): void;
   redirect(owner: string, traffic: Traffic): void;
 }
 
@@ -31,7 +31,7 @@ export interface TrafficFeederOptions {
   readonly served: readonly string[];
   readonly portMappings?: readonly PortMapping[] | undefined;
   readonly follower: TrafficFollower;
-  readonly report: DoorReport;
+  readonly report: PortReport;
 }
 
 const BY_SERVICE = 'traffic-service';

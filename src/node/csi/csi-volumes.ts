@@ -117,7 +117,7 @@ export class CsiVolumes {
       const message = `MountVolume.NodeExpandVolume succeeded ${what}`;
       events.normal(pod, 'FileSystemResizeSuccessful', message);
     } catch (error) {
-      // The pod goes on with the old size.
+      // The pod continues with the old size.
       const message = `NodeExpandVolume failed ${what}: ${errorMessage(error)}`;
       events.warning(pod, 'VolumeResizeFailed', message);
     }

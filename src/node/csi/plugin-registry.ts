@@ -1,5 +1,5 @@
 // The CSI drivers of a node. Each puts a socket into the directory `plugins_registry`, where it
-// says what it is and where it listens, and is told whether the node has taken it.
+// reports what it is and where it listens, and learns whether the node has taken it.
 import { watch, type FSWatcher } from 'node:fs';
 import { mkdir, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -42,7 +42,7 @@ beforeEach(async () => {
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-/** Does what the program of the machine's network does when it is told to collect. */
+/** Does what the program of the machine's network does when it collects garbage. */
 function collector(): ImageChannel {
   let answer: (reply: ImageReply) => void;
   return {

@@ -97,7 +97,7 @@ test('a log that does not exist yet is empty', async () => {
   await expect(read()).resolves.toBe('');
 });
 
-test('follow goes on across rotation until the container has ended', async () => {
+test('follow continues across rotation until the container has ended', async () => {
   const stream = open({ follow: true, tailLines: 1 });
   const chunks: string[] = [];
   const seen = async (text: string) => {

@@ -25,7 +25,7 @@ export type NoRootReason = 'ErrImagePull' | 'ErrImageNeverPull' | 'InvalidImageN
 
 export type RootChoice =
   | { readonly from: 'image' }
-  /** `because` is told to the user; undefined: it is what was asked for. */
+  /** `because` is reported to the user; undefined: it is what was asked for. */
   | { readonly from: 'machine'; readonly because: string | undefined }
   | { readonly from: 'nowhere'; readonly reason: NoRootReason }
   | { readonly from: 'registry' };

@@ -129,7 +129,7 @@ describe('restart policy', () => {
     expect(computePodActions(input).ending).toBe(expected.length === 0);
   });
 
-  test('a pod with one container that goes on is not over', () => {
+  test('a pod with one container that is still running has not finished', () => {
     const input = snapshot({
       pod: pod({ restartPolicy: 'Never', containers: [container('a'), container('b')] }),
       containers: [exited('a', 0), view('b')],
@@ -137,7 +137,7 @@ describe('restart policy', () => {
     expect(computePodActions(input)).toMatchObject({ ending: false, start: [], stop: [] });
   });
 
-  test('the attempt goes on from the API when the runtime has lost the container', () => {
+  test('the restart count continues from the API when the runtime has lost the container', () => {
     const shown = pod();
     const status = { name: 'main', image: '', imageID: '', ready: true };
     shown.status = { containerStatuses: [{ ...status, restartCount: 3, containerID: 'x://1' }] };

@@ -1,4 +1,4 @@
-// What a CSI driver is told about a volume and the pod that it is for. Pure.
+// The parameters that a CSI driver gets for a volume and the pod that it is for. Pure.
 import type {
   CSIDriver,
   PersistentVolume,

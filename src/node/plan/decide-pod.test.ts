@@ -98,7 +98,7 @@ describe('a pod that asks for more while it runs', () => {
     expect(decision.pod.spec?.containers[0]?.resources).toEqual({ requests: { cpu: '2' } });
   });
 
-  test('keeps what it has while there is no room, is told once, and asks again', () => {
+  test('keeps what it has while there is no capacity, is reported once, and asks again', () => {
     const refusal = { reason: 'Deferred', message: 'later' };
     const first = decidePod(view({ ...asked, admitResize: () => refusal }));
     expect(first.pod.spec?.containers[0]?.resources).toEqual({ requests: { cpu: '1' } });
@@ -109,7 +109,7 @@ describe('a pod that asks for more while it runs', () => {
   });
 });
 
-test('what runs is probed, but not what is stopped while the pod goes on', () => {
+test('what runs is probed, but not what is stopped while the pod keeps running', () => {
   expect(decidePod(view()).probed).toMatchObject([{ containerId: 'main-0' }]);
   const { snapshot } = view();
   const stopping = { ...snapshot, stopping: new Set(['main-0']) };
@@ -118,6 +118,6 @@ test('what runs is probed, but not what is stopped while the pod goes on', () =>
   expect(decidePod(view({ pod: going, snapshot: stopping })).probed).toHaveLength(1);
 });
 
-test('nobody is told of a pod whose object is gone', () => {
+test('nothing is reported for a pod whose object is gone', () => {
   expect(decidePod(view({ gone: true })).status).toBeUndefined();
 });

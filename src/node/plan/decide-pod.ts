@@ -1,5 +1,6 @@
-// All that is decided about a pod at one look: what the node grants it, what is done, what is told
-// of it and what is probed. Pure: the worker carries it out and looks again when something changed.
+// Everything that is decided about a pod in one sync: the resources that the node grants it, the
+// actions, its status and its probes. Pure: the worker carries it out, and syncs again after a
+// change.
 import type { Container, Pod, PodStatus } from '../../api/generated/types.ts';
 import { computePodActions } from './compute-pod-actions.ts';
 import { grantPod, type Grant, type GrantView, type PodEvent } from './grant-pod.ts';
@@ -65,7 +66,7 @@ function statusOf(
   return podStatus({ snapshot, waits, previous, runtimeName, hostIP, ended });
 }
 
-/** What runs, but not what is stopped while the pod goes on. */
+/** What runs, but not what is stopped while the pod keeps running. */
 function probedOf(snapshot: PodSnapshot, { ending, stop }: PodActions): ProbedContainer[] {
   const isStopped = (id: string) =>
     snapshot.stopping.has(id) || stop.some(({ containerId }) => containerId === id);

@@ -18,7 +18,7 @@ export interface Grant {
 export interface GrantView {
   /** As the API has it. */
   readonly pod: Pod;
-  /** What was last told of it. */
+  /** Its last reported status. */
   readonly status: PodStatus;
   /** Its object was deleted from the API. */
   readonly gone: boolean;
@@ -52,7 +52,7 @@ export function deadlineOf(pod: Pod): number | undefined {
   return startMs + seconds * 1000;
 }
 
-/** The next grant; what changed is told. */
+/** The next grant; what changed is reported. */
 export function grantPod(before: Grant, view: GrantView): Granting {
   const judged = judge(before, view);
   const resized = allocate(judged.grant, view);

@@ -57,7 +57,7 @@ test('the lowest priority first, then the most above its request; never what is 
   expect(plan(60, uses.slice(3))).toBeUndefined();
 });
 
-test('it is told in a kubelet’s words', () => {
+test('it is reported in a kubelet’s words', () => {
   const one = use('a', 200, { requests: { 'ephemeral-storage': '10Mi' }, scratchMiB: 30 });
   expect(plan(60, [one], 'ephemeral-storage')?.verdict).toEqual({
     reason: 'Evicted',

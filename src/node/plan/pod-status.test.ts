@@ -155,7 +155,7 @@ describe('container states', () => {
     });
   });
 
-  test('a container that the runtime has lost is told as ContainerStatusUnknown', () => {
+  test('a container that the runtime has lost is reported as ContainerStatusUnknown', () => {
     const previous: PodStatus = {
       containerStatuses: [
         {

@@ -1,4 +1,4 @@
-// When a pod has written more to the node's disk than it may, and what it is told then.
+// Detects that a pod has exceeded its limit on the node's disk, and provides the message.
 import type { Pod, PodStatus } from '../../api/generated/types.ts';
 import {
   addQuantities,

@@ -21,7 +21,7 @@ export interface ProbeManager {
   ): void;
   /** Results of the pod's containers, by container id. */
   results(podUid: string): ReadonlyMap<string, ProbeResults>;
-  /** Results known from before a restart of the agent, for a container that goes on running. */
+  /** Results known from before a restart of the kubelet, for a container that keeps running. */
   seed(podUid: string, containerId: string, results: Partial<ProbeResults>): void;
   counts(): ProbeCount[];
   /** Stops all probes of the pod and forgets their results. */

@@ -23,8 +23,8 @@ export interface CommandRunner {
   /** Runs `argv` to its end, giving it `input` on stdin. */
   run(argv: readonly string[], input?: string): Promise<CommandResult>;
   /**
-   * Starts `argv`, which goes on without us. Resolves when nobody has its descriptor READY open any
-   * more, with what is to be called once it has ended.
+   * Starts `argv`, which keeps running without us. Resolves when nobody has its descriptor READY
+   * open any more, with what is to be called once it has ended.
    */
   start(argv: readonly string[]): Promise<() => void>;
 }

@@ -160,7 +160,7 @@ export class ContainerLog {
     this.#release();
   }
 
-  /** Lets go of the files; a later object on the same directory goes on. */
+  /** Closes the files. A later object on the same directory continues the log. */
   close(): void {
     if (this.#state !== 'open') return;
     this.#checkpoint(false);
@@ -294,7 +294,7 @@ export class ContainerLog {
   }
 }
 
-/** Calls back with what came before; from here on it is told as it comes. */
+/** Calls back with the earlier output, and from then on with new output as it arrives. */
 function replay(raw: RawStream, listener: OutputListener): void {
   raw.seen = fstatSync(raw.fd).size;
   const start = Math.max(raw.punched, raw.seen - REPLAY_BYTES_MAX);

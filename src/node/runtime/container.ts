@@ -330,7 +330,7 @@ export class Container {
     this.#options.onChange(this.#record.id);
   }
 
-  /** The disk may be full: who waits for the end is told of it all the same. */
+  /** The disk may be full. Callers that wait for the end are notified anyway. */
   #saveOutcome(outcome: Outcome): void {
     try {
       recordOutcome(this.dir, outcome);

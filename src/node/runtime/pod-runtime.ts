@@ -347,7 +347,7 @@ export class PodRuntime implements ContainerRuntime {
     const follow = (listener: OutputListener) => container.follow(listener);
     const resizeTerminal = this.#resizer(container, tty);
     const resize = (width: number, height: number) => resizeTerminal(init.pid, { width, height });
-    // As containerd has it: a container whose stdin stays open goes on without its client.
+    // As containerd has it: a container whose stdin stays open keeps running without its client.
     const endsWithInput = !stdinOnce || tty;
     return attachSession({ follow, ended, stdin, endsWithInput, tty, resize });
   }

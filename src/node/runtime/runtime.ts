@@ -239,7 +239,7 @@ export interface ContainerRuntime extends Runnable {
   removeContainer(containerId: string): Promise<void>;
   /** Other limits for a container that runs on. Throws OrdinalError if it already uses more. */
   updateContainer(containerId: string, limits: ContainerLimits): Promise<void>;
-  /** Has all processes of a running container stand still, or go on; safe to repeat. */
+  /** Freezes or resumes all processes of a running container. It is safe to repeat. */
   freezeContainer(containerId: string, isFrozen: boolean): Promise<void>;
   /** Those of one pod, or all. */
   listContainers(podUid?: string): ContainerStatus[];

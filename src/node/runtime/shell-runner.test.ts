@@ -53,7 +53,7 @@ test('commands run beside each other', async () => {
   expect(read.stdout).toBe('hello\n');
 });
 
-test('a program that is started goes on when it is ready', async () => {
+test('a program that is started keeps running when it is ready', async () => {
   const fifo = join(dir, 'fifo');
   await runner.run(['mkfifo', fifo]);
   const script = 'exec 4>&-; read -r line <"$1"; echo "$line" >"$1"';

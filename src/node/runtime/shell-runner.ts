@@ -1,6 +1,6 @@
 // Runs commands by a shell that is there already. For every program that it starts, Node.js copies
-// the page tables of the whole server, and nothing else goes on meanwhile: 4 ms with 100 MB of
-// memory, 20 ms with 200. A shell is small.
+// the page tables of the whole server, and nothing else runs meanwhile: 4 ms with 100 MB of memory,
+// 20 ms with 200. A shell is small.
 import type { ChildProcess } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -39,7 +39,7 @@ export function testContainer(name: string, more: Partial<Container> = {}): Cont
   return { name, image: 'example/image:1', command: ['run'], ...more };
 }
 
-/** Lets promises and file operations go on without moving time. */
+/** Lets promises and file operations proceed without moving time. */
 export function breathe(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

@@ -34,8 +34,8 @@ export const DISK_FORMATS: Readonly<Record<DiskFormatName, DiskFormat>> = {
     ownBytes: 0,
     // Tables that nobody has used stay holes in the file.
     make: (file) => ['mkfs.ext4', '-q', '-F', '-m', '0', '-E', LAZY, file],
-    // When the machine's disk is full, a program must not go on writing as if all were well. And
-    // `df` shows the whole size, as the claim does.
+    // When the machine's disk is full, a program must not keep writing as if all were well. And
+    // `df` shows the whole size, as the PVC does.
     mountOptions: 'noinit_itable,errors=remount-ro,minixdf',
     growMounted: ({ device }) => ['resize2fs', device],
     // The check ends with 1 when it has put something right.

@@ -74,7 +74,7 @@ export function createObjectReader(client: Client, clock: Clock): ObjectReader {
       try {
         return await read(volumeAttachments, { name });
       } catch (error) {
-        // Nodes are told no more of one that is not there: it might be another node's.
+        // A node does not learn that an object is missing, because it might be another node's.
         if (isForbidden(error)) return undefined;
         throw error;
       }

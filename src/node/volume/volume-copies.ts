@@ -20,10 +20,10 @@ interface CopyReport {
 }
 
 /**
- * One process that goes on when the server is killed: whatever stands still must go on. The next
- * server waits for it, and finds its copies. It gets the time for `copy_changed`, which may be
- * empty, and for each copy `disk` or `directory`, the volume's path, the source and the target. A
- * target has its own name only when it is whole and on the disk.
+ * One process that keeps running when the server is killed, because frozen processes must be
+ * resumed. The next server waits for it, and finds its copies. It gets the time for `copy_changed`,
+ * which may be empty, and for each copy `disk` or `directory`, the volume's path, the source and
+ * the target. A target has its own name only when it is whole and on the disk.
  */
 const COPY_SCRIPT = `
 trap '' PIPE
@@ -126,7 +126,7 @@ export type CopyVolumes = (
 export function volumeCopier(runner: CommandRunner): CopyVolumes {
   return async (copies, omitUnchangedSince) => {
     const words = await Promise.all(copies.map(wordsOf));
-    // Two at once would let each other's writers go on. Sorted, so that none waits for another's.
+    // Two at once would resume each other's writers. Sorted, so that none waits for another's.
     const sources = [...new Set(words.map(([_kind, _path, source = '/']) => source))].toSorted();
     const locks = sources.flatMap((source) => ['flock', source]);
     const since = `${omitUnchangedSince ?? ''}`;

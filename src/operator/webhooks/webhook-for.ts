@@ -14,7 +14,7 @@ export interface Admission<T> {
   readonly dryRun: boolean;
   /** To read with: a write that is admitted may still fail, or be a dry run. */
   readonly client: Client;
-  /** kubectl prints it; the write goes on. */
+  /** kubectl prints it; the write proceeds. */
   readonly warn: (text: string) => void;
 }
 

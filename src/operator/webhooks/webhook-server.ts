@@ -1,4 +1,4 @@
-// Serves an operator's webhooks, and keeps the cluster told where they are and whom to trust.
+// Serves an operator's webhooks, and keeps their address and CA up to date in the cluster.
 import { setMaxListeners } from 'node:events';
 import { createServer, type Server } from 'node:https';
 import { isLoopback } from '../../api/meta/ip-address.ts';

@@ -47,7 +47,8 @@ export async function guard({ leaseDuration, port }: GuardOptions): Promise<numb
   process.once('SIGTERM', () => stopping.abort());
 
   const renewDeadlineMs = leaseDuration * DEADLINE_SHARE;
-  // Started again beside containers that run: they may go on if the lease is still ours.
+  // The guard was restarted beside running containers. They may continue if the lease is still
+  // ours.
   const overdue = clock.schedule(leaseDuration * RETRY_SHARE, () => gate.shut());
   while (!stopping.signal.aborted) {
     const end = new AbortController();
@@ -68,7 +69,8 @@ export async function guard({ leaseDuration, port }: GuardOptions): Promise<numb
         gate.open();
         await tellStarted(port);
         await aborted(signal);
-        // Told to end, or the lease is lost: in both cases nobody else may write any more.
+        // The guard was terminated, or the lease is lost. In both cases no other container may
+        // write any more.
         gate.shut();
       },
       onLeaseLost: () => gate.shut(),

@@ -24,7 +24,7 @@ export function watchTests(open: OpenStore): void {
     ]);
   });
 
-  test('events arrive before the writer goes on, and find the state they tell of', async () => {
+  test('events arrive before the writer continues, and find the state they describe', async () => {
     const { store } = await open();
     const seen: (string | undefined)[] = [];
     store.watch('/', 0, {
@@ -108,7 +108,7 @@ export function sinkTests(open: OpenStore): void {
     expect(sink.groups).toEqual([['put /to@2 copy']]);
   });
 
-  test('a sink that throws is logged and ended; others go on', async () => {
+  test('a sink that throws is logged and ended; others continue', async () => {
     const errors: unknown[] = [];
     const logger = { ...silentLogger, error: (...line: unknown[]) => void errors.push(line) };
     const { store } = await open({ logger });

@@ -67,7 +67,7 @@ async function run(disk: string): Promise<void> {
   const grown = Buffer.alloc(13_000, 'x');
   for (const key of written.slice(0, 60)) await store.put(key, () => grown);
   for (const key of written.slice(0, 60)) await store.put(key, () => value);
-  // What doesn't grow goes on for as long as it likes: heartbeats, and then deletions.
+  // Writes that need no more space keep working indefinitely: heartbeats, and then deletions.
   for (let beat = 0; beat < 3000; beat++) await store.put('/first', () => value);
   store = await reopened(directory, store);
   assertHolds(store, written);

@@ -1,4 +1,4 @@
-// For tests: what the conformance suite has to be told about a kind of store.
+// For tests: what the conformance suite needs to know about a kind of store.
 import type { Logger } from '../../base/logger.ts';
 import type { Store } from '../store.ts';
 

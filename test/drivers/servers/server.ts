@@ -20,7 +20,7 @@ export interface Server {
   readonly roles: readonly ServerRole[];
   /** The port of the Sentinel beside each member. */
   readonly sentinelPort?: number;
-  /** Writes go on after the first member, or the leader, has been killed. */
+  /** Writes continue after the first member, or the leader, has been killed. */
   readonly failsOver?: true;
   /** Runs before the first start. */
   prepare?(lab: Lab): void;

@@ -183,7 +183,7 @@ test('OS-708: the leader hands over in its own cluster, and is updated last', as
   expect(images).toEqual(['app:2', 'app:2', 'app:1']);
 });
 
-test('OS-704, OS-707: a hook fences; the cluster comes back without members until it is told', async () => {
+test('OS-704, OS-707: a hook fences; the cluster comes back without members until a user allows them', async () => {
   await startSet({ hooks: { fence: { command: ['fence'], afterSeconds: 5 } } });
   cut();
   await untilRunning(['a/db-0', 'a/db-1', 'a/db-2']);

@@ -11,7 +11,7 @@ test.each(seeds)('seed %i: no write is lost, no ordinal runs twice, budgets hold
   expect((await runMove(seed)).violation).toBeUndefined();
 });
 
-test('a move that is killed at any of its writes goes on, or turns back', async () => {
+test('a move that is killed at any of its writes resumes, or turns back', async () => {
   let write = 0;
   for (let wasKilled = true; wasKilled;) {
     const run = await runKilledMove(SWEPT_SEED, ++write, write % 2 === 0);

@@ -1,5 +1,5 @@
 // One seed: a set whose members write all the time is moved between two clusters, by commands that
-// are killed, frozen or interrupted at any request, and that go on or turn back at random.
+// are killed, frozen or interrupted at any request, and that resume or turn back at random.
 import type { Pod } from '../../../src/api/generated/types.ts';
 import { semanticEqual } from '../../../src/api/meta/json-equal.ts';
 import { nameOf, uidOf } from '../../../src/api/meta/object.ts';

@@ -6,7 +6,7 @@ import type { CelType } from './types.ts';
 export type CelHandler = (...values: never[]) => unknown;
 
 export interface Overload {
-  /** Upstream's name: costs are told by it. */
+  /** Upstream's name, by which costs are looked up. */
   readonly id: string;
   readonly isMember: boolean;
   /** The receiver first. */

@@ -3,7 +3,7 @@
 import type { CelFault } from './faults.ts';
 import type { Token } from './tokenize.ts';
 
-/** The rule that was being read can't go on. */
+/** The rule that was being read does not match. */
 export class Mismatch extends Error {}
 
 /** Faults before reading stops. */
@@ -38,7 +38,7 @@ export class TokenReader {
   readonly faults: CelFault[];
   readonly #tokens: readonly Token[];
   #next = 0;
-  /** Set after a fault, until a token fits: one mistake is told once. */
+  /** Set after an error until a token fits, so that one mistake is reported once. */
   #isRecovering = false;
   /** What the rules being read may be ended by. */
   readonly #ends: string[] = [];

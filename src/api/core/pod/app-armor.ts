@@ -25,7 +25,7 @@ function containersOf(spec: PodSpec) {
   return [...initContainers, ...(containers ?? []), ...ephemeralContainers];
 }
 
-/** Contexts whose profile came from the annotation: of those the client is told. */
+/** Contexts whose profile came from the annotation. The client is warned about them. */
 const filled = new WeakSet<object>();
 
 /** Fills the fields of a new pod from its annotations (pods of Windows have neither). */

@@ -22,7 +22,7 @@ interface Folder {
 
 const newFolder = (): Folder => ({ folders: new Map(), own: [], below: [] });
 
-/** Overlaps of a volume that are told: the headers of a reply have no room for more. */
+/** The most overlaps that are reported for a volume. More would not fit in the response headers. */
 const OVERLAPS_MAX = 100;
 
 /** The files of a volume by their paths. */
@@ -32,8 +32,8 @@ export class FileTree {
   #left = OVERLAPS_MAX;
 
   /**
-   * Adds a file; gives those from before that are above, below or in its place, in their order,
-   * until enough has been told of this volume.
+   * Adds a file. Returns the earlier files that are above it, below it or at its path, in order,
+   * until the limit of reports for this volume is reached.
    */
   add(file: VolumeFile): VolumeFile[] {
     const limit = this.#left;

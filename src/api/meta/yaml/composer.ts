@@ -10,7 +10,7 @@ import { DEPTH_MAX, Tokenizer, type Token, type TokenKind } from './tokenizer.ts
  * a few lines could otherwise stand for more than there is memory.
  */
 const ALIASED_MAX = 3 * 1024 * 1024;
-/** Keys that stand twice and are told; of more, the first. */
+/** The most duplicate keys that are reported. The first ones are kept. */
 const DUPLICATES_MAX = 100;
 
 interface Anchored {
@@ -66,7 +66,7 @@ export class Composer {
     return value;
   }
 
-  /** Finds out what something means; a fault of that is told when all could be read. */
+  /** Interprets a value. An error in that is reported only after the whole text has been parsed. */
   #understand<Value>(read: () => Value, otherwise: Value): Value {
     try {
       return read();

@@ -65,7 +65,7 @@ async function mutateBy(request: AdmissionRequest, meeting: MutatingMeeting): Pr
   if (fault !== undefined) throw new ExpressionError(fault);
   if (!meetsPolicy(meeting, await scopeOfMeeting(request, meeting))) return;
   for (const mutation of policy.spec?.mutations ?? []) {
-    // Anew for each: a mutation sees what the one before it did.
+    // Recomputed for each: a mutation sees what the one before it did.
     const scope = await scopeOfMeeting(request, meeting);
     const current = await matched.form.to(request.object);
     const wanted = mutated(scope, mutation, { current, resource: matched.form.resource });

@@ -412,7 +412,7 @@ describe('failing webhooks', () => {
     await own.store.stop();
   });
 
-  it('API-920: webhooks are told of a dry run, and may have no effects then', async () => {
+  it('API-920: webhooks are informed of a dry run, and must have no side effects then', async () => {
     await serve(() => ({ allowed: true }));
     await expect(configure({ webhook: { sideEffects: 'Some' } })).rejects.toThrow(
       'webhooks[0].sideEffects: Unsupported value: \\"Some\\": ' +

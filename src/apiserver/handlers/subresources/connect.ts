@@ -14,7 +14,7 @@ export function handleExec(context: HandlerContext, target: ResourceRequest): Pr
   if (command.length === 0) throw badRequest('you must specify a command');
   const { stdin, tty } = request;
   const connect = () => node.exec(address, { command, stdin, tty });
-  // Upstream it goes on with a terminal, too, and nobody ever finds the shells that were left.
+  // Upstream also keeps it running with a terminal, which leaves shells that are never found.
   return { kind: 'process', request, goesOn: !tty, connect };
 }
 

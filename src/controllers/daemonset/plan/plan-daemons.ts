@@ -6,7 +6,7 @@ import { isUpdated } from './daemon-pod.ts';
 import { serves, surgeOf, type DaemonView, type Place } from './daemon-view.ts';
 import { planUpdate } from './plan-update.ts';
 
-/** As many at once; the next sync goes on. */
+/** The most in one sync. The next sync continues. */
 const BURST_MAX = 250;
 
 export interface DaemonEvent {

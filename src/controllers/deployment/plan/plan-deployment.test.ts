@@ -157,7 +157,7 @@ test('history beyond its limit goes, the oldest revisions first', () => {
   expect(world.sizes()).toEqual({ two: 0, three: 3 });
 });
 
-test('the failure of a replica set to make pods is told of', () => {
+test("a ReplicaSet's failure to create pods is reported", () => {
   const world = new World();
   world.step();
   const failure = { type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message: 'no' };

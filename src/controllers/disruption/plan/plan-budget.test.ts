@@ -109,7 +109,7 @@ describe('the written status', () => {
     ]);
   });
 
-  it('SS-967: allows nothing when the numbers cannot be told', () => {
+  it('SS-967: allows nothing when the numbers cannot be determined', () => {
     const status = { currentHealthy: 2, disruptionsAllowed: 2, observedGeneration: 2 };
     const failed = failedStatus(budget({}, status), { message: 'why', nowMs: NOW_MS });
     expect(failed).toMatchObject({

@@ -58,7 +58,7 @@ export function planBudget(question: BudgetQuestion): BudgetPlan {
   return { status: isSame ? undefined : next, notDeleted, recheckAtMs };
 }
 
-/** The status of a budget whose numbers cannot be told: nobody is evicted until they can. */
+/** The status of a PDB whose numbers cannot be determined. No pod is evicted until they can. */
 export function failedStatus(
   { status }: PodDisruptionBudget,
   { message, nowMs }: { message: string; nowMs: number },

@@ -59,7 +59,7 @@ test('pods that are not heard of hold a change back', () => {
   expect(sizeFor([500, 500], [podOf('new', { phase: 'Pending' })]).replicas).toBe(4);
 });
 
-test('what can not be told says why', () => {
+test('a metric that cannot be computed reports why', () => {
   expect(() => sizeFor([])).toThrow('no pods returned by selector');
   const bare = { ...podOf('bare'), spec: { containers: [{ name: 'c' }] } };
   expect(() => sizeFor([100], [bare])).toThrow(
@@ -118,7 +118,7 @@ test('policies bound a change by what has changed in their period', () => {
   expect(limit({ current: 5, proposed: 2 }, { behavior: never })[0]).toBe(5);
 });
 
-test('the metric that asks for most decides; one that can not be told forbids to shrink', () => {
+test('the metric that asks for most decides; one that cannot be computed prevents scaling down', () => {
   const status = { type: 'Resource' };
   const answers = [
     { replicas: 3, name: 'cpu', status },

@@ -1,7 +1,7 @@
 // What several metrics together ask for: the largest number of replicas that one of them does.
 import type { MetricStatus } from '../../../api/generated/types.ts';
 
-/** What one metric asks for, or why that can not be told. */
+/** What one metric asks for, or why that cannot be computed. */
 export type MetricAnswer =
   | { readonly replicas: number; readonly name: string; readonly status: MetricStatus }
   | { readonly reason: string; readonly error: string };
@@ -10,11 +10,11 @@ export interface Combined {
   /** Undefined: nothing may be changed. */
   readonly proposal: { readonly replicas: number; readonly name: string } | undefined;
   readonly statuses: readonly MetricStatus[];
-  /** The first metric that can not be told. */
+  /** The first metric that cannot be computed. */
   readonly failure: { readonly reason: string; readonly message: string } | undefined;
 }
 
-/** Metrics that can not be told forbid to shrink, not to grow. */
+/** Metrics that cannot be computed prevent scaling down, but not scaling up. */
 export function combineMetrics(answers: readonly MetricAnswer[], replicas: number): Combined {
   const known = answers.flatMap((answer) => ('error' in answer ? [] : [answer]));
   const failures = answers.flatMap((answer) => ('error' in answer ? [answer] : []));

@@ -21,7 +21,7 @@ export const COMPLETED: Outcome = {
   message: 'Reached expected number of succeeded pods',
 };
 
-/** Undefined while the job goes on. */
+/** Undefined while the job is running. */
 export function outcomeOf(view: JobView): Outcome | undefined {
   return (
     decidedBefore(view) ??

@@ -29,7 +29,7 @@ export function earlierFailures(pod: Pod): { counted: number; ignored: number } 
   return { counted, ignored };
 }
 
-/** True for jobs that replace a pod only when it has ended, not when it is told to. */
+/** True for jobs that replace a pod only when it has ended, not when it starts terminating. */
 export function waitsForEnd(spec: JobSpec): boolean {
   return spec.podReplacementPolicy === 'Failed' || spec.podFailurePolicy !== undefined;
 }

@@ -11,7 +11,7 @@ import { COMPLETED, type Outcome } from './job-outcome.ts';
 import { isOfJob, type JobView } from './job-view.ts';
 import { judgeFailure } from './policies.ts';
 
-/** As many uids in a status at most; the next sync goes on. */
+/** The most UIDs in one status. The next sync continues. */
 const UNCOUNTED_MAX = 500;
 
 /** What has become of the pod plan. */

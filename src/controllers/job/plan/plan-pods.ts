@@ -9,7 +9,7 @@ import type { IndexView, JobView } from './job-view.ts';
 import { newPod } from './new-pod.ts';
 import { remainingAfterMs, remainingMs, type Failures } from './pod-backoff.ts';
 
-/** As many at once; the next sync goes on. */
+/** The most in one sync. The next sync continues. */
 const BURST_MAX = 500;
 
 export interface PodPlan {

@@ -34,7 +34,7 @@ describe('rates of eviction', () => {
     return { turn, rates: Object.fromEntries(rates) };
   };
 
-  it('SS-941: a small zone that is half gone stops, a large one goes on slowly', () => {
+  it('SS-941: a small zone that is half gone stops, a large one continues slowly', () => {
     expect(plan([['a', 'Normal']], [['a', nodes(2, 3)]]).rates).toEqual({ a: 0 });
     expect(plan([['a', 'Normal']], [['a', nodes(20, 31)]]).rates).toEqual({ a: 0.01 });
     expect(plan([['a', 'PartialDisruption']], [['a', nodes(4, 1)]]).rates).toEqual({ a: 0.1 });

@@ -3,7 +3,7 @@ import type { Pod } from '../../../api/generated/types.ts';
 import { inDeletionOrder } from '../../../workload/plan/deletion-order.ts';
 import { isActive } from '../../../workload/plan/pod-state.ts';
 
-/** As many at once; the next sync goes on. */
+/** The most in one sync. The next sync continues. */
 const BURST_MAX = 500;
 
 export interface ReplicaQuestion {

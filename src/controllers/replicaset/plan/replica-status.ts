@@ -51,7 +51,7 @@ function hasLabelsOfTemplate(owner: ReplicaOwner, { metadata }: Pod): boolean {
   return wanted.every(([name, value]) => metadata.labels?.[name] === value);
 }
 
-/** A failure that is told of already stays as it is told. */
+/** A failure that has already been reported keeps its condition unchanged. */
 function conditionsOf(
   owner: ReplicaOwner,
   { pods, failure, nowMs }: StatusQuestion,

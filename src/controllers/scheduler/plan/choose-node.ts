@@ -110,7 +110,7 @@ const UNSCHEDULABLE = {
   effect: 'NoSchedule',
 };
 
-/** Whether a node is ready is told by its taints: some pods tolerate those. */
+/** The taints show whether a node is ready, and some pods tolerate those. */
 function unfitObject({ pod }: PodFacts, { node }: NodeFacts): string | undefined {
   if (node.metadata.deletionTimestamp !== undefined) return 'node(s) were being deleted';
   const closed = { ...node, spec: { taints: [UNSCHEDULABLE] } };

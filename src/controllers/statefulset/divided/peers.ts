@@ -10,7 +10,7 @@ import type { Transport, TransportRequest } from '../../../client/transport.ts';
 import type { Silence } from '../plan/divided/sight.ts';
 
 const ANSWER_MS = 10_000;
-/** A link is not known at once, and its absence is not told. */
+/** A link is not known at once, and nothing reports its absence. */
 const LINK_MS = 2000;
 /** A link's permissions are RoleBindings, so a missing namespace is also reported as forbidden. */
 const NO_ACCESS = 'the namespace does not exist there, or `ordinal link` has not included it';

@@ -83,7 +83,7 @@ describe('plan(): Recreate', () => {
     expect(decided.status.conditions).toBeUndefined();
   });
 
-  it('SS-499, SS-660: the condition while it goes on, and at the end', () => {
+  it('SS-499, SS-660: the condition while it is in progress, and at the end', () => {
     const set = buildSet(recreate);
     const begun = decide(set, members(set, ['ready', 'ready', 'ready'])).status;
     expect(begun.conditions).toEqual([

@@ -93,7 +93,7 @@ function withProgress(
   return { ...status, conditions: [{ type: PROGRESSING, ...progress, lastTransitionTime }] };
 }
 
-/** True for the status that is the first to say that a recreation goes on (SS-660). */
+/** True for the status that is the first to report a recreation in progress (SS-660). */
 export function startsRecreation(set: AnySet, status: AnySetStatus): boolean {
   const isGoing = ({ conditions }: AnySetStatus) =>
     conditions?.some(({ reason }) => reason === 'RecreateInProgress') === true;

@@ -43,7 +43,7 @@ export interface SlotDecision {
   readonly actions: readonly Action[];
   /** In monotonic mode nothing after this slot happens in this sync. */
   readonly stop: boolean;
-  /** What the pod of the slot waits for; burst mode goes on all the same (SS-315). */
+  /** What the pod of the slot waits for; burst mode continues anyway (SS-315). */
   readonly wait: Wait | undefined;
 }
 

@@ -1,4 +1,4 @@
-// Proofs of the quorum of OrdinalSets: how many may be taken down, and what the budget is told.
+// Proofs of the quorum of OrdinalSets: how many may be taken down, and what the PDB allows.
 import { describe, expect, it } from 'vitest';
 import type { Pod, PodDisruptionBudget } from '../../../api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../api/ordinal/any-set.ts';
@@ -253,7 +253,7 @@ describe('OS-312: scaling down', () => {
     ]);
   });
 
-  it('before a member leaves, the budget counts it out; then it goes on', () => {
+  it('before a member leaves, the PDB stops counting it; then it proceeds', () => {
     const hooks = { leave: { command: ['leave'] } };
     const set = buildOrdinalSet({ replicas: 2, hooks });
     const pods = members(set, ['ready', 'ready', 'ready']) as [Pod, Pod, Pod];

@@ -77,7 +77,7 @@ describe('OS-319: sets of one rollout group', () => {
     expect(turnOf(zone('b'), zone('c', undone))).toMatchObject(goes);
   });
 
-  it('repair their own members meanwhile, and the deadline goes on for these', () => {
+  it('repair their own members meanwhile, and the deadline keeps running for these', () => {
     const b = zone('b');
     const broken = members(b, ['ready', 'ready', 'unready'], 'web-old');
     const decided = decide(b, broken, { group: [zone('a')] });

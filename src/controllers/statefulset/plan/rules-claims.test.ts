@@ -190,7 +190,7 @@ describe('owners of claims', () => {
     expect(claimOwners(decide(set, members(set, ['ready', state]), { claim }))).toEqual(owners);
   });
 
-  it('SS-261: a stale claim stops ordered creation; burst goes on with other slots', () => {
+  it('SS-261: a stale claim stops ordered creation; burst continues with other slots', () => {
     const claim = claimsIn([
       storedClaim('data-web-0', { ownerReferences: [ownerPod('web-0', 'earlier')] }),
     ]);

@@ -86,7 +86,7 @@ describe('slots', () => {
     ]);
   });
 
-  it('SS-313: each settled slot is put right; the loop goes on after it', () => {
+  it('SS-313: each settled slot is repaired; the loop continues after it', () => {
     const set = buildSet({ replicas: 3 });
     const pods = members(set, ['ready', 'ready']);
     for (const { metadata } of pods) {

@@ -109,7 +109,7 @@ describe('rolling update, one by one', () => {
     expect(revisionsOf(spec)).toEqual(['web-old', 'web-old', 'web-old']);
   });
 
-  it('SS-443: a lower partition goes on downwards, a higher one takes nothing back', () => {
+  it('SS-443: a lower partition continues downwards, a higher one takes nothing back', () => {
     const ready: PodCondition[] = ['ready', 'ready', 'ready'];
     expect(deletedFor(rolling({ partition: 1 }), ready, { updated: [2] })).toEqual([
       'delete web-1 (update)',

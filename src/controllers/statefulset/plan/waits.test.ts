@@ -53,7 +53,7 @@ describe('waits of slots', () => {
     expect(waitTexts(decide(set, []))).toEqual([`Pod/web-1…999 EarlierSlot: Pod/web-0 ${READY}`]);
   });
 
-  it('SS-322: pods behind the stop are told of their own state, gaps of the stop', () => {
+  it('SS-322: pods behind the stop report their own state, and gaps report the stop', () => {
     const set = buildSet({ replicas: 5 });
     const pods = [0, 1, 3].map((ordinal) =>
       buildMember(set, ordinal, { state: ordinal === 1 ? 'ready' : 'unready' }),
@@ -136,7 +136,7 @@ describe('waits for claims', () => {
     );
   });
 
-  it('SS-861: an unbound claim of a pending pod is told of, and holds nothing', () => {
+  it('SS-861: an unbound claim of a pending pod is reported, and blocks nothing', () => {
     const claim = (name: string) =>
       claimOf(name, { status: { phase: name === 'data-web-0' ? 'Pending' : 'Bound' } });
     const pods = members(set, ['pending', 'pending']);

@@ -40,7 +40,7 @@ export class TestController {
   readonly #options: EngineOptions;
   readonly #kind: SetKind;
   #parts: Parts | undefined;
-  /** Requests that `writes` has told of. */
+  /** Requests that `writes` has returned. */
   #told = 0;
 
   constructor(options: EngineOptions, kind: SetKind) {

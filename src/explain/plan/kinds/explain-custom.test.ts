@@ -13,7 +13,7 @@ function told(status: unknown, events: object[] = []) {
 }
 const joining = { type: 'Ready', status: 'False', reason: 'Joining', message: 'shop-1 joins' };
 
-test('what its operator waits for is told in its words; a warning asks for somebody', () => {
+test('what its operator waits for is reported in its words; a warning needs attention', () => {
   expect(told({ conditions: [joining] })).toEqual(['waiting', 'shop-1 joins']);
   const warning = { involvedObject: { uid: 'u' }, type: 'Warning', reason: 'Joining' };
   expect(told({ conditions: [joining] }, [warning])).toEqual(['down', 'shop-1 joins']);

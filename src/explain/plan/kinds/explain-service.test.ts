@@ -22,7 +22,7 @@ const service = (spec: object = {}) =>
   });
 
 describe('a Service', () => {
-  test('for the leader of a set is not told to select other members during an election', () => {
+  test('for the leader of a set is not advised to select other members during an election', () => {
     const template = { metadata: { labels: { app: 'api' } } };
     const leader = { selector: { matchLabels: { role: 'primary' } } };
     const metadata = { namespace: 'default', name: 'db' };

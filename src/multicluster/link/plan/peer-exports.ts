@@ -1,4 +1,4 @@
-// What a linked cluster has told of itself, as this one can use it.
+// What a linked cluster has reported about itself, as this one can use it.
 import { carriedOver, isPodNetwork } from '../../../api/core/node/pod-network.ts';
 import { isJsonObject } from '../../../api/meta/object.ts';
 import {

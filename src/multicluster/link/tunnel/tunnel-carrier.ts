@@ -42,24 +42,28 @@ export function createLinkCarrier(
     podNetwork: pods?.network,
     setLinked: (networks) => pods?.setLinked(networks),
     openTunnel: (options) => new LinkTunnel(options, tools),
-    takeFlows: (open) => (carriesPods ? openDoor(open, logger) : () => {}),
+    takeFlows: (open) => (carriesPods ? openLinkListener(open, logger) : () => {}),
   };
 }
 
-function openDoor(open: Parameters<LinkCarrier['takeFlows']>[0], logger: Logger): () => void {
-  const door = createServer({ allowHalfOpen: true, noDelay: true }, (socket: Socket) => {
+function openLinkListener(
+  open: Parameters<LinkCarrier['takeFlows']>[0],
+  logger: Logger,
+): () => void {
+  const listener = createServer({ allowHalfOpen: true, noDelay: true }, (socket: Socket) => {
     socket.on('error', () => {});
     void answerFlow(socket, open);
   });
-  const listen = () => void door.listen({ host: LINK_LISTENER.address, port: LINK_LISTENER.port });
+  const listen = () =>
+    void listener.listen({ host: LINK_LISTENER.address, port: LINK_LISTENER.port });
   let again: Timer | undefined;
-  door.on('error', ({ message }) => {
+  listener.on('error', ({ message }) => {
     logger.error('pods cannot reach linked clusters', { error: message });
-    if (!door.listening) again = systemClock.schedule(AGAIN_MS, listen);
+    if (!listener.listening) again = systemClock.schedule(AGAIN_MS, listen);
   });
   listen();
   return () => {
     again?.cancel();
-    door.close();
+    listener.close();
   };
 }

@@ -141,7 +141,7 @@ test('a break is passed on as a break, not as an end', async () => {
   await expect(ending).rejects.toMatchObject({ code: 'ECONNRESET' });
 });
 
-test('more connections are broken off than HTTP/2 lets a client reset, and others go on', async () => {
+test('more connections are broken off than HTTP/2 lets a client reset, and others continue', async () => {
   let broken = 0;
   const pod = await startPod((client) => client.on('error', () => broken++).pipe(client));
   const { near } = await startPair();

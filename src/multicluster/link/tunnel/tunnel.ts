@@ -48,7 +48,7 @@ export class LinkTunnel implements Tunnel {
   #problems: { listen?: string | undefined; dial?: string | undefined } = {};
   #tries = 0;
   #next: Timer | undefined;
-  #isMending = false;
+  #isReconnecting = false;
   #announcing: Timer | undefined;
   #isClosed = false;
 
@@ -58,7 +58,7 @@ export class LinkTunnel implements Tunnel {
     const { settings, last } = options;
     this.#port = settings.listen && (settings.listen.port || last?.port);
     this.#peerPort = settings.dial && (last?.peerPort || settings.dial.port || undefined);
-    this.#next = tools.clock.schedule(0, () => void this.#mend());
+    this.#next = tools.clock.schedule(0, () => void this.#reconnect());
   }
 
   get isHeard(): boolean {
@@ -123,19 +123,19 @@ export class LinkTunnel implements Tunnel {
     this.#options.onState();
     const { listen, dial } = this.#options.settings;
     const lacks = (listen && !this.#listener) || (dial && !(this.#asking && this.#answering));
-    if (!lacks || this.#isMending) return;
+    if (!lacks || this.#isReconnecting) return;
     const delayMs = backoffMs(this.#tries++, AGAIN);
-    this.#next ??= this.#tools.clock.schedule(delayMs, () => void this.#mend());
+    this.#next ??= this.#tools.clock.schedule(delayMs, () => void this.#reconnect());
   }
 
-  async #mend(): Promise<void> {
+  async #reconnect(): Promise<void> {
     this.#next = undefined;
-    this.#isMending = true;
+    this.#isReconnecting = true;
     await this.#listen();
     this.#changed();
     if (!this.#asking) await this.#dial('asks');
     if (this.#asking && !this.#answering) await this.#dial('answers');
-    this.#isMending = false;
+    this.#isReconnecting = false;
     this.#changed();
   }
 

@@ -20,7 +20,7 @@ export interface MemberForecast {
   readonly pod: string;
   readonly claims: readonly string[];
   readonly bytes: number;
-  /** False: no node has told; it is the size of the claims. */
+  /** False if no node has reported the usage, in which case this is the size of the PVCs. */
   readonly isMeasured: boolean;
   readonly isAtRest: boolean;
   readonly handsOver: boolean;

@@ -74,14 +74,14 @@ test.each<[string, Changes, Wishes?]>([
   expect(messagesOf(changes, wishes)).toEqual([]);
 });
 
-test('old PVCs that a scale-up at the target would use are told', () => {
+test('old PVCs that a scale-up at the target would use are reported', () => {
   const claims = ['data-web-3', 'data-other-3'].map((name) => claim(name));
   expect(remarksOn(surveyOf({ target: { claims } }), {})).toEqual([
     expect.stringMatching(/a scale-up starts members on their old data: data-web-3$/),
   ]);
 });
 
-test('what stays behind is told', () => {
+test('what stays behind is reported', () => {
   const claims = ['data-web-2', 'data-web-3', 'data-other-3'].map((name) => claim(name));
   expect(remarksOn(surveyOf({ source: { claims } }), {})).toEqual([
     'these PVCs belong to no member and are not moved: data-web-3',

@@ -210,7 +210,7 @@ function mayElect(object: KubernetesObject, { spec }: AnySet): boolean {
   );
 }
 
-/** What people should know, though the move can go on. */
+/** Warnings that do not prevent the move. */
 export function remarksOn(survey: Survey, { isAtOnce }: Wishes): string[] {
   const { source, target } = survey;
   const { set } = source;

@@ -90,7 +90,7 @@ test('weights hold from the first hundred requests on', () => {
   expect(chosen).not.toContain(0);
 });
 
-describe('a route is told', () => {
+describe('a route reports', () => {
   const foreign = [{ name: 'web', namespace: 'other', port: 80 }];
   const broken = { matches: [{ path: { type: 'RegularExpression', value: '(' } }] };
 
@@ -145,7 +145,7 @@ test.each([
     { protocol: 'HTTPS', tls: { certificateRefs: [{ name: 'missing' }] } },
   ],
   ['ProtocolConflict ResolvedRefs Invalid ProtocolConflict', { protocol: 'HTTPS', port: 81 }],
-])('a listener is told %s', (expected, listener) => {
+])('a listener reports %s', (expected, listener) => {
   const status = gatewayStatus(plan(gatewayWith(listener, { port: 81 }), []).own, opened);
   expect(reasons(status.listeners?.[0]?.conditions)).toBe(expected);
 });

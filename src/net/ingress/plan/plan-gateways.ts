@@ -1,5 +1,5 @@
-// Our Gateways with the routes that attach to them: what each listener serves, and what each route
-// is told of its parents.
+// Our Gateways with the routes that attach to them: what each listener serves, and the status of
+// each route for its parents.
 import {
   GATEWAY_GROUP,
   type Gateway,

@@ -48,7 +48,7 @@ test('requests go to the pods that are ready, at the port behind a name', () => 
   expect(only?.backends[0]?.to).toMatchObject({ targets: [{ address: '10.244.0.5', port: 8000 }] });
 });
 
-test('a Secret that is of no use is told by its name, and in the status', () => {
+test('an unusable Secret is reported by its name, and in the status', () => {
   const tls = [{ secretName: 'missing', hosts: ['b.test'] }, { secretName: 'good' }];
   const planned = plan({ tls, rules: [rule('a.test', ['Prefix', '/', 'web'])] });
   expect(planned.site.certificates).toEqual([

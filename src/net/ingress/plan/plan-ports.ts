@@ -29,10 +29,10 @@ export function gatewayPorts(
   { address, listeners }: GatewayPlan,
   shared: Readonly<Partial<Record<Scheme, number>>>,
 ): PortPlan[] {
-  const doors = new Map<number, PortPlan>();
+  const byPort = new Map<number, PortPlan>();
   const add = (port: number | undefined, scheme: Scheme, sites: readonly { site: Site }[]) => {
-    if (port === undefined || doors.has(port) || sites.length === 0) return;
-    doors.set(port, { address, port, scheme, site: mergeSites(sites.map(({ site }) => site)) });
+    if (port === undefined || byPort.has(port) || sites.length === 0) return;
+    byPort.set(port, { address, port, scheme, site: mergeSites(sites.map(({ site }) => site)) });
   };
   for (const { scheme, listener } of listeners) {
     const beside = listeners.filter(
@@ -49,7 +49,7 @@ export function gatewayPorts(
   }
   const isShared = ({ port }: PortPlan) =>
     address === LOOPBACK && Object.values(shared).includes(port);
-  return [...doors.values()].filter((door) => !isShared(door));
+  return [...byPort.values()].filter((planned) => !isShared(planned));
 }
 
 /**

@@ -57,7 +57,7 @@ export function planRoute(route: Route, facts: Facts): RoutePlan {
     }
     const message = `spec.rules[${index}]: ${fault}`;
     invalid.push({ reason: 'UnsupportedValue', message });
-    // A filter may be what guards a path: its requests must not go on to another rule.
+    // A filter may be what guards a path: its requests must not fall through to another rule.
     const refused = [{ weight: 1, changes: NO_CHANGES, to: { status: 500, message } }];
     return matches
       .filter((_match, at) => broken[at] === undefined)

@@ -1,4 +1,4 @@
-// What Ingresses, Gateways and routes are told in their status.
+// The status of Ingresses, Gateways and routes.
 import {
   GATEWAY_GROUP,
   type Gateway,

@@ -114,7 +114,7 @@ export class BackendClient {
     const made = this.#connect(target, protocol).then((socket) => {
       const origin = `${protocol === 'h2' ? 'https' : 'http'}://${target.address}:${target.port}`;
       const session = connectHttp2(origin, { createConnection: () => socket });
-      // Streams that are open go on.
+      // Open streams continue.
       session.setTimeout(IDLE_MS, () => (forget(), session.close()));
       return session.on('error', forget).on('goaway', forget).on('close', forget);
     });

@@ -68,14 +68,14 @@ interface Setting extends Partial<Rule> {
 }
 
 /** A listener that forwards to these ports. */
-async function doorTo(
+async function proxyTo(
   ports: number[],
   { scheme = 'http', certificates = [], ...more }: Setting = {},
 ) {
   const clock = new ManualClock();
   const front = createHttpProxy({ ...machineSockets, issue, clock, resolve: async () => address });
-  const door = await front.open({ address, port: 0, scheme });
-  onTestFinished(() => (door.close(), front.stop()));
+  const opened = await front.open({ address, port: 0, scheme });
+  onTestFinished(() => (opened.close(), front.stop()));
   const to = {
     name: 'shop/web:80',
     protocol: 'http' as const,
@@ -89,12 +89,12 @@ async function doorTo(
     backends: [{ weight: 1, changes: NO_CHANGES, to }],
     ...more,
   };
-  door.serve({ site: { rules: [rule], certificates }, ports: {} });
-  return { port: door.port, clock };
+  opened.serve({ site: { rules: [rule], certificates }, ports: {} });
+  return { port: opened.port, clock };
 }
 
-const doorFor = async (listener: RequestListener, setting?: Setting) =>
-  await doorTo([await portOf(createServer(listener))], setting);
+const proxyFor = async (listener: RequestListener, setting?: Setting) =>
+  await proxyTo([await portOf(createServer(listener))], setting);
 
 function send(port: number, options: RequestOptions = {}) {
   const sent = request({ host: address, port, agent: false, ...options });
@@ -122,7 +122,7 @@ test('a pod gets the request with who has sent it, and as the filters have it', 
     response: [{ add: [{ name: 'Set-Cookie', value: 'b=2' }] }],
     rewrite: { path: { replacePrefixMatch: '/v2' } },
   };
-  const { port } = await doorFor(
+  const { port } = await proxyFor(
     ({ url, headers }, answer) => {
       answer.setHeader('set-cookie', 'a=1').end(JSON.stringify({ url, ...headers }));
     },
@@ -145,7 +145,7 @@ test('a pod gets the request with who has sent it, and as the filters have it', 
 });
 
 test('bodies stream both ways: the answer begins before the request has ended', async () => {
-  const { sent, reply } = send((await doorFor(echo)).port, { method: 'POST' });
+  const { sent, reply } = send((await proxyFor(echo)).port, { method: 'POST' });
   sent.write('first');
   const answer = await reply;
   expect(String((await once(answer, 'data'))[0])).toBe('first');
@@ -155,7 +155,7 @@ test('bodies stream both ways: the answer begins before the request has ended', 
 
 test('an offer of HTTP/2 is declined, and its body arrives', async () => {
   const headers = { connection: 'Upgrade, HTTP2-Settings', upgrade: 'h2c', 'http2-settings': '' };
-  const reply = await ask((await doorFor(echo)).port, { method: 'POST', headers }, 'body');
+  const reply = await ask((await proxyFor(echo)).port, { method: 'POST', headers }, 'body');
   expect(reply).toMatchObject({ status: 200, text: 'body' });
 });
 
@@ -164,7 +164,7 @@ test('WebSocket passes, and its refusal too', async () => {
   new WebSocketServer({ server, path: '/ws' }).on('connection', (peer) =>
     peer.on('message', (data) => peer.send(data)),
   );
-  const { port } = await doorTo([await portOf(server)]);
+  const { port } = await proxyTo([await portOf(server)]);
   const client = new WebSocket(`ws://${address}:${port}/ws`);
   await once(client, 'open');
   client.send('hello');
@@ -173,13 +173,13 @@ test('WebSocket passes, and its refusal too', async () => {
 });
 
 test.each(['http', 'https'] as const)('HTTP/2 by %s reaches a pod of HTTP/1.1', async (scheme) => {
-  const client = session(`${scheme}://${address}:${(await doorFor(echo, { scheme })).port}`);
+  const client = session(`${scheme}://${address}:${(await proxyFor(echo, { scheme })).port}`);
   expect(await text(client.request({ ':method': 'POST' }).end('body'))).toBe('body');
   expect(await text(client.request({ ':method': 'HEAD' }))).toBe('');
 });
 
 async function callGrpc(onCall: (stream: ServerHttp2Stream) => void) {
-  const { port } = await doorTo([await portOf(createHttp2Server().on('stream', onCall))]);
+  const { port } = await proxyTo([await portOf(createHttp2Server().on('stream', onCall))]);
   return session(`http://${address}:${port}`).request({
     ':method': 'POST',
     'content-type': 'application/grpc',
@@ -205,7 +205,7 @@ test('gRPC gets a failure as headers that end the stream', async () => {
 
 test('a host has the certificate of its Secret, and other hosts get one from the CA', async () => {
   const certificates = [{ hostname: '*.shop.test', ...withRsaKey('a.shop.test') }];
-  const { port } = await doorFor(echo, { scheme: 'https', certificates });
+  const { port } = await proxyFor(echo, { scheme: 'https', certificates });
   const shownTo = async (servername: string) => {
     const socket = connectTls({ host: address, port, servername, ca: ca.certificate });
     await once(socket, 'secureConnect');
@@ -221,18 +221,18 @@ test('a host has the certificate of its Secret, and other hosts get one from the
 
 test('a pod that refuses the connection is passed over, with the body', async () => {
   // Nobody listens at port 1.
-  const { port } = await doorTo([1, await portOf(createServer(echo))]);
+  const { port } = await proxyTo([1, await portOf(createServer(echo))]);
   expect((await ask(port, { method: 'PUT' }, 'body')).text).toBe('body');
-  expect(await ask((await doorTo([1])).port)).toMatchObject({
+  expect(await ask((await proxyTo([1])).port)).toMatchObject({
     status: 502,
     text: expect.stringContaining('shop/web:80'),
   });
-  expect((await ask((await doorTo([])).port)).status).toBe(503);
+  expect((await ask((await proxyTo([])).port)).status).toBe(503);
 });
 
 test('a kept connection that the pod has closed is replaced', async () => {
   const seen = new WeakSet();
-  const { port } = await doorFor(({ socket }, answer) => {
+  const { port } = await proxyFor(({ socket }, answer) => {
     if (seen.has(socket)) socket.destroy();
     else answer.end('fresh');
     seen.add(socket);
@@ -242,7 +242,7 @@ test('a kept connection that the pod has closed is replaced', async () => {
 
 test('who is too slow is given up', async () => {
   const server = createServer();
-  const { port, clock } = await doorTo([await portOf(server)], { timeoutMs: 500 });
+  const { port, clock } = await proxyTo([await portOf(server)], { timeoutMs: 500 });
   const reply = ask(port);
   const [, answer] = await once(server, 'request');
   const closed = once(answer, 'close');
@@ -253,7 +253,7 @@ test('who is too slow is given up', async () => {
 
 test('an answer that breaks off does not look whole, and a client that leaves is noticed', async () => {
   const server = createServer((_asked, answer) => answer.write('half'));
-  const { port } = await doorTo([await portOf(server)]);
+  const { port } = await proxyTo([await portOf(server)]);
   const begin = async () => {
     const { sent, reply } = send(port);
     const [[, answer], got] = await Promise.all([once(server, 'request'), (sent.end(), reply)]);
@@ -268,7 +268,7 @@ test('an answer that breaks off does not look whole, and a client that leaves is
 });
 
 test('an unknown host gets the known ones, and names stay text', async () => {
-  const { port } = await doorFor(echo, { hostname: 'web.localhost' });
+  const { port } = await proxyFor(echo, { hostname: 'web.localhost' });
   const page = await ask(port, { path: '/<b>', headers: { accept: 'text/html' } });
   expect(page.status).toBe(404);
   expect(page.text).toContain(`<a href="http://web.localhost:${port}/">`);
@@ -293,15 +293,15 @@ test.each(['Content-Length: 2', 'X-Length: unknown'])(
       'ok',
     ].join('\r\n');
     const backend = createTcpServer((socket) => socket.once('data', () => socket.end(reply)));
-    const { port } = await doorTo([await portOf(backend)]);
+    const { port } = await proxyTo([await portOf(backend)]);
     const client = connectTcp(port, address);
     client.write('GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n');
     expect((await text(client)).split('\r\n')).toEqual(expect.arrayContaining(headers));
   },
 );
 
-test('only local names are told which hosts are served', async () => {
-  const { port } = await doorFor(echo, { hostname: 'shop.localhost' });
+test('only requests for local names get the list of served hosts', async () => {
+  const { port } = await proxyFor(echo, { hostname: 'shop.localhost' });
   const answerFor = async (host: string) => (await ask(port, { headers: { host } })).text;
   expect(await answerFor('other.localhost')).toContain('shop.localhost');
   expect(await answerFor('example.com')).not.toContain('shop.localhost');

@@ -39,7 +39,7 @@ export function createHttpProxy({ listen, issue, resolve, clock }: HttpProxyOpti
     turns.set(name, count + 1);
     return count;
   };
-  const openDoor = (server: Server, scheme: Entrance['scheme']): HttpListener => {
+  const openListener = (server: Server, scheme: Entrance['scheme']): HttpListener => {
     const { port } = server.address() as AddressInfo;
     let entrance: Entrance = { scheme, port, site: NO_SITE, ports: {} };
     const { speak, stop } = createSpeaker(
@@ -74,7 +74,8 @@ export function createHttpProxy({ listen, issue, resolve, clock }: HttpProxyOpti
     };
   };
   return {
-    open: async ({ address, port, scheme }) => openDoor(await listen({ address, port }), scheme),
+    open: async ({ address, port, scheme }) =>
+      openListener(await listen({ address, port }), scheme),
     stop() {
       for (const socket of sockets) socket.destroy();
       client.stop();
@@ -114,7 +115,7 @@ function createSpeaker(onExchange: (exchange: Exchange) => void) {
   );
   const http2 = createHttp2Server();
   http2.on('stream', (stream, headers) => onExchange(streamExchange(stream, headers)));
-  // Streams that are open go on.
+  // Open streams continue.
   http2.on('session', (session) => session.setTimeout(KEEP_ALIVE_MS, () => session.close()));
   const speak = (socket: Socket, isHttp2: boolean) => {
     (isHttp2 ? http2 : plain).emit('connection', socket);

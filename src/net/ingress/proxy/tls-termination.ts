@@ -1,6 +1,6 @@
 // Terminates TLS, with the certificate of a Secret or else one of the cluster's CA. Each
-// certificate has a server of its own: one of Node.js 20 that changes certificates by name goes on
-// to offer its first one too, where their kinds of keys differ.
+// certificate has a server of its own: one of Node.js 20 that changes certificates by name keeps
+// offering its first one too, where their kinds of keys differ.
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { createSecureContext, createServer, TLSSocket, type Server } from 'node:tls';
@@ -65,7 +65,7 @@ export class TlsTermination {
       try {
         return this.#kept(`${certificate}${key}`, () => ({ certificate, key }));
       } catch {
-        // OpenSSL refuses more than the status has told of, such as a short key.
+        // OpenSSL refuses more than the status has reported, such as a short key.
       }
     }
     return this.#kept(host, () => this.#options.issue([host]));

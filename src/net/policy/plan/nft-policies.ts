@@ -52,7 +52,7 @@ export function nftPolicies(plan: PolicyPlan, network: PolicyNetwork): string {
       ...forAddresses('daddr', ingress.open, 'return'),
       ...ingress.passages.map(pass),
       ...forAddresses('daddr', plan.pods, 'drop'),
-      // As without policies, who connects to a pod that is gone is told.
+      // As without policies, a connection to a deleted pod gets an error.
       'reject with icmp type host-unreachable',
     ],
     input: first,

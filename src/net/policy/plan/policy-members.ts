@@ -6,8 +6,8 @@ import type { Member } from './plan-policies.ts';
 import { hasOwnNetwork, type Party } from './policy-meaning.ts';
 
 /**
- * `given`: by address, the pod that a node has last given it to; a status tells that only later,
- * and goes on telling it when the address is another pod's.
+ * `given`: by address, the pod that a node has last given it to; a status reports that only later,
+ * and keeps reporting it when the address is another pod's.
  */
 export function policyMembers(
   pods: readonly Pod[],

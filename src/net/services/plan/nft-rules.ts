@@ -38,7 +38,7 @@ export function nftRules(all: readonly Traffic[], known: ReadonlySet<string>): N
     ),
     ...CHAINS,
     ...rules('services', [
-      ...(ports.length > 0 ? [`ip daddr != ${oneOf(doorsOf(ports))} return`] : []),
+      ...(ports.length > 0 ? [`ip daddr != ${oneOf(frontendsOf(ports))} return`] : []),
       ...ports.flatMap(portRules),
     ]),
     ...rules('refused', [
@@ -83,15 +83,15 @@ function oneOf(values: readonly string[]): string {
   return `{ ${values.join(', ')} }`;
 }
 
-function doorsOf(ports: readonly PortTraffic[]): string[] {
+function frontendsOf(ports: readonly PortTraffic[]): string[] {
   return [...new Set(ports.flatMap(({ inside }) => inside.map(({ address }) => address)))];
 }
 
 function portRules(port: PortTraffic): string[] {
   const choices = port.near ?? [{ from: undefined, targets: port.targets }];
-  return port.inside.flatMap((door) =>
+  return port.inside.flatMap((frontend) =>
     choices.flatMap(({ from, targets }) => {
-      const asked = `${from === undefined ? '' : `ip saddr ${from} `}${isAsked(port, door)}`;
+      const asked = `${from === undefined ? '' : `ip saddr ${from} `}${isAsked(port, frontend)}`;
       return [...returningRules(port, asked, targets), ...choosingRules(port, asked, targets)];
     }),
   );
@@ -152,16 +152,16 @@ function refusals(virtual: readonly string[]): string[] {
 /** There are endpoints, but none on the client's node. */
 function silentRules(port: PortTraffic): string[] {
   if (!port.near || port.targets.length === 0) return [];
-  return port.inside.map((door) => `${isAsked(port, door)} drop`);
+  return port.inside.map((frontend) => `${isAsked(port, frontend)} drop`);
 }
 
 /**
- * Nobody is there. At a node's own address the kernel would refuse it as well, but remember a
- * socket of UDP that goes on asking, and never lead it to who comes later.
+ * There is no target. At a node's own address the kernel would refuse the traffic too, but it would
+ * remember a UDP socket that keeps sending, and never route it to a later target.
  */
 function closedRules(port: PortTraffic): string[] {
   if (port.protocol === 'tcp' || port.targets.length > 0) return [];
-  return port.inside.map((door) => `${isAsked(port, door)} reject`);
+  return port.inside.map((frontend) => `${isAsked(port, frontend)} reject`);
 }
 
 /** A pod that is given itself would not take a packet from its own address. */

@@ -57,11 +57,11 @@ export function planService(
     const near = isNear ? { near: nearTargets(backends, surroundings.nodes) } : {};
     return [
       { ...common, inside: atPort(cluster, port.port), outside: [], ...near },
-      { ...common, ...externalDoors(service, port, external) },
-      ...nodeDoors(service, port, { backends, nodes: surroundings.nodes }).map((doors) => ({
+      { ...common, ...externalFrontends(service, port, external) },
+      ...nodeFrontends(service, port, { backends, nodes: surroundings.nodes }).map((frontends) => ({
         ...common,
         outside: [],
-        ...doors,
+        ...frontends,
       })),
     ].filter(({ inside, outside }) => inside.length + outside.length > 0);
   });
@@ -89,7 +89,7 @@ function commonOf(service: Service, { name, port }: ServicePort) {
 }
 
 /** Where it is asked for besides the Service's own address and nodes. */
-function externalDoors(
+function externalFrontends(
   service: Service,
   { port, nodePort = 0 }: ServicePort,
   external: readonly string[],
@@ -105,17 +105,17 @@ function externalDoors(
 /**
  * Its node port: one frontend for all nodes, or one for each node that leads only to its own pods.
  */
-function nodeDoors(
+function nodeFrontends(
   { spec }: Service,
   { nodePort = 0 }: ServicePort,
   { backends, nodes }: { backends: readonly Backend[]; nodes: readonly NodePlace[] },
 ): Pick<PortTraffic, 'inside' | 'near'>[] {
   if (nodePort === 0) return [];
-  const doors = nodes.map(({ address }) => ({ address, port: nodePort }));
-  if (spec?.externalTrafficPolicy !== 'Local') return [{ inside: doors }];
+  const frontends = nodes.map(({ address }) => ({ address, port: nodePort }));
+  if (spec?.externalTrafficPolicy !== 'Local') return [{ inside: frontends }];
   const all = answering(backends).map(at);
   return nearTargets(backends, nodes).map(({ from, targets }, index) => ({
-    inside: doors.slice(index, index + 1),
+    inside: frontends.slice(index, index + 1),
     // Who asks the node it is on comes from nowhere else.
     near: [
       { from, targets: all },

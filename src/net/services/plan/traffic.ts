@@ -1,5 +1,5 @@
-// Where connections to Services and to ports of the machine go, as plain data: whoever carries
-// them, the kernel or a process, is told the same.
+// Where connections to Services and to ports of the machine go, as plain data: the kernel and the
+// proxy receive the same plan.
 
 export interface Target {
   readonly address: string;

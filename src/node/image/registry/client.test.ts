@@ -203,7 +203,7 @@ describe('resolving', () => {
     store.set(config.digest, Buffer.from('{}'));
     await resolve('redis:7', { known });
     expect(registry.lines().slice(2)).toEqual([`GET /v2/library/redis/blobs/${config.digest}`]);
-    // Errors are told by GET, for HEAD has no words.
+    // GET is used to get the error, because a response to HEAD has no body.
     const error = await failure(resolve('redis:8', { known }));
     expect(error.message).toBe(`docker.io/library/redis:8: not found (${HUB}: manifest unknown)`);
   });

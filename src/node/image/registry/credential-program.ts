@@ -1,5 +1,5 @@
 // Asks the programs that keep logins for Docker: `docker-credential-NAME get`. They may be missing,
-// fail or wait for somebody to click; a pull goes on without them.
+// fail or wait for somebody to click; a pull continues without them.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { sleep, type Clock } from '../../../base/clock.ts';
 import { isNotInstalled } from '../../runtime/command-runner.ts';

@@ -157,7 +157,7 @@ describe('programs that keep logins', () => {
     ],
     ['leaky', `${echo}; exit 1`, 'docker-credential-leaky failed: no reason given'],
     ['odd', 'echo geheim', 'docker-credential-odd did not return valid JSON'],
-  ])('%s: the pull goes on, with a note', async (name, script, fault) => {
+  ])('%s: the pull continues, with a note', async (name, script, fault) => {
     if (script !== undefined) await helper(name, script);
     const login = { auth: base64('me:x') };
     const text = JSON.stringify({ credsStore: name, auths: { 'docker.io': login } });

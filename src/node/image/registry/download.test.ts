@@ -119,7 +119,7 @@ describe('a blob', () => {
     expect((await stat(file)).mode & 0o777).toBe(0o600);
   });
 
-  test('goes on where an earlier download stopped', async () => {
+  test('resumes where an earlier download stopped', async () => {
     await writeFile(file, content.subarray(0, 100_000));
     await download();
     expect(ranges()).toEqual(['bytes=100000-']);
@@ -142,7 +142,7 @@ describe('a blob', () => {
     expect(ranges()).toEqual(expected);
   });
 
-  test('goes on after each break', async () => {
+  test('resumes after each break', async () => {
     answer(breakAfter(250_000), fail(503), breakAfter(0), breakAfter(20_000));
     await download();
     const starts = ranges().map(startOf);
@@ -151,7 +151,7 @@ describe('a blob', () => {
     expect(starts[1]).toBeGreaterThan(0);
   });
 
-  test('goes on when the server falls silent', async () => {
+  test('resumes when the server falls silent', async () => {
     client = createTestClient({ clock, stallMs: 500 });
     answer(stallAfter(150_000));
     await download();

@@ -1,5 +1,5 @@
-// Downloads one blob into a file: goes on where an earlier try stopped, and believes nothing that
-// the digest does not confirm. Memory stays flat whatever the size.
+// Downloads one blob into a file: resumes where an earlier try stopped, and trusts nothing that the
+// digest does not confirm. Memory stays flat whatever the size.
 import type { Clock } from '../../../base/clock.ts';
 import { OrdinalError } from '../../../base/errors.ts';
 import { connectionFailure } from './connection-failure.ts';

@@ -222,7 +222,7 @@ describe('plain logins', () => {
   });
 });
 
-describe('others are told nothing', () => {
+describe('other hosts get no credentials', () => {
   /** Sends those who want blobs away. */
   const redirectBlobs = (location: string) =>
     registry.behave(({ url }, response) => {

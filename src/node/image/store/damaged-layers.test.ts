@@ -102,7 +102,7 @@ test('a small layer that never ends when it is unpacked', async () => {
   endless.destroy();
 });
 
-test('a layer that goes on after its end', async () => {
+test('a layer with data after its end', async () => {
   const { store: roomy } = await layerBench(OWN_NAMESPACE, {}, onTestFinished);
   const into = roomy.beginImport();
   const rest = Array.from({ length: 70 }, () => Buffer.alloc(MIB));

@@ -61,7 +61,7 @@ const BLOBS = 'blobs';
 export class ImageImport {
   readonly #context: StoreContext;
   readonly #workspace: Workspace;
-  /** The merged tree of the layers that were added last: most imports go on from there. */
+  /** The merged tree of the layers that were added last: most imports continue from there. */
   #merged: { chain: readonly string[]; tree: DirectoryNode } | undefined;
   #closed: Promise<void> | undefined;
 

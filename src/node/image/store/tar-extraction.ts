@@ -76,7 +76,7 @@ export class TarExtraction implements RewriterOutput {
     await this.#tar.write(bytes);
   }
 
-  /** tar can't remove, so this one ends and the next goes on. */
+  /** tar can't remove, so this one ends and the next continues. */
   async #remove(path: string): Promise<void> {
     await this.#endTar();
     const { runner, directory } = this.#options;
@@ -123,7 +123,7 @@ function startTar({ runner, directory, ids }: ExtractionOptions): RunningTar {
   void closed.then(() => (isOver = true));
   child.stderr?.setEncoding('utf8').on('data', (text: string) => {
     if (errors.length < ERROR_TEXT_MAX) errors += text;
-    // tar would go on with the next file, and keep the disk full for as long as it takes.
+    // tar would continue with the next file, and keep the disk full for as long as it takes.
     if (DISK_FULL.test(errors)) child.stdin?.destroy();
   });
   // A broken pipe means that tar has ended, and why is in its own words.

@@ -21,14 +21,14 @@ export interface CallOptions {
   /** Takes the result. */
   readonly result?: Word;
   /**
-   * Where it goes on after an error: the next call, a label, or, when absent, the end of the
+   * Where it continues after an error: the next call, a label, or, when absent, the end of the
    * program with this message and the kernel's reason.
    */
   readonly onError?: 'continue' | Label;
   readonly failure?: string;
-  /** Where it goes on after 0; absent: with the next call. */
+  /** Where it continues after 0; absent: with the next call. */
   readonly onZero?: Label;
-  /** Where it goes on after a positive result; absent: with the next call. */
+  /** Where it continues after a positive result; absent: with the next call. */
   readonly onPositive?: Label;
 }
 
@@ -47,7 +47,10 @@ const WORD_BYTES = 8;
 const ENTRY_WORDS = 11;
 /** The word of an entry that says who takes the result. */
 const RESULT = 7;
-/** From this word on it says where it goes on: after an error, after 0, after a positive result. */
+/**
+ * From this word on an entry specifies where to continue: after an error, after 0, after a positive
+ * result.
+ */
 const NEXT = 8;
 const SUM = -1;
 const ALL_BITS = -1;
@@ -209,7 +212,7 @@ export class CallList {
     return start;
   }
 
-  /** The first word of a new entry, which goes on at these places. */
+  /** The first word of a new entry, which continues at these places. */
   #entry(error: Place, zero: Place, positive: Place): number {
     const word = this.#entries * ENTRY_WORDS;
     this.#entries += 1;

@@ -11,7 +11,9 @@ const SIGNAL_SET_BYTES = 8;
 /** What a terminal takes for the end of input (Ctrl-D). */
 const END_OF_TRANSMISSION = '\x04';
 
-/** Makes a process for `work`, which ends it; the list goes on in this one. Its id. */
+/**
+ * Forks a process for `work`, which must end it. The list continues in this one. Returns its ID.
+ */
 export function fork(list: CallList, work: () => void, flags = 0): Word {
   const [child, parent, pid] = [list.label(), list.label(), list.word()];
   list.call('clone', [SIGCHLD | flags, 0, 0, 0, 0], {

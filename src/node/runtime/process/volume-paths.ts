@@ -1,5 +1,5 @@
-// Plain processes find volumes below $ORDINAL_ROOT, and manifests say where they are mounted. What
-// a container is told (arguments, variables, working directory) says so in the machine's words.
+// Plain processes find their volumes below $ORDINAL_ROOT, but manifests name the mount paths. So
+// the paths in a container's arguments, variables and working directory are translated.
 import type { ContainerConfig } from '../runtime.ts';
 
 /** Whoever writes it does the work himself. */

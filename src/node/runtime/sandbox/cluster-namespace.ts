@@ -71,7 +71,7 @@ export const NO_IPV6 = '/proc/sys/net/ipv6/conf/default/disable_ipv6';
 /** In the state directory. Earlier releases wrote none, and had the usual network. */
 const POD_NETWORK_FILE = 'pod-network';
 
-/** Who connects to a pod that is gone is told after three times as long. */
+/** A connection to a deleted pod fails after three times as long. */
 const NEIGHBOUR_WAIT_MS = 250;
 
 /** $1 state directory, $2 working directory, then the command; file descriptors 3 to 9 pass. */

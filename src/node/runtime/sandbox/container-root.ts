@@ -46,7 +46,7 @@ const MASKED = [
 
 /**
  * Makes the directories and files of a container's root and returns its view and mounts; the root
- * is `<dir>/root`. `files` are told what the image has of them. Throws OrdinalError
+ * is `<dir>/root`. `files` receive their content in the image. Throws OrdinalError
  * `ORD_CONTAINER_START` for mounts that are impossible.
  */
 export function prepareContainerRoot(

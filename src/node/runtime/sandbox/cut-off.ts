@@ -16,7 +16,7 @@ const USUAL = RULES.usual;
 const NOWHERE = { table: 20, mac: '02:6f:72:64:00:05' } as const;
 
 /**
- * From this address the node's own agent goes on reaching its pods. Node 0 shares its usual one
+ * From this address the node's own kubelet can still reach its pods. Node 0 shares its usual one
  * with the rest of the machine, which is cut off from them, and others with their own network.
  */
 export function agentAddress(plan: AddressPlan, nodeIndex: number): string {
@@ -31,7 +31,10 @@ neigh replace ${nobody} lladdr ${NOWHERE.mac} nud permanent dev ${BRIDGE_NAME}
 route replace default via ${nobody} dev ${BRIDGE_NAME} onlink table ${NOWHERE.table}`;
 }
 
-/** The first that fits holds. What the machine itself sends would be told of a `blackhole`. */
+/**
+ * The first matching rule applies. With a `blackhole`, the machine's own packets would get an
+ * error.
+ */
 function rulesOf({ gateway, nodePodNetwork }: AddressPlan, nodeIndex: number): string[] {
   const own = nodePodNetwork(nodeIndex);
   return [

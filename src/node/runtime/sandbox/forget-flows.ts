@@ -1,5 +1,5 @@
-// Has the kernel forget connections of UDP by their mark: it would lead a socket that goes on
-// sending to the pod that it once chose, also when that has gone. `nft` can't do it.
+// Makes the kernel forget UDP connections by their mark. Otherwise it would route a socket that
+// keeps sending to the pod that it once chose, even after that is gone. `nft` cannot do this.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CallList } from '../calls/call-list.ts';

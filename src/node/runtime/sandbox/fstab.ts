@@ -16,7 +16,7 @@ export interface FstabEntry {
   readonly isTranslated?: boolean;
   /** Instead of `source`: a device file of the container's own. */
   readonly device?: DeviceFile;
-  /** For a bind that goes on to share mounts with its source. */
+  /** For a bind that continues to share mounts with its source. */
   readonly propagation?: MountPropagation | undefined;
 }
 

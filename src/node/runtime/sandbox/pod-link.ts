@@ -120,8 +120,8 @@ export function addressPod(list: CallList, { ip }: PodLink): void {
 }
 
 /**
- * Removes the cable, if it is there. The kernel would go on sending to the pod for a while; so who
- * connects to it is soon told that it is gone.
+ * Removes the pod's network link, if it exists. The kernel would keep sending to the pod for a
+ * while, so this also makes connections to it fail soon.
  */
 export function disconnectPod(list: CallList, { name, ip }: PodLink): void {
   const socket = openNetlink(list, PROTOCOL.route);

@@ -35,7 +35,7 @@ export interface RuntimeTestContext {
   pod: PodSandbox;
 }
 
-/** Runs forever and ends properly when told to. */
+/** Runs forever and exits cleanly on SIGTERM. */
 export const SERVER = 'trap "echo bye; exit 3" TERM; echo up; while :; do sleep 0.01; done';
 
 export function temporaryDirectory(): string {

@@ -48,7 +48,9 @@ function firstRole(sight: Sight): Role {
   return { type: 'begin', division };
 }
 
-/** When the home is fenced, and every other cluster has told what it knows or is fenced, too. */
+/**
+ * When the home is fenced, and every other cluster has reported what it knows or is fenced, too.
+ */
 function takenOver(sight: Sight, division: Division): Division | undefined {
   const { self, set, fencedByHook, nowMs } = sight;
   const isOff = (context: string) => entryOf(set, context)?.fenced || fencedByHook.has(context);

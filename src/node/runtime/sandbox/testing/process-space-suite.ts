@@ -55,7 +55,7 @@ export function processSpaceTests(context: Context): void {
     const { status } = await runToEnd(runtime, pod, config);
     expect(status).toMatchObject({ exitCode: 7 });
     expect(await execOutput(runtime, other, NAMES)).not.toContain('sleep 1234');
-    // A program that is not process 1 ends when it is told to.
+    // A program that is not process 1 ends on a signal.
     await runtime.stopContainer(other, 30);
     expect(await untilExited(runtime, other)).toMatchObject({ exitCode: 143 });
   });
@@ -90,7 +90,7 @@ export function processSpaceTests(context: Context): void {
     await expect(runtime.startContainer(pod.id, late)).rejects.toThrow(/late is to share are not/);
   });
 
-  test('a target goes on when the container that looks at it ends', async () => {
+  test('a target keeps running when the container that looks at it ends', async () => {
     const { runtime, pod } = context;
     const target = await running(context, pod.id, { name: 'target' });
     const debug = await running(context, pod.id, { name: 'debug', targetId: target });
@@ -114,7 +114,7 @@ export function processSpaceTests(context: Context): void {
     expect(await untilExited(runtime, other)).toMatchObject({ exitCode: 143 });
   });
 
-  test('a shared pod goes on with a new agent', async () => {
+  test('a shared pod keeps running with a new kubelet', async () => {
     const { runtime, harness } = context;
     const pod = await sharingPod();
     const first = await running(context, pod.id, { name: 'first' });
