@@ -66,7 +66,7 @@ async function read(driver: Driver, asking: Asking, one: MemberAddress): Promise
     known = { ...known, role };
     const ids = new IdSet();
     await session.read((id) => ids.add(id));
-    return [{ ...known, ids: ids.ranges() }];
+    return [{ ...known, ids: ids.ranges(), ...(session.hasOnlyCopy && { hasOnlyCopy: true }) }];
   };
   return await ask(driver, { asking, one }, (session) =>
     within(READ_MS_MAX, readIds(session)),

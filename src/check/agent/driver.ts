@@ -13,6 +13,8 @@ export interface Target extends Address, Access {
 /** A connection to one server. It never reconnects or retries, so that every failure is seen. */
 export interface Session {
   role(): Promise<ServerRole>;
+  /** It has a shard of the data that no other member has. */
+  readonly hasOnlyCopy?: boolean;
   /** Creates the table, topic or bucket if it is missing. */
   prepare?(): Promise<void>;
   /** Resolves only when the server has acknowledged the write. An ID may be written twice. */

@@ -65,6 +65,7 @@ export async function startTraffic(
       return {
         ...database,
         endpoint,
+        hasUnreplicatedShard: reads.some((read) => 'ids' in read && read.hasOnlyCopy),
         members: reads.filter((read) => 'ids' in read).map(({ member }) => member),
       };
     });

@@ -21,6 +21,7 @@ export interface DatabaseLayout extends Database {
   readonly members: readonly string[];
   /** The address to which its clients write. */
   readonly endpoint: string;
+  readonly hasUnreplicatedShard?: boolean;
 }
 
 export interface Layout {

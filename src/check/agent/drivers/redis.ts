@@ -79,6 +79,7 @@ export const driver: Driver = {
     const send = redirecting(target, client);
     const keyOf = (id: number) => (isCluster ? `${DATA_NAME}:${id % CLUSTER_KEYS}` : DATA_NAME);
     return {
+      hasOnlyCopy: isCluster && /^role:master\s+connected_slaves:0\b/m.test(info),
       async role() {
         if (/^role:(slave|replica)/m.test(info)) return 'follower';
         return isCluster || /^role:active-replica/m.test(info) ? 'peer' : 'leader';

@@ -39,9 +39,14 @@ function eachReplicated(
   loss: string,
   stepsOf: (role: (name: 'leader' | 'follower') => Target) => Schedule,
 ): Plan {
-  const replicated = databases.filter(isReplicated);
+  const replicated = databases.filter((one) => isReplicated(one) && !one.hasUnreplicatedShard);
   if (replicated.length > 0) {
     return replicated.flatMap((one) => stepsOf((role) => ({ role, database: one.name })));
+  }
+  if (databases.some(isReplicated)) {
+    return {
+      skip: `no database has replicas of each shard, and one copy cannot serve through ${loss}`,
+    };
   }
   if (databases.some(({ workload }) => workload !== 'commands')) {
     return { skip: `no database has replicas, and a single member cannot serve through ${loss}` };

@@ -27,6 +27,13 @@ test('restart takes each member from the highest, and one pod of a stateless gro
   ]);
 });
 
+test('a disk is not emptied if a shard has no replica', () => {
+  const layout = layoutOf(3);
+  const databases = layout.databases.map((one) => ({ ...one, hasUnreplicatedShard: true }));
+  const plan = planScenario('empty-disk', { layout: { ...layout, databases }, isChart: true });
+  expect(plan).toEqual({ skip: expect.stringContaining('replicas of each shard') });
+});
+
 test.each(['empty-disk', 'pause', 'old-disk', 'corrupt'] as const)(
   '%s begins with the leader, and is skipped for a single member',
   (name) => {
