@@ -20,7 +20,16 @@ export const FORMAT = 1;
 export const RAW_FORMAT = 2;
 /** Objects and volumes are encrypted, in files whose names end with `ENCRYPTED`. */
 export const ENCRYPTED_FORMAT = 3;
+/**
+ * Earlier versions would restore replaced data as the latest backup, and only part of a Helm
+ * release or a namespace. It is encrypted if it has recipients.
+ */
+export const EXTENDED_FORMAT = 4;
+export const FORMATS = [FORMAT, RAW_FORMAT, ENCRYPTED_FORMAT, EXTENDED_FORMAT];
 export const ENCRYPTED = '.age';
+
+export const isEncrypted = ({ format, recipients }: BackupInfo) =>
+  format === ENCRYPTED_FORMAT || (format === EXTENDED_FORMAT && recipients !== undefined);
 
 const MIB = 2 ** 20;
 

@@ -6,15 +6,8 @@ import { objectsOf } from '../client/manifest-objects.ts';
 import { listOf } from '../volume-copy/plan/tar-messages.ts';
 import { describeBackups, readDescription } from './backup-description.ts';
 import type { DescribedBackup, Description } from './backup-description.ts';
-import { damaged, ENCRYPTED, ENCRYPTED_FORMAT, FORMAT, OBJECTS_FILE } from './backup-format.ts';
-import {
-  NAMESPACE_FILE,
-  OWNERS_FILE,
-  RAW_FORMAT,
-  scopeOf,
-  sha256,
-  volumesOf,
-} from './backup-format.ts';
+import { damaged, ENCRYPTED, FORMATS, isEncrypted, OBJECTS_FILE } from './backup-format.ts';
+import { NAMESPACE_FILE, OWNERS_FILE, scopeOf, sha256, volumesOf } from './backup-format.ts';
 import type { BackupInfo, VolumeFiles } from './backup-format.ts';
 import type { BackupPlace } from './backup-place.ts';
 import { identityOf, originOf } from './cluster-id.ts';
@@ -60,7 +53,7 @@ export async function readBackup(
   const description = await readDescription(place, name);
   if (!description) throw missing(`the backup ${name} does not exist or was never finished`);
   const { info, sums } = description;
-  if (![FORMAT, RAW_FORMAT, ENCRYPTED_FORMAT].includes(info.format)) {
+  if (!FORMATS.includes(info.format)) {
     const action = 'use the version of Ordinal that wrote it, or a newer one';
     const message = `the backup ${name} has format ${info.format}, which this version does not support`;
     throw new OrdinalError('ORD_BACKUP_FORMAT', message, { action });
@@ -69,7 +62,7 @@ export async function readBackup(
   const failure = failureText({ name, info, verifications }, scope);
   if (failure) options.warn?.(`the backup ${failure}`);
   const read = await readerOf(place, { ...description, name }, options);
-  const suffix = info.format === ENCRYPTED_FORMAT ? ENCRYPTED : '';
+  const suffix = isEncrypted(info) ? ENCRYPTED : '';
   const objects = parseObjects((await read(OBJECTS_FILE + suffix)).toString(), name);
   const owners = sums.has(OWNERS_FILE + suffix) ? await read(OWNERS_FILE + suffix) : '{}';
   const facts = sums.has(NAMESPACE_FILE + suffix) ? await read(NAMESPACE_FILE + suffix) : undefined;
@@ -97,7 +90,7 @@ async function readerOf(
     if (sha256(content) !== sums.get(file)) throw damaged(name, file);
     return content;
   };
-  if (info.format !== ENCRYPTED_FORMAT) {
+  if (!isEncrypted(info)) {
     if (identityFiles.length > 0) warn?.(`the backup ${name} is not encrypted`);
     return read;
   }

@@ -16,6 +16,7 @@ import {
   OWNERS_FILE,
 } from './backup-format.ts';
 import { RAW_FORMAT, scopeOf, sha256, SUMS_FILE, unlessDamaged } from './backup-format.ts';
+import { EXTENDED_FORMAT, isEncrypted } from './backup-format.ts';
 import type { BackupInfo, ClusterIdentity, LeftOut } from './backup-format.ts';
 import type { BackupPlace } from './backup-place.ts';
 import { identityOf, mainIdOf, originOf } from './cluster-id.ts';
@@ -67,7 +68,7 @@ export async function writeBackup(
     names.filter((one) => scopeOf(one) === scopeOf(name)),
     here,
   );
-  if (earlier?.info.format === ENCRYPTED_FORMAT && !encryption) {
+  if (earlier && isEncrypted(earlier.info) && !encryption) {
     work.warn(`this backup is not encrypted, although ${earlier.backup} is; use --recipient`);
   }
   work.signal.throwIfAborted();
@@ -123,13 +124,15 @@ function describe(
     (one) => set === `${namespaceOf(one)}/${one.kind.toLowerCase()}.${nameOf(one)}`,
   );
   const plainFormat = claims.some(isBlock) ? RAW_FORMAT : FORMAT;
+  const usualFormat = encryption ? ENCRYPTED_FORMAT : plainFormat;
   return {
-    format: encryption ? ENCRYPTED_FORMAT : plainFormat,
+    format: details?.previous || details?.covers ? EXTENDED_FORMAT : usualFormat,
     created,
     ordinal: VERSION,
     ...(set === undefined ? {} : { set }),
     ...(operated && !isOfSet && { setKind: groupKindOf(operated) }),
-    ...(cluster === undefined ? {} : { cluster, identity: here }),
+    // Earlier versions ignore the format for `--keep`, but count only backups with a `cluster`.
+    ...(cluster === undefined ? {} : { ...(!details?.previous && { cluster }), identity: here }),
     ...(restoredFrom.size === 0 ? {} : { restoredFrom: [...restoredFrom] }),
     ...(encryption && { recipients: encryption.recipients }),
     ...(leftOut.length === 0 ? {} : { leftOut }),
