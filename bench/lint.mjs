@@ -7,10 +7,13 @@ import { fileURLToPath } from 'node:url';
 import { median, row } from './measures.mjs';
 import { setOf } from './stateful-set.mjs';
 
-const ROUNDS = 3;
+const ROUNDS = 5;
 const SIZES = [50, 500, 5000];
 const command = fileURLToPath(new URL('../bin/ordinal.js', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-bench-lint-'));
+
+// Node.js reads that file before any program starts, which takes longer than helm does.
+delete process.env.NODE_EXTRA_CA_CERTS;
 
 /** Half of the objects are sets, and the image of each changes with the version. */
 function writeChart(version, size) {
