@@ -72,7 +72,6 @@ export interface Update {
 
 const ROLLS_OUT = new Set(['StatefulSet', 'Deployment', 'DaemonSet']);
 
-/** Most upgrades change only these fields, and no change of them is rejected as a change. */
 function withoutFreeFields(object: KubernetesObject): JsonObject {
   if (!ROLLS_OUT.has(object.kind)) return asJson(object);
   const { labels: _labels, annotations: _annotations, ...metadata } = object.metadata;
@@ -80,14 +79,22 @@ function withoutFreeFields(object: KubernetesObject): JsonObject {
   return asJson({ ...object, metadata, spec });
 }
 
-/** Undefined if no rule about updates can apply to the object, or those of its kind are unknown. */
+/** Most upgrades change only labels, annotations and pod templates, which are not immutable. */
+export function changesOnlyFreeFields(wanted: KubernetesObject, change: Change): boolean {
+  const identity = identityOf(wanted);
+  const original = change.applied.objects.get(identity);
+  if (!original || change.live.has(identity)) return false;
+  return jsonEqual(withoutFreeFields(original), withoutFreeFields(wanted));
+}
+
+/** Undefined if the upgrade does not update the object, or the rules of its kind are not known. */
 export function updateOf(wanted: KubernetesObject, change: Change): Update | undefined {
   const identity = identityOf(wanted);
   const [original, live] = [change.applied.objects.get(identity), change.live.get(identity)];
   if (!original || isHook(wanted) || isHook(original) || !stillExists(original, change)) {
     return undefined;
   }
-  if (!live && jsonEqual(withoutFreeFields(original), withoutFreeFields(wanted))) return undefined;
+  if (!live && jsonEqual(original, wanted)) return undefined;
   const rules = change.rulesOf(wanted);
   // Helm does not update the CRDs of a chart's crds folder.
   if (!rules || wanted.kind === 'CustomResourceDefinition') return undefined;

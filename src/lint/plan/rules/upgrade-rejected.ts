@@ -9,6 +9,7 @@ import { deleteCommand, kubectlNear, stopCommands } from '../commands.ts';
 import type { Problem, Step } from '../finding.ts';
 import {
   ALLOCATED_IP,
+  changesOnlyFreeFields,
   rejectionOf,
   updateOf,
   type Rejection,
@@ -28,6 +29,7 @@ const VALUE_LENGTH_MAX = 40;
 
 export const upgradeRejected: Rule = (change) =>
   [...change.after.objects.values()].flatMap((wanted) => {
+    if (changesOnlyFreeFields(wanted, change)) return [];
     const update = updateOf(wanted, change);
     if (!update) return [];
     return (
