@@ -96,7 +96,7 @@ test('the Jobs take the credentials of the bucket and the keys from Secrets', as
   expect(backup).toMatch(/^0 \S+\.db: 1 objects/);
   expect(bucket.uploads).toContainEqual(expect.stringMatching(/^shop\/.*\/objects\.yaml\.age$/));
   // To get this far, it has decrypted the backup and taken the scratch namespace.
-  expect(verify).toMatch(/^1 .*has no members to start/);
+  expect(verify).toMatch(/^1 .*has no members to start/s);
   expect(await runCronJob(namespace, 'db-backup-age')).toEqual([
     expect.stringMatching(/^0 NAME.* complete /s),
   ]);
