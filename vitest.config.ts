@@ -14,6 +14,10 @@ const OWN_PROCESS = [
   'src/base/clock.test.ts',
   // It judges the heap, and would count what other files have left there.
   'test/fuzz/fuzz.test.ts',
+  // They compare processor times, which would include collecting the garbage of other files.
+  'src/api/{core,meta}/bounds.test.ts',
+  'src/api/meta/parse-yaml.test.ts',
+  'src/api/meta/patch/patch-limits.test.ts',
 ];
 
 /** They start pods, or create namespaces and devices as pods do. `npm run test:unit` omits them. */
