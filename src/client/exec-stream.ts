@@ -1,6 +1,7 @@
 // One exec request over the WebSocket channel protocol (API-730 … API-736). Callers use exec.ts,
 // which also checks that the command ran to its end.
 import type { WebSocket } from 'ws';
+import { bulkTransfer, type BulkTransfer } from '../base/bulk-transfer.ts';
 import { systemClock } from '../base/clock.ts';
 import type { HttpConnection } from './connection/http-transport.ts';
 import { openSocket } from './connection/open-socket.ts';
@@ -67,6 +68,7 @@ export async function execStream(
   const take = command.onStdout ?? ((piece: Buffer) => void output.stdout.push(piece));
   let status: ExecStatus | undefined;
   let stderrBytes = 0;
+  const transfer = bulkTransfer();
   return await new Promise((resolve, reject) => {
     const abort = () => socket.terminate();
     const fail = (error: unknown) => {
@@ -78,13 +80,14 @@ export async function execStream(
     socket.on('open', () => {
       if (command.signal?.aborted) return abort();
       keepAlive(socket, command);
-      if (command.stdin !== undefined) sendInput(socket, command.stdin).catch(fail);
+      if (command.stdin !== undefined) sendInput(socket, command.stdin, transfer).catch(fail);
     });
     socket.on('message', (data) => {
       const frame = data as Buffer;
       const payload = frame.subarray(1);
       // Container runtimes open the stream with an empty message.
       if (payload.length === 0) return;
+      transfer.add(payload);
       if (frame[0] === CHANNEL.stdout) stdout.add(payload);
       else if (frame[0] === CHANNEL.status) status = JSON.parse(payload.toString()) as ExecStatus;
       else if (frame[0] === CHANNEL.stderr) {
@@ -97,6 +100,7 @@ export async function execStream(
     });
     socket.on('error', reject);
     socket.on('close', () => {
+      transfer.end();
       command.signal?.removeEventListener('abort', abort);
       const exitCode = status && exitCodeOf(status);
       if (exitCode === undefined) {
@@ -163,6 +167,7 @@ function inTurn(
 async function sendInput(
   socket: WebSocket,
   stdin: NonNullable<ExecCommand['stdin']>,
+  transfer: BulkTransfer,
 ): Promise<void> {
   // One message is in flight at a time, so they all use this buffer.
   const message = Buffer.allocUnsafe(1 + MESSAGE_BYTES);
@@ -175,6 +180,7 @@ async function sendInput(
     });
   const isWhole = typeof stdin === 'string' || Buffer.isBuffer(stdin);
   for await (const piece of isWhole ? [Buffer.from(stdin)] : stdin) {
+    transfer.add(piece);
     for (let at = 0; at < piece.length; at += MESSAGE_BYTES) {
       if (socket.readyState !== socket.OPEN) return;
       await send(CHANNEL.stdin, piece.subarray(at, at + MESSAGE_BYTES));

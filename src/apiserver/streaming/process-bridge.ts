@@ -3,6 +3,7 @@ import { PassThrough, type Readable, type Writable } from 'node:stream';
 import { finished, pipeline } from 'node:stream/promises';
 import type { Status } from '../../api/generated/types.ts';
 import type { ProcessResponse } from '../api-request.ts';
+import { bulkTransfer } from '../../base/bulk-transfer.ts';
 import type { RemoteProcess } from '../../base/node-connection.ts';
 import { exitStatus } from './process-status.ts';
 
@@ -82,10 +83,14 @@ export async function bridgeProcess(
   else if (channels.stdin) pipeline(channels.stdin, process.stdin).catch(ignore);
   else process.stdin.end();
   // Output that breaks off early is the client's going or the process' end: both show below.
-  await Promise.all([
+  const copying = Promise.all([
     copyOutput(process.stdout, channels.stdout).catch(ignore),
     copyOutput(process.stderr, channels.stderr).catch(ignore),
   ]);
+  const transfer = bulkTransfer();
+  for (const stream of [channels.stdin, process.stdout]) stream?.on('data', transfer.add);
+  await copying;
+  transfer.end();
   const status = await exitStatus(process.exitCode);
   if (wasLeft()) return;
   state = 'ended';

@@ -1,0 +1,39 @@
+import { beforeEach, expect, it } from 'vitest';
+import { bulkTransfer } from './bulk-transfer.ts';
+
+const v8 = {
+  flags: [] as string[],
+  heapBytes: 0,
+  setFlagsFromString: (flag: string) => v8.flags.push(flag),
+  getHeapStatistics: () => ({ used_heap_size: v8.heapBytes }),
+};
+
+const MIB = new Uint8Array(2 ** 20);
+
+function transferOf(mebibytes: number) {
+  const transfer = bulkTransfer(v8);
+  for (let count = 0; count < mebibytes; count++) transfer.add(MIB);
+  return transfer;
+}
+
+beforeEach(() => Object.assign(v8, { flags: [], heapBytes: 16 * 2 ** 20 }));
+
+it('leaves V8 alone for a short stream', () => {
+  transferOf(3).end();
+  expect(v8.flags).toEqual([]);
+});
+
+it('lets the heap grow until the last large stream has ended', () => {
+  const [first, second] = [transferOf(8), transferOf(8)];
+  first.end();
+  first.end();
+  expect(v8.flags).toEqual(['--heap-growing-percent=400']);
+  second.end();
+  expect(v8.flags).toEqual(['--heap-growing-percent=400', '--heap-growing-percent=0']);
+});
+
+it('does not slow the growth of a large heap', () => {
+  v8.heapBytes = 2 ** 30;
+  transferOf(8).end();
+  expect(v8.flags).toEqual(['--heap-growing-percent=0']);
+});

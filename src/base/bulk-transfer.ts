@@ -1,0 +1,47 @@
+// Lets the heap grow while a large stream passes through this process.
+//
+// V8 counts each buffer of a stream against the limit of the old generation. With a small heap,
+// that starts a full collection every 10 MB, which costs more than the transfer itself. With more
+// room, the buffers are freed by the cheap collections of the young generation.
+import v8 from 'node:v8';
+
+/** Shorter streams leave the settings alone. */
+const BULK_BYTES = 4 * 2 ** 20;
+/** V8 collects the young generation when it has 32 MiB of buffers. */
+const ROOM_BYTES = 64 * 2 ** 20;
+/** A large heap has that room anyway. */
+const GROWTH_PERCENT_MIN = 30;
+
+let running = 0;
+
+export interface BulkTransfer {
+  readonly add: (piece: Uint8Array) => void;
+  /** Must be called, because V8 rejects cached code while one of its flags is changed. */
+  readonly end: () => void;
+}
+
+interface Engine {
+  getHeapStatistics(): { used_heap_size: number };
+  setFlagsFromString(flag: string): void;
+}
+
+export function bulkTransfer(engine: Engine = v8): BulkTransfer {
+  const setGrowth = (percent: number) =>
+    engine.setFlagsFromString(`--heap-growing-percent=${percent}`);
+  let bytes = 0;
+  let state: 'small' | 'bulk' | 'ended' = 'small';
+  return {
+    add(piece) {
+      bytes += piece.length;
+      if (state !== 'small' || bytes < BULK_BYTES) return;
+      state = 'bulk';
+      if (running++ > 0) return;
+      const percent = Math.round((100 * ROOM_BYTES) / engine.getHeapStatistics().used_heap_size);
+      if (percent > GROWTH_PERCENT_MIN) setGrowth(percent);
+    },
+    end() {
+      if (state === 'bulk' && --running === 0) setGrowth(0);
+      state = 'ended';
+    },
+  };
+}
