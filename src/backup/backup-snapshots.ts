@@ -15,7 +15,8 @@ import { listPods } from './list-pods.ts';
 import { omissionTime } from './omitted-files.ts';
 import type { PartWriterOptions } from './part-writer.ts';
 import type { BackupHooks } from './plan-hooks.ts';
-import { deleteRetainedCopies, volumeNamesOf, type Temporary } from './retained-copies.ts';
+import { deleteRetainedCopies, stopRetainingVolumes } from './retained-copies.ts';
+import { volumeNamesOf, type Temporary } from './retained-copies.ts';
 import { copyOf, planSnapshots, takeSnapshots, type ClaimSnapshot } from './snapshots.ts';
 import type { OnFailure } from './snapshots.ts';
 import { writeVolumes } from './write-volumes.ts';
@@ -133,13 +134,10 @@ async function readSnapshots(
       await cluster.client.resource(persistentVolumeClaims).create(copy);
     }
     await helper.start();
-    temporary.volumes.push(
-      ...(await volumeNamesOf(
-        cluster.client,
-        reader.namespace,
-        copies.map(({ claim }) => claim),
-      )),
-    );
+    const copyNames = copies.map(({ claim }) => claim);
+    const provisioned = await volumeNamesOf(cluster.client, reader.namespace, copyNames);
+    temporary.volumes.push(...provisioned);
+    await stopRetainingVolumes(cluster.client, provisioned);
     const mounted = { claims: user.claims, snapshotMs: job.createdMs, omitsUnchangedSince, output };
     await writeVolumes(helper, mounted, work);
   } finally {

@@ -55,6 +55,27 @@ export async function volumeNamesOf(client: Client, namespace: string, claims: r
   });
 }
 
+/** Like `stopRetaining`, for the volumes that `volumeNamesOf` has returned. */
+export async function stopRetainingVolumes(client: Client, names: readonly string[]) {
+  const change = async (name: string) => {
+    const volume = await client.resource(persistentVolumes).get({ name });
+    if (isRetainedVolume(volume)) await setReclaimPolicyDelete(client, volume);
+  };
+  await Promise.allSettled(names.map(change));
+}
+
+const isRetainedVolume = (volume: PersistentVolume) =>
+  volume.spec?.persistentVolumeReclaimPolicy === 'Retain' && !isTerminating(volume);
+
+async function setReclaimPolicyDelete(client: Client, volume: PersistentVolume): Promise<void> {
+  const spec = { persistentVolumeReclaimPolicy: 'Delete' };
+  const body = { metadata: { uid: uidOf(volume) }, spec };
+  await client
+    .resource(persistentVolumes)
+    .patch({ name: nameOf(volume) }, { type: 'merge', body })
+    .catch(ignoring(isNotFound));
+}
+
 /**
  * Gives the content of a temporary snapshot the policy `Delete`, so that it is deleted with the
  * snapshot even if the command is killed. `deleteRetainedCopies` reports what this could not do.
@@ -202,17 +223,9 @@ export async function deleteRetainedVolumes(
       [...names].map((name) => client.resource(storageClasses).get({ name }).catch(unlessHidden)),
     );
     if (!classes.some((one) => one?.reclaimPolicy === 'Retain')) return [];
-    const api = client.resource(persistentVolumes);
-    const retained = (await listAll(api, {})).items.filter(
-      (volume) => volume.spec?.persistentVolumeReclaimPolicy === 'Retain' && !isTerminating(volume),
-    );
-    for (const volume of retained.filter(isTemporary)) {
-      const spec = { persistentVolumeReclaimPolicy: 'Delete' };
-      const body = { metadata: { uid: uidOf(volume) }, spec };
-      await api
-        .patch({ name: nameOf(volume) }, { type: 'merge', body })
-        .catch(ignoring(isNotFound));
-    }
+    const { items } = await listAll(client.resource(persistentVolumes), {});
+    const retained = items.filter(isRetainedVolume);
+    for (const volume of retained.filter(isTemporary)) await setReclaimPolicyDelete(client, volume);
     return retained.filter((volume) => !isTemporary(volume));
   } catch (error) {
     warn(leftText('PersistentVolumes', volumes, error));

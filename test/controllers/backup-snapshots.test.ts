@@ -9,7 +9,8 @@ import { snapshotDefinitions } from '../../src/api/snapshot/snapshot-definitions
 import { volumeSnapshotContents } from '../../src/api/snapshot/snapshot-resources.ts';
 import { volumeSnapshots } from '../../src/api/snapshot/snapshot-resources.ts';
 import { STORAGE_PROVISIONER } from '../../src/api/storage/volume-disk.ts';
-import { deleteRetainedCopies, volumeNamesOf } from '../../src/backup/retained-copies.ts';
+import { deleteRetainedCopies, stopRetainingVolumes } from '../../src/backup/retained-copies.ts';
+import { volumeNamesOf } from '../../src/backup/retained-copies.ts';
 import { takeSnapshots, type SnapshotPlan } from '../../src/backup/snapshots.ts';
 import { systemClock } from '../../src/base/clock.ts';
 import { applyManifests } from '../../src/client/apply-manifests.ts';
@@ -106,6 +107,13 @@ test('only the copies of this backup are deleted, whatever the others are called
   expect(warnings[0]?.match(/(?<=\/)[\w.-]+/g)?.toSorted()).toEqual(
     [...doubtful, byHand].toSorted(),
   );
+});
+
+test('the volume of a copy is not retained while it is read, so a kill does not leave it', async () => {
+  const { namespace } = await setUp();
+  const copy = await bind(await createClaim(namespace, `${JOB}-0-0`), 'Bound');
+  await stopRetainingVolumes(cluster.client, ['already-gone', copy]);
+  expect(await volumePolicy(copy)).toBe('Delete');
 });
 
 /** Begins a snapshot, binds it, and reports an error. */
