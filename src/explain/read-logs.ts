@@ -5,12 +5,15 @@ import type { Client } from '../client/client.ts';
 import { isRunningReady } from '../workload/plan/pod-state.ts';
 import { LOOP } from './plan/explain-crash.ts';
 import { logKey } from './plan/facts.ts';
+import { withoutGoStackTraces } from './plan/go-stack-trace.ts';
 
 /** Of many that crash, most say the same. */
 const LOGS_MAX = 20;
 /** A node that is lost does not answer. */
 const TIMEOUT_MS = 5000;
 const LINES = 20;
+/** These are read in addition, because stack traces are removed. */
+const TRACE_LINES = 200;
 
 interface Crash {
   readonly pod: Pod;
@@ -65,11 +68,13 @@ export async function readLog(
   lines = LINES,
 ): Promise<string> {
   const path = `/api/v1/namespaces/${namespaceOf(pod)}/pods/${nameOf(pod)}/log`;
-  const query = { container, tailLines: String(lines), ...(previous ? { previous: 'true' } : {}) };
+  const tailLines = String(lines + TRACE_LINES);
+  const query = { container, tailLines, ...(previous ? { previous: 'true' } : {}) };
   try {
     const signal = AbortSignal.timeout(TIMEOUT_MS);
     const text = await client.transport.request({ method: 'GET', path, query, signal });
-    return typeof text === 'string' ? text : '';
+    if (typeof text !== 'string') return '';
+    return withoutGoStackTraces(text.trimEnd().split('\n')).slice(-lines).join('\n');
   } catch {
     return '';
   }

@@ -1,5 +1,6 @@
 // NATS: one message for each ID, in a JetStream stream that is replicated over all members.
-import { jetstream, JetStreamApiCodes, jetstreamManager, StorageType } from '@nats-io/jetstream';
+import { AckPolicy, jetstream, JetStreamApiCodes, jetstreamManager } from '@nats-io/jetstream';
+import { StorageType, type Consumer, type ConsumerAPI } from '@nats-io/jetstream';
 import { connect } from '@nats-io/transport-node';
 import { authorityOf, DATA_NAME, Failure, onClose, tlsOptionsOf, USUAL_RATE } from '../driver.ts';
 import type { Driver } from '../driver.ts';
@@ -7,6 +8,7 @@ import type { Driver } from '../driver.ts';
 /** JetStream allows no more. */
 const REPLICAS_MAX = 5;
 const PAGE_MESSAGES = 5000;
+const PLACEMENTS_MAX = 60;
 
 export const driver: Driver = {
   writesPerSecond: USUAL_RATE,
@@ -28,7 +30,7 @@ export const driver: Driver = {
     onClose(target, () => connection.close());
     const { jetstream: isEnabled, cluster, server_name: name } = connection.info ?? {};
     const client = jetstream(connection);
-    const { streams } = await jetstreamManager(connection, { checkAPI: false });
+    const { streams, consumers } = await jetstreamManager(connection, { checkAPI: false });
     const findStream = () =>
       streams.info(DATA_NAME).catch((error: { code?: number }) => {
         if (error.code !== JetStreamApiCodes.StreamNotFound) throw error;
@@ -52,17 +54,40 @@ export const driver: Driver = {
       async read(add) {
         const stream = await findStream();
         if (!stream || stream.state.messages === 0) return;
-        // The server chooses which replica delivers, so a member is judged by what the leader
-        // knows.
-        const own = stream.cluster?.replicas?.find((replica) => replica.name === name);
+        const { leader, replicas = [] } = stream.cluster ?? {};
+        const own = replicas.find((replica) => replica.name === name);
         if (own && !own.current) throw new Error(`its replica of the stream is not current`);
-        const consumer = await client.consumers.get(DATA_NAME);
-        for await (const message of await consumer.consume({ max_messages: PAGE_MESSAGES })) {
-          add(Number(message.string()));
-          if (message.seq >= stream.state.last_seq || message.info.pending === 0) break;
-        }
+        const info = await addConsumer(consumers, own || leader === name ? name : undefined);
+        const consumer = client.consumers.getConsumerFromInfo(info);
+        if (info.num_pending > 0) await consume(consumer, stream.state.last_seq, add);
         await consumer.delete().catch(() => {});
       },
     };
   },
 };
+
+/**
+ * A consumer reads the files of the server that it runs on, which is chosen at random. So this
+ * creates consumers until one runs on `server`.
+ */
+async function addConsumer(consumers: ConsumerAPI, server: string | undefined) {
+  for (let attempt = 0; attempt < PLACEMENTS_MAX; attempt++) {
+    const info = await consumers.add(DATA_NAME, {
+      ack_policy: AckPolicy.None,
+      num_replicas: 1,
+      mem_storage: true,
+    });
+    if (server === undefined || (info.cluster?.leader ?? server) === server) return info;
+    await consumers.delete(DATA_NAME, info.name);
+  }
+  throw new Error('no consumer was placed on its replica of the stream');
+}
+
+async function consume(consumer: Consumer, lastSequence: number, add: (id: number) => void) {
+  let count = 0;
+  for await (const message of await consumer.consume({ max_messages: PAGE_MESSAGES })) {
+    if (message.info.deliverySequence !== ++count) throw new Error('a message was not delivered');
+    add(Number(message.string()));
+    if (message.seq >= lastSequence || message.info.pending === 0) break;
+  }
+}
