@@ -146,6 +146,15 @@ export const BUGS: readonly Bug[] = [
     shows: /WSREP|primary/,
   },
   {
+    name: 'commits-without-flush',
+    application: 'galera',
+    reports: ['https://jepsen.io/analyses/mariadb-galera-cluster-12.1.2'],
+    scenario: 'power-loss',
+    reason: 'lost-writes',
+    shows: /acknowledged/,
+    needsWorkload: true,
+  },
+  {
     name: 'old-addresses',
     application: 'redis-cluster',
     reports: [issue('OT-CONTAINER-KIT/redis-operator', 1722)],

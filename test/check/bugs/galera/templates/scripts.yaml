@@ -10,6 +10,7 @@ data:
     skip-name-resolve
     innodb_buffer_pool_size = 32M
     innodb_log_file_size = 8M
+    innodb_flush_log_at_trx_commit = {{ if eq .Values.bug "commits-without-flush" }}0{{ else }}1{{ end }}
     binlog_format = ROW
     wsrep_on = ON
     wsrep_provider = /usr/lib/libgalera_smm.so
@@ -30,7 +31,7 @@ data:
       return 1
     }
 
-    if [ "$POD_NAME" = db-0 ] && [ ! -d /data/mysql ]; then
+    if [ "$POD_NAME" = db-0 ] && [ ! -d /data/mysql ] && ! cluster_runs; then
       echo "GRANT ALL ON *.* TO root@'%' IDENTIFIED BY '$MARIADB_ROOT_PASSWORD';" | sed '1i FLUSH PRIVILEGES;' >/tmp/root.sql
       mariadb-install-db --defaults-file=/scripts/my.cnf --skip-test-db --cross-bootstrap --basedir=/usr \
         --auth-root-authentication-method=normal --extra-file=/tmp/root.sql || exit

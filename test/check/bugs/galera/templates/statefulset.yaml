@@ -34,6 +34,15 @@ spec:
                 - mariadb -S /tmp/mysql.sock -u root -e "SHOW STATUS LIKE 'wsrep_local_state_comment'" | grep -q Synced
             periodSeconds: 1
             timeoutSeconds: 5
+          # A member that could not apply a write leaves the cluster, and returns only after a restart.
+          livenessProbe:
+            exec:
+              command:
+                - sh
+                - -c
+                - '! mariadb -S /tmp/mysql.sock -u root -e "SHOW STATUS" | grep -q Inconsistent'
+            periodSeconds: 2
+            timeoutSeconds: 5
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: scripts, mountPath: /scripts }

@@ -38,6 +38,9 @@ spec:
             - { name: POSTGRES_PASSWORD, valueFrom: { secretKeyRef: { name: db, key: password } } }
           ports:
             - { name: postgres, containerPort: 5432 }
+          # After SIGTERM, PostgreSQL waits for all clients to disconnect. The official image uses SIGINT.
+          lifecycle:
+            preStop: { exec: { command: [bash, -c, kill -INT 1] } }
           readinessProbe:
             exec: { command: [psql, -h, /tmp, -U, postgres, -c, SELECT 1] }
             periodSeconds: 1
