@@ -28,6 +28,7 @@ data:
       parameters: { unix_socket_directories: /tmp }
     bootstrap:
       dcs:
+        loop_wait: 2
         synchronous_mode: true # a write is acknowledged when the next primary has it, too
         postgresql: { use_pg_rewind: true }
       initdb: [data-checksums, encoding: UTF8, locale: C.UTF-8]
@@ -77,6 +78,8 @@ spec:
   replicas: 3
   minAvailable: Majority
   podManagementPolicy: Parallel
+  # Patroni cannot fail over until it has chosen a synchronous replica, which takes it up to three loops.
+  minReadySeconds: 7
   selector:
     matchLabels: { app: postgresql }
   leader: { selector: { matchLabels: { role: master } } }

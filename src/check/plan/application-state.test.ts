@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
-import { restartsByTemplate } from './application-state.ts';
+import { restartsByTemplate, whatIsNotReady, type ApplicationState } from './application-state.ts';
 
 const owned = { ownerReferences: [{ kind: 'MongoDB', name: 'db', controller: true }] };
 
@@ -14,3 +14,21 @@ test.for<[object, object, boolean]>([
 ])('a set with %j and %j restarts by its template: %s', ([metadata, spec, expected]) => {
   expect(restartsByTemplate({ kind: 'StatefulSet', metadata, spec } as AnySet)).toBe(expected);
 });
+
+test.for([
+  [10, 0, 1],
+  [10, 1, 0],
+  [0, 0, 0],
+  [600, 0, 0],
+])(
+  'with minReadySeconds %i and %i available members, there are %i waits',
+  ([minReadySeconds, availableReplicas, expected]) => {
+    const conditions = [{ type: 'Ready', status: 'True' }];
+    const members = [{ pod: { metadata: {}, status: { phase: 'Running', conditions } } }];
+    const status = { updatedReplicas: 1, availableReplicas };
+    const controller = { kind: 'StatefulSet', metadata: {}, spec: { minReadySeconds }, status };
+    const groups = [{ object: 'statefulset/db', replicas: 1, members, controller }];
+    const state = { groups, owners: [], jobs: [] } as unknown as ApplicationState;
+    expect(whatIsNotReady(state)).toHaveLength(expected ?? -1);
+  },
+);

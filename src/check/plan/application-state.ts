@@ -53,11 +53,20 @@ export function whatIsNotReady(state: ApplicationState): string[] {
   ];
 }
 
+/** A longer time paces rollouts, and waiting for it after each fault would take hours. */
+const MIN_READY_SECONDS_MAX = 30;
+
 function groupWaits({ object, members, replicas, controller }: PodGroup): string[] {
   const ready = members.filter(({ pod }) => isServing(pod)).length;
   if (ready < replicas) return [`${object} has ${ready} of ${replicas} members ready`];
   const isDone = members.length === replicas && (!controller || isRolledOut(controller));
-  return isDone ? [] : [`${object} has not finished its rollout`];
+  if (!isDone) return [`${object} has not finished its rollout`];
+  const seconds = controller?.spec?.minReadySeconds ?? 0;
+  const isWaitedFor = seconds > 0 && seconds <= MIN_READY_SECONDS_MAX;
+  const isAvailable = (controller?.status?.availableReplicas ?? 0) >= replicas;
+  return isWaitedFor && !isAvailable
+    ? [`${object} has not been ready for its minReadySeconds`]
+    : [];
 }
 
 function isRolledOut(controller: AnySet | Deployment): boolean {
