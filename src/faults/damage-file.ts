@@ -16,6 +16,8 @@ export interface Damage {
   /** Relative to the top of the volume. */
   readonly file: string;
   readonly how: 'truncate' | 'flip-bit';
+  /** Only this many bytes at the start of the file count as its data. */
+  readonly withinBytes?: number | undefined;
   readonly labels?: Readonly<Record<string, string>>;
 }
 
@@ -23,13 +25,13 @@ const WAIT_MS_MAX = 60_000;
 
 /** Databases reserve space with zeros, so the middle of the data is not the middle of the file. */
 const PROGRAM = `const fs = require('node:fs');
-const [how, file] = process.argv.slice(1);
+const [how, file, within] = process.argv.slice(1);
 const say = (text) => fs.writeFileSync('/dev/termination-log', text);
 try {
   const path = require('node:path').join('/volume', require('node:path').join('/', file));
   const fd = fs.openSync(path, 'r+');
   const block = Buffer.alloc(65536);
-  let end = fs.fstatSync(fd).size;
+  let end = Math.min(fs.fstatSync(fd).size, Number(within));
   for (let last = -1; end > 0 && last < 0; end += last + 1) {
     const length = Math.min(block.length, end);
     fs.readSync(fd, block, 0, length, (end -= length));
@@ -75,14 +77,14 @@ export async function damageFile(client: Client, damage: Damage): Promise<number
 }
 
 function damagingPod(
-  { namespace, claim, file, how, labels }: Damage,
+  { namespace, claim, file, how, withinBytes = Infinity, labels }: Damage,
   nodeName: string | undefined,
 ): Pod {
   const container = {
     name: 'damage',
     image: 'host',
     // Kubernetes expands $(NAME) in a command, and turns $$ into $.
-    command: ['node', '-e', PROGRAM, how, file.replaceAll('$', '$$$$')],
+    command: ['node', '-e', PROGRAM, how, file.replaceAll('$', '$$$$'), String(withinBytes)],
     volumeMounts: [{ name: 'volume', mountPath: '/volume' }],
   };
   return {

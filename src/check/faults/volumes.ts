@@ -6,7 +6,7 @@ import { damageFile } from '../../faults/damage-file.ts';
 import { replaceVolumes } from '../../faults/replace-volume.ts';
 import { listStoredFiles } from '../observe/member-files.ts';
 import { allMembers } from '../plan/application-state.ts';
-import { growingFiles } from '../plan/file-changes.ts';
+import { filesToDamage } from '../plan/file-changes.ts';
 import { CLIENT_LABELS, claimsOf, type Member } from '../plan/subject.ts';
 import { Skipped, type Run } from '../run/run.ts';
 import { breakAll, NotApplicable, podTarget, type Fault } from './fault.ts';
@@ -94,7 +94,7 @@ export const damage =
     const earlier = run.events
       .find((event) => event.kind === 'files')
       ?.members.find((one) => one.member === member.name);
-    const files = growingFiles(earlier, listing);
+    const files = filesToDamage(earlier, listing);
     const file = files[step.file ?? 0] ?? files[0];
     if (!file) throw new Error(`the fault had no effect: ${member.name} has no data file`);
     const text = how === 'truncate' ? `truncate ${file.path}` : `flip a bit in ${file.path}`;
@@ -107,7 +107,9 @@ export const damage =
       claim,
       file: file.key.slice(claim.length + 1),
     };
-    await damageFile(run.client, { ...place, how, labels: CLIENT_LABELS });
+    // A server repairs recent data from its journal, so the damage is put where the file is older.
+    const withinBytes = earlier?.files?.find(({ path }) => path === file.path)?.size || undefined;
+    await damageFile(run.client, { ...place, how, withinBytes, labels: CLIENT_LABELS });
     run.damaged = member.name;
     await kill(run, [member]);
     return undefined;

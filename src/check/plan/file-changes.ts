@@ -63,14 +63,18 @@ export function fileChanges(history: History): FileChange[] {
     });
 }
 
-/** The data files of a member, those first that the workload has written most to. */
-export function growingFiles(earlier: MemberFiles | undefined, now: MemberFiles): StoredFile[] {
+/**
+ * The data files of a member: the one that has grown most, and then the others by size. Those that
+ * the workload has written to come first.
+ */
+export function filesToDamage(earlier: MemberFiles | undefined, now: MemberFiles): StoredFile[] {
   const known = new Map(earlier?.files?.map((file) => [file.path, file]));
   const growth = ({ path, size }: WrittenFile) => size - (known.get(path)?.size ?? 0);
   const isWritten = ({ path, modifiedMs }: WrittenFile) =>
     Number(modifiedMs !== known.get(path)?.modifiedMs);
-  return placed(storedFiles(now.files ?? [], []), now).sort(
-    (left, right) =>
-      isWritten(right) - isWritten(left) || growth(right) - growth(left) || right.size - left.size,
+  const bySize = placed(storedFiles(now.files ?? [], []), now).sort(
+    (left, right) => isWritten(right) - isWritten(left) || right.size - left.size,
   );
+  const [growing] = bySize.filter(isWritten).sort((left, right) => growth(right) - growth(left));
+  return growing ? [growing, ...bySize.filter((file) => file !== growing)] : bySize;
 }

@@ -9,6 +9,11 @@ import type { Driver } from '../driver.ts';
 const REPLICAS_MAX = 5;
 const PAGE_MESSAGES = 5000;
 const PLACEMENTS_MAX = 60;
+/**
+ * The first messages are padded, so that the stream outgrows its first file of 8 MB as real ones
+ * do. A server recovers its last file in another way than the earlier ones.
+ */
+const PADDED = { messages: 600, bytes: 16_000, everyIds: 1_000_000 };
 
 export const driver: Driver = {
   writesPerSecond: USUAL_RATE,
@@ -49,7 +54,9 @@ export const driver: Driver = {
         });
       },
       async write(id) {
-        await client.publish(DATA_NAME, String(id), { retries: 1 });
+        const isPadded = id % PADDED.everyIds < PADDED.messages;
+        const length = isPadded ? Math.min(PADDED.bytes, connection.info?.max_payload ?? 0) : 0;
+        await client.publish(DATA_NAME, String(id).padEnd(length), { retries: 1 });
       },
       async read(add) {
         const stream = await findStream();

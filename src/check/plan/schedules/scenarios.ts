@@ -123,8 +123,8 @@ const PLANS: Readonly<Record<ScenarioName, (given: Circumstances) => Plan>> = {
       inject('old-disk'),
       RECOVER,
     ]),
-  corrupt: ({ layout }) =>
-    eachReplicated(layout, 'a damaged file', (role) =>
+  corrupt: ({ layout }) => {
+    const damages = eachReplicated(layout, 'a damaged file', (role) =>
       ([0, 1] as const).flatMap((file) =>
         (['flip-bit', 'truncate'] as const).flatMap((fault): Schedule => [
           WRITE,
@@ -132,7 +132,10 @@ const PLANS: Readonly<Record<ScenarioName, (given: Circumstances) => Plan>> = {
           RECOVER,
         ]),
       ),
-    ),
+    );
+    // A clean stop shortens the journal, which in production no longer has the old data either.
+    return 'skip' in damages ? damages : [inject('rolling-restart'), RECOVER, ...damages];
+  },
 };
 
 export const planScenario = (name: ScenarioName, given: Circumstances): Plan => PLANS[name](given);

@@ -39,7 +39,7 @@ test.each(['empty-disk', 'pause', 'old-disk', 'corrupt'] as const)(
   (name) => {
     const plan = (replicas: number) =>
       planScenario(name, { layout: layoutOf(replicas), isChart: true });
-    expect(faultsIn(plan(3))[0]).toContain('the leader of db');
+    expect(faultsIn(plan(3))[name === 'corrupt' ? 1 : 0]).toContain('the leader of db');
     expect(plan(1)).toEqual({ skip: expect.stringContaining('a single member') });
   },
 );
