@@ -2,7 +2,7 @@
 import type { PersistentVolumeClaim, Pod } from '../api/generated/types.ts';
 import { findCondition } from '../api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../api/meta/object.ts';
-import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
+import { ignoring, isForbidden, isHidden, isNotFound } from '../api/meta/status-error.ts';
 import { nodes, persistentVolumes } from '../api/resources.ts';
 import { isOnNoNode } from '../api/storage/lost-volume.ts';
 import { OrdinalError } from '../base/errors.ts';
@@ -48,7 +48,6 @@ export async function lossOf(
 export async function refuseSilentNode(client: Client, pod: Pod | undefined): Promise<void> {
   const name = pod?.spec?.nodeName;
   if (!pod || !name) return;
-  const isHidden = (error: unknown) => isForbidden(error) || isNotFound(error);
   const node = await client.resource(nodes).get({ name }).catch(ignoring(isHidden));
   if (findCondition(node?.status?.conditions, 'Ready')?.status !== 'Unknown') return;
   const message = `pod ${nameOf(pod)} cannot be stopped, because its node ${name} is unreachable`;

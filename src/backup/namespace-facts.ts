@@ -1,7 +1,7 @@
 // What the backup of one application records about its namespace: the labels, which a restore gives
 // to a new namespace, and the names of the objects that the user has to apply again.
 import { controllerOf, nameOf, uidOf, type KubernetesObject } from '../api/meta/object.ts';
-import { ignoring, isForbidden, isNotFound, StatusError } from '../api/meta/status-error.ts';
+import { ignoring, isHidden, StatusError } from '../api/meta/status-error.ts';
 import { ordinalSets } from '../api/ordinal/any-set.ts';
 import { cronJobs, daemonSets, horizontalPodAutoscalers } from '../api/other-resources.ts';
 import { ingresses, limitRanges, resourceQuotas } from '../api/other-resources.ts';
@@ -46,7 +46,6 @@ export async function readNamespaceFacts(
 
 /** Undefined if the namespace is missing or hidden. */
 async function labelsOfNamespace(client: Client, name: string) {
-  const isHidden = (error: unknown) => isForbidden(error) || isNotFound(error);
   const found = await client.resource(namespaces).get({ name }).catch(ignoring(isHidden));
   return found && storedLabels(found.metadata.labels ?? {});
 }

@@ -4,7 +4,7 @@ import type { Secret } from '../api/generated/types.ts';
 import { jsonEqual } from '../api/meta/json-equal.ts';
 import { controllerOf, keyOf, nameOf, namespaceOf } from '../api/meta/object.ts';
 import type { KubernetesObject } from '../api/meta/object.ts';
-import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
+import { ignoring, isHidden } from '../api/meta/status-error.ts';
 import { isDivided, type AnySet } from '../api/ordinal/any-set.ts';
 import { persistentVolumeClaims, secrets } from '../api/resources.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
@@ -125,7 +125,6 @@ async function warnOfSecrets({ client }: OpenCluster, stored: KubernetesObject[]
   const changed = new Set<string>();
   for (const secret of stored.filter((one): one is Secret => groupKindOf(one) === '/Secret')) {
     const name = { namespace: namespaceOf(secret), name: nameOf(secret) };
-    const isHidden = (error: unknown) => isNotFound(error) || isForbidden(error);
     const live = await client.resource(secrets).get(name).catch(ignoring(isHidden));
     if (live && !jsonEqual(live.data ?? {}, secret.data ?? {})) changed.add(name.name);
   }

@@ -2,7 +2,7 @@
 import type { PersistentVolumeClaim, Pod } from '../api/generated/types.ts';
 import { controllerOf, keyOf, nameOf, namespaceOf } from '../api/meta/object.ts';
 import type { KubernetesObject } from '../api/meta/object.ts';
-import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
+import { ignoring, isHidden, isNotFound } from '../api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../api/ordinal/any-set.ts';
 import { RESTORE_FINALIZER } from '../api/ordinal/restore-finalizer.ts';
 import { persistentVolumeClaims, statefulSets } from '../api/resources.ts';
@@ -39,7 +39,7 @@ export interface RestoredMember {
 /** The set may have become one of the other kind since the backup. */
 export async function liveSet(client: Client, set: KubernetesObject): Promise<AnySet | undefined> {
   const name = { namespace: namespaceOf(set), name: nameOf(set) };
-  const unlessHidden = ignoring((error) => isNotFound(error) || isForbidden(error));
+  const unlessHidden = ignoring(isHidden);
   return (
     (await client.resource(ordinalSets).get(name).catch(unlessHidden)) ??
     (await client.resource(statefulSets).get(name).catch(unlessHidden))

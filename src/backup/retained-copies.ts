@@ -3,7 +3,7 @@
 // looks like the copy of an earlier run is reported.
 import type { PersistentVolume, PersistentVolumeClaim } from '../api/generated/types.ts';
 import { isTerminating, nameOf, namespaceOf, uidOf } from '../api/meta/object.ts';
-import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
+import { ignoring, isHidden, isNotFound } from '../api/meta/status-error.ts';
 import { jobs } from '../api/other-resources.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { persistentVolumeClaims, persistentVolumes, storageClasses } from '../api/resources.ts';
@@ -37,7 +37,7 @@ type Content = VolumeSnapshotContent | VolumeGroupSnapshotContent;
 /** The snapshots and PVCs of a backup are named after its Job, which is the first group. */
 const OF_BACKUP = new RegExp(`^(${BACKUP_MANAGER}-[a-z0-9]{5})(-\\d+){1,2}$`);
 
-const unlessHidden = ignoring((error) => isForbidden(error) || isNotFound(error));
+const unlessHidden = ignoring(isHidden);
 
 /** A PVC may also be bound to a volume that existed. Provisioners name a new one after its PVC. */
 export const isProvisionedFor = (volume: string, claimUid: string | undefined) =>

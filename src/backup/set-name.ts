@@ -1,5 +1,5 @@
 // A set as it is named on the command line.
-import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
+import { ignoring, isHidden } from '../api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { statefulSets } from '../api/resources.ts';
@@ -83,7 +83,6 @@ export async function otherKindHint(client: Client, set: SetName): Promise<strin
   if (!other) return undefined;
   const resource: ResourceDefinition<AnySet> =
     other.kind === 'OrdinalSet' ? ordinalSets : statefulSets;
-  const isHidden = (error: unknown) => isNotFound(error) || isForbidden(error);
   const { namespace, name } = set;
   const found = await client.resource(resource).get({ namespace, name }).catch(ignoring(isHidden));
   return found && kindHint(other);

@@ -2,7 +2,7 @@
 // has default classes. Third-party drivers often have no default, so their classes are named.
 import type { PersistentVolumeClaim } from '../api/generated/types.ts';
 import { nameOf } from '../api/meta/object.ts';
-import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
+import { ignoring, isForbidden, isHidden, isNotFound } from '../api/meta/status-error.ts';
 import { persistentVolumes } from '../api/resources.ts';
 import { volumeGroupSnapshotClasses } from '../api/snapshot/group-snapshot-resources.ts';
 import {
@@ -77,7 +77,7 @@ async function driverOfVolume(client: Client, { spec }: PersistentVolumeClaim) {
   const volume = await client
     .resource(persistentVolumes)
     .get({ name: spec?.volumeName ?? '' })
-    .catch(ignoring((error) => isForbidden(error) || isNotFound(error)));
+    .catch(ignoring(isHidden));
   return volume && (isOurs(volume) ? LOCAL_PROVISIONER : (volume.spec?.csi?.driver ?? NO_DRIVER));
 }
 

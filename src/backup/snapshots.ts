@@ -4,7 +4,7 @@ import type { LabelSelector, ObjectMeta, OwnerReference } from '../api/generated
 import type { PersistentVolumeClaim } from '../api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf, uidOf } from '../api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../api/meta/quantity.ts';
-import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
+import { ignoring, isForbidden, isHidden, isNotFound } from '../api/meta/status-error.ts';
 import {
   GROUP_SNAPSHOT_GROUP,
   volumeGroupSnapshots,
@@ -207,8 +207,7 @@ function groupSnapshotOf(
 
 /** Undefined if the cluster has no group snapshots, or this user may not create one. */
 async function createGroup(client: Client, group: VolumeGroupSnapshot) {
-  const isUnavailable = (error: unknown) => isNotFound(error) || isForbidden(error);
-  return await client.resource(volumeGroupSnapshots).create(group).catch(ignoring(isUnavailable));
+  return await client.resource(volumeGroupSnapshots).create(group).catch(ignoring(isHidden));
 }
 
 async function snapshotsOfGroup(

@@ -1,7 +1,7 @@
 // The objects of some resources, kept in sync with a cluster: each change is reported, also those
 // that were missed while the cluster was unreachable.
 import { keyOf, type KubernetesObject } from '../api/meta/object.ts';
-import { isForbidden, isNotFound } from '../api/meta/status-error.ts';
+import { isForbidden, isHidden } from '../api/meta/status-error.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import type { Clock } from '../base/clock.ts';
 import { silentLogger } from '../base/logger.ts';
@@ -46,7 +46,7 @@ export class FollowedObjects {
           .resource(resource)
           .list({ ...this.#selection(resource), limit: 1 });
       } catch (error) {
-        if (index === 0 || !(isForbidden(error) || isNotFound(error))) throw error;
+        if (index === 0 || !isHidden(error)) throw error;
         if (isForbidden(error)) unread.push(resource.resource);
         return [];
       }

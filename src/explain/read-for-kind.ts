@@ -2,7 +2,7 @@
 import { DEFAULT_VERSION } from '../api/emulated-version.ts';
 import type { Pod } from '../api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../api/meta/object.ts';
-import { isForbidden, isNotFound } from '../api/meta/status-error.ts';
+import { isHidden, isNotFound } from '../api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../api/ordinal/any-set.ts';
 import { withDefaults } from '../api/ordinal/ordinalset-defaults.ts';
 import * as others from '../api/other-resources.ts';
@@ -123,7 +123,7 @@ async function listOrdinalSets(client: Client, selection: ListSelection): Promis
   try {
     return (await listOf(client, ordinalSets, selection)).map(withSetDefaults);
   } catch (error) {
-    if (isNotFound(error) || isForbidden(error)) return [];
+    if (isHidden(error)) return [];
     throw error;
   }
 }

@@ -1,7 +1,7 @@
 // Reads the objects that control sets: those of operators.
 import { define } from '../api/define-resource.ts';
 import { controllerOf, namespaceOf, uidOf, type KubernetesObject } from '../api/meta/object.ts';
-import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
+import { ignoring, isHidden } from '../api/meta/status-error.ts';
 import type { Client } from '../client/client.ts';
 import { KindFinder } from '../client/kind-finder.ts';
 
@@ -20,6 +20,6 @@ export async function readOwners(
     const object = await api.get({ namespace: namespaceOf(set), name: owner.name });
     return uidOf(object) === owner.uid ? [object] : [];
   });
-  const unseen = ignoring((error) => isNotFound(error) || isForbidden(error));
+  const unseen = ignoring(isHidden);
   return (await Promise.all(reads.map((read) => read.catch(unseen)))).flatMap((one) => one ?? []);
 }

@@ -3,7 +3,7 @@
 import { findCondition } from '../api/meta/conditions.ts';
 import { isStalled } from '../api/meta/kstatus.ts';
 import { nameOf, namespaceOf } from '../api/meta/object.ts';
-import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
+import { ignoring, isHidden } from '../api/meta/status-error.ts';
 import type { AnySet } from '../api/ordinal/any-set.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Client } from '../client/client.ts';
@@ -43,9 +43,8 @@ async function obstacleOf(set: AnySet, { client, clock }: Context): Promise<stri
   const kind = set.kind === 'OrdinalSet' ? 'OrdinalSet' : 'StatefulSet';
   const object = { kind, name: nameOf(set) } as const;
   const [explained] =
-    (await why(client, { clock, namespace: namespaceOf(set), object }).catch(
-      ignoring((error) => isForbidden(error) || isNotFound(error)),
-    )) ?? [];
+    (await why(client, { clock, namespace: namespaceOf(set), object }).catch(ignoring(isHidden))) ??
+    [];
   const [first] = (explained?.members ?? []).flatMap(({ object: pod, waits }) =>
     waits
       .filter(({ byItself, waitsFor, reason }) => {

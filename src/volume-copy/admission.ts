@@ -1,13 +1,7 @@
 // Finds a form of the helper pod that the cluster admits, by server-side dry runs.
 import type { PodTemplateSpec } from '../api/generated/types.ts';
 import type { KubernetesObject } from '../api/meta/object.ts';
-import {
-  ignoring,
-  isAlreadyExists,
-  isForbidden,
-  isNotFound,
-  StatusError,
-} from '../api/meta/status-error.ts';
+import { ignoring, isAlreadyExists, isHidden, StatusError } from '../api/meta/status-error.ts';
 import { limitRanges, resourceQuotas } from '../api/other-resources.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { pods, serviceAccounts } from '../api/resources.ts';
@@ -27,8 +21,6 @@ export interface Admission extends HelperPodRequest {
 
 /** A reader that has to guess its user does no harm: it reports the files that it cannot read. */
 const NOBODY = 65_534;
-
-const isHidden = (error: unknown) => isForbidden(error) || isNotFound(error);
 
 /**
  * Root keeps every owner and reads every file, so it is tried first. Where root is forbidden the

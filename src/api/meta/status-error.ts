@@ -195,6 +195,8 @@ export const isAlreadyExists = (error: unknown): boolean => hasReason(error, 'Al
 export const isConflict = (error: unknown): boolean => hasReason(error, 'Conflict');
 export const isInvalid = (error: unknown): boolean => hasReason(error, 'Invalid');
 export const isForbidden = (error: unknown): boolean => hasReason(error, 'Forbidden');
+/** True when the object does not exist, or this client may not see it. */
+export const isHidden = (error: unknown): boolean => hasReason(error, 'NotFound', 'Forbidden');
 /** True when an eviction would leave too few pods, as its budget says. */
 export const isTooManyRequests = (error: unknown): boolean => hasReason(error, 'TooManyRequests');
 /** True for 410 of both reasons: the reader must list again. */

@@ -1,7 +1,7 @@
 // Cuts a scratch namespace off from the rest of the cluster, and checks that this works: a cluster
 // accepts NetworkPolicies even if its network plugin ignores them.
 import type { NetworkPolicy, NetworkPolicyEgressRule } from '../../api/generated/types.ts';
-import { ignoring, isForbidden, isNotFound } from '../../api/meta/status-error.ts';
+import { ignoring, isHidden } from '../../api/meta/status-error.ts';
 import { networkPolicies } from '../../api/other-resources.ts';
 import { endpointSlices, pods } from '../../api/resources.ts';
 import { OrdinalError } from '../../base/errors.ts';
@@ -58,7 +58,7 @@ async function apiServerRules(client: Client): Promise<NetworkPolicyEgressRule[]
   const slice = await client
     .resource(endpointSlices)
     .get({ namespace: 'default', name: 'kubernetes' })
-    .catch(ignoring((error) => isForbidden(error) || isNotFound(error)));
+    .catch(ignoring(isHidden));
   if (slice) {
     const addresses = (slice.endpoints ?? []).flatMap((endpoint) => endpoint.addresses);
     return addresses.map((address) => rule(address, slice.ports?.[0]?.port ?? 443));

@@ -1,7 +1,13 @@
 // The namespace in which a backup is verified: a temporary one, or one that the user has set aside.
 import type { Namespace, OwnerReference } from '../../api/generated/types.ts';
 import { isTerminating, nameOf, type KubernetesObject } from '../../api/meta/object.ts';
-import { ignoring, isAlreadyExists, isForbidden, isNotFound } from '../../api/meta/status-error.ts';
+import {
+  ignoring,
+  isAlreadyExists,
+  isForbidden,
+  isHidden,
+  isNotFound,
+} from '../../api/meta/status-error.ts';
 import { ordinalSets } from '../../api/ordinal/any-set.ts';
 import { jobs, networkPolicies, resourceQuotas } from '../../api/other-resources.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
@@ -114,8 +120,6 @@ async function openNamespace(client: Client, { name, original }: ScratchRequest)
     .catch(ignoring(isForbidden));
   return { isNew: true, isTemporary: true };
 }
-
-const isHidden = (error: unknown) => isNotFound(error) || isForbidden(error);
 
 async function takeLock(client: Client, namespace: string, work: Work) {
   // The Job has no pod, but its template has to be valid.

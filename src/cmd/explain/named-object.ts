@@ -1,5 +1,5 @@
 // What the words after `ordinal why` and `ordinal watch` name.
-import { isForbidden, isNotFound } from '../../api/meta/status-error.ts';
+import { isHidden } from '../../api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import type { Client } from '../../client/client.ts';
@@ -60,7 +60,7 @@ export async function exists(
     await client.resource(resource).get({ name, ...(resource.namespaced ? { namespace } : {}) });
     return true;
   } catch (error) {
-    if (isNotFound(error) || isForbidden(error)) return false;
+    if (isHidden(error)) return false;
     throw error;
   }
 }

@@ -5,7 +5,7 @@ import { addResources } from '../../api/core/resource-list.ts';
 import type { Container, Pod, ResourceQuota } from '../../api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../api/meta/quantity.ts';
-import { ignoring, isForbidden, isNotFound } from '../../api/meta/status-error.ts';
+import { ignoring, isHidden } from '../../api/meta/status-error.ts';
 import { subjectAccessReviews } from '../../api/resources.ts';
 import type { Client } from '../../client/client.ts';
 import { readLimits, refusalOf } from '../../volume-copy/admission.ts';
@@ -116,7 +116,7 @@ async function mayHoldLease(
     const review = await client
       .resource(subjectAccessReviews)
       .create({ ...type, spec: { user, groups, resourceAttributes } })
-      .catch(ignoring((error) => isForbidden(error) || isNotFound(error)));
+      .catch(ignoring(isHidden));
     if (review?.status?.allowed === false) return false;
   }
   return true;

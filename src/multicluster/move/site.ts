@@ -2,7 +2,7 @@
 import type { ManagedFieldsEntry, Node, Pod } from '../../api/generated/types.ts';
 import { semanticEqual } from '../../api/meta/json-equal.ts';
 import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
-import { conflict, ignoring, isForbidden, isNotFound } from '../../api/meta/status-error.ts';
+import { conflict, ignoring, isHidden, isNotFound } from '../../api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../../api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import { nodes, persistentVolumeClaims, podDisruptionBudgets } from '../../api/resources.ts';
@@ -91,8 +91,6 @@ export async function deletePod({ client }: Site, pod: Pod): Promise<void> {
   const preconditions = { uid: uidOf(pod) };
   await client.resource(pods).delete(name, { preconditions }).catch(ignoring(isNotFound));
 }
-
-export const isHidden = (error: unknown) => isNotFound(error) || isForbidden(error);
 
 /** While members are stopped it is asked for often, and for no more than they need. */
 export async function readSide(

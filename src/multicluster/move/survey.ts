@@ -3,7 +3,7 @@ import { podReferences } from '../../api/core/pod/pod-references.ts';
 import { define } from '../../api/define-resource.ts';
 import type { Pod } from '../../api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../../api/meta/object.ts';
-import { ignoring, isNotFound } from '../../api/meta/status-error.ts';
+import { ignoring, isHidden, isNotFound } from '../../api/meta/status-error.ts';
 import { LINK_SECRETS, readLink } from '../../api/multicluster/link-secret.ts';
 import { serviceExports } from '../../api/multicluster/service-resources.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
@@ -17,7 +17,7 @@ import { listAll } from '../../client/list-all.ts';
 import { holdNameOf } from './plan/budgets.ts';
 import { isReleaseOf } from './plan/helm-release.ts';
 import type { Survey } from './plan/obstacles.ts';
-import { isHidden, placeOf, readSide, setsAt, type Site } from './site.ts';
+import { placeOf, readSide, setsAt, type Site } from './site.ts';
 
 interface Autoscaler extends KubernetesObject {
   readonly spec?: { readonly scaleTargetRef?: { readonly kind: string; readonly name: string } };
