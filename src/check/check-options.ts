@@ -38,4 +38,6 @@ export interface CheckOptions {
   readonly makeFolder: () => string;
   /** Receives what the check is doing at the moment. */
   readonly onProgress?: ((text: string) => void) | undefined;
+  /** Receives what a search has got done so far. */
+  readonly onMilestone?: ((text: string) => void) | undefined;
 }

@@ -58,9 +58,11 @@ export class Database {
   }
 
   async untilRoles(): Promise<void> {
+    const { roles: first, rolesWithData = first } = this.#server;
+    const expected = this.runs.length > 0 ? rolesWithData : first;
     const check = async () => {
       const roles = Object.values(await this.#roles()).sort();
-      if (roles.join() === this.#server.roles.join()) return;
+      if (roles.join() === expected.join()) return;
       throw new Error(`${JSON.stringify(await this.read())}\n${this.lab.log}`);
     };
     await vi.waitFor(check, START);

@@ -44,11 +44,18 @@ export async function explore(
         },
       });
       const [skip] = eventsOf(history, 'skip');
-      if (findFailures(history).length > 0) last.failed ??= history;
+      const [finding] = findFailures(history);
+      if (finding) last.failed ??= history;
       else last[skip ? (skip.isError ? 'error' : 'skipped') : 'passed'] = history;
       if (skip?.isError) errors += 1;
       else if (!skip) schedules += 1;
       skipsInRow = skip ? skipsInRow + 1 : 0;
+      const result = finding ? `failed: ${finding.message}` : 'passed';
+      runner.options.onMilestone?.(
+        skip
+          ? `explore: a schedule was skipped: ${skip.cause}`
+          : `explore: schedule ${schedules} ${result}`,
+      );
     } while (!last.failed && skipsInRow < SKIPS_MAX && steadyMs(systemClock) < endMs);
   });
   const exploration = { seed, schedules, errors };
@@ -75,7 +82,8 @@ export async function explore(
 }
 
 async function shrink(runner: Runner, failed: History, reason: FailureReason): Promise<History> {
-  runner.options.onProgress?.(`shrinking a schedule that fails with ${reason}`);
+  const { length } = failed.schedule;
+  runner.options.onMilestone?.(`explore: shrinking ${length} steps that fail with ${reason}`);
   const candidates = Array.from({ length: SHRINK_TRIES }, () =>
     smallerSchedules(failed.schedule),
   ).flat();

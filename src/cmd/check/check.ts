@@ -38,7 +38,7 @@ import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { repeatedWords, type CheckFlags } from './check-flags.ts';
 import { clusterCounter, clusterSourceOf } from './clusters.ts';
 import { printReport, printStores } from './print-report.ts';
-import { showProgress, showResult } from './progress.ts';
+import { showMilestone, showProgress, showResult } from './progress.ts';
 import { assertWritable, setupOf, workloadOf, workOf } from './read-input.ts';
 import { readRecord, saveRecord, saveSchedule } from './saved-files.ts';
 
@@ -170,6 +170,7 @@ async function optionsOf(
     secrets,
     makeFolder: () => mkdtempSync(join(tools.folder, 'state-')),
     onProgress: showProgress,
+    onMilestone: showMilestone,
   };
 }
 

@@ -24,7 +24,12 @@ export function showProgress(text: string): void {
 
 /** With the cause of a failure, so that it is known even if the check is interrupted later. */
 export function showResult({ name, result, seconds, failures }: ScenarioResult): void {
+  const causes = failures.map(({ message }) => ` ${message}`).join('');
+  showMilestone(`${name}: ${result} (${seconds}s)${causes}`);
+}
+
+/** A line that stays. */
+export function showMilestone(text: string): void {
   showProgress('');
-  const causes = failures.map(({ message }) => ` ${terminalLine(message)}`).join('');
-  process.stderr.write(`${name}: ${result} (${seconds}s)${causes}\n`);
+  process.stderr.write(`${terminalLine(text)}\n`);
 }

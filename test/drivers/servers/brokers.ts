@@ -82,7 +82,12 @@ const nats = (tls: boolean): Server => ({
   port: 4222,
   ...(tls
     ? { tls: 'server', user: { user: '' }, roles: ['leader'] }
-    : { failsOver: true, user: { user: 'app' }, roles: ['peer', 'peer', 'peer'] }),
+    : {
+        failsOver: true,
+        user: { user: 'app' },
+        roles: ['peer', 'peer', 'peer'],
+        rolesWithData: ['follower', 'follower', 'leader'],
+      }),
   member(lab, index) {
     const routes = hostsOf(lab, 3).map((host) => `nats://${host}:6222`);
     const options = tls

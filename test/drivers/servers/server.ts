@@ -18,6 +18,8 @@ export interface Server {
   readonly user: Omit<Login, 'password'>;
   /** One for each member, in alphabetical order. */
   readonly roles: readonly ServerRole[];
+  /** If only the stored data has a leader. */
+  readonly rolesWithData?: readonly ServerRole[];
   /** The port of the Sentinel beside each member. */
   readonly sentinelPort?: number;
   /** Writes continue after the first member, or the leader, has been killed. */

@@ -41,7 +41,11 @@ export const driver: Driver = {
         if (error.code !== JetStreamApiCodes.StreamNotFound) throw error;
       });
     return {
-      role: async () => (cluster ? 'peer' : 'leader'),
+      async role() {
+        if (!cluster) return 'leader';
+        const leader = isEnabled ? (await findStream())?.cluster?.leader : undefined;
+        return leader === undefined ? 'peer' : leader === name ? 'leader' : 'follower';
+      },
       async prepare() {
         if (!isEnabled) throw new Failure('unsupported', 'JetStream is not enabled');
         if (await findStream()) return;
