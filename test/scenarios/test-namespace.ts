@@ -146,6 +146,7 @@ export class TestNamespace {
       `--- namespace ${this.name} of the ${this.cluster.kind} cluster`,
       await this.kubectl('get', 'pods,pvc,jobs', '-o', 'wide').catch(String),
       await this.kubectl('get', 'events', '--field-selector=type=Warning').catch(String),
+      await this.kubectl('logs', '--selector=!none', '--tail=12', '--prefix').catch(String),
       ...statuses,
       ...log.filter((line) => line.includes(this.name)).slice(-5),
     ].join('\n');
