@@ -157,7 +157,7 @@ async function fill(plane, pods, from, to) {
   }
 }
 
-/** Runs each of several works in every round, in turns: the engine goes on making code faster. */
+/** Runs each of several works in every round, in turns: V8 keeps optimizing the code. */
 async function medians(works) {
   const rounds = works.map(() => []);
   for (let round = 0; round < Number(values.rounds); round++) {
@@ -206,7 +206,7 @@ async function byNumber(plane, pods) {
     const before = cpuSeconds(plane.pid);
     await sleep(QUIET_SECONDS * 1000);
     report(`${count} pods`, {
-      'ms a second at rest': ((cpuSeconds(plane.pid) - before) * 1000) / QUIET_SECONDS,
+      'ms a second while idle': ((cpuSeconds(plane.pid) - before) * 1000) / QUIET_SECONDS,
       'µs for a name': await lookUp(plane, 'set-1-1.set-1.default.svc.cluster.local'),
       MiB: residentMiB(plane.pid),
     });

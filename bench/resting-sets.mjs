@@ -59,7 +59,7 @@ const writes = await revision();
 const seconds = (cpuMs(start) / 1000).toFixed(1);
 row(`${SETS} sets, create to settled`, `${seconds} s of CPU, ${writes} writes`);
 globalThis.gc();
-await sleep(QUIET_MS); // the collector goes on in threads of its own
-row(`${SETS} sets at rest, 5 s`, await measure());
+await sleep(QUIET_MS); // the collector keeps running in threads of its own
+row(`${SETS} idle sets, 5 s`, await measure());
 row('resident memory with them', `${(process.memoryUsage().rss / 2 ** 20).toFixed(0)} MiB`);
 process.exit();

@@ -1,5 +1,5 @@
 // Measures, in a pod, connections to a server by its own address and through a Service, in turns.
-// Arguments: pairs of name and `address:port`. The figures are the container's last words.
+// Arguments: pairs of name and `address:port`. The results are the container's last output.
 import { writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 

@@ -109,7 +109,7 @@ async function measure(page, { kubeconfig, nodes }) {
     const before = cpuSeconds(ui.pid);
     await page.waitForTimeout(REST_MS);
     row(
-      '  CPU at rest',
+      '  idle CPU',
       `${((1e5 * (cpuSeconds(ui.pid) - before)) / REST_MS).toFixed(0)} % of a core`,
     );
     const heapMiB = (await page.evaluate(() => performance.memory.usedJSHeapSize)) / 2 ** 20;

@@ -9,7 +9,7 @@ import type { WatchEvent } from '../src/client/transport.ts';
 import { addressRecord } from '../src/net/dns/plan/record.ts';
 import { Zone } from '../src/net/dns/zone.ts';
 import { useCluster } from './controllers/control-plane.ts';
-import { playPods } from './controllers/played-pods.ts';
+import { simulatePods } from './controllers/simulated-pods.ts';
 import { countCalls, type CallCounter, type FunctionCalls } from './function-calls.ts';
 import { countStart } from './start-work.ts';
 
@@ -46,7 +46,7 @@ const BUDGETS: Readonly<Record<10 | 200, Readonly<Record<Phase, Work>>>> = {
 };
 
 const cluster = useCluster({ controllers: '*' });
-playPods(cluster);
+simulatePods(cluster);
 
 const WRITTEN = [pods, statefulSets, controllerRevisions, events];
 let counter: CallCounter;

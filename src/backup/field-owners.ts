@@ -1,6 +1,6 @@
-// Who owns which fields of an object. A server-side apply by the same manager goes on with them:
-// else it meets conflicts, or never removes what its manifest no longer has. They are kept beside
-// the objects, which stay what `kubectl apply` takes. Pure.
+// The managed fields of an object. Without them, a later server-side apply by the same manager has
+// conflicts, or never removes what its manifest no longer has. They are stored beside the objects,
+// so that `kubectl apply` still accepts those.
 import type { ManagedFieldsEntry } from '../api/generated/types.ts';
 import { uidOf, type KubernetesObject } from '../api/meta/object.ts';
 

@@ -1,4 +1,4 @@
-// Finds the PVCs that have no usable volume, and that a restore therefore creates anew.
+// Finds the PVCs that have no usable volume, and that a restore therefore recreates.
 import type { PersistentVolumeClaim, Pod } from '../api/generated/types.ts';
 import { findCondition } from '../api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../api/meta/object.ts';

@@ -42,7 +42,7 @@ export class PartCutter {
     return parts;
   }
 
-  /** Where the part ends in the piece; 0: it goes on behind it. */
+  /** Where the part ends in the piece, or 0 if it continues in the next one. */
   #cut(piece: Buffer): number {
     const skipped = Math.min(Math.max(PART_BYTES_MIN - this.#length, 0), piece.length);
     const limit = Math.min(PART_BYTES_MAX - this.#length, piece.length);

@@ -44,7 +44,7 @@ export interface ReflectorOptions<T extends KubernetesObject> {
 const FIRST_RETRY_MS = 50;
 const BACKOFF = { initialMs: 800, maxMs: 30_000 };
 const BACKOFF_RESET_MS = 120_000;
-/** A watch that ends in good order this soon counts as a failure, lest we spin. */
+/** A watch that ends normally this soon counts as a failure, to avoid a busy loop. */
 const SHORT_WATCH_MS = 1_000;
 /** Servers send bookmarks about once a minute (API-509), so this much silence is suspicious. */
 const SILENCE_MS = 150_000;

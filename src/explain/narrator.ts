@@ -11,8 +11,8 @@ import type { Client } from '../client/client.ts';
 import { FollowedObjects } from './followed-objects.ts';
 import { logKey, type Facts } from './plan/facts.ts';
 import type { Happening } from './plan/happening.ts';
-import { newCrashes, tellChange } from './plan/tell-change.ts';
-import { tellTurns, tellWaits } from './plan/tell-waits.ts';
+import { newCrashes, describeChange } from './plan/describe-change.ts';
+import { describeTurns, describeWaits } from './plan/describe-waits.ts';
 import { readFills } from './read-fills.ts';
 import { withSetDefaults } from './read-for-kind.ts';
 import { readLog } from './read-logs.ts';
@@ -110,8 +110,8 @@ export class Narrator {
     if (this.#looks++ % LOOKS_TO_MEASURE === 0) {
       void readFills(this.#options.client, facts.pods).then((fills) => (this.#fills = fills));
     }
-    this.#tellTurns(facts.sets ?? []);
-    for (const [key, happening] of explainAll(facts).flatMap((one) => [...tellWaits(one)])) {
+    this.#describeTurns(facts.sets ?? []);
+    for (const [key, happening] of explainAll(facts).flatMap((one) => [...describeWaits(one)])) {
       // At the first look all kinds are known equally well.
       const unseen = { seen: this.#looks === 1 ? LOOKS_TO_TELL - 1 : 0, lastLook: 0 };
       const { seen, lastLook } = this.#waits.get(key) ?? unseen;
@@ -131,14 +131,14 @@ export class Narrator {
     const crashes =
       after?.kind === 'Pod' ? newCrashes(before as Pod | undefined, after as Pod) : [];
     if (crashes.length === 0 || this.#logsAsked >= LOGS_MAX) {
-      this.say(...tellChange(before, after, this.#ownerFacts()));
+      this.say(...describeChange(before, after, this.#ownerFacts()));
     } else {
       this.#sayLater(this.#tellCrash(before as Pod | undefined, after as Pod));
     }
     if (!after) this.#turns.delete(uidOf(object));
     const uid = controllerOf(object)?.uid;
     const sets = this.#sets().filter((set) => [uid, uidOf(object)].includes(uidOf(set)));
-    if (this.#objects.count(core.pods) <= PODS_AT_ONCE_MAX) this.#tellTurns(sets);
+    if (this.#objects.count(core.pods) <= PODS_AT_ONCE_MAX) this.#describeTurns(sets);
   }
 
   async #tellCrash(before: Pod | undefined, pod: Pod): Promise<Happening[]> {
@@ -153,10 +153,10 @@ export class Narrator {
     const read = new Map(await Promise.all(logs));
     this.#logsAsked--;
     const events = this.#objects.list(core.events);
-    return tellChange(before, pod, { ...this.#ownerFacts(), events, logs: read });
+    return describeChange(before, pod, { ...this.#ownerFacts(), events, logs: read });
   }
 
-  #tellTurns(sets: readonly AnySet[]): void {
+  #describeTurns(sets: readonly AnySet[]): void {
     if (sets.length === 0) return;
     const all = this.#objects.list(core.pods) ?? [];
     const facts = {
@@ -166,7 +166,7 @@ export class Narrator {
     for (const set of sets) {
       const isNear = (object: KubernetesObject) => namespaceOf(object) === namespaceOf(set);
       const near = { pods: all.filter(isNear), revisions: facts.revisions?.filter(isNear) };
-      const turns = tellTurns(set, { ...facts, ...near });
+      const turns = describeTurns(set, { ...facts, ...near });
       const known = this.#turns.get(uidOf(set));
       this.#turns.set(uidOf(set), turns);
       this.say(...[...turns].filter(([key]) => !known?.has(key)).map(([, turn]) => turn));

@@ -19,7 +19,7 @@ import type { Client } from '../client/client.ts';
 import { listAll } from '../client/list-all.ts';
 import { engineOptions } from '../controllers/statefulset/engine-options.ts';
 import type { Facts } from './plan/facts.ts';
-import { readLastWords } from './read-logs.ts';
+import { readCrashLogs } from './read-logs.ts';
 
 export interface ReadContext {
   readonly client: Client;
@@ -62,7 +62,7 @@ export async function readFacts(
     unplaced && namespace !== undefined ? read(pods, true) : podList.items,
     unplaced ? read(persistentVolumes) : undefined,
     unplaced || unbound ? read(storageClasses) : undefined,
-    readLastWords(client, podList.items, context.isWanted),
+    readCrashLogs(client, podList.items, context.isWanted),
   ]);
   const ofNamespace = {
     claims,

@@ -1,4 +1,4 @@
-// The last words of containers that have crashed: mostly the reason stands there.
+// Reads the end of the logs of crashed containers, which usually has the cause.
 import type { ContainerStatus, Pod } from '../api/generated/types.ts';
 import { controllerOf, nameOf, namespaceOf, uidOf } from '../api/meta/object.ts';
 import type { Client } from '../client/client.ts';
@@ -7,7 +7,7 @@ import { LOOP } from './plan/explain-crash.ts';
 import { logKey } from './plan/facts.ts';
 import { withoutGoStackTraces } from './plan/go-stack-trace.ts';
 
-/** Of many that crash, most say the same. */
+/** When many containers crash, most of their logs are alike. */
 const LOGS_MAX = 20;
 /** A node that is lost does not answer. */
 const TIMEOUT_MS = 5000;
@@ -23,10 +23,10 @@ interface Crash {
 }
 
 /**
- * By `logKey`. What can't be read is empty: the reader has no right to it, or it is gone. Of many,
- * those are read first that are `wanted`, then one of each owner.
+ * Returns the logs by `logKey`. A log that is forbidden or gone is empty. If there are too many,
+ * those of `isWanted` pods are read first, and then one for each owner.
  */
-export async function readLastWords(
+export async function readCrashLogs(
   client: Client,
   pods: readonly Pod[],
   isWanted: (pod: Pod) => boolean = () => false,

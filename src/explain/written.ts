@@ -41,10 +41,10 @@ export function writeReasons(reasons: readonly planned.Reason[], write: WriteSte
 }
 
 export function writeForecast(forecast: SetForecast, write: WriteStep): SetForecast<string> {
-  const { wayAround, rollout } = forecast;
+  const { workaroundFor, rollout } = forecast;
   return {
     ...forecast,
-    wayAround: wayAround.map(write),
+    workaroundFor: workaroundFor.map(write),
     rollout: { ...rollout, stuck: rollout.stuck.map(write) },
   };
 }

@@ -213,7 +213,7 @@ describe('pod life', () => {
     expect(harness.runtime.listContainers()).toHaveLength(2);
   });
 
-  test('a container that fails at once shows its last words from the first status on', async () => {
+  test('a container that fails at once shows its termination message from the first status on', async () => {
     await start({
       onStart: ({ name, logPath }) => {
         const words = name === 'whole' ? 'F ONE\n' : 'P DONE\n';

@@ -82,7 +82,7 @@ async function until<T>(what: string, check: () => T | undefined | false): Promi
     if (value !== undefined && value !== false) return value;
     await sleep(clock, 10);
   }
-  throw new Error(`waited in vain for: ${what}: ${JSON.stringify(api.list(pods), null, 1)}`);
+  throw new Error(`timed out waiting for ${what}: ${JSON.stringify(api.list(pods), null, 1)}`);
 }
 
 const shell = (script: string, more = {}) =>

@@ -273,7 +273,7 @@ export class LogWriter {
     if (flushWritten) await flushWritten(this.#descriptor);
   }
 
-  /** Removes what a failed write may have left, lest it be taken for a frame after a crash. */
+  /** Removes what a failed write may have left, which could be read as a frame after a crash. */
   async #undo(end: number): Promise<void> {
     const size = Math.max(this.#taken, end);
     await truncate(this.#descriptor, size);

@@ -95,8 +95,8 @@ export interface Store extends Runnable {
    */
   getLatest(key: string): StoredEntry | undefined;
   /**
-   * Resolves when the writes to a key that are under way are durable or have failed: whoever tells
-   * of the newest state of a key has to wait for this first, lest a crash makes it untrue.
+   * Resolves when the writes to a key that are under way are durable or have failed. A caller must
+   * wait for this before it reports the newest state of a key, because a crash could undo it.
    */
   settled(key: string): Promise<void>;
   /** Entries whose key starts with `prefix`, ordered by key (UTF-16 code units). */

@@ -3,10 +3,10 @@ import { expect, it } from 'vitest';
 import { horizontalPodAutoscalers } from '../../src/api/other-resources.ts';
 import { deployments } from '../../src/api/resources.ts';
 import { useCluster } from './control-plane.ts';
-import { playPods } from './played-pods.ts';
+import { simulatePods } from './simulated-pods.ts';
 
 const cluster = useCluster({ controllers: '*' });
-playPods(cluster);
+simulatePods(cluster);
 
 it('brings its target within its bounds, and leaves it alone without metrics', async () => {
   const namespace = await cluster.namespace('scaler');

@@ -3,10 +3,10 @@ import { expect, it } from 'vitest';
 import { formatTime } from '../../src/base/pure/time.ts';
 import { cronJobs, jobs } from '../../src/api/other-resources.ts';
 import { useCluster } from './control-plane.ts';
-import { playPods } from './played-pods.ts';
+import { simulatePods } from './simulated-pods.ts';
 
 const cluster = useCluster({ controllers: '*' });
-playPods(cluster, () => 'succeeded');
+simulatePods(cluster, () => 'succeeded');
 
 it('makes up for a missed start, and tells of its success', async () => {
   const namespace = await cluster.namespace('cron');

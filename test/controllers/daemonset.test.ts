@@ -3,10 +3,10 @@ import { expect, it } from 'vitest';
 import { controllerRevisions, nodes, pods } from '../../src/api/resources.ts';
 import { daemonSets } from '../../src/api/other-resources.ts';
 import { useCluster } from './control-plane.ts';
-import { playPods } from './played-pods.ts';
+import { simulatePods } from './simulated-pods.ts';
 
 const cluster = useCluster();
-playPods(cluster);
+simulatePods(cluster);
 
 it('follows nodes that come and go, and rolls out a new template', async () => {
   await cluster.node('north');

@@ -5,10 +5,10 @@ import { controllerOf, nameOf } from '../../src/api/meta/object.ts';
 import { replicationControllers } from '../../src/api/other-resources.ts';
 import { deployments, pods, replicaSets } from '../../src/api/resources.ts';
 import { podOf, useCluster } from './control-plane.ts';
-import { playPods } from './played-pods.ts';
+import { simulatePods } from './simulated-pods.ts';
 
 const cluster = useCluster({ controllers: '*' });
-playPods(cluster);
+simulatePods(cluster);
 
 const labels = { app: 'web' };
 const templateOf = (image: string): PodTemplateSpec => ({

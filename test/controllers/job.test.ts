@@ -6,11 +6,11 @@ import { nameOf } from '../../src/api/meta/object.ts';
 import { jobs } from '../../src/api/other-resources.ts';
 import { pods } from '../../src/api/resources.ts';
 import { useCluster } from './control-plane.ts';
-import { playPods } from './played-pods.ts';
+import { simulatePods } from './simulated-pods.ts';
 
 const cluster = useCluster({ controllers: '*' });
 // What becomes of a pod is the name of its image; `fail-N`: the pods of index N fail.
-playPods(cluster, (pod) => {
+simulatePods(cluster, (pod) => {
   const image = pod.spec?.containers[0]?.image ?? '';
   const index = pod.metadata.labels?.['batch.kubernetes.io/job-completion-index'];
   if (image === `fail-${index}`) return 'failed';

@@ -11,10 +11,10 @@ import { systemRandom } from '../../src/base/random.ts';
 import { createInformerFactory } from '../../src/client/informer-factory.ts';
 import { isReady } from '../../src/workload/plan/pod-state.ts';
 import { useCluster } from './control-plane.ts';
-import { playPods } from './played-pods.ts';
+import { simulatePods } from './simulated-pods.ts';
 
 const cluster = useCluster();
-playPods(cluster);
+simulatePods(cluster);
 
 const ZONES = ['zone-a', 'zone-b', 'zone-c'];
 const REPLICAS = 3;

@@ -2,11 +2,11 @@ import { beforeAll, expect, it } from 'vitest';
 import { uidOf } from '../../src/api/meta/object.ts';
 import { pods } from '../../src/api/resources.ts';
 import { useCluster } from './control-plane.ts';
-import { playPods } from './played-pods.ts';
+import { simulatePods } from './simulated-pods.ts';
 import { createRunningSet } from './running-set.ts';
 
 const cluster = useCluster();
-playPods(cluster);
+simulatePods(cluster);
 
 beforeAll(async () => {
   await cluster.node('n');

@@ -75,7 +75,7 @@ describeWithPods('things broken on purpose', () => {
     await server.start();
     expect((await run('break')).text).toMatch(/node\/ordinal-1 +stop /);
     expect((await run('mend')).text).toBe('node/ordinal-1 is healed\n');
-    await until('the pod has started anew', async () => (await startedAt()) !== id);
+    await until('the pod has restarted', async () => (await startedAt()) !== id);
     await isReady('pod b', 'True');
   });
 

@@ -135,7 +135,7 @@ describeWithPods('a database on its volume', () => {
     const restored = await sql('then', 'select id, note from ledger order by id');
     expect(restored).toHaveLength(saved);
     expect(restored).toEqual(await sql('live', rows));
-    await until('the load goes on', async () => (await count('live')) > saved);
+    await until('the load continues', async () => (await count('live')) > saved);
 
     await server.kubectl('delete', 'pod', '--all', '--grace-period=0', '--force');
     await load;

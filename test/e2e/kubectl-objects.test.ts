@@ -201,8 +201,8 @@ describeWithKubectl('kubectl and objects', () => {
         env: { KUBE_EDITOR: `sh ${file('editor.sh', script)}` },
       });
     const twice = `cp "$1" ${seen}; grep -q 'port: 0' "$1" && to=81 || to=0\n`;
-    const mended = await edit(`${twice}sed -i "s/port: [0-9]*$/port: $to/" "$1"\n`);
-    expect(mended).toMatchObject({ code: 0, stdout: 'service/edited edited\n' });
+    const fixed = await edit(`${twice}sed -i "s/port: [0-9]*$/port: $to/" "$1"\n`);
+    expect(fixed).toMatchObject({ code: 0, stdout: 'service/edited edited\n' });
     expect(readFileSync(seen, 'utf8')).toContain(
       '# * spec.ports[0].port: Invalid value: 0: must be between 1 and 65535, inclusive\n',
     );

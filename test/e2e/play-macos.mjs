@@ -1,5 +1,5 @@
-// Loaded before a program on Linux, it has that take the ways that it takes on macOS; and what
-// looks into /proc all the same finds nothing.
+// Preloaded on Linux, this makes a program take its code paths for macOS. Code that reads /proc
+// anyway finds nothing there.
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 

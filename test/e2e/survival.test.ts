@@ -182,7 +182,7 @@ describeWithPods('a detached server', () => {
   });
 
   test.each(['down', 'kill -9 and down'])(
-    'a job goes on after %s, without a failure',
+    'a job continues after %s, without a failure',
     async (how) => {
       const policies = ['Never', 'OnFailure'];
       const jobs = policies.map((restartPolicy) => {
@@ -248,7 +248,7 @@ describeWithPods('a server whose output nobody reads any more', () => {
   const dataDirectory = makeDataDirectory();
   afterAll(() => rmSync(dataDirectory, { recursive: true, force: true }));
 
-  test.each(['0', '1'])('goes on, with %s nodes', async (nodes) => {
+  test.each(['0', '1'])('keeps running, with %s nodes', async (nodes) => {
     const here = ['--data-dir', join(dataDirectory, nodes)];
     const up = ['up', ...here, '--port', '0', '--nodes', nodes, '--log-level', 'debug'];
     const ended = runCommand(['sh', '-c', '"$@" 2>&1 | true', '', ...ordinalWords, ...up], {});

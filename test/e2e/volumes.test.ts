@@ -189,7 +189,7 @@ describeWithPods('volumes', () => {
       if (volumeSizes) expect(await sizeIn(name)).toBe('90M');
     }
     const before = Number(await inPod('writer', 'wc -l </data/first'));
-    await until('the writer goes on', async () => {
+    await until('the writer continues', async () => {
       return Number(await inPod('writer', 'wc -l </data/first')) > before;
     });
   });

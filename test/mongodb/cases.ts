@@ -132,8 +132,8 @@ export const cases: Readonly<Record<string, Case>> = {
     const [{ client, namespace }, before] = [db, await uidsOf(db)];
     await client.resource(persistentVolumeClaims).delete({ namespace, name: 'data-shop-0' });
     await client.resource(pods).deleteCollection({ namespace }, { gracePeriodSeconds: 1 });
-    const anew = async () => (await uidsOf(db)).filter((uid) => !before.includes(uid)).length;
-    await expect.poll(anew, LONG).toBe(3);
+    const replaced = async () => (await uidsOf(db)).filter((uid) => !before.includes(uid)).length;
+    await expect.poll(replaced, LONG).toBe(3);
     await expect
       .poll(() => db.at('shop-0', readReport), LONG)
       .toMatchObject({ lastWrite: expect.anything() as unknown });

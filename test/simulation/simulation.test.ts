@@ -106,7 +106,7 @@ describe('a database', () => {
 
   test.each<[string, Scenario]>([
     [
-      'OS-203: a member at rest keeps its volume',
+      'OS-203: an offline member keeps its volume',
       database(
         5,
         { hooks: leave, persistentVolumeClaimRetentionPolicy: whenScaled },

@@ -64,7 +64,7 @@ const COMPILED_MAX = 1000;
 const compiled = new Map<string, Compilation>();
 let isLoaded = false;
 
-/** Goes on when expressions can be compiled: usually at once. */
+/** Continues when expressions can be compiled, which is usually at once. */
 export function whenExpressionsLoad(): undefined | Promise<void> {
   if (isLoaded) return undefined;
   return loadEngines().then(() => void (isLoaded = true));

@@ -1,4 +1,4 @@
-// Goes on after something that is usually done already. A write that asks nobody outside stays one
+// Continues after something that is usually done already. A write that calls no webhook stays one
 // turn of the event loop, so that no other write comes between its decision and itself.
 
 /** `next` of the value: at once, or later when it is a promise. */

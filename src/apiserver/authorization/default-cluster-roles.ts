@@ -5,7 +5,7 @@
 //   name, with its namespace in front if it has one
 //     verbs groups: resources [resourceNames]
 //     verbs paths
-//       long lines go on, further indented
+//       long lines continue, further indented
 //
 // `read`: get, list, watch. `write`: create, delete, deletecollection, patch, update. `all`: both.
 

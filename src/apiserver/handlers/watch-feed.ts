@@ -54,7 +54,7 @@ export class WatchFeed {
     this.resume();
   }
 
-  /** Goes on after the caller was full. */
+  /** Resumes after the caller's buffer was full. */
   resume(): void {
     if (this.#isOver || this.#watch) return;
     try {

@@ -4,7 +4,7 @@ import { ManualClock } from '../../base/manual-clock.ts';
 import { withDeadline } from './deadline.ts';
 
 const clock = new ManualClock();
-/** Goes on until it is stopped. */
+/** Runs until it is stopped. */
 const endless = (signal: AbortSignal) =>
   new Promise<never>((_, reject) => {
     if (signal.aborted) reject(new Error('stopped'));

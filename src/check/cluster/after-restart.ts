@@ -6,7 +6,7 @@ import { mainContainerOf, restartsOf, type ApplicationState } from '../plan/appl
 import { targetsOf } from '../plan/layout.ts';
 import { runShell, toolsFor } from './user-commands.ts';
 
-/** Runs `--after-restart` for each member that has started anew, and returns its failures. */
+/** Runs `--after-restart` for each member that has restarted, and returns its failures. */
 export async function runAfterRestart(
   application: Application,
   state: ApplicationState,

@@ -105,7 +105,7 @@ function chartInstaller(source: ChartSource): Installer {
   };
 }
 
-/** Each installation renders the chart anew and without a cluster, so `lookup` finds nothing. */
+/** Each installation renders the chart again and without a cluster, so `lookup` finds nothing. */
 export function renderingInstaller(source: ChartSource): Installer {
   const render = async (cluster: CheckedCluster, tools: Tools) => {
     const own = placed(source, cluster);

@@ -77,7 +77,7 @@ async function comparePasswords(run: Run, before: readonly Secret[], members: Po
 
 /** The members then use whatever an upgrade has changed. */
 export const rollingRestart: Fault = async (run, { groups, step, begin }) => {
-  // Beside other faults, the controller decides when to go on.
+  // Beside other faults, the controller decides when to continue.
   const waits = step.atMs === undefined;
   for (const group of groups) {
     const { object, controller } = group;

@@ -48,7 +48,7 @@ describe('regressions', () => {
     await kit.ready('web-0', 'web-1');
     await kit.change(imageIs('broken'));
     const broken = uidOf(kit.pod('web-1'));
-    await kit.change(imageIs('mended'));
+    await kit.change(imageIs('fixed'));
     await kit.pass(60_000);
     expect(uidOf(kit.pod('web-1'))).toBe(broken);
     expect(kit.controller.waits(`${namespace}/web`)[0]).toMatchObject({
@@ -58,9 +58,9 @@ describe('regressions', () => {
 
     await remove(kit, 'web-1');
     await kit.converge();
-    expect(imagesOf(kit)).toEqual(['nginx', 'mended']);
+    expect(imagesOf(kit)).toEqual(['nginx', 'fixed']);
     await kit.ready('web-1', 'web-0');
-    expect(imagesOf(kit)).toEqual(['mended', 'mended']);
+    expect(imagesOf(kit)).toEqual(['fixed', 'fixed']);
     expect(kit.set().status?.currentRevision).toBe(kit.set().status?.updateRevision);
   });
 

@@ -1,8 +1,8 @@
 // What has happened to each workload since we look, in the sentences of `ordinal watch`.
 import { namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
 import type { Happening } from '../../explain/plan/happening.ts';
-import { tellChange } from '../../explain/plan/tell-change.ts';
-import { tellTurns } from '../../explain/plan/tell-waits.ts';
+import { describeChange } from '../../explain/plan/describe-change.ts';
+import { describeTurns } from '../../explain/plan/describe-waits.ts';
 import type { HappeningView, Ref } from '../protocol.ts';
 import type { ClusterCache } from './cluster-cache.ts';
 import type { Change } from './watched-kind.ts';
@@ -60,7 +60,7 @@ export class Chronicle {
     const namespace = namespaceOf(object);
     const sets = object.kind === 'PersistentVolumeClaim' ? setsIn(cache, namespace) : [];
     const facts = { ...circumstances, ...cache.server, pods: [], sets };
-    const told = tellChange(before, isGone ? undefined : object, facts);
+    const told = describeChange(before, isGone ? undefined : object, facts);
     for (const happening of told) this.#note(happening, circumstances.nowMs);
     const ref = workloadRefOf(cache, object);
     const owner = cache.find(ref);
@@ -69,7 +69,7 @@ export class Chronicle {
     const workload = set && size <= TURNS_MEMBERS_MAX && findWorkload(cache, ref, circumstances);
     if (!workload) return;
     const story = this.#story(refKey(ref));
-    const turns = tellTurns(set, workload.facts);
+    const turns = describeTurns(set, workload.facts);
     for (const [key, turn] of turns)
       if (!story.turns.has(key)) this.#note(turn, circumstances.nowMs);
     story.turns = turns;

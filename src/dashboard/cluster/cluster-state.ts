@@ -6,7 +6,7 @@ import type { Ref } from '../protocol.ts';
 import { Chronicle } from './chronicle.ts';
 import { ClusterCache } from './cluster-cache.ts';
 import { FilmRecorder } from './film-recorder.ts';
-import { LastWords } from './last-words.ts';
+import { CrashLogs } from './crash-logs.ts';
 import { UsageHistory } from './usage-history.ts';
 import type { WatchOptions } from './watched-kind.ts';
 import { findWorkload, type Circumstances, type Workload } from './workloads.ts';
@@ -17,7 +17,7 @@ export class ClusterState implements Runnable {
   readonly usage: UsageHistory;
   readonly film = new FilmRecorder();
   readonly chronicle: Chronicle;
-  readonly #lastWords: LastWords;
+  readonly #crashLogs: CrashLogs;
   readonly #wordListeners: ((pod: Pod) => void)[] = [];
   readonly #stopping = new AbortController();
 
@@ -26,7 +26,7 @@ export class ClusterState implements Runnable {
     this.clock = clock;
     this.cache = new ClusterCache(options);
     this.usage = new UsageHistory({ client, clock, cache: this.cache });
-    this.#lastWords = new LastWords(client, (pod) => {
+    this.#crashLogs = new CrashLogs(client, (pod) => {
       for (const listener of this.#wordListeners) listener(pod);
       this.cache.changed();
     });
@@ -34,7 +34,7 @@ export class ClusterState implements Runnable {
     const { pods } = this.cache.kinds;
     pods.listen(({ object: pod, isGone }) => {
       this.film.note(pod, { isGone, atMs: pods.isSettled ? clock.now() : undefined });
-      if (isGone) this.#lastWords.forget(pod);
+      if (isGone) this.#crashLogs.forget(pod);
     });
   }
 
@@ -59,12 +59,12 @@ export class ClusterState implements Runnable {
   }
 
   circumstances(): Circumstances {
-    return { nowMs: this.clock.now(), logs: this.#lastWords.logs, fills: this.usage.fills };
+    return { nowMs: this.clock.now(), logs: this.#crashLogs.logs, fills: this.usage.fills };
   }
 
   workload(ref: Ref): Workload | undefined {
     const workload = findWorkload(this.cache, ref, this.circumstances());
-    for (const pod of workload?.pods ?? []) this.#lastWords.want(pod);
+    for (const pod of workload?.pods ?? []) this.#crashLogs.want(pod);
     return workload;
   }
 }

@@ -21,9 +21,15 @@ import { explainPod } from './explain-pod.ts';
 import type { Facts } from './facts.ts';
 import { foresee, type ForecastStep } from './foresee.ts';
 import { type Command, kubectl } from './command.ts';
-import { habitsOf } from './pod-habits.ts';
+import { timingsOf } from './pod-timings.ts';
 import type { Reason, Step } from './reason.ts';
-import { canGrow, growthObstacle, immutableChanges, losesPods, wayAround } from './way-around.ts';
+import {
+  canGrow,
+  growthObstacle,
+  immutableChanges,
+  losesPods,
+  workaroundFor,
+} from './workarounds.ts';
 import { placesOf } from '../../controllers/statefulset/plan/places.ts';
 
 /** What would become of the pods. */
@@ -53,7 +59,7 @@ export interface SetForecast<C = Command> {
   /** Those of `fields` that the API server refuses to change. */
   readonly immutable: readonly string[];
   /** What it takes to change them all the same. */
-  readonly wayAround: readonly Step<C>[];
+  readonly workaroundFor: readonly Step<C>[];
   readonly rollout: Rollout<C>;
   readonly notes: readonly string[];
 }
@@ -68,7 +74,8 @@ export function forecastSet(
   const isCreated = live === undefined || immutable.length > 0;
   const next = isCreated ? bornAgain(wanted) : withGeneration(wanted, live);
   const known = isCreated ? withOrphans(live, facts, losesPods(immutable)) : facts;
-  const steps = live && immutable.length > 0 ? wayAround(live, { changes: immutable, facts }) : [];
+  const steps =
+    live && immutable.length > 0 ? workaroundFor(live, { changes: immutable, facts }) : [];
   // Pods that go with their set have shown how long they take, too.
   const rollout =
     unforeseen(next) ??
@@ -76,7 +83,7 @@ export function forecastSet(
   return {
     fields,
     immutable: immutable.map(({ field }) => field),
-    wayAround: steps,
+    workaroundFor: steps,
     rollout,
     notes: notesOn({ live, wanted, fields, facts }),
   };
@@ -138,7 +145,7 @@ function withOrphans(live: AnySet | undefined, facts: Facts, withoutPods: boolea
 function rolloutOf(snapshot: Snapshot, known: readonly Pod[], facts: Facts): Rollout {
   const { set, pods, revisions } = snapshot;
   const grace = set.spec?.template.spec?.terminationGracePeriodSeconds ?? 30;
-  const habits = habitsOf(known, grace, facts);
+  const timings = timingsOf(known, grace, facts);
   const broken = new Map(
     pods
       .filter((pod) =>
@@ -147,7 +154,7 @@ function rolloutOf(snapshot: Snapshot, known: readonly Pod[], facts: Facts): Rol
       .map((pod) => [nameOf(pod), pod]),
   );
   const seen = foresee(snapshot, {
-    habits,
+    timings,
     broken: new Set(broken.keys()),
     placement: createPlacement(facts),
     canGrow: (claim) => canGrow(claim, facts),
@@ -162,7 +169,7 @@ function rolloutOf(snapshot: Snapshot, known: readonly Pod[], facts: Facts): Rol
     leastAvailable: seen.leastAvailable,
     replicas: placesOf(set).count,
     takesMs: seen.takesMs,
-    isMeasured: { start: habits.startMs !== undefined, stop: habits.hasStopped },
+    isMeasured: { start: timings.startMs !== undefined, stop: timings.hasStopped },
     newClaims: seen.newClaims,
     grownClaims: seen.grownClaims,
     migratedClaims: seen.migratedClaims,

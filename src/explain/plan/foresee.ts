@@ -21,7 +21,7 @@ import type {
 import { finishStatus } from '../../controllers/statefulset/plan/status.ts';
 import { isAvailableSince, isRunningReady, isTerminating } from '../../workload/plan/pod-state.ts';
 import type { Placement } from './explain-placement.ts';
-import type { PodHabits } from './pod-habits.ts';
+import type { PodTimings } from './pod-timings.ts';
 import type { Reason } from './reason.ts';
 import { placesOf } from '../../controllers/statefulset/plan/places.ts';
 
@@ -68,7 +68,7 @@ interface Step {
 }
 
 export interface Surroundings {
-  readonly habits: PodHabits;
+  readonly timings: PodTimings;
   /** Names of pods that will not get ready as they are. */
   readonly broken: ReadonlySet<string>;
   readonly placement: Placement;
@@ -98,7 +98,7 @@ const PENDING = { type: 'PodResizePending', status: 'True' };
 
 class World {
   readonly #start: Snapshot;
-  readonly #habits: PodHabits;
+  readonly #timings: PodTimings;
   readonly #pods: Map<string, Pod>;
   #podList: readonly Pod[] | undefined;
   readonly #claims = new Map<string, ClaimChanges['create'][number] | undefined>();
@@ -116,11 +116,11 @@ class World {
   #nowMs: number;
   #leastAvailable: number;
 
-  constructor(snapshot: Snapshot, { habits, placement, canGrow }: Surroundings) {
+  constructor(snapshot: Snapshot, { timings, placement, canGrow }: Surroundings) {
     this.#canGrow = canGrow;
     this.#start = snapshot;
     this.#placement = placement;
-    this.#habits = habits;
+    this.#timings = timings;
     this.#pods = new Map(snapshot.pods.map((pod) => [nameOf(pod), pod]));
     this.#set = snapshot.set;
     this.#nowMs = snapshot.nowMs;
@@ -167,9 +167,9 @@ class World {
   expect(pod: Pod): void {
     const name = nameOf(pod);
     if (isTerminating(pod)) {
-      this.#changes.set(name, { atMs: this.#nowMs + this.#habits.stopMs, becomes: 'gone' });
+      this.#changes.set(name, { atMs: this.#nowMs + this.#timings.stopMs, becomes: 'gone' });
     } else if (!isRunningReady(pod)) {
-      const atMs = this.#nowMs + (this.#habits.startMs ?? 0);
+      const atMs = this.#nowMs + (this.#timings.startMs ?? 0);
       this.#changes.set(name, { atMs, becomes: 'ready' });
     }
   }
@@ -196,7 +196,7 @@ class World {
     return hasActed;
   }
 
-  /** Goes on to the next moment at which something changes; false when there is none. */
+  /** Advances to the next moment at which something changes. Returns false if there is none. */
   advance({ waits }: Plan): boolean {
     const opens = waits.flatMap(({ opensAtMs = 0 }) => (opensAtMs > this.#nowMs ? opensAtMs : []));
     const next = [...[...this.#changes.values()].map(({ atMs }) => atMs), ...opens];
@@ -328,7 +328,7 @@ class World {
     if (!pod || isTerminating(pod)) return false;
     const atMs = this.#nowMs - this.#start.nowMs;
     this.#steps.push({ pod: name, does: why === 'condemned' ? 'end' : 'restart', atMs });
-    const deletionTimestamp = formatTime(this.#nowMs + this.#habits.stopMs);
+    const deletionTimestamp = formatTime(this.#nowMs + this.#timings.stopMs);
     const going = { ...pod, metadata: { ...pod.metadata, deletionTimestamp } };
     this.#put(name, going);
     this.expect(going);
@@ -363,7 +363,7 @@ class World {
     const lastTransitionTime = formatTime(this.#nowMs);
     const conditions = [{ type: 'Ready', status: 'True', lastTransitionTime }];
     this.#put(name, { ...pod, status: { phase: 'Running', conditions } });
-    if (step && this.#habits.startMs !== undefined) step.takesMs = takesMs;
+    if (step && this.#timings.startMs !== undefined) step.takesMs = takesMs;
   }
 
   /** The last one of the pod, while it is in progress. */

@@ -27,7 +27,7 @@ export interface KeepOptions {
   readonly onLost: (successor: OwnerRecord | undefined) => void;
 }
 
-/** Goes on as the owner, in the name of this process. */
+/** Keeps the ownership of the directory for this process. */
 export function keepDirectory(
   ownership: Ownership,
   { clock, onLost }: KeepOptions,

@@ -66,7 +66,7 @@ function decoded(object: KubernetesObject): KubernetesObject {
   return { ...(fields as unknown as KubernetesObject), apiVersion: object.apiVersion };
 }
 
-/** A hook is created anew when it is needed, and is not deleted when it leaves the chart. */
+/** A hook is recreated when it is needed, and is not deleted when it leaves the chart. */
 export function isHook(object: KubernetesObject): boolean {
   const ofArgo = object.metadata.annotations?.['argocd.argoproj.io/hook'];
   return hookEventsOf(object).length > 0 || ofArgo !== undefined;

@@ -89,7 +89,7 @@ export class ContainerLog {
     this.#logBytesMax = options.logBytesMax ?? LOG_BYTES_MAX;
   }
 
-  /** Goes on where the last checkpoint was. */
+  /** Resumes at the last checkpoint. */
   open(): void {
     const { dir, logPath } = this.#options;
     const checkpoint = readRecord<Checkpoint>(join(dir, 'log.json'));

@@ -100,7 +100,7 @@ export class Container {
     return this.#launching;
   }
 
-  /** Goes on with a container that an earlier agent started (or was about to start). */
+  /** Adopts a container that an earlier agent started (or was about to start). */
   adopt(): void {
     if (this.#record.outcome) {
       this.#readStart();

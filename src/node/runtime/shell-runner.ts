@@ -14,7 +14,7 @@ interface Running {
 
 /**
  * As `runner`, only that commands without input are run by one shell, and programs started by it.
- * `dir` is for the output of commands: in memory, lest a full disk keep them from running.
+ * `dir` receives the output of commands. It is in memory, so that they also run on a full disk.
  */
 export function shellRunner(runner: CommandRunner, dir: string): CommandRunner {
   let shell: Shell | undefined;

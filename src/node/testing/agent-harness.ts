@@ -52,7 +52,7 @@ export async function until<T>(what: string, check: () => T | undefined | false)
   for (;;) {
     const value = check();
     if (value !== undefined && value !== false) return value;
-    if (performance.now() > endMs) throw new Error(`waited in vain for: ${what}`);
+    if (performance.now() > endMs) throw new Error(`timed out waiting for ${what}`);
     await breathe();
   }
 }

@@ -25,7 +25,7 @@ afterEach(() => [from, to].forEach((base) => rmSync(base, { recursive: true })))
 const shell = (base: string, script: string) =>
   execFileSync('sh', ['-ec', script], { cwd: join(base, '0'), encoding: 'latin1' });
 
-/** All that can be told of a tree; of times the microseconds. */
+/** Describes a tree completely, with its times in microseconds. */
 const listing = (base: string) =>
   shell(
     base,

@@ -44,7 +44,7 @@ export interface Injection {
   readonly fault: FaultName;
   /** Default: all members. */
   readonly target?: Target;
-  /** It begins this long after the start of the run, while the following steps go on. */
+  /** It begins this long after the start of the run, while the following steps run. */
   readonly atMs?: number;
   /** It heals by itself after this long. Otherwise it lasts until the next `heal`. */
   readonly forMs?: number;

@@ -15,7 +15,7 @@ const RETAIN = { whenDeleted: 'Retain', whenScaled: 'Retain' };
 /**
  * The fields of a set that runs just these members, which follow each other.
  *
- * A StatefulSet has only them. For an OrdinalSet the others are at rest: so they neither leave nor
+ * A StatefulSet has only them. For an OrdinalSet the others are offline, so they neither leave nor
  * join. It can count neither a quorum nor heirs alone, so the move does; and it updates nothing.
  *
  * Applying the old manifest resets `replicas`, but not `ordinals.start`. An empty StatefulSet

@@ -158,12 +158,12 @@ export class CallList {
     this.#sum({ ...how, from, to: to.word });
   }
 
-  /** Goes on at one of two places by whether some bit of `mask` is set in `word`. */
+  /** Jumps to one of two places, by whether some bit of `mask` is set in `word`. */
   branch(word: Word, { mask, set, clear }: { mask: number; set: Label; clear: Label }): void {
     this.#sum({ from: word, to: this.#nowhere.word, mask }, [set, clear, set]);
   }
 
-  /** Goes on at `label`. */
+  /** Jumps to `label`. */
   jump(label: Label): void {
     this.#sum({ from: this.#nowhere, to: this.#nowhere.word }, [label, label, label]);
   }

@@ -48,7 +48,7 @@ export async function waitFor<T>(what: string, probe: () => T | undefined | fals
   for (;;) {
     const value = probe();
     if (value !== undefined && value !== false) return value;
-    if (systemClock.now() > deadlineMs) throw new Error(`waited in vain for ${what}`);
+    if (systemClock.now() > deadlineMs) throw new Error(`timed out waiting for ${what}`);
     await sleep(systemClock, POLL_MS);
   }
 }

@@ -9,7 +9,7 @@ import { output, type Context } from './suite-context.ts';
 export function limitsTests(context: Context): void {
   test('a memory limit ends the container as OOMKilled', async ({ skip }) => {
     const { runtime, pod, harness } = context;
-    skip(!runtime.abilities.memoryLimit, 'no memory control group can be made here');
+    skip(!runtime.abilities.memoryLimit, 'no memory cgroup can be created here');
     const limits = { memoryBytes: 32 * 1024 * 1024, cpuMillis: 500 };
     const script = 'head -c 200000000 /dev/zero | tail >/dev/null';
     const config = shellContainer(harness.dir, script, { limits });
@@ -35,7 +35,7 @@ export function limitsTests(context: Context): void {
 
   test('limits change while a container runs, also where it had none', async ({ skip }) => {
     const { runtime, pod, harness } = context;
-    skip(!runtime.abilities.cpuLimit, 'no CPU control group can be made here');
+    skip(!runtime.abilities.cpuLimit, 'no CPU cgroup can be created here');
     const start = (limits: ContainerLimits) =>
       runtime.startContainer(pod.id, shellContainer(harness.dir, 'exec sleep 1000', { limits }));
     const none = { memoryBytes: undefined, cpuMillis: undefined };
@@ -86,7 +86,7 @@ export function limitsTests(context: Context): void {
 
   test('a CPU limit throttles', async ({ skip }) => {
     const { runtime, pod, harness } = context;
-    skip(!runtime.abilities.cpuLimit, 'no CPU control group can be made here');
+    skip(!runtime.abilities.cpuLimit, 'no CPU cgroup can be created here');
     const limits = { memoryBytes: undefined, cpuMillis: 100 };
     const script = 'i=0; while :; do i=$((i+1)); done';
     const { id } = await runtime.startContainer(

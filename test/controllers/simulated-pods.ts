@@ -14,7 +14,10 @@ import type { TestCluster } from './control-plane.ts';
 export type Outcome = 'ready' | 'unready' | 'succeeded' | 'failed';
 
 /** `outcomeOf`: what becomes of a pod; without it all are ready. */
-export function playPods(cluster: TestCluster, outcomeOf: (pod: Pod) => Outcome = () => 'ready') {
+export function simulatePods(
+  cluster: TestCluster,
+  outcomeOf: (pod: Pod) => Outcome = () => 'ready',
+) {
   let informers: InformerFactory;
   beforeAll(async () => {
     const { client } = cluster;

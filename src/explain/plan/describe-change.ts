@@ -26,7 +26,7 @@ interface Change extends Pick<Happening, 'reason' | 'lastLines'> {
  * `before` is undefined for an object that is new, `after` for one that is gone. Facts add to it,
  * where they have them: the logs of crashes, events of probes, the sets that claims belong to.
  */
-export function tellChange<T extends KubernetesObject>(
+export function describeChange<T extends KubernetesObject>(
   before: T | undefined,
   after: T | undefined,
   facts: Facts,
@@ -35,7 +35,10 @@ export function tellChange<T extends KubernetesObject>(
   const teller = object && TELLERS.get(object.kind);
   if (!teller) return [];
   if (before && after && uidOf(before) !== uidOf(after)) {
-    return [...tellChange(before, undefined, facts), ...tellChange(undefined, after, facts)];
+    return [
+      ...describeChange(before, undefined, facts),
+      ...describeChange(undefined, after, facts),
+    ];
   }
   const name = `${object.kind}/${nameOf(object)}`;
   const told: Change[] = after

@@ -7,14 +7,14 @@ import { explainDeployment } from './kinds/explain-deployment.ts';
 import { buildFacts, memberOf, observed } from './facts.fixture.ts';
 import type { Facts } from './facts.ts';
 import { build, CRASHED, podNamed, secondsAgo } from './objects.fixture.ts';
-import { tellChange } from './tell-change.ts';
-import { tellTurns, tellWaits } from './tell-waits.ts';
+import { describeChange } from './describe-change.ts';
+import { describeTurns, describeWaits } from './describe-waits.ts';
 
 /** Each state after the one before it. */
 function story(states: readonly (KubernetesObject | undefined)[], parts: Partial<Facts> = {}) {
   const told = states
     .slice(1)
-    .flatMap((state, at) => tellChange(states[at], state, buildFacts(parts)));
+    .flatMap((state, at) => describeChange(states[at], state, buildFacts(parts)));
   return told.map(({ message, isTrouble }) => `${isTrouble ? '! ' : ''}${message}`);
 }
 
@@ -85,7 +85,7 @@ test('a node falls silent; other kinds are not described', () => {
 
 const set = observed(buildSet());
 const turns = (pods: readonly Pod[], of = set) =>
-  [...tellTurns(of, buildFacts({ pods })).values()].map(({ message }) => message);
+  [...describeTurns(of, buildFacts({ pods })).values()].map(({ message }) => message);
 
 test('for a set it reports which member is next, and what that waits for', () => {
   expect(turns([memberOf(set, 0, { state: 'unready' })])).toEqual([
@@ -107,7 +107,7 @@ test('a wait stays the same, whichever and however many pods have it', () => {
   const status = { state: { waiting: { reason: 'ErrImagePull' } } };
   const waits = (...names: string[]) => {
     const pods = names.map((name) => podNamed(name, { owner, status }));
-    return tellWaits(explainDeployment(owner, buildFacts({ pods })));
+    return describeWaits(explainDeployment(owner, buildFacts({ pods })));
   };
   expect([...waits('a').values()]).toMatchObject([
     { message: 'deployment api: pod a: image app cannot be pulled', isTrouble: true },

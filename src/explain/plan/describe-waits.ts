@@ -23,7 +23,7 @@ const TURNS: Partial<Record<GateName, { next: 'first' | 'last'; what: string; un
 };
 
 /** Who is next in a set, and for whom it waits. It needs only the set's pods and revisions. */
-export function tellTurns(set: AnySet, facts: Facts): Map<string, Happening> {
+export function describeTurns(set: AnySet, facts: Facts): Map<string, Happening> {
   const told = new Map<string, Happening>();
   const isInvalid = faultsOf(set).length > 0;
   // The pods of other clusters would look as if they were missing.
@@ -49,7 +49,7 @@ export function tellTurns(set: AnySet, facts: Facts): Map<string, Happening> {
   return told;
 }
 
-/** Reported when they happen (tell-change.ts), or the usual course of things. */
+/** Reported when they happen (describe-change.ts), or the usual course of things. */
 const UNTOLD = new Set(
   (
     'ContainerCrashes ContainerRestarts PodEnded PodEvicted JobFailed Cordoned PodStops JobRuns ' +
@@ -63,7 +63,7 @@ function isWorthTelling({ reason, waitsFor, byItself }: Reason): boolean {
 }
 
 /** All else that the object and its members wait for. */
-export function tellWaits({
+export function describeWaits({
   object,
   namespace,
   waits,

@@ -1,13 +1,13 @@
-// What crashed containers said last, read once for each crash: explanations quote it.
+// The logs of crashed containers, which explanations quote. Each is read once for each crash.
 import type { Pod } from '../../api/generated/types.ts';
 import { keyOf, uidOf } from '../../api/meta/object.ts';
 import type { Client } from '../../client/client.ts';
-import { readLastWords } from '../../explain/read-logs.ts';
+import { readCrashLogs } from '../../explain/read-logs.ts';
 
 /** A thousand pods may crash at once. */
 const READS_AT_ONCE_MAX = 4;
 
-export class LastWords {
+export class CrashLogs {
   /** By `logKey`. */
   readonly logs = new Map<string, string>();
   readonly #read = new Map<string, { readonly crash: string; keys: readonly string[] }>();
@@ -29,7 +29,7 @@ export class LastWords {
     const entry = { crash, keys: known?.keys ?? [] };
     this.#read.set(keyOf(pod), entry);
     this.#reading++;
-    void readLastWords(this.#client, [pod]).then((logs) => {
+    void readCrashLogs(this.#client, [pod]).then((logs) => {
       this.#reading--;
       if (this.#read.get(keyOf(pod)) !== entry) return;
       entry.keys = [...new Set([...entry.keys, ...logs.keys()])];

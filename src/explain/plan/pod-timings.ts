@@ -7,7 +7,7 @@ import { parseTime } from '../../base/pure/time.ts';
 import { readySinceMs } from '../../workload/plan/pod-state.ts';
 import { eventTime, type Facts } from './facts.ts';
 
-export interface PodHabits {
+export interface PodTimings {
   /** Undefined: none of them was ever ready. */
   readonly startMs: number | undefined;
   readonly stopMs: number;
@@ -16,7 +16,7 @@ export interface PodHabits {
 }
 
 /** Of a pod that was not ready for a while since, its readiness says nothing about its start. */
-export function habitsOf(pods: readonly Pod[], graceSeconds: number, facts: Facts): PodHabits {
+export function timingsOf(pods: readonly Pod[], graceSeconds: number, facts: Facts): PodTimings {
   const starts = pods.filter(isSinceItsStart(facts)).flatMap((pod) => {
     const [createdMs, readyMs] = [parseTime(pod.metadata.creationTimestamp), readySinceMs(pod)];
     return createdMs === undefined || readyMs === undefined ? [] : [readyMs - createdMs];

@@ -1,4 +1,4 @@
-// Changes that a StatefulSet refuses, and what it takes to have them all the same.
+// Changes that a StatefulSet rejects, and the commands that make them anyway.
 import type { PersistentVolumeClaim } from '../../api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
@@ -25,7 +25,7 @@ export function losesPods(changes: readonly FieldChange[]): boolean {
 }
 
 /** What to do in this order, with its price. */
-export function wayAround(
+export function workaroundFor(
   live: AnySet,
   { changes, facts }: { changes: readonly FieldChange[]; facts: Facts },
 ): Step[] {
