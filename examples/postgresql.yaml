@@ -30,7 +30,10 @@ data:
       dcs:
         loop_wait: 2
         synchronous_mode: true # a write is acknowledged when the next primary has it, too
-        postgresql: { use_pg_rewind: true }
+        postgresql:
+          use_pg_rewind: true
+          # A former primary that is restored from a backup cannot be rewound, and has to be copied again.
+          remove_data_directory_on_rewind_failure: true
       initdb: [data-checksums, encoding: UTF8, locale: C.UTF-8]
       pg_hba:
         - local all all trust

@@ -13,10 +13,10 @@ const DOCUMENTS = 20;
 /** Otherwise each member has 300 MiB of empty journal files, which every step would copy. */
 const SMALL_JOURNAL = '--wiredTigerEngineConfigString=log=(file_max=1MB,prealloc=false)';
 
-async function recoverFromAll(app: Recoverable): Promise<void> {
+async function recoverFromAll(app: Recoverable, lostOrdinal?: number): Promise<void> {
   await app.expectBackedUp();
   await app.namespace.ordinal('backup', app.directory, app.word, ...TIMEOUT);
-  await recoverLostVolume(app);
+  await recoverLostVolume(app, lostOrdinal);
   await recoverDeletedRows(app);
   await replaceLostMember(app, 'annotate');
   await app.expectBackedUp();
@@ -47,7 +47,7 @@ export const databaseRecoveryScenarios: readonly Scenario[] = [
         `create table ledger as select generate_series(1, ${ROWS}) id; create table beat as select 0 n`,
       );
       let beat = 0;
-      await recoverFromAll({
+      const app: Recoverable = {
         namespace,
         directory,
         word: 'oset/postgresql',
@@ -62,7 +62,10 @@ export const databaseRecoveryScenarios: readonly Scenario[] = [
           await write(`update beat set n = ${++beat}`);
           await allShow('select n from beat', beat);
         },
-      });
+      };
+      // The primary is the hard case, because its backup diverges from the member that takes over.
+      await namespace.kubectl('wait', 'oset/postgresql', '--for=condition=Ready', '--timeout=180s');
+      await recoverFromAll(app, members.indexOf(await primaryOf(namespace)));
     },
   },
   {

@@ -94,12 +94,18 @@ async function loseVolume({ namespace, name }: Recoverable, ordinal: number): Pr
   });
 }
 
-export async function recoverLostVolume(app: Recoverable): Promise<void> {
+export async function recoverLostVolume(app: Recoverable, ordinal = 1): Promise<void> {
   const { namespace, name } = app;
-  await loseVolume(app, 1);
+  await loseVolume(app, ordinal);
   const why = await namespace.cluster.api.tryOrdinal(['why', `oset/${name}`, '-n', namespace.name]);
-  expect(why.stdout).toMatch(/ restore SOURCE .* --ordinal 1\n.*apps\.ordinal\.dev\/replace=true/s);
-  await restoreTwice(app, ['--ordinal=1'], () => !!annotationOf(app, 1, 'restoring'));
+  expect(why.stdout).toMatch(
+    new RegExp(` restore SOURCE .* --ordinal ${ordinal}\n.*apps.ordinal.dev/replace=true`, 's'),
+  );
+  await restoreTwice(
+    app,
+    [`--ordinal=${ordinal}`],
+    () => !!annotationOf(app, ordinal, 'restoring'),
+  );
   await app.expectBackedUp();
 }
 
