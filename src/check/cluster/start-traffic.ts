@@ -48,7 +48,11 @@ export async function startTraffic(
     signal,
   });
   try {
-    if (refused[0] && (choice.workload ?? choice.commands) !== undefined) {
+    const isNamed = (choice.workload ?? choice.commands) !== undefined;
+    // One password may be meant for only one of several databases.
+    const isPasswordUseless =
+      (choice.password ?? choice.passwordSecret) !== undefined && workloads.length === 0;
+    if (refused[0] && (isNamed || isPasswordUseless)) {
       throw new OrdinalError('ORD_CHECK_WORKLOAD', `before any fault, ${refused[0].reason}`);
     }
     if (limits.maxDowntimeMs !== undefined && workloads.length === 0) {

@@ -32,14 +32,15 @@ export const diskFull: Fault = async (run, { members, names, begin }) => {
     })),
   );
   const claims = targets.map(({ name }) => name).join(', ');
-  begin(`fill PVC ${claims}`, `the full volume of ${names} was expanded`);
+  const after = `the full volume of ${names} was expanded`;
+  begin(`fill PVC ${claims}`, after);
   await breakAll(run, targets, 'full');
   const fullMs = systemClock.now();
   const isNoticed = async () =>
     (await Promise.all(members.map(({ pod }) => hasFailed(run, pod, fullMs)))).some(Boolean);
   // A member that has reserved its space, or writes little, needs more when it starts.
   if (!(await run.until(isNoticed, run.setting.workloads.length > 0 ? NOTICE_MS_MAX : 0))) {
-    run.step(`kill ${names}, which has not needed more space`);
+    begin(`kill ${names}, which has not needed more space`, after);
     await kill(run, members);
   }
   await run.pause(FULL_MS);

@@ -19,6 +19,8 @@ export interface FileChange {
   readonly present: readonly StoredFile[];
   /** A workload has found all its writes in this member's database. */
   readonly isVerified: boolean;
+  /** Its database was read at the end, whatever the result was. */
+  readonly wasRead: boolean;
 }
 
 function placed(files: readonly WrittenFile[], { mounts }: MemberFiles): StoredFile[] {
@@ -58,6 +60,7 @@ export function fileChanges(history: History): FileChange[] {
         after,
         stored: placed(storedFiles(before.files ?? [], history.limits.notData ?? []), before),
         present: after.flatMap((member) => placed(member.files ?? [], member)),
+        wasRead: final !== undefined && final.readable.length > 0,
         isVerified: final !== undefined && final.readable.length > 0 && final.lost.length === 0,
       };
     });

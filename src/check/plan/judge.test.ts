@@ -100,6 +100,31 @@ test.each<[IdRange[], string]>([
   expect(failures[0]?.message).toContain(message);
 });
 
+test('the loss of everything is not called a trade-off', () => {
+  expect(outage([leader([302, 401])]).failures[0]?.fix).toMatch(/appendfsync always\.$/);
+});
+
+test('a loss that spans two overlapping faults is measured as a whole', () => {
+  const runs = [0, 1, 2, 3, 4, 5].map((second): WriteRun => {
+    const ids: IdRange = [100 * second + 1, 100 * second + 100];
+    return { ids, startMs: 1000 * second, endMs: 1000 * second + 990, outcome: 'acknowledged' };
+  });
+  const events: HistoryEvent[] = [
+    { kind: 'step', atMs: 1000, text: 'cut off db-1', fault: 'partition', members: ['db-1'] },
+    { kind: 'step', atMs: 3900, text: 'cut the power', fault: 'power-loss', members: ['db-0'] },
+    { kind: 'writes', atMs: 6000, database: 'db', runs },
+    {
+      kind: 'reads',
+      atMs: 6000,
+      database: 'db',
+      members: [leader([1, 100], [401, 600])],
+      isFinal: true,
+    },
+  ];
+  const { failures } = judge(historyOf(events, { limits: { maxLossMs: 1000 } }), '');
+  expect(failures[0]?.message).toContain('the last 2.9s before the step "cut the power"');
+});
+
 test('a replica that lacks writes fails, although the leader has them', () => {
   const { failures } = outage([leader([1, 401]), { member: 'db-1', role: 'follower', ids: [] }]);
   expect(failures).toMatchObject([

@@ -12,6 +12,7 @@ export interface GroupLayout {
   readonly isTarget: boolean;
   readonly members: readonly { readonly name: string; readonly node: string }[];
   readonly images: readonly string[];
+  /** Those that mount a PVC. */
   readonly initContainers: readonly string[];
   readonly hasReadinessProbe: boolean;
 }
@@ -50,6 +51,14 @@ export function isProbed(pod: Pick<Pod, 'metadata' | 'spec'>): boolean {
   return (readinessProbe ?? startupProbe) !== undefined;
 }
 
+function initContainersWithClaims({ members }: PodGroup): string[] {
+  const { initContainers = [], volumes = [] } = members[0]?.pod.spec ?? {};
+  const claims = volumes.filter((volume) => volume.persistentVolumeClaim).map(({ name }) => name);
+  return initContainers
+    .filter(({ volumeMounts = [] }) => volumeMounts.some(({ name }) => claims.includes(name)))
+    .map(({ name }) => name);
+}
+
 export function groupLayouts(subject: Subject, databases: readonly Database[]): GroupLayout[] {
   const targets = targetsOf(subject, databases);
   return subject.groups
@@ -60,7 +69,7 @@ export function groupLayouts(subject: Subject, databases: readonly Database[]): 
       isTarget: targets.includes(group),
       members: group.members.map(({ name, pod }) => ({ name, node: pod.spec?.nodeName ?? '' })),
       images: imagesOf(group),
-      initContainers: (group.podSpec.initContainers ?? []).map(({ name }) => name),
+      initContainers: initContainersWithClaims(group),
       hasReadinessProbe: group.members.every(({ pod }) => isProbed(pod)),
     }));
 }

@@ -69,6 +69,22 @@ export function runsWith(runs: readonly WriteRun[], ids: Ids): WriteRun[] {
 /** A fault takes effect a moment after the check has asked for it. */
 const INJECTION_MS = 2000;
 
+/** A longer time between two writes is an outage. */
+const UNBROKEN_MS = 300;
+
+/** Joins the runs that follow each other, so that overlapping faults do not divide one loss. */
+function joinedRuns(runs: readonly WriteRun[]): WriteRun[] {
+  const joined: WriteRun[] = [];
+  for (const run of runs.toSorted((left, right) => left.startMs - right.startMs)) {
+    const last = joined.at(-1);
+    const follows =
+      last && last.isFromCutNode === run.isFromCutNode && run.startMs - last.endMs <= UNBROKEN_MS;
+    if (follows) joined[joined.length - 1] = { ...last, endMs: Math.max(last.endMs, run.endMs) };
+    else joined.push(run);
+  }
+  return joined;
+}
+
 export interface Loss {
   readonly runs: readonly WriteRun[];
   readonly count: number;
@@ -87,7 +103,7 @@ export function lossOf(history: History, { runs, final }: WriteOutcome): Loss | 
   const firstKeptMs = kept.reduce((first, { endMs }) => Math.min(first, endMs), Infinity);
   const wipe = faults.findLast(({ atMs }) => atMs < firstKeptMs);
   const earlier = lost.filter(({ startMs }) => startMs < firstKeptMs).map(({ ids }) => ids);
-  const windows = lost.map(({ startMs, endMs, isFromCutNode }) => {
+  const windows = joinedRuns(lost).map(({ startMs, endMs, isFromCutNode }) => {
     const fault = faults.find(({ atMs }) => endMs <= atMs + INJECTION_MS);
     const isLast = fault && !kept.some((one) => one.startMs >= endMs && one.endMs < fault.atMs);
     return isLast && !isFromCutNode ? { fault, ms: Math.max(fault.atMs - startMs, 0) } : undefined;

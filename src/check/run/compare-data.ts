@@ -12,6 +12,8 @@ const WRITABLE_MS = 2000;
 /** How long a member may make no progress: a leader, and one that lagged before any fault. */
 const LEADER_PATIENCE_MS = 2000;
 const SHORT_PATIENCE_MS = 10_000;
+/** The same for the others, when the run has failed whatever they do. */
+const FAILED_PATIENCE_MS = 20_000;
 const REREAD_MS = 200;
 
 export async function compareData(run: Run, workload: Workload): Promise<void> {
@@ -47,7 +49,7 @@ async function checkWrites(run: Run, workload: Workload) {
 
 /** Reads until the members agree on all writes, or have stopped catching up. */
 async function readUntilSettled(run: Run, workload: Workload): Promise<MemberRead[]> {
-  const { timeoutMs, layout, lagging } = run.setting;
+  const { timeoutMs, layout, lagging, options } = run.setting;
   const acknowledged = acknowledgedOf(workload.writes);
   const known = layout.databases.find(({ name }) => name === workload.database.name)?.members ?? [];
   const excused = excusedIn(run);
@@ -70,7 +72,9 @@ async function readUntilSettled(run: Run, workload: Workload): Promise<MemberRea
     // Writes that a leader lacks do not come back, so that failure is certain at once.
     const isCertain = lost.length > 0 && hasLeader;
     const brief = isCertain && !isBehind ? LEADER_PATIENCE_MS : SHORT_PATIENCE_MS;
-    const patienceMs = isBehind && !lagging.has(workload) ? timeoutMs : Math.min(brief, timeoutMs);
+    const long =
+      isCertain && options.limits.maxLossMs === undefined ? FAILED_PATIENCE_MS : Infinity;
+    const patienceMs = Math.min(isBehind && !lagging.has(workload) ? long : brief, timeoutMs);
     if (nowMs - progressMs > patienceMs) return reads;
     await run.pause(Math.max(REREAD_MS, (nowMs - progressMs) / 8));
   }

@@ -1,4 +1,5 @@
 // `ordinal check`: reads its input, runs the check, and reports it.
+import { setMaxListeners } from 'node:events';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
@@ -53,6 +54,8 @@ interface Invocation {
 /** Returns the exit code. */
 export async function check(command: Command): Promise<number> {
   const signal = untilInterrupted();
+  // Every wait in each of the clusters listens to it.
+  setMaxListeners(0, signal);
   let folder: ReturnType<typeof tiedFolder> | undefined;
   try {
     refuseArguments(command.args);

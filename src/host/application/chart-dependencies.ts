@@ -49,7 +49,9 @@ async function buildCopy(chart: string, build: Build): Promise<string> {
   const args = ['dependency', 'build', ...repositories, '--', copy];
   const outcome = await runHelmWithRegistry(args, build);
   if (outcome.exitCode === 0) return copy;
-  const problem = helmProblem(outcome).replaceAll(copy, chart);
+  // For a repository that does not answer, helm's error only says that its index is not cached.
+  const unreachable = /Unable to get an update from .*:\n\s*(.+)/.exec(outcome.stdout)?.[1];
+  const problem = unreachable ?? helmProblem(outcome).replaceAll(copy, chart);
   throw inputError(
     `the chart ${chart} lacks ${missing.join(', ')}, which helm cannot fetch: ${problem}`,
     'make `helm dependency build` work for this chart',

@@ -23,7 +23,7 @@ const ADVICE: Partial<Record<FailureReason, Advice>> = {
       ? 'The upgrade changes an immutable field. Keep it as it was, and keep labels that contain a version out of it.'
       : undefined,
   'password-regenerated': () =>
-    'The data and the clients keep the old password. Take the password from a Secret that the chart does not generate, or set it in the values.',
+    'Running clients keep the old password, and so does a database that stores it. Take the password from a Secret that the chart does not generate, or set it in the values.',
   'eviction-blocked': ({ evidence }) =>
     evidence.some((line) => line.startsWith('PodDisruptionBudget'))
       ? 'Let the PodDisruptionBudget allow one disruption, for example with maxUnavailable: 1. A single replica should have no PodDisruptionBudget.'

@@ -1,6 +1,6 @@
 // Why writes were lost, as far as their times, the roles and the files show it.
 import { storedFiles } from '../data-files.ts';
-import { eventsOf, filesAt, type History } from '../history.ts';
+import { eventsOf, faultsOf, filesAt, type History } from '../history.ts';
 import { isReplicated, type DatabaseLayout } from '../layout.ts';
 import type { Finding } from '../report.ts';
 import { dataLeftBehind } from '../rules/data-left-behind.ts';
@@ -29,6 +29,7 @@ export function lossAdvice(finding: Finding, history: History): string | undefin
     misplacedData(history, database) ??
     replicationFault(outcome, loss) ??
     unsavedData(history, database, outcome) ??
+    followedOldDisk(history) ??
     lastWrites(history, database, loss) ??
     startedEmpty(history, database, loss)
   );
@@ -65,7 +66,10 @@ const JOURNAL_MS = 300;
 function unsavedData(history: History, database: DatabaseLayout, { runs }: WriteOutcome) {
   const listedMs = filesAt(history, 'before')?.atMs ?? 0;
   const firstMs = runs.find(({ outcome }) => outcome === 'acknowledged')?.endMs ?? 0;
-  const members = membersOf(history, database);
+  const { roles = {} } =
+    eventsOf(history, 'roles').find((event) => event.database === database.name) ?? {};
+  // A follower writes a file when it copies the leader, even if neither has a journal.
+  const members = membersOf(history, database).filter(({ member }) => roles[member] !== 'follower');
   if (members.length === 0 || listedMs - firstMs < 2 * JOURNAL_MS) return undefined;
   const isWriting = ({ files }: (typeof members)[number]) =>
     !files ||
@@ -74,22 +78,31 @@ function unsavedData(history: History, database: DatabaseLayout, { runs }: Write
     );
   if (members.some(isWriting)) return undefined;
   const setting = SYNC_SETTINGS[database.workload];
-  return `No file on the PVCs changed while writes were acknowledged, so they were only in memory. Let the server write a journal${setting ? `: set ${setting}` : ''}.`;
+  return `No file on the PVCs of the server changed while it acknowledged writes, so they were only in memory. Let the server write a journal${setting ? `: set ${setting}` : ''}.`;
 }
 
-function lastWrites(history: History, database: DatabaseLayout, { window, runs }: Loss) {
+function followedOldDisk(history: History): string | undefined {
+  const fault = faultsOf(history).find((one) => one.fault === 'old-disk');
+  const last = eventsOf(history, 'reads').findLast(({ isFinal }) => isFinal);
+  const leader = last?.members.find((one) => 'ids' in one && one.role === 'leader')?.member;
+  if (leader === undefined || !fault?.members?.includes(leader)) return undefined;
+  return `${leader} has returned with old data, and is the leader. Let a member that starts first compare its data with that of its peers, and follow the one that is ahead.`;
+}
+
+function lastWrites(history: History, database: DatabaseLayout, { window, runs, allBefore }: Loss) {
   if (!window) return undefined;
+  const tradeOff = allBefore ? '' : ` ${TRADE_OFF}`;
   const { fault, members = [] } = window.fault;
   const hitAll = database.members.every((member) => members.includes(member));
   if (fault === 'power-loss' && (hitAll || !isReplicated(database))) {
     const setting = SYNC_SETTINGS[database.workload];
-    return `The server acknowledges writes before it has synced them to disk. Sync each write first${setting ? `: set ${setting}` : ''}. ${TRADE_OFF}`;
+    return `The server acknowledges writes before it has synced them to disk. Sync each write first${setting ? `: set ${setting}` : ''}.${tradeOff}`;
   }
   const leaders = eventsOf(history, 'roles')
     .filter((event) => event.database === database.name)
     .flatMap(({ roles }) => Object.keys(roles).filter((member) => roles[member] === 'leader'));
   if (new Set(leaders).size < 2 || runs.length === 0) return undefined;
-  return `The leader changed, and the new one did not have the last writes of the old one. Replicate synchronously, and sync writes to disk before they are acknowledged. ${TRADE_OFF}`;
+  return `The leader changed, and the new one did not have the last writes of the old one. Replicate synchronously, and sync writes to disk before they are acknowledged.${tradeOff}`;
 }
 
 function startedEmpty(history: History, database: DatabaseLayout, { allBefore }: Loss) {

@@ -25,7 +25,10 @@ export const filesLost: Rule = (history) => {
       change.after.length > 0 && change.after.every((one) => one.files && !one.isTruncated);
     // A database that has all its writes may do with its files what it likes.
     if (!isListed || change.isVerified || leftBehind(history, change)) continue;
-    const finding = missingFiles(history, change) ?? replacedFiles(history, change);
+    // A replica that copies its leader replaces its files, and lost writes are reported as such.
+    const finding =
+      missingFiles(history, change) ??
+      (change.wasRead ? undefined : replacedFiles(history, change));
     if (finding && !byGroup.has(change.before.group)) byGroup.set(change.before.group, finding);
   }
   return [...byGroup.values()];

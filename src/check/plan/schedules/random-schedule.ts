@@ -60,12 +60,13 @@ function relay(dice: Dice): Strike[] {
   ]);
   const behindMs = dice.ms(2000, 6000);
   const turnMs = LEAD_MS + behindMs - dice.ms(200, 1000);
-  const away = () => dice.pick<FaultName>(['pause', 'partition']);
+  // A paused member hardly falls behind, because the kernel still receives and sends for it.
+  const away = dice.pick<FaultName>(['partition', 'partition', 'partition', 'pause']);
   const restart = dice.pick<FaultName>(['power-loss', 'power-loss', 'crash']);
   return [
-    { fault: away(), role: first, atMs: LEAD_MS, forMs: behindMs },
+    { fault: 'partition', role: first, atMs: LEAD_MS, forMs: behindMs },
     { fault: restart, role: second, atMs: turnMs, forMs: dice.ms(100, 1500) },
-    { fault: away(), role: third, atMs: turnMs, forMs: dice.ms(12_000, 20_000) },
+    { fault: away, role: third, atMs: turnMs, forMs: dice.ms(12_000, 20_000) },
   ];
 }
 
