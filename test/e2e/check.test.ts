@@ -1,11 +1,13 @@
 // `ordinal check` as a command. The verdicts on real databases are tested by `npm run test:check`.
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import sqlite from 'node-sqlite3-wasm';
 import { afterAll, expect, test } from 'vitest';
 import type { CheckReport } from '../../src/check/plan/report.ts';
 import { follow } from './kubectl.ts';
-import { describeWithPods, makeDataDirectory, ordinal, ordinalWords } from './server.ts';
+import { describeUnless, describeWithPods, makeDataDirectory, noPods } from './server.ts';
+import { ordinal, ordinalWords } from './server.ts';
 import { until } from './until.ts';
 
 const root = makeDataDirectory();
@@ -125,5 +127,17 @@ describeWithPods('ordinal check', () => {
     expect(running.child.exitCode, running.output()).toBe(130);
     expect(readFileSync(junit, 'utf8')).toMatch(/tests="13" failures="0" errors="[1-9]\d?"/);
     expect(leftovers()).toEqual([]);
+  });
+});
+
+const noRedis = existsSync('/usr/bin/redis-server') ? undefined : 'redis-server is not installed';
+
+describeUnless(noPods ?? noRedis, 'ordinal check, with Redis', () => {
+  test('a given password that is rejected is no pass', async () => {
+    const script = 'touch /tmp/up; exec redis-server --dir /data --requirepass right-one';
+    const words = ['check', '-f', '.', '--only', 'crash', '--password', 'wrong-one'];
+    const { code, stderr } = await ordinal(words, project('password', script));
+    expect(stderr).toContain('it rejected the password from --password');
+    expect(code).toBe(2);
   });
 });

@@ -135,6 +135,7 @@ test('bad input is refused with its cause', async (context) => {
   const { tools, chart, write, root } = chartWorkshop(context);
   const db = chart('db', '{{ fail (print "bad password " .Values.password) }}');
   const dependencies = [{ name: 'gone', version: '1.0.0', repository: 'file://../gone' }];
+  const unreachable = [{ name: 'far', version: '1.0.0', repository: 'http://127.0.0.1:1' }];
   const refusals: [ApplicationFlags, string][] = [
     [{}, 'exactly one of -f, -k and --chart'],
     [{ filename: ['a'], set: ['a=b'] }, '--set and --release are options of --chart'],
@@ -149,6 +150,7 @@ test('bad input is refused with its cause', async (context) => {
     [{ chart: db, values: ['gone.yaml'] }, 'the values file gone.yaml does not exist'],
     [{ chart: db, values: [write('list.yaml', '[1]')] }, 'must be a mapping'],
     [{ chart: chart('app', '', { dependencies }) }, 'the dependency gone of'],
+    [{ chart: chart('far', '', { dependencies: unreachable }) }, 'connection refused'],
     [{ chart: db, set: ['password=hunter2'] }, 'bad password ***'],
   ];
   for (const [flags, message] of refusals) {
