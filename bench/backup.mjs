@@ -120,8 +120,10 @@ function resticIn(data, source) {
 
 function timed(program, ...args) {
   const startMs = performance.now();
-  const { status } = spawnSync(program, args, { stdio: ['ignore', 'ignore', 'inherit'] });
-  if (status !== 0) throw new Error(`${program} ${args.join(' ')}: exit code ${status}`);
+  // The variable slows the start of Node.js, and most users do not have it.
+  const env = { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
+  const { status, stderr } = spawnSync(program, args, { env });
+  if (status !== 0) throw new Error(`${program} ${args.join(' ')}: exit code ${status}\n${stderr}`);
   return performance.now() - startMs;
 }
 

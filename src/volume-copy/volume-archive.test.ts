@@ -5,6 +5,7 @@ import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
+import { gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { noGnuPrograms, skipWithout } from '../node/runtime/needs-tools.fixture.ts';
 import { ENDED, type Packing } from './archive-scripts.ts';
@@ -181,6 +182,18 @@ describe.skipIf(noGnuPrograms)('archives', () => {
     // tar does not miss the padding at the end of an archive.
     const plain = await read(shell, { kind: 'tar' });
     await expect(write(lossy, plain, { kind: 'tar' })).rejects.toThrow('the stream was cut off');
+  });
+
+  it('a compressed stream fails if it loses a whole frame or a bit on its way', async () => {
+    const archive = await read(shell);
+    const twoFrames = Buffer.concat([archive, gzipSync(Buffer.alloc(512))]);
+    await write(shell, twoFrames);
+    const lossy = localShell({ alter: (piece) => (piece === twoFrames ? archive : piece) });
+    await expect(write(lossy, twoFrames)).rejects.toThrow('the stream was cut off');
+    const flipped = Buffer.from(archive);
+    flipped.writeUInt8(archive.readUInt8(30) ^ 1, 30);
+    const noisy = localShell({ alter: (piece) => (piece === archive ? flipped : piece) });
+    await expect(write(noisy, archive)).rejects.toThrow('writing PVC data failed');
   });
 
   it('a write error that only an early flush reports fails a large restore', async () => {
