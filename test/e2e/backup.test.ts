@@ -15,7 +15,10 @@ import { until } from './until.ts';
 
 const { volumeSizes } = (await probeSandbox()).runtime;
 
-/** Two files that are never more than a line apart, and files of all sorts. */
+/**
+ * Two files that are never more than a line apart, and files of all sorts. At full speed it takes a
+ * whole core, so only the test of the moment asks for that.
+ */
 const WRITER = `cd /data
 [ -e odd ] || {
   mkdir odd
@@ -24,7 +27,7 @@ const WRITER = `cd /data
   ln odd/sparse odd/link; ln -s ../nowhere odd/symbolic; mkfifo odd/fifo
   chown 12:345 odd/link; chmod 4751 odd/link; touch -d 2001-02-03T04:05:06 odd
 }
-(while :; do echo x >>first; echo x >>second; done) &
+(while :; do echo x >>first; echo x >>second; [ -e /tmp/fast ] || sleep 0.1; done) &
 ${WAIT_FOR_TERM}`;
 
 const set = {
@@ -77,6 +80,8 @@ describeWithPods('backups', () => {
   };
   const inPod = async (pod: string, script: string, namespace = 'default') =>
     (await server.kubectl('exec', '-n', namespace, pod, '--', 'sh', '-c', script)).trim();
+  const inMembers = (script: string) =>
+    Promise.all(['web-0', 'web-1'].map((pod) => inPod(pod, script)));
   const leftovers = async () =>
     await server.kubectl('get', 'jobs,volumesnapshots,volumesnapshotcontents', '-A', '-o', 'name');
 
@@ -91,7 +96,11 @@ describeWithPods('backups', () => {
   });
 
   test('a set comes back in another namespace as it was at one moment', async () => {
+    await inMembers(
+      'touch /tmp/fast; until [ $(wc -l </data/first) -gt 5000 ]; do sleep 0.05; done',
+    );
     expect(await succeed('backup', place, 'sts/web')).toMatch(/^\S+-default\.web: 4 objects and /);
+    await inMembers('rm /tmp/fast');
     expect(await leftovers()).toBe('');
     await succeed('restore', place, 'sts/web', '--new-namespace', 'copy');
     await server.kubectl('rollout', 'status', 'sts/web', '-n', 'copy', '--timeout=60s');
@@ -281,12 +290,14 @@ describeWithPods('backups', () => {
   test('killed in the middle, it leaves nothing that looks whole, and nothing for long', async () => {
     const before = readdirSync(place);
     const [command = '', ...words] = ordinalWords;
-    const child = spawn(command, [...words, 'backup', place, 'sts/web'], {
+    const hold = '--after=until [ -e /tmp/killed ]; do sleep 0.1; done';
+    const child = spawn(command, [...words, 'backup', place, 'sts/web', hold], {
       env: { ...process.env, ...server.environment },
       stdio: 'ignore',
     });
     await until('it has begun', async () => (await leftovers()).includes('volumesnapshot.'));
     child.kill('SIGKILL');
+    await inMembers('touch /tmp/killed');
     await until('its files are gone', () => readdirSync(place).join() === before.join());
     // A minute passes.
     const [job = ''] = (await leftovers()).split('\n');
