@@ -59,7 +59,8 @@ export async function explore(
     } while (!last.failed && skipsInRow < SKIPS_MAX && steadyMs(systemClock) < endMs);
   });
   const exploration = { seed, schedules, errors };
-  const reason = last.failed && findFailures(last.failed)[0]?.reason;
+  const reasons = (last.failed ? findFailures(last.failed) : []).map((one) => one.reason);
+  const reason = reasons.includes('lost-writes') ? 'lost-writes' : reasons[0];
   const other = last.error ?? last.passed ?? last.skipped;
   if (!last.failed || !reason) {
     if (!other) throw new Error('no schedule has run');
