@@ -67,30 +67,32 @@ function measureRealCluster() {
 }
 
 /** A scenario that is skipped or fails would make the time meaningless. */
-function checkAll() {
-  const { scenarios } = JSON.parse(
-    ordinal(
-      'check',
-      '--chart',
-      chart,
-      ...values,
-      `--skip=${NEWER}`,
-      '--workload=none',
-      '--output=json',
-    ),
-  );
-  const other = scenarios.find(({ result }) => result !== 'passed');
-  if (other) throw new Error(`the scenario ${other.name} was ${other.result}: ${other.skipReason}`);
+function secondsOfCheck(...args) {
+  return secondsOf(() => {
+    const { scenarios } = JSON.parse(ordinal('check', ...args, '--output=json'));
+    const other = scenarios.find(({ result }) => result !== 'passed');
+    if (other)
+      throw new Error(`the scenario ${other.name} was ${other.result}: ${other.skipReason}`);
+  });
 }
+
+const relative = (seconds, base, what) =>
+  `${seconds.toFixed(0)} s = ${(seconds / base).toFixed(2)} × ${what}`;
 
 try {
   if (startRealCluster()) {
     const realSeconds = measureRealCluster();
-    ordinal('image', 'load', run(pathOf('test/real/images.sh'), 'redis'));
-    const seconds = secondsOf(checkAll);
-    const ratio = (seconds / realSeconds).toFixed(1);
+    for (const image of ['redis', 'etcd'])
+      ordinal('image', 'load', run(pathOf('test/real/images.sh'), image));
+    const redis = ['--chart', chart, ...values, `--skip=${NEWER}`];
+    const without = secondsOfCheck(...redis, '--workload=none');
     row('real Kubernetes, install and restart 3 Redis members', `${realSeconds.toFixed(0)} s`);
-    row(TITLE, `${seconds.toFixed(0)} s = ${ratio} × real Kubernetes (target: ${TARGET_RATIO})`);
+    row(TITLE, `${relative(without, realSeconds, 'real Kubernetes')} (target: ${TARGET_RATIO})`);
+    row('  with a workload', relative(secondsOfCheck(...redis), without, 'without one'));
+    // The newer scenarios need members that replicate.
+    const etcd = ['--chart', pathOf('test/check/bugs/etcd')];
+    const ten = secondsOfCheck(...etcd, `--skip=${NEWER}`);
+    row('check, 13 scenarios on 3 etcd members', relative(secondsOfCheck(...etcd), ten, 'ten'));
   }
 } finally {
   rmSync(scratch, { recursive: true, force: true });
