@@ -228,6 +228,8 @@ export class Machine implements Runnable {
     }
     if (fault === 'power-loss') await requireOwnDisks(admin, node.name);
     this.#powerFaults.add(fault);
+    // The agent takes a moment to stop, in which nodes that fail together could still flush.
+    if (fault === 'power-loss' && this.#running) await this.#suspendContainers();
     await this.#letGo();
     await node.runtime.start();
     try {
@@ -235,6 +237,13 @@ export class Machine implements Runnable {
     } finally {
       await node.runtime.stop();
     }
+  }
+
+  async #suspendContainers(): Promise<void> {
+    const { runtime } = this.#options.node;
+    const running = runtime.listContainers().filter(({ state }) => state === 'running');
+    // One that has just ended cannot be suspended, and need not be.
+    await Promise.allSettled(running.map(({ id }) => runtime.freezeContainer(id, true)));
   }
 
   async #stopPods(): Promise<void> {
@@ -248,12 +257,9 @@ export class Machine implements Runnable {
    */
   async #losePower(): Promise<void> {
     const { node, disks } = this.#options;
-    const { runtime } = node;
     const linked = await linkedVolumes(podDirectories(node.stateDir).podsDirectory);
     const paths = [...new Set(linked.map(({ path }) => path))];
-    const running = runtime.listContainers().filter(({ state }) => state === 'running');
-    // One that has just ended cannot be suspended, and need not be.
-    await Promise.allSettled(running.map(({ id }) => runtime.freezeContainer(id, true)));
+    await this.#suspendContainers();
     const cuts = await Promise.allSettled(paths.map(async (path) => disks?.cutPower(path)));
     await this.#stopPods();
     await Promise.all(paths.map(async (path) => disks?.recover(path)));

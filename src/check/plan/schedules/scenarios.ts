@@ -104,7 +104,11 @@ const PLANS: Readonly<Record<ScenarioName, (given: Circumstances) => Plan>> = {
     ]);
   },
   restore: () => [inject('restore'), RECOVER],
-  'power-loss': ({ layout }) => withWrites(layout, [inject('power-loss'), HEAL, RECOVER]),
+  'power-loss': ({ layout }) => {
+    const failure = withWrites(layout, [inject('power-loss'), HEAL, RECOVER]);
+    // One member that has just flushed saves all writes, so a single failure may miss a loss.
+    return layout.databases.length > 0 ? [...failure, ...failure] : failure;
+  },
   'empty-disk': ({ layout }) =>
     eachReplicated(layout, 'the loss of its disk', (role) => [
       inject('empty-disk', role('leader')),
