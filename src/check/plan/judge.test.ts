@@ -125,6 +125,18 @@ test('a loss that spans two overlapping faults is measured as a whole', () => {
   expect(failures[0]?.message).toContain('the last 2.9s before the step "cut the power"');
 });
 
+test('a leader that has returned with an old disk is named as the cause', () => {
+  const runs: WriteRun[] = [{ ids: [1, 300], startMs: 0, endMs: 2990, outcome: 'acknowledged' }];
+  const events: HistoryEvent[] = [
+    { kind: 'step', atMs: 3000, text: 'revert db-0', fault: 'old-disk', members: ['db-0'] },
+    { kind: 'writes', atMs: 5000, database: 'db', runs },
+    { kind: 'reads', atMs: 5000, database: 'db', members: [leader([1, 100])], isFinal: true },
+  ];
+  expect(judge(historyOf(events), '').failures[0]?.fix).toContain(
+    'db-0 has returned with old data',
+  );
+});
+
 test('a replica that lacks writes fails, although the leader has them', () => {
   const { failures } = outage([leader([1, 401]), { member: 'db-1', role: 'follower', ids: [] }]);
   expect(failures).toMatchObject([

@@ -81,7 +81,7 @@ export class Runner {
       if (this.layout) return skippedHistory(task.name, { cause, isError: true });
       await this.#keep(slot);
       if (!(error instanceof OrdinalError)) throw error;
-      // The text about a kept cluster ends with a command, so the error code gets a line of its own.
+      // The text about a kept cluster ends with a command, so the error code gets its own line.
       throw new OrdinalError(error.code, this.#kept ? `${cause}\n${this.#kept}\n` : cause);
     } finally {
       await stopCluster(slot);

@@ -17,11 +17,11 @@ export async function socketOptions(connection: HttpConnection): Promise<ClientO
     },
     rejectUnauthorized: insecureSkipTlsVerify !== true,
     perMessageDeflate: false,
-    ...(await workaroundFor(connection, server.startsWith('https:'))),
+    ...(await routeOptions(connection, server.startsWith('https:'))),
   };
 }
 
-async function workaroundFor({ proxyUrl, dial }: HttpConnection, isSecure: boolean) {
+async function routeOptions({ proxyUrl, dial }: HttpConnection, isSecure: boolean) {
   if (proxyUrl === undefined && !dial) return {};
   const { throughProxy, throughTunnel } = await import('./proxy-tunnel.ts');
   const how = { isSecure };

@@ -106,7 +106,9 @@ function passwordsIn(settings: readonly Setting[]): Setting[] {
     if (secret !== undefined)
       return PASSWORD.test(name) || !(USER.test(name) || DATABASE.test(name));
     // Scripts and templates refer to a password that is defined elsewhere.
-    return PASSWORD.test(name) && !/^([$`/<{%]|--\w|(yes|no|true|false)$)/i.test(value ?? '');
+    return (
+      PASSWORD.test(name) && !/^([$`/<{%]|--[a-z-]+( |$)|(yes|no|true|false)$)/i.test(value ?? '')
+    );
   };
   return settings.filter(isPassword).sort((left, right) => rank(left) - rank(right));
 }
