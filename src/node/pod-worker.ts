@@ -187,7 +187,7 @@ export class PodWorker {
       else events.normal(pod, reason, message);
     }
     if (status) statuses.set(pod, status);
-    this.#describeWaits(pod, actions.waits);
+    this.#reportWaits(pod, actions.waits);
     probes.sync(pod, probed, { podIP, ending: actions.ending });
     const isTooEarly = actions.createSandbox && !(await this.#mayStart(pod));
     const retryAtMs = isTooEarly
@@ -223,7 +223,7 @@ export class PodWorker {
     return this.#confirmed && !this.#gone && this.#options.mayStart(pod);
   }
 
-  #describeWaits(pod: Pod, waits: readonly ContainerWait[]): void {
+  #reportWaits(pod: Pod, waits: readonly ContainerWait[]): void {
     for (const { container, containerId } of waits) {
       if (this.#told.has(containerId)) continue;
       this.#told.add(containerId);

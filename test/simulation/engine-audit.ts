@@ -70,13 +70,13 @@ export class EngineAudit {
     this.plans++;
     this.#checkFreshness(snapshot);
     this.#decisions.set(keyOf(set), { snapshot, plan });
-    this.#describeWaits(keyOf(set), plan);
+    this.#reportWaits(keyOf(set), plan);
     const broken = brokenRule(snapshot, plan, this.#rollouts ? undefined : ALWAYS);
     if (broken) this.#fail(broken.rule, `${keyOf(set)}: ${broken.message}`);
   }
 
   /** For those who read the trace. */
-  #describeWaits(key: string, { waits }: Plan): void {
+  #reportWaits(key: string, { waits }: Plan): void {
     const texts = waits.map(({ object, gate, waitsFor }) => `${object} ${gate} ${waitsFor.object}`);
     const text = texts.join(', ') || 'nothing';
     if (this.#waits.get(key) === text) return;

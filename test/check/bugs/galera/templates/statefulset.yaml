@@ -34,14 +34,15 @@ spec:
                 - mariadb -S /tmp/mysql.sock -u root -e "SHOW STATUS LIKE 'wsrep_local_state_comment'" | grep -q Synced
             periodSeconds: 1
             timeoutSeconds: 5
-          # A member that could not apply a write leaves the cluster, and returns only after a restart.
+          # A member that could not apply a write, or whose peers wait for a bootstrap, needs a restart.
           livenessProbe:
             exec:
               command:
                 - sh
                 - -c
-                - '! mariadb -S /tmp/mysql.sock -u root -e "SHOW STATUS" | grep -q Inconsistent'
+                - '! mariadb -S /tmp/mysql.sock -u root -e "SHOW STATUS" | grep -qE "Inconsistent|non-Primary"'
             periodSeconds: 2
+            failureThreshold: 10
             timeoutSeconds: 5
           volumeMounts:
             - { name: data, mountPath: /data }
