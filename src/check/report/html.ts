@@ -13,6 +13,7 @@ h2 small { font-weight: 400 }
 a { color: inherit }
 table { border-collapse: collapse; width: 100% }
 th, td { text-align: left; padding: .2em 1em .2em 0; border-bottom: 1px solid var(--line) }
+td:not(:last-child) { white-space: nowrap; }
 th { font-size: .75em; opacity: .7; white-space: nowrap }
 pre { background: #8881; padding: .5em .8em; margin: .3em 0 }
 pre { white-space: pre-wrap; overflow-wrap: anywhere }
