@@ -122,7 +122,7 @@ function timed(program, ...args) {
   const startMs = performance.now();
   // The variable slows the start of Node.js, and most users do not have it.
   const env = { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
-  const { status, stderr } = spawnSync(program, args, { env });
+  const { status, stderr } = spawnSync(program, args, { env, encoding: 'utf8' });
   if (status !== 0) throw new Error(`${program} ${args.join(' ')}: exit code ${status}\n${stderr}`);
   return performance.now() - startMs;
 }
