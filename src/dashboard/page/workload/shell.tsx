@@ -1,7 +1,7 @@
 // A shell in any container.
 import { FitAddon } from '@xterm/addon-fit';
 import { Terminal } from '@xterm/xterm';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Ref, WorkloadView } from '../../protocol.ts';
 import { open, useTopic } from '../connection.ts';
 import { Failure } from '../parts/marks.tsx';
@@ -14,7 +14,8 @@ export function Shell({ view, first }: { view: WorkloadView; first: string | und
   const initial = choices.find((choice) => choice.startsWith(`${first}/`)) ?? choices[0] ?? '';
   const [chosen, setChosen] = useState(initial);
   const [round, setRound] = useState(0);
-  useEffect(() => setChosen(initial), [first]);
+  // A later effect could undo what the user has chosen in the meantime.
+  useLayoutEffect(() => setChosen(initial), [first]);
   const [name = '', container = ''] = chosen.split('/');
   const target = { kind: 'Pod', namespace: view.namespace, name };
   const { data: refusal, isStale } = useTopic('refusal', { type: 'shell', target });
