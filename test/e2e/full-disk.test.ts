@@ -43,6 +43,7 @@ kubectl wait --for=jsonpath='{.status.reason}'=Evicted pod/greedy --timeout=60s
 kubectl wait --for=condition=Ready pod/later --timeout=5s
 [ "$("$@" status $options --output json | cut -d, -f1-4)" = "$(echo "$before" | cut -d, -f1-4)" ] &&
   echo the same server
+(while :; do cat /dev/zero >>$disk/filling 2>/dev/null || sleep 0.01; done) &
 "$@" down $options --now
 `;
 
@@ -85,7 +86,7 @@ describeUnless(missingKubectl ?? refusal, 'a full disk', () => {
     writeFileSync(join(folder, 'greedy.json'), JSON.stringify(greedy));
     const command = [...SPACE, '--mount-proc', 'sh', '-ec', SCRIPT, 'sh', folder, ...ordinalWords];
     const { code, stdout, stderr } = await runCommand(command, { timeoutMs: 110_000 });
-    expect({ code, stdout, stderr }).toMatchObject({
+    expect({ code, stdout }, stderr).toEqual({
       code: 0,
       stdout: [
         'pod/ends condition met',

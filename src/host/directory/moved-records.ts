@@ -2,6 +2,7 @@
 // copied these are brought to where it lies now. Paths in the store: settle-volumes.ts.
 import { existsSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { isDiskFull } from '../../base/errors.ts';
 import { readRecord, writeRecord } from '../../node/runtime/disk-record.ts';
 import { readText } from '../../node/runtime/process-identity.ts';
 import type { ContainerRecord } from '../../node/runtime/records.ts';
@@ -25,7 +26,12 @@ export function bringRecordsHere(directory: DataDirectory): string | undefined {
     if (place !== undefined) former.add(place);
   }
   for (const link of volumeLinks(directory)) bringLink(link, { root, former });
-  writeFileSync(placeFile(directory), root, { mode: 0o600 });
+  try {
+    writeFileSync(placeFile(directory), root, { mode: 0o600 });
+  } catch (error) {
+    // `down` must work on a full disk. The records themselves show where they are right.
+    if (!isDiskFull(error)) throw error;
+  }
   return [...former][0];
 }
 

@@ -17,6 +17,7 @@ import { announceStoredShutdown } from './announce-shutdown.ts';
 import { nodesOnDisk } from './absent-nodes.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
 import { createNodes } from './create-nodes.ts';
+import { surviveFullDisk } from './full-disk.ts';
 import type { RuntimeChoice } from './serve-options.ts';
 import type { ServerRecord } from '../directory/server-record.ts';
 import { stopPods } from './stop-pods.ts';
@@ -67,6 +68,8 @@ async function drain(
   directory: DataDirectory,
   { nodes, runtime, now }: { nodes: number; runtime: RuntimeChoice; now: boolean },
 ): Promise<void> {
+  // A full disk may be the very reason to stop the cluster.
+  surviveFullDisk(silentLogger);
   // More than the last server had may have been left by one before.
   const all = Math.max(nodes, nodesOnDisk(directory));
   const left = await createNodes({ nodes: all, runtime }, directory, silentLogger);

@@ -1,14 +1,7 @@
 // A disk that is full fails whatever happens to write just then, be it in a timer where nobody
 // could catch it. That must not end the server: there is room again sooner or later.
-import { systemErrorCode } from '../../base/errors.ts';
+import { isDiskFull } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
-
-/** No space, and no space for this user. */
-const FULL = ['ENOSPC', 'EDQUOT'];
-
-export function isDiskFull(error: unknown): boolean {
-  return FULL.includes(systemErrorCode(error) ?? '');
-}
 
 /** From now on an uncaught error of a full disk is logged; any other ends the process as ever. */
 export function surviveFullDisk(logger: Logger): void {

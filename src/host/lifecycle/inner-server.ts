@@ -1,7 +1,7 @@
 // The program that launch.ts starts: reads its options, serves, and reports when it is ready. It
 // has no command line to parse, which is part of a fast start.
 import { closeSync, writeSync } from 'node:fs';
-import { OrdinalError, errorMessage } from '../../base/errors.ts';
+import { OrdinalError, errorMessage, isDiskFull } from '../../base/errors.ts';
 import { createConsoleLogger } from '../../base/console-logger.ts';
 import {
   createImageChannel,
@@ -9,7 +9,7 @@ import {
   startNetworkProcess,
 } from '../network/dial-host.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
-import { isDiskFull, surviveFullDisk } from './full-disk.ts';
+import { surviveFullDisk } from './full-disk.ts';
 import { INHERITED, LAUNCH_ENVIRONMENT, type ServerReport, type LaunchMessage } from './launch.ts';
 import { createLogSink } from './log-sink.ts';
 import { serverEnvironment } from './process-settings.ts';
