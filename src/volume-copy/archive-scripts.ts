@@ -75,17 +75,6 @@ const step = (name: string, command: string) => `{ ${command} || echo "${FAILED}
 const withDigest = (mark: string) => `{ { ${step('tee', 'tee /dev/fd/3')} 3>&1 >&4 | sha1sum | {
   read -r sum _; echo "${mark}$sum" >&2; }; } 4>&1; }`;
 
-/** The same with the number of bytes as the digest. It needs GNU dd, and takes far less time. */
-const WITH_SIZE = `{ { dd bs=256K 2>&1 >&4 | while read -r count unit _; do
-  case $unit in byte*) echo "${DIGEST}$count" >&2;; esac; done; } 4>&1; }`;
-
-export interface Incoming extends Packing {
-  /** A compressed stream has checksums of its own, and can only lose whole frames unnoticed. */
-  readonly digest: 'sha1' | 'size';
-}
-
-const received = ({ digest }: Incoming) => (digest === 'size' ? WITH_SIZE : withDigest(DIGEST));
-
 const pipeline = (...steps: readonly (string | false | undefined)[]) =>
   `export LC_ALL=C\n${steps.filter(Boolean).join(' | ')}`;
 
@@ -185,24 +174,22 @@ kill $! 2>/dev/null`;
 /** Fills an empty volume with the archive on standard input, and flushes it. */
 export function unpackScript(
   path: string,
-  incoming: Incoming & { readonly flushesEarly: boolean },
+  { kind, compression, flushesEarly }: Packing & { readonly flushesEarly: boolean },
 ): string {
-  const { kind, compression, flushesEarly } = incoming;
   const write =
     kind === 'raw'
       ? step(kind, `dd bs=1M iflag=fullblock conv=sparse,notrunc status=none of=${path}`)
       : drained(step(kind, `${TAR_EXTRACT} ${FROM_INPUT} --directory=${path}`));
-  const unpack = pipeline(received(incoming), decompress(compression), write);
+  const unpack = pipeline(withDigest(DIGEST), decompress(compression), write);
   const flush = step('sync', kind === 'raw' ? `sync ${path}` : `sync -f ${path}`);
   return `${flushesEarly ? whileFlushing(flush, unpack) : unpack}\n${flush}\nwait`;
 }
 
 /** Reads the archive on standard input, and prints its entries or, for a raw volume, its size. */
-export function inspectScript(incoming: Incoming): string {
-  const { kind, compression } = incoming;
+export function inspectScript({ kind, compression }: Packing): string {
   const list = `tar --list --verbose --block-number --numeric-owner ${FROM_INPUT}`;
   const inspect = kind === 'raw' ? step(kind, 'wc -c') : drained(step(kind, list));
-  return pipeline(received(incoming), decompress(compression), inspect);
+  return pipeline(withDigest(DIGEST), decompress(compression), inspect);
 }
 
 export const topLevel = (path: string) =>

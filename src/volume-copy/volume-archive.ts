@@ -14,7 +14,7 @@ import {
   unpackScript,
   untilReceived,
 } from './archive-scripts.ts';
-import type { Compression, DataKind, Incoming, Packing } from './archive-scripts.ts';
+import type { Compression, DataKind, Packing } from './archive-scripts.ts';
 import type { Selection, SelectionOutput } from './archive-scripts.ts';
 import { decompress } from './decompress.ts';
 import { outputOf, type Shell } from './helper-job.ts';
@@ -33,7 +33,7 @@ export interface ImageTools {
   readonly compression: Compression;
   readonly lacksGzip: boolean;
   readonly isRoot: boolean;
-  /** It has the programs that `listFiles` and `prepareSelection` need: GNU find and dd. */
+  /** It has the programs that `listFiles` and `prepareSelection` need. */
   readonly canSelect: boolean;
 }
 
@@ -193,7 +193,7 @@ export async function writeArchive(
 ): Promise<void> {
   const { path, claim, tools } = volume;
   const flushesEarly = (volume.bytes ?? 0) > EARLY_FLUSH_BYTES;
-  const scriptFor = (incoming: Incoming) => unpackScript(path, { ...incoming, flushesEarly });
+  const scriptFor = (packing: Packing) => unpackScript(path, { ...packing, flushesEarly });
   const sending = { ...volume, scriptFor, what: `writing PVC ${claim}` };
   const { transfer, report } = await sendArchive(shell, sending, work);
   const { errors, warnings } = summarizeExtraction(report.messages, tools);
@@ -220,17 +220,16 @@ export async function inspectArchive(
 
 interface Sending extends IncomingArchive {
   readonly what: string;
-  readonly scriptFor: (incoming: Incoming) => string;
+  readonly scriptFor: (packing: Packing) => string;
   readonly onStdout?: (piece: Buffer) => void;
 }
 
 async function sendArchive(shell: Shell, sending: Sending, work: Work) {
   const { what, kind, compression, tools, onStdout } = sending;
+  const transfer = watchTransfer(what, work);
   // A backup may have been written with a program that this image lacks.
   const isForeign = compression === 'zst' ? tools.compression !== 'zst' : tools.lacksGzip;
   const foreign = isForeign ? compression : undefined;
-  const digest = compression && !foreign && tools.canSelect ? 'size' : 'sha1';
-  const transfer = watchTransfer(what, work, digest);
   async function* counted() {
     let bytes = 0;
     for await (const part of sending.data) {
@@ -245,11 +244,7 @@ async function sendArchive(shell: Shell, sending: Sending, work: Work) {
       yield piece;
     }
   }
-  const script = sending.scriptFor({
-    kind,
-    digest,
-    compression: foreign ? undefined : compression,
-  });
+  const script = sending.scriptFor({ kind, compression: foreign ? undefined : compression });
   try {
     const streams = { stdin: stdin(), signal: transfer.signal, ...(onStdout && { onStdout }) };
     return { transfer, report: reportOf(await shell.exec(script, streams)) };
@@ -298,7 +293,7 @@ function reportOf({ exitCode, stderr }: ExecOutcome): Report {
 }
 
 /** Computes the digest of a stream, and aborts it when no data passes for too long. */
-function watchTransfer(what: string, work: Work, digestKind: Incoming['digest'] = 'sha1') {
+function watchTransfer(what: string, work: Work) {
   const hash = createHash('sha1');
   const stall = new AbortController();
   const timeoutMs = timeoutOf(work);
@@ -313,7 +308,6 @@ function watchTransfer(what: string, work: Work, digestKind: Incoming['digest'] 
     timer = startTimer();
   };
   let bytes = 0;
-  const digestSoFar = () => (digestKind === 'size' ? `${bytes}` : hash.copy().digest('hex'));
   const failure = ({ failed, messages }: Pick<Report, 'failed' | 'messages'>) => {
     const reason = messages.length > 0 ? listOf(messages, '; ') : `${failed.join(', ')} failed`;
     return new OrdinalError('ORD_VOLUME_DATA', `${what} failed: ${reason}`);
@@ -324,14 +318,14 @@ function watchTransfer(what: string, work: Work, digestKind: Incoming['digest'] 
     end: () => timer.cancel(),
     abort: () => stall.abort(),
     add(piece: Buffer) {
-      if (digestKind === 'sha1') hash.update(piece);
+      hash.update(piece);
       bytes += piece.length;
       extend();
     },
     extend,
-    digestSoFar,
+    digestSoFar: () => hash.copy().digest('hex'),
     verify({ digest }: Report) {
-      if (digest === digestSoFar()) return;
+      if (digest === hash.copy().digest('hex')) return;
       const message = `the stream was cut off or changed on its way (${bytes} bytes seen here)`;
       throw failure({ failed: [], messages: [message] });
     },
