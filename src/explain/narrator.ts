@@ -110,7 +110,7 @@ export class Narrator {
     if (this.#looks++ % LOOKS_TO_MEASURE === 0) {
       void readFills(this.#options.client, facts.pods).then((fills) => (this.#fills = fills));
     }
-    this.#describeTurns(facts.sets ?? []);
+    this.#reportTurns(facts.sets ?? []);
     for (const [key, happening] of explainAll(facts).flatMap((one) => [...describeWaits(one)])) {
       // At the first look all kinds are known equally well.
       const unseen = { seen: this.#looks === 1 ? LOOKS_TO_TELL - 1 : 0, lastLook: 0 };
@@ -138,7 +138,7 @@ export class Narrator {
     if (!after) this.#turns.delete(uidOf(object));
     const uid = controllerOf(object)?.uid;
     const sets = this.#sets().filter((set) => [uid, uidOf(object)].includes(uidOf(set)));
-    if (this.#objects.count(core.pods) <= PODS_AT_ONCE_MAX) this.#describeTurns(sets);
+    if (this.#objects.count(core.pods) <= PODS_AT_ONCE_MAX) this.#reportTurns(sets);
   }
 
   async #tellCrash(before: Pod | undefined, pod: Pod): Promise<Happening[]> {
@@ -156,7 +156,7 @@ export class Narrator {
     return describeChange(before, pod, { ...this.#ownerFacts(), events, logs: read });
   }
 
-  #describeTurns(sets: readonly AnySet[]): void {
+  #reportTurns(sets: readonly AnySet[]): void {
     if (sets.length === 0) return;
     const all = this.#objects.list(core.pods) ?? [];
     const facts = {

@@ -41,10 +41,10 @@ export function writeReasons(reasons: readonly planned.Reason[], write: WriteSte
 }
 
 export function writeForecast(forecast: SetForecast, write: WriteStep): SetForecast<string> {
-  const { workaroundFor, rollout } = forecast;
+  const { wayAround, rollout } = forecast;
   return {
     ...forecast,
-    workaroundFor: workaroundFor.map(write),
+    wayAround: wayAround.map(write),
     rollout: { ...rollout, stuck: rollout.stuck.map(write) },
   };
 }

@@ -30,7 +30,7 @@ function textOf(forecast: Forecast): string {
   if (refusal !== undefined && !isTold) lines.push(`  ${refusal}`);
   if (forecast.untried !== undefined)
     lines.push(`  not validated by the API server: ${forecast.untried}`);
-  for (const { how, commands } of forecast.workaroundFor ?? []) {
+  for (const { how, commands } of forecast.wayAround ?? []) {
     lines.push(`  → ${how}`, ...commands.map((command) => `      ${command}`));
   }
   if (rollout) lines.push(...rolloutLines(rollout, immutable.length > 0));

@@ -57,7 +57,7 @@ export async function planRelease(flags: ApplicationFlags, setting: Setting) {
       forecasts: forecasts.map((one) => ({
         ...one,
         fields: hidden(one.fields, secrets),
-        ...(one.workaroundFor?.length ? { workaroundFor: [SEE_FINDINGS] } : {}),
+        ...(one.wayAround?.length ? { wayAround: [SEE_FINDINGS] } : {}),
       })),
       leaving: live.filter((one) => !isHook(one) && !staying.has(identityOf(one))).map(leavingOf),
     };

@@ -27,12 +27,10 @@ export function plannedObject(forecast: Forecast): PlannedObject {
       ...(rollout ? rolloutNotes(rollout, change === 'create') : []),
       ...(forecast.notes ?? []),
     ],
-    advice: [...(forecast.workaroundFor ?? []), ...(rollout?.stuck ?? [])].map(
-      ({ how, commands }) => ({
-        how,
-        commands: commands.map((text) => ({ text, canRun: false })),
-      }),
-    ),
+    advice: [...(forecast.wayAround ?? []), ...(rollout?.stuck ?? [])].map(({ how, commands }) => ({
+      how,
+      commands: commands.map((text) => ({ text, canRun: false })),
+    })),
   };
 }
 

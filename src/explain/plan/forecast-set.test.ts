@@ -173,8 +173,8 @@ describe('fields that can not change', () => {
     const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete' };
     const owning = { ...web, spec: { ...web.spec, persistentVolumeClaimRetentionPolicy } };
     const selector = { matchLabels: { app: 'other' } };
-    const { workaroundFor } = forecast(owning as StatefulSet, { selector });
-    expect(workaroundFor.flatMap(({ commands }) => commands)).toEqual([
+    const { wayAround } = forecast(owning as StatefulSet, { selector });
+    expect(wayAround.flatMap(({ commands }) => commands)).toEqual([
       'kubectl delete statefulset/web -n shop --cascade=orphan',
       expect.stringMatching(/seq 0 2.*kubectl delete pod "web-\$i" -n shop/),
       'kubectl apply -f MANIFEST',
@@ -182,9 +182,9 @@ describe('fields that can not change', () => {
   });
 
   it('need a new set around the running pods', () => {
-    const { immutable, workaroundFor, rollout } = forecast(web, { serviceName: 'other' });
+    const { immutable, wayAround, rollout } = forecast(web, { serviceName: 'other' });
     expect(immutable).toEqual(['spec.serviceName']);
-    expect(workaroundFor.flatMap(({ commands }) => commands)).toEqual([
+    expect(wayAround.flatMap(({ commands }) => commands)).toEqual([
       'kubectl delete statefulset/web -n shop --cascade=orphan',
       'kubectl apply -f MANIFEST',
     ]);
@@ -207,10 +207,10 @@ describe('fields that can not change', () => {
         { ...template, spec: { ...template?.spec, resources: { requests: { storage } } } },
       ] as StatefulSetSpec['volumeClaimTemplates'];
     const wayTo = (storage: string) => forecast(set, { volumeClaimTemplates: ofSize(storage) });
-    expect(wayTo('2Gi').workaroundFor[0]?.commands[0]).toContain(
+    expect(wayTo('2Gi').wayAround[0]?.commands[0]).toContain(
       'for i in $(seq 0 2); do kubectl patch pvc',
     );
-    expect(wayTo('1Mi').workaroundFor[0]?.how).toContain('cannot shrink');
+    expect(wayTo('1Mi').wayAround[0]?.how).toContain('cannot shrink');
   });
 });
 
@@ -241,8 +241,8 @@ describe('of an OrdinalSet', () => {
 
   it('any field can change, and claims grow', () => {
     const change = { ...withSize(set, '2Gi'), serviceName: 'other' };
-    const { immutable, workaroundFor, rollout } = forecast(set, change, { claims });
-    expect({ immutable, workaroundFor }).toEqual({ immutable: [], workaroundFor: [] });
+    const { immutable, wayAround, rollout } = forecast(set, change, { claims });
+    expect({ immutable, wayAround }).toEqual({ immutable: [], wayAround: [] });
     expect(rollout.grownClaims).toEqual(['data-web-0', 'data-web-1', 'data-web-2']);
     expect(rollout).toMatchObject({ leastAvailable: 2, reachesEnd: true });
   });

@@ -59,7 +59,8 @@ export interface SetForecast<C = Command> {
   /** Those of `fields` that the API server refuses to change. */
   readonly immutable: readonly string[];
   /** What it takes to change them all the same. */
-  readonly workaroundFor: readonly Step<C>[];
+  // Programs read this key in the output of `ordinal plan`.
+  readonly wayAround: readonly Step<C>[];
   readonly rollout: Rollout<C>;
   readonly notes: readonly string[];
 }
@@ -83,7 +84,7 @@ export function forecastSet(
   return {
     fields,
     immutable: immutable.map(({ field }) => field),
-    workaroundFor: steps,
+    wayAround: steps,
     rollout,
     notes: notesOn({ live, wanted, fields, facts }),
   };

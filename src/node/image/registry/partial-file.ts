@@ -3,7 +3,7 @@
 import type { Hash } from 'node:crypto';
 import { constants } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
-import { errorMessage, OrdinalError, systemErrorCode } from '../../../base/errors.ts';
+import { errorMessage, isDiskFull, OrdinalError, systemErrorCode } from '../../../base/errors.ts';
 import { hashFor, isHashOf } from '../digest.ts';
 
 export interface PartialFile {
@@ -93,7 +93,7 @@ function fileError(file: string, cause: unknown): unknown {
   const code = systemErrorCode(cause);
   // Aborted: not the file's fault.
   if (code === undefined || !/^E[A-Z]+$/.test(code)) return cause;
-  const isFull = code === 'ENOSPC' || code === 'EDQUOT';
+  const isFull = isDiskFull(cause);
   const message = `cannot write ${file}: ${isFull ? 'the disk is full' : errorMessage(cause)}`;
   const action = isFull ? 'Free some space, or remove images that are not needed.' : undefined;
   return new OrdinalError('ORD_IMAGE_FILE', message, { ...(action ? { action } : {}), cause });
