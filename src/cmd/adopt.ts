@@ -19,14 +19,15 @@ export async function adopt(set: string, options: ClusterOptions): Promise<void>
     });
   }
   const { client, namespace } = openCluster(options);
-  const adopted = await adoptSet({ client, clock: systemClock, namespace, name, from });
+  const onWarning = (text: string) => void process.stderr.write(`ordinal: warning: ${text}\n`);
+  const adopted = await adoptSet({ client, clock: systemClock, namespace, name, from, onWarning });
   process.stdout.write(`${name} is now of kind ${adopted.kind}; its pods keep running\n`);
   const [before, after] = from === 'StatefulSet' ? ['sts', 'oset'] : ['oset', 'sts'];
   process.stdout.write(
     `Change ${before}/${name} to ${after}/${name} in scripts and CronJobs, such as backups.\n`,
   );
   const warning = helmWarning(adopted, from);
-  if (warning !== undefined) process.stderr.write(`ordinal: warning: ${warning}\n`);
+  if (warning !== undefined) onWarning(warning);
 }
 
 /** Helm would recreate the set with its old kind, and that set could not create its pods. */

@@ -1,7 +1,7 @@
 // OrdinalSets on a real server: the definition is there at once, and sets change their kind.
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { ordinalSets } from '../../src/api/ordinal/any-set.ts';
-import { isNotFound } from '../../src/api/meta/status-error.ts';
+import { forbidden, isNotFound } from '../../src/api/meta/status-error.ts';
 import { controllerRevisions, namespaces, pods, statefulSets } from '../../src/api/resources.ts';
 import { persistentVolumeClaims } from '../../src/api/resources.ts';
 import { groupVersion } from '../../src/api/resource-definition.ts';
@@ -9,6 +9,7 @@ import { systemClock as clock } from '../../src/base/clock.ts';
 import { controllerReference } from '../../src/api/meta/object.ts';
 import { ordinalSetDefinition } from '../../src/api/ordinal/ordinalset-definition.ts';
 import { customResourceDefinitions } from '../../src/api/other-resources.ts';
+import type { Client } from '../../src/client/client.ts';
 import { startControlPlane } from '../../src/testing.ts';
 import { undo } from '../../src/rollout/rollout.ts';
 import { adoptSet } from '../../src/controllers/statefulset/adopt-set.ts';
@@ -62,8 +63,9 @@ test('OS-501, OS-502: a StatefulSet becomes an OrdinalSet and back; its pods kee
   expect((await cluster.client.resource(pods).list({ namespace })).items).toHaveLength(2);
 });
 
-test('OS-501: the new set owns the PVCs that the old one owned, also those without a pod', async () => {
-  const namespace = await cluster.namespace('claims');
+/** A set without pods that owns one of two PVCs. */
+async function setWithClaim(prefix: string) {
+  const namespace = await cluster.namespace(prefix);
   const name = { namespace, name: 'web' };
   const labels = { app: 'web' };
   const set = await cluster.create(statefulSets, {
@@ -80,12 +82,37 @@ test('OS-501: the new set owns the PVCs that the old one owned, also those witho
   for (const metadata of [{ name: 'data-web-0', ownerReferences }, { name: 'other' }]) {
     await cluster.create(persistentVolumeClaims, { metadata: { namespace, ...metadata }, spec });
   }
+  return name;
+}
+
+test('OS-501: the new set owns the PVCs that the old one owned, also those without a pod', async () => {
+  const name = await setWithClaim('claims');
+  const { namespace } = name;
   for (const from of ['StatefulSet', 'OrdinalSet'] as const) {
     const adopter = await adoptSet({ client: cluster.client, clock, ...name, from });
     const { items } = await cluster.client.resource(persistentVolumeClaims).list({ namespace });
     const owners = items.map(({ metadata }) => metadata.ownerReferences);
     expect(owners).toEqual([[controllerReference(adopter)], undefined]);
   }
+});
+
+test.each([
+  ['list', /may not list PVCs/],
+  ['patch', /may not patch PVCs, so these may have no owner now: data-web-0\. /],
+])('OS-501: a user who may not %s PVCs is warned', async (verb, expected) => {
+  const name = await setWithClaim(`no-${verb}`);
+  const refuse = () => Promise.reject(forbidden(persistentVolumeClaims, '', 'no role allows it'));
+  const client: Client = {
+    transport: cluster.client.transport,
+    resource(definition) {
+      const api = cluster.client.resource(definition);
+      const isClaim = definition.resource === persistentVolumeClaims.resource;
+      return isClaim ? { ...api, [verb]: refuse } : api;
+    },
+  };
+  const onWarning = vi.fn();
+  await adoptSet({ client, clock, ...name, from: 'StatefulSet', onWarning });
+  expect(onWarning).toHaveBeenCalledExactlyOnceWith(expect.stringMatching(expected));
 });
 
 test('OS-504: a user who applied a set can keep using its manifest, and remove fields', async () => {

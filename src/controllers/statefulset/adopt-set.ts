@@ -30,6 +30,7 @@ export interface AdoptOptions {
   readonly namespace: string;
   readonly name: string;
   readonly from: 'StatefulSet' | 'OrdinalSet';
+  readonly onWarning?: (warning: string) => void;
 }
 
 /** Resolves with the new set when the old one is gone. Throws OrdinalError `ORD_ADOPT`. */
@@ -55,7 +56,8 @@ export async function adoptSet(options: AdoptOptions): Promise<AnySet> {
   };
   await client.resource(old).delete({ namespace, name }, deletion);
   await untilGone(set, old, options);
-  await giveClaims(claims, adopter, client);
+  const warning = await giveClaims(claims, adopter, client);
+  if (warning !== undefined) options.onWarning?.(warning);
   return adopter;
 }
 
