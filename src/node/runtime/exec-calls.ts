@@ -7,6 +7,7 @@ import {
   close,
   copyBytes,
   copyInput,
+  copyOutput,
   exitCode,
   fork,
   open,
@@ -76,7 +77,7 @@ function runWithTerminal(list: CallList, { plan, stdin, uid }: ExecCallsOptions)
   });
   close(list, STDIN, STDOUT, STDERR);
   const output = fork(list, () => {
-    copyBytes(list, TERMINAL, CLIENT_OUTPUT);
+    copyOutput(list, TERMINAL, CLIENT_OUTPUT);
     list.exit(0);
   });
   close(list, CLIENT_OUTPUT);

@@ -18,6 +18,7 @@ import {
   close,
   copyBytes,
   copyInput,
+  copyOutput,
   defaultSignal,
   exitCode,
   fork,
@@ -183,7 +184,7 @@ function relayTerminal(list: CallList, stdin: StdinMode): Word | undefined {
   const marker = open(list, 'o', OPEN.RDONLY | OPEN.NONBLOCK);
   fork(list, () => {
     close(list, 0, 1, 2, EXIT, READY);
-    copyBytes(list, TERMINAL, openOutput(list, 'out'));
+    copyOutput(list, TERMINAL, openOutput(list, 'out'));
     list.exit(0);
   });
   close(list, marker);

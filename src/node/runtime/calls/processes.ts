@@ -61,6 +61,15 @@ export function copyBytes(list: CallList, from: Argument, to: Argument): void {
   list.place(end);
 }
 
+/**
+ * Copies what a terminal shows. If its program writes and ends while we read, Linux can report the
+ * end (EIO) before those last bytes, so a second pass fetches them.
+ */
+export function copyOutput(list: CallList, terminal: Argument, to: Argument): void {
+  copyBytes(list, terminal, to);
+  copyBytes(list, terminal, to);
+}
+
 /** Copies what is typed, and then says that this was all. */
 export function copyInput(list: CallList, from: Argument, terminal: Argument): void {
   copyBytes(list, from, terminal);
