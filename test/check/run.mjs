@@ -8,7 +8,6 @@ const USAGE = `Usage: npm run test:check -- [options]
   --bug NAME,...            check these bugs, each broken and corrected; "all" selects every bug
   --application NAME,...    run all scenarios on these sound applications, or on "all"
   --runs NUMBER             how many times in a row each application has to pass (default: 1)
-  --slice NUMBER            check two of the selected bugs and no application, as in CI
   --cluster embedded|real   where the scenarios run; the real cluster takes only some of the bugs
   --use DIR                 use the cluster of \`cluster.sh up DIR --nodes 3\`, and leave it running
   --reports DIR             save the JSON report of each run in this folder
@@ -20,17 +19,13 @@ const { values } = parseArgs({
     bug: text,
     application: text,
     runs: { ...text, default: '1' },
-    slice: text,
     cluster: { ...text, default: 'embedded' },
     use: text,
     reports: text,
     help: { type: 'boolean' },
   },
 });
-const isValid =
-  /^(real|embedded)$/.test(values.cluster) &&
-  /^[1-9]\d*$/.test(values.runs) &&
-  /^\d+$/.test(values.slice ?? '0');
+const isValid = /^(real|embedded)$/.test(values.cluster) && /^[1-9]\d*$/.test(values.runs);
 if (values.help || !isValid) {
   console.log(USAGE);
   process.exit(isValid ? 0 : 2);
@@ -51,7 +46,6 @@ const options = {
   bugs: values.bug?.split(',') ?? byDefault,
   applications: values.application?.split(',') ?? byDefault,
   runs: Number(values.runs),
-  slice: values.slice && Number(values.slice),
   realCluster,
   reports: values.reports && resolve(values.reports),
 };

@@ -4,23 +4,17 @@ import { APPLICATIONS, BUGS, type Application, type Bug } from './catalog.ts';
 export interface Selection {
   readonly bugs: readonly string[];
   readonly applications: readonly string[];
-  readonly slice?: number;
   /** The directory of the real cluster, if the scenarios run there. */
   readonly realCluster?: string;
 }
 
-const BUGS_PER_SLICE = 2;
-
-export function selectBugs({ bugs: names, slice, realCluster }: Selection): Bug[] {
+export function selectBugs({ bugs: names, realCluster }: Selection): Bug[] {
   const available = BUGS.filter((bug) => !realCluster || bug.onRealCluster);
-  const bugs = byName(available, names);
-  if (slice === undefined) return bugs;
-  const first = (slice * BUGS_PER_SLICE) % bugs.length;
-  return [...bugs.slice(first), ...bugs.slice(0, first)].slice(0, BUGS_PER_SLICE);
+  return byName(available, names);
 }
 
 export function selectApplications(selection: Selection): (Application & { name: string })[] {
-  if (selection.slice !== undefined || selection.realCluster) return [];
+  if (selection.realCluster) return [];
   const available = Object.entries(APPLICATIONS).map(([name, rest]) => ({ name, ...rest }));
   return byName(available, selection.applications);
 }
