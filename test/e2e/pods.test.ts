@@ -134,6 +134,26 @@ describeWithPods('pods', () => {
     );
   });
 
+  test('restartPolicyRules restart a container, or all of them, for the listed exit codes', async () => {
+    const volumeMounts = [{ name: 'work', mountPath: '/scratch' }];
+    const spec = { restartPolicy: 'Never', volumes: [{ name: 'work', emptyDir: {} }] };
+    const script =
+      'test -e /scratch/ran && cat /scratch/inits && exit 7; touch /scratch/ran; exit 42';
+    const initContainers = [shell('echo init >> /scratch/inits', { name: 'init', volumeMounts })];
+    const actions = { one: 'Restart', all: 'RestartAllContainers' };
+    for (const [name, action] of Object.entries(actions)) {
+      const restartPolicyRules = [{ action, exitCodes: { operator: 'In', values: [42] } }];
+      const main = shell(script, { volumeMounts, restartPolicy: 'Never', restartPolicyRules });
+      await server.apply(pod(name, main, { ...spec, initContainers }));
+    }
+    const status = '.status.containerStatuses[0]';
+    const outcome = `{.status.phase} {${status}.restartCount} {${status}.state.terminated.exitCode}`;
+    await server.untilField('pod one', outcome, { is: 'Failed 1 7' });
+    await server.untilField('pod all', outcome, { is: 'Failed 1 7' });
+    expect(await server.kubectl('logs', 'one', '-c', 'main')).toBe('init\n');
+    expect(await server.kubectl('logs', 'all', '-c', 'main')).toBe('init\ninit\n');
+  });
+
   test('liveness: a sick container is killed and started again', async () => {
     await server.apply(
       pod(
