@@ -1,6 +1,6 @@
 // The server is killed with kill -9 at random moments while volumes grow, snapshots and backups are
 // taken and restored, and all is removed: none that was ready is broken, nothing is left behind.
-// `ROUNDS=200 SEED=7 npx vitest run test/e2e/volume-crashes.test.ts` for more, and for others.
+// `ROUNDS=200 TEST_SEED=7 npx vitest run test/e2e/volume-crashes.test.ts` runs more, and others.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -13,7 +13,7 @@ import { describeWithPods, TestServer } from './server.ts';
 import { until } from './until.ts';
 
 const rounds = Number(process.env['ROUNDS'] ?? 2);
-const random = seededRandom(Number(process.env['SEED'] ?? 1));
+const random = seededRandom(Number(process.env['TEST_SEED'] ?? 1));
 /** A busy machine takes about as long to do all that is asked for below. */
 const KILL_MS_MAX = 4000;
 const MIB = 2 ** 20;

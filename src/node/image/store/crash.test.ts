@@ -21,7 +21,7 @@ const ROUNDS = 10;
 /** Processes that work at once on one store, each killed at a moment of its own. */
 const LOADERS = 5;
 const IMAGES = 2;
-const SEED = 1;
+const SEED = Number(process.env['TEST_SEED'] ?? 1);
 /** On a machine that does much else; alone it takes a tenth. */
 const TIMEOUT_MS = 400_000;
 
