@@ -1,11 +1,11 @@
-// A short tour with every other version of kubectl that is found.
+// A short tour with every version of kubectl that is found.
 import { basename } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { otherKubectls } from './kubectl.ts';
+import { kubectlPath, otherKubectls } from './kubectl.ts';
 import { WEB_SCRIPT, webSet } from './manifests.ts';
 import { describeWithPods, TestServer } from './server.ts';
 
-describeWithPods('other versions of kubectl', () => {
+describeWithPods('versions of kubectl', () => {
   const server = new TestServer();
   beforeAll(async () => {
     await server.start();
@@ -14,17 +14,7 @@ describeWithPods('other versions of kubectl', () => {
     await server.dispose();
   });
 
-  test('the versions that were found', () => {
-    process.stderr.write(
-      `other kubectls: ${
-        otherKubectls()
-          .map((path) => basename(path))
-          .join(' ') || 'none'
-      }\n`,
-    );
-  });
-
-  for (const path of otherKubectls()) {
+  for (const path of [kubectlPath ?? 'kubectl', ...otherKubectls()]) {
     test(`${basename(path)}: apply, get, describe, scale, rollout, logs, exec, delete`, async () => {
       const namespace = basename(path).replaceAll('.', '-');
       const ok = async (args: string[], stdin = '') => {
