@@ -52,11 +52,10 @@ export class ModelDisk {
       for (const change of this.#changes.slice(0, kept)) change(this.#syncedNames);
       this.#names = new Map(this.#syncedNames);
       for (const file of new Set(this.#names.values())) if (file) this.#tear(file);
+      this.#changes = [];
     }
     // Others may have taken what was torn off.
     this.freeBlocks = Math.max(this.freeBlocks + before - used(), 0);
-    this.#changes = [];
-    this.#syncedNames = new Map(this.#names);
   }
 
   /** Each sector is as it was synced, or as it was written last. */
@@ -65,7 +64,8 @@ export class ModelDisk {
     const torn = Buffer.alloc(size);
     file.synced.copy(torn);
     for (let at = 0; at < size; at += SECTOR_BYTES) {
-      if (this.#random.integer(2) === 0) file.data.copy(torn, at, at, at + SECTOR_BYTES);
+      const sector = file.data.subarray(at, at + SECTOR_BYTES);
+      if (this.#random.integer(2) === 0) sector.copy(torn, at);
     }
     file.data = torn;
     file.synced = Buffer.from(torn);
