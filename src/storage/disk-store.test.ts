@@ -189,6 +189,11 @@ test('files that were begun and stayed empty are no loss', async () => {
   expect(await readAll()).toHaveLength(contents.length + 1);
 });
 
+async function simulate(...args: string[]): Promise<string> {
+  const script = fileURLToPath(new URL('../../scripts/store-sim.mjs', import.meta.url));
+  return (await promisify(execFile)(process.execPath, [script, ...args])).stdout;
+}
+
 test.each([
   ['linux', 40],
   ['darwin', 20],
@@ -196,17 +201,18 @@ test.each([
 ])(
   'on a full disk, or one that fails or loses power, a random writer finds what it wrote: with the flushes of %s',
   async (system, seeds) => {
-    const script = fileURLToPath(new URL('../../scripts/store-sim.mjs', import.meta.url));
-    const { stdout } = await promisify(execFile)(process.execPath, [
-      script,
-      '--seeds',
-      `${seeds}`,
-      '--system',
-      system,
-    ]);
+    const stdout = await simulate('--seeds', `${seeds}`, '--system', system);
     expect(stdout).toBe(`${seeds} seeds from 1: 0 failed\n`);
   },
 );
+
+test.each([
+  ['an update that is the first to find the disk full is accepted', 'linux', '518621742'],
+  ['a frame before an empty segment is flushed at the next start', 'darwin', '518622355'],
+  ['a kill while the first frame of a segment is erased does no damage', 'darwin', '3678'],
+])('%s', async (_title, system, seed) => {
+  expect(await simulate(seed, '--system', system)).toBe(`1 seeds from ${seed}: 0 failed\n`);
+});
 
 test('a directory that another store uses is refused', async () => {
   const store = await started();

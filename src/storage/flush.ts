@@ -16,10 +16,12 @@ export const flushWritten = WRITES_THROUGH ? undefined : promisify(fdatasync);
 /** Makes the name of a file durable, and with `withFolder` that of its new directory. */
 export async function flushName(path: string, { withFolder = false } = {}): Promise<void> {
   // Folders can't be flushed there. A file is flushed with NTFS' journal of names, in its order.
-  if (process.platform === 'win32') return await flush(path, 'r+');
+  if (process.platform === 'win32') return await flushFile(path);
   const folders = withFolder ? [dirname(path), dirname(dirname(path))] : [dirname(path)];
   await Promise.all(folders.map((folder) => flush(folder, 'r')));
 }
+
+export const flushFile = (path: string): Promise<void> => flush(path, 'r+');
 
 async function flush(path: string, flags: string): Promise<void> {
   const handle = await open(path, flags);

@@ -5,7 +5,7 @@ import { closeSync, fstatSync, ftruncate, openSync, writev } from 'node:fs';
 import { promisify } from 'node:util';
 import { present } from '../base/pure/assert.ts';
 import { systemErrorCode } from '../base/errors.ts';
-import { DURABLE_FLAGS, flushWritten } from './flush.ts';
+import { DURABLE_FLAGS, flushFile, flushName, flushWritten } from './flush.ts';
 import type { KeptRecords, Segment } from './kept-records.ts';
 import {
   encodeSegmentHeader,
@@ -88,12 +88,24 @@ export class LogWriter {
 
   /** Comes before the first group. On a full disk it ends what the log died over. */
   async begin(): Promise<void> {
-    // The last writer may have been killed between a write and its flush.
-    if (flushWritten) await flushWritten(this.#descriptor);
+    await this.#flushInherited();
     await this.#reserve.look();
     // What fails now is tried again with the first group.
     await this.#regainSpare().catch(() => {});
     this.#look();
+  }
+
+  /**
+   * The last writer may have been killed before it flushed a name or a frame. If it failed to start
+   * the current segment, that frame is in the one before.
+   */
+  async #flushInherited(): Promise<void> {
+    const pathOf = ({ number }: Segment) => segmentPath(this.#options.directory, number);
+    const written = this.#segments.findLast(({ end }) => end > 0);
+    await Promise.all([
+      flushName(pathOf(this.#segment)),
+      flushWritten && written && flushFile(pathOf(written)),
+    ]);
   }
 
   /** The last spare file was used to empty the oldest one, and that did not finish. */
@@ -277,7 +289,10 @@ export class LogWriter {
   async #undo(end: number): Promise<void> {
     const size = Math.max(this.#taken, end);
     await truncate(this.#descriptor, size);
-    if (end < size) await this.#put([ZEROS.subarray(0, size - end)], end);
+    // A frame without its segment's header would look like damage, so the frame is erased first.
+    for (const at of end === 0 ? [SEGMENT_HEADER_BYTES, 0] : [end]) {
+      if (at < size) await this.#put([ZEROS.subarray(0, size - at)], at);
+    }
     this.#failedAt = undefined;
   }
 

@@ -95,7 +95,7 @@ export class RevisionedStore implements Store {
       fail: (lost, error) => this.#fail(lost, error),
       nextTurn,
       groupLength: (waiting) => this.#groupLength(waiting),
-      isRefusal: (error) => systemErrorCode(error) === 'ENOSPC',
+      isRefusal,
       restsOn,
     });
   }
@@ -239,6 +239,18 @@ export class RevisionedStore implements Store {
   }
 
   async #commit(items: readonly Item[]): Promise<void> {
+    const wasShort = this.#engine.isShort;
+    try {
+      await this.#planAndCommit(items);
+    } catch (error) {
+      // The plan kept history, because only this commit found the disk full. It may fit without.
+      const isOutdated = isRefusal(error) && !wasShort && this.#engine.isShort;
+      if (!isOutdated || items.length > 1) throw error;
+      await this.#planAndCommit(items);
+    }
+  }
+
+  async #planAndCommit(items: readonly Item[]): Promise<void> {
     this.#committing = planCommit({
       head: this.#head,
       history: this.#history,
@@ -292,6 +304,8 @@ export class RevisionedStore implements Store {
     }
   }
 }
+
+const isRefusal = (error: unknown) => systemErrorCode(error) === 'ENOSPC';
 
 const keyOf = (item: Item) => (item.kind === 'write' ? item.event.entry.key : undefined);
 
