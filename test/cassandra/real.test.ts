@@ -268,7 +268,9 @@ describe.skipIf(refusal)('real Cassandra', () => {
       const before = await others();
       await change({ config: { concurrent_raeds: 16 } });
       await untilSays(/^NodeFails: shop-a-0 .*concurrent_raeds/);
-      expect(await command('why', 'cassandra/shop')).toContain('concurrent_raeds');
+      // Between two crashes the container runs, and `why` reports its readiness probe instead.
+      const why = () => command('why', 'cassandra/shop');
+      await expect.poll(why, { timeout: 60_000, interval: 1000 }).toContain('concurrent_raeds');
       expect(await others()).toEqual(before);
       await change({ config: { concurrent_raeds: null, concurrent_reads: 16 }, version: NEW });
       await untilSays(/shop-b-0/);
