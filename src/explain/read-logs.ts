@@ -1,6 +1,7 @@
 // Reads the end of the logs of crashed containers, which usually has the cause.
 import type { ContainerStatus, Pod } from '../api/generated/types.ts';
 import { controllerOf, nameOf, namespaceOf, uidOf } from '../api/meta/object.ts';
+import { redact, redactNamed, secretsInContainer } from '../catalog/plan/hide-secrets.ts';
 import type { Client } from '../client/client.ts';
 import { isRunningReady } from '../workload/plan/pod-state.ts';
 import { LOOP } from './plan/explain-crash.ts';
@@ -61,7 +62,7 @@ function isCrashed({ state, lastState, restartCount }: ContainerStatus): boolean
   return (state?.terminated?.exitCode ?? 0) !== 0;
 }
 
-/** Empty where it can't be read. */
+/** Without the passwords that the log or the pod names. Empty where it can't be read. */
 export async function readLog(
   client: Client,
   { pod, container, previous }: Crash,
@@ -74,7 +75,9 @@ export async function readLog(
     const signal = AbortSignal.timeout(TIMEOUT_MS);
     const text = await client.transport.request({ method: 'GET', path, query, signal });
     if (typeof text !== 'string') return '';
-    return withoutGoStackTraces(text.trimEnd().split('\n')).slice(-lines).join('\n');
+    const end = withoutGoStackTraces(text.trimEnd().split('\n')).slice(-lines).join('\n');
+    const secrets = (pod.spec?.containers ?? []).flatMap(secretsInContainer);
+    return redactNamed(redact(end, secrets));
   } catch {
     return '';
   }

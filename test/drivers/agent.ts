@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 import { vi } from 'vitest';
+import type { WorkloadName } from '../../src/catalog/plan/workload-names.ts';
 import { AGENT_PORT, type AgentCalls } from '../../src/check/plan/workloads/agent-messages.ts';
 import type { AnswerLine, AnswerOf } from '../../src/check/plan/workloads/agent-messages.ts';
 import type { RequestOf } from '../../src/check/plan/workloads/agent-messages.ts';
 import { UNPACK } from '../../src/check/plan/workloads/client-pods.ts';
-import type { WorkloadName } from '../../src/check/plan/workloads/workload-names.ts';
 import { at } from '../source-files.ts';
 
 export type Agent = Awaited<ReturnType<typeof startAgent>>;

@@ -2,8 +2,8 @@
 // and the IP address of its pod. It keeps writing while nobody is connected to it.
 import { createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
+import type { WorkloadName } from '../../catalog/plan/workload-names.ts';
 import { AGENT_PORT, type AnswerLine, type RequestLine } from '../plan/workloads/agent-messages.ts';
-import type { WorkloadName } from '../plan/workloads/workload-names.ts';
 import { agentCalls, type Calls } from './agent-calls.ts';
 import { loadDriver } from './load-driver.ts';
 import { describe } from './sessions.ts';

@@ -1,5 +1,5 @@
 // Loads the driver of a protocol. The build makes one agent for each, without the other drivers.
-import type { WorkloadName } from '../plan/workloads/workload-names.ts';
+import type { WorkloadName } from '../../catalog/plan/workload-names.ts';
 import type { Driver } from './driver.ts';
 
 const DRIVERS: Readonly<Record<WorkloadName, () => Promise<{ driver: Driver }>>> = {

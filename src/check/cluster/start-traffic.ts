@@ -2,11 +2,11 @@
 import type { Secret } from '../../api/generated/types.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
+import { secretsInSecrets } from '../../catalog/plan/hide-secrets.ts';
 import { poll } from '../../client/until-seen.ts';
 import type { CheckOptions } from '../check-options.ts';
 import type { Application } from '../observe/application.ts';
 import { groupLayouts, type Layout } from '../plan/layout.ts';
-import { passwordsIn } from '../plan/passwords.ts';
 import type { MemberRead } from '../plan/traffic.ts';
 import { acknowledgedOf, compareReads } from '../plan/write-outcome.ts';
 import { startWorkloads } from '../workload/start-workloads.ts';
@@ -37,7 +37,7 @@ export async function startTraffic(
   const readSubject = () => application.readSubject();
   const subject = await readSubject();
   const secrets = subject.objects.filter((object): object is Secret => object.kind === 'Secret');
-  for (const password of passwordsIn(secrets)) options.secrets.add(password);
+  for (const password of secretsInSecrets(secrets)) options.secrets.add(password);
   options.onProgress?.('starting the workloads');
   const { workloads, refused } = await startWorkloads({
     cluster,

@@ -4,11 +4,12 @@ import { namespaceOf } from '../../api/meta/object.ts';
 import { secrets } from '../../api/resources.ts';
 import { systemClock } from '../../base/clock.ts';
 import { formatTime } from '../../base/pure/time.ts';
+import { secretsInSecrets } from '../../catalog/plan/hide-secrets.ts';
 import { pathOf } from '../cluster/apply-objects.ts';
 import { install } from '../cluster/install.ts';
 import { GRACE_MS_MAX } from '../observe/until-ready.ts';
 import { allMembers, restartsByTemplate } from '../plan/application-state.ts';
-import { changedPasswords, passwordsIn } from '../plan/passwords.ts';
+import { changedPasswords } from '../plan/passwords.ts';
 import type { PodGroup } from '../plan/subject.ts';
 import { recover } from '../run/recover.ts';
 import { Stopped, type Run } from '../run/run.ts';
@@ -65,7 +66,7 @@ export const reinstall: Fault = async (run, { members, begin }) => {
 /** Returns whether a password of the members has changed. */
 async function comparePasswords(run: Run, before: readonly Secret[], members: PodGroup['members']) {
   const after = await run.application.list(secrets);
-  for (const password of passwordsIn(after)) run.setting.options.secrets.add(password);
+  for (const password of secretsInSecrets(after)) run.setting.options.secrets.add(password);
   const changed = changedPasswords(
     before,
     after,

@@ -1,7 +1,7 @@
 // Carries out a schedule on a prepared cluster, and returns its history. It judges nothing.
 import { systemClock } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';
-import { redact } from '../../host/application/secret-texts.ts';
+import { redact, redactNamed } from '../../catalog/plan/hide-secrets.ts';
 import { NotApplicable, type Lasting } from '../faults/fault.ts';
 import { inject } from '../faults/inject.ts';
 import { diagnose } from '../observe/diagnose.ts';
@@ -26,10 +26,7 @@ const FAILOVER_MS_MAX = 20_000;
 const IN_FLIGHT_MS = 1000;
 
 export const hiding = (secrets: ReadonlySet<string>) => (text: string) =>
-  redact(
-    text,
-    [...secrets].sort((left, right) => right.length - left.length),
-  );
+  redactNamed(redact(text, secrets));
 
 export async function runSchedule(setting: RunSetting): Promise<History> {
   const { application, workloads, options } = setting;

@@ -1,10 +1,10 @@
 // The flags of `ordinal check`, and the command line that repeats them.
 import type { Command } from 'commander';
 import { goDurationText } from '../../api/meta/go-duration.ts';
+import { withoutLogin } from '../../catalog/plan/hide-secrets.ts';
 import type { ScenarioName } from '../../check/plan/report.ts';
 import type { WorkloadChoice } from '../../check/plan/workloads/find-databases.ts';
 import type { ApplicationFlags } from '../../host/application/resolve-sources.ts';
-import { withoutLogin } from '../../host/application/secret-texts.ts';
 
 export interface CheckFlags extends ApplicationFlags {
   readonly setup?: string;

@@ -7,12 +7,12 @@ import type { Secret } from '../../api/generated/types.ts';
 import { hookEventsOf } from '../../api/helm-hooks.ts';
 import { errorMessage } from '../../base/errors.ts';
 import { terminalLine } from '../../base/terminal-text.ts';
+import { secretsInSecrets } from '../../catalog/plan/hide-secrets.ts';
 import type { CheckOptions } from '../../check/check-options.ts';
 import { installerOf, renderingInstaller } from '../../check/cluster/installers.ts';
 import { reportOf, type CheckRecord } from '../../check/plan/check-report.ts';
 import { skippedHistory, type History } from '../../check/plan/history.ts';
 import { judge } from '../../check/plan/judge.ts';
-import { passwordsIn } from '../../check/plan/passwords.ts';
 import { exitCodeOf, toSeconds, type RunName } from '../../check/plan/report.ts';
 import { plannedStores } from '../../check/plan/stores.ts';
 import { subjectOf } from '../../check/plan/subject.ts';
@@ -119,7 +119,7 @@ async function run(invocation: Invocation): Promise<number> {
   for (const source of [sources.current, sources.previous ?? []].flat()) {
     const objects = source.kind === 'manifests' ? source.objects : [];
     const own = objects.filter((object): object is Secret => object.kind === 'Secret');
-    for (const text of [...secretTextsOf(source), ...passwordsIn(own)]) secrets.add(text);
+    for (const text of [...secretTextsOf(source), ...secretsInSecrets(own)]) secrets.add(text);
   }
   const source = await clusterSourceOf(flags, sources, tools);
   const options = { ...(await optionsOf(invocation, sources)), workload, work };

@@ -1,12 +1,12 @@
 // `ordinal plan --release`: what upgrading an installed Helm release to a chart would do.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
 import type { FieldChange } from '../../api/meta/changed-fields.ts';
+import { redact } from '../../catalog/plan/hide-secrets.ts';
 import type { OpenCluster } from '../../client/open-cluster.ts';
 import { forecast, type Forecast, type ForecastOptions } from '../../explain/forecast.ts';
 import { inputError } from '../../host/application/application-source.ts';
 import { lintRelease } from '../../host/application/lint-in-cluster.ts';
 import { resolveSources, type ApplicationFlags } from '../../host/application/resolve-sources.ts';
-import { redact } from '../../host/application/secret-texts.ts';
 import { tiedFolder } from '../../host/lifecycle/tied-folder.ts';
 import { isHook } from '../../lint/plan/application.ts';
 import type { Acceptance } from '../../lint/plan/finding.ts';

@@ -2,6 +2,7 @@
 import type { ContainerStateTerminated, ContainerStatus, Pod } from '../../api/generated/types.ts';
 import { goDurationMs } from '../../api/meta/go-duration.ts';
 import { formatTime, parseTime } from '../../base/pure/time.ts';
+import { LOGGED_CAUSES } from '../../catalog/plan/log-signs.ts';
 import { suspectedClaims } from './explain-full-volume.ts';
 import { containerOf, deadlyProbe, otherPort, probeCause, probeTarget } from './failed-probe.ts';
 import { logKey, type Facts } from './facts.ts';
@@ -121,12 +122,6 @@ const OUTSIDE: readonly [RegExp, (suspects: () => string[]) => string][] = [
       return `${where} is full: free up space, or expand it (\`kubectl edit pvc\`); see the logs:`;
     },
   ],
-  [
-    /Permissions should be u=rwx/,
-    () =>
-      'fsGroup makes the volume group-writable, which PostgreSQL rejects: also ' +
-      'set `fsGroupChangePolicy: OnRootMismatch`; see the logs:',
-  ],
 ];
 
 /** The exit code after SIGKILL. */
@@ -143,6 +138,8 @@ function remedyOf(pod: Pod, status: ContainerStatus, facts: Facts): { opens: str
   const said = `${facts.logs?.get(logKey(pod, status.name)) ?? ''}\n${ended?.message ?? ''}`;
   const outside = OUTSIDE.find(([pattern]) => pattern.test(said));
   if (outside) return { opens: outside[1](() => suspectedClaims(pod, said, facts)) };
+  const logged = LOGGED_CAUSES.find(({ sign }) => sign.test(said));
+  if (logged) return { opens: `${logged.advice} See the logs:` };
   const deadly = deadlyProbe(pod, status, facts);
   if (deadly) {
     const remedy = otherPort(pod, status.name, deadly)?.remedy ?? 'give the probe more time';

@@ -1,4 +1,5 @@
 // Why a pod that its set is about to make is not there: the API server refuses it, or nobody asks.
+import { nameLengthFault, SET_NAME_LENGTH_MAX } from '../../api/apps/set-name-length.ts';
 import type { OwnerReference, PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { controllerOf, nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
@@ -130,6 +131,14 @@ export function explainRefusal(
       commands: [
         kubectlWords('create', 'serviceaccount', nameWord(account), '-n', namespaceOf(set)),
       ],
+    });
+  }
+  const tooLong = /must be no more than 63/.test(cause) && nameLengthFault(set);
+  if (tooLong) {
+    return makeReason('CreationRefused', {
+      message: `the API server rejected the pod, because ${tooLong}`,
+      since,
+      opens: `recreate the set under a shorter name, of at most ${SET_NAME_LENGTH_MAX} characters`,
     });
   }
   return makeReason('CreationRefused', {

@@ -5,6 +5,7 @@ import { controllerOf, nameOf } from '../../api/meta/object.ts';
 import { secondsToMs } from '../../api/meta/duration.ts';
 import { RESTORE_FINALIZER } from '../../api/ordinal/restore-finalizer.ts';
 import { formatTime, parseTime } from '../../base/pure/time.ts';
+import { databaseOf } from '../../catalog/plan/catalog.ts';
 import { isRunningReady, isTerminal, isTerminating } from '../../workload/plan/pod-state.ts';
 import { explainBrokenPlace } from './explain-breakage.ts';
 import { explainClaim } from './explain-claim.ts';
@@ -60,6 +61,11 @@ export function explainPod(pod: Pod, facts: Facts): Reason[] {
 /** After the last container a node still has to clean up and to say so. */
 const CLEANUP_MS = 15_000;
 
+function shutdownNote({ spec }: Pod): string {
+  const notes = (spec?.containers ?? []).flatMap((one) => databaseOf(one)?.shutdown ?? []);
+  return notes.length > 0 ? `. ${notes[0]}` : '';
+}
+
 function explainTermination(pod: Pod, facts: Facts): Reason {
   const since = stateSince(pod);
   const lost = explainLostNode(pod, facts);
@@ -95,7 +101,7 @@ function explainTermination(pod: Pod, facts: Facts): Reason {
     return makeReason('PodStops', {
       message: 'its containers are stopping',
       since,
-      opens: 'wait for them to exit; they are killed when the grace period ends',
+      opens: `wait for them to exit; they are killed when the grace period ends${shutdownNote(pod)}`,
       opensAt: deletionTimestamp,
       byItself: true,
     });

@@ -1,4 +1,5 @@
 // What a manifest would do to a set: which fields and pods, in which order, at what price.
+import { nameLengthFault, SET_NAME_LENGTH_MAX } from '../../api/apps/set-name-length.ts';
 import type { Pod } from '../../api/generated/types.ts';
 import { nameOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
@@ -93,19 +94,26 @@ export function forecastSet(
 /** The forecast plans once for every change of every pod, which takes minutes beyond this. */
 const FORESEEN_MEMBERS_MAX = 5000;
 
-/** The rollout of a set that is refused for its size (OS-107), or too large for a forecast. */
-function unforeseen(set: AnySet): Rollout | undefined {
+function obstacleOf(set: AnySet): string | undefined {
   const faults = limitFaults(set);
-  const replicas = placesOf(set).count;
-  if (faults.length === 0 && replicas <= FORESEEN_MEMBERS_MAX) return undefined;
-  const how =
-    faults.length > 0
-      ? `Ordinal's controller will not reconcile this set: ${faults.join('; ')}`
-      : `there is no forecast for a set of more than ${FORESEEN_MEMBERS_MAX} members`;
+  if (faults.length > 0)
+    return `Ordinal's controller will not reconcile this set: ${faults.join('; ')}`;
+  const tooLong = nameLengthFault(set);
+  if (tooLong !== undefined) {
+    return `the API server will reject its pods, because ${tooLong}. Use at most ${SET_NAME_LENGTH_MAX} characters`;
+  }
+  if (placesOf(set).count <= FORESEEN_MEMBERS_MAX) return undefined;
+  return `there is no forecast for a set of more than ${FORESEEN_MEMBERS_MAX} members`;
+}
+
+/** The rollout of a set that is refused for its size (OS-107) or its name, or is too large. */
+function unforeseen(set: AnySet): Rollout | undefined {
+  const how = obstacleOf(set);
+  if (how === undefined) return undefined;
   return {
     steps: [],
     leastAvailable: 0,
-    replicas,
+    replicas: placesOf(set).count,
     takesMs: 0,
     isMeasured: { start: false, stop: false },
     newClaims: [],

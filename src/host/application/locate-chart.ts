@@ -3,10 +3,10 @@ import { existsSync, mkdtempSync, readdirSync, statSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
 import { isJsonObject } from '../../api/meta/object.ts';
 import { parseYaml } from '../../api/meta/parse-yaml.ts';
+import { withoutLogin } from '../../catalog/plan/hide-secrets.ts';
 import { inputError, type Tools, type ToolsWithFolder } from './application-source.ts';
 import { withDependencies } from './chart-dependencies.ts';
 import { helmProblem, runHelm, runHelmWithRegistry } from './run-helm.ts';
-import { withoutLogin } from './secret-texts.ts';
 
 export interface ChartReference {
   /** A folder, an archive, `REPOSITORY/NAME`, a name in `repo`, or a URL. */

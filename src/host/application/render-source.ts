@@ -4,6 +4,7 @@ import { hookEventsOf } from '../../api/helm-hooks.ts';
 import { isJsonObject, type KubernetesObject } from '../../api/meta/object.ts';
 import { otherResources } from '../../api/other-resources.ts';
 import { builtinResources } from '../../api/resources.ts';
+import { redact } from '../../catalog/plan/hide-secrets.ts';
 import { objectsOf } from '../../client/manifest-objects.ts';
 import {
   inputError,
@@ -14,7 +15,7 @@ import {
 } from './application-source.ts';
 import { withLookupServer, type ApiReader } from './lookup-server.ts';
 import { chartArguments, helmProblem, runHelm } from './run-helm.ts';
-import { redact, secretTextsOf } from './secret-texts.ts';
+import { secretTextsOf } from './secret-texts.ts';
 
 /** With CRDs, namespaces and hooks (see `hookEventsOf`), but without the chart's tests. */
 export async function renderSource(

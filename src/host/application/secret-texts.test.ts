@@ -2,7 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { redact, secretTextsOf } from './secret-texts.ts';
+import { redact } from '../../catalog/plan/hide-secrets.ts';
+import { secretTextsOf } from './secret-texts.ts';
 import { saveValues } from './values-files.ts';
 
 function secretsOf(yaml: string, set: string[] = []) {

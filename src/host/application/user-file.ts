@@ -55,7 +55,12 @@ export function readYamlMapping(file: UserFile, text = readUserFile(file)): Json
     ({ value } = parseYaml(text));
   } catch (cause) {
     const action = yamlHint(errorMessage(cause), text);
-    throw new OrdinalError(file.code, `${file.name}: ${errorMessage(cause)}`, { action, cause });
+    // An unquoted password that starts with `*` is read as the name of an anchor.
+    const problem = errorMessage(cause).replace(
+      /unknown anchor '.*' referenced/s,
+      'a value starts with * but names no anchor; put it in quotes',
+    );
+    throw new OrdinalError(file.code, `${file.name}: ${problem}`, { action, cause });
   }
   if (value === null || isJsonObject(value)) return value ?? {};
   throw new OrdinalError(file.code, `${file.name} must be a mapping from names to values`);

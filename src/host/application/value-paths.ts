@@ -4,14 +4,14 @@ import { basename, join } from 'node:path';
 import { isJsonObject, nameOf, namespaceOf, type Json } from '../../api/meta/object.ts';
 import { parseYaml } from '../../api/meta/parse-yaml.ts';
 import { OrdinalError } from '../../base/errors.ts';
+import { isSecretPath } from '../../catalog/plan/secret-names.ts';
 import { valuesOf } from '../../lint/plan/credentials.ts';
 import type { ChartSource, Tools } from './application-source.ts';
 import { renderSource } from './render-source.ts';
 import { runHelm } from './run-helm.ts';
 
-const SECRET_NAME = /(pass(word|wd|phrase)?|pwd|token|secret|key|cookie|salt)(\.value)?$/i;
-const NOT_A_SECRET =
-  /existing|(^|\.)(use|create|enable|allow)[A-Z]\w*$|secretKeys|passwordKey|tls|pullSecret/i;
+/** A mark in place of a switch or a certificate would break the chart. */
+const NOT_MARKED = /(^|\.)(use|create|enable|allow)[A-Z]\w*$|tls/i;
 /** Each attempt runs helm once. */
 const SINGLE_ATTEMPTS_MAX = 8;
 
@@ -51,7 +51,7 @@ async function candidatesOf(chart: string, tools: Tools): Promise<string[]> {
     ? candidatesInFolder(chart)
     : pathsIn((await runHelm(['show', 'values', '--', chart], tools)).stdout).texts;
   const likely = [...new Set(paths)].filter(
-    (path) => /^[\w.-]+$/.test(path) && SECRET_NAME.test(path) && !NOT_A_SECRET.test(path),
+    (path) => /^[\w.-]+$/.test(path) && isSecretPath(path.split('.')) && !NOT_MARKED.test(path),
   );
   return likely.filter((path) => !likely.some((other) => other.startsWith(`${path}.`)));
 }

@@ -1,13 +1,14 @@
 // Makes a report of findings, with commands for the user's shell, application and cluster.
 import { statSync } from 'node:fs';
 import { namespaceOf } from '../../api/meta/object.ts';
+import { withoutLogin } from '../../catalog/plan/hide-secrets.ts';
 import type { ClusterOptions } from '../../client/open-cluster.ts';
 import type { Command, Finding } from '../../lint/plan/finding.ts';
 import { labelOf } from '../../lint/plan/object-names.ts';
 import type { LintReport, WrittenFinding, WrittenStep } from '../../lint/report/report.ts';
 import { ordinalCommand, word } from '../shell/printed-commands.ts';
 import type { ApplicationFlags } from './resolve-sources.ts';
-import { hasSecretSetting, withoutLogin } from './secret-texts.ts';
+import { hasSecretSetting } from './secret-texts.ts';
 import { isUrl } from './values-files.ts';
 
 export type WritingFlags = ApplicationFlags &

@@ -1,8 +1,9 @@
 // Finds the passwords and keys of an application on which its stored data may depend.
 import type { Container, Secret } from '../../api/generated/types.ts';
 import { isJsonObject, type Json, type KubernetesObject } from '../../api/meta/object.ts';
+import { databaseOf } from '../../catalog/plan/catalog.ts';
+import { secretKindOf, type SecretKind } from '../../catalog/plan/secret-names.ts';
 import { objectNear, objectsOfKind, type Application } from './application.ts';
-import { databaseOf } from './databases.ts';
 import { identityOf } from './object-names.ts';
 import { allContainers, podsOf, type Workload } from './workload.ts';
 
@@ -26,9 +27,6 @@ export interface Credential {
   readonly matters: 'surely' | 'if-generated' | 'perhaps';
 }
 
-const ENCRYPTION_KEY = /encrypt\w*.?(key|secret|pass\w*)$|fernet|master.?key$|pepper$/i;
-const PASSWORD = /(pass(word|wd|phrase)?|pwd)$/i;
-const OTHER_SECRET = /(token|secret|cookie|key|salt|key.?base)$/i;
 const OF_ADMINISTRATOR = /admin|root|superuser/i;
 /** These belong to another system or to a connection, or are switches. */
 const UNRELATED =
@@ -75,18 +73,19 @@ function weightOf(
   { user, store }: Pick<Credential, 'user' | 'store'>,
 ): Credential['matters'] | undefined {
   const is = (pattern: RegExp) => pattern.test(name) || pattern.test(key);
+  const isA = (kind: SecretKind) => secretKindOf(name) === kind || secretKindOf(key) === kind;
   if (is(UNRELATED)) return undefined;
   // What it encrypts may be in a database outside the application.
-  if (is(ENCRYPTION_KEY)) return 'surely';
-  if (store.disks.length === 0 || !(is(PASSWORD) || is(OTHER_SECRET))) return undefined;
+  if (isA('encryption-key')) return 'surely';
+  if (store.disks.length === 0 || !(isA('password') || isA('token'))) return undefined;
   const database = databaseOf(container);
   if (database?.forgetsPassword || is(OF_PEERS)) return 'perhaps';
   if (user !== store) {
-    if (!is(PASSWORD) && !is(SIGNING_KEY)) return undefined;
+    if (!isA('password') && !is(SIGNING_KEY)) return undefined;
     // A Job that has a password usually creates its account.
     return user.object.kind === 'Job' ? 'if-generated' : 'perhaps';
   }
-  if (!is(PASSWORD)) return is(SIGNING_KEY) ? 'if-generated' : 'perhaps';
+  if (!isA('password')) return is(SIGNING_KEY) ? 'if-generated' : 'perhaps';
   return database || is(OF_ADMINISTRATOR) ? 'surely' : 'if-generated';
 }
 

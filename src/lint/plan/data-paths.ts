@@ -1,7 +1,8 @@
 // Finds the settings that tell a container where its data is, and the volume that has such a path.
 import type { ConfigMap, Container } from '../../api/generated/types.ts';
+import { databaseOf } from '../../catalog/plan/catalog.ts';
+import { directoryOf, familyOf } from '../../catalog/plan/families.ts';
 import { objectNear, type Application } from './application.ts';
-import { databaseOf, defaultDirectoryOf } from './databases.ts';
 import type { Workload } from './workload.ts';
 
 export interface Place {
@@ -48,8 +49,11 @@ export function dataPathsOf(container: Container, workload: Workload, applicatio
         !ABOUT_OTHER_FILES.test(name),
     ),
   );
-  const directory = defaultDirectoryOf(container);
-  const variable = databaseOf(container)?.variable;
+  const database = databaseOf(container);
+  // The charts of other families move the directory with variables of their own.
+  const isOfficial = database && familyOf(container.image, database) === 'official';
+  const directory = isOfficial && directoryOf(container.image, database);
+  const variable = database?.files?.variable;
   const isMoved = variable ? paths.has(variable) : [...paths.keys()].some(isAboutData);
   if (directory && !isMoved) paths.set(variable ?? 'the data directory', directory);
   return paths;
@@ -66,7 +70,7 @@ export function textsOf(container: Container, workload: Workload, application: A
   );
 }
 
-function variablesOf(container: Container, workload: Workload, application: Application) {
+export function variablesOf(container: Container, workload: Workload, application: Application) {
   const variables = new Map<string, string>();
   for (const { prefix = '', configMapRef } of container.envFrom ?? []) {
     const entries = Object.entries(dataOf(configMapRef?.name, workload, application));

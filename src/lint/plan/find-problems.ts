@@ -5,15 +5,21 @@ import { RULE_NAMES, type Acceptance, type Finding, type RuleName } from './find
 import { identityOf } from './object-names.ts';
 import { dataLeftBehind } from './rules/data-left-behind.ts';
 import { dataNotOnPvc } from './rules/data-not-on-pvc.ts';
+import { databaseRemoved } from './rules/database-removed.ts';
 import { evictionBlocked } from './rules/eviction-blocked.ts';
+import { imageReplaced } from './rules/image-replaced.ts';
 import { majorVersion } from './rules/major-version.ts';
+import { membersRemoved } from './rules/members-removed.ts';
+import { nameTooLong } from './rules/name-too-long.ts';
 import { noReadinessProbe } from './rules/no-readiness-probe.ts';
+import { operatorStorage } from './rules/operator-storage.ts';
 import { pvcDeleted } from './rules/pvc-deleted.ts';
 import { pvcDeletedOnUninstall } from './rules/pvc-deleted-on-uninstall.ts';
 import { rollingUpdateOnRwo } from './rules/rolling-update-on-rwo.ts';
 import { secretNeedsLookup } from './rules/secret-needs-lookup.ts';
 import { secretRegenerated } from './rules/secret-regenerated.ts';
 import { upgradeRejected } from './rules/upgrade-rejected.ts';
+import { userChanged } from './rules/user-changed.ts';
 import { versionInImmutableField } from './rules/version-in-immutable-field.ts';
 
 const IMPLEMENTATIONS: Record<RuleName, Rule> = {
@@ -21,6 +27,12 @@ const IMPLEMENTATIONS: Record<RuleName, Rule> = {
   'data-left-behind': dataLeftBehind,
   'upgrade-rejected': upgradeRejected,
   'major-version': majorVersion,
+  'image-replaced': imageReplaced,
+  'user-changed': userChanged,
+  'database-removed': databaseRemoved,
+  'members-removed': membersRemoved,
+  'operator-storage': operatorStorage,
+  'name-too-long': nameTooLong,
   'secret-regenerated': secretRegenerated,
   'secret-needs-lookup': secretNeedsLookup,
   'rolling-update-on-rwo': rollingUpdateOnRwo,

@@ -1,9 +1,9 @@
 // Finds the workload that takes over from a workload with data, and the PVCs that it leaves.
 import { nameOf } from '../../api/meta/object.ts';
 import type { Container } from '../../api/generated/types.ts';
+import { imageNameOf } from '../../catalog/plan/image.ts';
 import { append } from './application.ts';
 import type { Change } from './change.ts';
-import { imageNameOf } from './databases.ts';
 import { identityOf } from './object-names.ts';
 import { allContainers, containersOn, mountsOf, type Disk, type Workload } from './workload.ts';
 

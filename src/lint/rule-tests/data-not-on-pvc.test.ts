@@ -14,3 +14,10 @@ test('the files of a database are on an emptyDir, or beside its PVC', () => {
   );
   expect(found({ current: [set('db', { container })] })).toBe('');
 });
+
+test('scripts on an emptyDir are not the files of the database', () => {
+  const volumeMounts = [{ name: 'scripts-data', mountPath: '/docker-entrypoint-initdb.d' }];
+  const pod = { volumes: [{ name: 'scripts-data', emptyDir: {} }] };
+  const container = { image: 'example/postgresql:17', volumeMounts };
+  expect(found({ current: [deployment('db', { container, pod })] })).toBe('');
+});

@@ -1,6 +1,6 @@
 // Describes a real database against which a driver is tested.
+import type { WorkloadName } from '../../../src/catalog/plan/workload-names.ts';
 import type { Login, ServerRole } from '../../../src/check/plan/workloads/agent-messages.ts';
-import type { WorkloadName } from '../../../src/check/plan/workloads/workload-names.ts';
 import type { Lab, Script } from '../lab.ts';
 
 /** It needs quotes in a URL. */

@@ -1,5 +1,6 @@
 // The advice for a failure. Without evidence of a cause, there is none.
-import type { History } from '../history.ts';
+import { databaseOf } from '../../../catalog/plan/catalog.ts';
+import { eventsOf, type History } from '../history.ts';
 import type { FailureReason, Finding } from '../report.ts';
 import { lossAdvice } from './loss-advice.ts';
 import { startAdvice } from './start-advice.ts';
@@ -12,8 +13,7 @@ const ADVICE: Partial<Record<FailureReason, Advice>> = {
   'writes-fail': startAdvice,
   'read-fails': startAdvice,
   'lost-writes': lossAdvice,
-  'sigterm-ignored': () =>
-    'Process 1 of a container ignores signals that it does not handle. Start the server with `exec` in the entry point script, or forward SIGTERM to it. If it is only slow, raise terminationGracePeriodSeconds.',
+  'sigterm-ignored': shutdownAdvice,
   'data-outside-pvc': () =>
     'Mount a PVC at the directory in which the application keeps its data. If the image declares a VOLUME there, mount the PVC at exactly that path. If these files are not data, pass them to --not-data.',
   'data-left-behind': () =>
@@ -41,6 +41,16 @@ const ADVICE: Partial<Record<FailureReason, Advice>> = {
     return members.length === 1 ? 'A single replica is down whenever it restarts.' : undefined;
   },
 };
+
+function shutdownAdvice({ message }: Finding, history: History): string {
+  const { group } =
+    eventsOf(history, 'stopped').find(({ pod }) => message.includes(` ${pod} `)) ?? {};
+  const { images = [] } = history.layout.groups.find(({ object }) => object === group) ?? {};
+  return [
+    ...images.flatMap((image) => databaseOf({ image })?.shutdown ?? []).slice(0, 1),
+    'Process 1 of a container ignores signals that it does not handle. Start the server with `exec` in the entry point script, or forward SIGTERM to it. If it is only slow, raise terminationGracePeriodSeconds.',
+  ].join(' ');
+}
 
 export const advise = (finding: Finding, history: History): string =>
   ADVICE[finding.reason]?.(finding, history) ?? '';

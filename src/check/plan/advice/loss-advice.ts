@@ -1,4 +1,5 @@
 // Why writes were lost, as far as their times, the roles and the files show it.
+import { DATABASE_OF_WORKLOAD } from '../../../catalog/plan/catalog.ts';
 import { storedFiles } from '../data-files.ts';
 import { eventsOf, faultsOf, filesAt, type History } from '../history.ts';
 import { isReplicated, type DatabaseLayout } from '../layout.ts';
@@ -8,16 +9,8 @@ import { outsideFiles } from '../rules/data-outside-pvc.ts';
 import type { FaultName } from '../schedules/schedule.ts';
 import { lossOf, writeOutcomes, type Loss, type WriteOutcome } from '../write-outcome.ts';
 
-const SYNC_SETTINGS: Partial<Record<DatabaseLayout['workload'], string>> = {
-  redis: 'appendonly yes and appendfsync always',
-  postgres: 'synchronous_commit and fsync on',
-  mysql: 'innodb_flush_log_at_trx_commit=1',
-  mongodb: 'writeConcernMajorityJournalDefault: true',
-  nats: 'sync_interval: always',
-  kafka: 'log.flush.interval.messages=1',
-  elasticsearch: 'index.translog.durability: request',
-  zookeeper: 'forceSync=yes',
-};
+const entryFor = ({ workload }: DatabaseLayout) =>
+  workload === 'commands' ? undefined : DATABASE_OF_WORKLOAD[workload];
 
 const TRADE_OFF = 'If the loss is a trade-off that you have chosen, accept it with --max-loss.';
 
@@ -79,7 +72,7 @@ function unsavedData(history: History, database: DatabaseLayout, { runs }: Write
       ({ storage, modifiedMs }) => storage === 'claim' && modifiedMs > firstMs + JOURNAL_MS,
     );
   if (members.some(isWriting)) return undefined;
-  const setting = SYNC_SETTINGS[database.workload];
+  const setting = entryFor(database)?.protocol?.syncSettings;
   return `No file on the PVCs of the server changed while it acknowledged writes, so they were only in memory. Let the server write a journal${setting ? `: set ${setting}` : ''}.`;
 }
 
@@ -91,11 +84,12 @@ function leaderHitBy(history: History, fault: FaultName): string | undefined {
   return hit.includes(leader) ? leader : undefined;
 }
 
-function followedDamagedFile(history: History, { workload }: DatabaseLayout): string | undefined {
+function followedDamagedFile(history: History, database: DatabaseLayout): string | undefined {
   const truncated = leaderHitBy(history, 'truncate');
   const leader = truncated ?? leaderHitBy(history, 'flip-bit');
   if (leader === undefined) return undefined;
-  const setting = truncated && workload === 'redis' ? ': set aof-load-truncated no' : '';
+  const strict = truncated && entryFor(database)?.files?.strictLoading;
+  const setting = strict ? `: set ${strict}` : '';
   return `${leader} has started on a damaged file, and is the leader. Let the server refuse to start on such a file${setting}.`;
 }
 
@@ -111,7 +105,7 @@ function lastWrites(history: History, database: DatabaseLayout, { window, runs, 
   const { fault, members = [] } = window.fault;
   const hitAll = database.members.every((member) => members.includes(member));
   if (fault === 'power-loss' && (hitAll || !isReplicated(database))) {
-    const setting = SYNC_SETTINGS[database.workload];
+    const setting = entryFor(database)?.protocol?.syncSettings;
     return `The server acknowledges writes before it has synced them to disk. Sync each write first${setting ? `: set ${setting}` : ''}.${tradeOff}`;
   }
   const leaders = eventsOf(history, 'roles')

@@ -1,4 +1,5 @@
 // Why a member does not start or serve, as far as its log and `ordinal why` show it.
+import { LOGGED_CAUSES } from '../../../catalog/plan/log-signs.ts';
 import { eventsOf, faultsOf, type History } from '../history.ts';
 import type { Finding } from '../report.ts';
 
@@ -9,6 +10,9 @@ interface Cause {
   readonly after?: readonly string[];
   readonly advice: string;
 }
+
+const loggedBy = (...causes: string[]) =>
+  LOGGED_CAUSES.filter(({ cause }) => causes.includes(cause));
 
 /** The first one that matches is named, so the most specific come first. */
 const CAUSES: readonly Cause[] = [
@@ -23,14 +27,16 @@ const CAUSES: readonly Cause[] = [
     advice:
       'The kubelet changes the permissions of the volume at each start, and the server refuses them. Set fsGroupChangePolicy: OnRootMismatch, or correct the mode in the entry point.',
   },
+  ...loggedBy('owner', 'mode'),
   {
     // A startup probe that has not succeeded yet has not killed anything.
     sign: /liveness probe|killed because its startup probe/i,
     advice:
       'A probe kills the container before it has recovered. Add a startupProbe that allows for the longest recovery, so that the livenessProbe begins only after it.',
   },
+  ...loggedBy('version').map((cause) => ({ ...cause, after: ['upgrade'] })),
   {
-    sign: /files are incompatible|incompatible with (this )?(server|version)|featureCompatibilityVersion|can't handle RDB format|cannot (up|down)grade|unsupported (data|storage|format) version|upgrade.* is not supported/i,
+    sign: /incompatible with (this )?(server|version)|cannot (up|down)grade|unsupported (data|storage|format) version|upgrade.* is not supported/i,
     after: ['upgrade'],
     advice:
       'The new version cannot open the data format of the old one. Migrate the data with the tool of the database, or with a dump and a restore, or keep the major version of the image.',
@@ -41,17 +47,7 @@ const CAUSES: readonly Cause[] = [
     advice:
       'The password in the Secret is no longer the one in the data. Put the old password back, and take it from a Secret that the chart does not generate.',
   },
-  {
-    sign: /already been bootstrapped|raft log corrupted, truncated, or lost|tocommit.* is out of range/i,
-    after: ['empty-disk', 'old-disk'],
-    advice:
-      'The cluster still knows the member with its old data. When the volume is empty or stale, let the entry point remove the member from the cluster and add it again.',
-  },
-  {
-    sign: /(permanently|has been) removed from the cluster|member.* removed/i,
-    advice:
-      'The member has left the cluster, and starts again on its old PVC. Let it leave only on a scale-down, and then let it discard its data or set persistentVolumeClaimRetentionPolicy.whenScaled: Delete.',
-  },
+  ...loggedBy('membership'),
   {
     sign: /must be ready first/,
     after: ['stop-all', 'reinstall', 'restore'],
@@ -59,21 +55,10 @@ const CAUSES: readonly Cause[] = [
       'With OrderedReady, member 1 starts only when member 0 is ready. If member 0 waits for its peers, set podManagementPolicy: Parallel, and publishNotReadyAddresses on the headless Service.',
   },
   {
-    sign: /safe_to_bootstrap|failed to reach primary view|No nodes coming from prim view/i,
-    advice:
-      'All members were down, and none may bootstrap the Galera cluster again. Let the entry point find the member with the highest sequence number and bootstrap from it, or use an operator that does.',
-  },
-  {
     sign: /\b(lock|pid) ?file|\.(lock|pid)\b.*\b(exists|found|held|stale)|already running/i,
     after: ['crash', 'power-loss', 'disk-full', 'restore'],
     advice:
       'A killed process has left its lock or PID file behind. Remove it in the entry point, keep it off the PVC, or use a lock that ends with the process, such as flock.',
-  },
-  {
-    sign: /CLUSTERDOWN/,
-    after: ['stop-all', 'restore', 'reinstall'],
-    advice:
-      'The members of a Redis cluster remember each other by IP address, and all addresses have changed. Update nodes.conf or repeat CLUSTER MEET when a member starts.',
   },
   {
     sign: /no space left|MISCONF|NOSPACE/i,
@@ -87,6 +72,8 @@ const CAUSES: readonly Cause[] = [
     advice:
       'The fault has left a file half written. Write files under a temporary name, sync them, and then rename them, or let the server repair them when it starts.',
   },
+  // Members log these during any election, so they come last.
+  ...loggedBy('quorum').map((cause) => ({ ...cause, after: ['upgrade', 'scale-down'] })),
 ];
 
 export function startAdvice(finding: Finding, history: History): string | undefined {

@@ -1,8 +1,9 @@
 // Lists the logins and the TLS settings that a database may accept, the most likely first.
 import { nameOf, namespaceOf } from '../../../api/meta/object.ts';
+import { PROTOCOLS } from '../../../catalog/plan/catalog.ts';
+import { mayBeLogin } from '../../../catalog/plan/secret-names.ts';
 import type { Subject } from '../subject.ts';
 import type { Login, Tls } from './agent-messages.ts';
-import { PROTOCOLS } from './protocols.ts';
 import { stemOf } from './related-groups.ts';
 import type { Server } from './servers.ts';
 import { entriesOf, settingsInFile, settingsOf, type Setting } from './settings.ts';
@@ -27,7 +28,6 @@ const LOGINS_MAX = 24;
 const CERTIFICATES_MAX = 3;
 export const NO_PASSWORD = 'no password';
 
-const PASSWORD = /pass(words?|wd)?($|[-_.])|pwd$|secret[-_]?(access[-_]?)?key$|(^|_)auth$|token$/i;
 const NOT_A_PASSWORD =
   /(key|trust)[-_.]?store|empty|random|hash|encryption|cookie|(file|path|dir)$/i;
 const USER = /user(s|[-_]?name)?($|_superuser)|access[-_]?key([-_]?id)?$/i;
@@ -98,16 +98,15 @@ function givenPassword(subject: Subject, { group }: Server, given: GivenCredenti
 function passwordsIn(settings: readonly Setting[]): Setting[] {
   const rank = ({ name }: Setting) => {
     if (SERVICE_ACCOUNT.test(name)) return 3;
-    if (!PASSWORD.test(name)) return 2;
+    if (!mayBeLogin(name)) return 2;
     return ADMINISTRATOR.test(name) ? 0 : 1;
   };
   const isPassword = ({ name, value, secret }: Setting) => {
     if (NOT_A_PASSWORD.test(name) || value === '' || value?.trim().includes('\n')) return false;
-    if (secret !== undefined)
-      return PASSWORD.test(name) || !(USER.test(name) || DATABASE.test(name));
+    if (secret !== undefined) return mayBeLogin(name) || !(USER.test(name) || DATABASE.test(name));
     // Scripts and templates refer to a password that is defined elsewhere.
     return (
-      PASSWORD.test(name) && !/^([$`/<{%]|--[a-z-]+( |$)|(yes|no|true|false)$)/i.test(value ?? '')
+      mayBeLogin(name) && !/^([$`/<{%]|--[a-z-]+( |$)|(yes|no|true|false)$)/i.test(value ?? '')
     );
   };
   return settings.filter(isPassword).sort((left, right) => rank(left) - rank(right));
@@ -125,7 +124,7 @@ type SourcedLogin = Credentials['logins'][number];
  * The members of a replica set authenticate with a key, which serves where no root user is known.
  */
 function memberKey({ server, settings }: Context): Setting | undefined {
-  const hasRoot = settings.some(({ name }) => PASSWORD.test(name) && /root/i.test(name));
+  const hasRoot = settings.some(({ name }) => mayBeLogin(name) && /root/i.test(name));
   if (server.workload !== 'mongodb' || hasRoot) return undefined;
   return settings.find(
     ({ name, value, secret }) => secret && MONGODB_KEY.test(name) && !value?.includes('-----'),
@@ -148,7 +147,7 @@ function guessedLogins(passwords: readonly Setting[], context: Context): Sourced
 
 function usersIn(settings: readonly Setting[]): string[] {
   return settings
-    .filter(({ name }) => USER.test(name) && !PASSWORD.test(name))
+    .filter(({ name }) => USER.test(name) && !mayBeLogin(name))
     .flatMap(({ value }) => value?.trim().split(',')[0] ?? [])
     .filter((user) => /^\w[\w.@-]*$/.test(user));
 }
@@ -169,7 +168,7 @@ function loginsWith(passwords: readonly Setting[], { server, settings, given }: 
   const otherUsers = ({ name }: Setting) => [
     ...(/^([a-z]\w*)[-_]password$/.exec(name)?.slice(1) ?? []),
     ...usersIn(settings),
-    ...(PASSWORD.test(name) || name === '' ? [] : [name]),
+    ...(mayBeLogin(name) || name === '' ? [] : [name]),
   ];
   const { user } = given;
   const rounds = user === undefined ? [likelyUsers, otherUsers] : [() => [user]];

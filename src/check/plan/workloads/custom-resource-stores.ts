@@ -1,36 +1,18 @@
 // Tells from a custom resource which stores its operator will create. A dry run has no pods to
 // look at.
 import { isJsonObject, type KubernetesObject } from '../../../api/meta/object.ts';
+import { operatedStoreOf } from '../../../catalog/plan/operated-store.ts';
+import type { WorkloadName } from '../../../catalog/plan/workload-names.ts';
 import { labelOf } from '../subject.ts';
-import type { WorkloadName } from './workload-names.ts';
 
 export interface CustomResourceStore {
   readonly object: string;
   readonly workload: WorkloadName | 'files';
 }
 
-/** Each pattern matches `KIND.GROUP`. */
-const KNOWN_KINDS: readonly (readonly [RegExp, CustomResourceStore['workload']])[] = [
-  [/^Cluster\.postgresql\.|^SGCluster\.|^Kubegres\./, 'postgres'],
-  [/^(postgres(ql)?(Cluster)?\.(?!db\.)|PerconaPGCluster\.)/i, 'postgres'],
-  [/^(PerconaXtraDBCluster|PerconaServerMySQL|InnoDBCluster|MariaDB|MySQL(Cluster)?)\./i, 'mysql'],
-  [/^((Redis|Valkey)(Cluster|Replication|Failover)?|Dragonfly)\./, 'redis'],
-  [/^(PerconaServerMongoDB|MongoDB(Community)?)\./, 'mongodb'],
-  [/^Etcd(Cluster)?\./, 'etcd'],
-  [/^Tenant\.minio\./, 's3'],
-  [/^(Elasticsearch|OpenSearchCluster)\./, 'elasticsearch'],
-  [/^(Kafka(Cluster)?|Redpanda)\./, 'kafka'],
-  [/^RabbitmqCluster\./, 'rabbitmq'],
-  [/^NatsCluster\./, 'nats'],
-  [/^ZookeeperCluster\./i, 'zookeeper'],
-  // These keep data too, and by default on an emptyDir.
-  [/^(Prometheus|Alertmanager|ThanosRuler)\.monitoring\.|^Grafana\./, 'files'],
-  [/^(V[MLT](Single|Cluster)|VMAlertmanager|VMDistributed)\./, 'files'],
-  [
-    /^(ClickHouse(Keeper)?Installation|CassandraDatacenter|(K8ssandra|Scylla|Crdb)Cluster)\./,
-    'files',
-  ],
-];
+/** These are no databases but keep data too, by default on an emptyDir. It matches `KIND.GROUP`. */
+const OF_MONITORING =
+  /^(Prometheus|Alertmanager|ThanosRuler)\.monitoring\.|^(Grafana|V[MLT](Single|Cluster)|VMAlertmanager|VMDistributed)\./;
 
 /** These kinds describe volumes or pods without being a store, or are stores by their pods. */
 const OTHER_KINDS = /^(OrdinalSet|KafkaNodePool)\.|^\w*(Backup|Restore|Snapshot|Template)\w*\./;
@@ -42,9 +24,12 @@ export function customResourceStores(objects: readonly KubernetesObject[]): Cust
     const group = object.apiVersion.split('/').slice(0, -1).join('');
     const type = `${object.kind}.${group}`;
     if (BUILT_IN_GROUP.test(group) || OTHER_KINDS.test(type)) return [];
-    const known = KNOWN_KINDS.find(([pattern]) => pattern.test(type))?.[1];
-    const workload = known ?? (asksForStorage((object as { spec?: unknown }).spec) && 'files');
-    return workload ? [{ object: labelOf(object), workload }] : [];
+    const database = operatedStoreOf(object)?.database;
+    const isStore =
+      database || OF_MONITORING.test(type) || asksForStorage((object as { spec?: unknown }).spec);
+    return isStore
+      ? [{ object: labelOf(object), workload: database?.protocol?.name ?? 'files' }]
+      : [];
   });
 }
 

@@ -1,9 +1,9 @@
 // Finds the databases of an application, in its manifests or in the objects of a cluster.
+import type { WorkloadName } from '../../../catalog/plan/workload-names.ts';
 import type { PodGroup, Subject } from '../subject.ts';
 import { findCredentials, type GivenCredentials } from './credentials.ts';
 import { areRelated } from './related-groups.ts';
 import { findServer, sentinelPortOf, serverIn, type Server } from './servers.ts';
-import type { WorkloadName } from './workload-names.ts';
 
 export { customResourceStores } from './custom-resource-stores.ts';
 

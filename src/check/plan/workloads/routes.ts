@@ -1,9 +1,9 @@
 // Decides through which address a workload writes, and at which addresses it asks the members.
 import type { HostAlias, Service } from '../../../api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../api/meta/object.ts';
+import { PROTOCOLS } from '../../../catalog/plan/catalog.ts';
 import type { Member, PodGroup, Subject } from '../subject.ts';
 import type { Address, MemberAddress, Route, ServerRole } from './agent-messages.ts';
-import { PROTOCOLS } from './protocols.ts';
 import { pointsAt, stemOf } from './related-groups.ts';
 import {
   isProxy,

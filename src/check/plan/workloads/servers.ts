@@ -2,10 +2,12 @@
 import type { Container, Service, ServicePort } from '../../../api/generated/types.ts';
 import { matches, selectorFromMap } from '../../../api/meta/labels.ts';
 import { namespaceOf } from '../../../api/meta/object.ts';
+import { databaseOf, PROTOCOLS } from '../../../catalog/plan/catalog.ts';
+import { SENTINEL_PORT } from '../../../catalog/plan/databases/redis.ts';
+import { COMPANION, imageNameOf, LOOKALIKE, PROXY } from '../../../catalog/plan/image.ts';
+import { WORKLOAD_NAMES, type WorkloadName } from '../../../catalog/plan/workload-names.ts';
 import type { PodGroup, Subject } from '../subject.ts';
-import { COMPANION, LOOKALIKE, PROTOCOLS, PROXY, SENTINEL_PORT } from './protocols.ts';
 import { settingsOf } from './settings.ts';
-import { WORKLOAD_NAMES, type WorkloadName } from './workload-names.ts';
 
 export interface Server {
   readonly group: PodGroup;
@@ -39,9 +41,6 @@ export function targetPortOf({ port, targetPort }: ServicePort, group: PodGroup)
   const ports = group.podSpec.containers.flatMap((container) => container.ports ?? []);
   return ports.find(({ name }) => name === targetPort)?.containerPort;
 }
-
-const imageNameOf = ({ image }: Container) =>
-  image?.split('@')[0]?.split('/').at(-1)?.split(':')[0] ?? '';
 
 const wordsOf = ({ command, args }: Container) => [...(command ?? []), ...(args ?? [])].map(String);
 
@@ -80,18 +79,21 @@ function evidenceFor({ container, ports, workload }: Candidate, isNamed: boolean
   const words = wordsOf(container);
   const hasPort = ports.some(({ containerPort }) => containerPort === protocol.ports[0]);
   const hasPortName = ports.some(({ name }) => protocol.portName.test(name ?? ''));
-  if (COMPANION.test(image) || PROXY.test(image) || (LOOKALIKE.test(image) && !isNamed)) return 0;
+  const database = databaseOf(container);
+  const hasImage = database?.protocol?.name === workload;
+  const isLookalike = database ? !database.protocol : LOOKALIKE.test(image);
+  if (COMPANION.test(image) || PROXY.test(image) || (isLookalike && !isNamed)) return 0;
   if (sentinelPortOf(container) !== undefined && !hasPort) return 0;
   const hasCommand = [...words, words.join(' ')].some((word) => protocol.command.test(word));
   const isTool =
     COMPANION.test(container.name) ||
     PROXY.test(container.name) ||
     (ports.length === 0 && /\b(sleep|tail|psql|pg_dump|mysqldump|\w+-cli)\b/.test(words.join(' ')));
-  if (isTool && !hasCommand && !(hasPort && protocol.image.test(image))) return 0;
+  if (isTool && !hasCommand && !(hasPort && hasImage)) return 0;
   const hasDataPath = container.volumeMounts?.some((one) => protocol.dataPath?.test(one.mountPath));
   const signs = [
     hasCommand && 4,
-    protocol.image.test(image) && 3,
+    hasImage && 3,
     hasPort && (!protocol.hasCommonPort || isNamed) && 2,
     hasDataPath && (hasPort || ports.length === 0) && 1,
     hasPortName && isNamed && 1,

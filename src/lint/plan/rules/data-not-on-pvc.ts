@@ -1,11 +1,18 @@
 // Finds databases whose files are on an emptyDir or in the container's own file system.
-import type { Container } from '../../../api/generated/types.ts';
+import type { Container, VolumeMount } from '../../../api/generated/types.ts';
+import { databaseOf } from '../../../catalog/plan/catalog.ts';
 import type { Application } from '../application.ts';
 import type { Rule } from '../change.ts';
 import { dataPathsOf, isAboutData, placeOf } from '../data-paths.ts';
-import { databaseOf } from '../databases.ts';
 import type { Problem } from '../finding.ts';
-import type { Workload } from '../workload.ts';
+import { containersOn, type Workload } from '../workload.ts';
+
+/** The name of a volume with scripts or settings may end in `-data` too. */
+const isDataMount = ({ name, mountPath }: VolumeMount) =>
+  /data/.test(name) &&
+  !/(^|[/._-])(init\w*|scripts?|conf\w*|etc|certs?|tls|logs?|te?mp|run)([/._-]|$)/.test(
+    `${name}/${mountPath}`,
+  );
 
 export const dataNotOnPvc: Rule = ({ after }) =>
   [...after.workloads.values()].flatMap((workload) => {
@@ -21,7 +28,9 @@ function problemOf(container: Container, workload: Workload, after: Application)
   const settings = [...dataPathsOf(container, workload, after)].filter(([name]) =>
     isAboutData(name),
   );
-  const ofDataVolumes = (container.volumeMounts ?? []).filter(({ name }) => /data/.test(name));
+  const ofDataVolumes = (container.volumeMounts ?? []).filter(isDataMount);
+  // Without a setting, any volume on a PVC may be the one with the data.
+  if (settings.length === 0 && containersOn(workload, disks).includes(container)) return undefined;
   const paths = [...settings.map(([, path]) => path), ...ofDataVolumes.map((one) => one.mountPath)];
   const storageOf = (path: string) => {
     const name = placeOf(container, path)?.volume;
@@ -31,7 +40,7 @@ function problemOf(container: Container, workload: Workload, after: Application)
     return !isDisk && volume?.emptyDir ? 'on an emptyDir' : undefined;
   };
   const [path] = paths;
-  if (path === undefined || !(database.variable ? [path] : paths).every(storageOf))
+  if (path === undefined || !(database.files?.variable ? [path] : paths).every(storageOf))
     return undefined;
   // With a command of its own and no volume, the image may only serve as a client.
   if (container.command && !placeOf(container, path) && disks.length === 0) return undefined;

@@ -1,71 +1,132 @@
-// Finds databases whose new version cannot simply open the files of the old one.
+// Finds databases and applications whose new version cannot simply open the data of the old one.
 import type { Container } from '../../../api/generated/types.ts';
-import type { Rule } from '../change.ts';
-import { databaseOf, imageNameOf, seriesOf, type Database } from '../databases.ts';
+import { entryOf } from '../../../catalog/plan/catalog.ts';
+import type { Database, Versions } from '../../../catalog/plan/database.ts';
+import { imageNameOf } from '../../../catalog/plan/image.ts';
+import { holds, operatedVersionOf } from '../../../catalog/plan/operated-store.ts';
+import { REJECTS } from '../../../catalog/plan/operator.ts';
+import {
+  judgeImages,
+  judgeVersions,
+  versionTexts,
+  type Verdict,
+} from '../../../catalog/plan/versions.ts';
+import type { Change, Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
-import { nextContainer, successionsOf } from '../successors.ts';
-import { allContainers, containersOn, type Workload } from '../workload.ts';
+import { heirsOf, type Heir } from '../kept-files.ts';
+import { operatedChanges, type OperatedChange } from '../operated-changes.ts';
+import { nextContainer } from '../successors.ts';
+import { allContainers } from '../workload.ts';
 
-type Series = readonly number[];
+export const majorVersion: Rule = (change) => {
+  // A sidecar often has the image of the database too.
+  const onDisks = heirsOf(change).flatMap((heirs) => heirs.flatMap(problemOf).slice(0, 1));
+  // Several workloads of an application use one database.
+  const said = new Set(onDisks.map(({ message }) => message));
+  const elsewhere = applicationsOf(change)
+    .flatMap(problemOf)
+    .filter(({ message }) => !said.has(message) && said.add(message));
+  const operated = operatedChanges(change).flatMap((pair) => operatedProblem(pair, change) ?? []);
+  return [...onDisks, ...elsewhere, ...operated];
+};
 
-export const majorVersion: Rule = (change) =>
-  successionsOf(change).flatMap(({ old, next }) => {
-    if (!next) return [];
-    // A sidecar often has the image of the database too.
-    const problems = containersOn(old, old.disks).flatMap((one) => problemOf(one, next) ?? []);
-    return problems.slice(0, 1);
+/** The containers that migrate a database when they start, whether or not they have a PVC. */
+function applicationsOf({ before, after }: Change): Heir[] {
+  return [...before.workloads].flatMap(([identity, workload]) => {
+    const next = after.workloads.get(identity);
+    return (workload.pod.containers ?? []).flatMap((container) => {
+      const isMigrating = entryOf(container)?.application === 'with-database';
+      const heir = next && isMigrating && nextContainer(container, next);
+      if (!next || !heir) return [];
+      return {
+        old: { container, workload, application: before },
+        next: { container: heir, workload: next, application: after },
+      };
+    });
   });
-
-function problemOf(old: Container, workload: Workload): Problem | undefined {
-  const next = nextContainer(old, workload);
-  const database = databaseOf(old);
-  if (!next || !database || databaseOf(next) !== database) return undefined;
-  const [from, to] = [seriesOf(old, database), seriesOf(next, database)];
-  if (!from || !to || compare(from, to) === 0) return undefined;
-  const { effect, isCertain } = verdictOf(database, from, to);
-  const converter = allContainers(workload).find(convertsFiles);
-  const but = converter && isCertain ? ` Container ${converter.name} may convert them.` : '';
-  const isError = isCertain && !converter;
-  const advice = compare(from, to) > 0 ? 'Only a dump can take the data back.' : database.advice;
-  return {
-    severity: isError ? 'error' : 'warning',
-    object: workload.object,
-    message: `${database.name} changes from ${from.join('.')} to ${to.join('.')}, which ${effect}.${but}`,
-    steps: [{ how: `To upgrade the rest now, keep the image at ${old.image}.` }, { how: advice }],
-    scenarios: ['upgrade'],
-  };
 }
 
-function verdictOf(database: Database, from: Series, to: Series) {
-  const { opens } = database;
-  if (compare(from, to) > 0 || opens === 'none') {
-    return { effect: 'cannot open the existing files', isCertain: true };
-  }
-  if (opens !== 'any' && skipsSeries(database, from, to)) {
-    return { effect: 'skips a series and cannot open the existing files', isCertain: true };
-  }
-  if (opens === 'prepared') {
-    // The releases between two series need no more than the series before them.
-    const isCertain = database.series?.includes(to.join('.')) === true;
-    return { effect: 'opens the existing files only if they were prepared', isCertain };
-  }
-  return { effect: 'may convert the existing files, with no way back', isCertain: false };
+function problemOf({ old, next }: Heir): Problem[] {
+  const [source, target] = [entryOf(old.container), entryOf(next.container)];
+  if (!source || !target) return [];
+  const found = judgeImages(
+    { database: source, image: old.container.image },
+    { database: target, image: next.container.image },
+  );
+  // An application migrates its data with every release, so that is no news.
+  if (!found || (target.application && found.kind === 'one-way')) return [];
+  const converter =
+    found.kind === 'downgrade'
+      ? undefined
+      : allContainers(next.workload).find((one) => converts(one, target));
+  const but = converter && found.isCertain ? ` Container ${converter.name} may convert it.` : '';
+  const keep = `To upgrade the rest now, keep the image at ${old.container.image}.`;
+  const advice =
+    source === target
+      ? adviceFor(found, target.versions)
+      : 'Copy the data with a dump or by replication.';
+  return [
+    {
+      severity: found.isCertain && !converter ? 'error' : 'warning',
+      object: next.workload.object,
+      message: `${found.change}, which ${found.effect}.${but}`,
+      steps: [{ how: keep }, { how: advice }],
+      scenarios: ['upgrade'],
+    },
+  ];
 }
 
-function skipsSeries({ series }: Database, from: Series, to: Series): boolean {
-  const following = [...from.slice(0, -1), (from.at(-1) ?? 0) + 1];
-  const known = series?.map((text) => text.split('.').map(Number));
-  // Nobody knows which minor version is the last of its major version.
-  const stops = known ?? (from.length === 1 || from[0] === to[0] ? [following] : []);
-  return stops.some((stop) => compare(from, stop) < 0 && compare(stop, to) < 0);
-}
+const adviceFor = ({ kind }: Verdict, versions: Versions | undefined) =>
+  kind === 'downgrade' || !versions
+    ? 'Only a dump or a backup can take the data back.'
+    : versions.advice;
 
-const compare = ([major = 0, minor = 0]: Series, [otherMajor = 0, otherMinor = 0]: Series) =>
-  major - otherMajor || minor - otherMinor;
-
-function convertsFiles(container: Container): boolean {
+function converts(container: Container, { versions }: Database): boolean {
   const { command = [], args = [], env = [] } = container;
   const switches = env.filter(({ value }) => value !== 'false').map(({ name }) => name);
   const words = [imageNameOf(container), ...command, ...args, ...switches];
-  return words.some((word) => /pg_upgrade|pgautoupgrade|dumpless.upgrade/i.test(word));
+  return words.some((word) => versions?.converter?.test(word));
+}
+
+function operatedProblem(pair: OperatedChange, change: Change): Problem | undefined {
+  const { database, operator, old, next } = pair;
+  const { versions } = database;
+  const [from, to] = [operatedVersionOf(old, pair), operatedVersionOf(next, pair)];
+  const verdict = versions && from && to && judgeVersions(versions, from, to);
+  if (!versions || !from || !to || !verdict) return undefined;
+  const [fromText, toText] = versionTexts(versions, from, to);
+  const what = `${database.name} changes from ${fromText} to ${toText}`;
+  const own = verdict.kind === 'downgrade' ? operator.onDowngrade : operator.onUpgrade;
+  const reaction = own ?? (operator.guardsVersion && verdict.isCertain ? REJECTS : undefined);
+  const keep = { how: `To upgrade the rest now, keep the version at ${fromText}.` };
+  const advice = { how: reaction?.advice ?? operatedAdvice(pair, verdict) };
+  const found = { object: next, steps: [keep, advice] };
+  if (reaction) {
+    const message = `${what}. ${operator.name} ${reaction.effect}.`;
+    return { ...found, severity: reaction.severity, message };
+  }
+  const help = verdict.isCertain ? helpFor(pair, verdict, change) : undefined;
+  const alone = verdict.isCertain ? ` ${operator.name} only replaces the image.` : '';
+  return {
+    ...found,
+    severity: verdict.isCertain && help === undefined ? 'error' : 'warning',
+    message: `${what}, which ${verdict.effect}.${help ?? alone}`,
+  };
+}
+
+function operatedAdvice({ database, operator }: OperatedChange, verdict: Verdict): string {
+  if (verdict.kind === 'downgrade' || !operator.upgradeKind)
+    return adviceFor(verdict, database.versions);
+  return `Convert the files with a ${operator.upgradeKind} first, and change the version when it has finished.`;
+}
+
+/** What in the manifests may get the data ready for the new version. */
+function helpFor({ operator, old }: OperatedChange, { kind }: Verdict, { before, after }: Change) {
+  const { name, prepares, upgradeKind } = operator;
+  if (kind === 'unprepared' && prepares && holds(prepares, old))
+    return ` ${name} was told to prepare it.`;
+  const objects =
+    kind === 'incompatible' ? [...before.objects.values(), ...after.objects.values()] : [];
+  const hasUpgrade = objects.some((object) => object.kind === upgradeKind);
+  return hasUpgrade ? ` The ${upgradeKind} must have finished before.` : undefined;
 }

@@ -1,0 +1,130 @@
+// What the catalog can know about a database. An entry is data, without logic.
+import type { Operator } from './operator.ts';
+import type { WorkloadName } from './workload-names.ts';
+
+export interface Database {
+  readonly name: string;
+  /** Matches the last part of the name of its images, such as `postgres`. */
+  readonly image?: RegExp;
+  /** Matches `OWNER/NAME`, for images whose name alone says too little. */
+  readonly repository?: RegExp;
+  /**
+   * Matches `OWNER/NAME` of the images of its makers, and of those that are built on them. Docker's
+   * official images, and those whose owner has the name of the image, need no entry.
+   */
+  readonly official?: RegExp;
+  readonly versions?: Versions;
+  readonly files?: Files;
+  readonly members?: Members;
+  /** Why it may outlast its grace period, and what helps. */
+  readonly shutdown?: string;
+  /** How `ordinal check` writes to it. */
+  readonly protocol?: Protocol;
+  readonly logSigns?: readonly LogSign[];
+  /** The operators whose behaviour is known. */
+  readonly operators?: readonly Operator[];
+  /** Matches `KIND.GROUP` of the custom resources of other operators. */
+  readonly otherKinds?: RegExp;
+  /** It reads its password at each start instead of storing it. */
+  readonly forgetsPassword?: true;
+  /** It is often a cache, whose files need not last. */
+  readonly mayBeCache?: true;
+  /** An application that migrates its data when it starts, on a PVC or in another database. */
+  readonly application?: 'with-pvc' | 'with-database';
+}
+
+export interface Versions {
+  /** The first that matches `NAME:TAG` captures the version. Absent: the start of the tag. */
+  readonly patterns?: readonly RegExp[];
+  /** How many numbers of a version name a series, within which the files are compatible. */
+  readonly digits: 1 | 2;
+  /** Below this major version, a series has one more number. */
+  readonly longerBefore?: number;
+  /**
+   * Which later series open the files: none, only the next one after a preparation, only the next
+   * one, or any. No earlier series does.
+   */
+  readonly opens: 'none' | 'prepared' | 'next' | 'any';
+  /** The series that an upgrade cannot skip, in their order, where they are not simply counted. */
+  readonly series?: readonly string[];
+  /** By major version, the oldest version whose files it opens. */
+  readonly oldestOpened?: Readonly<Record<number, string>>;
+  /** The versions within a series that have changed the format of the files. */
+  readonly formats?: readonly string[];
+  /** It refuses the files of any version that is later in its first two or three numbers. */
+  readonly refusesLater?: 2 | 3;
+  /** The same, where that depends on the release or on the state of the data. */
+  readonly mayRefuseLater?: 2 | 3;
+  /** The tag `latest` stands for this version or a later one. */
+  readonly latest?: string;
+  /** By the name of another database, the newest version whose files this one opens. */
+  readonly opensFilesOf?: Readonly<Record<string, string>>;
+  /** Matches a command, an image or a variable that converts the files before the server starts. */
+  readonly converter?: RegExp;
+  readonly advice: string;
+}
+
+/** Who has built an image. The families differ in their directories, users and variables. */
+export type Family = 'official' | 'Bitnami' | 'Red Hat' | 'Percona' | 'Spilo' | 'Crunchy Data';
+
+export interface Files {
+  /** Where the images keep the files unless a setting moves them. */
+  readonly directories?: Partial<Record<Family, string | ((major: number) => string)>>;
+  /** The variable that moves them. */
+  readonly variable?: string;
+  /** The user that owns the files of Docker's official image, and of its Alpine variant. */
+  readonly owner?: { readonly user: number; readonly onAlpine?: number };
+  /** It refuses files of another user, whatever their group and mode are. */
+  readonly mustOwn?: true;
+  /** Why other families cannot use the files of this one, and a setting that makes up for it. */
+  readonly boundTo?: Partial<Record<Family, { readonly why: string; readonly unless: RegExp }>>;
+  /** What happens to the files when the C library changes between glibc and Alpine's musl. */
+  readonly onOtherLibc?: string;
+  /** The setting with which it refuses a truncated file instead of dropping its end. */
+  readonly strictLoading?: string;
+}
+
+export interface Members {
+  /**
+   * It needs a majority of the members that it has stored. A pattern matches the settings of those
+   * sets whose members vote.
+   */
+  readonly quorum?: true | RegExp;
+  /** Each member has a part of the data. */
+  readonly isSharded?: true;
+  /** How a member leaves properly. */
+  readonly advice: string;
+}
+
+export interface Protocol {
+  readonly name: WorkloadName;
+  /** The usual ports for clients. The first is the default. */
+  readonly ports: readonly [number, ...number[]];
+  /** Unrelated programs use the same port, so it does not identify a server. */
+  readonly hasCommonPort?: true;
+  readonly portName: RegExp;
+  /** Matches a command that starts a server. */
+  readonly command: RegExp;
+  /** Matches the path at which only such a server mounts its volume. */
+  readonly dataPath?: RegExp;
+  /** Matches the name of a variable or an option that sets the port for clients. */
+  readonly portSetting?: RegExp;
+  /** The users to try with a password that names none. The empty name means no user. */
+  readonly users: readonly string[];
+  /** The login of a server that was not configured. */
+  readonly defaultLogin?: { readonly user: string; readonly password?: string };
+  /** Every member accepts writes and passes them on to the leader. */
+  readonly forwardsWrites?: true;
+  /** The settings with which a server syncs each write before it acknowledges it. */
+  readonly syncSettings?: string;
+}
+
+/** A message in the log of a server that does not start or serve. */
+export interface LogSign {
+  readonly sign: RegExp;
+  readonly cause: 'version' | 'owner' | 'mode' | 'quorum' | 'membership';
+  /** Absent: the usual advice for the cause. */
+  readonly advice?: string;
+  /** In `ordinal check`, the cause is only possible after one of these faults. */
+  readonly after?: readonly string[];
+}

@@ -1,0 +1,42 @@
+// etcd.
+import type { Database } from '../database.ts';
+import { STEPWISE } from '../upgrade-advice.ts';
+
+export const ETCD: Database = {
+  name: 'etcd',
+  image: /^etcd(-|$)/,
+  official: /^(coreos|etcd-development)\//,
+  versions: { digits: 2, opens: 'next', advice: STEPWISE },
+  files: { directories: { Bitnami: '/bitnami/etcd/data' } },
+  members: {
+    quorum: true,
+    advice: 'Remove one member at a time with `etcdctl member remove`, before its pod is deleted.',
+  },
+  protocol: {
+    name: 'etcd',
+    ports: [2379],
+    portName: /^(etcd(-client)?|client)$/,
+    command: /(^|exec )(\S*\/)?etcd(\s|$)/m,
+    users: ['root'],
+    forwardsWrites: true,
+  },
+  logSigns: [
+    { sign: /cluster cannot be downgraded|invalid downgrade/, cause: 'version' },
+    { sign: /cannot access data directory.*permission denied/, cause: 'owner' },
+    {
+      sign: /already been bootstrapped|raft log corrupted, truncated, or lost|tocommit.* is out of range/i,
+      cause: 'membership',
+      after: ['empty-disk', 'old-disk'],
+      advice:
+        'The cluster still knows the member with its old data. When the volume is empty or stale, let the entry point remove the member from the cluster and add it again.',
+    },
+    {
+      sign: /(permanently|has been) removed from the cluster|member.* removed/i,
+      cause: 'membership',
+      advice:
+        'The member has left the cluster, and starts again on its old PVC. Let it leave only on a scale-down, and then let it discard its data or set persistentVolumeClaimRetentionPolicy.whenScaled: Delete.',
+    },
+    { sign: /etcdserver: no leader|RAFT NO LEADER|is starting a new election/, cause: 'quorum' },
+  ],
+  otherKinds: /^Etcd(Cluster)?\./,
+};

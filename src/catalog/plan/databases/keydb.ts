@@ -1,0 +1,17 @@
+// KeyDB, which follows Redis 6.
+import type { Database } from '../database.ts';
+import { BACKUP } from '../upgrade-advice.ts';
+import { LIKE_REDIS } from './redis.ts';
+
+export const KEYDB: Database = {
+  name: 'KeyDB',
+  image: /^keydb(-|$)/,
+  ...LIKE_REDIS,
+  versions: {
+    patterns: [/:(?:\w+_)?v?(\d+\.\d+)/],
+    digits: 1,
+    opens: 'any',
+    opensFilesOf: { Redis: '6' },
+    advice: BACKUP,
+  },
+};

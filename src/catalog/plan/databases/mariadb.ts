@@ -1,0 +1,47 @@
+// MariaDB, alone or as a Galera cluster.
+import type { Database } from '../database.ts';
+import { REJECTS, type Operator } from '../operator.ts';
+import { MYSQL } from './mysql.ts';
+
+const OPERATOR: Operator = {
+  name: "MariaDB's operator",
+  kind: 'MariaDB.k8s.mariadb.com',
+  version: ['spec.image'],
+  changes: [
+    {
+      fields: ['spec.storage.size', 'spec.storage.volumeClaimTemplate.resources.requests.storage'],
+      when: 'shrinks',
+      ...REJECTS,
+    },
+    { fields: ['spec.storage.storageClassName'], when: 'changes', ...REJECTS },
+  ],
+  deletesClaims: {
+    if: { fields: ['spec.storage.pvcRetentionPolicy.whenDeleted'], value: /^Delete$/ },
+  },
+  endings: ['', '-primary', '-secondary'],
+};
+
+export const MARIADB: Database = {
+  name: 'MariaDB',
+  image: /^mariadb\d*(-|$)/,
+  versions: {
+    patterns: [/:((?:5|1\d)(?:\.\d+){0,2})(?![\da-f])/],
+    digits: 2,
+    opens: 'any',
+    // Every series opens the files of these, which only tell what a short tag may stand for.
+    series: ['10.5', '10.6', '10.11', '11.4', '11.8'],
+    latest: '12',
+    opensFilesOf: { MySQL: '5.7' },
+    advice: 'Shut the old version down cleanly, and run mariadb-upgrade with the new one.',
+  },
+  files: {
+    directories: { ...MYSQL.files.directories, Bitnami: '/bitnami/mariadb/data' },
+    owner: { user: 999 },
+  },
+  members: MYSQL.members,
+  shutdown: MYSQL.shutdown,
+  protocol: MYSQL.protocol,
+  logSigns: MYSQL.logSigns,
+  operators: [OPERATOR],
+  otherKinds: /^MariaDB\./i,
+};

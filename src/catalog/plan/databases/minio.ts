@@ -1,0 +1,53 @@
+// MinIO.
+import type { Database } from '../database.ts';
+import { claimRules, IGNORES, REJECTS, type Operator } from '../operator.ts';
+
+const OPERATOR: Operator = {
+  name: "MinIO's operator",
+  kind: 'Tenant.minio.min.io',
+  changes: [
+    ...claimRules(['spec.pools[].volumeClaimTemplate.spec'], {
+      smaller: IGNORES,
+      otherClass: IGNORES,
+    }),
+    {
+      fields: ['spec.pools[].servers', 'spec.pools[].volumesPerServer'],
+      when: 'changes',
+      ...REJECTS,
+    },
+    {
+      fields: ['spec.pools[]'],
+      when: 'is-removed',
+      severity: 'warning',
+      effect: 'stops the servers of this pool, whether or not they still have objects',
+      advice: 'Decommission the pool first.',
+    },
+  ],
+  deletesClaims: false,
+  endings: ['-hl'],
+};
+
+export const MINIO = {
+  name: 'MinIO',
+  image: /^minio(-|$)/,
+  files: { directories: { Bitnami: '/bitnami/minio/data' } },
+  members: {
+    quorum: true,
+    isSharded: true,
+    advice: 'A pool cannot shrink. Add a smaller pool, and decommission the old one.',
+  },
+  protocol: {
+    name: 's3',
+    ports: [9000],
+    hasCommonPort: true,
+    portName: /^((minio|s3)(-api|-port)?|api|endpoint)$/,
+    command: /(^|[\s/])minio server\s/,
+    users: [],
+    defaultLogin: { user: 'minioadmin', password: 'minioadmin' },
+    forwardsWrites: true,
+  },
+  logSigns: [
+    { sign: /Unable to use the drive .*(access denied|permission denied)/, cause: 'owner' },
+  ],
+  operators: [OPERATOR],
+} satisfies Database;

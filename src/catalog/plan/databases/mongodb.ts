@@ -1,0 +1,82 @@
+// MongoDB, with Percona's build of it.
+import type { Database } from '../database.ts';
+import { claimRules, IGNORES, PERCONA_FINALIZER, type Operator } from '../operator.ts';
+import { STEPWISE } from '../upgrade-advice.ts';
+
+const PERCONA: Operator = {
+  name: "Percona's operator",
+  kind: 'PerconaServerMongoDB.psmdb.percona.com',
+  version: ['spec.image'],
+  prepares: { fields: ['spec.upgradeOptions.setFCV'], value: /^true$/ },
+  changes: [
+    ...claimRules(
+      [
+        'spec.replsets[].volumeSpec.persistentVolumeClaim',
+        'spec.sharding.configsvrReplSet.volumeSpec.persistentVolumeClaim',
+      ],
+      {
+        smaller: { severity: 'error', effect: 'cannot shrink PVCs, and puts the old size back' },
+        otherClass: IGNORES,
+      },
+    ),
+    {
+      fields: ['spec.replsets[]'],
+      when: 'is-removed',
+      severity: 'warning',
+      effect: 'takes this replica set out of service, and its data with it',
+    },
+    {
+      fields: ['spec.replsets[].size'],
+      when: 'loses-majority',
+      severity: 'warning',
+      effect: 'refuses fewer than three members unless spec.unsafeFlags allows them',
+    },
+  ],
+  deletesClaims: PERCONA_FINALIZER,
+  endings: ['-rs0', '-mongos'],
+};
+
+export const MONGODB: Database = {
+  name: 'MongoDB',
+  image: /^mongo(d|db)?(-|$)|^percona-server-mongodb$/,
+  official: /\/mongo$/,
+  versions: {
+    patterns: [/:v?([2-9](?:\.\d+){0,2})(?![\da-f])/],
+    digits: 2,
+    opens: 'prepared',
+    series: ['3.4', '3.6', '4.0', '4.2', '4.4', '5.0', '6.0', '7.0', '8.0'],
+    latest: '8.2',
+    advice: `Before each step, set featureCompatibilityVersion to the running series. ${STEPWISE}`,
+  },
+  files: {
+    directories: { official: '/data/db', Percona: '/data/db', Bitnami: '/bitnami/mongodb/data/db' },
+    owner: { user: 999 },
+  },
+  members: {
+    quorum: /repl(ica)?[-_]?set/i,
+    advice: 'Remove each member with rs.remove() on the primary before its pod is deleted.',
+  },
+  shutdown: 'A member of a replica set waits up to 15 seconds for its clients before it stops.',
+  protocol: {
+    name: 'mongodb',
+    ports: [27_017, 27_018, 27_019],
+    portName: /^(tcp-)?mongo(s|d|db)?$/,
+    command: /(^|[\s/])mongo[ds](\s|$)/,
+    portSetting: /^(MONGODB_PORT_NUMBER|port)$/,
+    users: ['root', 'admin'],
+    syncSettings: 'writeConcernMajorityJournalDefault: true',
+  },
+  logSigns: [
+    {
+      sign: /(invalid|UPGRADE PROBLEM).*featureCompatibilityVersion|Wrong mongod version/i,
+      cause: 'version',
+    },
+    {
+      sign: /WiredTiger\S*: .*(Permission denied|Operation not permitted)|lock file on a read-only directory/,
+      cause: 'owner',
+    },
+    { sign: /(can't|cannot) see a majority/i, cause: 'quorum' },
+  ],
+  operators: [PERCONA],
+  otherKinds: /^MongoDB(Community)?\./,
+};

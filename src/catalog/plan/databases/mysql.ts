@@ -1,0 +1,86 @@
+// MySQL, with Percona's builds of it.
+import type { Database } from '../database.ts';
+import {
+  CANNOT_APPLY,
+  claimRules,
+  IGNORES,
+  PERCONA_FINALIZER,
+  type Operator,
+} from '../operator.ts';
+import { STEPWISE } from '../upgrade-advice.ts';
+
+const percona = (kind: string, section: string): Operator => ({
+  name: "Percona's operator",
+  kind,
+  version: [`spec.${section}.image`],
+  changes: [
+    ...claimRules([`spec.${section}.volumeSpec.persistentVolumeClaim`], {
+      smaller: CANNOT_APPLY,
+      otherClass: IGNORES,
+    }),
+    {
+      fields: [`spec.${section}.size`],
+      when: 'loses-majority',
+      severity: 'warning',
+      effect: 'refuses fewer than three members unless spec.unsafeFlags allows them',
+    },
+  ],
+  deletesClaims: PERCONA_FINALIZER,
+  endings: ['-haproxy', '-proxysql', '-router', `-${section}`],
+});
+
+export const MYSQL = {
+  name: 'MySQL',
+  image: /^mysql\d*(-|$)|^percona(-server|-xtradb-cluster)?$/,
+  versions: {
+    patterns: [/:(?:ps-)?([589](?:\.\d+){0,2})(?![\da-f])/],
+    digits: 2,
+    opens: 'next',
+    series: ['5.5', '5.6', '5.7', '8.0', '8.4', '9.7'],
+    mayRefuseLater: 3,
+    latest: '9.7',
+    opensFilesOf: { MariaDB: '5.5' },
+    advice: STEPWISE,
+  },
+  files: {
+    directories: {
+      official: '/var/lib/mysql',
+      Percona: '/var/lib/mysql',
+      Bitnami: '/bitnami/mysql/data',
+      'Red Hat': '/var/lib/mysql/data',
+    },
+    owner: { user: 999 },
+  },
+  members: {
+    advice:
+      'Make sure that the primary stays, and let the members of a Galera cluster or a replication group leave one by one.',
+  },
+  shutdown:
+    'InnoDB writes its changed pages to disk before it stops, which takes long with a large buffer pool.',
+  protocol: {
+    name: 'mysql',
+    ports: [3306],
+    portName: /^(tcp-)?(mysql|mariadb)$/,
+    command: /(^|[\s/])(mysqld|mariadbd)(_safe)?(\s|$)/,
+    dataPath: /^\/(var\/lib\/mysql|bitnami\/(mysql|mariadb))(\/|$)/,
+    portSetting: /^(MYSQL_TCP_PORT|(MYSQL|MARIADB)_PORT_NUMBER|port)$/,
+    users: ['root'],
+    defaultLogin: { user: 'root' },
+    syncSettings: 'innodb_flush_log_at_trx_commit=1',
+  },
+  logSigns: [
+    { sign: /Invalid MySQL server (up|down)grade|Unsupported redo log format/, cause: 'version' },
+    { sign: /ibdata1' must be writable|mysqld does not have the access rights/, cause: 'owner' },
+    {
+      sign: /safe_to_bootstrap|failed to reach primary view|No nodes coming from prim view/i,
+      cause: 'membership',
+      advice:
+        'All members were down, and none may bootstrap the Galera cluster again. Let the entry point find the member with the highest sequence number and bootstrap from it, or use an operator that does.',
+    },
+  ],
+  operators: [
+    percona('PerconaXtraDBCluster.pxc.percona.com', 'pxc'),
+    percona('PerconaServerMySQL.ps.percona.com', 'mysql'),
+  ],
+  otherKinds: /^(InnoDBCluster|MySQL(Cluster)?)\./i,
+} satisfies Database;

@@ -1,0 +1,13 @@
+// Neo4j. Its versions since 2025 are named after the year, and open the files of 5.26.
+import type { Database } from '../database.ts';
+
+export const NEO4J: Database = {
+  name: 'Neo4j',
+  image: /^neo4j$/,
+  versions: {
+    digits: 1,
+    opens: 'prepared',
+    series: ['3', '4', '5'],
+    advice: 'Take a backup first. Up to version 5, migrate the store with neo4j-admin.',
+  },
+};

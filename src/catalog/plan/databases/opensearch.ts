@@ -1,0 +1,25 @@
+// OpenSearch, which was derived from Elasticsearch 7.10.
+import type { Database } from '../database.ts';
+import { REINDEX } from '../upgrade-advice.ts';
+import { ELASTICSEARCH } from './elasticsearch.ts';
+
+export const OPENSEARCH: Database = {
+  name: 'OpenSearch',
+  image: /^opensearch(-|$)/,
+  official: /^opensearchproject\//,
+  versions: {
+    digits: 1,
+    opens: 'next',
+    refusesLater: 2,
+    mayRefuseLater: 3,
+    opensFilesOf: { Elasticsearch: '7.10' },
+    advice: REINDEX,
+  },
+  files: {
+    directories: { official: '/usr/share/opensearch/data', Bitnami: '/bitnami/opensearch/data' },
+  },
+  members: ELASTICSEARCH.members,
+  protocol: ELASTICSEARCH.protocol,
+  logSigns: ELASTICSEARCH.logSigns,
+  otherKinds: /^OpenSearchCluster\./,
+};

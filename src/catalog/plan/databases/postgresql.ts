@@ -1,0 +1,157 @@
+// PostgreSQL, with the images that add extensions or Patroni to it.
+import type { Database } from '../database.ts';
+import {
+  CANNOT_APPLY,
+  claimRules,
+  IGNORES,
+  PERCONA_FINALIZER,
+  REJECTS,
+  type Operator,
+} from '../operator.ts';
+import { DUMP } from '../upgrade-advice.ts';
+
+const CLOUDNATIVE_PG: Operator = {
+  name: 'CloudNativePG',
+  kind: 'Cluster.postgresql.cnpg.io',
+  version: ['spec.imageCatalogRef.major', 'spec.imageName'],
+  onUpgrade: {
+    severity: 'warning',
+    effect: 'stops all instances and runs pg_upgrade; before its version 1.26, it rejects that',
+    advice: 'Take a backup first, and keep the operating system and the extensions of the image.',
+  },
+  onDowngrade: REJECTS,
+  changes: [
+    {
+      fields: ['spec.storage.size', 'spec.walStorage.size', 'spec.tablespaces[].storage.size'],
+      when: 'shrinks',
+      ...REJECTS,
+    },
+    {
+      fields: ['spec.storage.storageClass', 'spec.walStorage.storageClass'],
+      when: 'changes',
+      ...IGNORES,
+    },
+    ...claimRules(['spec.storage.pvcTemplate', 'spec.walStorage.pvcTemplate'], {
+      smaller: REJECTS,
+      otherClass: IGNORES,
+    }),
+    { fields: ['spec.walStorage'], when: 'is-removed', ...REJECTS },
+    { fields: ['spec.postgresUID', 'spec.postgresGID'], when: 'changes', ...REJECTS },
+  ],
+  deletesClaims: true,
+  endings: ['-rw', '-ro', '-r', '-app', '-superuser'],
+};
+
+const ZALANDO: Operator = {
+  name: "Zalando's operator",
+  kind: 'postgresql.acid.zalan.do',
+  version: ['spec.postgresql.version'],
+  onUpgrade: {
+    severity: 'warning',
+    effect: 'runs pg_upgrade, with no way back, unless its major_version_upgrade_mode is off',
+    advice: 'Take a backup first.',
+  },
+  onDowngrade: { severity: 'warning', effect: 'ignores that, and keeps running the old version' },
+  changes: [
+    { fields: ['spec.volume.size'], when: 'shrinks', ...IGNORES },
+    { fields: ['spec.volume.storageClass'], when: 'changes', ...IGNORES },
+  ],
+  deletesClaims: true,
+  endings: ['', '-repl', '-pooler'],
+};
+
+const CRUNCHY: Operator = {
+  name: "Crunchy Data's operator",
+  kind: 'PostgresCluster.postgres-operator.crunchydata.com',
+  version: ['spec.postgresVersion'],
+  upgradeKind: 'PGUpgrade',
+  changes: [
+    ...claimRules(['spec.instances[].dataVolumeClaimSpec', 'spec.instances[].walVolumeClaimSpec'], {
+      smaller: CANNOT_APPLY,
+      otherClass: CANNOT_APPLY,
+    }),
+    {
+      fields: ['spec.instances[]'],
+      when: 'is-removed',
+      severity: 'warning',
+      effect: 'deletes these instances with their PVCs',
+      advice: 'Add the new instances first, and remove the old ones when the new ones are in sync.',
+    },
+  ],
+  deletesClaims: true,
+  endings: ['-primary', '-replicas', '-ha', '-pgbouncer', '-pguser-'],
+};
+
+/** It is derived from that of Crunchy Data. */
+const PERCONA: Operator = {
+  ...CRUNCHY,
+  name: "Percona's operator",
+  kind: 'PerconaPGCluster.pgv2.percona.com',
+  upgradeKind: 'PerconaPGUpgrade',
+  deletesClaims: PERCONA_FINALIZER,
+};
+
+export const POSTGRESQL: Database = {
+  name: 'PostgreSQL',
+  image:
+    /(^|[-_])(postgres(ql)?\d*|postgis|pgvector|pgvecto[-.]rs|vectorchord|vchord|timescaledb|patroni|spilo|citus|paradedb|pgautoupgrade)($|[-_])/,
+  official:
+    /\/(postgres|postgis|pgvector|pgvecto-rs|vchord-\w+|timescaledb|citus|paradedb|pgautoupgrade)$/,
+  versions: {
+    patterns: [
+      /[-_:.]p?pg-?([12]\d)(?!\d)/,
+      /^(?:spilo|postgres|postgresql)(?:-cdp)?-?([12]\d)(?!\d)/,
+      // The tags of these images start with the version of the extension.
+      /^(?!timescale|pgvecto|citus|paradedb)[^:]*:(?:ubi\d+-)?v?(9\.\d|[12]\d)(?![\da-f])/,
+    ],
+    digits: 1,
+    longerBefore: 10,
+    opens: 'none',
+    latest: '18',
+    converter: /pg_upgrade|pgautoupgrade/i,
+    advice: `${DUMP} pg_upgrade can convert the files instead.`,
+  },
+  files: {
+    directories: {
+      official: (major) => `/var/lib/postgresql/${major >= 18 ? `${major}/docker` : 'data'}`,
+      Bitnami: '/bitnami/postgresql/data',
+      'Red Hat': '/var/lib/pgsql/data/userdata',
+      Spilo: '/home/postgres/pgdata/pgroot/data',
+    },
+    variable: 'PGDATA',
+    owner: { user: 999, onAlpine: 70 },
+    mustOwn: true,
+    boundTo: {
+      Bitnami: {
+        why: "Bitnami's images keep postgresql.conf and pg_hba.conf outside the data directory, and other images do not start without them",
+        unless: /config[-_]file|postgresql\.conf/,
+      },
+    },
+    onOtherLibc: 'Text is then sorted differently, which corrupts indexes until you run REINDEX.',
+  },
+  members: { advice: 'Make sure that the primary is one of the members that stay.' },
+  shutdown:
+    'After SIGTERM, PostgreSQL waits until all clients have disconnected. Add a preStop hook that runs `pg_ctl stop -m fast`, or sends SIGINT to the server.',
+  protocol: {
+    name: 'postgres',
+    ports: [5432],
+    portName: /^(tcp-)?(postgres(ql)?|pg(sql)?)$/,
+    command: /(^|exec )(\S*\/)?(postgres|postmaster|patroni)(\s|$)/m,
+    dataPath: /^\/(var\/lib\/(postgresql|pgsql)|bitnami\/postgresql|pgdata)(\/|$)/,
+    portSetting: /^(PGPORT|POSTGRESQL_PORT_NUMBER)$/,
+    users: ['postgres'],
+    defaultLogin: { user: 'postgres' },
+    syncSettings: 'synchronous_commit and fsync on',
+  },
+  logSigns: [
+    { sign: /database files are incompatible with server/, cause: 'version' },
+    { sign: /data directory .* has wrong ownership/, cause: 'owner' },
+    {
+      sign: /Permissions should be u=rwx|data directory .* has (invalid permissions|group or world access)/,
+      cause: 'mode',
+    },
+  ],
+  operators: [CLOUDNATIVE_PG, ZALANDO, CRUNCHY, PERCONA],
+  otherKinds:
+    /^Cluster\.postgresql\.|^SGCluster\.|^Kubegres\.|^PerconaPGCluster\.|^postgres(ql)?(Cluster)?\.(?!db\.)/i,
+};

@@ -1,0 +1,14 @@
+// Qdrant.
+import type { Database } from '../database.ts';
+import { STEPWISE } from '../upgrade-advice.ts';
+
+export const QDRANT: Database = {
+  name: 'Qdrant',
+  image: /^qdrant$/,
+  versions: { digits: 2, opens: 'next', advice: STEPWISE },
+  members: {
+    quorum: true,
+    isSharded: true,
+    advice: 'Move the shards away, and remove each peer from the cluster first.',
+  },
+};

@@ -1,0 +1,37 @@
+// RabbitMQ.
+import type { Database } from '../database.ts';
+import { STEPWISE } from '../upgrade-advice.ts';
+
+export const RABBITMQ: Database = {
+  name: 'RabbitMQ',
+  image: /^rabbitmq(-|$)/,
+  versions: {
+    patterns: [/:v?([34](?:\.\d+){0,2})(?![\da-f])/],
+    digits: 2,
+    opens: 'next',
+    series: ['3.8', '3.9', '3.10', '3.11', '3.12', '3.13', '4.2'],
+    latest: '4.2',
+    advice: `Enable all feature flags before each step. ${STEPWISE}`,
+  },
+  files: { owner: { user: 999, onAlpine: 100 } },
+  members: {
+    quorum: /cluster_formation|peer_discovery/i,
+    advice:
+      'Remove one node at a time with `rabbitmqctl forget_cluster_node`, so that quorum queues keep their majority.',
+  },
+  protocol: {
+    name: 'rabbitmq',
+    ports: [5672, 5671],
+    portName: /^amqps?(-ssl|-tls)?$/,
+    command: /(^|[\s/])rabbitmq-server(\s|$)/,
+    dataPath: /^\/var\/lib\/rabbitmq/,
+    users: ['user', 'admin', 'guest'],
+    defaultLogin: { user: 'guest', password: 'guest' },
+    forwardsWrites: true,
+  },
+  logSigns: [
+    { sign: /disabled_required_feature_flag/, cause: 'version' },
+    { sign: /Cookie file .* must be accessible by owner only/, cause: 'mode' },
+  ],
+  otherKinds: /^RabbitmqCluster\./,
+};

@@ -1,0 +1,61 @@
+// Redis.
+import type { Database } from '../database.ts';
+import { BACKUP } from '../upgrade-advice.ts';
+
+export const SENTINEL_PORT = 26_379;
+
+export const REDIS = {
+  name: 'Redis',
+  image: /^redis(-|$)/,
+  versions: {
+    digits: 1,
+    opens: 'any',
+    formats: ['3.2', '7.0', '7.2', '7.4'],
+    latest: '8',
+    opensFilesOf: { Valkey: '8', KeyDB: '6' },
+    advice: BACKUP,
+  },
+  files: {
+    directories: { official: '/data' },
+    owner: { user: 999 },
+    strictLoading: 'aof-load-truncated no',
+  },
+  members: {
+    advice:
+      'Make sure that the master stays and that Sentinel keeps its quorum. In a Redis cluster, move the slots away first.',
+  },
+  shutdown: 'The server saves a snapshot before it stops, and keeps running if that fails.',
+  protocol: {
+    name: 'redis',
+    ports: [6379],
+    portName: /^(tcp-)?(redis|valkey|keydb|dragonfly)(-tls)?$/,
+    command: /(^|[\s/])(redis|valkey|keydb)-server(\s|$)/,
+    portSetting: /^((REDIS|VALKEY|KEYDB)_(TLS_)?PORT(_NUMBER)?|(tls-)?port)$/,
+    users: [''],
+    syncSettings: 'appendonly yes and appendfsync always',
+  },
+  logSigns: [
+    { sign: /can't handle RDB format/i, cause: 'version' },
+    { sign: /(Can't open|Failed opening).*(append-only|RDB).*Permission denied/, cause: 'owner' },
+    {
+      sign: /CLUSTERDOWN/,
+      cause: 'membership',
+      after: ['stop-all', 'restore', 'reinstall'],
+      advice:
+        'The members of a Redis cluster remember each other by IP address, and all addresses have changed. Update nodes.conf or repeat CLUSTER MEET when a member starts.',
+    },
+  ],
+  otherKinds: /^Redis(Cluster|Replication|Failover)?\./,
+  forgetsPassword: true,
+  mayBeCache: true,
+} satisfies Database;
+
+/** What the servers that were derived from Redis have in common with it. */
+export const LIKE_REDIS = {
+  members: REDIS.members,
+  shutdown: REDIS.shutdown,
+  protocol: REDIS.protocol,
+  logSigns: REDIS.logSigns,
+  forgetsPassword: true,
+  mayBeCache: true,
+} as const;

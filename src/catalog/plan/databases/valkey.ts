@@ -1,0 +1,19 @@
+// Valkey, which was derived from Redis 7.2.
+import type { Database } from '../database.ts';
+import { BACKUP } from '../upgrade-advice.ts';
+import { LIKE_REDIS } from './redis.ts';
+
+export const VALKEY: Database = {
+  name: 'Valkey',
+  image: /^valkey(-|$)/,
+  ...LIKE_REDIS,
+  versions: {
+    digits: 1,
+    opens: 'any',
+    latest: '9',
+    opensFilesOf: { Redis: '7.2', KeyDB: '6' },
+    advice: BACKUP,
+  },
+  files: { directories: { official: '/data' } },
+  otherKinds: /^Valkey(Cluster|Replication|Failover)?\./,
+};

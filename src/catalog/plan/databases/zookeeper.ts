@@ -1,0 +1,25 @@
+// ZooKeeper.
+import type { Database } from '../database.ts';
+
+export const ZOOKEEPER: Database = {
+  name: 'ZooKeeper',
+  image: /^(cp-|kubernetes-)?zookeeper(-|$)/,
+  files: { directories: { Bitnami: '/bitnami/zookeeper/data' } },
+  members: {
+    quorum: true,
+    advice:
+      'Remove one server at a time, and let the others restart with the shorter list before the next.',
+  },
+  protocol: {
+    name: 'zookeeper',
+    ports: [2181, 2281],
+    portName: /^(tcp-)?(client|zookeeper)(-tls)?$/,
+    command: /zkServer\.sh|QuorumPeerMain|zookeeper-server-start/,
+    users: [''],
+    forwardsWrites: true,
+    syncSettings: 'forceSync=yes',
+  },
+  logSigns: [{ sign: /Cannot open channel to \d+ at election address/, cause: 'quorum' }],
+  otherKinds: /^ZookeeperCluster\./i,
+  forgetsPassword: true,
+};

@@ -1,0 +1,49 @@
+// Tells who has built an image of a database, and where and as whom that image keeps the files.
+import type { Database, Family } from './database.ts';
+import { parseImage } from './image.ts';
+import { versionOf } from './versions.ts';
+
+/** Each matches `OWNER/NAME:TAG`. A mirror has another owner, but keeps Bitnami's form of tags. */
+const FAMILIES: readonly (readonly [Family, RegExp])[] = [
+  ['Bitnami', /^bitnami\w*\/|-(debian|photon|ol)-\d+(-r\d+)?$/],
+  ['Red Hat', /^(sclorg|rhscl|rhel\d+|centos\d*|fedora)\//],
+  ['Percona', /^percona(lab)?\/|\/percona/],
+  ['Spilo', /\/spilo/],
+  ['Crunchy Data', /\/crunchy-/],
+];
+
+/** Undefined for an image that may be a copy of any family's. */
+export function familyOf(image: string | undefined, { official }: Database): Family | undefined {
+  const { owner, name, tag } = parseImage(image);
+  const [family] = FAMILIES.find(([, pattern]) => pattern.test(`${owner}/${name}:${tag}`)) ?? [];
+  const isOfficial = ['library', name].includes(owner) || official?.test(`${owner}/${name}`);
+  return family ?? (isOfficial ? 'official' : undefined);
+}
+
+/** Where the files are unless a setting moves them. */
+export function directoryOf(image: string | undefined, database: Database): string | undefined {
+  const family = familyOf(image, database);
+  const directory = family && database.files?.directories?.[family];
+  if (typeof directory !== 'function') return directory;
+  return directory(versionOf(image, database)?.[0] ?? 0);
+}
+
+export const isDockerOfficial = (image: string | undefined) =>
+  parseImage(image).owner === 'library';
+
+export const isAlpine = (image: string | undefined) => parseImage(image).tag.includes('alpine');
+
+const BITNAMI_USER = 1001;
+
+/** The user that owns the files of a container. Undefined if only its image could tell. */
+export function ownerOfFiles(
+  image: string | undefined,
+  database: Database | undefined,
+  runAsUser: number | undefined,
+): number | undefined {
+  if (!database || (runAsUser !== undefined && runAsUser !== 0)) return runAsUser;
+  if (familyOf(image, database) === 'Bitnami') return runAsUser ?? BITNAMI_USER;
+  // The official images change from root to a user of their own.
+  const owner = isDockerOfficial(image) ? database.files?.owner : undefined;
+  return (isAlpine(image) ? owner?.onAlpine : undefined) ?? owner?.user ?? runAsUser;
+}

@@ -1,0 +1,61 @@
+import { expect, test } from 'vitest';
+import {
+  isInSecretOf,
+  redact,
+  redactNamed,
+  secretsInContainer,
+  secretsInSecrets,
+  secretsInValues,
+} from './hide-secrets.ts';
+
+const secret = (stringData: Record<string, string>) => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: {},
+  stringData,
+});
+
+test('the longest secret is hidden first, and in base64 too', () => {
+  expect(redact('hunter22, hunter2 or aHVudGVyMg==', ['hunter2', 'hunter22'])).toBe(
+    '***, *** or ***',
+  );
+});
+
+test.each([
+  ['postgres://app:s3cret@db/shop', 'postgres://app:***@db/shop'],
+  [
+    'jdbc:postgresql://db/shop?user=app&password=s3cret&ssl=true',
+    'jdbc:postgresql://db/shop?user=app&password=***&ssl=true',
+  ],
+  [
+    '--api-token="s3cret" --password-file=/run/p usePassword=true',
+    '--api-token="***" --password-file=/run/p usePassword=true',
+  ],
+  ['password authentication failed for key=user', 'password authentication failed for key=user'],
+])('%s is shown as %s', (text, shown) => {
+  expect(redactNamed(text)).toBe(shown);
+});
+
+test('secrets are found in values, containers and Secrets', () => {
+  const values = { secrets: { db: 'first', name: 'auth' }, url: 'db?password=second' };
+  expect(secretsInValues(values)).toEqual(['first', 'second']);
+  const env = [
+    { name: 'DB_PASSWORD', value: 'third' },
+    { name: 'API_KEY', value: '$(OTHER)' },
+  ];
+  expect(secretsInContainer({ name: 'app', env, args: ['--token=fourth'] })).toEqual([
+    'third',
+    'fourth',
+  ]);
+  expect(
+    secretsInSecrets([secret({ user: 'app', pwd: 'fifth', conf: 'requirepass sixth6' })]),
+  ).toEqual(['fifth', 'requirepass sixth6', 'sixth6']);
+});
+
+test('a value is in a Secret as a whole, as a part, or encoded', () => {
+  const isInSecret = isInSecretOf([
+    secret({ a: 'ab', b: 'port: 5432\nurl: db/x%26y%26z-1\nowner: someone', c: 'true' }),
+  ]);
+  expect(['ab', 'someone', 'x&y&z-1'].filter(isInSecret)).toHaveLength(3);
+  expect(['5432', 'true', 'another'].filter(isInSecret)).toEqual([]);
+});

@@ -1,0 +1,28 @@
+// Finds the cause of a failure in the log of a database, for `ordinal why` and `ordinal check`.
+import { CATALOG } from './catalog.ts';
+import type { Database, LogSign } from './database.ts';
+
+export interface LoggedCause extends Omit<LogSign, 'advice'> {
+  readonly advice: string;
+}
+
+function usualAdvice({ cause }: LogSign, { versions, members }: Database): string {
+  switch (cause) {
+    case 'version':
+      return `This version cannot open the data of the one that ran before. Go back to that image. ${versions?.advice ?? ''}`.trim();
+    case 'owner':
+      return 'The files on the volume belong to another user. Set runAsUser back, or change their owner with chown in an init container; fsGroup changes only their group.';
+    case 'mode':
+      return 'fsGroup makes the volume group-writable at each start, which the server rejects. Set fsGroupChangePolicy: OnRootMismatch, or correct the mode in the entry point.';
+    default:
+      return `Too few members are running for a quorum. After a scale-down, scale up again. ${members?.advice ?? ''}`.trim();
+  }
+}
+
+/** The signs are distinctive, so they also work for an image that the catalog does not know. */
+export const LOGGED_CAUSES: readonly LoggedCause[] = CATALOG.flatMap((database) =>
+  (database.logSigns ?? []).map((sign) => ({
+    ...sign,
+    advice: sign.advice ?? usualAdvice(sign, database),
+  })),
+);

@@ -1,0 +1,79 @@
+// What an operator does when the custom resource of a database changes.
+
+/**
+ * The path of a field. `[]` stands for each item of a list, as in `spec.instances[].replicas`.
+ * Items are told apart by their names.
+ */
+export type FieldPath = string;
+
+export interface Reaction {
+  /** An error where the upgrade fails, or the database stops or loses data. */
+  readonly severity: 'error' | 'warning';
+  /** It follows the name of the operator, as in "CloudNativePG rejects that". */
+  readonly effect: string;
+  readonly advice?: string;
+}
+
+export interface FieldRule extends Reaction {
+  readonly fields: readonly FieldPath[];
+  /** `shrinks` is for sizes, and `loses-majority` for numbers of members. */
+  readonly when: 'shrinks' | 'changes' | 'is-removed' | 'loses-majority' | 'falls';
+}
+
+/** It holds if one of the fields has a matching value. */
+export interface Condition {
+  readonly fields: readonly FieldPath[];
+  readonly value: RegExp;
+}
+
+export interface Operator {
+  readonly name: string;
+  /** `KIND.GROUP` of its custom resource. */
+  readonly kind: string;
+  /** The fields with the version, or with an image. The first one that is set counts. */
+  readonly version?: readonly FieldPath[];
+  /** Absent: it only replaces the image, and the database decides. */
+  readonly onUpgrade?: Reaction;
+  readonly onDowngrade?: Reaction;
+  /** It rejects a change that the database would not survive. */
+  readonly guardsVersion?: true;
+  /** The kind of the object that makes it convert the files. */
+  readonly upgradeKind?: string;
+  /** It prepares the files for the next series. */
+  readonly prepares?: Condition;
+  readonly changes: readonly FieldRule[];
+  /** Whether the PVCs are deleted with the custom resource. */
+  readonly deletesClaims: boolean | { readonly if: Condition } | { readonly unless: Condition };
+  /** What its Services and Secrets add to its name. After a final dash, anything may follow. */
+  readonly endings: readonly string[];
+}
+
+export const REJECTS: Reaction = {
+  severity: 'error',
+  effect: 'rejects that, so the upgrade fails',
+};
+export const CANNOT_APPLY: Reaction = {
+  severity: 'error',
+  effect: 'cannot apply that to the existing PVCs, and reports an error',
+};
+export const IGNORES: Reaction = {
+  severity: 'warning',
+  effect: 'leaves the existing PVCs as they are',
+};
+
+/** The rules for a smaller size and another class in the specs of PVCs. */
+export function claimRules(
+  specs: readonly FieldPath[],
+  { smaller, otherClass }: Record<'smaller' | 'otherClass', Reaction>,
+): FieldRule[] {
+  const below = (field: string) => specs.map((spec) => `${spec}.${field}`);
+  return [
+    { fields: below('resources.requests.storage'), when: 'shrinks', ...smaller },
+    { fields: below('storageClassName'), when: 'changes', ...otherClass },
+  ];
+}
+
+/** Percona's operators delete the PVCs only if the resource has such a finalizer. */
+export const PERCONA_FINALIZER = {
+  if: { fields: ['metadata.finalizers[]'], value: /(^|\/)delete-(\w+-)?pvc$/ },
+};

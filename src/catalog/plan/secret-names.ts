@@ -1,0 +1,47 @@
+// Tells from the name of a variable, a key or a chart's value whether it holds a secret.
+
+const PASSWORD = 'pass(words?|wd|phrase)?|pwd';
+const TOKEN = 'tokens?|secrets?|cookie|keys?|salt|key.?base|credentials?';
+
+const ENDINGS = [
+  ['encryption-key', /encrypt\w*.?(key|secret|pass\w*)$|fernet|master.?key$|pepper$/i],
+  ['password', new RegExp(`(${PASSWORD})$`, 'i')],
+  ['token', new RegExp(`(${TOKEN})$`, 'i')],
+] as const;
+
+export type SecretKind = (typeof ENDINGS)[number][0];
+
+/** What the end of a name says, as in `DB_PASSWORD` but not in `PASSWORD_LENGTH`. */
+export const secretKindOf = (name: string): SecretKind | undefined =>
+  ENDINGS.find(([, ending]) => ending.test(name))?.[0];
+
+const PASSWORD_WORD = new RegExp(`(${PASSWORD})($|[-_.])`, 'i');
+
+/** Also takes `password-admin` and `passwd.txt`, as the keys of Secrets are often called. */
+export const mentionsPassword = (name: string) => PASSWORD_WORD.test(name);
+
+/** What a client may present to a server. */
+export const mayBeLogin = (name: string) =>
+  mentionsPassword(name) || /secret[-_]?(access[-_]?)?key$|(^|_)auth$|token$/i.test(name);
+
+const ANY_WORD = new RegExp(`${PASSWORD}|${TOKEN}|auth`, 'i');
+
+/** The widest test, for a key of a Secret. */
+export const mentionsSecret = (name: string) => ANY_WORD.test(name);
+
+/** These name a Secret, one of its keys, or a label. */
+const REFERENCE = /existing|pullsecret|secretkeys|(password|topology|label|public)keys?$/;
+/** These say nothing themselves, so the name above them counts. */
+const NEUTRAL = /^(value|data|plain|text|\d*)$/;
+/** Whatever is in these is secret, except for the name of a Secret. */
+const HOLDER = /(passwords|tokens|secrets|secretenv)$/;
+
+/** For the path of a chart's value, such as `auth.rootPassword`, or a single name. */
+export function isSecretPath(path: readonly string[]): boolean {
+  const names = path.map((name) => name.toLowerCase().replaceAll(/[^a-z\d]/g, ''));
+  const [name = '', parent = ''] = names.filter((one) => !NEUTRAL.test(one)).toReversed();
+  if (names.some((one) => REFERENCE.test(one))) return false;
+  if (/^keys?$/.test(name)) return /encryption|tls|auth|license|api/.test(parent);
+  if (secretKindOf(name) !== undefined || /(auth|pw)$/.test(name)) return true;
+  return HOLDER.test(parent) && !name.endsWith('name');
+}

@@ -1,0 +1,7 @@
+// The ways to a new version that several databases have in common.
+
+export const DUMP =
+  'Dump the data with the old version, and load it into the new one on an empty PVC.';
+export const STEPWISE = 'Upgrade through each series in turn, as its release notes describe.';
+export const REINDEX = `Reindex the indices that earlier series have created. ${STEPWISE}`;
+export const BACKUP = 'Take a backup first.';

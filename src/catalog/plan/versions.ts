@@ -1,0 +1,182 @@
+// Reads the version of a database from an image, and decides whether another one opens its files.
+import type { Database, Versions } from './database.ts';
+import { parseImage } from './image.ts';
+
+/** `[8, 4]`. A short tag has fewer numbers than the release that it stands for. */
+export type Version = readonly number[];
+
+export interface Verdict {
+  readonly kind: 'downgrade' | 'incompatible' | 'skip' | 'unprepared' | 'one-way';
+  /** It follows "which", as in "which cannot open the existing files". */
+  readonly effect: string;
+  readonly isCertain: boolean;
+}
+
+/** A tag that is a commit may begin with digits too. */
+const START_OF_TAG = /:v?(\d{1,4}(?:\.\d+){0,2})(?![\da-f])/;
+const NEWEST_TAG = /^((latest|stable|alpine|bookworm|trixie|management|apache|fpm)-?)*$/;
+
+export const parseVersion = (text: string): Version => text.split('.').map(Number);
+
+/** Undefined if the image does not tell. */
+export function versionOf(image: string | undefined, { versions }: Database): Version | undefined {
+  const { name, tag } = parseImage(image);
+  const found = (versions?.patterns ?? [START_OF_TAG]).map((one) => one.exec(`${name}:${tag}`));
+  const text = found.find((match) => match !== null)?.[1];
+  return text === undefined ? undefined : parseVersion(text);
+}
+
+/** Whether the tag follows the newest release, as `latest` does. */
+const followsNewest = (image: string | undefined) => NEWEST_TAG.test(parseImage(image).tag);
+
+/** Compares as many numbers as both have. */
+function compareVersions(left: Version, right: Version): number {
+  const differences = left.map((number, index) => number - (right[index] ?? number));
+  return differences.find((difference) => difference !== 0) ?? 0;
+}
+
+const digitsOf = ({ digits, longerBefore = 0 }: Versions, [major = 0]: Version) =>
+  major < longerBefore ? digits + 1 : digits;
+
+const seriesOf = (versions: Versions, version: Version) =>
+  version.slice(0, digitsOf(versions, version));
+
+/** Both versions, with as many numbers as it takes to show the difference. */
+export function versionTexts(versions: Versions, from: Version, to: Version): [string, string] {
+  const differing = from.findIndex((number, index) => number !== to[index]) + 1;
+  const textOf = (version: Version) =>
+    version.slice(0, Math.max(digitsOf(versions, version), differing)).join('.');
+  return [textOf(from), textOf(to)];
+}
+
+/** The releases that a short tag such as `mysql:8` has stood for, the newest last. */
+function releasesOf({ series = [], formats = [] }: Versions, version: Version): Version[] {
+  const known = [...series, ...formats].map(parseVersion);
+  const meant = known.filter(
+    (one) => one.length > version.length && compareVersions(one, version) === 0,
+  );
+  return meant.length > 0 ? meant : [version];
+}
+
+/** Undefined if the files need no attention. */
+export function judgeVersions(versions: Versions, from: Version, to: Version): Verdict | undefined {
+  if (from.join() === to.join()) return undefined;
+  // The new tag is pulled now, but nobody knows when the old one was.
+  const target = releasesOf(versions, to).at(-1) ?? to;
+  const verdicts = releasesOf(versions, from).map((one) => judgeReleases(versions, one, target));
+  const newest = verdicts.at(-1);
+  if (!newest?.isCertain || verdicts.every((verdict) => verdict?.isCertain)) return newest;
+  const effect = `${newest.effect} if the old tag stood for its newest release`;
+  return { ...newest, effect, isCertain: false };
+}
+
+const CANNOT_OPEN = 'cannot open the existing data';
+
+function judgeReleases(versions: Versions, from: Version, to: Version): Verdict | undefined {
+  if (compareVersions(from, to) > 0) return judgeDowngrade(versions, from, to);
+  const { opens, series, oldestOpened } = versions;
+  const [old, next] = [seriesOf(versions, from), seriesOf(versions, to)];
+  if (compareVersions(old, next) === 0) return undefined;
+  if (opens === 'none') return { kind: 'incompatible', effect: CANNOT_OPEN, isCertain: true };
+  const oldest = oldestOpened?.[to[0] ?? 0];
+  const isTooOld = oldest !== undefined && compareVersions(from, parseVersion(oldest)) < 0;
+  const stop = opens === 'any' ? undefined : skippedSeries(versions, old, next);
+  const skipped = stop?.join('.') ?? (isTooOld && from[0] !== to[0] ? oldest : undefined);
+  if (skipped !== undefined) {
+    return { kind: 'skip', effect: `skips ${skipped} and ${CANNOT_OPEN}`, isCertain: true };
+  }
+  // The releases between two series need no more than the series before them.
+  if (opens === 'prepared' && series?.includes(next.join('.'))) {
+    const effect = 'opens the existing data only if it was prepared';
+    return { kind: 'unprepared', effect, isCertain: true };
+  }
+  const effect = 'may convert the existing data, with no way back';
+  return { kind: 'one-way', effect, isCertain: false };
+}
+
+function judgeDowngrade(versions: Versions, from: Version, to: Version): Verdict | undefined {
+  const { refusesLater = 0, mayRefuseLater = 0, formats = [] } = versions;
+  const differsIn = (digits: number) => compareVersions(from.slice(0, digits), to) > 0;
+  const crossesFormat = formats
+    .map(parseVersion)
+    .some((format) => compareVersions(to, format) < 0 && compareVersions(format, from) <= 0);
+  if (differsIn(Math.max(digitsOf(versions, from), refusesLater)) || crossesFormat) {
+    return { kind: 'downgrade', effect: CANNOT_OPEN, isCertain: true };
+  }
+  if (!differsIn(mayRefuseLater)) return undefined;
+  return { kind: 'downgrade', effect: 'may refuse the data of a later release', isCertain: false };
+}
+
+function skippedSeries({ series }: Versions, from: Version, to: Version): Version | undefined {
+  const following = [...from.slice(0, -1), (from.at(-1) ?? 0) + 1];
+  // Nobody knows which minor version is the last of its major version.
+  const counted = from.length === 1 || from[0] === to[0] ? [following] : [];
+  return (series?.map(parseVersion) ?? counted).find(
+    (stop) => compareVersions(from, stop) < 0 && compareVersions(stop, to) < 0,
+  );
+}
+
+interface Side {
+  readonly database: Database;
+  readonly image: string | undefined;
+}
+
+/** A verdict, with a clause such as "MySQL changes from 5.7 to 8.4". */
+export type ImageVerdict = Verdict & { readonly change: string };
+
+/** Whether a new image opens the files of an old one. Undefined if they need no attention. */
+export function judgeImages(old: Side, next: Side): ImageVerdict | undefined {
+  if (old.database !== next.database) return judgeOtherDatabase(old, next);
+  const { name, versions } = next.database;
+  const [from, to] = [old, next].map(({ image, database }) => versionOf(image, database));
+  if (!versions) return undefined;
+  if (from && to) {
+    const verdict = judgeVersions(versions, from, to);
+    const change = `${name} changes from ${versionTexts(versions, from, to).join(' to ')}`;
+    return verdict && { ...verdict, change };
+  }
+  const latest = versions.latest === undefined ? undefined : parseVersion(versions.latest);
+  if (from && followsNewest(next.image)) {
+    const change = `${name} changes from ${from.join('.')} to the newest release`;
+    const verdict =
+      latest && compareVersions(from, latest) < 0 && judgeVersions(versions, from, latest);
+    // A digest pins a release that may be older.
+    if (verdict && verdict.isCertain && !parseImage(next.image).hasDigest)
+      return { ...verdict, change };
+    return {
+      kind: 'incompatible',
+      effect: 'may not open the existing data',
+      isCertain: false,
+      change,
+    };
+  }
+  if (!to || !latest || !followsNewest(old.image) || compareVersions(to, latest) >= 0)
+    return undefined;
+  const change = `${name} changes from the newest release to ${to.join('.')}`;
+  return {
+    kind: 'downgrade',
+    effect: 'may be older than the existing data',
+    isCertain: false,
+    change,
+  };
+}
+
+function judgeOtherDatabase(old: Side, next: Side): ImageVerdict {
+  const [from, to] = [old, next].map(({ image, database }) => versionOf(image, database));
+  const textOf = ({ database }: Side, version: Version = []) =>
+    `${database.name} ${version.slice(0, 2).join('.')}`.trim();
+  const found = {
+    kind: 'incompatible',
+    change: `${textOf(old, from)} is replaced by ${textOf(next, to)}`,
+  } as const;
+  const limit = next.database.versions?.opensFilesOf?.[old.database.name];
+  if (limit === undefined || !from || !old.database.versions) {
+    return { ...found, effect: 'may not open the existing data', isCertain: false };
+  }
+  const tooNew = releasesOf(old.database.versions, from).map(
+    (release) => compareVersions(release, parseVersion(limit)) > 0,
+  );
+  if (tooNew.every(Boolean)) return { ...found, effect: CANNOT_OPEN, isCertain: true };
+  const effect = `opens the data of ${old.database.name} only up to ${limit}, and may convert it with no way back`;
+  return { ...found, effect, isCertain: false };
+}

@@ -1,0 +1,105 @@
+// Finds databases whose files go to an image of another family, such as from Bitnami's to Docker's.
+import { databaseOf } from '../../../catalog/plan/catalog.ts';
+import type { Database, Family } from '../../../catalog/plan/database.ts';
+import {
+  directoryOf,
+  familyOf,
+  isAlpine,
+  isDockerOfficial,
+} from '../../../catalog/plan/families.ts';
+import { imageNameOf } from '../../../catalog/plan/image.ts';
+import type { Rule } from '../change.ts';
+import { dataPathsOf, isAboutData, placeOf } from '../data-paths.ts';
+import type { Problem } from '../finding.ts';
+import {
+  containersWithFiles,
+  heirsOf,
+  settingsText,
+  type Heir,
+  type Running,
+} from '../kept-files.ts';
+
+interface Danger {
+  readonly why: string;
+  readonly isCertain: boolean;
+}
+
+export const imageReplaced: Rule = (change) =>
+  heirsOf(change).flatMap((heirs) => heirs.flatMap((heir) => problemOf(heir) ?? []).slice(0, 1));
+
+function problemOf(heir: Heir): Problem | undefined {
+  const [old, next] = [heir.old.container, heir.next.container];
+  const database = databaseOf(old);
+  // The rule major-version reports another database.
+  if (!database || databaseOf(next) !== database || heir.next.workload.disks.length === 0)
+    return undefined;
+  const danger = otherFamily(heir, database) ?? otherLibc(heir, database);
+  if (!danger) return undefined;
+  return {
+    severity: danger.isCertain ? 'error' : 'warning',
+    object: heir.next.workload.object,
+    message: `The image of ${database.name} changes from ${old.image} to ${next.image}. ${danger.why}`,
+    steps: [
+      {
+        how: `Keep the image at ${old.image}, or dump the data and load it into the new image on an empty PVC.`,
+      },
+    ],
+    scenarios: ['upgrade'],
+  };
+}
+
+function otherFamily(heir: Heir, database: Database): Danger | undefined {
+  const { old, next } = heir;
+  const [from, to] = [old, next].map(({ container }) => familyOf(container.image, database));
+  // An unknown image of the same name is probably a copy. Others mostly extend the official one.
+  const isCopy = imageNameOf(old.container) === imageNameOf(next.container);
+  if (from === to || ((!from || !to) && isCopy) || (from ?? 'official') === (to ?? 'official'))
+    return undefined;
+  const isAdapted = containersWithFiles(next).some((one) => isNewScript(one, old));
+  const bound = from && database.files?.boundTo?.[from];
+  if (bound && !bound.unless.test(settingsText(next))) {
+    return { why: `${bound.why}.`, isCertain: to !== undefined && !isAdapted };
+  }
+  const [source, target] = [old, next].map((side) => placeOfFiles(side, database));
+  if (source !== undefined && target !== undefined && source !== target) {
+    return {
+      why: `The files are ${source}, but the new image looks ${target}.`,
+      isCertain: !isAdapted,
+    };
+  }
+  const why = `The ${familyText(from)} and the ${familyText(to)} images differ in their directories, users and variables.`;
+  return { why, isCertain: false };
+}
+
+const familyText = (family: Family | undefined) => family ?? 'other';
+
+/** Whether a container moves, copies or writes files, as the old one did not. */
+function isNewScript(running: Running, old: Running): boolean {
+  const linesOf = (one: Running) =>
+    settingsText(one).match(/^.*\b(mv|cp|rsync|touch)\s.*$/gm) ?? [];
+  const known = new Set(containersWithFiles(old).flatMap(linesOf));
+  return linesOf(running).some((line) => !known.has(line));
+}
+
+function placeOfFiles({ container, workload, application }: Running, database: Database) {
+  const settings = [...dataPathsOf(container, workload, application)];
+  const variable = database.files?.variable;
+  const isDecisive = (name: string) =>
+    variable ? name === variable : isAboutData(name) && !/volume/i.test(name);
+  const path =
+    settings.find(([name]) => isDecisive(name))?.[1] ?? directoryOf(container.image, database);
+  if (path === undefined) return undefined;
+  const place = placeOf(container, path);
+  if (!workload.disks.some(({ volume }) => volume === place?.volume)) return 'outside the volume';
+  return place?.path === '/' ? 'at the root of the volume' : `at ${place?.path} on the volume`;
+}
+
+function otherLibc({ old, next }: Heir, { files }: Database): Danger | undefined {
+  const images = [old.container.image, next.container.image];
+  const changes = images.every(isDockerOfficial) && isAlpine(images[0]) !== isAlpine(images[1]);
+  if (!changes || !files?.onOtherLibc) return undefined;
+  return {
+    why: `Alpine has another C library than Debian. ${files.onOtherLibc}`,
+    isCertain: false,
+  };
+}

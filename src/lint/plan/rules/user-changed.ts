@@ -1,0 +1,58 @@
+// Finds containers that will run as another user than the one who owns their files.
+import { databaseOf } from '../../../catalog/plan/catalog.ts';
+import { ownerOfFiles } from '../../../catalog/plan/families.ts';
+import type { Rule } from '../change.ts';
+import { textsOf } from '../data-paths.ts';
+import type { Problem } from '../finding.ts';
+import { containersWithFiles, heirsOf, type Heir, type Running } from '../kept-files.ts';
+import { mountsOf } from '../workload.ts';
+
+export const userChanged: Rule = (change) =>
+  heirsOf(change).flatMap((heirs) => heirs.flatMap((heir) => problemOf(heir) ?? []).slice(0, 1));
+
+const settingOf = <Key extends 'runAsUser' | 'runAsNonRoot'>(
+  { container, workload }: Running,
+  key: Key,
+) => container.securityContext?.[key] ?? workload.pod.securityContext?.[key];
+
+function problemOf({ old, next }: Heir): Problem | undefined {
+  const user = settingOf(next, 'runAsUser');
+  // Root opens any file, and without runAsUser only the image knows its user.
+  if (!user || user === settingOf(old, 'runAsUser') || !writesFiles(next)) return undefined;
+  const owner = ownerOfFiles(
+    old.container.image,
+    databaseOf(old.container),
+    settingOf(old, 'runAsUser'),
+  );
+  if (owner === user || containersWithFiles(next).some(changesOwner)) return undefined;
+  const database = databaseOf(next.container);
+  const hasGroup = next.workload.pod.securityContext?.fsGroup !== undefined;
+  const mustOwn = database?.files?.mustOwn === true;
+  // A chart that starts to name the user mostly names the one that its image has always had.
+  if (owner === undefined && (hasGroup || settingOf(old, 'runAsNonRoot'))) return undefined;
+  const whose = owner === undefined ? "the old image's default user" : `user ${owner}`;
+  const effect = mustOwn
+    ? `${database.name} refuses files that it does not own, and fsGroup changes only their group.`
+    : hasGroup
+      ? 'It can write them only if the storage applies fsGroup, which NFS and hostPath volumes do not.'
+      : 'The pod has no fsGroup, and nothing changes their owner.';
+  const isCertain = owner !== undefined && (mustOwn || (database !== undefined && !hasGroup));
+  const chown = `run \`chown -R ${user}\` on the volume in an init container as root`;
+  return {
+    severity: isCertain ? 'error' : 'warning',
+    object: next.workload.object,
+    message: `Container ${next.container.name} gets runAsUser ${user}, but its files belong to ${whose}. ${effect}`,
+    steps: [{ how: `Keep the present user, or ${chown}.` }],
+    scenarios: ['upgrade'],
+  };
+}
+
+const writesFiles = ({ container, workload }: Running) =>
+  workload.disks.some((disk) => mountsOf(container, disk).some(({ readOnly }) => !readOnly));
+
+/** Only root may do that. A container without runAsUser may be root. */
+const changesOwner = (running: Running) =>
+  !settingOf(running, 'runAsUser') &&
+  textsOf(running.container, running.workload, running.application).some((text) =>
+    /\bchown\b/.test(text),
+  );

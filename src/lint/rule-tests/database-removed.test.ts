@@ -1,0 +1,63 @@
+import { expect, test } from 'vitest';
+import {
+  annotated,
+  linesOf,
+  object,
+  secret,
+  secretAs,
+  set,
+  workload,
+} from '../manifests.fixture.ts';
+
+const found = linesOf('database-removed');
+const web = (container = {}) =>
+  workload('apps/v1 Deployment', 'web', { container: { volumeMounts: [], ...container } });
+const using = (value: string) => web({ env: [{ name: 'URL', value }] });
+const store = (image: string) => [
+  set('db', { container: { image } }),
+  object('v1 Service', 'db', { spec: { selector: { app: 'db' } } }),
+];
+
+test.each([
+  ['postgres:16', 'db', /^error: .*PostgreSQL, which deployment\/web used/],
+  ['postgres:16', 'jdbc:postgresql://db.shop.svc:5432/app', /^error/],
+  ['redis:7', 'db:6379', /^warning/],
+  ['postgres:16', 'other-db', /^$/],
+  ['postgres:16', '/var/lib/db', /^$/],
+])('%s is removed, and a client had the setting %s', (image, value, expected) => {
+  expect(found({ previous: [...store(image), using(value)], current: [web()] })).toMatch(expected);
+});
+
+test('the address may be in a Secret, and a client that leaves too does not count', () => {
+  const previous = [
+    ...store('postgres:16'),
+    secret('postgres://app:x@db/app'),
+    web(secretAs('URL')),
+  ];
+  expect(found({ previous, current: [web()] })).toMatch(/^error/);
+  expect(found({ previous, current: [] })).toBe('');
+});
+
+test('an operator deletes the PVCs always, with a finalizer, or never', () => {
+  const removed = (...previous: ReturnType<typeof object>[]) =>
+    found({ previous, current: [web()] });
+  const cluster = object('postgresql.cnpg.io/v1 Cluster', 'db');
+  expect(removed(cluster)).toMatch(
+    /^error: .*deletes its PVCs.*annotate cluster.postgresql.cnpg.io\/db/,
+  );
+  expect(removed(annotated(cluster, { 'helm.sh/resource-policy': 'keep' }))).toBe('');
+  const mongo = object('psmdb.percona.com/v1 PerconaServerMongoDB', 'db');
+  const finalizers = ['percona.com/delete-psmdb-pvc'];
+  expect(removed({ ...mongo, metadata: { ...mongo.metadata, finalizers } })).toMatch(/^error/);
+  expect(removed(mongo)).toMatch(/^warning: .*keeps its PVCs/);
+  expect(removed(mongo, using('mongodb://db-rs0/app'))).toMatch(
+    /^error: .*used by deployment\/web/,
+  );
+});
+
+test('a custom resource with another name is a new database', () => {
+  const tenant = (name: string) => [object('minio.min.io/v2 Tenant', name)];
+  expect(found({ previous: tenant('prod'), current: tenant('myminio') })).toMatch(
+    /^error: .*tenant\/myminio is a new database/,
+  );
+});

@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import { linesOf, mountAt, set } from '../manifests.fixture.ts';
+
+const found = linesOf('image-replaced');
+const of = (text: string) => {
+  const [image, path = '/data'] = text.split(' ');
+  return [set('db', { container: { image, ...mountAt(path) } })];
+};
+
+test.each([
+  [
+    'bitnami/postgresql:14.9.0',
+    'tensorchord/pgvecto-rs:pg14-v0.1.11',
+    /^error: .*postgresql\.conf/,
+  ],
+  [
+    'bitnami/mysql:8.4.0 /bitnami/mysql',
+    'mysql:8.4.0 /var/lib/mysql',
+    /^error: .*at \/data on the volume.*at the root/,
+  ],
+  ['bitnami/redis:7.2.5', 'redis:7.2.5', /^warning: .*Bitnami and the official/],
+  ['postgres:16', 'postgres:16-alpine', /^warning: .*REINDEX/],
+  ['bitnami/postgresql:16.4.0', 'bitnamilegacy/postgresql:16.4.0', /^$/],
+  ['bitnami/postgresql:16.4.0', 'mirror.example/all/postgresql:16.4.0', /^$/],
+  ['postgres:16', 'pgvector/pgvector:pg16', /^$/],
+])('%s to %s', (from, to, expected) => {
+  expect(found({ previous: of(from), current: of(to) })).toMatch(expected);
+});
+
+test('a new script that moves the files makes it a warning', () => {
+  const initContainers = [
+    { name: 'move', command: ['sh', '-c', 'mv /data/data/* /data'], ...mountAt('/data') },
+  ];
+  const container = { image: 'mysql:8.4.0', ...mountAt('/var/lib/mysql') };
+  const current = [set('db', { container, pod: { initContainers } })];
+  expect(found({ previous: of('bitnami/mysql:8.4.0 /bitnami/mysql'), current })).toMatch(
+    /^warning/,
+  );
+});

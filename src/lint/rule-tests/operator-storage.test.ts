@@ -1,0 +1,53 @@
+import { expect, test } from 'vitest';
+import { linesOf, object } from '../manifests.fixture.ts';
+
+const found = linesOf('operator-storage');
+const change = (type: string, from: object, to: object) =>
+  found({
+    previous: [object(type, 'db', { spec: from })],
+    current: [object(type, 'db', { spec: to })],
+  });
+const claim = (storage: string, storageClassName = 'fast') => ({
+  storageClassName,
+  resources: { requests: { storage } },
+});
+
+test.each([
+  [{ size: '9Gi', storageClass: 'fast' }, /^error: spec.storage.size changes from 10Gi to 9Gi/],
+  [{ size: '1Ti', storageClass: 'fast' }, /^$/],
+  [{ size: '${SIZE}', storageClass: 'fast' }, /^$/],
+  [{ size: '10Gi', storageClass: 'slow' }, /^warning: .*leaves the existing PVCs/],
+])('the storage of CloudNativePG becomes %j', (storage, expected) => {
+  const old = { storage: { size: '10Gi', storageClass: 'fast' } };
+  expect(change('postgresql.cnpg.io/v1 Cluster', old, { storage })).toMatch(expected);
+});
+
+test('the items of lists are compared by their names', () => {
+  const type = 'postgres-operator.crunchydata.com/v1beta1 PostgresCluster';
+  const [a, b] = [
+    { name: 'a', dataVolumeClaimSpec: claim('1Gi') },
+    { name: 'b', dataVolumeClaimSpec: claim('2Gi') },
+  ];
+  expect(change(type, { instances: [a, b] }, { instances: [b, a] })).toBe('');
+  expect(change(type, { instances: [a, b] }, { instances: [b] })).toMatch(
+    /^warning: spec.instances\[a\] is removed/,
+  );
+});
+
+test('ECK rejects another class, and Strimzi ignores a smaller volume', () => {
+  const nodes = (name: string) => ({
+    nodeSets: [
+      {
+        name: 'hot',
+        volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim('1Gi', name) }],
+      },
+    ],
+  });
+  expect(
+    change('elasticsearch.k8s.elastic.co/v1 Elasticsearch', nodes('fast'), nodes('slow')),
+  ).toMatch(/^error: .*\[hot\].*\[data\].*ECK rejects/);
+  const pool = (size: string) => ({ storage: { type: 'jbod', volumes: [{ id: 0, size }] } });
+  expect(change('kafka.strimzi.io/v1 KafkaNodePool', pool('2Gi'), pool('1Gi'))).toMatch(
+    /^warning: .*ignores all changes/,
+  );
+});

@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import { linesOf, mountAt, set } from '../manifests.fixture.ts';
+
+const found = linesOf('user-changed');
+const of = (image: string, securityContext: object, more = {}) => [
+  set('db', { container: { image }, pod: { securityContext, ...more } }),
+];
+
+test.each([
+  ['postgres:15', { runAsUser: 999 }, { runAsUser: 1001, fsGroup: 1001 }, 'error'],
+  ['postgres:15', {}, { runAsUser: 999 }, ''],
+  ['postgres:15-alpine', {}, { runAsUser: 999, fsGroup: 999 }, 'error'],
+  ['bitnami/postgresql:15.1.0', {}, { runAsUser: 1001 }, ''],
+  ['postgres:15', { runAsUser: 1001 }, { runAsUser: 0 }, ''],
+  ['mysql:8.4', { runAsUser: 999 }, { runAsUser: 1001 }, 'error'],
+  ['mysql:8.4', { runAsUser: 999 }, { runAsUser: 1001, fsGroup: 1001 }, 'warning'],
+  ['app:1', { runAsUser: 1000 }, { runAsUser: 1001, fsGroup: 1001 }, 'warning'],
+  ['app:1', {}, { runAsUser: 1000 }, 'warning'],
+  ['app:1', {}, { runAsUser: 1000, fsGroup: 1000 }, ''],
+])('%s from %j to %j', (image, from, to, severity) => {
+  expect(found({ previous: of(image, from), current: of(image, to) }).split(':')[0]).toBe(severity);
+});
+
+test('an init container can change the owner only as root', () => {
+  const upgrade = (securityContext: object) => {
+    const initContainers = [
+      {
+        name: 'own',
+        command: ['chown', '-R', '1001', '/data'],
+        securityContext,
+        ...mountAt('/data'),
+      },
+    ];
+    const current = of('postgres:15', { runAsUser: 1001 }, { initContainers });
+    return found({ previous: of('postgres:15', { runAsUser: 999 }), current });
+  };
+  expect(upgrade({ runAsUser: 0 })).toBe('');
+  expect(upgrade({})).toMatch(/^error: .*runAsUser 1001, but its files belong to user 999/);
+});

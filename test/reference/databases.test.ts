@@ -1,0 +1,117 @@
+// Generates the reference page of the catalog from its entries.
+import { test } from 'vitest';
+import { CATALOG } from '../../src/catalog/plan/catalog.ts';
+import type { Database, Versions } from '../../src/catalog/plan/database.ts';
+import type { Condition, Operator, Reaction } from '../../src/catalog/plan/operator.ts';
+import { code, escaped, expectPage, table } from './markdown.ts';
+
+const INTRODUCTION = `\`ordinal lint\`, \`check\` and \`why\` share [one catalog](../../src/catalog/plan/databases) of
+databases, which are recognized by the names of their images. Its facts come from the documentation
+and the source of each database and operator; the upgrades were not run.
+[Contributing](../../CONTRIBUTING.md#adding-a-database) describes how to add one.`;
+
+const VERSIONS = `The rule \`major-version\` reads the version from the tag. A _series_ is a major version, or a
+minor one where the table says so. Going back to an earlier series is an error, and a permitted step
+forward is a warning, except for the applications at the end of the table. A short tag such as
+\`mysql:8\` or \`latest\` stands for the newest release; on the old side, it gives an error only if
+every release that it may have stood for does.
+
+A scale-down that leaves a database with a quorum no majority is an error (\`members-removed\`).`;
+
+const FAMILIES = `The rule \`image-replaced\` tells the official images from those of Bitnami, Red Hat, Percona,
+Zalando (Spilo) and Crunchy Data. A change of family is an error if the new image looks for the files
+elsewhere on the volume, or lacks the configuration that Bitnami's PostgreSQL keeps outside them.
+Otherwise it is a warning. An image of the same name from an unknown registry counts as a copy.`;
+
+const OPERATORS = `The tables describe operators with their default settings. Where no reaction to a version is
+listed, the operator only replaces the image, and the table above applies. Removing a resource is an
+error (\`database-removed\`) if its PVCs are deleted, if a remaining workload used it, or if a resource
+with another name takes its place. For the resources of other operators, only their removal is
+examined.`;
+
+const OPENS = {
+  none: 'No later series',
+  prepared: 'The next series, after a preparation',
+  next: 'The next series',
+  any: 'Any later series',
+};
+
+function opensText(versions: Versions | undefined): string {
+  if (!versions) return 'Not examined';
+  const { opens, series, digits, oldestOpened = {}, opensFilesOf = {} } = versions;
+  const which =
+    series && opens !== 'any' ? ` (${series.join(', ')})` : digits === 2 ? ' (minor versions)' : '';
+  return [
+    `${OPENS[opens]}${which}`,
+    ...Object.entries(oldestOpened).map(([major, oldest]) => `version ${major} needs ${oldest}`),
+    ...Object.entries(opensFilesOf).map(([name, newest]) =>
+      newest === '0'
+        ? `it opens no files of ${name}`
+        : `it opens the files of ${name} up to ${newest}`,
+    ),
+  ].join('; ');
+}
+
+function rowOf({ name, versions, members, protocol }: Database): string[] {
+  const quorum = members?.quorum === true ? 'Yes' : members?.quorum ? 'If configured' : '';
+  return [name, opensText(versions), quorum, protocol ? code(protocol.name) : ''];
+}
+
+const CHANGES = {
+  shrinks: 'A smaller',
+  changes: 'Another',
+  'is-removed': 'A removed',
+  'loses-majority': 'A halved',
+  falls: 'A lower',
+};
+
+const conditionText = ({ fields, value }: Condition) =>
+  `${fields.map(code).join(' or ')} matches ${code(value.source)}`;
+
+function deletionText({ deletesClaims }: Operator): string {
+  if (typeof deletesClaims === 'boolean')
+    return `The PVCs are ${deletesClaims ? 'deleted with' : 'kept without'} the resource.`;
+  const when =
+    'if' in deletesClaims
+      ? `if ${conditionText(deletesClaims.if)}`
+      : `unless ${conditionText(deletesClaims.unless)}`;
+  return `The PVCs are deleted with the resource ${when}.`;
+}
+
+function sectionOf(operator: Operator): string[] {
+  const row = (change: string, reaction: Reaction | undefined) =>
+    reaction ? [[change, `It ${escaped(reaction.effect)}.`, reaction.severity]] : [];
+  const rows = [
+    ...row('A later major version', operator.onUpgrade),
+    ...row('An earlier version', operator.onDowngrade),
+    ...operator.changes.flatMap((rule) =>
+      row(`${CHANGES[rule.when]} ${rule.fields.map(code).join(', ')}`, rule),
+    ),
+  ];
+  const version = operator.version
+    ? `The version is in ${operator.version.map(code).join(' or ')}. `
+    : '';
+  return [
+    `### ${operator.kind}`,
+    `${version}${deletionText(operator)}`,
+    table(['Change', `What ${operator.name} does`, 'Finding'], rows),
+  ];
+}
+
+test('the reference of the catalog is up to date', async () => {
+  await expectPage('docs/reference/databases.md', [
+    '# Known databases',
+    INTRODUCTION,
+    '## Versions and quorums',
+    VERSIONS,
+    table(
+      ['Database', 'What opens its files', 'Quorum', 'Workload of `check`'],
+      CATALOG.map(rowOf),
+    ),
+    '## Image families',
+    FAMILIES,
+    '## Databases in custom resources',
+    OPERATORS,
+    ...CATALOG.flatMap(({ operators = [] }) => operators.flatMap(sectionOf)),
+  ]);
+});
