@@ -19,9 +19,9 @@ every release that it may have stood for does.
 A scale-down that leaves a database with a quorum no majority is an error (\`members-removed\`).`;
 
 const FAMILIES = `The rule \`image-replaced\` tells the official images from those of Bitnami, Red Hat, Percona,
-Zalando (Spilo) and Crunchy Data. A change of family is an error if the new image looks for the files
-elsewhere on the volume, or lacks the configuration that Bitnami's PostgreSQL keeps outside them.
-Otherwise it is a warning. An image of the same name from an unknown registry counts as a copy.`;
+Zalando (Spilo) and Crunchy Data. A change of family is an error if the new image looks for the
+files elsewhere on the volume, or lacks the configuration that Bitnami's PostgreSQL keeps outside
+them. Otherwise it is a warning. An image of the same name from an unknown registry counts as a copy.`;
 
 const OPERATORS = `The tables describe operators with their default settings. Where no reaction to a version is
 listed, the operator only replaces the image, and the table above applies. Removing a resource is an
