@@ -1,5 +1,6 @@
 // The options that specify the application for `check`, `lint` and `plan`.
 import type { Command } from 'commander';
+import { DEFAULT_VERSION } from '../api/emulated-version.ts';
 import { nonEmpty, repeatable } from './options.ts';
 
 /** Their values are `ApplicationFlags`. Options that are added next join their group. */
@@ -25,6 +26,36 @@ export function addApplicationOptions(command: Command): Command {
       '--previous-version <version>',
       'the version of the chart from which the upgrade starts',
       nonEmpty,
+    )
+    .option(
+      '--previous-values <file>',
+      'values from which the upgrade starts; with any --previous-values or --previous-set option, the previous version gets no others; can be repeated',
+      repeatable,
+    )
+    .option(
+      '--previous-set <key=value>',
+      'a value from which the upgrade starts; can be repeated',
+      repeatable,
+    )
+    .option(
+      '--previous-set-string <key=value>',
+      'a text value from which the upgrade starts; can be repeated',
+      repeatable,
+    )
+    .option(
+      '--previous-set-file <key=file>',
+      'a value from which the upgrade starts, read from a file; can be repeated',
+      repeatable,
+    )
+    .option(
+      '--kube-version <version>',
+      `version of Kubernetes for which the rules of lint render the chart (default: ${DEFAULT_VERSION})`,
+      nonEmpty,
+    )
+    .option(
+      '--api-versions <list>',
+      'APIs that your cluster has besides those of Kubernetes, as GROUP/VERSION or GROUP/VERSION/KIND; can be repeated',
+      repeatable,
     );
 }
 
@@ -42,5 +73,15 @@ export function addChartOptions(command: Command): Command {
       'values of the chart, or - for standard input; can be repeated',
       repeatable,
     )
-    .option('--set <key=value>', 'a value of the chart; can be repeated', repeatable);
+    .option('--set <key=value>', 'a value of the chart; can be repeated', repeatable)
+    .option(
+      '--set-string <key=value>',
+      'a value of the chart that stays text; can be repeated',
+      repeatable,
+    )
+    .option(
+      '--set-file <key=file>',
+      'a value of the chart, read from a file; can be repeated',
+      repeatable,
+    );
 }

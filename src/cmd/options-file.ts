@@ -23,6 +23,7 @@ const PATHS = new Set([
   'filename',
   'kustomize',
   'values',
+  'previousValues',
   'junit',
   'html',
   'replay',
@@ -31,10 +32,28 @@ const PATHS = new Set([
 ]);
 /** These may also name a remote chart or a command. */
 const MAYBE_PATHS = new Set(['chart', 'previous', 'setup']);
-const LISTS = new Set(['filename', 'values', 'set', 'only', 'skip', 'notData']);
+const LISTS = new Set([
+  'filename',
+  'values',
+  'set',
+  'setString',
+  'setFile',
+  'previousValues',
+  'previousSet',
+  'previousSetString',
+  'previousSetFile',
+  'apiVersions',
+  'only',
+  'skip',
+  'notData',
+]);
+/** These have the form `KEY=FILE`. */
+const FILE_SETTINGS = new Set(['setFile', 'previousSetFile']);
 /** A file in the current folder must not lead the check to a cluster of the user. */
 const ONLY_AS_FLAG = new Set(['context', 'kubeconfig', 'allowClusterScoped']);
-const VERSIONS = new Set(['version', 'previousVersion']);
+/** `check` reads the same file, and does not have this option. */
+const ONLY_OF_LINT = 'all';
+const VERSIONS = new Set(['version', 'previousVersion', 'kubeVersion']);
 /** A flag of one of these groups replaces the whole group in the file. */
 const ALTERNATIVES = [
   ['filename', 'kustomize', 'chart'],
@@ -57,7 +76,8 @@ export function applyOptionsFile(command: Command, other?: Command): OptionsFile
     if (!option && other && optionNamed(key, other)) continue;
     if (!option) throw invalid(file, `unknown option "${key}"`);
     const name = option.attributeName();
-    if (ONLY_AS_FLAG.has(name)) throw invalid(file, `${key} must be given on the command line`);
+    if (ONLY_AS_FLAG.has(name) || name === ONLY_OF_LINT)
+      throw invalid(file, `${key} must be given on the command line`);
     const group = [name, ...ALTERNATIVES.filter((names) => names.includes(name)).flat()];
     if (value === null || group.some(isOnCommandLine)) continue;
     try {
@@ -121,9 +141,11 @@ function parse(option: Option, value: Json, folder: string): unknown {
       throw new Error('must be text; put it in quotes');
     }
     const text = String(item);
-    const path = isAbsolute(text) || text === '-' || isUrl(text) ? text : join(folder, text);
-    const isPath = PATHS.has(name) || (MAYBE_PATHS.has(name) && existsSync(path));
-    const argument = isPath ? path : text;
+    const placed = (path: string) =>
+      isAbsolute(path) || path === '-' || isUrl(path) ? path : join(folder, path);
+    const isPath = PATHS.has(name) || (MAYBE_PATHS.has(name) && existsSync(placed(text)));
+    const other = FILE_SETTINGS.has(name) ? text.replaceAll(/(?<==)[^,]+/g, placed) : text;
+    const argument = isPath ? placed(text) : other;
     return option.parseArg ? option.parseArg(argument, earlier) : argument;
   }, undefined);
 }

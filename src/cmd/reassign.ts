@@ -9,6 +9,7 @@ import { printFirstLine } from './first-line.ts';
 export interface ReassignFlags extends ClusterOptions {
   readonly to: string;
   readonly release?: string;
+  readonly retain?: boolean;
   readonly timeout: number;
 }
 
@@ -22,7 +23,7 @@ export async function reassign(claim: string, flags: ReassignFlags): Promise<voi
     create: `PVC ${to} is created.\n`,
   };
   const volume = await reassignVolume(
-    { namespace, from, to, release: flags.release },
+    { namespace, from, to, release: flags.release, retain: flags.retain },
     {
       client,
       clock: systemClock,

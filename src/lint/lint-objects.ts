@@ -1,10 +1,13 @@
 // Judges rendered objects, with the validation of the embedded API server.
+import type { KubernetesObject } from '../api/meta/object.ts';
 import { groupVersion } from '../api/resource-definition.ts';
 import { servedKinds } from '../apiserver/served-kinds.ts';
 import { OrdinalError } from '../base/errors.ts';
-import { changeOf } from './plan/change.ts';
-import { changingCredentials } from './plan/changing-credentials.ts';
-import { credentialsOf } from './plan/credentials.ts';
+import { applicationOf } from './plan/application.ts';
+import { changeOf, type Change } from './plan/change.ts';
+import { deployerOf, installedObjects } from './plan/effect/effect.ts';
+import { storedObject } from './plan/effect/merged-update.ts';
+import { examinedOf, type Examined } from './plan/examined.ts';
 import { findProblems } from './plan/find-problems.ts';
 import type { Acceptance, Finding } from './plan/finding.ts';
 import { labelOf } from './plan/object-names.ts';
@@ -12,10 +15,8 @@ import type { Renders, RulesOf } from './plan/renders.ts';
 
 export interface Judgement {
   readonly findings: Finding[];
-  /** Whether the findings may be others when the chart's `lookup` finds the installed objects. */
-  dependsOnLookup(): boolean;
-  /** Whether a second render could show a generated password or key. */
-  hasCredentials(): boolean;
+  readonly examined: Examined;
+  readonly change: Change;
 }
 
 /** Throws OrdinalError `ORD_MANIFEST` for an object that cannot be decoded. */
@@ -24,17 +25,23 @@ export function lintObjects(renders: Renders, accepted: readonly Acceptance[] = 
   for (const [object, problem] of [...change.after.malformed, ...change.applied.malformed]) {
     throw new OrdinalError('ORD_MANIFEST', `${labelOf(object)} is not valid: ${problem}`);
   }
-  const findings = findProblems(change, accepted);
-  return {
-    findings,
-    dependsOnLookup: () =>
-      findings.some(({ rule, severity }) => severity === 'error' && rule !== 'major-version') ||
-      changingCredentials(change).length > 0,
-    hasCredentials: () => credentialsOf(change.after).size > 0,
-  };
+  return { findings: findProblems(change, accepted), examined: examinedOf(change), change };
 }
 
-const builtInRules: RulesOf = ({ apiVersion, kind }) =>
-  servedKinds.find(
-    ({ resource }) => resource.kind === kind && groupVersion(resource) === apiVersion,
-  )?.rules;
+/** What `lookup` finds after the installation of `current`, before the server's defaults. */
+export function objectsAfterInstallation(renders: Renders): KubernetesObject[] {
+  const version = { application: applicationOf(renders.current), crds: renders.crds ?? [] };
+  return installedObjects(deployerOf(renders), version);
+}
+
+/** With the defaults and the fields that a cluster adds. */
+export function asStored(object: KubernetesObject): KubernetesObject {
+  const rules = object.kind === 'CustomResourceDefinition' ? undefined : builtInRules(object);
+  return rules ? storedObject(object, rules) : object;
+}
+
+const RULES_BY_TYPE = new Map(
+  servedKinds.map(({ resource, rules }) => [`${groupVersion(resource)} ${resource.kind}`, rules]),
+);
+
+const builtInRules: RulesOf = ({ apiVersion, kind }) => RULES_BY_TYPE.get(`${apiVersion} ${kind}`);

@@ -8,6 +8,7 @@ import { errorMessage, OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { listAll } from '../client/list-all.ts';
 import {
+  formerClaimOf,
   isBeingReassigned,
   nextStep,
   type Request,
@@ -60,7 +61,13 @@ async function readSnapshot(client: Client, request: Request, known?: string): P
   const volumes = client.resource(persistentVolumes);
   const begun = known ? [] : (await listAll(volumes, {})).items;
   const resumed = begun.find((one) => isBeingReassigned(one, request));
-  const name = known ?? resumed?.metadata.name ?? old?.spec?.volumeName;
+  // A rollback may have deleted the PVC of a retained volume.
+  const released = old || resumed ? [] : begun.filter((one) => formerClaimOf(one, request));
+  if (released.length > 1) {
+    const problem = `the retained volumes ${released.map(nameOf).join(', ')} all had a PVC ${from}`;
+    throw new OrdinalError('ORD_REASSIGN', problem, { action: 'bind the right one by hand' });
+  }
+  const name = known ?? (resumed ?? released[0])?.metadata.name ?? old?.spec?.volumeName;
   const volume = name ? await volumes.get({ name }).catch(ignoring(isNotFound)) : undefined;
   const mountsOld = ({ spec }: Pod) =>
     spec?.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === from);

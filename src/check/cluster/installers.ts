@@ -86,7 +86,8 @@ function chartInstaller(source: ChartSource): Installer {
       const own = placed(source, cluster);
       const create = cluster.namespace === undefined ? ['--create-namespace'] : [];
       const outcome = await helm(
-        ['upgrade', '--install', ...create, ...chartArguments(own)],
+        // Without any values, helm would reuse those of the previous version.
+        ['upgrade', '--install', '--reset-values', ...create, ...chartArguments(own)],
         cluster,
         tools,
       );

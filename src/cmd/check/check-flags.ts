@@ -64,7 +64,8 @@ export function repeatedWords(command: Command, hide: (text: string) => string):
   const valueOf = (name: string, text: string) => {
     if (name === 'password') return '***';
     // A password such as "redis" must not garble the name of a chart or a file.
-    if (name === 'set') return text.replaceAll(/(?<==)(?:\\.|[^,\\])*/gs, hide);
+    if (/^(previous-)?set(-string)?$/.test(name))
+      return text.replaceAll(/(?<==)(?:\\.|[^,\\])*/gs, hide);
     return /^(write|read|setup|post-install|after-restart)$/.test(name)
       ? hide(text)
       : withoutLogin(text);

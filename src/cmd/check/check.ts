@@ -193,8 +193,9 @@ async function printFindings(
     showProgress('');
     const problem = hiding(secrets)(errorMessage(error));
     warn(terminalLine(`the rules of \`ordinal lint\` were not applied: ${problem}`));
-    return [];
+    return undefined;
   });
+  if (!found) return [];
   const report = writeFindings(found, flags);
   if (report.findings.length > 0) {
     showProgress('');

@@ -14,6 +14,7 @@ export function lintCommand(): Command {
       'a file with options and accepted findings (default: ordinal-check.yaml, if it exists)',
       nonEmpty,
     )
+    .option('--all', 'also print the warnings that the upgrade does not change')
     .addOption(
       new Option('-o, --output <format>', 'output format')
         .choices(['text', 'json', 'markdown', 'sarif'])

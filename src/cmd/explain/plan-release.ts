@@ -6,9 +6,14 @@ import type { OpenCluster } from '../../client/open-cluster.ts';
 import { forecast, type Forecast, type ForecastOptions } from '../../explain/forecast.ts';
 import { inputError } from '../../host/application/application-source.ts';
 import { lintRelease } from '../../host/application/lint-in-cluster.ts';
-import { resolveSources, type ApplicationFlags } from '../../host/application/resolve-sources.ts';
+import {
+  hasValues,
+  resolveSources,
+  type ApplicationFlags,
+} from '../../host/application/resolve-sources.ts';
 import { tiedFolder } from '../../host/lifecycle/tied-folder.ts';
 import { isHook } from '../../lint/plan/application.ts';
+import type { Effect } from '../../lint/plan/effect/effect.ts';
 import type { Acceptance } from '../../lint/plan/finding.ts';
 import { identityOf } from '../../lint/plan/object-names.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
@@ -35,12 +40,8 @@ export async function planRelease(flags: ApplicationFlags, setting: Setting) {
     const tools = { signal: untilInterrupted(), environment: process.env, folder: folder.path };
     const { current } = await resolveSources({ ...flags, namespace: cluster.namespace }, tools);
     if (current.kind !== 'chart') throw inputError('--release needs --chart');
-    if (flags.set?.length || flags.values?.length) warn(REUSES_VALUES);
-    const { findings, previous, upgraded, live, secrets } = await lintRelease(
-      current,
-      setting,
-      tools,
-    );
+    if (hasValues(flags)) warn(REUSES_VALUES);
+    const { result, previous, upgraded, secrets } = await lintRelease(current, setting, tools);
     const applied = new Map(previous.map((object) => [identityOf(object), object]));
     const appliedOf = (object: KubernetesObject) => applied.get(identityOf(object));
     // Helm does not update the CRDs of a chart's crds folder, which are not in the release.
@@ -51,15 +52,19 @@ export async function planRelease(flags: ApplicationFlags, setting: Setting) {
       ...options,
       appliedOf,
     });
-    const staying = new Set(upgraded.map(identityOf));
+    const staying = new Set(wanted.map(identityOf));
+    const { live, effect } = result.change;
+    const leaving = previous
+      .filter((one) => !isHook(one) && !staying.has(identityOf(one)) && live.has(identityOf(one)))
+      .map((one) => leavingOf(one, effect));
     return {
-      findings,
+      result,
       forecasts: forecasts.map((one) => ({
         ...one,
         fields: hidden(one.fields, secrets),
         ...(one.wayAround?.length ? { wayAround: [SEE_FINDINGS] } : {}),
       })),
-      leaving: live.filter((one) => !isHook(one) && !staying.has(identityOf(one))).map(leavingOf),
+      leaving,
     };
   } finally {
     folder.remove();
@@ -79,8 +84,8 @@ function hidden(fields: readonly FieldChange[], secrets: readonly string[]): Fie
   });
 }
 
-function leavingOf(object: KubernetesObject): Leaving {
-  const isKept = object.metadata.annotations?.['helm.sh/resource-policy'] === 'keep';
+function leavingOf(object: KubernetesObject, effect: Effect): Leaving {
+  const isKept = /^(leave|update)$/.test(effect.outcomeOf(object)?.action ?? '');
   const namespace = namespaceOf(object);
   return {
     object: `${object.kind}/${nameOf(object)}`,

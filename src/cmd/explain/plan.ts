@@ -9,13 +9,14 @@ import { forecastText } from './forecast-text.ts';
 import type { ClusterOptions } from '../../client/open-cluster.ts';
 import { inputError } from '../../host/application/application-source.ts';
 import { lintApply } from '../../host/application/lint-in-cluster.ts';
-import type { ApplicationFlags } from '../../host/application/resolve-sources.ts';
+import { hasValues, type ApplicationFlags } from '../../host/application/resolve-sources.ts';
 import { writeFindings } from '../../host/application/write-findings.ts';
 import { loadOperators } from '../../host/bundled-operators.ts';
 import { openCluster } from '../../host/cluster/open-cluster.ts';
 import { readManifests } from '../../host/cluster/read-manifests.ts';
 import { stepWriter } from '../../host/shell/write-step.ts';
-import type { LintReport } from '../../lint/report/report.ts';
+import type { Finding } from '../../lint/plan/finding.ts';
+import type { WrittenFinding } from '../../lint/report/report.ts';
 import { lintText } from '../../lint/report/text.ts';
 import { readAcceptances } from '../options-file.ts';
 import { warn } from '../until-interrupted.ts';
@@ -36,11 +37,11 @@ const foresee: NonNullable<Foresight['foresee']> = (wanted, live) => {
 
 /** Resolves with the exit code: 0 nothing would change, 2 something would, 1 it is not valid. */
 export async function plan(flags: PlanCommandOptions): Promise<number> {
-  const { forecasts, leaving, findings, namespace } = await planOf(flags);
+  const { forecasts, leaving, result, namespace } = await planOf(flags);
   const reusesValues = flags.release !== undefined;
-  const report = writeFindings(findings, { ...flags, namespace, reusesValues });
-  const entries = withFindings([...forecasts, ...leaving], report);
-  const hasFindings = report.findings.length + report.accepted.length > 0;
+  const report = result && writeFindings(result, { ...flags, namespace, reusesValues });
+  const entries = withFindings([...forecasts, ...leaving], report?.findings ?? []);
+  const hasFindings = report && report.findings.length + report.accepted.length > 0;
   const text = {
     json: () => `${JSON.stringify(entries, null, 2)}\n`,
     yaml: () => stringify(entries),
@@ -69,28 +70,24 @@ async function planOf(flags: PlanCommandOptions) {
     return { ...(await planRelease(flags, { cluster, accepted, options })), namespace };
   const forecasts = await forecast(client, manifests, options);
   // No finding may advise deleting anything for manifests that the server will not take.
-  if (forecasts.some(isInvalid)) return { forecasts, leaving: [], findings: [], namespace };
+  if (forecasts.some(isInvalid)) return { forecasts, leaving: [], result: undefined, namespace };
   // The forecast and the exit code do not depend on the rules.
-  const findings = await lintApply(manifests, { cluster, accepted }).catch((error: unknown) => {
+  const result = await lintApply(manifests, { cluster, accepted }).catch((error: unknown) => {
     const problem = `the rules of \`ordinal lint\` were not applied: ${errorMessage(error)}`;
     warn(terminalLine(problem));
-    return [];
+    return undefined;
   });
   // The server has judged these, and the forecast has the way around.
-  const others = findings.filter(({ rule }) => rule !== 'upgrade-rejected');
-  return {
-    forecasts,
-    leaving: [],
-    findings: flags.output === 'text' ? others : findings,
-    namespace,
-  };
+  const isShown = ({ rule }: Finding) => flags.output !== 'text' || rule !== 'upgrade-rejected';
+  const shown = result && { ...result, findings: result.findings.filter(isShown) };
+  return { forecasts, leaving: [], result: shown, namespace };
 }
 
 /** Undefined for the upgrade of a release. */
 function manifestsOf(flags: PlanCommandOptions) {
   const { filename, recursive = false, release, chart } = flags;
   if (!filename && release !== undefined && chart !== undefined) return undefined;
-  if (!filename || (release ?? chart ?? flags.values ?? flags.set) !== undefined) {
+  if (!filename || (release ?? chart) !== undefined || hasValues(flags)) {
     throw inputError('specify either -f, or --release with --chart and its values');
   }
   const manifests = readManifests(filename, recursive);
@@ -100,18 +97,21 @@ function manifestsOf(flags: PlanCommandOptions) {
 }
 
 /** The output stays a list of objects. A finding about a hook adds an entry. */
-function withFindings(entries: readonly (Forecast | Leaving)[], report: LintReport): object[] {
+function withFindings(
+  entries: readonly (Forecast | Leaving)[],
+  all: readonly WrittenFinding[],
+): object[] {
   const keyOf = ({ object, namespace }: Pick<Forecast, 'object' | 'namespace'>) =>
     `${namespace}/${object.toLowerCase()}`;
   const known = new Set(entries.map(keyOf));
   const others = new Map(
-    report.findings
+    all
       .filter((finding) => !known.has(keyOf(finding)))
       .map(({ object, namespace }) => ({ object, ...(namespace && { namespace }) }))
       .map((name) => [keyOf(name), { ...name, change: 'none', fields: [] }]),
   );
   return [...entries, ...others.values()].map((entry) => {
-    const findings = report.findings.filter((finding) => keyOf(finding) === keyOf(entry));
+    const findings = all.filter((finding) => keyOf(finding) === keyOf(entry));
     return findings.length > 0 ? { ...entry, findings } : entry;
   });
 }

@@ -1,11 +1,9 @@
 // `ordinal lint`: prints what the rules find in an application.
-import { existsSync, readdirSync, statSync } from 'node:fs';
-import { join, relative } from 'node:path';
 import type { Command } from 'commander';
 import { terminalLine } from '../../base/terminal-text.ts';
+import { placesOf } from '../../host/application/finding-places.ts';
 import { lintSources } from '../../host/application/lint-sources.ts';
 import {
-  OPTIONS_FILE,
   refuseArguments,
   resolveSources,
   type ApplicationFlags,
@@ -24,6 +22,7 @@ import { untilInterrupted, warn } from '../until-interrupted.ts';
 
 interface LintFlags extends ApplicationFlags {
   readonly output: 'text' | 'json' | 'markdown' | 'sarif';
+  readonly all?: boolean;
 }
 
 /** Returns the exit code. */
@@ -38,16 +37,17 @@ export async function lint(command: Command): Promise<number> {
     folder = tiedFolder();
     const tools = { signal, environment: process.env, folder: folder.path };
     const sources = await resolveSources(flags, { ...tools, allowsNoPods: true });
-    const findings = await lintSources(sources, tools, options?.accepted);
-    for (const { rule, object } of misdirected(options?.accepted ?? [], findings)) {
+    const result = await lintSources(sources, tools, options?.accepted);
+    for (const { rule, object } of misdirected(options?.accepted ?? [], result.findings)) {
       warn(`${options?.file} accepts ${rule} for ${object}, but no finding is about that object`);
     }
-    const report = writeFindings(findings, flags);
+    const report = writeFindings(result, flags);
+    const view = { folds: flags.all !== true };
     const formats = {
-      text: () => lintText(report),
+      text: () => lintText(report, view),
       json: () => `${JSON.stringify(report, null, 2)}\n`,
-      markdown: () => lintMarkdown(report),
-      sarif: () => lintSarif(report, definingFile(flags)),
+      markdown: () => lintMarkdown(report, view),
+      sarif: () => lintSarif(report, placesOf(result, flags)),
     };
     process.stdout.write(formats[flags.output]());
     return hasErrors(report) ? 1 : 0;
@@ -58,14 +58,4 @@ export async function lint(command: Command): Promise<number> {
   } finally {
     folder?.remove();
   }
-}
-
-/** The file of the user's repository that stands for the application. */
-function definingFile({ chart, kustomize, filename = [], values = [], config }: LintFlags): string {
-  const candidates = [chart, kustomize, ...filename, ...values, config];
-  const path = candidates.find((one) => one !== undefined && existsSync(one)) ?? OPTIONS_FILE;
-  const isFolder = statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
-  const names = isFolder ? readdirSync(path).filter((name) => /\.(ya?ml|json)$/.test(name)) : [];
-  const main = names.find((name) => /^(Chart|kustomization)\./.test(name)) ?? names[0] ?? '';
-  return relative('.', join(path, main));
 }

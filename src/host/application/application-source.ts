@@ -10,7 +10,14 @@ export interface ManifestSource {
   readonly namespace: string;
 }
 
-export interface ChartSource {
+/** Of the cluster for which a chart is rendered. */
+export interface Capabilities {
+  readonly kubeVersion?: string | undefined;
+  /** Besides those of Kubernetes. Each may be a list with commas. */
+  readonly apiVersions?: readonly string[] | undefined;
+}
+
+export interface ChartSource extends Capabilities {
   readonly kind: 'chart';
   /** A local folder or archive, with its dependencies. */
   readonly chart: string;
@@ -19,6 +26,11 @@ export interface ChartSource {
   /** Regular files, or URLs that helm reads itself. */
   readonly values: readonly string[];
   readonly set: readonly string[];
+  readonly setString?: readonly string[];
+  /** With absolute paths of regular files. */
+  readonly setFile?: readonly string[];
+  /** It was pulled from a registry on this machine that has no TLS. */
+  readonly usesPlainHttp?: boolean;
 }
 
 export type ApplicationSource = ManifestSource | ChartSource;

@@ -20,9 +20,11 @@ interface Build extends Tools {
 
 const FILE_MIB_MAX = 5;
 
+export const lacksDependencies = (chart: string) => missingIn(chart).length > 0;
+
 /** Returns `chart`, an absolute path, if nothing is missing, and otherwise a complete copy. */
 export async function withDependencies(chart: string, tools: ToolsWithFolder): Promise<string> {
-  if (missingIn(chart).length === 0) return chart;
+  if (!lacksDependencies(chart)) return chart;
   const root = mkdtempSync(join(tools.folder, 'build-'));
   return await buildCopy(chart, { ...tools, root, copied: new Set() });
 }

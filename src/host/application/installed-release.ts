@@ -11,6 +11,9 @@ export interface InstalledRelease {
   readonly objects: readonly KubernetesObject[];
   /** Those that the user has given. */
   readonly values: JsonObject;
+  readonly revision: number;
+  /** It is higher than `revision` after a failed upgrade. */
+  readonly lastRevision: number;
 }
 
 /** The revision from which `helm upgrade` starts: the deployed one, even after a failed upgrade. */
@@ -30,8 +33,9 @@ export async function readRelease(
   const versionOf = ({ metadata }: KubernetesObject) => Number(metadata.labels?.['version']);
   const revisions = [...items].sort((left, right) => versionOf(right) - versionOf(left));
   const deployed = revisions.find(({ metadata }) => metadata.labels?.['status'] === 'deployed');
-  const text = (deployed ?? revisions[0])?.data?.['release'];
-  if (text === undefined) {
+  const base = deployed ?? revisions[0];
+  const text = base?.data?.['release'];
+  if (!base || text === undefined) {
     const action = 'check its name and -n with `helm list --all-namespaces`';
     throw inputError(`there is no Helm release ${name} in namespace ${namespace}`, action);
   }
@@ -39,5 +43,11 @@ export async function readRelease(
   const { manifest = '', hooks = [] } = record;
   const values = (record.config ?? {}) as JsonObject;
   const all = [manifest, ...hooks.map((hook) => hook.manifest)].join('\n---\n');
-  return { objects: withNamespaces(objectsOfRelease(all, name), namespace), values };
+  const objects = withNamespaces(objectsOfRelease(all, name), namespace);
+  return {
+    objects,
+    values,
+    revision: versionOf(base),
+    lastRevision: versionOf(revisions[0] ?? base),
+  };
 }

@@ -11,10 +11,13 @@ import { listAll } from '../../client/list-all.ts';
 import type { OpenCluster } from '../../client/open-cluster.ts';
 import { lintObjects } from '../../lint/lint-objects.ts';
 import type { Acceptance } from '../../lint/plan/finding.ts';
+import { identityOf } from '../../lint/plan/object-names.ts';
 import type { ChartSource, ToolsWithFolder } from './application-source.ts';
+import { readChartFiles } from './chart-files.ts';
 import { readRelease } from './installed-release.ts';
 import { lintChart } from './lint-sources.ts';
-import { renderSource, renderUpgrade, withNamespaces } from './render-source.ts';
+import { crdsInUse, crdsOf, renderRelease } from './render-release.ts';
+import { renderSource, withNamespaces } from './render-source.ts';
 import { secretTextsOf } from './secret-texts.ts';
 
 type Objects = readonly KubernetesObject[];
@@ -33,26 +36,46 @@ export async function lintApply(manifests: Objects, { cluster, accepted }: Setti
     const metadata = { name: nameOf(object), namespace: namespaceOf(object) };
     return { ...lastApplied(object), apiVersion, kind, metadata };
   });
-  return lintObjects({ current, previous, ...present }, accepted).findings;
+  return lintObjects({ current, previous, ...present }, accepted);
 }
 
 /** As `helm upgrade --reset-then-reuse-values` would change the installed release. */
 export async function lintRelease(chart: ChartSource, setting: Setting, tools: ToolsWithFolder) {
   const { cluster, accepted } = setting;
-  const { objects: previous, values } = await readRelease(chart.release, cluster, tools);
+  const installed = await readRelease(chart.release, cluster, tools);
+  const { objects: previous, revision, lastRevision } = installed;
   const valuesFile = join(tools.folder, 'installed-values.json');
-  writeFileSync(valuesFile, JSON.stringify(values), { mode: 0o600 });
+  writeFileSync(valuesFile, JSON.stringify(installed.values), { mode: 0o600 });
   const source = { ...chart, values: [valuesFile, ...chart.values] };
-  const [upgraded, withoutCluster, present] = await Promise.all([
-    renderUpgrade(source, (path) => readPath(cluster.client, path), tools),
+  const folderCrds = crdsOf(readChartFiles(source.chart));
+  const definitions = [...previous, ...folderCrds.map(({ object }) => object)];
+  const read = (path: string) => readPath(cluster.client, path);
+  const [upgrade, withoutCluster] = await Promise.all([
+    renderRelease(source, { read, revision: lastRevision, definitions }, tools),
     // It only shows what is generated, and a chart may need its cluster.
     renderSource(source, tools).catch(() => undefined),
-    readPresent(cluster.client, previous),
   ]);
-  const current = withoutCluster ?? upgraded;
-  const renders = { current, upgraded, previous, ...present, release: source.release };
-  const findings = await lintChart(renders, { source, tools, accepted });
-  return { findings, previous, upgraded, live: present.live, secrets: secretTextsOf(source) };
+  const { objects: upgraded, helmVersion } = upgrade;
+  const crds = crdsInUse(folderCrds, upgrade);
+  const all = new Map([...previous, ...upgraded, ...crds].map((one) => [identityOf(one), one]));
+  const renders = {
+    current: withoutCluster ?? upgraded,
+    upgraded,
+    previous,
+    crds,
+    ...(await readPresent(cluster.client, [...all.values()])),
+    release: source.release,
+    namespace: source.namespace,
+    helmVersion,
+  };
+  const judgement = await lintChart(renders, { source, tools, accepted });
+  const result = {
+    ...judgement,
+    releases: [upgrade],
+    revision,
+    usesPlainHttp: chart.usesPlainHttp,
+  };
+  return { result, previous, upgraded, secrets: secretTextsOf(source) };
 }
 
 const readPath = (client: Client, path: string) =>

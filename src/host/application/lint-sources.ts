@@ -1,52 +1,107 @@
 // Renders the versions of an application and judges them. No cluster is involved.
-import type { KubernetesObject } from '../../api/meta/object.ts';
 import { OrdinalError } from '../../base/errors.ts';
+import type { Judgement } from '../../lint/lint-objects.ts';
 import type { Acceptance, Finding } from '../../lint/plan/finding.ts';
 import type { Renders } from '../../lint/plan/renders.ts';
 import type { ChartSource, ToolsWithFolder } from './application-source.ts';
-import { readerOf } from './lookup-server.ts';
-import { renderSource, renderUpgrade } from './render-source.ts';
+import { readChartFiles } from './chart-files.ts';
+import { readerOf } from './cluster-reader.ts';
+import { crdsInUse, crdsOf, renderRelease, type RenderedRelease } from './render-release.ts';
+import { renderSource } from './render-source.ts';
 import type { Sources } from './resolve-sources.ts';
+import { unreadValuesOf } from './unread-values.ts';
 import { valuePathsOf } from './value-paths.ts';
+
+export interface LintResult extends Judgement {
+  /** Of charts: the new version as the upgrade renders it, and the installed one. */
+  readonly releases?: readonly RenderedRelease[];
+  readonly usesPlainHttp?: boolean | undefined;
+  /** The revision of the installed release, if it is known. */
+  readonly revision?: number;
+}
 
 /** They take as long to load as helm takes for a small chart, so both happen at once. */
 const loadRules = () => import('../../lint/lint-objects.ts');
 
-/** `writeFindings` makes a report of the result. It runs helm only as often as it has to. */
+/** `writeFindings` makes a report of the result. */
 export async function lintSources(
   sources: Sources,
   tools: ToolsWithFolder,
   accepted: readonly Acceptance[] = [],
-): Promise<Finding[]> {
+): Promise<LintResult> {
   const source = sources.current;
-  const [current, previous, { lintObjects }] = await Promise.all([
-    renderSource(source, tools),
-    sources.previous && renderSource(sources.previous, tools),
-    loadRules(),
-  ]);
-  if (source.kind !== 'chart') return lintObjects({ current, previous }, accepted).findings;
-  let renders: Renders = { current, previous, release: source.release };
-  let judgement = lintObjects(renders, accepted);
-  if (!previous && judgement.hasCredentials()) {
-    renders = { ...renders, repeated: await renderSource(source, tools) };
-    judgement = lintObjects(renders, accepted);
+  if (source.kind === 'chart') {
+    const { renders, releases } = await renderCharts({ ...sources, current: source }, tools);
+    const judgement = await lintChart(renders, { source, tools, accepted });
+    return { ...judgement, releases, usesPlainHttp: source.usesPlainHttp };
   }
-  if (!judgement.dependsOnLookup()) return judgement.findings;
-  const upgrade = await tryUpgrade(source, { installed: previous ?? current, current }, tools);
-  return await lintChart({ ...renders, ...upgrade }, { source, tools, accepted });
+  const current = await renderSource(source, tools);
+  const previous = sources.previous && (await renderSource(sources.previous, tools));
+  return (await loadRules()).lintObjects({ current, previous }, accepted);
 }
 
-async function tryUpgrade(
-  source: ChartSource,
-  { installed, current }: Record<'installed' | 'current', readonly KubernetesObject[]>,
-  tools: ToolsWithFolder,
-): Promise<Pick<Renders, 'upgraded' | 'refusal'>> {
-  try {
-    return { upgraded: await renderUpgrade(source, readerOf(installed, current), tools) };
-  } catch (error) {
-    if (!(error instanceof OrdinalError)) throw error;
-    return { refusal: error.message };
-  }
+function chartOf(source: ChartSource) {
+  const files = readChartFiles(source.chart);
+  const crds = crdsOf(files);
+  return { source, files, crds, definitions: crds.map(({ object }) => object) };
+}
+
+type Chart = ReturnType<typeof chartOf>;
+
+/** Helm installs `crds/` before it renders. */
+const install = ({ source, definitions }: Chart, tools: ToolsWithFolder) =>
+  renderRelease(source, { read: readerOf(source, definitions), definitions }, tools);
+
+/**
+ * Three runs of helm: the installation of the previous version, the upgrade, and an installation of
+ * the new version, which shows what is generated. Without a previous version, the chart is both.
+ */
+async function renderCharts(sources: Sources & { current: ChartSource }, tools: ToolsWithFolder) {
+  const next = chartOf(sources.current);
+  const old = sources.previous?.kind === 'chart' ? chartOf(sources.previous) : undefined;
+  const [installed, fresh, rules] = await Promise.all([
+    install(old ?? next, tools),
+    install(next, tools).catch(asValue),
+    loadRules(),
+  ]);
+  const { release, namespace } = next.source;
+  const common = { release, namespace, helmVersion: installed.helmVersion };
+  const previousCrds = crdsInUse((old ?? next).crds, installed);
+  const present = rules.objectsAfterInstallation({
+    ...common,
+    current: installed.objects,
+    crds: previousCrds,
+  });
+  const read = readerOf(next.source, present, rules.asStored);
+  const definitions = [...installed.objects, ...previousCrds, ...next.definitions];
+  const upgrade = await renderRelease(next.source, { read, revision: 1, definitions }, tools).catch(
+    asValue,
+  );
+  const latest = upgrade instanceof OrdinalError ? fresh : upgrade;
+  if (latest instanceof OrdinalError) throw latest;
+  const second = (fresh instanceof OrdinalError ? latest : fresh).objects;
+  const renders: Renders = {
+    ...common,
+    crds: crdsInUse(next.crds, latest),
+    ...(upgrade instanceof OrdinalError
+      ? { refusal: upgrade.message }
+      : { upgraded: upgrade.objects }),
+    current: old ? second : installed.objects,
+    ...(old ? { previous: installed.objects, previousCrds } : { repeated: second }),
+    ...(old && {
+      unreadValues: unreadValuesOf(old.files, next.files, {
+        values: latest.values,
+        isShared: sources.sharesValues === true,
+      }),
+    }),
+  };
+  return { renders, releases: [latest, installed] };
+}
+
+/** One render of the new version is enough to go on. */
+function asValue(error: unknown): OrdinalError {
+  if (error instanceof OrdinalError) return error;
+  throw error;
 }
 
 interface ChartContext {
@@ -58,10 +113,9 @@ interface ChartContext {
 /** As `lintObjects`, but it asks the chart how to pin a password that would change. */
 export async function lintChart(renders: Renders, { source, tools, accepted }: ChartContext) {
   const { lintObjects } = await loadRules();
-  const { findings } = lintObjects(renders, accepted);
+  const judgement = lintObjects(renders, accepted);
   const needsPin = ({ rule, severity, accepted: reason }: Finding) =>
     rule === 'secret-regenerated' && severity === 'error' && reason === undefined;
-  if (!findings.some(needsPin)) return findings;
-  const valuePaths = await valuePathsOf(source, tools);
-  return lintObjects({ ...renders, valuePaths }, accepted).findings;
+  if (!judgement.findings.some(needsPin)) return judgement;
+  return lintObjects({ ...renders, valuePaths: await valuePathsOf(source, tools) }, accepted);
 }

@@ -4,7 +4,12 @@ import { isAbsolute, join, resolve } from 'node:path';
 import { isJsonObject } from '../../api/meta/object.ts';
 import { parseYaml } from '../../api/meta/parse-yaml.ts';
 import { withoutLogin } from '../../catalog/plan/hide-secrets.ts';
-import { inputError, type Tools, type ToolsWithFolder } from './application-source.ts';
+import {
+  inputError,
+  type ChartSource,
+  type Tools,
+  type ToolsWithFolder,
+} from './application-source.ts';
 import { withDependencies } from './chart-dependencies.ts';
 import { helmProblem, runHelm, runHelmWithRegistry } from './run-helm.ts';
 
@@ -20,8 +25,18 @@ export function isLocalChart({ chart, repo }: ChartReference): boolean {
   return repo === undefined && existsSync(chart);
 }
 
-/** Returns a local folder or archive that has all its dependencies. */
-export async function locateChart(reference: ChartReference, tools: ToolsWithFolder) {
+/** How helm takes a chart that is not local. Its `--repo` cannot be a registry. */
+export function remoteName({ chart, repo }: ChartReference) {
+  if (chart.includes('://')) return { name: chart, repo: undefined };
+  if (!repo?.startsWith('oci://')) return { name: chart, repo };
+  return { name: `${repo.replace(/\/$/, '')}/${chart}`, repo: undefined };
+}
+
+/** `chart` is a local folder or archive that has all its dependencies. */
+export async function locateChart(
+  reference: ChartReference,
+  tools: ToolsWithFolder,
+): Promise<Pick<ChartSource, 'chart' | 'usesPlainHttp'>> {
   const { chart, version } = reference;
   if (!isLocalChart(reference)) return await pull(reference, tools);
   if (!existsSync(chart)) throw inputError(`the chart ${chart} does not exist`);
@@ -35,7 +50,7 @@ export async function locateChart(reference: ChartReference, tools: ToolsWithFol
     const action = 'a version can only be chosen for a chart in a repository or a registry';
     throw inputError(`the chart ${chart} has version ${found}, not ${version}`, action);
   }
-  return isFolder ? await withDependencies(resolve(chart), tools) : resolve(chart);
+  return { chart: isFolder ? await withDependencies(resolve(chart), tools) : resolve(chart) };
 }
 
 /** The name and the version of a local chart. */
@@ -47,23 +62,28 @@ export async function identityOf(chart: string, tools: Tools) {
   throw inputError(`helm cannot read the chart ${chart}: ${helmProblem(outcome)}`);
 }
 
-async function pull({ chart, version, repo }: ChartReference, tools: ToolsWithFolder) {
+async function pull(reference: ChartReference, tools: ToolsWithFolder) {
+  const { version } = reference;
   const destination = mkdtempSync(join(tools.folder, 'chart-'));
-  const isInRegistry = repo?.startsWith('oci://') === true && !chart.includes('://');
-  const name = isInRegistry ? `${repo.replace(/\/$/, '')}/${chart}` : chart;
+  const { name, repo } = remoteName(reference);
   const outcome = await runHelmWithRegistry(
     [
       'pull',
       `--destination=${destination}`,
       ...(version === undefined ? [] : [`--version=${version}`]),
-      ...(repo === undefined || name.includes('://') ? [] : [`--repo=${repo}`]),
+      ...(repo === undefined ? [] : [`--repo=${repo}`]),
       '--',
       name,
     ],
     tools,
   );
   const [archive] = readdirSync(destination);
-  if (outcome.exitCode === 0 && archive !== undefined) return join(destination, archive);
+  if (outcome.exitCode === 0 && archive !== undefined) {
+    return {
+      chart: join(destination, archive),
+      ...(outcome.usesPlainHttp && { usesPlainHttp: true }),
+    };
+  }
   const action =
     repo === undefined && !name.includes('://')
       ? 'check the path, or give the URL of its repository with --repo'

@@ -1,19 +1,19 @@
 // The objects that installing an application would create, found without a cluster.
-import { basename, dirname } from 'node:path';
+import { basename } from 'node:path';
 import { hookEventsOf } from '../../api/helm-hooks.ts';
-import { isJsonObject, type KubernetesObject } from '../../api/meta/object.ts';
+import type { KubernetesObject } from '../../api/meta/object.ts';
 import { otherResources } from '../../api/other-resources.ts';
 import { builtinResources } from '../../api/resources.ts';
 import { redact } from '../../catalog/plan/hide-secrets.ts';
 import { objectsOf } from '../../client/manifest-objects.ts';
+import type { ToolOutcome } from '../process/run-tool.ts';
 import {
   inputError,
   type ApplicationSource,
   type ChartSource,
   type Tools,
-  type ToolsWithFolder,
 } from './application-source.ts';
-import { withLookupServer, type ApiReader } from './lookup-server.ts';
+import { kindsDefinedBy, servedKindsOf, serverVersionOf } from './cluster-apis.ts';
 import { chartArguments, helmProblem, runHelm } from './run-helm.ts';
 import { secretTextsOf } from './secret-texts.ts';
 
@@ -22,30 +22,34 @@ export async function renderSource(
   source: ApplicationSource,
   tools: Tools,
 ): Promise<KubernetesObject[]> {
-  if (source.kind === 'chart') return await renderChart(source, [], tools);
+  if (source.kind === 'chart') return await renderChart(source, tools);
   return withNamespaces(source.objects, source.namespace);
 }
 
-/** As `helm upgrade` renders the chart when `lookup` gets its answers from `read`. */
-export function renderUpgrade(source: ChartSource, read: ApiReader, tools: ToolsWithFolder) {
-  return withLookupServer({ read, folder: tools.folder }, (kubeconfig) => {
-    const flags = ['--is-upgrade', '--dry-run=server', '--disable-openapi-validation'];
-    // kubectl's cache of discovery would otherwise grow in the user's home with each run.
-    const environment = { ...tools.environment, KUBECACHEDIR: dirname(kubeconfig) };
-    return renderChart(source, [...flags, `--kubeconfig=${kubeconfig}`], { ...tools, environment });
-  });
-}
-
-/** `flags` are further options of `helm template`. */
-async function renderChart(source: ChartSource, flags: readonly string[], tools: Tools) {
+/** As Argo CD renders it: with the capabilities of a cluster, but without `lookup`. */
+async function renderChart(source: ChartSource, tools: Tools) {
+  const apis = servedKindsOf(source).map(({ apiVersion, kind }) =>
+    [apiVersion, kind].filter(Boolean),
+  );
+  const names = new Set(apis.flatMap((parts) => [parts[0], parts.join('/')]));
+  const flags = [
+    `--kube-version=${serverVersionOf(source).gitVersion}`,
+    `--api-versions=${[...names].join()}`,
+  ];
   const args = ['template', '--include-crds', '--skip-tests', ...flags, ...chartArguments(source)];
   const outcome = await runHelm(args, tools);
-  const name = basename(source.chart);
-  if (outcome.exitCode !== 0) {
-    const problem = redact(helmProblem(outcome), secretTextsOf(source));
-    throw inputError(`helm cannot render the chart ${name}: ${problem}`);
-  }
-  return withNamespaces(objectsOfRelease(outcome.stdout, name), source.namespace);
+  if (outcome.exitCode !== 0) throw renderError(source, outcome);
+  return withNamespaces(objectsOfRelease(outcome.stdout, basename(source.chart)), source.namespace);
+}
+
+export function renderError(source: ChartSource, outcome: ToolOutcome) {
+  const problem = redact(helmProblem(outcome), secretTextsOf(source));
+  const action = /requires kubeVersion/.test(problem)
+    ? "give your cluster's version with --kube-version"
+    : /\bCRDs?\b|\bAPI\b|\/v\d+((alpha|beta)\d+)?\b/.test(problem)
+      ? 'if the chart needs the API of an operator, name it with --api-versions'
+      : undefined;
+  return inputError(`helm cannot render the chart ${basename(source.chart)}: ${problem}`, action);
 }
 
 /** Reads what helm has rendered. */
@@ -57,12 +61,20 @@ export function objectsOfRelease(manifest: string, name: string): KubernetesObje
   return objects.filter((object) => !isTest(object));
 }
 
-export function withNamespaces(objects: readonly KubernetesObject[], namespace: string) {
+/** `definitions` may have further CRDs, which tell the kinds that have no namespace. */
+export function withNamespaces(
+  objects: readonly KubernetesObject[],
+  namespace: string,
+  definitions: readonly KubernetesObject[] = [],
+) {
   const clusterKinds = new Set([
     ...[...builtinResources, ...otherResources]
       .filter(({ namespaced }) => !namespaced)
       .map(({ group, kind }) => `${group}/${kind}`),
-    ...objects.flatMap(clusterKindDefinedBy),
+    ...[...objects, ...definitions]
+      .flatMap(kindsDefinedBy)
+      .filter(({ namespaced }) => !namespaced)
+      .map(({ apiVersion, kind }) => `${apiVersion.split('/')[0]}/${kind}`),
   ]);
   return objects.map((object): KubernetesObject => {
     const group = object.apiVersion.split('/').at(-2) ?? '';
@@ -70,11 +82,4 @@ export function withNamespaces(objects: readonly KubernetesObject[], namespace: 
     if (clusterKinds.has(`${group}/${object.kind}`)) return { ...object, metadata };
     return { ...object, metadata: { ...metadata, namespace: own || namespace } };
   });
-}
-
-function clusterKindDefinedBy(object: KubernetesObject): string[] {
-  const spec = object.kind === 'CustomResourceDefinition' && 'spec' in object && object.spec;
-  if (!isJsonObject(spec) || spec['scope'] !== 'Cluster' || !isJsonObject(spec['names'])) return [];
-  const [group, kind] = [spec['group'], spec['names']['kind']];
-  return typeof group === 'string' && typeof kind === 'string' ? [`${group}/${kind}`] : [];
 }

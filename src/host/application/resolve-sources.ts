@@ -11,27 +11,38 @@ import {
   inputError,
   notInstalled,
   type ApplicationSource,
+  type Capabilities,
   type Tools,
   type ToolsWithFolder,
 } from './application-source.ts';
-import { identityOf, isLocalChart, locateChart, type ChartReference } from './locate-chart.ts';
-import { settleValues } from './values-files.ts';
+import { servedKindsOf } from './cluster-apis.ts';
+import { identityOf, isLocalChart, locateChart } from './locate-chart.ts';
+import { settleSetFile, settleValues } from './values-files.ts';
 
 export const OPTIONS_FILE = 'ordinal-check.yaml';
 
-export interface ApplicationFlags {
+export interface ValueFlags {
+  readonly values?: readonly string[] | undefined;
+  readonly set?: readonly string[] | undefined;
+  readonly setString?: readonly string[] | undefined;
+  readonly setFile?: readonly string[] | undefined;
+}
+
+export interface ApplicationFlags extends ValueFlags, Capabilities {
   readonly filename?: readonly string[] | undefined;
   readonly recursive?: boolean | undefined;
   readonly kustomize?: string | undefined;
   readonly chart?: string | undefined;
   readonly version?: string | undefined;
   readonly repo?: string | undefined;
-  readonly values?: readonly string[] | undefined;
-  readonly set?: readonly string[] | undefined;
   readonly release?: string | undefined;
   readonly namespace?: string | undefined;
   readonly previous?: string | undefined;
   readonly previousVersion?: string | undefined;
+  readonly previousValues?: readonly string[] | undefined;
+  readonly previousSet?: readonly string[] | undefined;
+  readonly previousSetString?: readonly string[] | undefined;
+  readonly previousSetFile?: readonly string[] | undefined;
   /** The options file, which is no manifest although it may be in their folder. */
   readonly config?: string | undefined;
 }
@@ -39,6 +50,18 @@ export interface ApplicationFlags {
 export interface Sources {
   readonly current: ApplicationSource;
   readonly previous?: ApplicationSource;
+  /** The previous chart has no values of its own, and gets those of the current one. */
+  readonly sharesValues?: boolean;
+}
+
+export const hasValues = ({ values, set, setString, setFile }: ValueFlags) =>
+  (values ?? set ?? setString ?? setFile) !== undefined;
+
+/** Undefined if the previous version has no values of its own. */
+export function previousValuesOf(flags: ApplicationFlags): ValueFlags | undefined {
+  const { previousValues: values, previousSet: set } = flags;
+  const own = { values, set, setString: flags.previousSetString, setFile: flags.previousSetFile };
+  return hasValues(own) ? own : undefined;
 }
 
 interface ResolveOptions extends ToolsWithFolder {
@@ -71,27 +94,51 @@ function refuseContradictions(flags: ApplicationFlags): void {
   if ([filename, kustomize, chart].filter(Boolean).length !== 1) {
     throw inputError('specify the application with exactly one of -f, -k and --chart');
   }
-  if (!chart && (values ?? flags.set ?? flags.release) !== undefined) {
+  if (!chart && (hasValues(flags) || flags.release !== undefined)) {
     throw inputError('--values, --set and --release are options of --chart');
+  }
+  if (!chart && (previousValuesOf(flags) ?? flags.kubeVersion ?? flags.apiVersions) !== undefined) {
+    throw inputError(
+      '--previous-values, --previous-set, --kube-version and --api-versions are options of --chart',
+    );
   }
   if (!chart && (flags.version ?? flags.repo ?? flags.previousVersion) !== undefined) {
     throw inputError('--version, --repo and --previous-version are options of --chart');
   }
-  if ([filename, values, previous].flat().filter((path) => path === '-').length > 1) {
+  if (
+    [filename, values, previous, flags.previousValues].flat().filter((path) => path === '-')
+      .length > 1
+  ) {
     throw inputError('standard input (-) can be read only once');
   }
 }
 
 async function resolveCharts(chart: string, flags: ApplicationFlags, tools: ToolsWithFolder) {
-  const { version, repo, release = 'check', namespace = 'default', set = [] } = flags;
-  const values = (flags.values ?? []).map((path) => settleValues(path, tools.folder));
-  const sourceOf = async (reference: ChartReference): Promise<ApplicationSource> => {
-    const located = await locateChart(reference, tools);
-    return { kind: 'chart', chart: located, release, namespace, values, set };
-  };
-  const current = await sourceOf({ chart, version, repo });
-  const previous = await previousChart(chart, flags, tools);
-  return previous ? { current, previous: await sourceOf(previous) } : { current };
+  const {
+    version,
+    repo,
+    release = 'check',
+    namespace = 'default',
+    kubeVersion,
+    apiVersions,
+  } = flags;
+  // It refuses a malformed version before anything is downloaded.
+  servedKindsOf(flags);
+  const settled = ({ values = [], set = [], setString = [], setFile = [] }: ValueFlags) => ({
+    values: values.map((path) => settleValues(path, tools.folder)),
+    set,
+    setString,
+    setFile: setFile.map((setting) => settleSetFile(setting, tools.folder)),
+  });
+  const own = previousValuesOf(flags);
+  const [values, previousValues] = [settled(flags), own && settled(own)];
+  const common = { kind: 'chart', release, namespace, kubeVersion, apiVersions } as const;
+  const current = { ...common, ...values, ...(await locateChart({ chart, version, repo }, tools)) };
+  const reference = await previousChart(chart, flags, tools);
+  // A change of values alone is an upgrade too.
+  if (!reference && !own) return { current };
+  const located = reference && (await locateChart(reference, tools));
+  return { current, previous: { ...current, ...previousValues, ...located }, sharesValues: !own };
 }
 
 async function previousChart(chart: string, flags: ApplicationFlags, tools: Tools) {

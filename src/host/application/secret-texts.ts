@@ -15,7 +15,8 @@ export function secretTextsOf(source: ApplicationSource): string[] {
         .split(/^---(?=\s|$)/m)
         .flatMap((document) => secretsInValues(readYamlMapping(file, document))),
     );
-  return [...new Set([...inFiles, ...secretsInSettings(source.set)])]
+  const settings = [...source.set, ...(source.setString ?? [])];
+  return [...new Set([...inFiles, ...secretsInSettings(settings)])]
     .filter(canBeHidden)
     .toSorted((left, right) => right.length - left.length);
 }

@@ -30,8 +30,11 @@ async function pathsAmong(candidates: readonly string[], source: ChartSource, to
   const paths = new Map<string, string[]>();
   if (candidates.length === 0) return paths;
   const markOf = (index: number) => `OrdinalMark${String(index).padStart(21, '0')}`;
-  const set = [...source.set, ...candidates.map((path, index) => `${path}=${markOf(index)}`)];
-  const objects = await renderSource({ ...source, set }, tools).catch((error: unknown) => {
+  const setString = [
+    ...(source.setString ?? []),
+    ...candidates.map((path, index) => `${path}=${markOf(index)}`),
+  ];
+  const objects = await renderSource({ ...source, setString }, tools).catch((error: unknown) => {
     if (error instanceof OrdinalError) return [];
     throw error;
   });

@@ -1,6 +1,8 @@
 // Makes values files readable for each run of helm. A pipe can be read only once, and only by us.
 import { existsSync, mkdtempSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { errorMessage, systemErrorCode } from '../../base/errors.ts';
+import { readUpTo } from '../../base/read-up-to.ts';
 import { inputError } from './application-source.ts';
 import { readUserFile, readYamlMapping, type UserFile } from './user-file.ts';
 
@@ -24,6 +26,26 @@ export function settleValues(path: string, folder: string): string {
   readYamlMapping(valuesFile(path), text);
   const isPlainUtf8 = isRegular && statSync(path).size === Buffer.byteLength(text);
   return isPlainUtf8 ? resolve(path) : saveValues(text, folder);
+}
+
+/** Does the same for the files in `--set-file a=FILE,b=FILE`, which may have any content. */
+export function settleSetFile(setting: string, folder: string): string {
+  const pairs = setting.split(/(?<!\\),/).map((pair) => {
+    const [, key, path] = /^((?:\\.|[^=\\])+)=(.+)$/s.exec(pair) ?? [];
+    if (path === undefined) throw inputError(`--set-file ${pair} is not of the form KEY=FILE`);
+    if (isUrl(path)) return pair;
+    const file = join(mkdtempSync(join(folder, 'file-')), 'content');
+    try {
+      const content = readUpTo(path === '-' ? 0 : path.replaceAll('\\,', ','), VALUES_MIB_MAX);
+      writeFileSync(file, content, { mode: 0o600 });
+    } catch (error) {
+      throw inputError(
+        `cannot read ${path} for --set-file: ${systemErrorCode(error) ?? errorMessage(error)}`,
+      );
+    }
+    return `${key}=${file.replaceAll(/[\\,]/g, '\\$&')}`;
+  });
+  return pairs.join();
 }
 
 /** Values often have passwords, so only the user can read the file. */

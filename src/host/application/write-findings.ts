@@ -1,32 +1,29 @@
 // Makes a report of findings, with commands for the user's shell, application and cluster.
-import { statSync } from 'node:fs';
-import { namespaceOf } from '../../api/meta/object.ts';
-import { withoutLogin } from '../../catalog/plan/hide-secrets.ts';
-import type { ClusterOptions } from '../../client/open-cluster.ts';
-import type { Command, Finding } from '../../lint/plan/finding.ts';
-import { labelOf } from '../../lint/plan/object-names.ts';
+import { nameOf, namespaceOf } from '../../api/meta/object.ts';
+import { RECENT_HELM, rollsBackOverKept } from '../../lint/plan/effect/helm-versions.ts';
+import type { Command, Finding, Step } from '../../lint/plan/finding.ts';
+import { labelOf, listText } from '../../lint/plan/object-names.ts';
 import type { LintReport, WrittenFinding, WrittenStep } from '../../lint/report/report.ts';
 import { ordinalCommand, word } from '../shell/printed-commands.ts';
-import type { ApplicationFlags } from './resolve-sources.ts';
-import { hasSecretSetting } from './secret-texts.ts';
-import { isUrl } from './values-files.ts';
+import type { LintResult } from './lint-sources.ts';
+import {
+  clusterWords,
+  hasUnprintedValues,
+  manifestWords,
+  optionWords,
+  rollbackCommand,
+  upgradeCommand,
+  valueWords,
+  type WritingFlags,
+} from './printed-helm.ts';
+import { previousValuesOf } from './resolve-sources.ts';
 
-export type WritingFlags = ApplicationFlags &
-  Pick<ClusterOptions, 'kubeconfig' | 'context'> & {
-    /** The upgrade starts from the values of the installed release. */
-    readonly reusesValues?: boolean;
-  };
-
-export function writeFindings(findings: readonly Finding[], flags: WritingFlags): LintReport {
+export function writeFindings(result: LintResult, flags: WritingFlags): LintReport {
+  const { findings, examined } = result;
   const open = findings.filter(({ accepted }) => accepted === undefined);
-  const errors = open.filter(({ severity }) => severity === 'error');
-  // The commands of an accepted error are not printed, so nothing can be promised of the upgrade.
-  const isSolved =
-    errors.length > 0 &&
-    findings.every((one) => one.severity !== 'error' || (one.solved && open.includes(one)));
-  const valuesFiles = errors.flatMap(({ solved }) => solved?.valuesFile ?? []);
-  const upgrade = isSolved ? upgradeCommand(flags, valuesFiles) : undefined;
-  const hasCommands = open.some(({ steps }) => steps.some(({ commands }) => commands));
+  const hasCommands = open.some(
+    ({ steps, isUnchanged }) => !isUnchanged && steps.some(({ commands }) => commands),
+  );
   const assumesRelease = hasCommands && flags.chart !== undefined && flags.release === undefined;
   return {
     findings: open.map((finding) => writeFinding(finding, flags)),
@@ -35,27 +32,80 @@ export function writeFindings(findings: readonly Finding[], flags: WritingFlags)
         ? []
         : { ...writeFinding(finding, flags), reason: finding.accepted },
     ),
-    ...(upgrade === undefined ? {} : { upgrade }),
+    ...remedyOf(result, flags),
     ...(assumesRelease && { note: RELEASE_NOTE }),
+    examined,
   };
 }
 
 const RELEASE_NOTE =
   'The names in the commands are those of a release named check. For yours, pass --release and -n.';
 
+function remedyOf(result: LintResult, flags: WritingFlags): Partial<LintReport> {
+  const errors = result.findings.filter(({ severity }) => severity === 'error');
+  // The commands of an accepted error are not printed, so they resolve nothing.
+  const solved = errors.filter((one) => one.solved && one.accepted === undefined);
+  if (solved.length === 0) return {};
+  const details = {
+    valuesFiles: solved.flatMap((one) => one.solved?.valuesFile ?? []),
+    chartVersion: result.releases?.[0]?.chartVersion,
+    usesPlainHttp: result.usesPlainHttp === true,
+  };
+  const upgrade = solved.length === errors.length ? upgradeCommand(flags, details) : undefined;
+  return {
+    resolved: solved.map(({ rule, object }) => ({ rule, object: labelOf(object) })),
+    ...(upgrade === undefined ? {} : { upgrade }),
+    rollback: wayBack(solved, result, flags),
+  };
+}
+
+function wayBack(solved: readonly Finding[], result: LintResult, flags: WritingFlags) {
+  const undo = solved.toReversed().flatMap((one) => one.solved?.undo ?? []);
+  const command = rollbackCommand(flags, result.revision);
+  const steps = undo.map((step) => writeStep(step, flags));
+  if (flags.chart === undefined) {
+    return [...steps, { how: 'Apply the previous version:', commands: command ? [command] : [] }];
+  }
+  const { effect, renders } = result.change;
+  const doomed = [...result.change.rollback().outcomes.values()]
+    .filter(({ action, object }) => action === 'delete' && object.kind === 'PersistentVolumeClaim')
+    .filter(({ object }) => effect.outcomeOf(object)?.action === 'create')
+    .map(({ object }) => nameOf(object))
+    .filter(
+      (name) =>
+        !undo.some(({ commands }) => commands?.some(({ args }) => args.includes(`pvc/${name}`))),
+    );
+  const sentences = [
+    'Roll the release back.',
+    doomed.length > 0 &&
+      `That deletes ${listText(doomed)}, with what the new version has written there.`,
+    result.revision === undefined &&
+      'After more than one attempt, add the revision that `helm history` shows for the previous version.',
+    !rollsBackOverKept(renders.helmVersion ?? RECENT_HELM) &&
+      'This version of Helm stops at an object that was kept ("no … with the name … found"). Then repeat the command with that revision, and delete the workloads that only the new version has.',
+  ];
+  return [
+    ...steps,
+    { how: sentences.filter(Boolean).join(' '), commands: command ? [command] : [] },
+  ];
+}
+
+const writeStep = ({ how, commands = [] }: Step, flags: WritingFlags): WrittenStep => ({
+  how,
+  commands: commands.map((command) => commandText(command, flags)),
+});
+
 function writeFinding(finding: Finding, flags: WritingFlags): WrittenFinding {
-  const { rule, severity, object, message, scenarios } = finding;
+  const { rule, severity, object, message, scenarios, isUnchanged } = finding;
   const steps = [
-    ...finding.steps.map(({ how, commands = [] }) => ({
-      how,
-      commands: commands.map((command) => commandText(command, flags)),
-    })),
+    ...finding.steps.map((step) => writeStep(step, flags)),
     ...(scenarios ? [checkStep(scenarios, flags)] : []),
   ];
   const fix = steps.flatMap(({ how, commands }) => [how, ...commands]).join('\n');
   const namespace = namespaceOf(object);
   const place = namespace === '' ? {} : { namespace };
-  return { rule, severity, object: labelOf(object), ...place, message, fix, steps };
+  const age = isUnchanged ? { unchanged: true as const } : {};
+  return { rule, severity, object: labelOf(object), ...place, message, fix, steps, ...age };
 }
 
 function commandText({ program, args, outputFile }: Command, flags: WritingFlags): string {
@@ -70,79 +120,30 @@ function commandText({ program, args, outputFile }: Command, flags: WritingFlags
 
 function checkStep(scenarios: readonly string[], flags: WritingFlags): WrittenStep {
   const upgrades = scenarios.includes('upgrade');
+  const ofPrevious = upgrades ? previousValuesOf(flags) : undefined;
   const words = [
     ...manifestWords(flags),
-    ...optionWords({ '--chart': flags.chart }),
-    ...chartWords(flags),
+    ...optionWords({ '--chart': flags.chart, '--version': flags.version, '--repo': flags.repo }),
+    ...valueWords(flags, flags),
     ...optionWords({
+      '--kube-version': flags.kubeVersion,
+      '--api-versions': flags.apiVersions,
       '--release': flags.release,
       '-n': flags.namespace,
       '--previous': upgrades ? flags.previous : undefined,
       '--previous-version': upgrades ? flags.previousVersion : undefined,
-      '--only': scenarios.join(),
     }),
+    ...valueWords(ofPrevious ?? {}, flags, '--previous-'),
+    ...optionWords({ '--only': scenarios.join() }),
   ];
+  const isHiding = [flags, ofPrevious ?? {}].some((given) => hasUnprintedValues(given, flags));
   const lacking = [
-    hasUnprintedValues(flags) && 'your other values',
-    upgrades && (flags.previous ?? flags.previousVersion) === undefined && '--previous',
+    (isHiding || flags.reusesValues === true) && 'your other values',
+    upgrades &&
+      (flags.previous ?? flags.previousVersion ?? ofPrevious) === undefined &&
+      '--previous',
   ].filter((text) => text !== false);
   const missing = lacking.length > 0 ? `, with ${lacking.join(' and ')} added` : '';
   const how = `See what happens on a throw-away cluster${missing}:`;
   return { how, commands: [ordinalCommand('check', ...words)] };
-}
-
-function upgradeCommand(flags: WritingFlags, valuesFiles: readonly string[]): string | undefined {
-  const { chart, release = 'check', namespace } = flags;
-  const place = optionWords({ '-n': namespace });
-  if (chart === undefined) {
-    if (flags.filename?.some((path) => !isRepeatable(path))) return undefined;
-    const words = [...manifestWords(flags), ...place, ...clusterWords(flags, '--context')];
-    return ['kubectl', 'apply', ...words].map(word).join(' ');
-  }
-  const words = [
-    release,
-    withoutLogin(chart),
-    ...place,
-    ...(hasUnprintedValues(flags) ? ['--reset-then-reuse-values'] : []),
-    ...chartWords(flags),
-    ...optionWords({ '--values': valuesFiles }),
-    ...clusterWords(flags, '--kube-context'),
-  ];
-  return ['helm', 'upgrade', ...words].map(word).join(' ');
-}
-
-function manifestWords({ filename, recursive, kustomize }: WritingFlags): string[] {
-  return [...optionWords({ '-f': filename, '-k': kustomize }), ...(recursive ? ['-R'] : [])];
-}
-
-/** Without passwords, and without pipes, which are gone. */
-function chartWords({ version, repo, values, set }: WritingFlags): string[] {
-  return optionWords({
-    '--version': version,
-    '--repo': repo,
-    '--values': values?.filter(isRepeatable),
-    '--set': set?.filter((setting) => !hasSecretSetting([setting]) && !isVariable(setting, set)),
-  });
-}
-
-/** The name and the value of an environment variable may be given in two options. */
-const isVariable = (setting: string, set: readonly string[]) =>
-  /\]\.(name|value)=/.test(setting) && hasSecretSetting(set);
-
-function hasUnprintedValues({ values = [], set = [], reusesValues }: WritingFlags): boolean {
-  return reusesValues === true || hasSecretSetting(set) || !values.every(isRepeatable);
-}
-
-function isRepeatable(path: string): boolean {
-  if (path === '-' || /^\/(dev|proc)\//.test(path)) return false;
-  return isUrl(path) || statSync(path, { throwIfNoEntry: false })?.isFIFO() !== true;
-}
-
-const clusterWords = ({ kubeconfig, context }: WritingFlags, contextFlag: string) =>
-  optionWords({ '--kubeconfig': kubeconfig, [contextFlag]: context });
-
-function optionWords(options: Record<string, string | readonly string[] | undefined>): string[] {
-  return Object.entries(options).flatMap(([flag, values = []]) =>
-    [values].flat().flatMap((value) => [flag, withoutLogin(value)]),
-  );
 }

@@ -12,6 +12,7 @@ export interface ToolOutcome {
 interface ToolOptions {
   readonly environment: NodeJS.ProcessEnv;
   readonly signal: AbortSignal;
+  readonly cwd?: string | undefined;
 }
 
 /** More than the manifests of the largest charts. */
@@ -23,12 +24,13 @@ const LAST_OUTPUT_MS = 1000;
 /** Returns undefined if the program is not installed. An abort kills it with its children. */
 export async function runTool(
   [program = '', ...args]: readonly string[],
-  { environment, signal }: ToolOptions,
+  { environment, signal, cwd }: ToolOptions,
 ): Promise<ToolOutcome | undefined> {
   signal.throwIfAborted();
   const hasGroups = process.platform !== 'win32';
   const child = spawn(program, args, {
     env: environment,
+    cwd,
     detached: hasGroups,
     stdio: ['ignore', 'pipe', 'pipe'],
   });

@@ -1,6 +1,15 @@
-// The input of a rule: an application, and the version from which it is upgraded.
+// The input of a rule: two versions of an application, and the effect of the upgrade.
 import type { KubernetesObject } from '../../api/meta/object.ts';
-import { applicationOf, isHook, type Application } from './application.ts';
+import { applicationOf, type Application } from './application.ts';
+import type { Deployer } from './effect/deployer.ts';
+import {
+  deployerOf,
+  effectsOf,
+  installedObjects,
+  liveObjects,
+  type Effect,
+  type Transition,
+} from './effect/effect.ts';
 import type { Problem } from './finding.ts';
 import { identityOf } from './object-names.ts';
 import type { Renders, RulesOf } from './renders.ts';
@@ -11,6 +20,11 @@ export interface Change {
   /** The manifests from which `before` came. */
   readonly applied: Application;
   readonly after: Application;
+  readonly deployer: Deployer;
+  /** What the deployer does to each object, once the user has got past its refusals. */
+  readonly effect: Effect;
+  /** The same for a rollback after that. */
+  readonly rollback: () => Effect;
   /** By `identityOf`. Empty without a cluster. */
   readonly live: ReadonlyMap<string, KubernetesObject>;
   readonly renders: Renders;
@@ -19,42 +33,46 @@ export interface Change {
 
 export type Rule = (change: Change) => Problem[];
 
+function transitionOf(renders: Renders, rulesOf: RulesOf): Transition {
+  const { previous = [], current, upgraded, previousCrds = [], crds = [] } = renders;
+  const deployer = deployerOf(renders);
+  const from = { application: applicationOf(previous), crds: previousCrds };
+  const to = {
+    application: applicationOf(renders.previous ? (upgraded ?? current) : current),
+    crds,
+  };
+  const expected = installedObjects(deployer, from);
+  const installed = renders.live ? liveObjects(expected, renders) : expected;
+  return { deployer, installed, from, to, rulesOf };
+}
+
 export function changeOf(renders: Renders, rulesOf: RulesOf): Change {
-  const { previous, current, upgraded } = renders;
-  const after = applicationOf(previous ? (upgraded ?? current) : current);
+  const transition = transitionOf(renders, rulesOf);
+  const { deployer, from, to } = transition;
+  const [applied, after] = [from.application, to.application];
   const live = new Map(renders.live?.map((object) => [identityOf(object), object]));
-  const applied = applicationOf(previous ?? []);
-  const present = (previous ?? []).map((object) => live.get(identityOf(object)) ?? object);
-  const before = live.size === 0 ? applied : applicationOf(present);
-  return { before, applied, after, live, renders, rulesOf };
+  const present = () => (renders.previous ?? []).map((one) => live.get(identityOf(one)) ?? one);
+  const before = live.size === 0 ? applied : applicationOf(present());
+  const { upgrade, rollback } = renders.previous
+    ? effectsOf(transition, { passesRefusals: true })
+    : NO_EFFECTS;
+  return { before, applied, after, deployer, effect: upgrade, rollback, live, renders, rulesOf };
 }
 
-/** Without a cluster, all objects of the previous version are assumed to exist. */
-export const stillExists = (old: KubernetesObject, { renders, live }: Change) =>
-  renders.live === undefined || live.has(identityOf(old));
+const NO_EFFECT: Effect = { outcomes: new Map(), refusals: [], outcomeOf: () => undefined };
+const NO_EFFECTS = { upgrade: NO_EFFECT, rollback: () => NO_EFFECT };
 
-const KEPT_BY_HELM = { 'helm.sh/resource-policy': 'keep' };
-/** Plain manifests may be applied by any of these tools. */
-const KEPT_BY_ALL = {
-  ...KEPT_BY_HELM,
-  'argocd.argoproj.io/sync-options': 'Prune=false',
-  'kustomize.toolkit.fluxcd.io/prune': 'disabled',
-};
+/** The previous version as if it were linted alone. */
+export const withoutUpgrade = (change: Change): Change => ({
+  ...change,
+  before: applicationOf([]),
+  applied: applicationOf([]),
+  after: change.applied,
+  effect: NO_EFFECT,
+  rollback: NO_EFFECTS.rollback,
+  renders: { current: change.renders.previous ?? [], release: change.renders.release },
+});
 
-/** The annotations that keep an object when it leaves the application. */
-export function keepingAnnotations({ renders }: Change): [key: string, value: string][] {
-  return Object.entries(renders.release === undefined ? KEPT_BY_ALL : KEPT_BY_HELM);
-}
-
-export function isKept(object: KubernetesObject, change: Change): boolean {
-  const { metadata } = change.live.get(identityOf(object)) ?? object;
-  return keepingAnnotations(change).some(([key, value]) =>
-    metadata.annotations?.[key]?.includes(value),
-  );
-}
-
-/** Whether the upgrade deletes an object of the previous version. */
-export function isDeleted(old: KubernetesObject, change: Change): boolean {
-  const leaves = !change.after.objects.has(identityOf(old)) && !isHook(old);
-  return leaves && stillExists(old, change) && !isKept(old, change);
-}
+/** Whether the upgrade deletes an object of the previous version, and does not create it again. */
+export const isDeleted = (old: KubernetesObject, { effect }: Change) =>
+  effect.outcomeOf(old)?.action === 'delete';

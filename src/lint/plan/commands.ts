@@ -1,8 +1,8 @@
 // The commands that several rules print. They can be run more than once.
 import { namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
-import { keepingAnnotations, type Change } from './change.ts';
+import type { Change } from './change.ts';
 import type { Command } from './finding.ts';
-import { isBuiltIn, labelOf } from './object-names.ts';
+import { identityOf, isBuiltIn, labelOf } from './object-names.ts';
 import type { Workload } from './workload.ts';
 
 /** Runs in the namespace of the object. */
@@ -14,17 +14,19 @@ export function kubectlNear(object: KubernetesObject, ...args: string[]): Comman
 export const deleteCommand = (object: KubernetesObject, ...flags: string[]) =>
   kubectlNear(object, 'delete', labelOf(object), ...flags, '--ignore-not-found');
 
-export function keepCommand(object: KubernetesObject, change: Change): Command {
-  const annotations = keepingAnnotations(change).map((entry) => entry.join('='));
+export const keepCommand = (object: KubernetesObject, { deployer }: Change) =>
+  markCommand('annotate', object, deployer.keepingAnnotations);
+
+export function markCommand(
+  verb: 'annotate' | 'label',
+  object: KubernetesObject,
+  marks: Readonly<Record<string, string>>,
+): Command {
   // Several operators have a kind of the same name, such as Cluster.
   const group = isBuiltIn(object) ? '' : `.${object.apiVersion.split('/')[0]}`;
-  return kubectlNear(
-    object,
-    'annotate',
-    labelOf(object).replace('/', `${group}/`),
-    ...annotations,
-    '--overwrite',
-  );
+  const entries = Object.entries(marks).map((entry) => entry.join('='));
+  const name = labelOf(object).replace('/', `${group}/`);
+  return kubectlNear(object, verb, name, ...entries, '--overwrite');
 }
 
 /** Deletes a workload and its pods, but never its PVCs. */
@@ -35,4 +37,13 @@ export function stopCommands({ object, members, deletesClaims }: Workload): Comm
     deleteCommand(object, '--cascade=orphan'),
     kubectlNear(object, 'delete', 'pod', ...members, '--ignore-not-found'),
   ];
+}
+
+/** Stops two versions of a workload when it is not known which of them runs. */
+export function stopEither(old: Workload, next: Workload | undefined): Command[] {
+  if (!next) return stopCommands(old);
+  if (identityOf(old.object) !== identityOf(next.object)) return [next, old].flatMap(stopCommands);
+  const members = [...new Set([...old.members, ...next.members])];
+  // Pods that were orphaned for the upgrade do not go with their set.
+  return stopCommands({ ...next, members, deletesClaims: members.length > 0 });
 }

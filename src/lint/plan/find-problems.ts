@@ -1,8 +1,15 @@
 // Applies all rules, and marks the findings that the user has accepted.
 import { isAbout } from './acceptance.ts';
-import type { Change, Rule } from './change.ts';
-import { RULE_NAMES, type Acceptance, type Finding, type RuleName } from './finding.ts';
+import { changeOf, withoutUpgrade, type Change, type Rule } from './change.ts';
+import {
+  RULE_NAMES,
+  type Acceptance,
+  type Finding,
+  type Problem,
+  type RuleName,
+} from './finding.ts';
 import { identityOf } from './object-names.ts';
+import { crdDeleted } from './rules/crd-deleted.ts';
 import { dataLeftBehind } from './rules/data-left-behind.ts';
 import { dataNotOnPvc } from './rules/data-not-on-pvc.ts';
 import { databaseRemoved } from './rules/database-removed.ts';
@@ -11,21 +18,28 @@ import { imageReplaced } from './rules/image-replaced.ts';
 import { majorVersion } from './rules/major-version.ts';
 import { membersRemoved } from './rules/members-removed.ts';
 import { nameTooLong } from './rules/name-too-long.ts';
+import { namespaceDeleted } from './rules/namespace-deleted.ts';
 import { noReadinessProbe } from './rules/no-readiness-probe.ts';
+import { objectMissing } from './rules/object-missing.ts';
 import { operatorStorage } from './rules/operator-storage.ts';
 import { pvcDeleted } from './rules/pvc-deleted.ts';
+import { pvcDeletedOnRollback } from './rules/pvc-deleted-on-rollback.ts';
 import { pvcDeletedOnUninstall } from './rules/pvc-deleted-on-uninstall.ts';
 import { rollingUpdateOnRwo } from './rules/rolling-update-on-rwo.ts';
 import { secretNeedsLookup } from './rules/secret-needs-lookup.ts';
 import { secretRegenerated } from './rules/secret-regenerated.ts';
 import { upgradeRejected } from './rules/upgrade-rejected.ts';
 import { userChanged } from './rules/user-changed.ts';
+import { valueIgnored } from './rules/value-ignored.ts';
 import { versionInImmutableField } from './rules/version-in-immutable-field.ts';
 
 const IMPLEMENTATIONS: Record<RuleName, Rule> = {
   'pvc-deleted': pvcDeleted,
+  'namespace-deleted': namespaceDeleted,
+  'crd-deleted': crdDeleted,
   'data-left-behind': dataLeftBehind,
   'upgrade-rejected': upgradeRejected,
+  'object-missing': objectMissing,
   'major-version': majorVersion,
   'image-replaced': imageReplaced,
   'user-changed': userChanged,
@@ -34,6 +48,8 @@ const IMPLEMENTATIONS: Record<RuleName, Rule> = {
   'operator-storage': operatorStorage,
   'name-too-long': nameTooLong,
   'secret-regenerated': secretRegenerated,
+  'value-ignored': valueIgnored,
+  'pvc-deleted-on-rollback': pvcDeletedOnRollback,
   'secret-needs-lookup': secretNeedsLookup,
   'rolling-update-on-rwo': rollingUpdateOnRwo,
   'data-not-on-pvc': dataNotOnPvc,
@@ -46,11 +62,43 @@ const IMPLEMENTATIONS: Record<RuleName, Rule> = {
 /** Followed by the name of a rule. The value of the annotation is the reason. */
 const ACCEPT_ANNOTATION = 'lint.ordinal.dev/accept-';
 
+/** These find what a chart does in each upgrade, when it is upgraded to itself. */
+const OF_EACH_UPGRADE = new Set<RuleName>([
+  'pvc-deleted',
+  'namespace-deleted',
+  'crd-deleted',
+  'upgrade-rejected',
+  'object-missing',
+]);
+
+function problemsOf(rule: RuleName, change: Change, toItself: Change | undefined): Problem[] {
+  const find = IMPLEMENTATIONS[rule];
+  if (toItself && OF_EACH_UPGRADE.has(rule)) {
+    return find(toItself).map(({ object, message, steps }) => ({
+      severity: 'warning',
+      object,
+      message: `This happens in each upgrade. ${message}`,
+      steps,
+    }));
+  }
+  const problems = find(change);
+  const isOpen = ({ severity, isUnchanged }: Problem) =>
+    severity === 'warning' && isUnchanged === undefined;
+  if (!change.renders.previous || !problems.some(isOpen)) return problems;
+  const standing = new Set(find(withoutUpgrade(change)).map(({ object }) => identityOf(object)));
+  return problems.map((one) =>
+    isOpen(one) && standing.has(identityOf(one.object)) ? { ...one, isUnchanged: true } : one,
+  );
+}
+
 /** Errors come first. */
 export function findProblems(change: Change, accepted: readonly Acceptance[]): Finding[] {
-  const { live } = change;
+  const { live, renders, rulesOf } = change;
+  const isAlone = !renders.previous && (renders.upgraded ?? renders.refusal) !== undefined;
+  const itself = { ...renders, previous: renders.current, previousCrds: renders.crds };
+  const toItself = isAlone ? changeOf(itself, rulesOf) : undefined;
   const findings = RULE_NAMES.flatMap((rule) =>
-    IMPLEMENTATIONS[rule](change).map((problem): Finding => {
+    problemsOf(rule, change, toItself).map((problem): Finding => {
       const identity = identityOf(problem.object);
       const reason = [
         ...[problem.object, change.after.objects.get(identity), live.get(identity)].map(

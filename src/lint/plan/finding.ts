@@ -4,8 +4,11 @@ import type { KubernetesObject } from '../../api/meta/object.ts';
 /** What each rule finds, in the order in which findings are reported. */
 export const RULES = {
   'pvc-deleted': 'The upgrade deletes a PVC.',
+  'namespace-deleted': 'The upgrade deletes a Namespace, and with it all its objects.',
+  'crd-deleted': 'The upgrade deletes a CRD, and with it all its custom resources.',
   'data-left-behind': 'After the upgrade, pods start without their data.',
-  'upgrade-rejected': 'The upgrade changes an immutable field.',
+  'upgrade-rejected': 'The upgrade is refused, for example because it changes an immutable field.',
+  'object-missing': 'After the upgrade, pods need an object that does not exist.',
   'major-version': 'The new version of a database cannot simply open the old files.',
   'image-replaced': 'An image of another family gets the files of a database.',
   'user-changed': 'Another user gets the files on a PVC.',
@@ -14,6 +17,8 @@ export const RULES = {
   'operator-storage': "A database's operator rejects or ignores a change of its storage.",
   'name-too-long': 'The name of a set is too long for the labels of its pods.',
   'secret-regenerated': 'A password or key on which stored data depends changes.',
+  'value-ignored': 'Only one of the two charts reads a given value.',
+  'pvc-deleted-on-rollback': 'A rollback deletes a PVC that existed before the upgrade.',
   'secret-needs-lookup': 'A generated password or key is kept only by Helm.',
   'rolling-update-on-rwo': 'A Deployment rolls over a ReadWriteOnce PVC.',
   'data-not-on-pvc': 'A database keeps its files outside a PVC.',
@@ -40,6 +45,13 @@ export interface Step {
   readonly commands?: readonly Command[];
 }
 
+export interface Solution {
+  /** The upgrade needs it besides the user's values. */
+  readonly valuesFile?: string;
+  /** To be taken before a rollback, which would otherwise fail or start without the data. */
+  readonly undo?: readonly Step[];
+}
+
 /** What a rule returns. It never contains the value of a Secret. */
 export interface Problem {
   /** An error is what this upgrade breaks. A warning is a standing danger, or is not certain. */
@@ -48,8 +60,10 @@ export interface Problem {
   readonly message: string;
   /** To be taken before the upgrade. */
   readonly steps: readonly Step[];
-  /** The commands of the steps are all that the upgrade needs, besides this values file. */
-  readonly solved?: { readonly valuesFile?: string };
+  /** The commands of the steps resolve the problem. */
+  readonly solved?: Solution;
+  /** The previous version has it too. Without this field, the rule is applied to that version. */
+  readonly isUnchanged?: boolean;
   /** The scenarios of `ordinal check` that show what really happens. */
   readonly scenarios?: readonly string[];
 }

@@ -1,5 +1,5 @@
 // How objects are told apart and named in findings.
-import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
+import { isJsonObject, nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
 
 /** `statefulset/db`, as kubectl takes it. */
 export const labelOf = (object: KubernetesObject) =>
@@ -13,6 +13,18 @@ export function identityOf(object: KubernetesObject): string {
 
 export const isBuiltIn = ({ apiVersion }: KubernetesObject) =>
   /^([^./]*|(?!gateway\.|snapshot\.)[a-z.]+\.k8s\.io)(\/|$)/.test(apiVersion);
+
+/** `example.com/Cluster`. */
+export const groupKindOf = ({ apiVersion, kind }: KubernetesObject) =>
+  `${apiVersion.split('/').at(-2) ?? ''}/${kind}`;
+
+/** The `groupKindOf` the objects that a CRD defines. Undefined for other kinds. */
+export function definedKindOf(object: KubernetesObject): string | undefined {
+  const spec = object.kind === 'CustomResourceDefinition' && 'spec' in object && object.spec;
+  if (!isJsonObject(spec) || !isJsonObject(spec['names'])) return undefined;
+  const [group, kind] = [spec['group'], spec['names']['kind']];
+  return typeof group === 'string' && typeof kind === 'string' ? `${group}/${kind}` : undefined;
+}
 
 const LISTED_MAX = 3;
 

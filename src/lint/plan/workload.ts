@@ -78,6 +78,25 @@ export function podsOf(object: KubernetesObject): Workload {
   };
 }
 
+/** The PVCs that the controller of a set creates. Empty for other kinds. */
+export function templateClaimsOf(object: KubernetesObject): KubernetesObject[] {
+  const set = (object as AnySet).spec?.volumeClaimTemplates ? workloadOf(object) : undefined;
+  if (!set || set.replicas === 0) return [];
+  return set.disks.flatMap(({ template, claims }) =>
+    (template ? claims : []).map((name) => ({
+      ...template,
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: {
+        name,
+        namespace: set.namespace,
+        labels: { ...template?.metadata?.labels, ...set.selector?.matchLabels },
+        annotations: { ...template?.metadata?.annotations },
+      },
+    })),
+  );
+}
+
 export const mountsOf = ({ volumeMounts = [] }: Container, { volume }: Disk) =>
   volumeMounts.filter(({ name }) => name === volume);
 

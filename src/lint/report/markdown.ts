@@ -1,16 +1,27 @@
 // Findings for a comment on a pull request, or for the summary of a job.
-import { summaryOf, UPGRADE_TEXT, type LintReport, type WrittenFinding } from './report.ts';
+import {
+  resolvedText,
+  ROLLBACK_TEXT,
+  shownFindings,
+  summaryOf,
+  type LintReport,
+  type View,
+  type WrittenFinding,
+  type WrittenStep,
+} from './report.ts';
 
-export function lintMarkdown(report: LintReport): string {
-  const { findings, accepted, upgrade, note } = report;
+export function lintMarkdown(report: LintReport, view: View): string {
+  const { accepted, resolved, upgrade, rollback, note } = report;
   const paragraphs = [
     '## ordinal lint',
-    summaryOf(report),
     ...(note === undefined ? [] : [escaped(note)]),
-    ...findings.flatMap(findingParagraphs),
-    ...(upgrade === undefined ? [] : ['### Upgrade', UPGRADE_TEXT, codeBlock([upgrade])]),
+    ...shownFindings(report, view).flatMap(findingParagraphs),
+    ...(resolved ? ['### Upgrade', escaped(resolvedText(report))] : []),
+    ...(upgrade === undefined ? [] : [codeBlock([upgrade])]),
+    ...(rollback ? ['### Rollback', ROLLBACK_TEXT, ...rollback.flatMap(stepParagraphs)] : []),
     ...(accepted.length === 0 ? [] : ['### Accepted']),
     ...accepted.map(({ rule, object, reason }) => `- ${escaped(`${object} (${rule}): ${reason}`)}`),
+    summaryOf(report, view),
   ];
   return `${paragraphs.join('\n\n')}\n`;
 }
@@ -19,12 +30,14 @@ function findingParagraphs({ severity, object, rule, message, steps }: WrittenFi
   return [
     `### ${severity === 'error' ? 'Error' : 'Warning'}: ${escaped(object)} (${rule})`,
     escaped(message),
-    ...steps.flatMap(({ how, commands }) => [
-      escaped(how),
-      ...(commands.length === 0 ? [] : [codeBlock(commands)]),
-    ]),
+    ...steps.flatMap(stepParagraphs),
   ];
 }
+
+const stepParagraphs = ({ how, commands }: WrittenStep) => [
+  escaped(how),
+  ...(commands.length === 0 ? [] : [codeBlock(commands)]),
+];
 
 /** Names come from the chart, and must not become markup, links or mentions. */
 function escaped(text: string): string {

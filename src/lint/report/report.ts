@@ -1,5 +1,7 @@
 // Findings as people and programs get them, with commands to paste into a shell.
+import type { Examined } from '../plan/examined.ts';
 import type { RuleName } from '../plan/finding.ts';
+import { listText } from '../plan/object-names.ts';
 
 export interface WrittenStep {
   readonly how: string;
@@ -16,28 +18,85 @@ export interface WrittenFinding {
   /** The steps as one text, with each command on a line of its own. */
   readonly fix: string;
   readonly steps: readonly WrittenStep[];
+  /** The previous version has this warning too. */
+  readonly unchanged?: true;
 }
 
 export interface LintReport {
   readonly findings: readonly WrittenFinding[];
   readonly accepted: readonly (WrittenFinding & { readonly reason: string })[];
-  /** The command that upgrades safely after the commands of all errors, if they are enough. */
+  /** The errors that their commands resolve. */
+  readonly resolved?: readonly Pick<WrittenFinding, 'rule' | 'object'>[];
+  /** The command that follows these, if they resolve all errors. */
   readonly upgrade?: string;
+  /** The way back to the previous version, after these commands. */
+  readonly rollback?: readonly WrittenStep[];
   /** What the commands assume. */
   readonly note?: string;
+  readonly examined: Examined;
 }
 
 export const hasErrors = ({ findings }: LintReport) =>
   findings.some(({ severity }) => severity === 'error');
 
-/** `1 error and 2 warnings.` */
-export function summaryOf({ findings, accepted }: LintReport): string {
-  const counted = (severity: string) => {
-    const { length } = findings.filter((finding) => finding.severity === severity);
-    return `${length === 0 ? 'no' : length} ${severity}${length === 1 ? '' : 's'}`;
-  };
-  const rest = accepted.length === 0 ? '' : `, besides ${accepted.length} accepted`;
-  return `Found ${counted('error')} and ${counted('warning')}${rest}.`;
+export interface View {
+  /** Warnings that the upgrade does not change are only counted. */
+  readonly folds?: boolean;
 }
 
-export const UPGRADE_TEXT = 'After the commands of all errors, this upgrade keeps the data:';
+export const shownFindings = ({ findings }: LintReport, { folds }: View) =>
+  findings.filter(({ unchanged }) => !(folds && unchanged));
+
+const counted = (count: number, noun: string) =>
+  `${count === 0 ? 'no' : count} ${noun}${count === 1 ? '' : 's'}`;
+
+/** One line: what was found, and what was examined. */
+export function summaryOf(report: LintReport, view: View): string {
+  const shown = shownFindings(report, view);
+  const errors = shown.filter(({ severity }) => severity === 'error').length;
+  const [accepted, folded] = [report.accepted.length, report.findings.length - shown.length];
+  const others = [
+    accepted > 0 && `${accepted} accepted`,
+    folded > 0 && `${counted(folded, 'unchanged warning')} (see --all)`,
+  ].filter(Boolean);
+  const rest = others.length === 0 ? '' : `, besides ${others.join(' and ')}`;
+  const found = `${counted(errors, 'error')} and ${counted(shown.length - errors, 'warning')}`;
+  return `Found ${found}${rest}. ${examinedText(report.examined)}`;
+}
+
+function examinedText({ workloads, pvcs, customResources, notExamined }: Examined): string {
+  const ifAny = (count: number, noun: string) => (count > 0 ? [counted(count, noun)] : []);
+  const done = [
+    counted(workloads, 'workload'),
+    counted(pvcs, 'PVC'),
+    ...ifAny(customResources, 'custom resource'),
+  ];
+  const left = [
+    ...ifAny(notExamined.customResources, 'custom resource'),
+    ...ifAny(notExamined.externalPvcs, 'external PVC'),
+    ...ifAny(notExamined.hooks, 'hook script'),
+    ...(notExamined.upgrade ? ['the chart as an upgrade renders it'] : []),
+  ];
+  return `Examined ${listText(done)}${left.length > 0 ? `; not examined: ${left.join(', ')}` : ''}.`;
+}
+
+/** Names the findings that the commands resolve. It promises nothing about any others. */
+export function resolvedText({ findings, resolved = [], upgrade, rollback = [] }: LintReport) {
+  const objectsOf = (wanted: RuleName) =>
+    listText(resolved.filter(({ rule }) => rule === wanted).map(({ object }) => object));
+  const rules = [...new Set(resolved.map(({ rule }) => rule))];
+  const names = rules.map((rule) => `${rule} (${objectsOf(rule)})`).join(', ');
+  const open = findings.filter(({ severity }) => severity === 'error').length - resolved.length;
+  if (open > 0) {
+    return `The commands resolve only ${names}. Do not run them before you have dealt with the ${open === 1 ? 'other error' : `other ${open} errors`}.`;
+  }
+  const next =
+    upgrade === undefined ? 'and then upgrade with all your values.' : 'and then upgrade:';
+  const caution =
+    rollback.length > 1
+      ? ' A rollback needs the steps below, so do not let it happen automatically.'
+      : '';
+  return `The commands resolve ${names}.${caution} Run them in their order, ${next}`;
+}
+
+export const ROLLBACK_TEXT = 'The way back, if the upgrade fails or you want to undo it:';

@@ -1,33 +1,57 @@
-// Findings in SARIF 2.1.0, which code scanning services read.
+// Findings in SARIF 2.1.0, in the form that GitHub's code scanning needs.
+import { createHash } from 'node:crypto';
 import { VERSION } from '../../base/version.ts';
 import { RULE_NAMES, RULES } from '../plan/finding.ts';
-import type { LintReport, WrittenFinding } from './report.ts';
+import { summaryOf, type LintReport, type WrittenFinding } from './report.ts';
 
-/** Rendered objects have no lines, so all results point at the application's `file`. */
-export function lintSarif({ findings, accepted }: LintReport, file: string): string {
-  const uri = file.split(/[\\/]/).map(encodeURIComponent).join('/');
-  const resultOf = ({ rule, severity, object, namespace = '', message, fix }: WrittenFinding) => ({
-    ruleId: rule,
-    ruleIndex: RULE_NAMES.indexOf(rule),
-    level: severity,
-    message: { text: `${object}: ${message}\n${fix}` },
-    locations: [
-      {
-        physicalLocation: { artifactLocation: { uri }, region: { startLine: 1 } },
-        logicalLocations: [{ name: object, kind: 'resource' }],
-      },
-    ],
-    partialFingerprints: { 'object/v1': `${rule}/${namespace}/${object}` },
-  });
-  const results = [
-    ...findings.map(resultOf),
-    ...accepted.map((finding) => ({
-      ...resultOf(finding),
-      suppressions: [{ kind: 'external', justification: finding.reason }],
-    })),
-  ];
-  const rules = RULE_NAMES.map((id) => ({ id, shortDescription: { text: RULES[id] } }));
-  const tool = { driver: { name: 'ordinal lint', version: VERSION, rules } };
-  const $schema = 'https://json.schemastore.org/sarif-2.1.0.json';
-  return `${JSON.stringify({ $schema, version: '2.1.0', runs: [{ tool, results }] }, null, 2)}\n`;
+export interface Place {
+  readonly file: string;
+  readonly line: number;
 }
+
+/** `places` has one entry for each finding, and then one for each accepted finding. */
+export function lintSarif(report: LintReport, places: readonly Place[]): string {
+  const all: (WrittenFinding & { reason?: string })[] = [...report.findings, ...report.accepted];
+  const counts = new Map<string, number>();
+  const results = all.map((finding, index) => {
+    const { rule, severity, object, namespace = '', message, fix, reason } = finding;
+    const { file = '', line = 1 } = places[index] ?? {};
+    const identity = `${rule}/${namespace}/${object}`;
+    counts.set(identity, (counts.get(identity) ?? 0) + 1);
+    const hash = createHash('sha256').update(identity).digest('hex').slice(0, 16);
+    const uri = file.split(/[\\/]/).map(encodeURIComponent).join('/');
+    const advice = reason === undefined ? fix : `Accepted: ${reason}`;
+    return {
+      ruleId: rule,
+      ruleIndex: RULE_NAMES.indexOf(rule),
+      // GitHub ignores `suppressions`, and would fail a pull request for an accepted error.
+      level: reason === undefined ? severity : 'note',
+      message: { text: withoutLinks(`${object}: ${message}\n${advice}`) },
+      locations: [
+        {
+          physicalLocation: { artifactLocation: { uri }, region: { startLine: line } },
+          logicalLocations: [{ name: object, kind: 'resource' }],
+        },
+      ],
+      // GitHub reads only the second, which is the same wherever the object moves in its file.
+      partialFingerprints: {
+        'object/v1': identity,
+        primaryLocationLineHash: `${hash}:${counts.get(identity)}`,
+      },
+      ...(reason !== undefined && { suppressions: [{ kind: 'external', justification: reason }] }),
+    };
+  });
+  const rules = RULE_NAMES.map((id) => {
+    const description = { text: RULES[id] };
+    return { id, shortDescription: description, fullDescription: description, help: description };
+  });
+  const tool = { driver: { name: 'ordinal lint', version: VERSION, rules } };
+  const properties = { summary: summaryOf(report, {}), examined: report.examined };
+  const $schema = 'https://json.schemastore.org/sarif-2.1.0.json';
+  const log = { $schema, version: '2.1.0', runs: [{ tool, results, properties }] };
+  return `${JSON.stringify(log, null, 2)}\n`;
+}
+
+/** In a message, `[text](target)` is a link. Other brackets stay, because commands have them. */
+const withoutLinks = (text: string) =>
+  text.replaceAll(/^.*\]\(.*$/gm, (line) => line.replaceAll(/[[\]\\]/g, '\\$&'));

@@ -9,6 +9,8 @@ export interface Request {
   readonly to: string;
   /** The Helm release that is to adopt the new PVC. */
   readonly release?: string | undefined;
+  /** The reclaim policy stays Retain, so the volume outlives the new PVC. */
+  readonly retain?: boolean | undefined;
 }
 
 export interface Snapshot {
@@ -52,22 +54,41 @@ export function isBeingReassigned(volume: PersistentVolume, request: Request): b
   return progress?.from === request.from && progress.claim.metadata.namespace === request.namespace;
 }
 
+/** The PVC from which a retained volume was released, as far as the volume tells. */
+export function formerClaimOf(
+  { spec = {}, status }: PersistentVolume,
+  { namespace, from: name }: Request,
+): PersistentVolumeClaim | undefined {
+  const { claimRef, accessModes = [], capacity = {}, volumeMode = 'Filesystem' } = spec;
+  const isRetained =
+    status?.phase === 'Released' && spec.persistentVolumeReclaimPolicy === 'Retain';
+  if (!isRetained || claimRef?.name !== name || claimRef.namespace !== namespace) return undefined;
+  return {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name, namespace, uid: claimRef.uid ?? '' },
+    spec: { accessModes, volumeMode, resources: { requests: capacity } },
+  };
+}
+
 const refuse = (problem: string, action: string): Step => ({ do: 'refuse', problem, action });
 
 export function nextStep(snapshot: Snapshot, request: Request): Step {
-  const { old, next, volume } = snapshot;
+  const { next, volume } = snapshot;
+  const old = snapshot.old ?? (volume && formerClaimOf(volume, request));
   const { from, to, namespace } = request;
   const progress = volume && progressOf(volume);
   if (volume && progress) return continuation({ ...snapshot, volume }, progress, request);
   const isDone = next?.metadata.annotations?.[ORIGIN] === from && next.status?.phase === 'Bound';
-  if (!old && isDone) return { do: 'nothing' };
+  if (!snapshot.old && isDone) return { do: 'nothing' };
   if (!old) return refuse(`PVC ${from} does not exist in ${namespace}`, 'check its name and -n');
   if (!volume || volume.spec?.claimRef?.uid !== uidOf(old)) {
     return refuse(`PVC ${from} is not bound to a volume`, 'name the PVC that has the data');
   }
   if (next) return nameTaken(to);
   const claim = newClaim(old, volume, request);
-  const policy = volume.spec.persistentVolumeReclaimPolicy ?? 'Retain';
+  const present = volume.spec.persistentVolumeReclaimPolicy;
+  const policy = request.retain ? 'Retain' : (present ?? 'Retain');
   const text = JSON.stringify({ from, uid: uidOf(old), policy, claim } satisfies Progress);
   const patch = patchOf(volume, { persistentVolumeReclaimPolicy: 'Retain' }, text);
   return whileInUse(snapshot, request) ?? { do: 'retain', patch, claim };
@@ -147,6 +168,8 @@ function newClaim(
           annotations: {
             'meta.helm.sh/release-name': release,
             'meta.helm.sh/release-namespace': namespace,
+            // The previous revision does not have this PVC, so a rollback would delete it.
+            'helm.sh/resource-policy': 'keep',
           },
         };
   const { dataSource: _source, dataSourceRef: _reference, selector: _selector, ...rest } = spec;

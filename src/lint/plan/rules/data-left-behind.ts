@@ -3,11 +3,12 @@ import type { PersistentVolumeClaim } from '../../../api/generated/types.ts';
 import { compareQuantities, parseQuantity } from '../../../api/meta/quantity.ts';
 import { objectNear } from '../application.ts';
 import { isDeleted, type Change, type Rule } from '../change.ts';
-import { stopCommands } from '../commands.ts';
 import { placeOf } from '../data-paths.ts';
-import type { Command, Problem } from '../finding.ts';
+import { isDeletedAsHook } from '../deletions.ts';
+import type { Problem } from '../finding.ts';
 import { movedPath, type MovedPath } from '../moved-path.ts';
 import { labelOf, listText } from '../object-names.ts';
+import { reassignment } from '../reassignment.ts';
 import { mountPathsOf, replacementOf, successionsOf } from '../successors.ts';
 import type { Disk, Workload } from '../workload.ts';
 
@@ -103,35 +104,27 @@ function replaced(found: Case, replacement: Disk): Problem {
     claim &&
       !fitsVolume(claim, found) &&
       `Give ${to} the storage class, access modes and size of ${from}, since the upgrade cannot change them.`,
+    claim &&
+      isDeletedAsHook(claim) &&
+      `Change the chart so that ${to} is no hook, because Helm deletes it in each upgrade.`,
     disk.claims.length > replacement.claims.length &&
       `No new PVC takes the data in ${listText(disk.claims.slice(replacement.claims.length))}.`,
     move && `${move.what}. ${pathAdvice(move)}`,
   ].filter((text) => typeof text === 'string');
-  const users = change.before.users.get(`${old.namespace}/${disk.claims[0]}`) ?? [old];
-  const commands = [...users.flatMap(stopCommands), ...reassignCommands(found, replacement)];
-  const steps = [
-    ...obstacles.map((how) => ({ how })),
-    { how: 'Stop the old pods, and give the volume to the new PVC:', commands },
-  ];
+  if (obstacles.length === 0) {
+    return { severity: 'error', object, message, ...reassignment({ ...found, replacement }) };
+  }
+  // With an obstacle, the commands would stop the application for an upgrade that cannot work.
+  const rest = 'Then stop the old pods, and give each volume to its new PVC with ordinal reassign.';
   return {
     severity: 'error',
     object,
     message,
-    steps,
-    ...(obstacles.length === 0 && { solved: {} }),
+    steps: [...obstacles, rest].map((how) => ({ how })),
   };
 }
 
 const KIND = 'PersistentVolumeClaim';
-
-function reassignCommands({ old, disk, change }: Case, { claims, template }: Disk): Command[] {
-  const { release } = change.renders;
-  const owner = template || release === undefined ? [] : ['--release', release];
-  return disk.claims.slice(0, claims.length).map((from, index) => ({
-    program: 'ordinal',
-    args: ['reassign', `pvc/${from}`, '--to', claims[index] ?? '', ...owner, '-n', old.namespace],
-  }));
-}
 
 /** Whether the manifest of the new PVC can be applied to a copy of the old one. */
 function fitsVolume({ spec = {} }: PersistentVolumeClaim, { old, disk, change }: Case): boolean {

@@ -1,12 +1,19 @@
 // Finds the PVCs that `helm uninstall` deletes.
+import type { KubernetesObject } from '../../../api/meta/object.ts';
 import { isHook, objectsOfKind } from '../application.ts';
-import { isKept, type Rule } from '../change.ts';
+import type { Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
+import { identityOf } from '../object-names.ts';
 
 export const pvcDeletedOnUninstall: Rule = (change) => {
   if (change.renders.release === undefined) return [];
+  const isKept = (object: KubernetesObject) =>
+    [object, change.live.get(identityOf(object))].some(
+      (one) =>
+        one?.metadata.annotations?.['helm.sh/resource-policy']?.trim().toLowerCase() === 'keep',
+    );
   const claims = objectsOfKind(change.after, 'PersistentVolumeClaim')
-    .filter((claim) => !isKept(claim, change) && !isHook(claim))
+    .filter((claim) => !isKept(claim) && !isHook(claim))
     .map((object): Problem => ({
       severity: 'warning',
       object,
@@ -15,7 +22,7 @@ export const pvcDeletedOnUninstall: Rule = (change) => {
     }));
   const sets = [...change.after.workloads.values()]
     .filter(({ deletesClaims, disks }) => deletesClaims && disks.some(({ template }) => template))
-    .filter(({ object }) => !isKept(object, change))
+    .filter(({ object }) => !isKept(object))
     .map(({ object }): Problem => ({
       severity: 'warning',
       object,

@@ -2,10 +2,10 @@
 import type { Deployment, PersistentVolumeClaim } from '../../../api/generated/types.ts';
 import { jsonEqual } from '../../../api/meta/json-equal.ts';
 import { objectNear, type Application } from '../application.ts';
-import type { Rule } from '../change.ts';
+import type { Change, Rule } from '../change.ts';
 import { stopCommands } from '../commands.ts';
+import { updateOf } from '../effect/merged-update.ts';
 import type { Problem } from '../finding.ts';
-import { updateOf, type Update } from '../helm-update.ts';
 import { listText } from '../object-names.ts';
 import type { Workload } from '../workload.ts';
 
@@ -17,7 +17,7 @@ export const rollingUpdateOnRwo: Rule = (change) =>
     const { object } = next;
     const old = before.workloads.get(identity);
     const hasClaim = old?.disks.some((disk) => claims.includes(disk.claims[0] ?? ''));
-    const rolls = old && hasClaim && changesPods(updateOf(object, change));
+    const rolls = old && hasClaim && changesPods(next, change);
     const message = `${rolls ? 'This upgrade' : 'A rolling update'} starts a new pod while the old one still has the ReadWriteOnce PVC ${listText(claims)}. On another node the new pod hangs, and on the same node two processes share the files.`;
     const lasting = { how: 'Set the strategy of the Deployment to Recreate.' };
     if (!rolls) return [{ severity: 'warning', object, message, steps: [lasting] }];
@@ -29,7 +29,9 @@ export const rollingUpdateOnRwo: Rule = (change) =>
     return [{ severity: isNew ? 'error' : 'warning', object, message, steps, solved: {} }];
   });
 
-function changesPods(update: Update | undefined): boolean {
+function changesPods({ object }: Workload, { effect, rulesOf }: Change): boolean {
+  const versions = effect.outcomeOf(object)?.versions;
+  const update = versions && updateOf(versions, rulesOf);
   const templateOf = (deployment: Deployment | undefined) => deployment?.spec?.template;
   return !jsonEqual(templateOf(update?.stored), templateOf(update?.updated));
 }

@@ -11,7 +11,10 @@ export const secretNeedsLookup: Rule = (change) =>
     const message = `The chart generates ${valuesText(kept)}, and keeps it only through lookup or an install hook. It changes under Argo CD and after a reinstall, while stored data and running clients may still need the old one.`;
     const how =
       "Put the present value into the chart's values, or into a Secret that the chart does not generate.";
+    // Helm keeps the value, so this upgrade changes nothing about it.
+    const isUnchanged = change.renders.previous !== undefined;
+    const steps = [{ how }];
     return [
-      { severity: 'warning', object, message, steps: [{ how }], scenarios: SECRET_SCENARIOS },
+      { severity: 'warning', object, message, steps, isUnchanged, scenarios: SECRET_SCENARIOS },
     ];
   });

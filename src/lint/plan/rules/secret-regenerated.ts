@@ -1,17 +1,18 @@
 // Finds passwords and keys that change although stored data depends on them.
 import { nameOf } from '../../../api/meta/object.ts';
-import { isDeleted, type Change, type Rule } from '../change.ts';
+import type { Change, Rule } from '../change.ts';
 import {
   changingCredentials,
   SECRET_SCENARIOS,
   valuesText,
   type ChangingCredential,
 } from '../changing-credentials.ts';
-import { keepCommand, kubectlNear } from '../commands.ts';
+import { kubectlNear } from '../commands.ts';
 import { credentialsOf } from '../credentials.ts';
+import { prevention } from '../deletions.ts';
 import type { Problem } from '../finding.ts';
 import { identityOf, labelOf } from '../object-names.ts';
-import { allContainers } from '../workload.ts';
+import { referencesOf } from '../references.ts';
 
 const OWN_VALUE =
   "Put the present value into the chart's values, or into a Secret that the chart does not generate.";
@@ -98,22 +99,16 @@ function yamlOf(tree: ValueTree | string): string {
 }
 
 /** Some charts render their Secret only while it does not exist, so an upgrade deletes it. */
-function deletedSecrets(change: Change): Problem[] {
+export function deletedSecrets(change: Change): Problem[] {
   const problems = new Map<string, Problem>();
   for (const { holder: object, user } of credentialsOf(change.before).values()) {
     const next = change.after.workloads.get(identityOf(user.object));
-    if (!next || object.kind !== 'Secret' || !isDeleted(object, change)) continue;
-    const used = [
-      ...(next.pod.volumes ?? []).map(({ secret }) => secret?.secretName),
-      ...allContainers(next).flatMap(({ env = [], envFrom = [] }) => [
-        ...env.map(({ valueFrom }) => valueFrom?.secretKeyRef?.name),
-        ...envFrom.map(({ secretRef }) => secretRef?.name),
-      ]),
-    ];
-    if (!used.includes(nameOf(object))) continue;
+    const outcome = change.effect.outcomeOf(object);
+    if (!next || object.kind !== 'Secret' || outcome?.action !== 'delete') continue;
+    if (!referencesOf(next).some(({ identity }) => identity === identityOf(object))) continue;
     const message = `This upgrade deletes the Secret, but ${labelOf(next.object)} still needs it for its stored data.`;
-    const steps = [{ how: 'Keep the Secret:', commands: [keepCommand(object, change)] }];
-    problems.set(identityOf(object), { severity: 'error', object, message, steps, solved: {} });
+    const remedy = prevention(outcome, change);
+    problems.set(identityOf(object), { severity: 'error', object, message, ...remedy });
   }
   return [...problems.values()];
 }

@@ -1,12 +1,13 @@
-// Finds changes of immutable fields, with the validation of the API server.
+// Reports what the API server or the deployer refuses, above all changes of immutable fields.
 import type { DeploymentStrategy, PersistentVolumeClaim } from '../../../api/generated/types.ts';
 import type { FieldChange } from '../../../api/meta/changed-fields.ts';
 import { jsonEqual } from '../../../api/meta/json-equal.ts';
 import { nameOf, type Json, type KubernetesObject } from '../../../api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../../api/meta/quantity.ts';
+import { isHook } from '../application.ts';
 import type { Change, Rule } from '../change.ts';
-import { deleteCommand, kubectlNear, stopCommands } from '../commands.ts';
-import type { Problem, Step } from '../finding.ts';
+import { deleteCommand, kubectlNear, stopCommands, stopEither } from '../commands.ts';
+import { refusedByDeployer, unrenderedUpgrade } from '../deployer-refusals.ts';
 import {
   ALLOCATED_IP,
   changesOnlyFreeFields,
@@ -14,7 +15,9 @@ import {
   updateOf,
   type Rejection,
   type Update,
-} from '../helm-update.ts';
+} from '../effect/merged-update.ts';
+import type { Outcome } from '../effect/outcome.ts';
+import type { Problem, Step } from '../finding.ts';
 import { identityOf, labelOf, listText } from '../object-names.ts';
 import type { Workload } from '../workload.ts';
 
@@ -27,27 +30,49 @@ const FIXED_IN_SPEC: Readonly<Record<string, RegExp>> = {
 const HAS_DATA = /^(PersistentVolume(Claim)?|Secret|Namespace|CustomResourceDefinition)$/;
 const VALUE_LENGTH_MAX = 40;
 
-export const upgradeRejected: Rule = (change) =>
-  [...change.after.objects.values()].flatMap((wanted) => {
-    if (changesOnlyFreeFields(wanted, change)) return [];
-    const update = updateOf(wanted, change);
+export const upgradeRejected: Rule = (change) => {
+  const { effect, after, rulesOf } = change;
+  const refused = new Set(effect.refusals.map(({ object }) => identityOf(object)));
+  const doubts = [...after.objects].flatMap(([identity, wanted]) => {
+    const outcome = effect.outcomes.get(identity);
+    if (outcome?.action === 'replace') return replacedByScript(wanted, outcome, change) ?? [];
+    const versions = refused.has(identity) ? undefined : outcome?.versions;
+    const update = versions && !changesOnlyFreeFields(versions) && updateOf(versions, rulesOf);
     if (!update) return [];
-    return (
-      immutableChange(wanted, update, change) ??
-      leftoverStrategy(wanted, update, change) ??
-      namedClass(wanted, update, change) ??
-      []
-    );
+    return leftoverStrategy(wanted, update, change) ?? namedClass(wanted, update, change) ?? [];
   });
+  const refusals = effect.refusals.map((refusal) =>
+    refusal.is === 'immutable'
+      ? immutableChange(refusal.object, refusal.rejection, change)
+      : refusedByDeployer(refusal, change),
+  );
+  return [...refusals, ...doubts, ...unrenderedUpgrade(change)];
+};
 
-function immutableChange(object: KubernetesObject, update: Update, change: Change) {
-  const rejection = rejectionOf(update);
-  if (!rejection) return undefined;
+const fieldsText = (object: KubernetesObject, fields: readonly FieldChange[]) =>
+  listText(fields.map((field) => fieldText(field, object)));
+
+function immutableChange(object: KubernetesObject, rejection: Rejection, change: Change): Problem {
   const fields = rejectedFields(object, rejection);
-  const texts = fields.map((field) => fieldText(field, object));
-  const message = `Kubernetes rejects this upgrade, because it changes what is immutable: ${listText(texts)}.`;
-  const way = wayThrough(object, fields, change);
-  return { severity: 'error', object, message, ...way } satisfies Problem;
+  const message = `Kubernetes rejects this upgrade, because it changes what is immutable: ${fieldsText(object, fields)}.`;
+  // Something else may have removed a finished hook.
+  const severity = isHook(object) && object.kind === 'Job' ? 'warning' : 'error';
+  return { severity, object, message, ...wayThrough(object, fields, change) };
+}
+
+function replacedByScript(wanted: KubernetesObject, outcome: Outcome, { rulesOf }: Change) {
+  const { object: stored, cause } = outcome;
+  if (cause?.is !== 'script') return undefined;
+  const update = updateOf({ original: stored, wanted, stored }, rulesOf);
+  const rejection = update && rejectionOf(update);
+  if (!rejection) return undefined;
+  const fields = fieldsText(wanted, rejectedFields(wanted, rejection));
+  return {
+    severity: 'warning',
+    object: wanted,
+    message: `The upgrade changes what is immutable: ${fields}. It works only if the hook ${labelOf(cause.of)} deletes the ${wanted.kind} first, as its script suggests.`,
+    steps: [{ how: 'Do not upgrade with --no-hooks. A rollback needs the same deletion.' }],
+  } satisfies Problem;
 }
 
 /** The server has added rollingUpdate as a default, and no manifest's change removes it. */
@@ -119,27 +144,35 @@ function wayThrough(
   }
   const [old, next] = [before, after].map(({ workloads }) => workloads.get(identityOf(object)));
   if (old && next && object.kind === 'StatefulSet') {
-    return { steps: [...growthSteps(old, next), recreation(old, next, fields)], solved: {} };
+    const how = `Delete ${labelOf(object)} again, because its immutable fields change back:`;
+    // After a failed upgrade, the pods may be those of either version, or may not exist.
+    const undo =
+      jsonEqual(old.selector, next.selector) && !needsNewPods(old, next, fields)
+        ? [{ how, commands: [deleteCommand(object, '--cascade=orphan')] }]
+        : [{ how, commands: stopEither(old, next) }];
+    return { steps: [...growthSteps(old, next), recreation(old, next, fields)], solved: { undo } };
   }
   const how = `Delete the ${object.kind}, which is unavailable until the upgrade creates it again${old ? '. Its PVCs stay' : ''}:`;
-  return {
-    steps: [{ how, commands: old ? stopCommands(old) : [deleteCommand(object)] }],
-    solved: {},
-  };
+  const commands = old ? stopEither(old, next) : [deleteCommand(object)];
+  const back = `Delete ${labelOf(object)} again, because its immutable fields change back:`;
+  return { steps: [{ how, commands }], solved: { undo: [{ how: back, commands }] } };
+}
+
+function needsNewPods(old: Workload, next: Workload, fields: readonly FieldChange[]): boolean {
+  const claimsOf = ({ disks }: Workload) => disks.map(({ claims }) => claims[0] ?? '').sort();
+  return (
+    // A pod keeps its DNS name for life, and a new serviceName alone does not replace it.
+    fields.some(({ field }) => field === 'spec.serviceName') ||
+    // A set cannot adopt pods that lack its volumes, or that no label can make match.
+    !jsonEqual(claimsOf(old), claimsOf(next)) ||
+    (!jsonEqual(old.selector, next.selector) && next.selector?.matchExpressions !== undefined)
+  );
 }
 
 function recreation(old: Workload, next: Workload, fields: readonly FieldChange[]): Step {
   const { object, members } = old;
-  const claimsOf = ({ disks }: Workload) => disks.map(({ claims }) => claims[0] ?? '').sort();
   const isRelabelled = !jsonEqual(old.selector, next.selector);
-  // A pod keeps its DNS name for life, and a new serviceName alone does not replace it.
-  const isRenamed = fields.some(({ field }) => field === 'spec.serviceName');
-  // A set cannot adopt pods that lack its volumes, or that no label can make match.
-  if (
-    isRenamed ||
-    !jsonEqual(claimsOf(old), claimsOf(next)) ||
-    (isRelabelled && next.selector?.matchExpressions)
-  ) {
+  if (needsNewPods(old, next, fields)) {
     const how =
       'Delete the set and its pods. The PVCs stay, and the upgrade creates the set again:';
     return { how, commands: stopCommands(old) };

@@ -1,17 +1,16 @@
-// What the API server gets, and what it says, when Helm updates an object.
-import { DEFAULT_VERSION } from '../../api/emulated-version.ts';
-import type { PersistentVolumeClaim, Service, StatusCause } from '../../api/generated/types.ts';
-import type { KindRules, RuleContext } from '../../api/kind-rules.ts';
-import { changedFields, type FieldChange } from '../../api/meta/changed-fields.ts';
-import { jsonEqual } from '../../api/meta/json-equal.ts';
-import type { JsonObject, KubernetesObject } from '../../api/meta/object.ts';
-import { applyPatch } from '../../api/meta/patch/apply-patch.ts';
-import { applyMergePatch } from '../../api/meta/patch/merge-patch.ts';
-import { applyStrategicMerge } from '../../api/meta/patch/strategic-merge.ts';
-import { builtinTypes } from '../../api/meta/type-model.ts';
-import { isHook } from './application.ts';
-import { stillExists, type Change } from './change.ts';
-import { identityOf, isBuiltIn } from './object-names.ts';
+// What the API server gets, and what it says, when a deployer updates an object.
+import { DEFAULT_VERSION } from '../../../api/emulated-version.ts';
+import type { PersistentVolumeClaim, Service, StatusCause } from '../../../api/generated/types.ts';
+import type { KindRules, RuleContext } from '../../../api/kind-rules.ts';
+import { changedFields, type FieldChange } from '../../../api/meta/changed-fields.ts';
+import { jsonEqual } from '../../../api/meta/json-equal.ts';
+import type { JsonObject, KubernetesObject } from '../../../api/meta/object.ts';
+import { applyPatch } from '../../../api/meta/patch/apply-patch.ts';
+import { applyMergePatch } from '../../../api/meta/patch/merge-patch.ts';
+import { applyStrategicMerge } from '../../../api/meta/patch/strategic-merge.ts';
+import { builtinTypes } from '../../../api/meta/type-model.ts';
+import { isBuiltIn } from '../object-names.ts';
+import type { RulesOf } from '../renders.ts';
 
 const CONTEXT: RuleContext = {
   featureGates: new Map(),
@@ -22,10 +21,11 @@ const CONTEXT: RuleContext = {
 /** Stands for the address that the cluster has given to a Service. */
 export const ALLOCATED_IP = '192.0.2.1';
 
-interface Versions {
+export interface Versions {
   /** The manifest that was applied before. Its fields are removed if `wanted` lacks them. */
-  readonly original: object;
+  readonly original: KubernetesObject;
   readonly wanted: KubernetesObject;
+  /** As a cluster has it if it has a UID, and otherwise the manifest from which it came. */
   readonly stored: KubernetesObject;
 }
 
@@ -45,7 +45,7 @@ function mergedObject({ original, wanted, stored }: Versions): KubernetesObject 
 const asJson = (object: object) => object as JsonObject;
 
 /** The object as a cluster has it some time after its creation. */
-function storedObject(manifest: KubernetesObject, rules: KindRules): KubernetesObject {
+export function storedObject(manifest: KubernetesObject, rules: KindRules): KubernetesObject {
   const object = structuredClone(manifest);
   rules.applyDefaults(object, CONTEXT);
   if (object.kind === 'Service') {
@@ -73,34 +73,25 @@ export interface Update {
 const ROLLS_OUT = new Set(['StatefulSet', 'Deployment', 'DaemonSet']);
 
 function withoutFreeFields(object: KubernetesObject): JsonObject {
-  if (!ROLLS_OUT.has(object.kind)) return asJson(object);
   const { labels: _labels, annotations: _annotations, ...metadata } = object.metadata;
+  if (!ROLLS_OUT.has(object.kind)) return asJson({ ...object, metadata });
   const { template: _template, ...spec } = (object as { spec?: JsonObject }).spec ?? {};
   return asJson({ ...object, metadata, spec });
 }
 
-/** Most upgrades change only labels, annotations and pod templates, which are not immutable. */
-export function changesOnlyFreeFields(wanted: KubernetesObject, change: Change): boolean {
-  const identity = identityOf(wanted);
-  const original = change.applied.objects.get(identity);
-  if (!original || change.live.has(identity)) return false;
-  return jsonEqual(withoutFreeFields(original), withoutFreeFields(wanted));
-}
+const isLive = ({ metadata }: KubernetesObject) => metadata.uid !== undefined;
 
-/** Undefined if the upgrade does not update the object, or the rules of its kind are not known. */
-export function updateOf(wanted: KubernetesObject, change: Change): Update | undefined {
-  const identity = identityOf(wanted);
-  const [original, live] = [change.applied.objects.get(identity), change.live.get(identity)];
-  if (!original || isHook(wanted) || isHook(original) || !stillExists(original, change)) {
-    return undefined;
-  }
-  if (!live && jsonEqual(original, wanted)) return undefined;
-  const rules = change.rulesOf(wanted);
-  // Helm does not update the CRDs of a chart's crds folder.
-  if (!rules || wanted.kind === 'CustomResourceDefinition') return undefined;
-  const present = change.before.objects.get(identity);
-  const stored = live && present ? present : storedObject(original, rules);
-  const updated = mergedObject({ original, wanted, stored });
+/** Most upgrades change only labels, annotations and pod templates, which are not immutable. */
+export const changesOnlyFreeFields = ({ wanted, stored }: Versions) =>
+  !isLive(stored) && jsonEqual(withoutFreeFields(stored), withoutFreeFields(wanted));
+
+/** Undefined if the rules of the kind are not known. */
+export function updateOf(versions: Versions, rulesOf: RulesOf): Update | undefined {
+  const rules = rulesOf(versions.wanted);
+  // CRDs are not decoded, because their schemas are large.
+  if (!rules || versions.wanted.kind === 'CustomResourceDefinition') return undefined;
+  const stored = isLive(versions.stored) ? versions.stored : storedObject(versions.stored, rules);
+  const updated = mergedObject({ ...versions, stored });
   rules.applyDefaults(updated, CONTEXT);
   rules.prepareForUpdate(updated, stored, CONTEXT);
   return { stored, updated, rules };

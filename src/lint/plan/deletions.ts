@@ -1,0 +1,94 @@
+// Explains why an upgrade deletes an object, and what keeps it.
+import { hookEventsOf } from '../../api/helm-hooks.ts';
+import type { KubernetesObject } from '../../api/meta/object.ts';
+import type { Change } from './change.ts';
+import { keepCommand } from './commands.ts';
+import { deletionPoliciesOf } from './effect/helm.ts';
+import { destroys, type Outcome } from './effect/outcome.ts';
+import type { Problem } from './finding.ts';
+import { identityOf, labelOf } from './object-names.ts';
+
+const SHORT_KINDS: Readonly<Record<string, string>> = {
+  PersistentVolumeClaim: 'PVC',
+  CustomResourceDefinition: 'CRD',
+  StatefulSet: 'set',
+  OrdinalSet: 'set',
+};
+
+export const nounOf = ({ kind }: KubernetesObject) => SHORT_KINDS[kind] ?? kind;
+
+/** The outcomes in which an object of a built-in kind is deleted or replaced. */
+export const destroyed = ({ effect }: Change, kind: string) =>
+  [...effect.outcomes.values()].filter((one) => one.object.kind === kind && destroys(one));
+
+/** The deletion from which this one follows, or itself. */
+export function originOf(outcome: Outcome, { effect }: Change): Outcome {
+  const seen = new Set([outcome]);
+  for (const { cause } of seen) {
+    const parent = cause?.is === 'dependent' ? effect.outcomeOf(cause.of) : undefined;
+    if (parent) seen.add(parent);
+  }
+  return [...seen].at(-1) ?? outcome;
+}
+
+/** A script may have conditions that the manifests do not decide. */
+export const severityOf = (outcome: Outcome, change: Change): Problem['severity'] =>
+  originOf(outcome, change).cause?.is === 'script' ? 'warning' : 'error';
+
+/** A sentence without its full stop, which ends with "deletes it". */
+export function deletionText({ object, cause, action }: Outcome, change: Change): string {
+  const [noun, deleter] = [nounOf(object), change.deployer.name];
+  if (cause?.is === 'dependent') {
+    return `The upgrade deletes ${labelOf(cause.of)}, to which this ${noun} belongs, so Kubernetes deletes it`;
+  }
+  if (cause?.is === 'script') {
+    return `The script of the hook ${labelOf(cause.of)} names this ${noun}, and probably deletes it`;
+  }
+  if (cause?.is === 'hook') {
+    const when = action === 'replace' ? 'creates it anew in each upgrade, and first ' : '';
+    return `This ${noun} is a hook, so ${deleter} ${when}deletes it`;
+  }
+  return `${whyItLeaves(object, change)}, so ${deleter} deletes it`;
+}
+
+function whyItLeaves(object: KubernetesObject, { after, renders }: Change): string {
+  const [identity, noun] = [identityOf(object), nounOf(object)];
+  const isIn = (objects: readonly KubernetesObject[] = []) =>
+    objects.some((one) => one.kind === object.kind && identityOf(one) === identity);
+  if (after.objects.has(identity)) {
+    return `This ${noun} becomes a hook, which is not a part of the release`;
+  }
+  if (isIn(renders.crds)) return `This ${noun} moves to crds/, which is not a part of the release`;
+  return renders.upgraded && isIn(renders.current)
+    ? `The chart renders this ${noun} for an installation but not for an upgrade`
+    : `The new version does not have this ${noun}`;
+}
+
+/** Whether Helm deletes the object when it runs it as a hook of the upgrade. */
+export const isDeletedAsHook = (object: KubernetesObject) =>
+  hookEventsOf(object).some((event) => event.endsWith('-upgrade')) &&
+  deletionPoliciesOf(object).some((one) => /^(before-hook-creation|hook-succeeded)$/.test(one));
+
+/** The steps that prevent a deletion. */
+export function prevention(outcome: Outcome, change: Change): Pick<Problem, 'steps' | 'solved'> {
+  const { object, cause } = originOf(outcome, change);
+  const name = object === outcome.object ? `the ${nounOf(object)}` : labelOf(object);
+  if (cause?.is === 'script') {
+    return { steps: [{ how: `Read the script of ${labelOf(cause.of)} before you upgrade.` }] };
+  }
+  const isHook = [object, outcome.object].some((one) =>
+    isDeletedAsHook(change.after.objects.get(identityOf(one)) ?? { ...one, metadata: {} }),
+  );
+  if (isHook || cause?.is !== 'removed') {
+    const how = `No annotation keeps a hook. Change the chart or its values so that ${name} is no hook of an upgrade.`;
+    return { steps: [{ how }] };
+  }
+  // The deployer may also delete a dependent object by itself.
+  const isRemovedToo =
+    object !== outcome.object &&
+    change.applied.objects.has(identityOf(outcome.object)) &&
+    !change.after.objects.has(identityOf(outcome.object));
+  const kept = isRemovedToo ? [object, outcome.object] : [object];
+  const commands = kept.map((one) => keepCommand(one, change));
+  return { steps: [{ how: `Keep ${name}:`, commands }], solved: {} };
+}

@@ -1,0 +1,55 @@
+// Counts what the rules have looked at, and what they could not.
+import type { KubernetesObject } from '../../api/meta/object.ts';
+import { isHook, objectsOfKind } from './application.ts';
+import type { Change } from './change.ts';
+import { runsScript } from './effect/hook-script.ts';
+import { identityOf, isBuiltIn } from './object-names.ts';
+
+export interface Examined {
+  /** In either version. */
+  readonly workloads: number;
+  readonly pvcs: number;
+  /** Those whose kind the rules know. */
+  readonly customResources: number;
+  readonly notExamined: {
+    readonly customResources: number;
+    /** Pods mount them, but the manifests do not have them. */
+    readonly externalPvcs: number;
+    /** Jobs and pods that run as hooks. Their programs can do anything. */
+    readonly hooks: number;
+    /** Helm failed to render the upgrade, so the rules saw an installation in its place. */
+    readonly upgrade: boolean;
+  };
+}
+
+const isUnderstood = (_customResource: KubernetesObject) => false;
+
+export function examinedOf({ before, after, renders }: Change): Examined {
+  const workloads = new Map([...before.workloads, ...after.workloads]);
+  const declared = new Set(
+    [before, after].flatMap((one) => objectsOfKind(one, 'PersistentVolumeClaim')).map(identityOf),
+  );
+  const mounted = new Set<string>();
+  for (const { namespace, disks } of [...before.workloads.values(), ...after.workloads.values()]) {
+    for (const { claims, template } of disks) {
+      for (const name of claims) {
+        (template ? declared : mounted).add(`PersistentVolumeClaim/${namespace}/${name}`);
+      }
+    }
+  }
+  const custom = [...new Map([...before.objects, ...after.objects])]
+    .filter(([identity, object]) => !isBuiltIn(object) && !workloads.has(identity))
+    .map(([, object]) => object);
+  const understood = custom.filter(isUnderstood).length;
+  return {
+    workloads: workloads.size,
+    pvcs: declared.size,
+    customResources: understood,
+    notExamined: {
+      customResources: custom.length - understood,
+      externalPvcs: [...mounted].filter((identity) => !declared.has(identity)).length,
+      hooks: [...after.objects.values()].filter((one) => isHook(one) && runsScript(one)).length,
+      upgrade: renders.refusal !== undefined,
+    },
+  };
+}

@@ -1,0 +1,61 @@
+// The commands that give the volumes of a workload to its successor, and those that give them back.
+import { hookEventsOf } from '../../api/helm-hooks.ts';
+import { objectNear, type Application } from './application.ts';
+import type { Change } from './change.ts';
+import { stopCommands, stopEither } from './commands.ts';
+import type { Command, Problem, Step } from './finding.ts';
+import { identityOf, listText } from './object-names.ts';
+import type { Disk, Workload } from './workload.ts';
+
+interface Move {
+  readonly old: Workload;
+  readonly next: Workload;
+  readonly disk: Disk;
+  readonly replacement: Disk;
+  readonly change: Change;
+}
+
+export function reassignment(move: Move): Pick<Problem, 'steps' | 'solved'> {
+  const { old, next, disk, replacement, change } = move;
+  const { before, after, renders } = change;
+  const usersOf = ({ users }: Application, { claims }: Disk) =>
+    users.get(`${old.namespace}/${claims[0]}`) ?? [];
+  const adoption = (application: Application, { claims }: Disk) => {
+    const claim = objectNear(application, old, ['PersistentVolumeClaim', claims[0]]);
+    const isOfRelease = claim !== undefined && hookEventsOf(claim).length === 0;
+    return isOfRelease && renders.release !== undefined ? ['--release', renders.release] : [];
+  };
+  const reassign = (from: Disk, to: Disk, flags: readonly string[]) =>
+    disk.claims.map((_, index): Command => {
+      const names = [`pvc/${from.claims[index]}`, '--to', to.claims[index] ?? ''];
+      return { program: 'ordinal', args: ['reassign', ...names, ...flags, '-n', old.namespace] };
+    });
+  // A rollback may delete the new set, and no annotation keeps the PVCs that it owns.
+  const retains = replacement.template !== undefined && next.deletesClaims;
+  const flags = [...adoption(after, replacement), ...(retains ? ['--retain'] : [])];
+  const forward: Step = {
+    how: retains
+      ? 'Stop the old pods, and give the volume to the new PVC. The volume is retained, because the new set deletes its PVCs in a rollback:'
+      : 'Stop the old pods, and give the volume to the new PVC:',
+    commands: [
+      ...usersOf(before, disk).flatMap(stopCommands),
+      ...reassign(disk, replacement, flags),
+    ],
+  };
+  const stops = [
+    ...usersOf(after, replacement).flatMap((one) =>
+      stopEither(before.workloads.get(identityOf(one.object)) ?? one, one),
+    ),
+    ...usersOf(before, disk)
+      .filter(
+        ({ object }) =>
+          !usersOf(after, replacement).some((one) => identityOf(one.object) === identityOf(object)),
+      )
+      .flatMap((one) => stopEither(one, after.workloads.get(identityOf(one.object)))),
+  ];
+  const back: Step = {
+    how: `Stop the pods, and give the volume back. If a rollback has already created an empty ${listText(disk.claims)}, ordinal reassign stops until you have deleted that PVC:`,
+    commands: [...stops, ...reassign(replacement, disk, adoption(before, disk))],
+  };
+  return { steps: [forward], solved: { undo: [back] } };
+}

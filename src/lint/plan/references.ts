@@ -1,0 +1,44 @@
+// The objects without which the pods of a workload cannot start.
+import { allContainers, type Workload } from './workload.ts';
+
+interface Reference {
+  readonly kind: string;
+  readonly name: string;
+  /** As `identityOf` gives it. */
+  readonly identity: string;
+}
+
+type Named = { readonly name?: string | undefined; readonly optional?: boolean | undefined };
+
+export function referencesOf(workload: Workload): Reference[] {
+  const { pod, namespace } = workload;
+  const volumes = pod.volumes ?? [];
+  const projections = volumes.flatMap(({ projected }) => projected?.sources ?? []);
+  const variables = allContainers(workload).flatMap(({ env = [] }) => env);
+  const sources = allContainers(workload).flatMap(({ envFrom = [] }) => envFrom);
+  const byKind: Record<string, (Named | undefined)[]> = {
+    Secret: [
+      ...volumes.map(({ secret }) => secret && { ...secret, name: secret.secretName }),
+      ...projections.map(({ secret }) => secret),
+      ...variables.map(({ valueFrom }) => valueFrom?.secretKeyRef),
+      ...sources.map(({ secretRef }) => secretRef),
+    ],
+    ConfigMap: [
+      ...[...volumes, ...projections].map(({ configMap }) => configMap),
+      ...variables.map(({ valueFrom }) => valueFrom?.configMapKeyRef),
+      ...sources.map(({ configMapRef }) => configMapRef),
+    ],
+    PersistentVolumeClaim: volumes.map((one) => ({ name: one.persistentVolumeClaim?.claimName })),
+    // Kubernetes creates the default one again.
+    ServiceAccount: [
+      { name: pod.serviceAccountName, optional: pod.serviceAccountName === 'default' },
+    ],
+  };
+  return Object.entries(byKind).flatMap(([kind, references]) =>
+    references.flatMap((one) =>
+      one?.name && !one.optional
+        ? { kind, name: one.name, identity: `${kind}/${namespace}/${one.name}` }
+        : [],
+    ),
+  );
+}
