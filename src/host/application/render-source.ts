@@ -1,11 +1,12 @@
 // The objects that installing an application would create, found without a cluster.
 import { basename } from 'node:path';
 import { hookEventsOf } from '../../api/helm-hooks.ts';
-import type { KubernetesObject } from '../../api/meta/object.ts';
+import { isJsonObject, type KubernetesObject } from '../../api/meta/object.ts';
 import { otherResources } from '../../api/other-resources.ts';
 import { builtinResources } from '../../api/resources.ts';
 import { redact } from '../../catalog/plan/hide-secrets.ts';
 import { objectsOf } from '../../client/manifest-objects.ts';
+import { definedKindOf } from '../../lint/plan/object-names.ts';
 import type { ToolOutcome } from '../process/run-tool.ts';
 import {
   inputError,
@@ -13,7 +14,7 @@ import {
   type ChartSource,
   type Tools,
 } from './application-source.ts';
-import { kindsDefinedBy, servedKindsOf, serverVersionOf } from './cluster-apis.ts';
+import { servedKindsOf, serverVersionOf } from './cluster-apis.ts';
 import { chartArguments, helmProblem, runHelm } from './run-helm.ts';
 import { secretTextsOf } from './secret-texts.ts';
 
@@ -71,10 +72,7 @@ export function withNamespaces(
     ...[...builtinResources, ...otherResources]
       .filter(({ namespaced }) => !namespaced)
       .map(({ group, kind }) => `${group}/${kind}`),
-    ...[...objects, ...definitions]
-      .flatMap(kindsDefinedBy)
-      .filter(({ namespaced }) => !namespaced)
-      .map(({ apiVersion, kind }) => `${apiVersion.split('/')[0]}/${kind}`),
+    ...[...objects, ...definitions].flatMap(clusterKindDefinedBy),
   ]);
   return objects.map((object): KubernetesObject => {
     const group = object.apiVersion.split('/').at(-2) ?? '';
@@ -82,4 +80,10 @@ export function withNamespaces(
     if (clusterKinds.has(`${group}/${object.kind}`)) return { ...object, metadata };
     return { ...object, metadata: { ...metadata, namespace: own || namespace } };
   });
+}
+
+function clusterKindDefinedBy(object: KubernetesObject): string[] {
+  const spec = 'spec' in object && object.spec;
+  const kind = isJsonObject(spec) && spec['scope'] === 'Cluster' && definedKindOf(object);
+  return kind ? [kind] : [];
 }

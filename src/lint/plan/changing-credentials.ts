@@ -1,7 +1,8 @@
 // Compares the credentials in the renders of an application.
 import { hookEventsOf } from '../../api/helm-hooks.ts';
 import type { KubernetesObject } from '../../api/meta/object.ts';
-import { append, applicationOf } from './application.ts';
+import { databaseOf } from '../../catalog/plan/catalog.ts';
+import { append, applicationOf, type Application } from './application.ts';
 import type { Change } from './change.ts';
 import { counterpartFinder, credentialsOf, type Credential } from './credentials.ts';
 import { identityOf, listText } from './object-names.ts';
@@ -34,10 +35,11 @@ export function changingCredentials(change: Change): ChangingCredential[][] {
       next ? [[identityOf(next.object), old]] : [],
     ),
   );
+  const inUse = finderOfUsed(previous ? before : after);
   const lists = new Map<string, ChangingCredential[]>();
   for (const credential of credentialsOf(rendered).values()) {
     const user = predecessors.get(identityOf(credential.user.object)) ?? credential.user;
-    const installed = inInstalled({ ...credential, user });
+    const installed = inUse(credential) ?? inInstalled({ ...credential, user });
     const [second, ofUpgrade] = [inRepeated(credential), inUpgraded(credential)];
     const isOther = (other?: { value: string }) => !!other && other.value !== credential.value;
     if (!installed?.value || !(isOther(installed) || isOther(second))) continue;
@@ -50,6 +52,19 @@ export function changingCredentials(change: Change): ChangingCredential[][] {
     });
   }
   return [...lists.values()];
+}
+
+/**
+ * A client may be pointed to the Secret that its database has always had. Then only that Secret's
+ * own value can change. A database that is pointed to another Secret does get another password.
+ */
+function finderOfUsed(installed: Application) {
+  const placeOf = ({ holder, key }: Credential) => `${identityOf(holder)} ${key}`;
+  const isOfDatabase = ({ user }: Credential) => user.pod.containers?.some(databaseOf) === true;
+  const used = [...credentialsOf(installed).values()].filter(isOfDatabase);
+  const byPlace = new Map(used.map((credential) => [placeOf(credential), credential]));
+  return (credential: Credential) =>
+    isOfDatabase(credential) ? undefined : byPlace.get(placeOf(credential));
 }
 
 function isInstallHook(object: KubernetesObject): boolean {

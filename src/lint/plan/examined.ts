@@ -1,5 +1,6 @@
 // Counts what the rules have looked at, and what they could not.
 import type { KubernetesObject } from '../../api/meta/object.ts';
+import { operatedStoreOf } from '../../catalog/plan/operated-store.ts';
 import { isHook, objectsOfKind } from './application.ts';
 import type { Change } from './change.ts';
 import { runsScript } from './effect/hook-script.ts';
@@ -22,7 +23,7 @@ export interface Examined {
   };
 }
 
-const isUnderstood = (_customResource: KubernetesObject) => false;
+const isUnderstood = (object: KubernetesObject) => operatedStoreOf(object)?.operator !== undefined;
 
 export function examinedOf({ before, after, renders }: Change): Examined {
   const workloads = new Map([...before.workloads, ...after.workloads]);

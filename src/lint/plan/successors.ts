@@ -33,34 +33,67 @@ export function successionsOf({ before, after }: Change): Succession[] {
   ];
 }
 
+/** Pairs by one trait after the other, so that a weak likeness never takes a better match. */
 function pairUp(gone: readonly Workload[], added: readonly Workload[]): Succession[] {
-  const [olds, news] = [new Map<string, Workload[]>(), new Map<string, Workload[]>()];
-  const oldTraits = (old: Workload) => traitsOf(old, containersOn(old, old.disks));
-  const newTraits = (next: Workload) => traitsOf(next, next.pod.containers ?? []);
-  for (const old of gone) for (const trait of oldTraits(old)) append(olds, trait, old);
-  for (const next of added) for (const trait of newTraits(next)) append(news, trait, next);
-  const free = new Map([...news].map(([trait, workloads]) => [trait, new Set(workloads)]));
-  return gone.map((old): Succession => {
-    const trait = oldTraits(old).find((one) => free.get(one)?.size) ?? '';
-    const next = mostSimilar(old, free.get(trait) ?? []);
-    for (const one of next ? newTraits(next) : []) if (next) free.get(one)?.delete(next);
-    return { old, next, isGuess: olds.get(trait)?.length !== 1 || news.get(trait)?.length !== 1 };
-  });
+  const pairs = new Map<Workload, Succession>();
+  const free = new Set(added);
+  for (const allowsGuess of [false, true]) {
+    for (const traitsOf of TRAITS) {
+      const [olds, news] = [new Map<string, Workload[]>(), new Map<string, Workload[]>()];
+      for (const old of gone.filter((one) => !pairs.has(one))) {
+        for (const trait of new Set(traitsOf(old, containersOn(old, old.disks))))
+          append(olds, trait, old);
+      }
+      for (const next of free) {
+        for (const trait of new Set(traitsOf(next, next.pod.containers ?? [])))
+          append(news, trait, next);
+      }
+      for (const [trait, sharing] of olds) {
+        const candidates = new Set(news.get(trait)?.filter((one) => free.has(one)));
+        if (!allowsGuess && (sharing.length > 1 || candidates.size > 1)) continue;
+        for (const old of sharing.filter((one) => !pairs.has(one))) {
+          const next = mostSimilar(old, candidates);
+          if (!next) break;
+          for (const pool of [free, candidates]) pool.delete(next);
+          pairs.set(old, { old, next, isGuess: allowsGuess });
+        }
+      }
+    }
+  }
+  return gone.map((old) => pairs.get(old) ?? { old, next: undefined, isGuess: false });
 }
 
+type Traits = (workload: Workload, containers: readonly Container[]) => string[];
+
+/** The part of a PVC that a workload mounts. Components often share a PVC through subPaths. */
+const placesOn: Traits = ({ disks }, containers) =>
+  disks.flatMap((disk) =>
+    containers
+      .flatMap((one) => mountsOf(one, disk))
+      .map(({ subPath = '' }) => `${disk.claims[0]} ${subPath}`),
+  );
+const images: Traits = (_, containers) => containers.map(imageNameOf);
+const mounts: Traits = (_, containers) =>
+  containers.flatMap(({ name, volumeMounts = [] }) =>
+    volumeMounts.map(({ mountPath }) => `${name} ${mountPath}`),
+  );
+const names: Traits = ({ object }) => [nameOf(object)];
+/** Tells `a-redis-master` from `a-redis-replica`, which have the same image. */
+const roles: Traits = (workload, containers) =>
+  images(workload, containers).map(
+    (image) => `${image} ${nameOf(workload.object).split('-').at(-1)}`,
+  );
+
+const inNamespace =
+  (traitsOf: Traits): Traits =>
+  (workload, containers) =>
+    traitsOf(workload, containers).map((trait) => `${workload.namespace} ${trait}`);
+
 /** What a workload may share with its successor, the most telling first. */
-function traitsOf({ object, namespace, disks }: Workload, containers: readonly Container[]) {
-  const traits = [
-    ...disks.map(({ claims }) => `claim ${claims[0]}`),
-    `name ${nameOf(object)}`,
-    ...containers.map((container) => `image ${imageNameOf(container)}`),
-    ...containers.flatMap(({ name, volumeMounts = [] }) =>
-      volumeMounts.map(({ mountPath }) => `mount ${name} ${mountPath}`),
-    ),
-  ];
-  const inNamespace = traits.map((trait) => `${namespace} ${trait}`);
-  return [...new Set([...inNamespace, `elsewhere ${nameOf(object)}`])];
-}
+const TRAITS: readonly Traits[] = [
+  ...[placesOn, names, images, roles, mounts].map(inNamespace),
+  names,
+];
 
 function mostSimilar(old: Workload, candidates: Iterable<Workload>): Workload | undefined {
   const wordsOf = ({ object }: Workload) => nameOf(object).split('-');
