@@ -5,7 +5,7 @@ import { nameOf, namespaceOf, type KubernetesObject, controllerOf } from '../api
 import { isDivided, type AnySet } from '../api/ordinal/any-set.ts';
 import { groupVersion } from '../api/resource-definition.ts';
 import type { Clock } from '../base/clock.ts';
-import { redactNamed, secretsInValues } from '../catalog/plan/hide-secrets.ts';
+import { showsSecret } from '../catalog/plan/hide-secrets.ts';
 import type { Client } from '../client/client.ts';
 import { ordinalSetKind, STATEFUL_SETS } from '../controllers/statefulset/set-kind.ts';
 import { changedFields, type FieldChange } from '../api/meta/changed-fields.ts';
@@ -132,7 +132,7 @@ async function forecastOne(
   const known = {
     change: changeOf({ isRefused: refusal !== undefined, isThere: live !== undefined, changes }),
     fields: changes.map((one) =>
-      manifest.kind === 'Secret' || hasSecret(one) ? masked(one) : one,
+      manifest.kind === 'Secret' || showsSecret(one) ? masked(one) : one,
     ),
     ...(refusal === undefined ? {} : { refusal }),
     ...(untried === undefined ? {} : { untried }),
@@ -198,18 +198,6 @@ function changeOf(found: {
   if (found.isRefused) return 'refused';
   if (!found.isThere) return 'create';
   return found.changes.length > 0 ? 'update' : 'none';
-}
-
-/** A variable that is called a password, or a text with one, such as a URL. */
-function hasSecret({ field, from, to }: FieldChange): boolean {
-  const variable = /\.env\[([^\]]+)\]\.value$/.exec(field)?.[1];
-  const values = [from ?? null, to ?? null];
-  const text = JSON.stringify(values);
-  const isVariable = /\.env(\[[^\]]+\](\.value)?)?$/.test(field);
-  return (
-    redactNamed(text) !== text ||
-    (isVariable && secretsInValues(values, [variable ?? '']).length > 0)
-  );
 }
 
 /** Forecasts end up in logs, where no secret belongs. */

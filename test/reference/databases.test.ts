@@ -79,8 +79,11 @@ function deletionText({ deletesClaims }: Operator): string {
 }
 
 function sectionOf(operator: Operator): string[] {
-  const row = (change: string, reaction: Reaction | undefined) =>
-    reaction ? [[change, `It ${escaped(reaction.effect)}.`, reaction.severity]] : [];
+  const row = (change: string, reaction: (Reaction & { needsOne?: true }) | undefined) => {
+    if (!reaction) return [];
+    const finding = `${reaction.severity}${reaction.needsOne ? '; error if none stays' : ''}`;
+    return [[change, `It ${escaped(reaction.effect)}.`, finding]];
+  };
   const rows = [
     ...row('A later major version', operator.onUpgrade),
     ...row('An earlier version', operator.onDowngrade),

@@ -6,6 +6,7 @@ import {
   secretsInContainer,
   secretsInSecrets,
   secretsInValues,
+  showsSecret,
 } from './hide-secrets.ts';
 
 const secret = (stringData: Record<string, string>) => ({
@@ -58,4 +59,18 @@ test('a value is in a Secret as a whole, as a part, or encoded', () => {
   ]);
   expect(['ab', 'someone', 'x&y&z-1'].filter(isInSecret)).toHaveLength(3);
   expect(['5432', 'true', 'another'].filter(isInSecret)).toEqual([]);
+});
+
+test.each([
+  ['containers[a].env[DB_PASSWORD].value', 'new', true],
+  ['containers[a].env[DB_PASSWORD]', { name: 'DB_PASSWORD', value: 'new' }, true],
+  ['data.url', 'postgres://app:new@db', true],
+  [
+    'containers[a].env[DB_PASSWORD]',
+    { valueFrom: { secretKeyRef: { name: 'a', key: 'b' } } },
+    false,
+  ],
+  ['volumes[auth].secret.secretName', 'new', false],
+])('whether the change of %s to %j shows a secret', (field, to, expected) => {
+  expect(showsSecret({ field: `spec.${field}`, to })).toBe(expected);
 });

@@ -1,5 +1,6 @@
 // Finds the texts that no report may show, by their names and by their values, and hides them.
 import type { Container, Secret } from '../../api/generated/types.ts';
+import type { FieldChange } from '../../api/meta/changed-fields.ts';
 import { isJsonObject, isNumber, type Json, type KubernetesObject } from '../../api/meta/object.ts';
 import { isSecretPath, mentionsSecret } from './secret-names.ts';
 
@@ -124,4 +125,16 @@ export function isInSecretOf(objects: readonly KubernetesObject[]): (value: stri
       (form) => known.has(form) || (value.length >= PART_LENGTH_MIN && isPart(form)),
     );
   };
+}
+
+/** Whether a changed field is a variable that is called a password, or a text with one. */
+export function showsSecret({ field, from, to }: FieldChange): boolean {
+  const variable = /\.env\[([^\]]+)\]\.value$/.exec(field)?.[1];
+  const values = [from ?? null, to ?? null];
+  const text = JSON.stringify(values);
+  const isVariable = /\.env(\[[^\]]+\](\.value)?)?$/.test(field);
+  return (
+    redactNamed(text) !== text ||
+    (isVariable && secretsInValues(values, [variable ?? '']).length > 0)
+  );
 }

@@ -18,6 +18,8 @@ export interface FieldRule extends Reaction {
   readonly fields: readonly FieldPath[];
   /** `shrinks` is for sizes, and `loses-majority` for numbers of members. */
   readonly when: 'shrinks' | 'changes' | 'is-removed' | 'loses-majority' | 'falls';
+  /** It is an error if no item of the list stays, as when the only one is renamed. */
+  readonly needsOne?: true;
 }
 
 /** It holds if one of the fields has a matching value. */

@@ -110,6 +110,11 @@ describe('containers', () => {
       ['exited with code 1', 'fsGroupChangePolicy: OnRootMismatch'],
     ],
     [
+      { exitCode: 1 },
+      'FATAL:  data directory "/data/pg" has wrong ownership',
+      ['exited with code 1', 'change their owner with chown'],
+    ],
+    [
       { exitCode: 137, reason: 'OOMKilled' },
       undefined,
       ['its limit', 'raise resources.limits.memory'],

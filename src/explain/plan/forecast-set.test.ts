@@ -12,6 +12,7 @@ import { revisionData } from '../../controllers/statefulset/plan/revisions.ts';
 import { buildSet, NEW, NOW_MS } from '../../controllers/statefulset/plan/testing/set-builder.ts';
 import { buildNode } from '../../controllers/scheduler/plan/cluster.fixture.ts';
 import { writeForecast, writeStep } from '../written.ts';
+import { explainRefusal } from './explain-creation.ts';
 import { buildFacts, memberOf, observed } from './facts.fixture.ts';
 import type { Facts } from './facts.ts';
 import { forecastSet } from './forecast-set.ts';
@@ -325,4 +326,15 @@ describe('of an OrdinalSet', () => {
     expect(rollout.steps.map(({ pod }) => pod)).toEqual(['web-2', 'web-1', 'web-0']);
     expect(rollout).toMatchObject({ reachesEnd: true, leastAvailable: 2, stuck: [] });
   });
+});
+
+it('SS-122: no pod is foreseen for a set whose name is too long, and why asks for another', () => {
+  const set = buildSet();
+  const wanted = { ...set, metadata: { ...set.metadata, name: 'a'.repeat(55) } };
+  const { steps, stuck } = forecastSet({ live: undefined, wanted }, buildFacts({})).rollout;
+  expect(steps).toEqual([]);
+  expect(stuck[0]?.how).toMatch(/too long.*at most 52/);
+  const refusal = 'metadata.labels: Invalid value: must be no more than 63 bytes';
+  expect(explainRefusal(wanted, refusal, undefined).opens[0]?.how).toMatch(/shorter name/);
+  expect(explainRefusal(set, refusal, undefined).opens[0]?.how).toMatch(/change the template/);
 });

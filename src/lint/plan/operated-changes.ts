@@ -35,14 +35,16 @@ export function fieldProblems(change: Change, conditions: readonly FieldRule['wh
 function problemsOf(rule: FieldRule, { operator, old, next }: OperatedChange): Problem[] {
   return rule.fields.flatMap((field) => {
     const present = fieldsAt(next, field);
-    return [...fieldsAt(old, field)].flatMap(([path, from]): Problem | [] => {
+    const former = [...fieldsAt(old, field)];
+    const isFatal = rule.needsOne && !former.some(([path]) => present.has(path));
+    return former.flatMap(([path, from]): Problem | [] => {
       const to = present.get(path);
       if (!APPLIES[rule.when](from, to)) return [];
       const what =
         to === undefined ? 'is removed' : `changes from ${textOf(from)} to ${textOf(to)}`;
       const keep = to === undefined ? `Keep ${path}.` : `Keep ${path} at ${textOf(from)}.`;
       return {
-        severity: rule.severity,
+        severity: isFatal ? 'error' : rule.severity,
         object: next,
         message: `${path} ${what}. ${operator.name} ${rule.effect}.`,
         steps: [{ how: rule.advice ?? keep }],

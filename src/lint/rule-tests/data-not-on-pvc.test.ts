@@ -21,3 +21,13 @@ test('scripts on an emptyDir are not the files of the database', () => {
   const container = { image: 'example/postgresql:17', volumeMounts };
   expect(found({ current: [deployment('db', { container, pod })] })).toBe('');
 });
+
+test('a node of Elasticsearch without data needs no PVC', () => {
+  const withRoles = (value: string) => {
+    const container = { image: 'elasticsearch:8.1.0', env: [{ name: 'node.roles', value }] };
+    const pod = { volumes: [{ name: 'data', emptyDir: {} }] };
+    return found({ current: [deployment('db', { container, pod })] });
+  };
+  expect(withRoles('ingest')).toBe('');
+  expect(withRoles('ingest,data')).toMatch(/^warning/);
+});

@@ -64,6 +64,16 @@ test('an application that migrates a database needs no PVC, and is reported once
   );
 });
 
+test('a previous version without a PVC may have been rendered with the wrong values', () => {
+  const previous = [
+    set('db', { container: { image: 'postgres:11' }, spec: { volumeClaimTemplates: [] } }),
+  ];
+  const current = [set('db', { container: { image: 'postgres:14' } })];
+  expect(found({ previous, current })).toMatch(
+    /^warning: .*11 to 14.*only if the installed one has/,
+  );
+});
+
 const RESOURCES = {
   cnpg: (tag: string) => ['postgresql.cnpg.io/v1 Cluster', { imageName: `postgresql:${tag}` }],
   zalando: (version: string) => ['acid.zalan.do/v1 postgresql', { postgresql: { version } }],

@@ -29,6 +29,9 @@ test('the items of lists are compared by their names', () => {
     { name: 'b', dataVolumeClaimSpec: claim('2Gi') },
   ];
   expect(change(type, { instances: [a, b] }, { instances: [b, a] })).toBe('');
+  expect(change(type, { instances: [a] }, { instances: [b] })).toMatch(
+    /^error: .*even the primary/,
+  );
   expect(change(type, { instances: [a, b] }, { instances: [b] })).toMatch(
     /^warning: spec.instances\[a\] is removed/,
   );

@@ -38,6 +38,7 @@ export const ELASTICSEARCH = {
       official: '/usr/share/elasticsearch/data',
       Bitnami: '/bitnami/elasticsearch/data',
     },
+    noneIf: /node[._](roles|type)=(?![^\n]*(master|data|cluster_manager))/i,
     owner: { user: 1000 },
   },
   members: {

@@ -19,6 +19,7 @@ const OPERATOR: Operator = {
       fields: ['spec.pools[]'],
       when: 'is-removed',
       severity: 'warning',
+      needsOne: true,
       effect: 'stops the servers of this pool, whether or not they still have objects',
       advice: 'Decommission the pool first.',
     },

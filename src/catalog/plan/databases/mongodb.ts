@@ -23,7 +23,8 @@ const PERCONA: Operator = {
       fields: ['spec.replsets[]'],
       when: 'is-removed',
       severity: 'warning',
-      effect: 'takes this replica set out of service, and its data with it',
+      needsOne: true,
+      effect: 'reports an error as long as the replica set has data',
     },
     {
       fields: ['spec.replsets[].size'],

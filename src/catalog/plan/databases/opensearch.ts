@@ -16,6 +16,7 @@ export const OPENSEARCH: Database = {
     advice: REINDEX,
   },
   files: {
+    noneIf: ELASTICSEARCH.files.noneIf,
     directories: { official: '/usr/share/opensearch/data', Bitnami: '/bitnami/opensearch/data' },
   },
   members: ELASTICSEARCH.members,

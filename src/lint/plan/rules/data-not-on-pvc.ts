@@ -5,6 +5,7 @@ import type { Application } from '../application.ts';
 import type { Rule } from '../change.ts';
 import { dataPathsOf, isAboutData, placeOf } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
+import { settingsText } from '../kept-files.ts';
 import { containersOn, type Workload } from '../workload.ts';
 
 /** The name of a volume with scripts or settings may end in `-data` too. */
@@ -25,6 +26,8 @@ function problemOf(container: Container, workload: Workload, after: Application)
   const database = databaseOf(container);
   const { object, disks, pod } = workload;
   if (!database || (database.mayBeCache && disks.length === 0)) return undefined;
+  if (database.files?.noneIf?.test(settingsText({ container, workload, application: after })))
+    return undefined;
   const settings = [...dataPathsOf(container, workload, after)].filter(([name]) =>
     isAboutData(name),
   );

@@ -16,27 +16,45 @@ import type { Problem } from '../finding.ts';
 import { heirsOf, type Heir } from '../kept-files.ts';
 import { operatedChanges, type OperatedChange } from '../operated-changes.ts';
 import { nextContainer } from '../successors.ts';
-import { allContainers } from '../workload.ts';
+import { allContainers, containersOn } from '../workload.ts';
 
 export const majorVersion: Rule = (change) => {
   // A sidecar often has the image of the database too.
   const onDisks = heirsOf(change).flatMap((heirs) => heirs.flatMap(problemOf).slice(0, 1));
   // Several workloads of an application use one database.
   const said = new Set(onDisks.map(({ message }) => message));
-  const elsewhere = applicationsOf(change)
+  const elsewhere = containersIn(change, migratesDatabase)
     .flatMap(problemOf)
     .filter(({ message }) => !said.has(message) && said.add(message));
   const operated = operatedChanges(change).flatMap((pair) => operatedProblem(pair, change) ?? []);
-  return [...onDisks, ...elsewhere, ...operated];
+  // The previous version lacks its PVC if it was rendered with values that were renamed since.
+  const doubtful = containersIn(change, gainsDisk)
+    .flatMap(problemOf)
+    .filter(({ severity }) => severity === 'error')
+    .map((problem): Problem => ({
+      ...problem,
+      severity: 'warning',
+      message: `${problem.message} ${IF_PERSISTENT}`,
+    }));
+  return [...onDisks, ...elsewhere, ...doubtful, ...operated];
 };
 
-/** The containers that migrate a database when they start, whether or not they have a PVC. */
-function applicationsOf({ before, after }: Change): Heir[] {
-  return [...before.workloads].flatMap(([identity, workload]) => {
+const IF_PERSISTENT =
+  'With these values the previous version has no PVC, so this applies only if the installed one has.';
+
+const migratesDatabase = ({ old }: Heir) => entryOf(old.container)?.application === 'with-database';
+
+const gainsDisk = (heir: Heir) =>
+  heir.old.workload.disks.length === 0 &&
+  containersOn(heir.next.workload, heir.next.workload.disks).includes(heir.next.container) &&
+  !migratesDatabase(heir);
+
+/** Pairs the containers of the workloads that keep their names, whether or not they have a PVC. */
+function containersIn({ before, after }: Change, isWanted: (heir: Heir) => boolean): Heir[] {
+  const heirs = [...before.workloads].flatMap(([identity, workload]) => {
     const next = after.workloads.get(identity);
     return (workload.pod.containers ?? []).flatMap((container) => {
-      const isMigrating = entryOf(container)?.application === 'with-database';
-      const heir = next && isMigrating && nextContainer(container, next);
+      const heir = next && nextContainer(container, next);
       if (!next || !heir) return [];
       return {
         old: { container, workload, application: before },
@@ -44,6 +62,7 @@ function applicationsOf({ before, after }: Change): Heir[] {
       };
     });
   });
+  return heirs.filter(isWanted);
 }
 
 function problemOf({ old, next }: Heir): Problem[] {
