@@ -26,8 +26,8 @@ them. Otherwise it is a warning. An image of the same name from an unknown regis
 const OPERATORS = `The tables describe operators with their default settings. Where no reaction to a version is
 listed, the operator only replaces the image, and the table above applies. Removing a resource is an
 error (\`database-removed\`) if its PVCs are deleted, if a remaining workload used it, or if a resource
-with another name takes its place. For the resources of other operators, only their removal is
-examined.`;
+with another name takes its place. For the resources of other operators, a change of the version is
+a warning, and their storage is not examined.`;
 
 const OPENS = {
   none: 'No later series',
@@ -97,7 +97,7 @@ function sectionOf(operator: Operator): string[] {
   return [
     `### ${operator.kind}`,
     `${version}${deletionText(operator)}`,
-    table(['Change', `What ${operator.name} does`, 'Finding'], rows),
+    ...(rows.length > 0 ? [table(['Change', `What ${operator.name} does`, 'Finding'], rows)] : []),
   ];
 }
 

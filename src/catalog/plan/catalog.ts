@@ -31,6 +31,7 @@ import { RABBITMQ } from './databases/rabbitmq.ts';
 import { REDIS } from './databases/redis.ts';
 import { REDPANDA } from './databases/redpanda.ts';
 import { RUSTFS } from './databases/rustfs.ts';
+import { SCYLLADB } from './databases/scylladb.ts';
 import { SOLR } from './databases/solr.ts';
 import { VALKEY } from './databases/valkey.ts';
 import { VAULT } from './databases/vault.ts';
@@ -67,6 +68,7 @@ export const CATALOG: readonly Database[] = [
   REDIS,
   REDPANDA,
   RUSTFS,
+  SCYLLADB,
   SOLR,
   VALKEY,
   VAULT,

@@ -64,12 +64,21 @@ export function deletesClaims({ deletesClaims: rule }: Operator, object: Kuberne
   return 'if' in rule ? holds(rule.if, object) : !holds(rule.unless, object);
 }
 
+/** Where most of the operators that the catalog does not describe have the version. */
+const USUAL_VERSION_FIELDS = [
+  'spec.version',
+  'spec.general.version',
+  'spec.postgres.version',
+  'spec.image',
+  'spec.imageName',
+];
+
 /** Undefined if the resource leaves the version to its operator. */
 export function operatedVersionOf(
   object: KubernetesObject,
   { database, operator }: OperatedStore,
 ): Version | undefined {
-  const [text] = textsAt(object, operator?.version ?? []);
+  const [text] = textsAt(object, operator ? (operator.version ?? []) : USUAL_VERSION_FIELDS);
   const number = /^v?(\d+(?:\.\d+){0,2})(-[\w.]+)?$/.exec(text ?? '')?.[1];
   return number === undefined ? versionOf(text, database) : parseVersion(number);
 }

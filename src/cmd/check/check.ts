@@ -7,7 +7,7 @@ import type { Secret } from '../../api/generated/types.ts';
 import { hookEventsOf } from '../../api/helm-hooks.ts';
 import { errorMessage } from '../../base/errors.ts';
 import { terminalLine } from '../../base/terminal-text.ts';
-import { secretsInSecrets } from '../../catalog/plan/hide-secrets.ts';
+import { canBeHidden, secretsInSecrets } from '../../catalog/plan/hide-secrets.ts';
 import type { CheckOptions } from '../../check/check-options.ts';
 import { installerOf, renderingInstaller } from '../../check/cluster/installers.ts';
 import { reportOf, type CheckRecord } from '../../check/plan/check-report.ts';
@@ -22,7 +22,9 @@ import { hiding } from '../../check/run/run-schedule.ts';
 import type { ToolsWithFolder } from '../../host/application/application-source.ts';
 import { lintSources } from '../../host/application/lint-sources.ts';
 import { renderSource } from '../../host/application/render-source.ts';
+import { isPlainWord, settingsInSecrets } from '../../host/application/report-secrets.ts';
 import {
+  allSettings,
   refuseArguments,
   resolveSources,
   type Sources,
@@ -196,6 +198,9 @@ async function printFindings(
     return undefined;
   });
   if (!found) return [];
+  const inSecrets = settingsInSecrets(allSettings(flags), found.change);
+  for (const text of inSecrets.filter((one) => canBeHidden(one) && !isPlainWord(one)))
+    secrets.add(text);
   const report = writeFindings(found, flags);
   if (report.findings.length > 0) {
     showProgress('');

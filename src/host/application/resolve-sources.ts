@@ -197,3 +197,10 @@ export async function buildKustomization(folder: string, tools: Tools) {
 function isChartFolder(path: string): boolean {
   return existsSync(join(basename(path) === 'templates' ? dirname(path) : path, 'Chart.yaml'));
 }
+
+/** The `--set` and `--set-string` options of both versions. */
+export const allSettings = (flags: ApplicationFlags): string[] =>
+  [flags, previousValuesOf(flags) ?? {}].flatMap(({ set = [], setString = [] }: ValueFlags) => [
+    ...set,
+    ...setString,
+  ]);

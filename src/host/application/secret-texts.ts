@@ -23,8 +23,11 @@ export function secretTextsOf(source: ApplicationSource): string[] {
 
 export const hasSecretSetting = (set: readonly string[]) => secretsInSettings(set).length > 0;
 
+const secretsInSettings = (set: readonly string[]) =>
+  settingsIn(set).flatMap(({ path, texts }) => secretsInValues(texts, path));
+
 /** Reads the syntax of `--set`: `a.b=1,c[0].d=2,e={3,4}`, where a backslash escapes. */
-function secretsInSettings(set: readonly string[]): string[] {
+export function settingsIn(set: readonly string[]): { path: string[]; texts: string[] }[] {
   const settings = new Map(
     set.flatMap((text) =>
       Array.from(
@@ -33,14 +36,11 @@ function secretsInSettings(set: readonly string[]): string[] {
       ),
     ),
   );
-  return [...settings].flatMap(([key, value]) => {
+  return [...settings].map(([key, value]) => {
     const variable = key.endsWith('.value') ? settings.get(key.replace(/value$/, 'name')) : '';
     const path = [...key.split(/[.[\]]+/), variable ?? ''];
     const items = value.startsWith('{') ? value.slice(1, -1).split(',') : [value];
     // The escaped form appears where a command is repeated.
-    return secretsInValues(
-      [...items, ...items.map((item) => item.replaceAll(/\\(.)/gs, '$1'))],
-      path,
-    );
+    return { path, texts: [...items, ...items.map((item) => item.replaceAll(/\\(.)/gs, '$1'))] };
   });
 }

@@ -16,10 +16,16 @@ import {
   valueWords,
   type WritingFlags,
 } from './printed-helm.ts';
-import { previousValuesOf } from './resolve-sources.ts';
+import { settingsInSecrets, withoutSecrets } from './report-secrets.ts';
+import { allSettings, previousValuesOf } from './resolve-sources.ts';
 
-export function writeFindings(result: LintResult, flags: WritingFlags): LintReport {
-  const { findings, examined } = result;
+export function writeFindings(result: LintResult, given: WritingFlags): LintReport {
+  const { change, examined } = result;
+  const findings = withoutSecrets(result.findings, change);
+  const secret = new Set(
+    allSettings(given).filter((one) => settingsInSecrets([one], change).length > 0),
+  );
+  const flags = { ...given, isSecret: (setting: string) => secret.has(setting) };
   const open = findings.filter(({ accepted }) => accepted === undefined);
   const hasCommands = open.some(
     ({ steps, isUnchanged }) => !isUnchanged && steps.some(({ commands }) => commands),

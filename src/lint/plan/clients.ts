@@ -10,13 +10,17 @@ import { settingsText } from './kept-files.ts';
 import { identityOf } from './object-names.ts';
 import { allContainers, type Workload } from './workload.ts';
 
-/** The names of the Services through which clients reach the pods of a workload. */
-export function hostsOf({ namespace, labels }: Workload, application: Application): string[] {
-  return objectsOfKind<Service>(application, 'Service')
-    .filter((service) => namespaceOf(service) === namespace)
+/** Makes a function for the names of the Services through which clients reach a workload. */
+export function hostFinder(application: Application): (workload: Workload) => string[] {
+  const services = objectsOfKind<Service>(application, 'Service')
     .filter(({ spec }) => Object.keys(spec?.selector ?? {}).length > 0)
-    .filter(({ spec }) => matches(selectorFromMap(spec?.selector ?? {}), labels))
-    .map(nameOf);
+    .map((service) => ({ service, selector: selectorFromMap(service.spec?.selector ?? {}) }));
+  return ({ namespace, labels }) =>
+    services
+      .filter(
+        ({ service, selector }) => namespaceOf(service) === namespace && matches(selector, labels),
+      )
+      .map(({ service }) => nameOf(service));
 }
 
 /**

@@ -91,6 +91,19 @@ function problemsOf(rule: RuleName, change: Change, toItself: Change | undefined
   );
 }
 
+/** These warn in general words of what database-removed says of the same object. */
+const ABOUT_REMOVAL = new Set<RuleName>(['pvc-deleted', 'data-left-behind']);
+
+function withoutRepetitions(findings: readonly Finding[]): Finding[] {
+  const removed = new Set(
+    findings.flatMap(({ rule, object }) => (rule === 'database-removed' ? identityOf(object) : [])),
+  );
+  return findings.filter(
+    ({ rule, severity, object }) =>
+      severity === 'error' || !ABOUT_REMOVAL.has(rule) || !removed.has(identityOf(object)),
+  );
+}
+
 /** Errors come first. */
 export function findProblems(change: Change, accepted: readonly Acceptance[]): Finding[] {
   const { live, renders, rulesOf } = change;
@@ -110,5 +123,5 @@ export function findProblems(change: Change, accepted: readonly Acceptance[]): F
     }),
   );
   const rank = ({ severity }: Finding) => (severity === 'error' ? 0 : 1);
-  return findings.toSorted((left, right) => rank(left) - rank(right));
+  return withoutRepetitions(findings).toSorted((left, right) => rank(left) - rank(right));
 }

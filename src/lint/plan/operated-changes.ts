@@ -1,15 +1,17 @@
 // Compares two versions of the custom resources of databases, by the catalog's rows for operators.
 import { compareQuantities, parseQuantity } from '../../api/meta/quantity.ts';
 import type { Json, KubernetesObject } from '../../api/meta/object.ts';
-import { fieldsAt, operatedStoreOf, textOf } from '../../catalog/plan/operated-store.ts';
-import type { Database } from '../../catalog/plan/database.ts';
-import type { FieldRule, Operator } from '../../catalog/plan/operator.ts';
+import {
+  fieldsAt,
+  operatedStoreOf,
+  textOf,
+  type OperatedStore,
+} from '../../catalog/plan/operated-store.ts';
+import type { FieldRule } from '../../catalog/plan/operator.ts';
 import type { Change } from './change.ts';
 import type { Problem } from './finding.ts';
 
-export interface OperatedChange {
-  readonly database: Database;
-  readonly operator: Operator;
+export interface OperatedChange extends OperatedStore {
   readonly old: KubernetesObject;
   readonly next: KubernetesObject;
 }
@@ -18,15 +20,15 @@ export interface OperatedChange {
 export function operatedChanges({ applied, after }: Change): OperatedChange[] {
   return [...after.objects].flatMap(([identity, next]) => {
     const old = applied.objects.get(identity);
-    const { database, operator } = (old && operatedStoreOf(next)) ?? {};
-    return old && database && operator ? { database, operator, old, next } : [];
+    const store = old && operatedStoreOf(next);
+    return old && store ? { ...store, old, next } : [];
   });
 }
 
 /** What the rows with one of these conditions find. */
 export function fieldProblems(change: Change, conditions: readonly FieldRule['when'][]): Problem[] {
   return operatedChanges(change).flatMap((pair) =>
-    pair.operator.changes
+    (pair.operator?.changes ?? [])
       .filter(({ when }) => conditions.includes(when))
       .flatMap((rule) => problemsOf(rule, pair)),
   );
@@ -46,7 +48,7 @@ function problemsOf(rule: FieldRule, { operator, old, next }: OperatedChange): P
       return {
         severity: isFatal ? 'error' : rule.severity,
         object: next,
-        message: `${path} ${what}. ${operator.name} ${rule.effect}.`,
+        message: `${path} ${what}. ${operator?.name} ${rule.effect}.`,
         steps: [{ how: rule.advice ?? keep }],
       };
     });

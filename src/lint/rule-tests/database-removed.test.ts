@@ -61,3 +61,9 @@ test('a custom resource with another name is a new database', () => {
     /^error: .*tenant\/myminio is a new database/,
   );
 });
+
+test('other rules do not repeat the finding', () => {
+  const previous = [...store('postgres:16'), using('db')];
+  expect(linesOf('data-left-behind')({ previous, current: [web()] })).toBe('');
+  expect(linesOf('data-left-behind')({ previous, current: [] })).toMatch(/^warning/);
+});

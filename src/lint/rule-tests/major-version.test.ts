@@ -91,6 +91,7 @@ const RESOURCES = {
   ],
   strimzi: (version: string) => ['kafka.strimzi.io/v1beta2 Kafka', { kafka: { version } }],
   eck: (version: string) => ['elasticsearch.k8s.elastic.co/v1 Elasticsearch', { version }],
+  other: (version: string) => ['mongodbcommunity.mongodb.com/v1 MongoDBCommunity', { version }],
   mariadb: (tag: string) => ['k8s.mariadb.com/v1alpha1 MariaDB', { image: `mariadb:${tag}` }],
 } satisfies Record<string, (version: string) => [string, object]>;
 
@@ -113,6 +114,7 @@ test.each([
   ['eck', '8.15.1', '8.15.0', /^error: .*ECK rejects/],
   ['eck', '7.10.0', '8.15.0', /^error: .*ECK rejects/],
   ['eck', '7.17.0', '8.15.0', /^warning/],
+  ['other', '6.0.5', '8.0.4', /^warning: .*skips 7.0/],
   ['mariadb', '11.4.2', '10.11.8', /^error/],
 ] as const)('the resource of %s from %s to %s', (operator, from, to, expected) => {
   expect(

@@ -2,7 +2,7 @@
 import type { Database } from '../database.ts';
 import { STEPWISE } from '../upgrade-advice.ts';
 
-export const CASSANDRA: Database = {
+export const CASSANDRA = {
   name: 'Cassandra',
   image: /^cassandra$/,
   versions: {
@@ -20,5 +20,5 @@ export const CASSANDRA: Database = {
     advice: 'Run `nodetool decommission` in one member at a time, before its pod is deleted.',
   },
   shutdown: 'The server writes its memtables to disk before it stops.',
-  otherKinds: /^(CassandraDatacenter|(K8ssandra|Scylla)Cluster)\./,
-};
+  otherKinds: /^(CassandraDatacenter|K8ssandraCluster)\./,
+} satisfies Database;

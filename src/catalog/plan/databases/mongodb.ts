@@ -42,7 +42,7 @@ export const MONGODB: Database = {
   image: /^mongo(d|db)?(-|$)|^percona-server-mongodb$/,
   official: /\/mongo$/,
   versions: {
-    patterns: [/:v?([2-9](?:\.\d+){0,2})(?![\da-f])/],
+    patterns: [/-mongod(\d\.\d)/, /:v?([2-9](?:\.\d+){0,2})(?![\da-f])/],
     digits: 2,
     opens: 'prepared',
     series: ['3.4', '3.6', '4.0', '4.2', '4.4', '5.0', '6.0', '7.0', '8.0'],

@@ -33,7 +33,7 @@ export const MYSQL = {
   name: 'MySQL',
   image: /^mysql\d*(-|$)|^percona(-server|-xtradb-cluster)?$/,
   versions: {
-    patterns: [/:(?:ps-)?([589](?:\.\d+){0,2})(?![\da-f])/],
+    patterns: [/-pxc(\d\.\d)/, /:(?:ps-)?([589](?:\.\d+){0,2})(?![\da-f])/],
     digits: 2,
     opens: 'next',
     series: ['5.5', '5.6', '5.7', '8.0', '8.4', '9.7'],

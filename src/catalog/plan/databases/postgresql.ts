@@ -92,6 +92,16 @@ const PERCONA: Operator = {
   deletesClaims: PERCONA_FINALIZER,
 };
 
+/** Its generations before 2.2 had another API group. */
+const EARLY_PERCONA: Operator = {
+  name: "Percona's operator",
+  kind: 'PerconaPGCluster.pg.percona.com',
+  version: ['spec.postgresVersion', 'spec.pgPrimary.image'],
+  changes: [],
+  deletesClaims: { unless: { fields: ['spec.keepData'], value: /^true$/ } },
+  endings: ['', '-pgbouncer'],
+};
+
 export const POSTGRESQL: Database = {
   name: 'PostgreSQL',
   image:
@@ -152,7 +162,6 @@ export const POSTGRESQL: Database = {
       cause: 'mode',
     },
   ],
-  operators: [CLOUDNATIVE_PG, ZALANDO, CRUNCHY, PERCONA],
-  otherKinds:
-    /^Cluster\.postgresql\.|^SGCluster\.|^Kubegres\.|^PerconaPGCluster\.|^postgres(ql)?(Cluster)?\.(?!db\.)/i,
+  operators: [CLOUDNATIVE_PG, ZALANDO, CRUNCHY, PERCONA, EARLY_PERCONA],
+  otherKinds: /^Cluster\.postgresql\.|^SGCluster\.|^Kubegres\.|^postgres(ql)?(Cluster)?\.(?!db\.)/i,
 };

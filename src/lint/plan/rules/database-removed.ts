@@ -7,8 +7,9 @@ import {
   type OperatedStore,
 } from '../../../catalog/plan/operated-store.ts';
 import { isDeleted, type Change, type Rule } from '../change.ts';
-import { hostsOf, remainingClients } from '../clients.ts';
-import { keepCommand } from '../commands.ts';
+import { hostFinder, remainingClients } from '../clients.ts';
+import { prevention, severityOf } from '../deletions.ts';
+import { destroys, type Outcome } from '../effect/outcome.ts';
 import type { Problem } from '../finding.ts';
 import { identityOf, labelOf, listText } from '../object-names.ts';
 import { successionsOf } from '../successors.ts';
@@ -25,12 +26,23 @@ export const databaseRemoved: Rule = (change) => {
   );
   const resources = [...change.before.objects.values()].flatMap((object) => {
     const store = operatedStoreOf(object);
-    return store && isDeleted(object, change) ? { object, store } : [];
+    const outcome = store && change.effect.outcomeOf(object);
+    return store && outcome && destroys(outcome) ? { object, store, outcome } : [];
   });
   if (workloads.length + resources.length === 0) return [];
   const clients = remainingClients(change);
+  const hostsOf = hostFinder(change.before);
+  // A Service that stays with other pods, as when replicas are removed, still leads to the data.
+  const staying = [...change.before.workloads].flatMap(([identity, one]) =>
+    one.disks.length > 0 && change.after.workloads.has(identity) ? one : [],
+  );
+  const served = new Set(staying.flatMap(hostsOf));
+  const usersOf = (old: Workload) =>
+    hostsOf(old)
+      .flatMap((host) => (served.has(host) ? [] : (clients.get(host) ?? [])))
+      .filter((user) => user !== old);
   return [
-    ...workloads.flatMap((old) => removedWorkload(old, clients, change) ?? []),
+    ...workloads.flatMap((old) => removedWorkload(old, usersOf(old)) ?? []),
     ...resources.map((one) => removedResource(one, clients, change)),
   ];
 };
@@ -38,20 +50,9 @@ export const databaseRemoved: Rule = (change) => {
 const usersText = (users: readonly Workload[]) =>
   listText([...new Set(users.map(({ object }) => labelOf(object)))]);
 
-function removedWorkload(old: Workload, clients: Clients, change: Change): Problem | undefined {
+function removedWorkload(old: Workload, users: readonly Workload[]): Problem | undefined {
   const [database] = containersOn(old, old.disks).flatMap((one) => databaseOf(one) ?? []);
-  if (!database) return undefined;
-  // A Service that stays with other pods, as when replicas are removed, still leads to the data.
-  const served = new Set(
-    [...change.after.workloads]
-      .filter(([identity]) => change.before.workloads.has(identity))
-      .flatMap(([, workload]) =>
-        workload.disks.length > 0 ? hostsOf(workload, change.before) : [],
-      ),
-  );
-  const hosts = hostsOf(old, change.before).filter((host) => !served.has(host));
-  const users = hosts.flatMap((host) => clients.get(host) ?? []).filter((one) => one !== old);
-  if (users.length === 0) return undefined;
+  if (!database || users.length === 0) return undefined;
   const claims = listText(old.disks.flatMap((disk) => disk.claims));
   const hasPeer = users.every((user) =>
     user.pod.containers?.some((one) => databaseOf(one) === database),
@@ -68,9 +69,14 @@ function removedWorkload(old: Workload, clients: Clients, change: Change): Probl
 interface Resource {
   readonly object: KubernetesObject;
   readonly store: OperatedStore;
+  readonly outcome: Outcome;
 }
 
-function removedResource({ object, store }: Resource, clients: Clients, change: Change): Problem {
+function removedResource(
+  { object, store, outcome }: Resource,
+  clients: Clients,
+  change: Change,
+): Problem {
   const { database, operator } = store;
   const name = nameOf(object);
   const isItsName = (word: string) =>
@@ -96,15 +102,12 @@ function removedResource({ object, store }: Resource, clients: Clients, change: 
   ];
   const isMissed = !database.mayBeCache && (successor !== undefined || users.length > 0);
   return {
-    severity: losesClaims || isMissed ? 'error' : 'warning',
+    severity: losesClaims || isMissed ? severityOf(outcome, change) : 'warning',
     object,
     message: sentences.filter(Boolean).join(' '),
     steps: [
       { how: successor ? `Keep the name ${name}, or copy the data to the new database.` : MIGRATE },
-      {
-        how: 'To keep the old database running after the upgrade:',
-        commands: [keepCommand(object, change)],
-      },
+      ...prevention(outcome, change).steps,
     ],
   };
 }

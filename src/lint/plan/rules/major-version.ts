@@ -115,9 +115,18 @@ function operatedProblem(pair: OperatedChange, change: Change): Problem | undefi
   if (!versions || !from || !to || !verdict) return undefined;
   const [fromText, toText] = versionTexts(versions, from, to);
   const what = `${database.name} changes from ${fromText} to ${toText}`;
+  const keep = { how: `To upgrade the rest now, keep the version at ${fromText}.` };
+  if (!operator) {
+    const steps = [keep, { how: 'Look up whether its operator can carry out this change.' }];
+    return {
+      severity: 'warning',
+      object: next,
+      message: `${what}, which ${verdict.effect}.`,
+      steps,
+    };
+  }
   const own = verdict.kind === 'downgrade' ? operator.onDowngrade : operator.onUpgrade;
   const reaction = own ?? (operator.guardsVersion && verdict.isCertain ? REJECTS : undefined);
-  const keep = { how: `To upgrade the rest now, keep the version at ${fromText}.` };
   const advice = { how: reaction?.advice ?? operatedAdvice(pair, verdict) };
   const found = { object: next, steps: [keep, advice] };
   if (reaction) {
@@ -134,14 +143,14 @@ function operatedProblem(pair: OperatedChange, change: Change): Problem | undefi
 }
 
 function operatedAdvice({ database, operator }: OperatedChange, verdict: Verdict): string {
-  if (verdict.kind === 'downgrade' || !operator.upgradeKind)
+  if (verdict.kind === 'downgrade' || !operator?.upgradeKind)
     return adviceFor(verdict, database.versions);
   return `Convert the files with a ${operator.upgradeKind} first, and change the version when it has finished.`;
 }
 
 /** What in the manifests may get the data ready for the new version. */
 function helpFor({ operator, old }: OperatedChange, { kind }: Verdict, { before, after }: Change) {
-  const { name, prepares, upgradeKind } = operator;
+  const { name, prepares, upgradeKind } = operator ?? {};
   if (kind === 'unprepared' && prepares && holds(prepares, old))
     return ` ${name} was told to prepare it.`;
   const objects =
