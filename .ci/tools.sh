@@ -59,11 +59,17 @@ install_promtool() {
     dpkg-deb --fsys-tarfile prometheus_*.deb | tar -x --strip-components=2 ./usr/bin/promtool && rm prometheus_*.deb)
 }
 
+# The predictions of ordinal lint are compared with both major versions.
+install_helm3() {
+  has helm3 || { conda helm3 'kubernetes-helm=3' && ln -s "$tools/helm3/bin/helm" "$tools/bin/helm3"; }
+}
+
 install_for_tests() {
   install_for_pods && install_for_containers &&
     debian docker-registry:docker-registry skopeo:skopeo umoci:umoci zstd:zstd age:age nginx:nginx-light \
       fish:fish zsh:zsh chromium:chromium lua5.1:lua5.1 /usr/lib/python3/dist-packages/kubernetes:python3-kubernetes &&
     conda_program kustomize kustomize &&
+    install_helm3 &&
     install_promtool &&
     node_version "$NEWEST_NODE"
 }

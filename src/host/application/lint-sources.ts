@@ -84,7 +84,7 @@ async function renderCharts(sources: Sources & { current: ChartSource }, tools: 
     ...common,
     crds: crdsInUse(next.crds, latest),
     ...(upgrade instanceof OrdinalError
-      ? { refusal: upgrade.message }
+      ? { refusal: upgrade.message.replace(/^helm cannot render the chart .*?: /, '') }
       : { upgraded: upgrade.objects }),
     current: old ? second : installed.objects,
     ...(old ? { previous: installed.objects, previousCrds } : { repeated: second }),

@@ -57,7 +57,9 @@ function remedyOf(result: LintResult, flags: WritingFlags): Partial<LintReport> 
     chartVersion: result.releases?.[0]?.chartVersion,
     usesPlainHttp: result.usesPlainHttp === true,
   };
-  const upgrade = solved.length === errors.length ? upgradeCommand(flags, details) : undefined;
+  // Helm itself has failed to render this upgrade, so the command would probably fail too.
+  const isComplete = solved.length === errors.length && result.change.renders.refusal === undefined;
+  const upgrade = isComplete ? upgradeCommand(flags, details) : undefined;
   return {
     resolved: solved.map(({ rule, object }) => ({ rule, object: labelOf(object) })),
     ...(upgrade === undefined ? {} : { upgrade }),
@@ -68,7 +70,13 @@ function remedyOf(result: LintResult, flags: WritingFlags): Partial<LintReport> 
 function wayBack(solved: readonly Finding[], result: LintResult, flags: WritingFlags) {
   const undo = solved.toReversed().flatMap((one) => one.solved?.undo ?? []);
   const command = rollbackCommand(flags, result.revision);
-  const steps = undo.map((step) => writeStep(step, flags));
+  // Several findings may need the same pods stopped.
+  const printed = new Set<string>();
+  const isNew = (text: string) => !printed.has(text) && printed.add(text);
+  const steps = undo
+    .map((step) => writeStep(step, flags))
+    .map(({ how, commands }) => ({ how, commands: commands.filter(isNew) }))
+    .filter(({ commands }) => commands.length > 0);
   if (flags.chart === undefined) {
     return [...steps, { how: 'Apply the previous version:', commands: command ? [command] : [] }];
   }

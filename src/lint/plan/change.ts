@@ -25,6 +25,8 @@ export interface Change {
   readonly effect: Effect;
   /** The same for a rollback after that. */
   readonly rollback: () => Effect;
+  /** From which the effect was computed. */
+  readonly transition: Transition;
   /** By `identityOf`. Empty without a cluster. */
   readonly live: ReadonlyMap<string, KubernetesObject>;
   readonly renders: Renders;
@@ -56,7 +58,18 @@ export function changeOf(renders: Renders, rulesOf: RulesOf): Change {
   const { upgrade, rollback } = renders.previous
     ? effectsOf(transition, { passesRefusals: true })
     : NO_EFFECTS;
-  return { before, applied, after, deployer, effect: upgrade, rollback, live, renders, rulesOf };
+  return {
+    before,
+    applied,
+    after,
+    deployer,
+    effect: upgrade,
+    rollback,
+    transition,
+    live,
+    renders,
+    rulesOf,
+  };
 }
 
 const NO_EFFECT: Effect = { outcomes: new Map(), refusals: [], outcomeOf: () => undefined };

@@ -2,7 +2,7 @@
 import { namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
 import type { Change } from './change.ts';
 import type { Command } from './finding.ts';
-import { identityOf, isBuiltIn, labelOf } from './object-names.ts';
+import { isBuiltIn, labelOf } from './object-names.ts';
 import type { Workload } from './workload.ts';
 
 /** Runs in the namespace of the object. */
@@ -42,7 +42,6 @@ export function stopCommands({ object, members, deletesClaims }: Workload): Comm
 /** Stops two versions of a workload when it is not known which of them runs. */
 export function stopEither(old: Workload, next: Workload | undefined): Command[] {
   if (!next) return stopCommands(old);
-  if (identityOf(old.object) !== identityOf(next.object)) return [next, old].flatMap(stopCommands);
   const members = [...new Set([...old.members, ...next.members])];
   // Pods that were orphaned for the upgrade do not go with their set.
   return stopCommands({ ...next, members, deletesClaims: members.length > 0 });

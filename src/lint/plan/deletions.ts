@@ -69,6 +69,17 @@ export const isDeletedAsHook = (object: KubernetesObject) =>
   hookEventsOf(object).some((event) => event.endsWith('-upgrade')) &&
   deletionPoliciesOf(object).some((one) => /^(before-hook-creation|hook-succeeded)$/.test(one));
 
+/** Advice if the new manifest would overwrite the annotation that keeps it through a rollback. */
+export function keepingObstacle(
+  wanted: KubernetesObject,
+  { deployer }: Change,
+): string | undefined {
+  const { annotations = {} } = wanted.metadata;
+  const key = Object.keys(deployer.keepingAnnotations).find((one) => one in annotations);
+  if (key === undefined || deployer.keeps(wanted)) return undefined;
+  return `First make the chart set the annotation ${key} of ${labelOf(wanted)} to exactly "${deployer.keepingAnnotations[key]}". Otherwise a rollback deletes it.`;
+}
+
 /** The steps that prevent a deletion. */
 export function prevention(outcome: Outcome, change: Change): Pick<Problem, 'steps' | 'solved'> {
   const { object, cause } = originOf(outcome, change);

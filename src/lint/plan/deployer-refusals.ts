@@ -2,7 +2,7 @@
 import type { KubernetesObject } from '../../api/meta/object.ts';
 import type { Change } from './change.ts';
 import { markCommand } from './commands.ts';
-import { nounOf } from './deletions.ts';
+import { keepingObstacle, nounOf } from './deletions.ts';
 import type { Refusal } from './effect/outcome.ts';
 import type { Problem } from './finding.ts';
 import { identityOf, labelOf } from './object-names.ts';
@@ -46,6 +46,9 @@ function foreign(object: KubernetesObject, change: Change): Problem {
     const how = `Find out who has created it. If it is not this application's, give the ${noun} of the chart another name.`;
     return { severity: 'error', object, message: message(''), steps: [{ how }] };
   }
+  const obstacle = keepingObstacle(object, change);
+  if (obstacle)
+    return { severity: 'error', object, message: message(origin), steps: [{ how: obstacle }] };
   const commands = [
     markCommand('annotate', object, { ...deployer.keepingAnnotations, ...annotations }),
     markCommand('label', object, labels),

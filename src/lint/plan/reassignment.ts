@@ -42,17 +42,14 @@ export function reassignment(move: Move): Pick<Problem, 'steps' | 'solved'> {
       ...reassign(disk, replacement, flags),
     ],
   };
-  const stops = [
-    ...usersOf(after, replacement).flatMap((one) =>
-      stopEither(before.workloads.get(identityOf(one.object)) ?? one, one),
-    ),
-    ...usersOf(before, disk)
-      .filter(
-        ({ object }) =>
-          !usersOf(after, replacement).some((one) => identityOf(one.object) === identityOf(object)),
-      )
-      .flatMap((one) => stopEither(one, after.workloads.get(identityOf(one.object)))),
-  ];
+  const users = [...usersOf(after, replacement), ...usersOf(before, disk)];
+  // Either version may run, depending on how far the upgrade or an automatic rollback has come.
+  const stops = [...new Map(users.map((one) => [identityOf(one.object), one]))].flatMap(
+    ([identity, one]) => {
+      const [first, second] = [before, after].map(({ workloads }) => workloads.get(identity));
+      return first && second ? stopEither(first, second) : stopCommands(one);
+    },
+  );
   const back: Step = {
     how: `Stop the pods, and give the volume back. If a rollback has already created an empty ${listText(disk.claims)}, ordinal reassign stops until you have deleted that PVC:`,
     commands: [...stops, ...reassign(replacement, disk, adoption(before, disk))],

@@ -1,11 +1,11 @@
-// The objects without which the pods of a workload cannot start.
+// The objects that the pods of a workload refer to.
 import { allContainers, type Workload } from './workload.ts';
 
 interface Reference {
-  readonly kind: string;
-  readonly name: string;
   /** As `identityOf` gives it. */
   readonly identity: string;
+  /** The pods start without it. */
+  readonly isOptional: boolean;
 }
 
 type Named = { readonly name?: string | undefined; readonly optional?: boolean | undefined };
@@ -36,8 +36,8 @@ export function referencesOf(workload: Workload): Reference[] {
   };
   return Object.entries(byKind).flatMap(([kind, references]) =>
     references.flatMap((one) =>
-      one?.name && !one.optional
-        ? { kind, name: one.name, identity: `${kind}/${namespace}/${one.name}` }
+      one?.name
+        ? { identity: `${kind}/${namespace}/${one.name}`, isOptional: one.optional === true }
         : [],
     ),
   );

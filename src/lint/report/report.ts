@@ -81,15 +81,25 @@ function examinedText({ workloads, pvcs, customResources, notExamined }: Examine
 }
 
 /** Names the findings that the commands resolve. It promises nothing about any others. */
-export function resolvedText({ findings, resolved = [], upgrade, rollback = [] }: LintReport) {
+export function resolvedText({
+  findings,
+  accepted,
+  resolved = [],
+  upgrade,
+  rollback = [],
+}: LintReport) {
   const objectsOf = (wanted: RuleName) =>
-    listText(resolved.filter(({ rule }) => rule === wanted).map(({ object }) => object));
+    listText([
+      ...new Set(resolved.filter(({ rule }) => rule === wanted).map(({ object }) => object)),
+    ]);
   const rules = [...new Set(resolved.map(({ rule }) => rule))];
   const names = rules.map((rule) => `${rule} (${objectsOf(rule)})`).join(', ');
   const open = findings.filter(({ severity }) => severity === 'error').length - resolved.length;
   if (open > 0) {
     return `The commands resolve only ${names}. Do not run them before you have dealt with the ${open === 1 ? 'other error' : `other ${open} errors`}.`;
   }
+  if (accepted.some(({ severity }) => severity === 'error'))
+    return `The commands resolve ${names}, but not the accepted errors.`;
   const next =
     upgrade === undefined ? 'and then upgrade with all your values.' : 'and then upgrade:';
   const caution =

@@ -4,7 +4,7 @@ import { compareQuantities, parseQuantity } from '../../../api/meta/quantity.ts'
 import { objectNear } from '../application.ts';
 import { isDeleted, type Change, type Rule } from '../change.ts';
 import { placeOf } from '../data-paths.ts';
-import { isDeletedAsHook } from '../deletions.ts';
+import { isDeletedAsHook, keepingObstacle } from '../deletions.ts';
 import type { Problem } from '../finding.ts';
 import { movedPath, type MovedPath } from '../moved-path.ts';
 import { labelOf, listText } from '../object-names.ts';
@@ -107,6 +107,7 @@ function replaced(found: Case, replacement: Disk): Problem {
     claim &&
       isDeletedAsHook(claim) &&
       `Change the chart so that ${to} is no hook, because Helm deletes it in each upgrade.`,
+    claim && keepingObstacle(claim, change),
     disk.claims.length > replacement.claims.length &&
       `No new PVC takes the data in ${listText(disk.claims.slice(replacement.claims.length))}.`,
     move && `${move.what}. ${pathAdvice(move)}`,

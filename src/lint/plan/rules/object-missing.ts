@@ -20,7 +20,7 @@ export const objectMissing: Rule = (change) => {
   const missing = new Map<string, [Outcome, Workload]>();
   for (const workload of after.workloads.values()) {
     if (effect.outcomeOf(workload.object)?.cause?.is === 'dependent') continue;
-    for (const { identity } of referencesOf(workload)) {
+    for (const { identity } of referencesOf(workload).filter(({ isOptional }) => !isOptional)) {
       const object = ofInstallation.get(identity);
       const outcome = effect.outcomes.get(identity) ?? (object && { action: 'skip', object });
       if (outcome && isMissing(outcome, change)) missing.set(identity, [outcome, workload]);
