@@ -1,8 +1,9 @@
-// Dangerous upgrades of a chart, made with the commands that `ordinal lint` prints.
+// Dangerous upgrades of a chart and their rollbacks, made with the commands of `ordinal lint`.
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
-import { runCommand } from '../e2e/kubectl.ts';
+import { follow, runCommand } from '../e2e/kubectl.ts';
 import { outputOf } from './cluster.ts';
 import type { Scenario, Stage } from './scenario.ts';
 import { isRunning } from './test-namespace.ts';
@@ -48,31 +49,45 @@ const deployment = (stage: Stage) => [
   { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'db' }, spec: CLAIM },
 ];
 
-function writeChart({ directory }: Stage, name: string, objects: readonly object[]): string {
+function writeChart({ directory }: Stage, name: string, objects: readonly object[]): void {
   const path = join(directory, name);
   mkdirSync(join(path, 'templates'), { recursive: true });
   writeFileSync(join(path, 'Chart.yaml'), '{apiVersion: v2, name: db, version: 1.0.0}');
   const documents = [SECRET, ...objects.map((object) => JSON.stringify(object, null, 1))];
   writeFileSync(join(path, 'templates/all.yaml'), documents.join('\n---\n'));
-  return path;
+}
+
+interface Steps {
+  readonly steps: { commands: string[] }[];
 }
 
 interface Report {
-  readonly findings: { rule: string; severity: string; steps: { commands: string[] }[] }[];
+  readonly findings: ({ rule: string; severity: string } & Steps)[];
   readonly upgrade: string;
+  readonly rollback: Steps['steps'];
 }
 
-async function upgradeAsPrinted(stage: Stage, [old, next]: object[][], rules: string[]) {
+const ORDINAL = fileURLToPath(new URL('../../bin/ordinal.js', import.meta.url));
+const commandsOf = (steps: Steps['steps']) => steps.flatMap(({ commands }) => commands);
+
+/** Installs the old chart with data in its volume, and runs the commands that `lint` prints. */
+async function installed(stage: Stage, [old = [], next = []]: object[][], program = 'helm') {
   const { cluster, namespace, directory } = stage;
-  const [previous, chart] = [
-    writeChart(stage, 'old', old ?? []),
-    writeChart(stage, 'new', next ?? []),
-  ];
-  const run = async (script: string) => {
-    const env = { KUBECONFIG: cluster.api.kubeconfig, HOME: directory };
-    const argv = ['sh', '-ec', script];
-    outputOf(argv, await runCommand(argv, { env, cwd: directory, timeoutMs: 420_000 }));
-  };
+  writeChart(stage, 'old', old);
+  writeChart(stage, 'new', next);
+  const PATH = [join(directory, 'bin'), process.env['PATH']].join(delimiter);
+  const env = { KUBECONFIG: cluster.api.kubeconfig, HOME: directory };
+  const attempt = (script: string, more: object = { PATH }) =>
+    runCommand(['sh', '-ec', script], {
+      env: { ...env, ...more },
+      cwd: directory,
+      timeoutMs: 420_000,
+    });
+  const run = async (...lines: string[]) => outputOf(lines, await attempt(lines.join('\n')));
+  await attempt(
+    `mkdir bin; ln -s "$(command -v ${program})" bin/helm; ln -s ${ORDINAL} bin/ordinal`,
+    {},
+  );
   const inPod = async (script: string) =>
     namespace.shell(
       await namespace.until('a pod runs', () => namespace.podNames(isRunning)[0]),
@@ -80,15 +95,59 @@ async function upgradeAsPrinted(stage: Stage, [old, next]: object[][], rules: st
     );
   await run(`helm install db ./old -n ${namespace.name}`);
   const key = await inPod('echo $ENCRYPTION_KEY | tee /data/key; sync');
-  const flags = ['--chart', chart, '--previous', previous, '--release', 'db', '-n', namespace.name];
-  const { stdout } = await cluster.api.tryOrdinal(['lint', ...flags, '-o', 'json']);
-  const { findings, upgrade } = JSON.parse(stdout) as Report;
-  const errors = findings.filter(({ severity }) => severity === 'error');
-  expect(errors.map(({ rule }) => rule)).toEqual([...rules, 'secret-regenerated']);
-  const commands = errors.flatMap(({ steps }) => steps.flatMap((step) => step.commands));
-  await run([...commands, upgrade].join('\n'));
-  expect(await inPod('cat /data/key')).toBe(key);
-  expect(atob(await namespace.kubectl('get', 'secret/db', '-o=jsonpath={.data.key}'))).toBe(key);
+  const flags = `--chart ./new --previous ./old --release db -n ${namespace.name}`;
+  const report = JSON.parse((await attempt(`ordinal lint ${flags} -o json`)).stdout) as Report;
+  const errors = report.findings.filter(({ severity }) => severity === 'error');
+  return {
+    run,
+    attempt,
+    env,
+    rules: errors.map(({ rule }) => rule),
+    remedy: commandsOf(errors.flatMap(({ steps }) => steps)),
+    upgrade: report.upgrade,
+    wayBack: commandsOf(report.rollback),
+    async expectData() {
+      expect(await inPod('cat /data/key')).toBe(key);
+      expect(atob(await namespace.kubectl('get', 'secret/db', '-o=jsonpath={.data.key}'))).toBe(
+        key,
+      );
+    },
+  };
+}
+
+async function thereAndBack(stage: Stage, versions: object[][], rules: string[]) {
+  const release = await installed(stage, versions);
+  expect(release.rules).toEqual([...rules, 'secret-regenerated']);
+  await release.run(...release.remedy, release.upgrade);
+  await release.expectData();
+  await release.run(...release.wayBack);
+  await release.expectData();
+}
+
+/** Helm rolls back by itself, and the old version starts on a new, empty PVC. */
+async function failedUpgrade(stage: Stage, [old = [], next = []]: object[][], emptyClaim: string) {
+  const { namespace } = stage;
+  // The pod of this Deployment never starts, so Helm waits in vain.
+  const broken = workload(stage, 'Deployment', {}, [
+    { name: 'data', configMap: { name: 'absent' } },
+  ]);
+  const stuck = JSON.parse(
+    JSON.stringify(broken).replaceAll('"app":"db"', '"app":"stuck"'),
+  ) as object;
+  const release = await installed(stage, [
+    old,
+    [...next, { ...stuck, metadata: { name: 'stuck' } }],
+  ]);
+  await release.run(...release.remedy);
+  const failed = await release.attempt(`${release.upgrade} --rollback-on-failure --timeout 45s`);
+  expect(failed.stderr).toMatch(/rolled back|rolling back/);
+  const [rollback = '', reassign = '', ...stops] = release.wayBack.toReversed();
+  expect((await release.attempt([...stops.toReversed(), reassign].join('\n'))).stderr).toContain(
+    'already exists',
+  );
+  await namespace.kubectl('delete', 'pvc', emptyClaim);
+  await release.run(reassign, rollback.replace('rollback db', 'rollback db 1'));
+  await release.expectData();
 }
 
 const scenario = (name: string, run: Scenario['run']): Scenario => ({
@@ -100,15 +159,54 @@ const scenario = (name: string, run: Scenario['run']): Scenario => ({
 const MOVED = ['pvc-deleted', 'data-left-behind'];
 
 export const chartUpgradeScenarios: readonly Scenario[] = [
-  scenario('lint-to-set', (stage) =>
-    upgradeAsPrinted(stage, [deployment(stage), set(stage)], MOVED),
-  ),
-  scenario('lint-from-set', (stage) =>
-    upgradeAsPrinted(stage, [set(stage), deployment(stage)], MOVED),
-  ),
+  scenario('lint-to-set', (stage) => thereAndBack(stage, [deployment(stage), set(stage)], MOVED)),
+  scenario('lint-from-set', (stage) => thereAndBack(stage, [set(stage), deployment(stage)], MOVED)),
   scenario('lint-immutable', async (stage) => {
     const versions = [set(stage), set(stage, { podManagementPolicy: 'Parallel' })];
-    await upgradeAsPrinted(stage, versions, ['upgrade-rejected']);
+    await thereAndBack(stage, versions, ['upgrade-rejected']);
     expect(stage.namespace.stops).toEqual([]);
+  }),
+  scenario('lint-failed-to-set', (stage) =>
+    failedUpgrade(stage, [deployment(stage), set(stage)], 'db'),
+  ),
+  scenario('lint-failed-from-set', (stage) =>
+    failedUpgrade(stage, [set(stage), deployment(stage)], 'data-db-0'),
+  ),
+  scenario('lint-hook-adopted', async (stage) => {
+    const [pods = {}, claim = {}] = deployment(stage);
+    const metadata = { name: 'db', annotations: { 'helm.sh/hook': 'pre-install' } };
+    await thereAndBack(
+      stage,
+      [
+        [pods, { ...claim, metadata }],
+        [pods, claim],
+      ],
+      ['upgrade-rejected'],
+    );
+  }),
+  scenario('lint-helm3', async (stage) => {
+    const release = await installed(stage, [deployment(stage), set(stage)], 'helm3');
+    await release.run(...release.remedy, release.upgrade);
+    await release.expectData();
+    // The way back announces this failure, and says to repeat the command with the revision.
+    expect((await release.attempt(release.wayBack.join('\n'))).stderr).toMatch(
+      /with the name "db" found/,
+    );
+    await release.run(`helm rollback db 1 -n ${stage.namespace.name}`);
+    await release.expectData();
+  }),
+  scenario('reassign-killed', async (stage) => {
+    const release = await installed(stage, [set(stage), deployment(stage)]);
+    const position = release.remedy.findIndex((command) => command.startsWith('ordinal reassign'));
+    await release.run(...release.remedy.slice(0, position));
+    const [, ...args] = release.remedy[position]?.split(' ') ?? [];
+    for (const text of ['is retained', 'is deleted', 'is created']) {
+      const { child, ended, output } = follow([process.execPath, ORDINAL, ...args], release.env);
+      child.stdout.on('data', () => output().includes(text) && child.kill('SIGKILL'));
+      await ended;
+      expect(child.signalCode, output()).toBe('SIGKILL');
+    }
+    await release.run(...release.remedy.slice(position), release.upgrade);
+    await release.expectData();
   }),
 ];

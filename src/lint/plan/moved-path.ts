@@ -1,5 +1,6 @@
 // Decides whether a container still finds its files on a volume that it keeps.
 import type { Container } from '../../api/generated/types.ts';
+import { imageNameOf } from '../../catalog/plan/image.ts';
 import type { Application } from './application.ts';
 import { dataPathsOf, isAboutData, placeOf, textsOf } from './data-paths.ts';
 import { nextContainer } from './successors.ts';
@@ -39,7 +40,8 @@ function viewOf(container: Container, { application, workload, disk }: Side) {
     return place?.volume === disk.volume ? place.path : undefined;
   };
   const settings = dataPathsOf(container, workload, application);
-  return { name: container.name, mounts: mountsOf(container, disk), settings, onDisk };
+  const image = imageNameOf(container);
+  return { name: container.name, image, mounts: mountsOf(container, disk), settings, onDisk };
 }
 
 type View = ReturnType<typeof viewOf>;
@@ -66,7 +68,8 @@ function movedSetting(name: string, old: View, next: View): MovedPath | undefine
   return {
     what: `Container ${old.name} has its files ${whereIs(from, old)}, but ${name} (${to}) will be ${whereIs(to, next)}`,
     keep: `${name} at ${from}, with the present mountPath and subPath`,
-    isCertain: isAboutData(name) || from === to,
+    // Components often share their variables, and another image may not read this one.
+    isCertain: isAboutData(name) || (from === to && old.image === next.image),
   };
 }
 
