@@ -2,12 +2,17 @@
 import { test } from 'vitest';
 import { CATALOG } from '../../src/catalog/plan/catalog.ts';
 import type { Database, Versions } from '../../src/catalog/plan/database.ts';
-import type { Condition, Operator, Reaction } from '../../src/catalog/plan/operator.ts';
+import {
+  REJECTS,
+  type Condition,
+  type Operator,
+  type Reaction,
+} from '../../src/catalog/plan/operator.ts';
 import { code, escaped, expectPage, table } from './markdown.ts';
 
 const INTRODUCTION = `\`ordinal lint\`, \`check\` and \`why\` share [one catalog](../../src/catalog/plan/databases) of
-databases, which are recognized by the names of their images. Its facts come from the documentation
-and the source of each database and operator; the upgrades were not run.
+databases, which are recognized by the names of their images. The rows for operators follow their
+source code. Neither the operators nor the upgrades of the databases were run.
 [Contributing](../../CONTRIBUTING.md#adding-a-database) describes how to add one.`;
 
 const VERSIONS = `The rule \`major-version\` reads the version from the tag. A _series_ is a major version, or a
@@ -16,7 +21,7 @@ forward is a warning, except for the applications at the end of the table. A sho
 \`mysql:8\` or \`latest\` stands for the newest release; on the old side, it gives an error only if
 every release that it may have stood for does.
 
-A scale-down that leaves a database with a quorum no majority is an error (\`members-removed\`).`;
+If a database needs a quorum, losing half of its members or more is an error (\`members-removed\`).`;
 
 const FAMILIES = `The rule \`image-replaced\` tells the official images from those of Bitnami, Red Hat, Percona,
 Zalando (Spilo) and Crunchy Data. A change of family is an error if the new image looks for the
@@ -86,6 +91,7 @@ function sectionOf(operator: Operator): string[] {
   };
   const rows = [
     ...row('A later major version', operator.onUpgrade),
+    ...row('A version that cannot open the files', operator.guardsVersion && REJECTS),
     ...row('An earlier version', operator.onDowngrade),
     ...operator.changes.flatMap((rule) =>
       row(`${CHANGES[rule.when]} ${rule.fields.map(code).join(', ')}`, rule),

@@ -116,6 +116,11 @@ function skippedSeries({ series }: Versions, from: Version, to: Version): Versio
   );
 }
 
+export const adviceFor = ({ kind }: Verdict, versions: Versions | undefined) =>
+  kind === 'downgrade' || !versions
+    ? 'Only a dump or a backup can take the data back.'
+    : versions.advice;
+
 interface Side {
   readonly database: Database;
   readonly image: string | undefined;

@@ -1,22 +1,15 @@
 // Finds databases and applications whose new version cannot simply open the data of the old one.
 import type { Container } from '../../../api/generated/types.ts';
 import { entryOf } from '../../../catalog/plan/catalog.ts';
-import type { Database, Versions } from '../../../catalog/plan/database.ts';
+import type { Database } from '../../../catalog/plan/database.ts';
 import { imageNameOf } from '../../../catalog/plan/image.ts';
-import { holds, operatedVersionOf } from '../../../catalog/plan/operated-store.ts';
-import { REJECTS } from '../../../catalog/plan/operator.ts';
-import {
-  judgeImages,
-  judgeVersions,
-  versionTexts,
-  type Verdict,
-} from '../../../catalog/plan/versions.ts';
+import { adviceFor, judgeImages } from '../../../catalog/plan/versions.ts';
 import type { Change, Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
 import { heirsOf, type Heir } from '../kept-files.ts';
-import { operatedChanges, type OperatedChange } from '../operated-changes.ts';
 import { nextContainer } from '../successors.ts';
 import { allContainers, containersOn } from '../workload.ts';
+import { operatedVersions } from './operated-versions.ts';
 
 export const majorVersion: Rule = (change) => {
   // A sidecar often has the image of the database too.
@@ -26,7 +19,7 @@ export const majorVersion: Rule = (change) => {
   const elsewhere = containersIn(change, migratesDatabase)
     .flatMap(problemOf)
     .filter(({ message }) => !said.has(message) && said.add(message));
-  const operated = operatedChanges(change).flatMap((pair) => operatedProblem(pair, change) ?? []);
+  const operated = operatedVersions(change);
   // The previous version lacks its PVC if it was rendered with values that were renamed since.
   const doubtful = containersIn(change, gainsDisk)
     .flatMap(problemOf)
@@ -95,66 +88,9 @@ function problemOf({ old, next }: Heir): Problem[] {
   ];
 }
 
-const adviceFor = ({ kind }: Verdict, versions: Versions | undefined) =>
-  kind === 'downgrade' || !versions
-    ? 'Only a dump or a backup can take the data back.'
-    : versions.advice;
-
 function converts(container: Container, { versions }: Database): boolean {
   const { command = [], args = [], env = [] } = container;
   const switches = env.filter(({ value }) => value !== 'false').map(({ name }) => name);
   const words = [imageNameOf(container), ...command, ...args, ...switches];
   return words.some((word) => versions?.converter?.test(word));
-}
-
-function operatedProblem(pair: OperatedChange, change: Change): Problem | undefined {
-  const { database, operator, old, next } = pair;
-  const { versions } = database;
-  const [from, to] = [operatedVersionOf(old, pair), operatedVersionOf(next, pair)];
-  const verdict = versions && from && to && judgeVersions(versions, from, to);
-  if (!versions || !from || !to || !verdict) return undefined;
-  const [fromText, toText] = versionTexts(versions, from, to);
-  const what = `${database.name} changes from ${fromText} to ${toText}`;
-  const keep = { how: `To upgrade the rest now, keep the version at ${fromText}.` };
-  if (!operator) {
-    const steps = [keep, { how: 'Look up whether its operator can carry out this change.' }];
-    return {
-      severity: 'warning',
-      object: next,
-      message: `${what}, which ${verdict.effect}.`,
-      steps,
-    };
-  }
-  const own = verdict.kind === 'downgrade' ? operator.onDowngrade : operator.onUpgrade;
-  const reaction = own ?? (operator.guardsVersion && verdict.isCertain ? REJECTS : undefined);
-  const advice = { how: reaction?.advice ?? operatedAdvice(pair, verdict) };
-  const found = { object: next, steps: [keep, advice] };
-  if (reaction) {
-    const message = `${what}. ${operator.name} ${reaction.effect}.`;
-    return { ...found, severity: reaction.severity, message };
-  }
-  const help = verdict.isCertain ? helpFor(pair, verdict, change) : undefined;
-  const alone = verdict.isCertain ? ` ${operator.name} only replaces the image.` : '';
-  return {
-    ...found,
-    severity: verdict.isCertain && help === undefined ? 'error' : 'warning',
-    message: `${what}, which ${verdict.effect}.${help ?? alone}`,
-  };
-}
-
-function operatedAdvice({ database, operator }: OperatedChange, verdict: Verdict): string {
-  if (verdict.kind === 'downgrade' || !operator?.upgradeKind)
-    return adviceFor(verdict, database.versions);
-  return `Convert the files with a ${operator.upgradeKind} first, and change the version when it has finished.`;
-}
-
-/** What in the manifests may get the data ready for the new version. */
-function helpFor({ operator, old }: OperatedChange, { kind }: Verdict, { before, after }: Change) {
-  const { name, prepares, upgradeKind } = operator ?? {};
-  if (kind === 'unprepared' && prepares && holds(prepares, old))
-    return ` ${name} was told to prepare it.`;
-  const objects =
-    kind === 'incompatible' ? [...before.objects.values(), ...after.objects.values()] : [];
-  const hasUpgrade = objects.some((object) => object.kind === upgradeKind);
-  return hasUpgrade ? ` The ${upgradeKind} must have finished before.` : undefined;
 }

@@ -1,0 +1,67 @@
+// The part of major-version that is about custom resources, where the operator has a say.
+import { holds, operatedVersionOf } from '../../../catalog/plan/operated-store.ts';
+import { REJECTS } from '../../../catalog/plan/operator.ts';
+import {
+  adviceFor,
+  judgeVersions,
+  versionTexts,
+  type Verdict,
+} from '../../../catalog/plan/versions.ts';
+import type { Change, Rule } from '../change.ts';
+import type { Problem } from '../finding.ts';
+import { operatedChanges, type OperatedChange } from '../operated-changes.ts';
+
+export const operatedVersions: Rule = (change) =>
+  operatedChanges(change).flatMap((pair) => problemOf(pair, change) ?? []);
+
+function problemOf(pair: OperatedChange, change: Change): Problem | undefined {
+  const { database, operator, old, next } = pair;
+  const { versions } = database;
+  const [from, to] = [operatedVersionOf(old, pair), operatedVersionOf(next, pair)];
+  const verdict = versions && from && to && judgeVersions(versions, from, to);
+  if (!versions || !from || !to || !verdict) return undefined;
+  const [fromText, toText] = versionTexts(versions, from, to);
+  const what = `${database.name} changes from ${fromText} to ${toText}`;
+  const keep = { how: `To upgrade the rest now, keep the version at ${fromText}.` };
+  if (!operator) {
+    const steps = [keep, { how: 'Look up whether its operator can carry out this change.' }];
+    return {
+      severity: 'warning',
+      object: next,
+      message: `${what}, which ${verdict.effect}.`,
+      steps,
+    };
+  }
+  const own = verdict.kind === 'downgrade' ? operator.onDowngrade : operator.onUpgrade;
+  const reaction = own ?? (operator.guardsVersion && verdict.isCertain ? REJECTS : undefined);
+  const advice = { how: reaction?.advice ?? operatedAdvice(pair, verdict) };
+  const found = { object: next, steps: [keep, advice] };
+  if (reaction) {
+    const message = `${what}. ${operator.name} ${reaction.effect}.`;
+    return { ...found, severity: reaction.severity, message };
+  }
+  const help = verdict.isCertain ? helpFor(pair, verdict, change) : undefined;
+  const alone = verdict.isCertain ? ` ${operator.name} only replaces the image.` : '';
+  return {
+    ...found,
+    severity: verdict.isCertain && help === undefined ? 'error' : 'warning',
+    message: `${what}, which ${verdict.effect}.${help ?? alone}`,
+  };
+}
+
+function operatedAdvice({ database, operator }: OperatedChange, verdict: Verdict): string {
+  if (verdict.kind === 'downgrade' || !operator?.upgradeKind)
+    return adviceFor(verdict, database.versions);
+  return `Convert the files with a ${operator.upgradeKind} first, and change the version when it has finished.`;
+}
+
+/** What in the manifests may get the data ready for the new version. */
+function helpFor({ operator, old }: OperatedChange, { kind }: Verdict, { before, after }: Change) {
+  const { name, prepares, upgradeKind } = operator ?? {};
+  if (kind === 'unprepared' && prepares && holds(prepares, old))
+    return ` ${name} was told to prepare it.`;
+  const objects =
+    kind === 'incompatible' ? [...before.objects.values(), ...after.objects.values()] : [];
+  const hasUpgrade = objects.some((object) => object.kind === upgradeKind);
+  return hasUpgrade ? ` The ${upgradeKind} must have finished before.` : undefined;
+}
