@@ -1,4 +1,4 @@
-// `ordinal lint` on an upgrade, against the two `helm template` runs that it needs.
+// `ordinal lint` on an upgrade, against the three renders that it needs.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -42,7 +42,10 @@ function msOf(program, ...args) {
 function measure(size) {
   const [old, next] = [writeChart(1, size), writeChart(2, size)];
   const rounds = Array.from({ length: ROUNDS }, () => ({
-    helm: msOf('helm', 'template', old) + msOf('helm', 'template', next),
+    helm:
+      msOf('helm', 'template', old) +
+      msOf('helm', 'template', next) +
+      msOf('helm', 'template', '--is-upgrade', next),
     lint: msOf(process.execPath, command, 'lint', '--chart', next, '--previous', old),
   }));
   const ms = median(rounds.map(({ lint }) => lint));

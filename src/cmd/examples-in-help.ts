@@ -11,6 +11,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   lint: [
     'ordinal lint --chart ./chart --values prod.yaml',
     'ordinal lint --chart shop/db --version 2.0.0 --previous-version 1.4.2 --release db',
+    'ordinal lint --chart ./chart --values new.yaml --previous-values old.yaml --release db',
     'ordinal lint -f new/ --previous old/ --output markdown',
   ],
   up: [

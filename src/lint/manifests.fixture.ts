@@ -14,6 +14,15 @@ export const annotated = (one: KubernetesObject, annotations: Record<string, str
   metadata: { ...one.metadata, annotations },
 });
 
+export const hook = (one: KubernetesObject, events: string) =>
+  annotated(one, { ...one.metadata.annotations, 'helm.sh/hook': events });
+
+/** Of a kind that has no namespace. */
+export const unplaced = (type: string, name: string) => ({
+  ...object(type, name),
+  metadata: { name },
+});
+
 export const CLAIM = {
   accessModes: ['ReadWriteOnce'],
   resources: { requests: { storage: '1Gi' } },

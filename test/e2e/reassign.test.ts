@@ -50,7 +50,9 @@ test('it resumes after a kill at each step, and the volume is retained until it 
   expect(await reassign('old', 'new')).toBe('old');
   expect(await reassign('old', 'new')).toBe('old');
   expect(await claimNamed('new')).toMatchObject({
-    metadata: { annotations: { 'meta.helm.sh/release-name': 'db' } },
+    metadata: {
+      annotations: { 'meta.helm.sh/release-name': 'db', 'helm.sh/resource-policy': 'keep' },
+    },
     status: { phase: 'Bound' },
   });
   expect((await volumeNamed('old')).spec?.persistentVolumeReclaimPolicy).toBe('Delete');
@@ -70,4 +72,14 @@ test('it changes nothing while something is in the way', async () => {
   });
   await expect(reassign('used', 'free')).rejects.toThrow('pod user uses PVC used');
   expect((await volumeNamed('used')).spec?.persistentVolumeReclaimPolicy).toBe('Delete');
+});
+
+test('a retained volume outlives its new PVC, and can be given back', async () => {
+  await createBound('first');
+  const options = { client: plane.client, clock: systemClock, timeoutMs: 60_000, onStep() {} };
+  await reassignVolume({ namespace, from: 'first', to: 'second', retain: true }, options);
+  await plane.client.resource(persistentVolumeClaims).delete({ namespace, name: 'second' });
+  await expect.poll(async () => (await volumeNamed('first')).status?.phase).toBe('Released');
+  expect(await reassign('second', 'first')).toBe('first');
+  expect((await claimNamed('first')).status?.phase).toBe('Bound');
 });

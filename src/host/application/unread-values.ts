@@ -15,8 +15,11 @@ export function unreadValuesOf(
   if (paths.length === 0) return { byPrevious: [], byCurrent: [] };
   const [old, next] = [readerOf(previous), readerOf(current)];
   const named = (test: (path: Path) => boolean) => paths.filter(test).map((path) => path.join('.'));
+  const added = isShared ? named((path) => next(path) && !old(path)) : [];
+  // If the new chart has given up no value, these are only new, and had no other names.
+  const mayBeRenamed = added.length > 0 && knownPaths(previous).some((path) => !next(path));
   return {
-    byPrevious: isShared ? named((path) => next(path) && !old(path)) : [],
+    byPrevious: mayBeRenamed ? added : [],
     byCurrent: named((path) => old(path) && !next(path)),
   };
 }
@@ -26,13 +29,23 @@ function leavesOf(value: Json, path: Path): Path[] {
   return Object.entries(value).flatMap(([name, member]) => leavesOf(member, [...path, name]));
 }
 
+function knownPaths(chart: ChartFiles): Path[] {
+  return [
+    ...leavesOf(mappingIn(chart, 'values.yaml'), []),
+    ...mentionsIn(chart).map((path) => path.split('.')),
+    ...namedSubcharts(chart).flatMap(([name, one]) =>
+      leavesOf(mappingIn(one, 'values.yaml'), [name]),
+    ),
+  ];
+}
+
 /** In doubt, a value counts as read. */
 function readerOf(chart: ChartFiles): (path: Path) => boolean {
   const defaults = mappingIn(chart, 'values.yaml');
   const mentions = new Set([...mentionsIn(chart), ...switchesIn(chart)]);
   const subcharts = namedSubcharts(chart).map(([name, one]) => [name, readerOf(one)] as const);
   return (path) =>
-    hasPlaceFor(defaults, path) ||
+    (Object.keys(defaults).length > 0 && hasPlaceFor(defaults, path)) ||
     path.some((_, index) => mentions.has(path.slice(0, index + 1).join('.'))) ||
     subcharts.some(([name, reads]) =>
       path[0] === 'global' ? reads(path) : path[0] === name && reads(path.slice(1)),
@@ -53,7 +66,7 @@ function mentionsIn(chart: ChartFiles): string[] {
   );
   const own = [...chart.files]
     .filter(([path]) => path.startsWith('templates/'))
-    .flatMap(([, text]) => [...text.toString().matchAll(/\.Values\.([\w.]*\w)/g)])
+    .flatMap(([, text]) => [...text.toString().matchAll(/\.Values(?:\.| +")([\w.-]*\w)/g)])
     .map(([, path = '']) => path);
   return [...own, ...libraries.flatMap(mentionsIn)];
 }

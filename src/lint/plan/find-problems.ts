@@ -8,7 +8,7 @@ import {
   type Problem,
   type RuleName,
 } from './finding.ts';
-import { doubtsPrevious, withAssumedDisks, withoutCommands } from './doubts.ts';
+import { doubtsPrevious, withoutCommands } from './doubts.ts';
 import { identityOf } from './object-names.ts';
 import { crdDeleted } from './rules/crd-deleted.ts';
 import { dataLeftBehind } from './rules/data-left-behind.ts';
@@ -82,7 +82,7 @@ function problemsOf(rule: RuleName, change: Change, toItself: Change | undefined
       steps,
     }));
   }
-  const problems = doubtsPrevious(change) ? inDoubt(rule, change) : find(change);
+  const problems = doubtsPrevious(change) ? find(change).map(withoutCommands) : find(change);
   const isOpen = ({ severity, isUnchanged }: Problem) =>
     severity === 'warning' && isUnchanged === undefined;
   if (!change.renders.previous || !problems.some(isOpen)) return problems;
@@ -103,18 +103,6 @@ function withoutRepetitions(findings: readonly Finding[]): Finding[] {
     ({ rule, severity, object }) =>
       severity === 'error' || !ABOUT_REMOVAL.has(rule) || !removed.has(identityOf(object)),
   );
-}
-
-function inDoubt(rule: RuleName, change: Change): Problem[] {
-  const find = IMPLEMENTATIONS[rule];
-  const isAboutFiles = rule === 'major-version' || rule === 'image-replaced';
-  const assumed = isAboutFiles ? withAssumedDisks(change) : undefined;
-  const possible = (assumed ? find(assumed) : []).map((problem): Problem => ({
-    ...problem,
-    severity: 'warning',
-    message: `If the installed release has persistence switched on: ${problem.message}`,
-  }));
-  return [...find(change), ...possible].map(withoutCommands);
 }
 
 /** Errors come first. */

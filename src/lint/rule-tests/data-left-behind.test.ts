@@ -35,3 +35,34 @@ test('persistence is switched off', () => {
     /^error: .*no longer mount db/,
   );
 });
+
+test('a variable that is not about data does not decide for another image', () => {
+  const env = [{ name: 'INSTANCE_ID_PATH', value: '/data/instance' }];
+  expect(between({ env }, { env, ...mountAt('/other') })).toMatch(/^error: /);
+  expect(between({ env }, { env, ...mountAt('/other'), image: 'other:1' })).toMatch(/^warning: /);
+});
+
+test('of the workloads that share a PVC, each is followed by the one with its subPath or image', () => {
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'shared' } }];
+  const part = (name: string, subPath: string) =>
+    deployment(name, {
+      pod: { volumes },
+      container: { image: name, ...mountAt('/data', { subPath }) },
+    });
+  const previous = [part('scanner', 'scanner'), part('roundcube', 'mail')];
+  const current = [part('webmail', 'mail'), set('scanner', { container: { image: 'scanner' } })];
+  expect(found({ previous, current })).toMatch(/^error: [^\n]*data-scanner-0[^\n]*$/);
+});
+
+test('no command rests on a guessed successor', () => {
+  const sets = (...names: string[]) => names.map((name) => set(name));
+  expect(found({ previous: sets('a', 'b'), current: sets('c', 'd') })).not.toContain('reassign');
+  expect(found({ previous: sets('a-x', 'a-y'), current: sets('b-y', 'b-x') })).toContain(
+    'reassign pvc/data-a-x-0 --to data-b-x-0',
+  );
+});
+
+test('the volume is retained if a rollback would delete the new set with its PVCs', () => {
+  const spec = { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } };
+  expect(found({ previous: [set('db')], current: [set('new', { spec })] })).toContain('--retain');
+});

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { annotated, claim, linesOf, object, set } from '../manifests.fixture.ts';
+import { annotated, claim, deployment, hook, linesOf, object, set } from '../manifests.fixture.ts';
 
 const found = linesOf('pvc-deleted');
 
@@ -25,4 +25,19 @@ test('a retention policy deletes the PVCs of a removed set, and of removed membe
 test('a removed custom resource with storage is a warning', () => {
   const previous = [object('example.com/v1 Cluster', 'db', { spec: { storage: { size: '1Gi' } } })];
   expect(found({ previous, current: [] })).toMatch(/^warning: .*annotate cluster.example.com\/db/);
+});
+
+test('only the exact annotation keeps a PVC, and no annotation keeps a hook', () => {
+  const withPolicy = (text: string) => annotated(claim('db'), { 'helm.sh/resource-policy': text });
+  expect(found({ previous: [withPolicy('keep ')], current: [] })).toMatch(/^error: /);
+  for (const events of ['pre-install,pre-upgrade', 'pre-upgrade']) {
+    const both = [deployment('db'), hook(withPolicy('keep'), events)];
+    expect(found({ previous: both, current: both })).toMatch(/^error: This PVC is a hook[^;]*$/);
+  }
+});
+
+test('a PVC that becomes an install hook leaves the release', () => {
+  expect(found({ previous: [claim('db')], current: [hook(claim('db'), 'pre-install')] })).toMatch(
+    /^error: This PVC becomes a hook.*resource-policy=keep/,
+  );
 });

@@ -33,3 +33,24 @@ test('a Job stores a password, but Redis does not', () => {
   const redis = set('db', { container: { image: 'redis:8', ...secretAs('REDIS_PASSWORD') } });
   expect(changed(redis, job)).toMatch(/^warning: /);
 });
+
+test("a client that is pointed to its database's Secret changes no password", () => {
+  const database = set('db', {
+    container: { image: 'postgres:17', ...secretAs('POSTGRES_PASSWORD') },
+  });
+  const client = (container: object) => set('app', { container });
+  const stray = { env: [{ name: 'ADMIN_PASSWORD', value: 'wrong' }] };
+  const previous = [database, secret('right'), client(stray)];
+  const current = [database, secret('right'), client(secretAs('ADMIN_PASSWORD'))];
+  expect(found({ previous, current })).toBe('');
+});
+
+test('a deleted password is reported even if the pods start without it', () => {
+  const secretKeyRef = { name: 'auth', key: 'value', optional: true };
+  const user = set('db', {
+    container: { env: [{ name: 'ADMIN_PASSWORD', valueFrom: { secretKeyRef } }] },
+  });
+  expect(found({ previous: [user, secret('a')], current: [user] })).toMatch(
+    /^error: .*deletes the Secret/,
+  );
+});

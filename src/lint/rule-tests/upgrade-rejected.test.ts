@@ -1,5 +1,15 @@
 import { expect, test } from 'vitest';
-import { CLAIM, claim, deployment, linesOf, object, set } from '../manifests.fixture.ts';
+import {
+  annotated,
+  CLAIM,
+  claim,
+  deployment,
+  hook,
+  linesOf,
+  object,
+  set,
+  workload,
+} from '../manifests.fixture.ts';
 
 const found = linesOf('upgrade-rejected');
 
@@ -40,4 +50,24 @@ test('the default of a rolling update is in the way of Recreate, unless it is se
     found({ previous: [deployment('db')], current: [deployment('db', { spec: { strategy } })] });
   expect(to({ type: 'Recreate' })).toMatch(/^warning: .*patch deployment\/db/);
   expect(to({ type: 'Recreate', rollingUpdate: null })).toBe('');
+});
+
+test.each([
+  ['kubectl delete statefulset db --cascade=orphan', 'warning'],
+  ['NAME=db\nkubectl -n shop delete sts "$NAME"', 'warning'],
+  ['kubectl delete statefulset other -n $NAMESPACE; echo db', 'error'],
+  ['kubectl get statefulset db', 'error'],
+])('a hook runs %j before an immutable field changes', (script, severity) => {
+  const job = workload('batch/v1 Job', 'prepare', { container: { command: ['sh', '-c', script] } });
+  const current = [set('db', { spec: { serviceName: 'new' } }), hook(job, 'pre-upgrade')];
+  expect(found({ previous: [set('db')], current }).split(':')[0]).toBe(severity);
+});
+
+test('a hook that becomes an object of the release is handed over and kept', () => {
+  const previous = [hook(claim('db'), 'pre-install')];
+  expect(found({ previous, current: [claim('db')] })).toMatch(
+    /^error: .*as a hook.*resource-policy=keep meta.helm.sh\/release-name=db.*managed-by=Helm/,
+  );
+  const overwriting = annotated(claim('db'), { 'helm.sh/resource-policy': '' });
+  expect(found({ previous, current: [overwriting] })).toMatch(/^error: [^;]*$/);
 });

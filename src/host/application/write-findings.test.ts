@@ -1,0 +1,73 @@
+import { expect, test } from 'vitest';
+import { lintObjects } from '../../lint/lint-objects.ts';
+import { claim, deployment, hook, object, set, workload } from '../../lint/manifests.fixture.ts';
+import type { Acceptance } from '../../lint/plan/finding.ts';
+import type { Renders } from '../../lint/plan/renders.ts';
+import { lintText } from '../../lint/report/text.ts';
+import { upgradeCommand, type WritingFlags } from './printed-helm.ts';
+import { writeFindings } from './write-findings.ts';
+
+const FLAGS = { chart: './chart', release: 'db' };
+const reportOf = (renders: Renders, accepted: Acceptance[] = []) =>
+  writeFindings(lintObjects({ release: 'db', ...renders }, accepted), FLAGS);
+
+test('the upgrade is printed only if the commands resolve all errors', () => {
+  const renders = { previous: [claim('a'), claim('b')], current: [] };
+  expect(reportOf(renders).upgrade).toBe('helm upgrade db ./chart');
+  expect(reportOf({ ...renders, refusal: 'no' }).upgrade).toBeUndefined();
+  const partly = reportOf(renders, [{ rule: 'pvc-deleted', object: 'pvc/a', reason: 'A cache.' }]);
+  expect(partly.upgrade).toBeUndefined();
+  expect(lintText(partly)).toContain('resolve pvc-deleted (persistentvolumeclaim/b), but not');
+});
+
+test('the way back returns the volume before the rollback, and names what that deletes', () => {
+  const current = [deployment('db'), claim('db'), claim('extra')];
+  const { rollback = [] } = reportOf({ previous: [set('db')], current });
+  expect(rollback.flatMap(({ commands }) => commands).join('\n')).toMatch(
+    /delete deployment\/db.*reassign pvc\/db --to data-db-0 -n shop\nhelm rollback db$/s,
+  );
+  expect(rollback.at(-1)?.how).toContain('That deletes extra, with');
+});
+
+test('unchanged warnings are folded into the line that says what was examined', () => {
+  const job = hook(workload('batch/v1 Job', 'migrate', {}), 'pre-upgrade');
+  const previous = [
+    claim('a'),
+    set('db'),
+    deployment('web'),
+    object('example.com/v1 Thing', 'x'),
+    job,
+  ];
+  const report = reportOf({ previous, current: previous });
+  expect(report.findings).toMatchObject([{ rule: 'pvc-deleted-on-uninstall', unchanged: true }]);
+  expect(lintText(report, { folds: true })).toBe(
+    'Found no errors and no warnings, besides 1 unchanged warning (see --all). Examined 2 workloads and 2 PVCs; not examined: 1 custom resource, 1 external PVC, 1 hook script.\n',
+  );
+  const added = reportOf({ previous, current: [...previous, claim('b')] });
+  expect(lintText(added, { folds: true }).match(/^warning: \S+/gm)).toEqual([
+    'warning: persistentvolumeclaim/b',
+  ]);
+});
+
+test.each<[WritingFlags, string | undefined]>([
+  [{ chart: './new', repo: 'https://example.com', previousVersion: '1.0.0' }, './new'],
+  [{ chart: 'db', repo: 'https://example.com' }, 'db --version 2.0.0 --repo https://example.com'],
+  [
+    { chart: 'db', repo: 'oci://example.com/charts/' },
+    'oci://example.com/charts/db --version 2.0.0',
+  ],
+  [{ chart: 'oci://example.com/db:2.0.0' }, 'oci://example.com/db:2.0.0'],
+  [{ chart: 'https://example.com/db.tgz' }, 'https://example.com/db.tgz'],
+  [
+    { chart: './new', setString: ['tag=1'], setFile: ['a=b'] },
+    './new --set-string tag=1 --set-file a=b',
+  ],
+  [{ chart: './new', previousSet: ['a=1'] }, './new --reset-values'],
+  [{ chart: './new', set: ['password=hidden'] }, './new --reset-then-reuse-values'],
+  [{ chart: './new', set: ['password=hidden'], previousSet: ['a=1'] }, undefined],
+])('the upgrade of %j', (flags, words) => {
+  const details = { valuesFiles: [], chartVersion: '2.0.0', usesPlainHttp: false };
+  expect(upgradeCommand({ ...flags, release: 'db' }, details)).toBe(
+    words && `helm upgrade db ${words}`,
+  );
+});

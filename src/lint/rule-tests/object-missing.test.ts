@@ -1,0 +1,30 @@
+import { expect, test } from 'vitest';
+import { hook, linesOf, object, secret, secretAs, set } from '../manifests.fixture.ts';
+
+const found = linesOf('object-missing');
+const user = set('db', { container: secretAs('HOST') });
+
+test('an upgrade never creates a new install hook', () => {
+  const ofInstallation = hook(secret('a'), 'pre-install');
+  expect(found({ previous: [set('db')], current: [user, ofInstallation] })).toMatch(
+    /^error: .*never created/,
+  );
+  expect(found({ previous: [user, ofInstallation], current: [user, ofInstallation] })).toBe('');
+  expect(found({ previous: [set('db')], current: [user, hook(secret('a'), 'pre-upgrade')] })).toBe(
+    '',
+  );
+});
+
+test('a new object is rendered only for an installation', () => {
+  expect(found({ previous: [set('db')], current: [user, secret('a')], upgraded: [user] })).toMatch(
+    /^error: .*only for an installation/,
+  );
+});
+
+test('a deleted object is still needed, unless an operator may create it', () => {
+  const previous = [user, secret('a')];
+  expect(found({ previous, current: [user] })).toMatch(/^error: .*annotate secret\/auth/);
+  const external = object('example.com/v1 ExternalSecret', 'vault', { spec: { target: 'auth' } });
+  expect(found({ previous, current: [user, external] })).toMatch(/^warning: /);
+  expect(found({ previous, current: [set('db')] })).toBe('');
+});

@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest';
+import { claim, linesOf } from '../manifests.fixture.ts';
+
+const renamed = { byPrevious: ['durable'], byCurrent: [] };
+
+test('the values that only one chart reads are named', () => {
+  const unreadValues = { byPrevious: ['durable'], byCurrent: ['persistent'] };
+  expect(linesOf('value-ignored')({ previous: [], current: [], unreadValues })).toMatch(
+    /^warning: .*no longer reads persistent.*\nwarning: .*does not read durable/,
+  );
+});
+
+test('a previous version that is in doubt gives no commands', () => {
+  expect(
+    linesOf('pvc-deleted')({ previous: [claim('db')], current: [], unreadValues: renamed }),
+  ).toMatch(/^error: [^;]*$/);
+});
