@@ -201,10 +201,11 @@ export const chartUpgradeScenarios: readonly Scenario[] = [
     await release.run(...release.remedy.slice(0, position));
     const [, ...args] = release.remedy[position]?.split(' ') ?? [];
     for (const text of ['is retained', 'is deleted', 'is created']) {
-      const { child, ended, output } = follow([process.execPath, ORDINAL, ...args], release.env);
-      child.stdout.on('data', () => output().includes(text) && child.kill('SIGKILL'));
-      await ended;
-      expect(child.signalCode, output()).toBe('SIGKILL');
+      const command = follow([process.execPath, ORDINAL, ...args], release.env);
+      const { child } = command;
+      child.stdout.on('data', () => command.output().includes(text) && child.kill('SIGKILL'));
+      await command.ended;
+      expect(child.signalCode, command.output()).toBe('SIGKILL');
     }
     await release.run(...release.remedy.slice(position), release.upgrade);
     await release.expectData();

@@ -57,13 +57,17 @@ export async function lintRelease(chart: ChartSource, setting: Setting, tools: T
   ]);
   const { objects: upgraded, helmVersion } = upgrade;
   const crds = crdsInUse(folderCrds, upgrade);
-  const all = new Map([...previous, ...upgraded, ...crds].map((one) => [identityOf(one), one]));
+  const all = new Map([...previous, ...upgraded].map((one) => [identityOf(one), one]));
+  const present = await readPresent(cluster.client, [...all.values()]);
+  // A user who may not read CRDs has them from an administrator.
+  const presentCrds = await readPresent(cluster.client, crds).catch(ignoring(isForbidden));
   const renders = {
     current: withoutCluster ?? upgraded,
     upgraded,
     previous,
     crds,
-    ...(await readPresent(cluster.client, [...all.values()])),
+    live: [...(presentCrds?.live ?? crds), ...present.live],
+    liveClaims: present.liveClaims,
     release: source.release,
     namespace: source.namespace,
     helmVersion,

@@ -81,14 +81,14 @@ function wayBack(solved: readonly Finding[], result: LintResult, flags: WritingF
     return [...steps, { how: 'Apply the previous version:', commands: command ? [command] : [] }];
   }
   const { effect, renders } = result.change;
+  const returned = new Set(
+    undo.flatMap(({ commands = [] }) => commands.flatMap(({ args }) => args)),
+  );
   const doomed = [...result.change.rollback().outcomes.values()]
     .filter(({ action, object }) => action === 'delete' && object.kind === 'PersistentVolumeClaim')
     .filter(({ object }) => effect.outcomeOf(object)?.action === 'create')
     .map(({ object }) => nameOf(object))
-    .filter(
-      (name) =>
-        !undo.some(({ commands }) => commands?.some(({ args }) => args.includes(`pvc/${name}`))),
-    );
+    .filter((name) => !returned.has(`pvc/${name}`));
   const sentences = [
     'Roll the release back.',
     doomed.length > 0 &&

@@ -54,7 +54,9 @@ export function deletionText({ object, cause, action }: Outcome, change: Change)
 function whyItLeaves(object: KubernetesObject, { after, renders }: Change): string {
   const [identity, noun] = [identityOf(object), nounOf(object)];
   const isIn = (objects: readonly KubernetesObject[] = []) =>
-    objects.some((one) => one.kind === object.kind && identityOf(one) === identity);
+    objects.some(
+      (one) => one.metadata.name === object.metadata.name && identityOf(one) === identity,
+    );
   if (after.objects.has(identity)) {
     return `This ${noun} becomes a hook, which is not a part of the release`;
   }

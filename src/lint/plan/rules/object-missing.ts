@@ -28,9 +28,10 @@ export const objectMissing: Rule = (change) => {
   }
   if (missing.size === 0) return [];
   for (const { object } of deletedSecrets(change)) missing.delete(identityOf(object));
-  const makers = [...after.objects.values()].flatMap(namesMadeBy).join(' ');
+  const texts = [...after.objects.values()].flatMap(namesMadeBy);
+  const made = new Set(texts.join(' ').split(/[^\w.-]+/));
   return [...missing.values()].map(([outcome, user]) => {
-    const mayBeMade = makers.split(/[^\w.-]+/).includes(nameOf(outcome.object));
+    const mayBeMade = made.has(nameOf(outcome.object));
     return problemOf(outcome, user, { change, mayBeMade });
   });
 };
