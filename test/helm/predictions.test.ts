@@ -19,7 +19,7 @@ const PAIRS = process.env['PAIRS'];
 const CASES = chartPairs(Number(PAIRS ?? 30)).flatMap((pair, index) =>
   PROGRAMS.filter((_, turn) => PAIRS !== undefined || turn === index % 2).map((program) => ({
     pair,
-    index,
+    number: index + 1,
     program,
   })),
 );
@@ -102,7 +102,7 @@ const textOf = ({ findings }: LintResult, rules: RegExp, severities = /./) =>
 
 const DELETIONS = /^(pvc|namespace|crd)-deleted$/;
 
-test.concurrent.for(CASES)('pair $index with $program', async ({ pair, program }, context) => {
+test.concurrent.for(CASES)('pair $number with $program', async ({ pair, program }, context) => {
   const { result, report, install } = await prepare(context, program, pair);
   const charts = JSON.stringify(pair).replaceAll(/\\n */g, ' ').replaceAll('\\"', '');
   const predicted = effectsOf(result.change.transition, { passesRefusals: false });
@@ -114,9 +114,8 @@ test.concurrent.for(CASES)('pair $index with $program', async ({ pair, program }
   expect(predictedFates(predicted.upgrade), `${upgraded.stderr} ${charts}`).toEqual(
     observedFates(installed, upgraded.state),
   );
-  expect(textOf(result, /^upgrade-rejected$/) !== '', `${upgraded.stderr} ${charts}`).toBe(
-    upgraded.hasFailed,
-  );
+  const rejections = textOf(result, /^upgrade-rejected$/);
+  expect(rejections !== '', `${rejections} ${upgraded.stderr} ${charts}`).toBe(upgraded.hasFailed);
   const lost = lostBetween(installed, upgraded.state);
   for (const name of lost) expect(textOf(result, DELETIONS), charts).toContain(name);
   if (!upgraded.hasFailed && lost.length === 0) expect(textOf(result, DELETIONS), charts).toBe('');

@@ -130,12 +130,21 @@ export function crdsOf(chart: ChartFiles, prefix = ''): FolderCrd[] {
   const subchart = paths.some((path) => path.startsWith('templates/')) ? prefix : '';
   const own = paths
     .filter((path) => /^crds\/.*\.(ya?ml|json)$/.test(path))
-    .flatMap((path) => objectsOf(chart.files.get(path)?.toString() ?? '', `${prefix}${path}`))
+    .flatMap((path) => manifestsIn(chart.files.get(path)?.toString() ?? ''))
     .filter(({ kind }) => kind === 'CustomResourceDefinition');
   return [
     ...withNamespaces(own, '').map((object) => ({ object, subchart })),
     ...namedSubcharts(chart).flatMap(([name, one]) => crdsOf(one, `${prefix}charts/${name}/`)),
   ];
+}
+
+/** A file that is no manifest, such as a kustomization, is usually in the chart's .helmignore. */
+function manifestsIn(text: string): KubernetesObject[] {
+  try {
+    return objectsOf(text, 'crds');
+  } catch {
+    return [];
+  }
 }
 
 /** Helm leaves out the CRDs of a subchart that is switched off. */

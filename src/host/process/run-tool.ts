@@ -53,7 +53,9 @@ export async function runTool(
   try {
     const exitCode = await new Promise<number | null>((resolve, reject) => {
       child.on('error', reject).on('close', resolve);
-      child.on('exit', (code) => setTimeout(() => resolve(code), LAST_OUTPUT_MS).unref());
+      // If this process was busy meanwhile, the timer fires before the pipes have been read.
+      const afterReading = (code: number | null) => setImmediate(() => resolve(code));
+      child.on('exit', (code) => setTimeout(() => afterReading(code), LAST_OUTPUT_MS).unref());
     });
     signal.throwIfAborted();
     return { exitCode: exitCode ?? 1, stdout, stderr: stderr.trim() };
