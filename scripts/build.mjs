@@ -48,14 +48,20 @@ const agentsOfUndici = {
 };
 
 /** Large libraries that few commands need. In a program's bundle they would slow every start. */
-const ON_DEMAND = ['age-library', 'aws-providers'];
+const ON_DEMAND = {
+  'age-library': 'src/backup/format/age-library.ts',
+  'aws-providers': 'src/backup/storage/s3/aws-providers.ts',
+};
 const onDemand = {
   name: 'on-demand',
   setup({ onResolve }) {
-    onResolve({ filter: new RegExp(`^\\./(${ON_DEMAND.join('|')})\\.(ts|cjs)$`) }, ({ path }) => ({
-      path: path.replace(/ts$/, 'cjs'),
-      external: true,
-    }));
+    onResolve(
+      { filter: new RegExp(`^\\./(${Object.keys(ON_DEMAND).join('|')})\\.(ts|cjs)$`) },
+      ({ path }) => ({
+        path: path.replace(/ts$/, 'cjs'),
+        external: true,
+      }),
+    );
   },
 };
 
@@ -125,7 +131,7 @@ await build({
 });
 await build({
   ...programs,
-  entryPoints: ON_DEMAND.map((name) => `src/backup/${name}.ts`),
+  entryPoints: ON_DEMAND,
   sourcemap: false,
   // An ES module can import their exports by name only from unminified code.
   minifyWhitespace: false,

@@ -34,8 +34,8 @@ export { connectToPod, type PodPort } from './client/connect-to-pod.ts';
 export { openCluster } from './host/cluster/open-cluster.ts';
 export type { ClusterOptions, OpenCluster } from './client/open-cluster.ts';
 export { backup, restore } from './backup/from-programs.ts';
-export type { BackupOptions, BackupResult } from './backup/backup.ts';
-export type { RestoreOptions, RestoreResult } from './backup/restore.ts';
+export type { BackupOptions, BackupResult } from './backup/create/backup.ts';
+export type { RestoreOptions, RestoreResult } from './backup/restore/restore.ts';
 export { createClient } from './client/create-client.ts';
 export type {
   Client,

@@ -91,7 +91,7 @@ export interface BuiltInRule {
 export const builtInRules: readonly BuiltInRule[] = [
   {
     modules: ['node:child_process', 'node:worker_threads', 'node:cluster'],
-    folders: ['node', 'host', 'volume-copy/agent', 'backup/cleanup'],
+    folders: ['node', 'host', 'volume-copy/agent', 'backup/storage/cleanup'],
   },
   {
     modules: ['node:fs', 'node:fs/promises'],

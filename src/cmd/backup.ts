@@ -1,8 +1,8 @@
 // `ordinal backup`: prints what was stored.
 import { formatBytes } from '../api/meta/byte-size.ts';
-import { backup, type BackupOptions } from '../backup/backup.ts';
-import type { BackupHooks } from '../backup/plan-hooks.ts';
-import type { RetentionPolicy } from '../backup/retention.ts';
+import { backup, type BackupOptions } from '../backup/create/backup.ts';
+import type { BackupHooks } from '../backup/create/plan-hooks.ts';
+import type { RetentionPolicy } from '../backup/retention/retention.ts';
 import type { ClusterOptions } from '../client/open-cluster.ts';
 import { openCluster } from '../host/cluster/open-cluster.ts';
 import { printFirstLine } from './first-line.ts';

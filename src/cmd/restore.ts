@@ -1,17 +1,17 @@
 // `ordinal restore`: prints what was restored, listed, planned or verified.
 import { formatBytes } from '../api/meta/byte-size.ts';
 import { keyOf } from '../api/meta/object.ts';
-import { staleBackups } from '../backup/backup-age.ts';
-import { failureOf } from '../backup/backup-description.ts';
-import { scopeOf } from '../backup/backup-format.ts';
-import { failureText } from '../backup/last-backup.ts';
-import { openPlace } from '../backup/open-place.ts';
-import type { PreviousOptions } from '../backup/previous-data.ts';
-import { listBackups, type ListedBackup } from '../backup/read-backup.ts';
-import { previewRestore, type PlannedObject } from '../backup/restore-preview.ts';
-import { restore, type RestoreOptions } from '../backup/restore.ts';
-import { hasRules, type RetentionPolicy } from '../backup/retention.ts';
-import { otherSubject, setKeyOf } from '../backup/set-name.ts';
+import { staleBackups } from '../backup/retention/backup-age.ts';
+import { failureOf } from '../backup/format/backup-description.ts';
+import { scopeOf } from '../backup/format/backup-format.ts';
+import { failureText } from '../backup/retention/last-backup.ts';
+import { openPlace } from '../backup/storage/open-place.ts';
+import type { PreviousOptions } from '../backup/restore/previous-data.ts';
+import { listBackups, type ListedBackup } from '../backup/format/read-backup.ts';
+import { previewRestore, type PlannedObject } from '../backup/restore/restore-preview.ts';
+import { restore, type RestoreOptions } from '../backup/restore/restore.ts';
+import { hasRules, type RetentionPolicy } from '../backup/retention/retention.ts';
+import { otherSubject, setKeyOf } from '../backup/objects/set-name.ts';
 import { verifyBackup, type MemberResult, type VerifyOptions } from '../backup/verify/verify.ts';
 import { systemClock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';

@@ -11,7 +11,7 @@ import { persistentVolumeClaims, persistentVolumes, secrets } from '../../src/ap
 import { serviceAccounts, statefulSets, storageClasses } from '../../src/api/resources.ts';
 import { snapshotDefinitions } from '../../src/api/snapshot/snapshot-definitions.ts';
 import { volumeSnapshotContents } from '../../src/api/snapshot/snapshot-resources.ts';
-import { deleteRetainedCopies } from '../../src/backup/retained-copies.ts';
+import { deleteRetainedCopies } from '../../src/backup/create/retained-copies.ts';
 import { startS3Server } from '../../src/backup/testing/s3-server.ts';
 import { applyManifests } from '../../src/client/apply-manifests.ts';
 import { objectsOf } from '../../src/client/manifest-objects.ts';

@@ -9,9 +9,12 @@ import { snapshotDefinitions } from '../../src/api/snapshot/snapshot-definitions
 import { volumeSnapshotContents } from '../../src/api/snapshot/snapshot-resources.ts';
 import { volumeSnapshots } from '../../src/api/snapshot/snapshot-resources.ts';
 import { STORAGE_PROVISIONER } from '../../src/api/storage/volume-disk.ts';
-import { deleteRetainedCopies, stopRetainingVolumes } from '../../src/backup/retained-copies.ts';
-import { volumeNamesOf } from '../../src/backup/retained-copies.ts';
-import { takeSnapshots, type SnapshotPlan } from '../../src/backup/snapshots.ts';
+import {
+  deleteRetainedCopies,
+  stopRetainingVolumes,
+} from '../../src/backup/create/retained-copies.ts';
+import { volumeNamesOf } from '../../src/backup/create/retained-copies.ts';
+import { takeSnapshots, type SnapshotPlan } from '../../src/backup/create/snapshots.ts';
 import { systemClock } from '../../src/base/clock.ts';
 import { applyManifests } from '../../src/client/apply-manifests.ts';
 import { workOf } from '../../src/volume-copy/work.ts';

@@ -15,8 +15,8 @@ import { backup, openCluster, restore } from '../../src/index.ts';
 import { resourceQuotas } from '../../src/api/other-resources.ts';
 import { clusterRoles, configMaps, secrets } from '../../src/api/resources.ts';
 import { services, statefulSets } from '../../src/api/resources.ts';
-import { sha256 } from '../../src/backup/backup-format.ts';
-import { previewRestore } from '../../src/backup/restore-preview.ts';
+import { sha256 } from '../../src/backup/format/backup-format.ts';
+import { previewRestore } from '../../src/backup/restore/restore-preview.ts';
 import { ordinalSets } from '../../src/api/ordinal/any-set.ts';
 import { useCluster } from './control-plane.ts';
 

@@ -1,8 +1,8 @@
 // `npm run minio`: the tests of a bucket, and the commands, against a real MinIO.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { s3Client } from '../../src/backup/s3-client.ts';
-import { s3Place } from '../../src/backup/s3-place.ts';
-import { s3Settings, type S3Settings } from '../../src/backup/s3-settings.ts';
+import { s3Client } from '../../src/backup/storage/s3/s3-client.ts';
+import { s3Place } from '../../src/backup/storage/s3/s3-place.ts';
+import { s3Settings, type S3Settings } from '../../src/backup/storage/s3/s3-settings.ts';
 import { DATA, FIRST, PART, SECOND, write } from '../../src/backup/testing/place-conformance.ts';
 import { placeConformance } from '../../src/backup/testing/place-conformance.ts';
 import { shell, WAIT_FOR_TERM } from '../e2e/manifests.ts';

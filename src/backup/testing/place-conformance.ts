@@ -1,7 +1,7 @@
 // What every place for backups does: a folder, a file, and a bucket of any service.
 import { beforeEach, expect, it } from 'vitest';
-import { sha256 } from '../backup-format.ts';
-import type { BackupPlace } from '../backup-place.ts';
+import { sha256 } from '../format/backup-format.ts';
+import type { BackupPlace } from '../storage/backup-place.ts';
 
 export const FIRST = '20261221T010000.000Z-shop.web';
 export const SECOND = '20261221T020000.000Z-shop.web';

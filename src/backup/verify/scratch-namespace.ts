@@ -21,7 +21,7 @@ import type { Client } from '../../client/client.ts';
 import { untilSeen } from '../../client/until-seen.ts';
 import { BACKUP_MANAGER, createLeasedJob, MANAGED_BY } from '../../volume-copy/leased-job.ts';
 import { timeoutOf, type Work } from '../../volume-copy/work.ts';
-import { titleOf } from '../kept-objects.ts';
+import { titleOf } from '../objects/stored-objects.ts';
 
 /** With the value `true`, a user allows the contents of a namespace to be deleted. */
 const SCRATCH = 'ordinal.dev/scratch';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { formatBytes } from '../../api/meta/byte-size.ts';
-import { readSetName } from '../../backup/set-name.ts';
+import { readSetName } from '../../backup/objects/set-name.ts';
 import { systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { nameSuffix, systemRandom } from '../../base/random.ts';

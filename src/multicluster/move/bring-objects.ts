@@ -5,12 +5,12 @@ import { ignoring, isAlreadyExists, isForbidden, isInvalid } from '../../api/met
 import { serviceExports } from '../../api/multicluster/service-resources.ts';
 import { annotationOf, STANDS_FOR } from '../../api/ordinal/move-record.ts';
 import { namespaces } from '../../api/resources.ts';
-import { fieldOwners, withFieldOwners } from '../../backup/field-owners.ts';
-import { portable } from '../../backup/kept-objects.ts';
-import { objectMaker } from '../../backup/make-objects.ts';
-import { readObjects } from '../../backup/read-objects.ts';
-import { withoutNodePorts } from '../../backup/renamed-objects.ts';
-import { restoreSteps } from '../../backup/restore-order.ts';
+import { fieldOwners, withFieldOwners } from '../../backup/format/field-owners.ts';
+import { portable } from '../../backup/objects/stored-objects.ts';
+import { objectMaker } from '../../backup/restore/create-objects.ts';
+import { readObjects } from '../../backup/objects/read-objects.ts';
+import { withoutNodePorts } from '../../backup/objects/renamed-objects.ts';
+import { restoreSteps } from '../../backup/restore/restore-order.ts';
 import { isReleaseOf } from './plan/helm-release.ts';
 import type { Survey } from './plan/obstacles.ts';
 import type { Route } from './survey.ts';

@@ -3,7 +3,7 @@ import type { PersistentVolumeClaim } from '../../api/generated/types.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../api/meta/quantity.ts';
 import { persistentVolumeClaims } from '../../api/resources.ts';
-import { portable } from '../../backup/kept-objects.ts';
+import { portable } from '../../backup/objects/stored-objects.ts';
 import { steadyMs, type Clock } from '../../base/clock.ts';
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import { copyOrderOf, type CopyRoute } from './copy-order.ts';

@@ -3,7 +3,7 @@
 import type { Lease } from '../../api/generated/types.ts';
 import { ignoring, isAlreadyExists, isConflict, isNotFound } from '../../api/meta/status-error.ts';
 import { leases } from '../../api/resources.ts';
-import type { SetName } from '../../backup/set-name.ts';
+import type { SetName } from '../../backup/objects/set-name.ts';
 import { sleep, steadyMs, type Clock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { formatMicroTime } from '../../base/pure/time.ts';

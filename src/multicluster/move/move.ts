@@ -12,7 +12,7 @@ import { StatusError } from '../../api/meta/status-error.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { podDisruptionBudgets, pods } from '../../api/resources.ts';
 import type { Work } from '../../volume-copy/work.ts';
-import { variantsOf } from '../../backup/set-objects.ts';
+import { variantsOf } from '../../backup/objects/set-objects.ts';
 import { steadyMs, type Clock } from '../../base/clock.ts';
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import { begin } from './begin.ts';

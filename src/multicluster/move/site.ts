@@ -7,7 +7,7 @@ import { ordinalSets, type AnySet } from '../../api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import { nodes, persistentVolumeClaims, podDisruptionBudgets } from '../../api/resources.ts';
 import { pods, statefulSets } from '../../api/resources.ts';
-import type { SetName } from '../../backup/set-name.ts';
+import type { SetName } from '../../backup/objects/set-name.ts';
 import type { Client } from '../../client/client.ts';
 import { listAll } from '../../client/list-all.ts';
 import { isPlaceholder } from './plan/placeholders.ts';

@@ -1,5 +1,5 @@
 // Where a move stands, by its two sets.
-import { otherKindHint } from '../../backup/set-name.ts';
+import { otherKindHint } from '../../backup/objects/set-name.ts';
 import { uidOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { OrdinalError } from '../../base/errors.ts';

@@ -8,10 +8,10 @@ import type { ObjectMeta, PersistentVolumeClaim, Pod } from '../../../src/api/ge
 import { keyOf, nameOf, namespaceOf } from '../../../src/api/meta/object.ts';
 import { statusError } from '../../../src/api/meta/status-error.ts';
 import { loadEngines } from '../../../src/apiserver/custom-resources/load-engines.ts';
-import { backup } from '../../../src/backup/backup.ts';
-import { openPlace } from '../../../src/backup/open-place.ts';
-import { listBackups } from '../../../src/backup/read-backup.ts';
-import { restore } from '../../../src/backup/restore.ts';
+import { backup } from '../../../src/backup/create/backup.ts';
+import { openPlace } from '../../../src/backup/storage/open-place.ts';
+import { listBackups } from '../../../src/backup/format/read-backup.ts';
+import { restore } from '../../../src/backup/restore/restore.ts';
 import { errorMessage, OrdinalError } from '../../../src/base/errors.ts';
 import { seededRandom, type Random } from '../../../src/base/random.ts';
 import type { TransportRequest } from '../../../src/client/transport.ts';

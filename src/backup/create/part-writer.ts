@@ -1,0 +1,158 @@
+// Writes the compressed archive of a volume in parts, several at once. A part that the last backup
+// has is checked and taken from there.
+import {
+  ENCRYPTED,
+  indexFile,
+  partFile,
+  sha256,
+  type VolumeName,
+} from '../format/backup-format.ts';
+import type { BackupDraft, StoredFile } from '../storage/backup-place.ts';
+import type { Encryption } from '../format/encryption.ts';
+import { PartCutter } from '../format/part-cutter.ts';
+import type { Earlier, EarlierSegment, Fingerprint } from '../format/volume-index.ts';
+import type { IndexedPart, IndexedSegment } from '../format/volume-index.ts';
+
+/** Each is in memory, with at most 16 MiB. */
+const WRITES_MAX = 4;
+
+export interface Written {
+  /** Of the parts, compressed. */
+  bytes: number;
+  /** Of those that had to be written. */
+  newBytes: number;
+}
+
+export interface PartWriterOptions {
+  readonly draft: BackupDraft;
+  readonly earlier: Earlier | undefined;
+  readonly encryption: Encryption | undefined;
+  /** Receives the digests of a volume's files when the volume is complete. */
+  readonly sums: Map<string, string>;
+  readonly written: Written;
+  /** Called when the data of a volume starts to be read. */
+  readonly onVolume?: () => void;
+}
+
+export interface PartSource {
+  readonly volume: VolumeName;
+  readonly fingerprint: Fingerprint;
+  readonly earlierSegments: readonly EarlierSegment[];
+}
+
+export class PartWriter {
+  /** The parts of the last backup that turned out to be missing or damaged. */
+  readonly damaged = new Set<string>();
+  readonly #source: PartSource;
+  readonly #output: PartWriterOptions;
+  readonly #earlierParts: ReadonlyMap<string, StoredFile>;
+  readonly #cutter = new PartCutter();
+  readonly #running = new Set<Promise<void>>();
+  /** The digest of each part, once it is stored. */
+  readonly #digests: string[] = [];
+  #segmentParts: IndexedPart[] = [];
+  #count = 0;
+  #newBytes = 0;
+  #failed: { readonly error: unknown } | undefined;
+
+  constructor(source: PartSource, output: PartWriterOptions) {
+    this.#source = source;
+    this.#output = output;
+    const parts = source.earlierSegments.flatMap((segment) => segment.parts);
+    this.#earlierParts = new Map(parts.map((part) => [part.id, part]));
+  }
+
+  readonly push = async (piece: Buffer): Promise<void> => {
+    for (const part of this.#cutter.push(piece)) await this.#add(part);
+  };
+
+  /** Returns the parts of what was pushed since the last segment. They may still be in flight. */
+  async endSegment(): Promise<IndexedPart[]> {
+    for (const part of this.#cutter.end()) await this.#add(part);
+    return this.#segmentParts.splice(0);
+  }
+
+  /** Takes all parts of a segment from the last backup, or none if one of them is damaged. */
+  async reuseSegment({ parts }: EarlierSegment): Promise<IndexedPart[] | undefined> {
+    const first = this.#count;
+    let isIntact = true;
+    for (const part of parts) {
+      const index = this.#count++;
+      await this.#begin(async () => {
+        if (!(await this.#reuse(index, part))) isIntact = false;
+      });
+    }
+    await this.#drain();
+    if (isIntact) return parts.map(({ id, bytes }) => ({ id, bytes }));
+    await this.#discardFrom(first);
+    return undefined;
+  }
+
+  /** Adds the volume to the backup. */
+  async finish(segments: readonly IndexedSegment[]): Promise<void> {
+    await this.#drain();
+    const { draft, sums, written } = this.#output;
+    const [file, index] = [indexFile(this.#source.volume), JSON.stringify(segments)];
+    await draft.write(file, Buffer.from(index));
+    sums.set(file, sha256(index));
+    for (const [at, digest] of this.#digests.entries()) sums.set(this.#fileOf(at), digest);
+    for (const { bytes } of segments.flatMap(({ parts }) => parts)) written.bytes += bytes;
+    written.newBytes += this.#newBytes;
+  }
+
+  /** Leaves nothing of the volume in the backup. */
+  async abandon(): Promise<void> {
+    await Promise.all(this.#running);
+    await this.#discardFrom(0);
+  }
+
+  async #add(part: Buffer): Promise<void> {
+    const { draft, earlier, encryption } = this.#output;
+    const [index, digest] = [this.#count++, sha256(part)];
+    const id = this.#source.fingerprint(digest);
+    this.#segmentParts.push({ id, bytes: part.length });
+    // Without encryption the digest finds a part in any volume, also in a backup without an index.
+    const file = earlier?.files.get(digest);
+    const plain =
+      earlier && file !== undefined ? { backup: earlier.backup, file, digest } : undefined;
+    const known = encryption ? this.#earlierParts.get(id) : plain;
+    await this.#begin(async () => {
+      if (known && (await this.#reuse(index, known))) return;
+      const content = encryption ? await encryption.encrypt(part) : part;
+      await draft.write(this.#fileOf(index), content);
+      this.#digests[index] = encryption ? sha256(content) : digest;
+      this.#newBytes += part.length;
+    });
+  }
+
+  async #reuse(index: number, from: StoredFile): Promise<boolean> {
+    if (this.damaged.has(from.file)) return false;
+    const isReused = await this.#output.draft.reuse(this.#fileOf(index), from);
+    if (isReused) this.#digests[index] = from.digest;
+    else this.damaged.add(from.file);
+    return isReused;
+  }
+
+  async #begin(task: () => Promise<void>): Promise<void> {
+    const one = task()
+      .catch((error: unknown) => void (this.#failed ??= { error }))
+      .finally(() => this.#running.delete(one));
+    this.#running.add(one);
+    if (this.#running.size >= WRITES_MAX) await Promise.race(this.#running);
+    if (this.#failed) throw this.#failed.error;
+  }
+
+  async #drain(): Promise<void> {
+    await Promise.all(this.#running);
+    if (this.#failed) throw this.#failed.error;
+  }
+
+  async #discardFrom(first: number): Promise<void> {
+    while (this.#count > first) await this.#output.draft.discard(this.#fileOf(--this.#count));
+    this.#digests.length = first;
+  }
+
+  #fileOf(index: number): string {
+    return partFile(this.#source.volume, index) + (this.#output.encryption ? ENCRYPTED : '');
+  }
+}

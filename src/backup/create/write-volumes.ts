@@ -1,0 +1,87 @@
+// Writes the volumes that a helper pod has mounted into a backup.
+import type { PersistentVolumeClaim } from '../../api/generated/types.ts';
+import { keyOf, nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
+import { LOCAL_PROVISIONER } from '../../api/storage/volume-disk.ts';
+import { mountPathOf, type Shell } from '../../volume-copy/helper-job.ts';
+import { checkTools, readArchive } from '../../volume-copy/volume-archive.ts';
+import type { Work } from '../../volume-copy/work.ts';
+import { dataKindOf } from '../objects/claim-users.ts';
+import { OmittedFileNeeded } from './omitted-files.ts';
+import { PartWriter, type PartWriterOptions } from './part-writer.ts';
+import { driverOf } from './snapshot-classes.ts';
+import { fingerprinter, readIndex, type IndexedSegment } from '../format/volume-index.ts';
+import { writeSegments, type VolumeSource } from './write-segments.ts';
+
+export interface MountedClaims {
+  /** In the order of their mounts. */
+  readonly claims: readonly PersistentVolumeClaim[];
+  /** By the cluster's clock, not later than their snapshots. Absent: they are the live volumes. */
+  readonly snapshotMs?: number;
+  /** What the snapshots were requested with. */
+  readonly omitsUnchangedSince?: number | undefined;
+  readonly output: PartWriterOptions;
+}
+
+/** A volume that fails leaves nothing in the backup. */
+export async function writeVolumes(
+  shell: Shell,
+  { claims, snapshotMs, omitsUnchangedSince, output }: MountedClaims,
+  work: Work,
+): Promise<void> {
+  const { earlier, encryption } = output;
+  const { compression, canSelect } = await checkTools(shell, claims.map(dataKindOf));
+  output.onVolume?.();
+  for (const [index, claim] of claims.entries()) {
+    const packing = { kind: dataKindOf(claim), compression } as const;
+    const volume = { ...packing, namespace: namespaceOf(claim), claim: nameOf(claim) };
+    const fingerprint = fingerprinter(uidOf(claim), {
+      compression,
+      recipients: encryption?.recipients,
+    });
+    const earlierSegments = await readIndex(earlier, volume, encryption !== undefined);
+    const writer = new PartWriter({ volume, fingerprint, earlierSegments }, output);
+    const mounted = { ...packing, path: mountPathOf(index), claim: keyOf(claim) };
+    // Ordinal's driver freezes the file system. The snapshots of others may contain data whose
+    // change time was still in memory, or the reverse.
+    const frozenMs = driverOf(claim) === LOCAL_PROVISIONER ? snapshotMs : undefined;
+    const source = {
+      shell,
+      mounted,
+      writer,
+      fingerprint,
+      earlierSegments,
+      frozenMs,
+      omitsUnchangedSince,
+    };
+    const write = canSelect && packing.kind === 'tar' ? writeSegments : writeWhole;
+    try {
+      await writer.finish(await write(source, work));
+    } catch (error) {
+      // The first error is the one to report, and SHA256SUMS lists none of these files.
+      await writer.abandon().catch(() => {});
+      throw error;
+    } finally {
+      work.onProgress?.(undefined);
+    }
+    const [file] = writer.damaged;
+    if (file === undefined) continue;
+    work.warn(
+      `${file} of the backup ${earlier?.backup} is damaged or unavailable, so it was not reused`,
+    );
+  }
+}
+
+async function writeWhole(
+  { shell, mounted, writer, omitsUnchangedSince }: VolumeSource,
+  work: Work,
+): Promise<IndexedSegment[]> {
+  if (mounted.kind === 'tar' && omitsUnchangedSince !== undefined) throw new OmittedFileNeeded();
+  let bytes = 0;
+  const onData = async (piece: Buffer) => {
+    bytes += piece.length;
+    work.onProgress?.({ what: `reading PVC ${mounted.claim}`, bytes, totalBytes: undefined });
+    await writer.push(piece);
+  };
+  await readArchive(shell, { ...mounted, onData }, work);
+  return [{ parts: await writer.endSegment() }];
+}

@@ -1,0 +1,95 @@
+// The index of a volume tells the next backup which parts it can reuse. It is not encrypted, since
+// a nightly job has only the public key, so all digests in it are keyed with the UID of the PVC.
+import { createHmac } from 'node:crypto';
+import { ENCRYPTED, indexFile, partFile, type Sums, type VolumeName } from './backup-format.ts';
+import { readIntact, type BackupPlace, type StoredFile } from '../storage/backup-place.ts';
+
+/** The last backup of the same things. */
+export interface Earlier {
+  readonly place: BackupPlace;
+  readonly backup: string;
+  /** By the clock of the command that wrote it, shortly before its snapshots. */
+  readonly createdMs: number;
+  readonly sums: Sums;
+  /** Its files by digest. */
+  readonly files: ReadonlyMap<string, string>;
+}
+
+export interface IndexedPart {
+  /** The fingerprint of its content before encryption. */
+  readonly id: string;
+  readonly bytes: number;
+}
+
+/** The fingerprints are those of `Segment`. A volume that is read as a whole has none. */
+export interface IndexedSegment {
+  readonly listing?: string;
+  /** Absent if the change times could not be relied on. */
+  readonly stamps?: string | undefined;
+  /** Of the uncompressed archive, as the helper pod computes it. */
+  readonly content?: string | undefined;
+  readonly parts: readonly IndexedPart[];
+}
+
+export interface EarlierSegment extends IndexedSegment {
+  readonly parts: readonly (IndexedPart & StoredFile)[];
+}
+
+export type Fingerprint = (digest: string) => string;
+
+/** Nothing is reused after a change of the PVC, the compression or the recipients. */
+export function fingerprinter(
+  claimUid: string,
+  {
+    compression,
+    recipients = [],
+  }: { compression: string; recipients: readonly string[] | undefined },
+): Fingerprint {
+  const key = [claimUid, compression, ...recipients].join('\n');
+  return (digest) => createHmac('sha256', key).update(digest).digest('base64url');
+}
+
+/** An index that is missing or damaged only means that the volume is read again. */
+export async function readIndex(
+  earlier: Earlier | undefined,
+  volume: VolumeName,
+  isEncrypted: boolean,
+): Promise<EarlierSegment[]> {
+  if (!earlier) return [];
+  const { backup, sums } = earlier;
+  let count = 0;
+  const located = (part: IndexedPart) => {
+    const file = partFile(volume, count++) + (isEncrypted ? ENCRYPTED : '');
+    return { id: part.id, bytes: Number(part.bytes), backup, file, digest: sums.get(file) ?? '' };
+  };
+  const segments = await storedSegments(earlier, indexFile(volume));
+  const all = segments.map((segment) => ({ ...segment, parts: segment.parts.map(located) }));
+  return all.filter(({ parts }) => parts.length > 0);
+}
+
+/** False if the volume was read as a whole, or is not in the backup. */
+export async function hasSegments(
+  earlier: Earlier,
+  volume: Pick<VolumeName, 'namespace' | 'claim'>,
+): Promise<boolean> {
+  const segments = await storedSegments(earlier, indexFile(volume));
+  return segments.some(({ listing }) => listing !== undefined);
+}
+
+async function storedSegments(
+  { place, backup, sums }: Earlier,
+  file: string,
+): Promise<IndexedSegment[]> {
+  const digest = sums.get(file);
+  if (digest === undefined) return [];
+  const content = await readIntact(place, { backup, file, digest });
+  try {
+    const segments = JSON.parse(content?.toString() ?? '[]') as IndexedSegment[];
+    return segments.map((segment) => ({
+      ...segment,
+      parts: segment.parts.map(({ id, bytes }) => ({ id, bytes })),
+    }));
+  } catch {
+    return [];
+  }
+}

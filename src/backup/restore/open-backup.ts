@@ -1,0 +1,105 @@
+// Opens the backup that a restore, a plan or a verification is about.
+import { ignoring, isForbidden } from '../../api/meta/status-error.ts';
+import { LINK_SECRETS, readLink } from '../../api/multicluster/link-secret.ts';
+import { secrets } from '../../api/resources.ts';
+import { OrdinalError } from '../../base/errors.ts';
+import type { Environment } from '../../client/connection/proxy.ts';
+import type { OpenCluster } from '../../client/open-cluster.ts';
+import type { Work } from '../../volume-copy/work.ts';
+import type { DescribedBackup } from '../format/backup-description.ts';
+import { scopeName, scopeOf } from '../format/backup-format.ts';
+import type { DecryptionOptions } from '../format/encryption.ts';
+import { openPlace, type OpenPlace } from '../storage/open-place.ts';
+import { readBackup, type ReadBackup } from '../format/read-backup.ts';
+import { isSetName, readSubject, setKeyOf, type SetName } from '../objects/set-name.ts';
+
+export interface BackupSource extends Partial<Work>, DecryptionOptions {
+  /** A target of `backup`, for its latest backup, or one backup in it. */
+  readonly from: string;
+  /** `sts/web`, or nothing for all that the backup contains. */
+  readonly set?: string | undefined;
+  /** As `process.env`: has the address and the credentials of S3. */
+  readonly environment?: Environment;
+  /** Take the newest backup even if it has failed its verification. */
+  readonly allowFailed?: boolean | undefined;
+}
+
+export interface OpenBackup {
+  readonly place: OpenPlace['place'];
+  readonly backup: ReadBackup;
+  readonly set: SetName | undefined;
+}
+
+export async function openBackup(
+  cluster: OpenCluster,
+  source: BackupSource & { readonly isRehearsal?: boolean },
+): Promise<OpenBackup> {
+  const set = source.set === undefined ? undefined : await readSubject(source.set, cluster);
+  const open = await openPlace(source.from, source.environment ?? {});
+  const scope = set && (await scopeIn(open, set));
+  const backup = await readBackup(open, scope, {
+    client: cluster.client,
+    identityFiles: source.identityFiles,
+    warn: source.warn,
+    allowFailed: source.allowFailed,
+    isRehearsal: source.isRehearsal,
+    isOperated: set && (!isSetName(set) || scope !== scopeName(setKeyOf(set))),
+    narrow: (backups) => backupsForThisCluster(cluster, backups),
+  });
+  return { backup, set, place: open.place };
+}
+
+/** The set `shop` or `shop-rack1` may be in the backup of an operator's object `shop`. */
+async function scopeIn({ place, backup }: OpenPlace, set: SetName): Promise<string> {
+  const own = scopeName(setKeyOf(set));
+  if (backup !== undefined || !isSetName(set)) return own;
+  const scopes = (await place.list()).map(scopeOf);
+  const isOfOwner = (scope: string) => {
+    const [namespace, kind = '', name] = scope.split('.');
+    if (['deployment', 'release', 'namespace'].includes(kind)) return false;
+    return namespace === set.namespace && !!name && `${set.name}-`.startsWith(`${name}-`);
+  };
+  return scopes.includes(own) ? own : (scopes.findLast(isOfOwner) ?? own);
+}
+
+/**
+ * The clusters of a divided set may share a target. After a disaster they have new UIDs, so their
+ * backups are told apart by the names that the links give them.
+ */
+async function backupsForThisCluster(
+  cluster: OpenCluster,
+  backups: readonly DescribedBackup[],
+): Promise<readonly DescribedBackup[]> {
+  const latest = backups.at(-1);
+  if (!latest?.info?.divided?.[0]) return backups;
+  const ofSet = backups.filter(({ name }) => scopeOf(name) === scopeOf(latest.name));
+  const latestOf = new Map<string, string>();
+  for (const { name, info } of ofSet) {
+    const part = info?.divided?.[0];
+    if (part) latestOf.set(part.cluster, name);
+  }
+  if (latestOf.size <= 1) return backups;
+  const ownName = await linkNameOf(cluster);
+  if (ownName && latestOf.has(ownName)) {
+    return ofSet.filter(({ info }) => !info || info.divided?.[0]?.cluster === ownName);
+  }
+  const message = 'the source has backups of a set from several clusters, each with other members';
+  const choices = [...latestOf].map(([context, name]) => `${name} of ${context}`).join(', ');
+  throw new OrdinalError('ORD_BACKUP_WHAT', message, { action: `name one of them: ${choices}` });
+}
+
+/** What the linked clusters call this one; undefined without links, or if they are hidden. */
+async function linkNameOf({ client }: OpenCluster): Promise<string | undefined> {
+  const list = await client.resource(secrets).list(LINK_SECRETS).catch(ignoring(isForbidden));
+  return list?.items.flatMap((secret) => readLink(secret) ?? [])[0]?.ownName;
+}
+
+/** A partial backup is never restored silently. */
+export function warnOfGaps({ name, info }: ReadBackup, { warn }: Work): void {
+  for (const { what, reason } of info.leftOut ?? []) {
+    warn(`the backup ${name} is partial; it lacks ${what}: ${reason}`);
+  }
+  for (const { what, reason } of info.notes ?? []) {
+    if (/^(rollout of|Helm release) /.test(what)) warn(`${what}: ${reason}`);
+  }
+}

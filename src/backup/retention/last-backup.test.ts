@@ -1,0 +1,35 @@
+import { expect, it } from 'vitest';
+import type { DescribedBackup } from '../format/backup-description.ts';
+import type { ClusterIdentity } from '../format/backup-format.ts';
+import { lastBackup } from './last-backup.ts';
+
+const backupOf = (day: number, identity: ClusterIdentity): DescribedBackup => ({
+  name: `202612${day}T020000.000Z-shop.db`,
+  info: { format: 1, created: '', ordinal: '', cluster: 'any', identity },
+});
+/** The namespace is gone. */
+const here = { system: 'cluster', authority: 'ca' };
+const byHand = backupOf(20, { ...here, namespace: 'shop' });
+
+it('takes the newer backup of an account that could see only its namespace', () => {
+  const nightly = backupOf(21, { namespace: 'shop', authority: 'ca' });
+  expect(lastBackup([byHand, nightly], { here })).toEqual({ name: nightly.name, warnings: [] });
+  const elsewhere = { system: 'new cluster', authority: 'new ca' };
+  expect(lastBackup([byHand, nightly], { here: elsewhere })?.name).toBe(nightly.name);
+});
+
+it('refuses if a newer backup may be from this cluster', () => {
+  const nightly = backupOf(21, { account: 'unknown' });
+  expect(() => lastBackup([byHand, nightly], { here })).toThrow(`${nightly.name} is newer`);
+});
+
+it('passes over a backup that has failed its verification, and says so', () => {
+  const verifications = [{ scope: 'shop.db', time: 'noon', failure: 'no rows' }];
+  const failed = { ...backupOf(21, here), verifications };
+  expect(lastBackup([byHand, failed], { here })).toEqual({
+    name: byHand.name,
+    warnings: [expect.stringContaining('failed its verification at noon: no rows')],
+  });
+  expect(lastBackup([byHand, failed], { here, allowFailed: true })?.name).toBe(failed.name);
+  expect(() => lastBackup([failed], { here })).toThrow('no backup is usable');
+});

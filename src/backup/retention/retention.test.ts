@@ -1,0 +1,27 @@
+import { expect, test } from 'vitest';
+import { staleBackups } from './backup-age.ts';
+import type { DescribedBackup } from '../format/backup-description.ts';
+import type { BackupInfo } from '../format/backup-format.ts';
+import { expiredBackups } from './retention.ts';
+
+const on = (day: string, failure?: string): DescribedBackup => ({
+  name: `2026${day}T020000.000Z-shop.db`,
+  info: {} as BackupInfo,
+  verifications: failure ? [{ scope: 'shop.db', time: '', failure }] : [],
+});
+
+test('each period keeps its last good backup, and the newest always stays', () => {
+  const backups = [on('0930'), on('1001'), on('1031'), on('1101'), on('1102'), on('1103', 'bad')];
+  const expired = expiredBackups(backups, { keepDaily: 1, keepMonthly: 2 });
+  expect(expired).toEqual([on('0930'), on('1001'), on('1101')]);
+});
+
+test('a backup that has failed does not count as recent', () => {
+  const limits = {
+    nowMs: Date.parse('2026-11-03T12:00Z'),
+    maxAgeMs: 26 * 3600_000,
+    scopes: ['shop.db'],
+  };
+  expect(staleBackups([on('1102'), on('1103')], limits)).toEqual([]);
+  expect(staleBackups([on('1102'), on('1103', 'bad')], limits)).toHaveLength(1);
+});

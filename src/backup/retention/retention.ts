@@ -1,0 +1,50 @@
+// Which backups of one set a retention policy keeps. Pure.
+import { failureOf, isGood, type DescribedBackup } from '../format/backup-description.ts';
+import { timeOfName } from '../format/backup-format.ts';
+
+/** A backup stays if any rule keeps it. Without a rule, all stay. Periods are in UTC. */
+export interface RetentionPolicy {
+  /** The last so many backups of the same set and cluster. */
+  readonly keep?: number | undefined;
+  /** The last good backup of each of the last so many days that have one. */
+  readonly keepDaily?: number | undefined;
+  /** The same for weeks, which begin on Monday. */
+  readonly keepWeekly?: number | undefined;
+  readonly keepMonthly?: number | undefined;
+}
+
+const DAY_MS = 24 * 3600 * 1000;
+/** 1 January 1970 was a Thursday. */
+const DAYS_SINCE_MONDAY = 3;
+
+const PERIODS = {
+  keepDaily: (ms: number) => Math.floor(ms / DAY_MS),
+  keepWeekly: (ms: number) => Math.floor((ms / DAY_MS + DAYS_SINCE_MONDAY) / 7),
+  keepMonthly: (ms: number) => new Date(ms).getUTCFullYear() * 12 + new Date(ms).getUTCMonth(),
+};
+
+export const hasRules = ({ keep, keepDaily, keepWeekly, keepMonthly }: RetentionPolicy) =>
+  (keep ?? keepDaily ?? keepWeekly ?? keepMonthly) !== undefined;
+
+/** `backups` has the oldest first. The newest always stays. */
+export function expiredBackups(
+  backups: readonly DescribedBackup[],
+  policy: RetentionPolicy,
+): DescribedBackup[] {
+  const newestFirst = backups.toReversed();
+  const count = policy.keep ?? 1;
+  // Backups that have failed their verification must not push out those that work.
+  const working = newestFirst.filter((one) => !failureOf(one));
+  const kept = new Set([...newestFirst.slice(0, count), ...working.slice(0, count)]);
+  for (const [rule, periodOf] of Object.entries(PERIODS)) {
+    const periods = new Set<number>();
+    for (const backup of newestFirst.filter(isGood)) {
+      const period = periodOf(timeOfName(backup.name));
+      if (periods.has(period) || periods.size >= (policy[rule as keyof typeof PERIODS] ?? 0))
+        continue;
+      periods.add(period);
+      kept.add(backup);
+    }
+  }
+  return backups.filter((backup) => !kept.has(backup));
+}

@@ -1,0 +1,149 @@
+// The places for backups: a folder, a file and a bucket.
+import { execFileSync } from 'node:child_process';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import type { BackupPlace } from './backup-place.ts';
+import { filePlace } from './file-place.ts';
+import { folderPlace } from './folder-place.ts';
+import { s3Client } from './s3/s3-client.ts';
+import { s3Place } from './s3/s3-place.ts';
+import {
+  DATA,
+  FIRST,
+  PART,
+  placeConformance,
+  SECOND,
+  write,
+} from '../testing/place-conformance.ts';
+import { startS3Server, type S3Server } from '../testing/s3-server.ts';
+import { s3Settings, type S3Settings } from './s3/s3-settings.ts';
+
+const DAY_MS = 24 * 3600 * 1000;
+
+let root: string;
+let s3: S3Server;
+let settings: S3Settings;
+let places = 0;
+
+beforeAll(async () => {
+  root = mkdtempSync(join(tmpdir(), 'ordinal-places-'));
+  s3 = await startS3Server('bucket');
+  settings = await s3Settings(s3.environment);
+});
+afterAll(async () => {
+  rmSync(root, { recursive: true });
+  await s3.stop();
+});
+
+const bucket = (prefix: string, nowMs = Date.now) =>
+  s3Place(s3Client('bucket', settings), prefix, nowMs);
+
+const kinds: readonly [string, () => BackupPlace][] = [
+  ['a folder', () => folderPlace(join(root, `folder-${places++}`), Date.now)],
+  ['a file', () => filePlace(join(root, `file-${places++}.tar`), Date.now)],
+  ['a bucket', () => bucket(`some/where ${places++}+*`)],
+  ['a whole bucket', () => bucket('')],
+];
+
+describe.each(kinds)('%s', (kind, open) => {
+  beforeEach(() => s3.objects.clear());
+  const leftovers = () => [
+    ...readdirSync(root).filter((name) => name.endsWith('.part')),
+    ...[...s3.objects.keys()].filter((key) => key.includes(SECOND)),
+  ];
+  placeConformance({ open, leftovers, holdsOnlyOne: kind === 'a file' });
+});
+
+it('a folder takes over nothing that its disk has damaged', async () => {
+  const folder = join(root, 'damaged');
+  const place = folderPlace(folder, Date.now);
+  await write(place, FIRST);
+  writeFileSync(join(folder, FIRST, PART), 'data of a valume');
+  expect(await write(place, SECOND, FIRST)).toBe(false);
+  expect(await place.read(SECOND, PART)).toEqual(DATA);
+});
+
+it.for([true, false])('a bucket reuses no damaged part (server checksums: %s)', async (has) => {
+  s3.hasChecksums = has;
+  s3.downloads.length = 0;
+  const place = bucket(`checked-${has}`);
+  await write(place, FIRST);
+  expect(await write(place, SECOND, FIRST)).toBe(true);
+  expect(s3.downloads).toHaveLength(has ? 0 : 1);
+  const content = Buffer.from('data of a valume');
+  s3.objects.set(`checked-${has}/${SECOND}/${PART}`, { content, modified: '' });
+  const third = '20261221T030000.000Z-shop.web';
+  expect(await write(place, third, SECOND)).toBe(false);
+  expect(await place.read(third, PART)).toEqual(DATA);
+});
+
+it.skipIf(process.platform !== 'linux')('devices and FIFOs are refused, not read', async () => {
+  const folder = join(root, 'special', FIRST);
+  mkdirSync(folder, { recursive: true });
+  symlinkSync('/dev/zero', join(folder, 'zero'));
+  execFileSync('mkfifo', [join(folder, 'fifo')]);
+  for (const file of ['zero', 'fifo']) {
+    const read = folderPlace(join(root, 'special'), Date.now).read(FIRST, file);
+    await expect(read).rejects.toThrow('is not a regular file');
+    await expect(filePlace(join(folder, file), Date.now).list()).rejects.toThrow('not a regular');
+  }
+});
+
+it('a folder forgets what was left unfinished a day ago', async () => {
+  const folder = join(root, 'left');
+  const [old, young] = [FIRST, SECOND].map((name) => join(folder, `.${name}.part`));
+  for (const path of [old ?? '', young ?? '']) mkdirSync(path, { recursive: true });
+  utimesSync(old ?? '', 0, 0);
+  const file = join(folder, `.web.tar.${FIRST}.part`);
+  writeFileSync(file, '');
+  utimesSync(file, 0, 0);
+  await write(folderPlace(folder, Date.now), '20261221T030000.000Z-all');
+  expect([old, young, file].map((path) => existsSync(path ?? ''))).toEqual([false, true, false]);
+});
+
+it('a bucket forgets what was left unfinished a day ago', async () => {
+  s3.objects.clear();
+  const place = bucket('b', () => DAY_MS * 3);
+  for (const [name, day] of [
+    [FIRST, 1],
+    [SECOND, 2.5],
+  ] as const) {
+    const modified = new Date(DAY_MS * day).toISOString();
+    s3.objects.set(`b/${name}/backup.yaml`, { content: Buffer.alloc(0), modified });
+  }
+  await write(place, '20261221T030000.000Z-all');
+  const names = [...s3.objects.keys()].map((key) => key.split('/')[1]);
+  expect(names).not.toContain(FIRST);
+  expect(names).toContain(SECOND);
+});
+
+it('a bucket is asked again when it fails, and its refusals are told', async () => {
+  s3.failures = 2;
+  expect(await write(bucket('again'), FIRST)).toBe(false);
+  const wrong = { ...s3.environment, AWS_SECRET_ACCESS_KEY: 'other' };
+  const place = s3Place(s3Client('bucket', await s3Settings(wrong)), '', Date.now);
+  await expect(place.list()).rejects.toThrow('SignatureDoesNotMatch');
+});
+
+it('a file that is no backup is not written over; others may not read one', async () => {
+  const path = join(root, 'thesis.tar');
+  writeFileSync(path, 'years of work');
+  await expect(write(filePlace(path, Date.now), FIRST)).rejects.toThrow('is not a backup');
+  const backup = join(root, 'own.tar');
+  await write(filePlace(backup, Date.now), FIRST);
+  await write(filePlace(backup, Date.now), SECOND);
+  expect(await filePlace(backup, Date.now).list()).toEqual([SECOND]);
+  expect(statSync(backup).mode & 0o777).toBe(0o600);
+});

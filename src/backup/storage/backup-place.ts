@@ -1,0 +1,53 @@
+// The interface between backups and the location that stores them: a folder, a file or a bucket.
+import { sha256, unlessDamaged } from '../format/backup-format.ts';
+
+export interface BackupPlace {
+  /** The names of the finished backups, the oldest first. */
+  list(): Promise<string[]>;
+  /**
+   * Returns undefined if the file does not exist. Throws OrdinalError `ORD_BACKUP_DAMAGED` if it is
+   * larger than `bytesMaxOf(file)` or is not a regular file.
+   */
+  read(backup: string, file: string): Promise<Buffer | undefined>;
+  /** The size of each file of a backup. */
+  sizes(backup: string): Promise<ReadonlyMap<string, number>>;
+  /** Whether data of the backup has to be retrieved first. Only buckets have archives. */
+  isArchived?(backup: string): Promise<boolean>;
+  /** Does the check of `reuse` in advance. Only places that are cheap to read offer this. */
+  checkAhead?(stored: StoredFile): Promise<unknown>;
+  /** `warn` receives problems that do not stop the backup. */
+  create(backup: string, warn?: (message: string) => void): Promise<BackupDraft>;
+  /** Adds or replaces a file of a finished backup that SHA256SUMS does not list. */
+  amend(backup: string, file: string, content: Buffer): Promise<void>;
+  /** If this is interrupted, what is left does not count as a backup. */
+  remove(backup: string): Promise<void>;
+}
+
+export interface StoredFile {
+  readonly backup: string;
+  readonly file: string;
+  /** The SHA-256 digest that the file should have. */
+  readonly digest: string;
+}
+
+/** A backup that is being written. It is not listed until it is finished. */
+export interface BackupDraft {
+  write(file: string, content: Buffer): Promise<void>;
+  /** Takes a file from another backup. Returns false if that is missing or damaged. */
+  reuse(file: string, from: StoredFile): Promise<boolean>;
+  /** Takes back a file, so that its name can be used again. */
+  discard(file: string): Promise<void>;
+  /** Writes SHA256SUMS and makes the backup durable. */
+  finish(sums: Buffer): Promise<void>;
+  /** Removes what was written. */
+  abandon(): Promise<void>;
+}
+
+/** Returns undefined if the file is missing or damaged. */
+export async function readIntact(
+  place: BackupPlace,
+  { backup, file, digest }: StoredFile,
+): Promise<Buffer | undefined> {
+  const content = await place.read(backup, file).catch(unlessDamaged);
+  return content && sha256(content) === digest ? content : undefined;
+}
