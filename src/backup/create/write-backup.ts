@@ -1,5 +1,6 @@
 // Stores one backup: its objects, the data of its volumes and its description.
 import { keyOf, namespaceOf, nameOf, type KubernetesObject } from '../../api/meta/object.ts';
+import { RESTORED_FROM } from '../../api/ordinal/restore-marks.ts';
 import { isBlock } from '../../api/storage/volume-disk.ts';
 import { systemClock } from '../../base/clock.ts';
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
@@ -32,7 +33,6 @@ import { groupKindOf, portable } from '../objects/stored-objects.ts';
 import type { NamespaceFacts } from '../objects/namespace-facts.ts';
 import type { PartWriterOptions, Written } from './part-writer.ts';
 import { removeOld } from '../retention/remove-old.ts';
-import { RESTORED_FROM } from '../restore/restore-claims.ts';
 import type { RetentionPolicy } from '../retention/retention.ts';
 import { isSet } from '../objects/set-objects.ts';
 import type { Earlier } from '../format/volume-index.ts';

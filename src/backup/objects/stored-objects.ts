@@ -12,14 +12,9 @@ import {
 } from '../../api/meta/object.ts';
 import { ORDINAL_GROUP } from '../../api/ordinal/any-set.ts';
 import { withoutBreakage } from '../../api/ordinal/breakage.ts';
+import { INCOMPLETE, RESTORED_UID, RESTORING } from '../../api/ordinal/restore-marks.ts';
 import { REPLACE } from '../../api/storage/lost-volume.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../volume-copy/leased-job.ts';
-
-/** On an object that a restore has created and not yet completed: the name of the backup. */
-export const RESTORING = 'ordinal.dev/restoring';
-
-/** On a PVC whose data a restore is replacing: the name of the backup. */
-export const INCOMPLETE = 'ordinal.dev/incomplete';
 
 /** By group and kind: the state of controllers, nodes and storage systems. */
 const NEVER_KEPT = new Set([
@@ -165,6 +160,7 @@ function isBuiltIn(object: KubernetesObject): boolean {
 const LOCAL_ANNOTATIONS = [
   RESTORING,
   INCOMPLETE,
+  RESTORED_UID,
   REPLACE,
   'kubernetes.io/service-account.uid',
   'pv.kubernetes.io/bind-completed',

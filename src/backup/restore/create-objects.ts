@@ -8,7 +8,8 @@ import type { Client } from '../../client/client.ts';
 import { KindFinder, type ServedKind } from '../../client/kind-finder.ts';
 import { untilSeen } from '../../client/until-seen.ts';
 import { additionsTo, differs } from './existing-objects.ts';
-import { groupKindOf, RESTORING, withoutAssignedFields } from '../objects/stored-objects.ts';
+import { RESTORING } from '../../api/ordinal/restore-marks.ts';
+import { groupKindOf, withoutAssignedFields } from '../objects/stored-objects.ts';
 
 /** How long the server may take to serve the kind of a new CRD. */
 const KIND_MS_MAX = 30_000;

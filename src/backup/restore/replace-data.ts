@@ -13,11 +13,16 @@ import { createLeasedJob, newJobName } from '../../volume-copy/leased-job.ts';
 import { timeoutOf, type Work } from '../../volume-copy/work.ts';
 import { allOrFirstError, transferAll } from '../all-or-first-error.ts';
 import { heldMember, type HeldMember } from './held-member.ts';
-import { INCOMPLETE, RESTORING } from '../objects/stored-objects.ts';
+import {
+  INCOMPLETE,
+  RESTORED_FROM,
+  restoredMarks,
+  RESTORING,
+} from '../../api/ordinal/restore-marks.ts';
 import { refuseSilentNode } from './lost-claims.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { helperFor, Refill } from './refill-volumes.ts';
-import { RESTORED_FROM, restoreClaims } from './restore-claims.ts';
+import { restoreClaims } from './restore-claims.ts';
 import type { RestoredMember } from './restored-members.ts';
 import { refuseUsedClaim } from './unused-claims.ts';
 
@@ -73,7 +78,9 @@ export async function replaceData(cluster: OpenCluster, wanted: Replacement, wor
     await Promise.all(refills.map((refill) => refill.close()));
     await recreateLost(cluster, { backup, steps }, work);
     await wanted.beforeStart?.();
-    await annotate(cluster, refills, { [INCOMPLETE]: null, [RESTORED_FROM]: backup.name });
+    for (const claim of refills.flatMap(({ claims }) => claims)) {
+      await annotate(cluster, [{ claims: [claim] }], restoredMarks(backup.name, uidOf(claim)));
+    }
     isIncomplete = false;
   } finally {
     await Promise.all(refills.map((refill) => refill.close()));

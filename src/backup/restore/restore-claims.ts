@@ -17,13 +17,10 @@ import { transferAll } from '../all-or-first-error.ts';
 import { ownerOfArchive } from './archive-owner.ts';
 import type { VolumeFiles } from '../format/backup-format.ts';
 import { claimUsers, dataKindOf, mountsOf, type ClaimUser } from '../objects/claim-users.ts';
-import { RESTORING } from '../objects/stored-objects.ts';
+import { RESTORED_FROM, RESTORED_UID, RESTORING } from '../../api/ordinal/restore-marks.ts';
 import { listPods } from '../objects/list-pods.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { bindableSpec } from './restore-class.ts';
-
-/** On PVCs: the name of the backup that their data is from. */
-export const RESTORED_FROM = 'ordinal.dev/restored-from';
 
 /** Another command may be filling a large volume. */
 const FILLING_MS_MAX = 24 * 3600 * 1000;
@@ -199,7 +196,13 @@ async function fill(
 
 async function detachFromJob(client: Client, claim: PersistentVolumeClaim): Promise<void> {
   const name = { namespace: namespaceOf(claim), name: nameOf(claim) };
-  const patch = { type: 'merge', body: { metadata: { ownerReferences: null } } } as const;
+  const annotations = {
+    [RESTORED_UID]: uidOf(await client.resource(persistentVolumeClaims).get(name)),
+  };
+  const patch = {
+    type: 'merge',
+    body: { metadata: { ownerReferences: null, annotations } },
+  } as const;
   const kept = await client.resource(persistentVolumeClaims).patch(name, patch);
   if (kept.metadata.deletionTimestamp === undefined) return;
   throw new OrdinalError('ORD_RESTORE', `PVC ${keyOf(claim)} was deleted while it was restored`);

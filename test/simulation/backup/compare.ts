@@ -118,7 +118,7 @@ function essenceOf(object: KubernetesObject) {
     };
   }
   const isUsers = ([key]: [string, string]) =>
-    !CLUSTER_ANNOTATIONS.test(key) && key !== 'ordinal.dev/restored-from';
+    !CLUSTER_ANNOTATIONS.test(key) && !/^ordinal\.dev\/restored-(from|uid)$/.test(key);
   const annotations = Object.fromEntries(
     Object.entries(metadata.annotations ?? {}).filter(isUsers),
   );

@@ -1,0 +1,29 @@
+// The annotations with which a restore records what it has written. Manifests and other tools copy
+// annotations to new objects, so a PVC counts as restored only if the record has its own UID.
+import type { KubernetesObject } from '../meta/object.ts';
+
+/** On an object that a restore has created and not yet completed: the name of the backup. */
+export const RESTORING = 'ordinal.dev/restoring';
+
+/** On a PVC whose data a restore is replacing: the name of the backup. */
+export const INCOMPLETE = 'ordinal.dev/incomplete';
+
+/** On a PVC: the name of the backup that its data is from. */
+export const RESTORED_FROM = 'ordinal.dev/restored-from';
+
+/** On a PVC: its own UID, written when all data of that backup is in its volume. */
+export const RESTORED_UID = 'ordinal.dev/restored-uid';
+
+/** The backup that a restore has completely written to this very PVC. */
+export function restoredFromOf({ metadata }: KubernetesObject): string | undefined {
+  const { uid, annotations = {} } = metadata;
+  const isComplete = annotations[RESTORED_UID] === uid && !(INCOMPLETE in annotations);
+  return isComplete ? annotations[RESTORED_FROM] : undefined;
+}
+
+/** The annotations that record that the PVC with this UID has all data of the backup. */
+export const restoredMarks = (backup: string, uid: string) => ({
+  [RESTORED_FROM]: backup,
+  [RESTORED_UID]: uid,
+  [INCOMPLETE]: null,
+});
