@@ -1,23 +1,16 @@
 // `ordinal restore`: prints what was restored, listed, planned or verified.
-import { formatBytes } from '../api/meta/byte-size.ts';
 import { keyOf } from '../api/meta/object.ts';
-import { staleBackups } from '../backup/retention/backup-age.ts';
-import { failureOf } from '../backup/format/backup-description.ts';
-import { scopeOf } from '../backup/format/backup-format.ts';
-import { failureText } from '../backup/retention/last-backup.ts';
-import { openPlace } from '../backup/storage/open-place.ts';
 import type { PreviousOptions } from '../backup/restore/previous-data.ts';
-import { listBackups, type ListedBackup } from '../backup/format/read-backup.ts';
 import { previewRestore, type PlannedObject } from '../backup/restore/restore-preview.ts';
 import { restore, type RestoreOptions } from '../backup/restore/restore.ts';
 import { hasRules, type RetentionPolicy } from '../backup/retention/retention.ts';
-import { otherSubject, setKeyOf } from '../backup/objects/set-name.ts';
 import { verifyBackup, type MemberResult, type VerifyOptions } from '../backup/verify/verify.ts';
-import { systemClock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { ClusterOptions, OpenCluster } from '../client/open-cluster.ts';
 import { openCluster } from '../host/cluster/open-cluster.ts';
 import { printFirstLine } from './first-line.ts';
+import { printBackups, type ListOptions } from './list-backups.ts';
+import { printUntrusted as print } from './print-untrusted.ts';
 import { progressLine } from './progress-line.ts';
 import { textTable } from './text-table.ts';
 import { untilInterrupted, warn } from './until-interrupted.ts';
@@ -28,9 +21,9 @@ export interface RestoreCommandOptions
     Pick<RestoreOptions, 'newName' | 'newNamespace' | 'ordinal' | 'image' | 'ignorePlacement'>,
     Pick<RestoreOptions, 'inPlace' | 'allowFailed'>,
     PreviousOptions,
+    ListOptions,
     RetentionPolicy,
     Pick<VerifyOptions, 'run' | 'withoutIsolation'> {
-  readonly maxAge?: number;
   readonly timeout?: number;
   readonly identity?: readonly string[];
   readonly list?: boolean;
@@ -38,8 +31,6 @@ export interface RestoreCommandOptions
   readonly verify?: boolean;
 }
 
-/** A backup may come from elsewhere, so its texts must not control the terminal. */
-const print = (text: string) => void process.stdout.write(text.replaceAll(/[^\P{Cc}\n\t]/gu, '?'));
 const count = (number: number, noun: string) => `${number} ${noun}${number === 1 ? '' : 's'}`;
 
 export async function restoreFrom(
@@ -95,68 +86,6 @@ function refuseStrayOptions(options: RestoreCommandOptions): void {
   if (!options.list && options.maxAge !== undefined) {
     throw new OrdinalError('ORD_BACKUP_WHAT', '--max-age is an option of --list');
   }
-}
-
-/** Needs no cluster. With a set: its own backups, and those that contain it. */
-async function printBackups(from: string, set: string | undefined, options: RestoreCommandOptions) {
-  const { namespace, maxAge: maxAgeMs } = options;
-  const { place, backup } = await openPlace(from, process.env);
-  const other = set === undefined ? undefined : otherSubject(set, '');
-  const ending = other ? setKeyOf(other).split('/')[1] : set?.split('/').at(-1);
-  const isSetWord =
-    set !== undefined && /^((sts|statefulsets?|oset|ordinalsets?)(\.[^/]+)?\/)?[^/]+$/.test(set);
-  const isOfSet = (scope: string) =>
-    (ending === undefined || scope.endsWith(`.${ending}`)) &&
-    !(isSetWord && /^[^.]+\.(deployment|release|namespace)\./.test(scope)) &&
-    (namespace === undefined || scope.startsWith(`${namespace}.`));
-  const scopesOf = ({ name, info }: ListedBackup) =>
-    [scopeOf(name), ...(set === undefined ? [] : (info?.covers ?? []))].filter(isOfSet);
-  const backups = (await listBackups(place)).filter((one) =>
-    backup === undefined
-      ? scopeOf(one.name) === 'all' || scopesOf(one).length > 0
-      : one.name === backup,
-  );
-  if (backups.length === 0) {
-    const message = `there is no backup${set === undefined ? '' : ` of ${set}`} in ${from}`;
-    throw new OrdinalError('ORD_BACKUP_MISSING', message);
-  }
-  const header = ['NAME', 'CREATED', 'CONTENTS', 'SIZE', 'STATE', 'VERIFICATION'];
-  const rows: string[][] = [];
-  for (const one of backups) {
-    const isArchived = one.isArchived === true || (await place.isArchived?.(one.name)) === true;
-    rows.push(backupRow({ ...one, isArchived }));
-  }
-  print(textTable([header, ...rows]));
-  for (const one of backups) {
-    for (const { what, reason } of one.info?.leftOut ?? [])
-      print(`${one.name} lacks ${what}: ${reason}\n`);
-    if (failureOf(one)) print(`${failureText(one)}\n`);
-  }
-  if (maxAgeMs === undefined) return;
-  const named = [...new Set(backups.flatMap(scopesOf))].filter((scope) => scope !== 'all');
-  const scopes = named.length > 0 ? named : ['all'];
-  const stale = staleBackups(backups, { nowMs: systemClock.now(), maxAgeMs, scopes });
-  if (stale.length === 0) return;
-  const action = 'check the Jobs that take and verify the backups';
-  throw new OrdinalError('ORD_BACKUP_STALE', stale.join('; '), { action });
-}
-
-function backupRow(backup: ListedBackup): string[] {
-  const { name, info, size, isArchived, verifications = [] } = backup;
-  if (!info) return [name, '', '', formatBytes(size), isArchived ? 'archived' : 'damaged', ''];
-  const part = info.divided?.[0] ? ` (members in ${info.divided[0].cluster})` : '';
-  const whole = info.leftOut?.length ? 'partial' : 'complete';
-  const state = info.previous ? 'replaced data' : whole;
-  const verified = verifications.length > 0 ? 'passed' : 'none';
-  const contents = `${info.set ?? 'everything'}${part}`;
-  return [
-    name,
-    `${info.created}`,
-    contents,
-    formatBytes(size),
-    isArchived ? `${state}, archived` : state,
-    failureOf(backup) ? 'failed' : verified,
-  ];
 }
 
 async function printPlan(cluster: OpenCluster, options: RestoreOptions): Promise<void> {

@@ -1,0 +1,84 @@
+// `ordinal restore --list`: prints the backups of a source, and checks their age.
+import { formatBytes } from '../api/meta/byte-size.ts';
+import { failureOf } from '../backup/format/backup-description.ts';
+import { scopeOf } from '../backup/format/backup-format.ts';
+import { listBackups, type ListedBackup } from '../backup/format/read-backup.ts';
+import { otherSubject, setKeyOf } from '../backup/objects/set-name.ts';
+import { staleBackups } from '../backup/retention/backup-age.ts';
+import { failureText } from '../backup/retention/last-backup.ts';
+import { openPlace } from '../backup/storage/open-place.ts';
+import { systemClock } from '../base/clock.ts';
+import { OrdinalError } from '../base/errors.ts';
+import type { ClusterOptions } from '../client/open-cluster.ts';
+import { printUntrusted as print } from './print-untrusted.ts';
+import { textTable } from './text-table.ts';
+
+export interface ListOptions extends Pick<ClusterOptions, 'namespace'> {
+  readonly maxAge?: number;
+}
+
+/** Needs no cluster. With a set: its own backups, and those that contain it. */
+export async function printBackups(
+  from: string,
+  set: string | undefined,
+  options: ListOptions,
+): Promise<void> {
+  const { namespace, maxAge: maxAgeMs } = options;
+  const { place, backup } = await openPlace(from, process.env);
+  const other = set === undefined ? undefined : otherSubject(set, '');
+  const ending = other ? setKeyOf(other).split('/')[1] : set?.split('/').at(-1);
+  const isSetWord =
+    set !== undefined && /^((sts|statefulsets?|oset|ordinalsets?)(\.[^/]+)?\/)?[^/]+$/.test(set);
+  const isOfSet = (scope: string) =>
+    (ending === undefined || scope.endsWith(`.${ending}`)) &&
+    !(isSetWord && /^[^.]+\.(deployment|release|namespace)\./.test(scope)) &&
+    (namespace === undefined || scope.startsWith(`${namespace}.`));
+  const scopesOf = ({ name, info }: ListedBackup) =>
+    [scopeOf(name), ...(set === undefined ? [] : (info?.covers ?? []))].filter(isOfSet);
+  const backups = (await listBackups(place)).filter((one) =>
+    backup === undefined
+      ? scopeOf(one.name) === 'all' || scopesOf(one).length > 0
+      : one.name === backup,
+  );
+  if (backups.length === 0) {
+    const message = `there is no backup${set === undefined ? '' : ` of ${set}`} in ${from}`;
+    throw new OrdinalError('ORD_BACKUP_MISSING', message);
+  }
+  const header = ['NAME', 'CREATED', 'CONTENTS', 'SIZE', 'STATE', 'VERIFICATION'];
+  const rows: string[][] = [];
+  for (const one of backups) {
+    const isArchived = one.isArchived === true || (await place.isArchived?.(one.name)) === true;
+    rows.push(backupRow({ ...one, isArchived }));
+  }
+  print(textTable([header, ...rows]));
+  for (const one of backups) {
+    for (const { what, reason } of one.info?.leftOut ?? [])
+      print(`${one.name} lacks ${what}: ${reason}\n`);
+    if (failureOf(one)) print(`${failureText(one)}\n`);
+  }
+  if (maxAgeMs === undefined) return;
+  const named = [...new Set(backups.flatMap(scopesOf))].filter((scope) => scope !== 'all');
+  const scopes = named.length > 0 ? named : ['all'];
+  const stale = staleBackups(backups, { nowMs: systemClock.now(), maxAgeMs, scopes });
+  if (stale.length === 0) return;
+  const action = 'check the Jobs that take and verify the backups';
+  throw new OrdinalError('ORD_BACKUP_STALE', stale.join('; '), { action });
+}
+
+function backupRow(backup: ListedBackup): string[] {
+  const { name, info, size, isArchived, verifications = [] } = backup;
+  if (!info) return [name, '', '', formatBytes(size), isArchived ? 'archived' : 'damaged', ''];
+  const part = info.divided?.[0] ? ` (members in ${info.divided[0].cluster})` : '';
+  const whole = info.leftOut?.length ? 'partial' : 'complete';
+  const state = info.previous ? 'replaced data' : whole;
+  const verified = verifications.length > 0 ? 'passed' : 'none';
+  const contents = `${info.set ?? 'everything'}${part}`;
+  return [
+    name,
+    `${info.created}`,
+    contents,
+    formatBytes(size),
+    isArchived ? `${state}, archived` : state,
+    failureOf(backup) ? 'failed' : verified,
+  ];
+}
