@@ -350,6 +350,12 @@ export const ERRORS_BY_TOPIC = {
       remedy:
         'Append the name of a backup to the source. `ordinal restore SOURCE --list` shows the names.',
     },
+    ORD_BACKUP_BREAK: {
+      cause:
+        'The volumes in the last backup were replaced or have lost their data since an earlier backup.',
+      remedy:
+        'Append the name of one of the two backups to the source. If the new data is right, release the earlier one with `--release-hold`.',
+    },
     ORD_BACKUP_DAMAGED: {
       cause: 'A file of the backup is missing or malformed, or it does not match its checksum.',
       remedy:
@@ -428,7 +434,8 @@ export const ERRORS_BY_TOPIC = {
         'Correct the command. If the one after the snapshots failed, check that the application accepts writes.',
     },
     ORD_BACKUP_STALE: {
-      cause: 'No good backup is as recent as `--max-age` requires.',
+      cause:
+        'No good backup is as recent as `--max-age` requires, or the last one does not continue the earlier data.',
       remedy: 'Check the Jobs that take and verify the backups.',
     },
     ORD_RESTORE_EXISTS: {

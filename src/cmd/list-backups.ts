@@ -1,10 +1,14 @@
 // `ordinal restore --list`: prints the backups of a source, and checks their age.
+// `--release-hold` releases one that it shows as held.
 import { formatBytes } from '../api/meta/byte-size.ts';
 import { failureOf } from '../backup/format/backup-description.ts';
 import { scopeOf } from '../backup/format/backup-format.ts';
 import { listBackups, type ListedBackup } from '../backup/format/read-backup.ts';
+import type { Break } from '../backup/format/volume-record.ts';
 import { otherSubject, setKeyOf } from '../backup/objects/set-name.ts';
 import { staleBackups } from '../backup/retention/backup-age.ts';
+import { heldBackups, lossText, releaseCommand } from '../backup/retention/holds.ts';
+import { releaseHold } from '../backup/retention/release-hold.ts';
 import { failureText } from '../backup/retention/last-backup.ts';
 import { openPlace } from '../backup/storage/open-place.ts';
 import { systemClock } from '../base/clock.ts';
@@ -15,6 +19,7 @@ import { textTable } from './text-table.ts';
 
 export interface ListOptions extends Pick<ClusterOptions, 'namespace'> {
   readonly maxAge?: number;
+  readonly releaseHold?: boolean;
 }
 
 /** Needs no cluster. With a set: its own backups, and those that contain it. */
@@ -35,7 +40,9 @@ export async function printBackups(
     (namespace === undefined || scope.startsWith(`${namespace}.`));
   const scopesOf = ({ name, info }: ListedBackup) =>
     [scopeOf(name), ...(set === undefined ? [] : (info?.covers ?? []))].filter(isOfSet);
-  const backups = (await listBackups(place)).filter((one) =>
+  const all = await listBackups(place);
+  const held = heldBackups(all);
+  const backups = all.filter((one) =>
     backup === undefined
       ? scopeOf(one.name) === 'all' || scopesOf(one).length > 0
       : one.name === backup,
@@ -48,7 +55,7 @@ export async function printBackups(
   const rows: string[][] = [];
   for (const one of backups) {
     const isArchived = one.isArchived === true || (await place.isArchived?.(one.name)) === true;
-    rows.push(backupRow({ ...one, isArchived }));
+    rows.push(backupRow({ ...one, isArchived }, held));
   }
   print(textTable([header, ...rows]));
   for (const one of backups) {
@@ -56,21 +63,45 @@ export async function printBackups(
       print(`${one.name} lacks ${what}: ${reason}\n`);
     if (failureOf(one)) print(`${failureText(one)}\n`);
   }
+  printHolds(backups, held);
   if (maxAgeMs === undefined) return;
   const named = [...new Set(backups.flatMap(scopesOf))].filter((scope) => scope !== 'all');
   const scopes = named.length > 0 ? named : ['all'];
-  const stale = staleBackups(backups, { nowMs: systemClock.now(), maxAgeMs, scopes });
+  const stale = staleBackups(backups, { nowMs: systemClock.now(), maxAgeMs, scopes, all });
   if (stale.length === 0) return;
-  const action = 'check the Jobs that take and verify the backups';
+  const action =
+    'check the Jobs that take and verify the backups; after a break, restore the earlier data or release its backup';
   throw new OrdinalError('ORD_BACKUP_STALE', stale.join('; '), { action });
 }
 
-function backupRow(backup: ListedBackup): string[] {
+export async function printRelease(from: string): Promise<void> {
+  const name = await releaseHold(await openPlace(from, process.env));
+  print(`released ${name}; --keep may now delete it\n`);
+}
+
+/** Those of the listed backups, and those of other backups that precede a break in them. */
+function printHolds(backups: readonly ListedBackup[], held: ReadonlyMap<string, Break>): void {
+  const names = new Set(backups.map(({ name }) => name));
+  for (const [name, hold] of held) {
+    if (!names.has(name) && !names.has(hold.after)) continue;
+    print(
+      `${name} is held, because there is a break before ${hold.after}: ${lossText(hold)}. To release it, run ${releaseCommand(name)}\n`,
+    );
+  }
+}
+
+function backupRow(backup: ListedBackup, held: ReadonlyMap<string, Break>): string[] {
   const { name, info, size, isArchived, verifications = [] } = backup;
   if (!info) return [name, '', '', formatBytes(size), isArchived ? 'archived' : 'damaged', ''];
   const part = info.divided?.[0] ? ` (members in ${info.divided[0].cluster})` : '';
   const whole = info.leftOut?.length ? 'partial' : 'complete';
   const state = info.previous ? 'replaced data' : whole;
+  const followsBreak = info.breaks?.some((one) => one.state !== 'settled' && held.has(one.before));
+  const remarks = [
+    followsBreak && 'after a break',
+    held.has(name) && 'held',
+    isArchived && 'archived',
+  ];
   const verified = verifications.length > 0 ? 'passed' : 'none';
   const contents = `${info.set ?? 'everything'}${part}`;
   return [
@@ -78,7 +109,7 @@ function backupRow(backup: ListedBackup): string[] {
     `${info.created}`,
     contents,
     formatBytes(size),
-    isArchived ? `${state}, archived` : state,
+    [state, ...remarks].filter(Boolean).join(', '),
     failureOf(backup) ? 'failed' : verified,
   ];
 }

@@ -9,7 +9,7 @@ import { OrdinalError } from '../base/errors.ts';
 import type { ClusterOptions, OpenCluster } from '../client/open-cluster.ts';
 import { openCluster } from '../host/cluster/open-cluster.ts';
 import { printFirstLine } from './first-line.ts';
-import { printBackups, type ListOptions } from './list-backups.ts';
+import { printBackups, printRelease, type ListOptions } from './list-backups.ts';
 import { printUntrusted as print } from './print-untrusted.ts';
 import { progressLine } from './progress-line.ts';
 import { textTable } from './text-table.ts';
@@ -40,6 +40,7 @@ export async function restoreFrom(
 ): Promise<void> {
   refuseStrayOptions(options);
   if (options.list) return await printBackups(from, set, options);
+  if (options.releaseHold) return await printRelease(from);
   const work = { signal: untilInterrupted(), warn, environment: process.env, timeoutMs };
   const wanted = {
     ...options,

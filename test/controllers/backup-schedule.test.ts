@@ -140,3 +140,9 @@ test('the Jobs name a retained copy, and delete it with --delete-retained', asyn
   expect(volume?.spec?.persistentVolumeReclaimPolicy).toBe('Delete');
   expect(await cluster.get(volumeSnapshotContents, { name: 'snapshot' })).toBeUndefined();
 });
+
+test('the schedule keeps the last 48 hours, whatever else it keeps', async () => {
+  const words = ['integration', 'backup', 's3://bucket/shop', 'sts/db', '--image=ordinal'];
+  const { stdout } = await ordinal([...words, '--keep=3']);
+  expect(stdout.match(/--keep\S*/g)).toEqual(['--keep-within=48h', '--keep=3']);
+});

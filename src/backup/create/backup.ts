@@ -13,6 +13,7 @@ import { withFullSnapshotsIfNeeded } from './omitted-files.ts';
 import { openPlace } from '../storage/open-place.ts';
 import type { PartWriterOptions } from './part-writer.ts';
 import type { BackupHooks } from './plan-hooks.ts';
+import { refuseReplacedClaims } from './record-history.ts';
 import type { RetentionPolicy } from '../retention/retention.ts';
 import { isSetName, readSubject, setKeyOf } from '../objects/set-name.ts';
 import { coveredScopes } from '../objects/named-objects.ts';
@@ -72,6 +73,7 @@ export async function backup(cluster: OpenCluster, options: BackupOptions): Prom
       hooks: options,
     };
     const missing = await backUpClaims(cluster, claims, work);
+    await refuseReplacedClaims(cluster.client, objects);
     for (const [key, reason] of missing) leftOut.push({ what: `data of PVC ${key}`, reason });
     for (const { what, reason } of leftOut) work.warn(`left out: ${what}: ${reason}`);
     const details = {

@@ -12,6 +12,7 @@ import type { Encryption } from '../format/encryption.ts';
 import { PartCutter } from '../format/part-cutter.ts';
 import type { Earlier, EarlierSegment, Fingerprint } from '../format/volume-index.ts';
 import type { IndexedPart, IndexedSegment } from '../format/volume-index.ts';
+import type { VolumeMeasure } from '../format/volume-record.ts';
 
 /** Each is in memory, with at most 16 MiB. */
 const WRITES_MAX = 4;
@@ -30,6 +31,8 @@ export interface PartWriterOptions {
   /** Receives the digests of a volume's files when the volume is complete. */
   readonly sums: Map<string, string>;
   readonly written: Written;
+  /** Receives the size of each complete volume, by `namespace/name`. */
+  readonly measures: Map<string, VolumeMeasure>;
   /** Called when the data of a volume starts to be read. */
   readonly onVolume?: () => void;
 }
@@ -88,16 +91,18 @@ export class PartWriter {
     return undefined;
   }
 
-  /** Adds the volume to the backup. */
-  async finish(segments: readonly IndexedSegment[]): Promise<void> {
+  /** Adds the volume to the backup. Returns the size of its parts. */
+  async finish(segments: readonly IndexedSegment[]): Promise<number> {
     await this.#drain();
     const { draft, sums, written } = this.#output;
     const [file, index] = [indexFile(this.#source.volume), JSON.stringify(segments)];
     await draft.write(file, Buffer.from(index));
     sums.set(file, sha256(index));
     for (const [at, digest] of this.#digests.entries()) sums.set(this.#fileOf(at), digest);
-    for (const { bytes } of segments.flatMap(({ parts }) => parts)) written.bytes += bytes;
+    const bytes = segments.flatMap(({ parts }) => parts).reduce((sum, one) => sum + one.bytes, 0);
+    written.bytes += bytes;
     written.newBytes += this.#newBytes;
+    return bytes;
   }
 
   /** Leaves nothing of the volume in the backup. */

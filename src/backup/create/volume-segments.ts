@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto';
 import { OMITTED_FILE_BYTES } from '../../api/storage/volume-disk.ts';
 import type { Selection } from '../../volume-copy/archive-scripts.ts';
+import { ContentsCounter } from './volume-contents.ts';
 
 /** A large file is a segment by itself, and smaller ones fill segments of about this size. */
 const SEGMENT_BYTES = 32 * 2 ** 20;
@@ -43,6 +44,7 @@ const RECORD = /^(\S) (\d+) (\d+) (\S+) (\S+) (\d+) (.+)$/s;
 export class SegmentPlanner {
   /** The earliest change time of any file, in seconds. */
   oldestSeconds = Infinity;
+  readonly contents = new ContentsCounter();
   #rest = '';
   readonly #large: Segment[] = [];
   readonly #small = new SegmentFiller();
@@ -64,9 +66,11 @@ export class SegmentPlanner {
   }
 
   #add(record: string): void {
-    const [, type, links, inode = '', changed, modified, size, name] = RECORD.exec(record) ?? [];
+    const [, type, links, inode = '', changed, modified = '', size, name] =
+      RECORD.exec(record) ?? [];
     if (name === undefined) throw new Error('find printed a record that cannot be parsed');
     const bytes = type === 'f' ? Number(size) : 0;
+    if (type === 'f') this.contents.addFile(name, { bytes, modified });
     const listing = `${type} ${bytes} ${modified} ${name}\0`;
     const entry = {
       name,

@@ -15,6 +15,9 @@ import { localShell } from '../../volume-copy/local-shell.fixture.ts';
 import { checkTools, writeArchive } from '../../volume-copy/volume-archive.ts';
 import { workOf } from '../../volume-copy/work.ts';
 import { folderPlace } from '../storage/folder-place.ts';
+import type { BackupPlace } from '../storage/backup-place.ts';
+import { openPlace } from '../storage/open-place.ts';
+import { releaseHold } from '../retention/release-hold.ts';
 import { OmittedFileNeeded } from './omitted-files.ts';
 import { listBackups, readBackup, type ReadOptions } from '../format/read-backup.ts';
 import { writeBackup, type NewBackup } from './write-backup.ts';
@@ -65,6 +68,7 @@ const claimOf = (driver: string, annotations = {}): PersistentVolumeClaim => ({
 const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'hunter2' } };
 
 interface Options extends Partial<NewBackup> {
+  readonly to?: BackupPlace;
   readonly driver?: string;
   readonly isPartial?: boolean;
   readonly objects?: readonly KubernetesObject[];
@@ -94,7 +98,7 @@ async function backUp({
     return { objects: [secret, ...claims, ...objects], leftOut };
   };
   const wanted = { cluster: clusterOf('here'), set: 'shop/web', keep: undefined, collect, ...rest };
-  return await writeBackup(place(), wanted, work);
+  return await writeBackup(rest.to ?? place(), wanted, work);
 }
 
 const read = (options: ReadOptions = {}, scope = 'shop.web') =>
@@ -170,7 +174,10 @@ describe.skipIf(noGnuPrograms)('incremental backups', () => {
     const { name } = await backUp(local);
     sh(`for part in backups/${name}/volumes/shop/*; do echo x 1<>$part; done`);
     await backUp({ ...local, keep: 1 });
-    expect(warnings).toEqual([expect.stringContaining('is damaged or unavailable')]);
+    expect(warnings).toEqual([
+      expect.stringContaining('is damaged or unavailable'),
+      expect.stringContaining(`deleted the backup ${name}`),
+    ]);
     await expectRestorable();
   });
 
@@ -271,6 +278,53 @@ describe('--keep', () => {
     await backUp({ set: 'default/db', keep: 1 });
     expect(left()).toHaveLength(2);
     expect(warnings).toEqual([expect.stringContaining(left()[0] ?? '')]);
+  });
+});
+
+describe.skipIf(noGnuPrograms)('a break', () => {
+  const local = { driver: LOCAL_PROVISIONER };
+
+  it.for([
+    ['emptied', 'rm -r volume/db', 'has lost most of its data'],
+    [
+      'initialized again',
+      'touch -d tomorrow volume/db/PG_VERSION',
+      'no longer has the same database',
+    ],
+  ])(
+    'holds the encrypted backup of a volume that was %s until it is released',
+    async ([, script, text]) => {
+      const keys = await newKey('key');
+      const nightly = { ...local, recipients: keys.recipients, keep: 1 };
+      sh('mkdir volume/db; echo 17 >volume/db/PG_VERSION; seq 1000 >volume/db/rows');
+      const good = await backUp(nightly);
+      sh(script!);
+      await backUp(nightly);
+      expect(warnings[0]).toContain(`PVC shop/data ${text} since the backup ${good.name}`);
+      const last = await backUp(nightly);
+      expect(await place().list()).toEqual([good.name, last.name]);
+      await expect(read(keys)).rejects.toMatchObject({ code: 'ORD_BACKUP_BREAK' });
+      expect((await read({ ...keys, isRehearsal: true })).name).toBe(last.name);
+      await expect(releaseHold({ place: place(), backup: last.name })).rejects.toThrow('not held');
+      await releaseHold({ place: place(), backup: good.name });
+      expect((await read(keys)).name).toBe(last.name);
+      await backUp(nightly);
+      expect(await place().list()).toHaveLength(1);
+    },
+  );
+
+  it('keeps the backup in a file that the next one would replace', async () => {
+    const file = join(root, 'web.tar');
+    const toFile = async () => await backUp({ ...local, to: (await openPlace(file, {})).place });
+    sh('seq 1000 >volume/rows');
+    await toFile();
+    const good = await toFile();
+    sh('rm volume/rows');
+    await toFile();
+    const last = await toFile();
+    const named = await openPlace(join(file, good.name), {});
+    expect(await named.place.list()).toEqual([good.name, last.name]);
+    expect((await readBackup(named, 'shop.web')).info.volumes?.[0]?.measure?.files).toBe(1);
   });
 });
 

@@ -7,7 +7,7 @@ import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import { VERSION } from '../../base/version.ts';
 import type { OpenCluster } from '../../client/open-cluster.ts';
 import type { Work } from '../../volume-copy/work.ts';
-import { readDescription } from '../format/backup-description.ts';
+import { readDescription, type DescribedBackup } from '../format/backup-description.ts';
 import {
   bytesMaxOf,
   ENCRYPTED,
@@ -29,13 +29,16 @@ import type { BackupPlace } from '../storage/backup-place.ts';
 import { identityOf, mainIdOf, originOf } from '../format/cluster-id.ts';
 import { openEncryption, type Encryption, type EncryptionOptions } from '../format/encryption.ts';
 import { fieldOwners } from '../format/field-owners.ts';
-import { groupKindOf, portable } from '../objects/stored-objects.ts';
+import { groupKindOf, isClaim, portable } from '../objects/stored-objects.ts';
 import type { NamespaceFacts } from '../objects/namespace-facts.ts';
 import type { PartWriterOptions, Written } from './part-writer.ts';
+import { warnOfBreaks, withHistory } from './record-history.ts';
+import { describeRelated } from '../retention/read-history.ts';
 import { removeOld } from '../retention/remove-old.ts';
 import type { RetentionPolicy } from '../retention/retention.ts';
 import { isSet } from '../objects/set-objects.ts';
 import type { Earlier } from '../format/volume-index.ts';
+import type { VolumeMeasure } from '../format/volume-record.ts';
 
 export interface BackupContent {
   readonly objects: readonly KubernetesObject[];
@@ -87,12 +90,18 @@ export async function writeBackup(
     encryption,
     written,
     sums: new Map<string, string>(),
+    measures: new Map<string, VolumeMeasure>(),
     onVolume: stopChecking,
   };
   let info: BackupInfo;
+  let related: DescribedBackup[];
   try {
     const content = await wanted.collect(output);
     info = describe(content, { created, set, here, encryption });
+    related = await describeRelated(place, scopeOf(name), await place.list());
+    const history = { ...content, ...output, name, info, earlier: related };
+    if (!info.previous) info = await withHistory(place, history);
+    for (const { before } of info.breaks ?? []) await draft.spare?.(before);
     await writeObjects(output, info, content);
     work.signal.throwIfAborted();
     await draft.finish(withinLimit(SUMS_FILE, Buffer.from(formatSums(output.sums))));
@@ -105,6 +114,7 @@ export async function writeBackup(
   } finally {
     stopChecking();
   }
+  warnOfBreaks({ name, info, earlier: related }, work);
   await removeOld(place, { name, info, here, policy: wanted }, work);
   return { name, ...written };
 }
@@ -121,7 +131,7 @@ function describe(
   { created, set, here, encryption }: Circumstances,
 ): BackupInfo {
   const cluster = mainIdOf(here);
-  const claims = objects.filter((object) => groupKindOf(object) === '/PersistentVolumeClaim');
+  const claims = objects.filter(isClaim);
   const restoredFrom = new Set(
     claims.flatMap(({ metadata }) => metadata.annotations?.[RESTORED_FROM] ?? []),
   );

@@ -10,6 +10,7 @@ import type { Work } from '../../volume-copy/work.ts';
 import { OmittedFileNeeded } from './omitted-files.ts';
 import type { PartWriter } from './part-writer.ts';
 import type { EarlierSegment, Fingerprint, IndexedSegment } from '../format/volume-index.ts';
+import type { VolumeContents } from './volume-contents.ts';
 import { SegmentPlanner, settledSecondsAt, type Segment } from './volume-segments.ts';
 
 /** The script of the next segment is started when this much of a segment is left to read. */
@@ -39,8 +40,14 @@ interface PlannedSegment extends Omit<Segment, 'stamps'> {
   readonly withContentDigest: boolean;
 }
 
-export async function writeSegments(source: VolumeSource, work: Work): Promise<IndexedSegment[]> {
-  const segments = await planSegments(source, work);
+export interface WrittenVolume {
+  readonly segments: readonly IndexedSegment[];
+  /** Absent if its files were not listed. */
+  readonly contents?: VolumeContents;
+}
+
+export async function writeSegments(source: VolumeSource, work: Work): Promise<WrittenVolume> {
+  const { segments, contents } = await planSegments(source, work);
   if (segments.some((one) => one.isOmitted && !one.isUnchanged)) throw new OmittedFileNeeded();
   const sizeOf = ({ isUnchanged, bytes }: PlannedSegment) => (isUnchanged ? 0 : bytes);
   const totalBytes = segments.reduce((sum, segment) => sum + sizeOf(segment), 0);
@@ -86,13 +93,13 @@ export async function writeSegments(source: VolumeSource, work: Work): Promise<I
   } finally {
     for (const selection of prepared.values()) await selection.cancel();
   }
-  return indexed;
+  return { segments: indexed, contents };
 }
 
 const isCertainToBeRead = ({ isUnchanged, earlier }: PlannedSegment) =>
   !isUnchanged && earlier?.content === undefined;
 
-async function planSegments(source: VolumeSource, work: Work): Promise<PlannedSegment[]> {
+async function planSegments(source: VolumeSource, work: Work) {
   const {
     shell,
     mounted,
@@ -106,7 +113,7 @@ async function planSegments(source: VolumeSource, work: Work): Promise<PlannedSe
   // In a snapshot that is a copy of a directory, every file has a new change time.
   const withContentDigest = planner.oldestSeconds >= settledSeconds;
   const byListing = new Map(source.earlierSegments.map((segment) => [segment.listing, segment]));
-  return planner.end().map((segment) => {
+  const segments = planner.end().map((segment): PlannedSegment => {
     const listing = fingerprint(`${segment.listing} ${segment.isLast}`);
     const stamps =
       segment.changedSeconds < settledSeconds ? fingerprint(segment.stamps) : undefined;
@@ -115,6 +122,7 @@ async function planSegments(source: VolumeSource, work: Work): Promise<PlannedSe
     const isOmitted = segment.isLargeFile && segment.changedSeconds <= omitsUnchangedSince;
     return { ...segment, listing, stamps, earlier, isUnchanged, isOmitted, withContentDigest };
   });
+  return { segments, contents: planner.contents.result() };
 }
 
 /** Takes the segment from the last backup. Undefined: it has changed, or a part is damaged. */

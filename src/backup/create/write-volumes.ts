@@ -9,8 +9,8 @@ import { dataKindOf } from '../objects/claim-users.ts';
 import { OmittedFileNeeded } from './omitted-files.ts';
 import { PartWriter, type PartWriterOptions } from './part-writer.ts';
 import { driverOf } from './snapshot-classes.ts';
-import { fingerprinter, readIndex, type IndexedSegment } from '../format/volume-index.ts';
-import { writeSegments, type VolumeSource } from './write-segments.ts';
+import { fingerprinter, readIndex } from '../format/volume-index.ts';
+import { writeSegments, type VolumeSource, type WrittenVolume } from './write-segments.ts';
 
 export interface MountedClaims {
   /** In the order of their mounts. */
@@ -55,7 +55,9 @@ export async function writeVolumes(
     };
     const write = canSelect && packing.kind === 'tar' ? writeSegments : writeWhole;
     try {
-      await writer.finish(await write(source, work));
+      const { segments, contents } = await write(source, work);
+      const storedBytes = await writer.finish(segments);
+      output.measures.set(keyOf(claim), { storedBytes, compression, ...contents });
     } catch (error) {
       // The first error is the one to report, and SHA256SUMS lists none of these files.
       await writer.abandon().catch(() => {});
@@ -74,7 +76,7 @@ export async function writeVolumes(
 async function writeWhole(
   { shell, mounted, writer, omitsUnchangedSince }: VolumeSource,
   work: Work,
-): Promise<IndexedSegment[]> {
+): Promise<WrittenVolume> {
   if (mounted.kind === 'tar' && omitsUnchangedSince !== undefined) throw new OmittedFileNeeded();
   let bytes = 0;
   const onData = async (piece: Buffer) => {
@@ -83,5 +85,5 @@ async function writeWhole(
     await writer.push(piece);
   };
   await readArchive(shell, { ...mounted, onData }, work);
-  return [{ parts: await writer.endSegment() }];
+  return { segments: [{ parts: await writer.endSegment() }] };
 }

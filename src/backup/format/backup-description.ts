@@ -2,9 +2,13 @@
 import { isJsonObject } from '../../api/meta/object.ts';
 import { parseYaml } from '../../api/meta/parse-yaml.ts';
 import { damaged, INFO_FILE, parseSums, SUMS_FILE, unlessDamaged } from './backup-format.ts';
-import { isArchived, sha256, type BackupInfo, type Sums } from './backup-format.ts';
+import { isArchived, RELEASE_FILE, sha256, type BackupInfo, type Sums } from './backup-format.ts';
 import type { BackupPlace } from '../storage/backup-place.ts';
 import { readVerifications, type Verification } from './verifications.ts';
+import { hasValidHistory } from './volume-record.ts';
+
+/** Each takes a few requests to a bucket, and has its SHA256SUMS in memory meanwhile. */
+const DESCRIBED_AT_ONCE = 4;
 
 export interface Description {
   readonly info: BackupInfo;
@@ -18,6 +22,8 @@ export interface DescribedBackup {
   /** The description is in an archive storage class. */
   readonly isArchived?: boolean;
   readonly verifications?: readonly Verification[];
+  /** Somebody has released it, so no break holds it. */
+  readonly isReleased?: boolean;
 }
 
 /** Returns undefined if there is no such backup. Throws OrdinalError `ORD_BACKUP_DAMAGED`. */
@@ -40,16 +46,20 @@ export async function describeBackups(
   names: readonly string[],
 ): Promise<DescribedBackup[]> {
   const described: DescribedBackup[] = [];
-  for (const name of names) {
-    const read = Promise.all([readDescription(place, name), readVerifications(place, name)]);
-    described.push(
-      await read.then(
-        ([description, verifications]) => ({ name, info: description?.info, verifications }),
-        (error: unknown) => ({ name, info: unlessDamaged(error), isArchived: isArchived(error) }),
-      ),
-    );
+  for (let at = 0; at < names.length; at += DESCRIBED_AT_ONCE) {
+    const some = names.slice(at, at + DESCRIBED_AT_ONCE);
+    described.push(...(await Promise.all(some.map((name) => describeBackup(place, name)))));
   }
   return described;
+}
+
+async function describeBackup(place: BackupPlace, name: string): Promise<DescribedBackup> {
+  const release = await place.read(name, RELEASE_FILE).catch(unlessDamaged);
+  const known = { name, ...(release && { isReleased: true }) };
+  return await Promise.all([readDescription(place, name), readVerifications(place, name)]).then(
+    ([description, verifications]) => ({ ...known, info: description?.info, verifications }),
+    (error: unknown) => ({ ...known, info: unlessDamaged(error), isArchived: isArchived(error) }),
+  );
 }
 
 export const isPartial = ({ leftOut = [] }: BackupInfo) => leftOut.length > 0;
@@ -77,7 +87,7 @@ function parseInfo(text: Buffer): BackupInfo | undefined {
     ];
     const lists = fields.map((field) => value[field]);
     const isValid = lists.every((list) => list === undefined || Array.isArray(list));
-    return isValid ? (value as unknown as BackupInfo) : undefined;
+    return isValid && hasValidHistory(value) ? (value as unknown as BackupInfo) : undefined;
   } catch {
     return undefined;
   }

@@ -4,6 +4,7 @@
 import { createHash } from 'node:crypto';
 import { OrdinalError } from '../../base/errors.ts';
 import type { Compression, DataKind } from '../../volume-copy/archive-scripts.ts';
+import type { Break, VolumeRecord } from './volume-record.ts';
 
 export const SUMS_FILE = 'SHA256SUMS';
 export const INFO_FILE = 'backup.yaml';
@@ -14,6 +15,9 @@ export const OWNERS_FILE = 'owners.json';
 export const NAMESPACE_FILE = 'namespace.json';
 /** Written after the backup, so SHA256SUMS does not list it. */
 export const VERIFICATION_FILE = 'verification.json';
+/** The same goes for this one. If it exists, no break holds the backup any longer. */
+export const RELEASE_FILE = 'released.json';
+export const AMENDED_FILES = [VERIFICATION_FILE, RELEASE_FILE];
 
 export const FORMAT = 1;
 /** With raw volumes, which earlier versions would leave empty. */
@@ -38,7 +42,7 @@ export function bytesMaxOf(file: string): number {
   // A part has at most 16 MiB before it is encrypted.
   if (file.startsWith('volumes/')) return 17 * MIB;
   // SHA256SUMS reaches its limit at about two million parts.
-  return file === INFO_FILE || file === VERIFICATION_FILE ? 16 * MIB : 256 * MIB;
+  return file === INFO_FILE || AMENDED_FILES.includes(file) ? 16 * MIB : 256 * MIB;
 }
 
 /** The content of backup.yaml. */
@@ -69,6 +73,10 @@ export interface BackupInfo {
   readonly claimsWithoutData?: readonly string[];
   /** The sets that have members in other clusters as well. */
   readonly divided?: readonly DividedSet[];
+  /** Older backups and replaced data have none. */
+  readonly volumes?: readonly VolumeRecord[];
+  /** Where the volumes of this or an earlier backup did not continue those before them. */
+  readonly breaks?: readonly Break[];
 }
 
 export interface ClusterIdentity {

@@ -13,6 +13,8 @@ import type { BackupPlace } from '../storage/backup-place.ts';
 import { identityOf, originOf } from './cluster-id.ts';
 import { keyError, openDecryption, type DecryptionOptions } from './encryption.ts';
 import { withFieldOwners, type FieldOwners } from './field-owners.ts';
+import { checkBreaks } from '../retention/holds.ts';
+import { describeRelated } from '../retention/read-history.ts';
 import { failureText, lastBackup, type Preferences } from '../retention/last-backup.ts';
 import { parseNamespaceFacts, type NamespaceFacts } from '../objects/namespace-facts.ts';
 import type { OpenPlace } from '../storage/open-place.ts';
@@ -175,8 +177,9 @@ async function lastName(
     !info?.set ||
     !info.cluster ||
     (info.setKind !== undefined) === isOperated;
-  const near = names.filter((name) => isExact(name) || isWider(name));
-  const candidates = (await describeBackups(place, near)).filter((one) =>
+  const related = await describeRelated(place, scope ?? 'all', names);
+  const near = related.filter(({ name }) => isExact(name) || isWider(name));
+  const candidates = near.filter((one) =>
     isExact(one.name) ? isOfKind(one) : one.info?.covers?.includes(scope ?? ''),
   );
   const namespace = (scope ?? candidates.at(-1)?.info?.set)?.split(/[./]/)[0];
@@ -187,6 +190,8 @@ async function lastName(
   const choice = lastBackup(narrowed, { ...options, here, scope });
   for (const warning of choice?.warnings ?? []) warn?.(warning);
   if (choice) {
+    const chosen = related.find(({ name }) => name === choice.name)!;
+    for (const warning of checkBreaks(chosen, related, { ...options, scope })) warn?.(warning);
     const others = [...new Set(names.map(scopeOf))].filter((one) => one !== scopeOf(choice.name));
     if (scope === undefined && scopeOf(choice.name) !== 'all' && others.length > 0) {
       warn?.(`using ${choice.name}; the backups of ${listOf(others)} are not restored with it`);

@@ -12,6 +12,7 @@ import {
 } from '../../api/meta/object.ts';
 import { ORDINAL_GROUP } from '../../api/ordinal/any-set.ts';
 import { withoutBreakage } from '../../api/ordinal/breakage.ts';
+import { DATA_ORIGIN } from '../../api/ordinal/data-origin.ts';
 import { INCOMPLETE, RESTORED_UID, RESTORING } from '../../api/ordinal/restore-marks.ts';
 import { REPLACE } from '../../api/storage/lost-volume.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../volume-copy/leased-job.ts';
@@ -161,6 +162,7 @@ const LOCAL_ANNOTATIONS = [
   RESTORING,
   INCOMPLETE,
   RESTORED_UID,
+  DATA_ORIGIN,
   REPLACE,
   'kubernetes.io/service-account.uid',
   'pv.kubernetes.io/bind-completed',

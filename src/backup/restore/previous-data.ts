@@ -92,9 +92,10 @@ export async function previousData(
 /** A file holds only one backup, so the data goes into a folder beside it. */
 function targetOf({ from, previousTo }: Replaced['options'], backup: string): string {
   const words = previousTo ?? from;
-  const location = words.replace(new RegExp(`/*${backup}/*$`), '/');
-  if (location !== words) return words.startsWith(backup) ? './' : location;
-  return words.startsWith('s3:') || isFolder(words) ? words : `${words}.previous/`;
+  if (words.replace(/\/+$/, '') === backup) return './';
+  const location = words.replace(new RegExp(`/+${backup}/*$`), '/');
+  if (location.startsWith('s3:') || isFolder(location)) return location;
+  return `${location.replace(/\/+$/, '')}.previous/`;
 }
 
 async function storedFor(

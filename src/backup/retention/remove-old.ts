@@ -1,18 +1,15 @@
 // Removes the backups that a retention policy does not keep, but only those that are known to be of
-// the same set and cluster, and never the last good one.
+// the same set and cluster, and never the last good one or one that a break holds.
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import { listOf } from '../../volume-copy/plan/tar-messages.ts';
 import type { Work } from '../../volume-copy/work.ts';
-import {
-  describeBackups,
-  isGood,
-  isPartial,
-  readDescription,
-} from '../format/backup-description.ts';
+import { isGood, isPartial, readDescription } from '../format/backup-description.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import { scopeOf, type BackupInfo, type ClusterIdentity } from '../format/backup-format.ts';
 import { readIntact, type BackupPlace } from '../storage/backup-place.ts';
 import { originOf } from '../format/cluster-id.ts';
+import { heldBackups, lossText, releaseCommand } from './holds.ts';
+import { describeRelated } from './read-history.ts';
 import { expiredBackups, hasRules, type RetentionPolicy } from './retention.ts';
 
 export interface Retention {
@@ -29,10 +26,11 @@ export async function removeOld(
   { warn, signal }: Work,
 ): Promise<void> {
   if (!hasRules(policy)) return;
-  const names = (await place.list()).filter(
-    (name) => name <= newest && scopeOf(name) === scopeOf(newest),
+  const related = await describeRelated(place, scopeOf(newest), await place.list());
+  const all = related.filter(
+    ({ name, info }) => name <= newest && scopeOf(name) === scopeOf(newest) && !info?.previous,
   );
-  const all = (await describeBackups(place, names)).filter(({ info }) => !info?.previous);
+  const held = heldBackups(related);
   const unknown = expiredBackups(all, policy)
     .filter(({ info }) => originOf(info, here) === 'unknown')
     .map(({ name }) => name);
@@ -51,16 +49,26 @@ export async function removeOld(
   const lastComplete = isPartial(own) ? await lastIntact(place, ours, signal) : undefined;
   for (const backup of expired) {
     const { name } = backup;
+    const hold = held.get(name);
+    if (hold) {
+      warn(
+        `the backup ${name} is kept, because ${lossText(hold)} after it; to let --keep delete it, run ${releaseCommand(name)}`,
+      );
+      continue;
+    }
     if (backup === lastComplete || backup === lastVerified) {
       const which = backup === lastComplete ? 'complete' : 'verified';
       warn(`the backup ${name} is kept, because it is the last ${which} one`);
       continue;
     }
-    // A bucket may protect its objects for longer than the policy keeps them.
-    await place.remove(name).catch((error: unknown) => {
+    try {
+      await place.remove(name);
+      warn(`deleted the backup ${name}, which no --keep option keeps`);
+    } catch (error) {
+      // A bucket may protect its objects for longer than the policy keeps them.
       if (!(error instanceof OrdinalError) || error.code !== 'ORD_S3') throw error;
       warn(`the old backup ${name} could not be deleted: ${errorMessage(error)}`);
-    });
+    }
   }
 }
 

@@ -6,6 +6,8 @@ import { timeOfName } from '../format/backup-format.ts';
 export interface RetentionPolicy {
   /** The last so many backups of the same set and cluster. */
   readonly keep?: number | undefined;
+  /** All backups that are at most this much older than the newest, in milliseconds. */
+  readonly keepWithin?: number | undefined;
   /** The last good backup of each of the last so many days that have one. */
   readonly keepDaily?: number | undefined;
   /** The same for weeks, which begin on Monday. */
@@ -23,8 +25,13 @@ const PERIODS = {
   keepMonthly: (ms: number) => new Date(ms).getUTCFullYear() * 12 + new Date(ms).getUTCMonth(),
 };
 
-export const hasRules = ({ keep, keepDaily, keepWeekly, keepMonthly }: RetentionPolicy) =>
-  (keep ?? keepDaily ?? keepWeekly ?? keepMonthly) !== undefined;
+export const hasRules = ({
+  keep,
+  keepWithin,
+  keepDaily,
+  keepWeekly,
+  keepMonthly,
+}: RetentionPolicy) => (keep ?? keepWithin ?? keepDaily ?? keepWeekly ?? keepMonthly) !== undefined;
 
 /** `backups` has the oldest first. The newest always stays. */
 export function expiredBackups(
@@ -36,6 +43,8 @@ export function expiredBackups(
   // Backups that have failed their verification must not push out those that work.
   const working = newestFirst.filter((one) => !failureOf(one));
   const kept = new Set([...newestFirst.slice(0, count), ...working.slice(0, count)]);
+  const sinceMs = timeOfName(newestFirst[0]?.name ?? '') - (policy.keepWithin ?? -1);
+  for (const backup of backups) if (timeOfName(backup.name) >= sinceMs) kept.add(backup);
   for (const [rule, periodOf] of Object.entries(PERIODS)) {
     const periods = new Set<number>();
     for (const backup of newestFirst.filter(isGood)) {

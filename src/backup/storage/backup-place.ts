@@ -37,6 +37,8 @@ export interface BackupDraft {
   reuse(file: string, from: StoredFile): Promise<boolean>;
   /** Takes back a file, so that its name can be used again. */
   discard(file: string): Promise<void>;
+  /** Keeps a backup that this one would replace. Only a file replaces its backup. */
+  spare?(backup: string): Promise<void>;
   /** Writes SHA256SUMS and makes the backup durable. */
   finish(sums: Buffer): Promise<void>;
   /** Removes what was written. */

@@ -13,7 +13,7 @@ import {
   SUMS_FILE,
   tooLarge,
 } from '../format/backup-format.ts';
-import { VERIFICATION_FILE } from '../format/backup-format.ts';
+import { AMENDED_FILES } from '../format/backup-format.ts';
 import { readIntact, type BackupDraft, type BackupPlace } from './backup-place.ts';
 import { readFileOf, removeLeftDrafts, replaceFile, syncFolder } from './folder-place.ts';
 import { openRegularFile, readRange } from './bounded-read.ts';
@@ -39,7 +39,7 @@ export function filePlace(path: string, nowMs: () => number): BackupPlace {
   const besideOf = (backup: string, file: string) => `${path}.${backup}.${file}`;
   const removeBeside = async () => {
     for (const old of await place.list())
-      await rm(besideOf(old, VERIFICATION_FILE), { force: true });
+      for (const file of AMENDED_FILES) await rm(besideOf(old, file), { force: true });
   };
   const place: BackupPlace = {
     async list() {
@@ -52,7 +52,7 @@ export function filePlace(path: string, nowMs: () => number): BackupPlace {
       return new Map(own.map(([name, { size }]) => [name.slice(backup.length + 1), size]));
     },
     async read(backup, file) {
-      if (file === VERIFICATION_FILE) return await readFileOf('', '', besideOf(backup, file));
+      if (AMENDED_FILES.includes(file)) return await readFileOf('', '', besideOf(backup, file));
       const part = (await parts()).get(`${backup}/${file}`);
       if (!part) return undefined;
       if (part.size > bytesMaxOf(file)) throw tooLarge(backup, file);

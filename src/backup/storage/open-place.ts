@@ -6,8 +6,8 @@ import { OrdinalError } from '../../base/errors.ts';
 import type { Environment } from '../../client/connection/proxy.ts';
 import { isBackupName } from '../format/backup-format.ts';
 import type { BackupPlace } from './backup-place.ts';
-import { filePlace } from './file-place.ts';
 import { folderPlace } from './folder-place.ts';
+import { sparingFilePlace } from './spared-files.ts';
 
 const nowMs = () => systemClock.now();
 
@@ -18,15 +18,17 @@ export interface OpenPlace {
 }
 
 /**
- * `s3://bucket/prefix`, a folder, or a file; the first two may end with the name of a backup.
+ * `s3://bucket/prefix`, a folder, or a file; each may end with the name of a backup.
  */
 export async function openPlace(words: string, environment: Environment): Promise<OpenPlace> {
   if (words.startsWith('s3:')) return await openBucket(words, environment);
   const path = resolve(words);
   if (isBackupName(basename(path)) && !words.endsWith('.tar')) {
-    return { place: folderPlace(dirname(path), nowMs), backup: basename(path) };
+    const isInFile = statSync(dirname(path), { throwIfNoEntry: false })?.isFile();
+    const place = (isInFile ? sparingFilePlace : folderPlace)(dirname(path), nowMs);
+    return { place, backup: basename(path) };
   }
-  return { place: isFolder(words) ? folderPlace(path, nowMs) : filePlace(path, nowMs) };
+  return { place: isFolder(words) ? folderPlace(path, nowMs) : sparingFilePlace(path, nowMs) };
 }
 
 /** A path that does not exist yet is a file if it has an extension. */

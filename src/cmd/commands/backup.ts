@@ -1,7 +1,7 @@
 // Declares the arguments and options of `ordinal backup`.
 import { Command, InvalidArgumentError } from 'commander';
 import type { BackupCommandOptions } from '../backup.ts';
-import { addClusterOptions, addHelperOptions, nonEmpty, repeatable } from '../options.ts';
+import { addClusterOptions, addHelperOptions, duration, nonEmpty, repeatable } from '../options.ts';
 
 export function backupCommand(): Command {
   const command = new Command('backup')
@@ -60,6 +60,11 @@ export function addRetentionOptions(command: Command, when: string): Command {
     '--keep <n>',
     `${when}, keep the last n backups of the same set and cluster, and delete those that no --keep option keeps`,
     backupCount,
+  );
+  command.option(
+    '--keep-within <duration>',
+    `${when}, keep all backups that are at most this much older than the newest, such as 48h`,
+    duration,
   );
   for (const [rule, periods] of Object.entries({
     daily: 'days',

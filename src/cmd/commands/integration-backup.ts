@@ -6,6 +6,8 @@ import { addRetentionOptions } from './backup.ts';
 
 type Options = Omit<BackupSchedule, 'target' | 'set' | 'flags'> & Readonly<Record<string, unknown>>;
 
+/** A backup that was taken by hand, or shortly before an incident, outlives the next runs. */
+const KEEP_RECENT = '--keep-within=48h';
 const DEFAULT_RETENTION = ['--keep-daily=7', '--keep-weekly=4', '--keep-monthly=6'];
 
 export function backupScheduleCommand(print: (...objects: object[]) => Promise<void>): Command {
@@ -63,7 +65,10 @@ export function backupScheduleCommand(print: (...objects: object[]) => Promise<v
       'let the Jobs change PersistentVolumes and VolumeSnapshotContents, for classes with the policy Retain',
     );
   return addRetentionOptions(command, 'after each backup')
-    .addHelpText('after', `\nWithout a --keep option, the Jobs use ${DEFAULT_RETENTION.join(' ')}.`)
+    .addHelpText(
+      'after',
+      `\nThe Jobs use ${KEEP_RECENT} unless you specify another duration. Without any other --keep option, they also use ${DEFAULT_RETENTION.join(' ')}.`,
+    )
     .action(async (target: string, set: string, options: Options) => {
       const { backupScheduleObjects } = await import('../../integrations/backup-schedule.ts');
       await print(...backupScheduleObjects({ ...options, target, set, flags: flagsOf(options) }));
@@ -84,10 +89,12 @@ function flagsOf(options: Options): BackupSchedule['flags'] {
       return value === true ? flag : `${flag}=${value}`;
     });
   const retention = given('keep', 'keepDaily', 'keepWeekly', 'keepMonthly');
+  const within = options['keepWithin'] as number | undefined;
+  const recent = within === undefined ? KEEP_RECENT : `--keep-within=${within / 1000}s`;
   return {
     backup: given('withoutSnapshots', 'before', 'after'),
     verify: given('run', 'withoutIsolation'),
-    retention: retention.length > 0 ? retention : DEFAULT_RETENTION,
+    retention: [recent, ...(retention.length > 0 ? retention : DEFAULT_RETENTION)],
     helper: given('helperImage').map((flag) => flag.replace('--helper-image', '--image')),
   };
 }

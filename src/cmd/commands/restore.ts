@@ -88,6 +88,12 @@ function addInspectionOptions(command: Command): void {
       duration,
     )
     .addOption(
+      new Option(
+        '--release-hold',
+        'let --keep delete the backup that the source names, although its volumes were replaced or emptied after it',
+      ).conflicts([...RESTORE_OPTIONS, 'list', 'plan', 'verify', 'newNamespace']),
+    )
+    .addOption(
       new Option('--plan', 'show what would be created, and change nothing').conflicts('verify'),
     )
     .addOption(

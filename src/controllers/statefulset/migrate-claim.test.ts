@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
 import { isTerminating, type KubernetesObject, nameOf, uidOf } from '../../api/meta/object.ts';
+import { dataOriginOf } from '../../api/ordinal/data-origin.ts';
 import { persistentVolumeClaims, persistentVolumes, pods } from '../../api/resources.ts';
 import type { TransportRequest } from '../../client/transport.ts';
 import { namespace, type TestController, useController } from './testing/controller-test-kit.ts';
@@ -137,6 +138,8 @@ async function migrate(nth: number, when: 'beforeRequest' | 'beforeReply'): Prom
   } as object);
   await cluster.turn();
   expect(cluster.written).toBe('x');
+  const claim = () => kit.api.get(persistentVolumeClaims, { namespace, name: 'data-web-0' })!;
+  const oldUid = uidOf(claim());
   let left = nth;
   kit.api[when] = (request) => {
     if (isOfEngine(request) && --left === 0) throw new Error('the connection broke');
@@ -152,6 +155,8 @@ async function migrate(nth: number, when: 'beforeRequest' | 'beforeReply'): Prom
   for (let turn = 0; turn < 60 && !isDone(); turn++) await cluster.turn();
   expect(isDone(), `write ${nth} fails (${when})`).toBe(true);
   expect(cluster.contents.get(cluster.volumeOf('data-web-0'))).toBe(cluster.written);
+  // Backups recognize the data by this.
+  expect(dataOriginOf(claim()).claims).toEqual([uidOf(claim()), oldUid]);
   return left <= 0;
 }
 

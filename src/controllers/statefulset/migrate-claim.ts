@@ -5,6 +5,7 @@ import type { PersistentVolumeClaim } from '../../api/generated/types.ts';
 import { isTerminating, keyOf, nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import { ignoring, isNotFound } from '../../api/meta/status-error.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
+import { DATA_ORIGIN, originMark } from '../../api/ordinal/data-origin.ts';
 import { persistentVolumeClaims } from '../../api/resources.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import type { Client } from '../../client/client.ts';
@@ -83,8 +84,9 @@ async function copy(migration: ClaimMigration, context: MigrationContext): Promi
   const unowned = await outputOf(copierOf(migration, next), { migration, next }, context);
   if (unowned === undefined) return;
   if (unowned !== '') context.events.ownersChanged(nameOf(claim), unowned);
-  const from = (await claims.get(placeOf(claim))).spec?.volumeName ?? '';
-  const annotations = { [COPIED]: `${from} ${next.spec?.volumeName}` };
+  const old = await claims.get(placeOf(claim));
+  const [from = '', to = ''] = [old.spec?.volumeName, next.spec?.volumeName];
+  const annotations = { [COPIED]: `${from} ${to}`, ...originMark(old, to) };
   // From here on it may be the only claim of this data: it is not deleted with the set.
   const { ownerReferences: _owner, ...metadata } = next.metadata;
   const marked = { ...metadata, annotations: { ...metadata.annotations, ...annotations } };
@@ -125,7 +127,9 @@ async function handOver(migration: ClaimMigration, context: MigrationContext): P
   }
   if (!found) {
     await reserveVolume(client, await checkNewVolume(client, to, { next, claim }), claim);
-    const annotations = { ...claim.metadata.annotations, [OLD_VOLUME]: from };
+    const origin = next.metadata.annotations?.[DATA_ORIGIN];
+    const marks = { [OLD_VOLUME]: from, ...(origin && { [DATA_ORIGIN]: origin }) };
+    const annotations = { ...claim.metadata.annotations, ...marks };
     const metadata = { ...claim.metadata, annotations };
     const spec = { ...next.spec, volumeName: to };
     record(context, await claims.create({ ...claim, metadata, spec }));

@@ -9,6 +9,7 @@ import {
   membersOf,
   hasMovedGate,
 } from '../../api/ordinal/move-record.ts';
+import { originMark } from '../../api/ordinal/data-origin.ts';
 import { MOVE, MOVED_FROM, MOVER, STANDS_FOR, standsFor } from '../../api/ordinal/move-record.ts';
 import type { MoveRecord, Side } from '../../api/ordinal/move-record.ts';
 import { persistentVolumeClaims, podDisruptionBudgets } from '../../api/resources.ts';
@@ -37,7 +38,7 @@ export async function end(sites: Readonly<Record<Side, Site>>, view: View): Prom
     await changeSet(sites.away, away.set, { annotations: { [MOVER]: null } });
     return await endAtHome(sites.home, home, record);
   }
-  await markClaims(sites.away, away, { record, copyOf: null });
+  await markClaims(sites.away, away, { record, copyOf: null, sources: home.claims });
   await markClaims(sites.home, home, { record, copyOf: uidOf(away.set) });
   await release(sites.home, home, record);
   let arrived = away.set;
@@ -75,10 +76,17 @@ export async function releaseHolds(site: Site, side: SideView, record: MoveRecor
   await site.client.resource(podDisruptionBudgets).delete(name).catch(ignoring(isNotFound));
 }
 
+interface ClaimMarks {
+  readonly record: MoveRecord;
+  readonly copyOf: string | null;
+  /** The PVCs of the other cluster, whose data has arrived here. */
+  readonly sources?: SideView['claims'];
+}
+
 async function markClaims(
   { client }: Site,
   { set, claims }: SideView,
-  { record, copyOf }: { record: MoveRecord; copyOf: string | null },
+  { record, copyOf, sources = [] }: ClaimMarks,
 ): Promise<void> {
   const names = new Set(membersOf(record).flatMap((one) => claimNamesOf(set, one, record)));
   for (const claim of claims) {
@@ -86,7 +94,10 @@ async function markClaims(
     const name = { namespace: namespaceOf(claim), name: nameOf(claim) };
     // The mark allows a move to overwrite the data, so a late write must have no effect.
     const { uid, resourceVersion } = claim.metadata;
-    const body = { metadata: { uid, resourceVersion, annotations: { [COPY_OF]: copyOf } } };
+    const source = sources.find((one) => nameOf(one) === name.name);
+    const origin = source && originMark(source, claim.spec?.volumeName ?? '');
+    const annotations = { [COPY_OF]: copyOf, ...origin };
+    const body = { metadata: { uid, resourceVersion, annotations } };
     await client
       .resource(persistentVolumeClaims)
       .patch(name, { type: 'merge', body })

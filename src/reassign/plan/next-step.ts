@@ -2,6 +2,7 @@
 // whose reclaim policy is Retain from before the old PVC is deleted until the new one is bound.
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
 import { nameOf, uidOf } from '../../api/meta/object.ts';
+import { originMark } from '../../api/ordinal/data-origin.ts';
 
 export interface Request {
   readonly namespace: string;
@@ -130,10 +131,11 @@ function patchOf({ metadata }: PersistentVolume, spec: object, progress?: string
 }
 
 function newClaim(
-  { metadata, spec = {} }: PersistentVolumeClaim,
+  old: PersistentVolumeClaim,
   volume: PersistentVolume,
   { namespace, from, to, release }: Request,
 ): PersistentVolumeClaim {
+  const { metadata, spec = {} } = old;
   const { [MANAGED_BY]: _manager, ...labels } = metadata.labels ?? {};
   const kept = Object.entries(metadata.annotations ?? {}).filter(
     ([key]) => !OF_OLD_CLAIM.test(key),
@@ -150,7 +152,7 @@ function newClaim(
           },
         };
   const { dataSource: _source, dataSourceRef: _reference, selector: _selector, ...rest } = spec;
-  const annotations = { ...own.annotations, [ORIGIN]: from };
+  const annotations = { ...own.annotations, [ORIGIN]: from, ...originMark(old, nameOf(volume)) };
   const storageClassName = volume.spec?.storageClassName ?? '';
   return {
     apiVersion: 'v1',

@@ -1,0 +1,53 @@
+// Where the data of a PVC comes from, if a migration, a move or a reassignment has brought it
+// there. Backups use this to tell such a PVC from one that was recreated empty.
+import type { PersistentVolumeClaim } from '../generated/types.ts';
+import { uidOf } from '../meta/object.ts';
+import { RESTORED_UID, restoredFromOf } from './restore-marks.ts';
+
+/** Manifests copy annotations, so it counts only on a PVC of the PersistentVolume that it names. */
+export const DATA_ORIGIN = 'ordinal.dev/data-origin';
+
+/** More migrations than this between two backups look like a replacement. */
+const CLAIMS_MAX = 8;
+
+export interface DataOrigin {
+  /** The UIDs of the PVCs that have had this data, the present one first. */
+  readonly claims: readonly string[];
+  /** The last restore that wrote the data. The time tells two restores of one backup apart. */
+  readonly restore?: { readonly backup: string; readonly time: string } | undefined;
+}
+
+export function dataOriginOf(claim: PersistentVolumeClaim): DataOrigin {
+  const inherited = inheritedOrigin(claim);
+  const backup = restoredFromOf(claim);
+  return {
+    claims: [...new Set([uidOf(claim), ...(inherited?.claims ?? [])])].slice(0, CLAIMS_MAX),
+    restore: backup === undefined ? inherited?.restore : { backup, time: restoreTimeOf(claim) },
+  };
+}
+
+/** The annotation for the PVC of `volume`, which now has the data of `old`. */
+export const originMark = (old: PersistentVolumeClaim, volume: string) => ({
+  [DATA_ORIGIN]: JSON.stringify({ volume, ...dataOriginOf(old) }),
+});
+
+function inheritedOrigin({ metadata, spec }: PersistentVolumeClaim): DataOrigin | undefined {
+  try {
+    const text = metadata.annotations?.[DATA_ORIGIN] ?? '';
+    const { volume, claims, restore } = JSON.parse(text) as DataOrigin & { volume: string };
+    if (!volume || volume !== spec?.volumeName) return undefined;
+    return {
+      claims: claims.map(String),
+      restore: restore && { backup: `${restore.backup}`, time: `${restore.time}` },
+    };
+  } catch {
+    return undefined;
+  }
+}
+
+function restoreTimeOf({ metadata }: PersistentVolumeClaim): string {
+  const writer = metadata.managedFields?.find(({ fieldsV1 }) =>
+    JSON.stringify(fieldsV1 ?? {}).includes(`"f:${RESTORED_UID}"`),
+  );
+  return writer?.time ?? '';
+}

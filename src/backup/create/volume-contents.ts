@@ -1,0 +1,36 @@
+// Measures the files of a volume while they are listed. Pure.
+import type { VolumeMeasure } from '../format/volume-record.ts';
+
+export type VolumeContents = Pick<VolumeMeasure, 'files' | 'fileBytes' | 'databases'>;
+
+/**
+ * PostgreSQL, MySQL and MongoDB write these files once, when they initialize their data. An empty
+ * database has tens of megabytes, so its size may not show that it is a new one.
+ */
+const WRITTEN_ONCE = /^\.(\/[^/]+){0,4}\/(PG_VERSION|auto\.cnf|WiredTiger)$/;
+/** PostgreSQL has that file in each of its databases, too. */
+const OF_ONE_DATABASE = /\/\d+\/PG_VERSION$/;
+const DATABASES_MAX = 16;
+
+export class ContentsCounter {
+  #files = 0;
+  #fileBytes = 0;
+  readonly #databases = new Set<number>();
+
+  /** `modified` is in seconds, as find prints it. Restores and migrations keep it. */
+  addFile(name: string, { bytes, modified }: { bytes: number; modified: string }): void {
+    this.#files++;
+    this.#fileBytes += bytes;
+    if (!WRITTEN_ONCE.test(name) || (name.includes('/base/') && OF_ONE_DATABASE.test(name))) return;
+    this.#databases.add(Math.floor(Number(modified)));
+  }
+
+  result(): VolumeContents {
+    const databases = [...this.#databases].toSorted((a, b) => a - b).slice(0, DATABASES_MAX);
+    return {
+      files: this.#files,
+      fileBytes: this.#fileBytes,
+      ...(databases.length > 0 && { databases }),
+    };
+  }
+}

@@ -1,0 +1,284 @@
+// Finds the breaks that a new backup records: where its volumes do not continue those of earlier
+// backups. They are found now, and repeated in each later backup, because retention deletes the
+// backups between them. Pure.
+import { isPartial, type DescribedBackup } from '../format/backup-description.ts';
+import { scopeOf, timeOfName, type BackupInfo } from '../format/backup-format.ts';
+import { originOf, recordedIdentity } from '../format/cluster-id.ts';
+import type { Break, Loss, VolumeMeasure, VolumeRecord } from '../format/volume-record.ts';
+import {
+  continues,
+  hasData,
+  hasShrunk,
+  isRestoredSince,
+  lossOfContents,
+  lossSinceUnrecorded,
+} from './volume-loss.ts';
+
+export interface History {
+  readonly name: string;
+  /** Of the new backup, with its volumes. */
+  readonly info: BackupInfo;
+  /** When each of its PVCs was created, by `namespace/name`. */
+  readonly createdMs: ReadonlyMap<string, number>;
+  /** The backups in the location, the oldest first. */
+  readonly earlier: readonly DescribedBackup[];
+  /** The volumes of those that record none, by backup and PVC, as far as their files show them. */
+  readonly unrecorded: ReadonlyMap<string, ReadonlyMap<string, VolumeMeasure>>;
+}
+
+interface Recorded {
+  readonly name: string;
+  readonly info: BackupInfo;
+}
+
+export function findBreaks(history: History): Break[] {
+  const { name, info, earlier } = history;
+  const recorded = comparable(history).filter((one) => one.info.volumes);
+  const ofScope = baselinesAmong(
+    recorded.filter((one) => scopeOf(one.name) === scopeOf(name)),
+    info,
+  );
+  const present = groupsOf(info);
+  const groups = new Set([
+    ...present.keys(),
+    ...ofScope.flatMap((one) => [...groupsOf(one.info).keys()]),
+    ...ofScope.flatMap((one) => one.info.breaks ?? []).map(({ group }) => group),
+  ]);
+  const canHold = new Set(earlier.filter((one) => !one.isReleased).map((one) => one.name));
+  return [...groups].flatMap((group) => {
+    const withGroup = present.has(group)
+      ? recorded.filter((one) => groupsOf(one.info).has(group))
+      : [];
+    const baselines = [...new Set([...baselinesAmong(withGroup, info), ...ofScope])];
+    const inherited = baselines
+      .flatMap((baseline) => inheritedFrom(baseline, group, history))
+      .filter(({ before }) => canHold.has(before));
+    const found = [
+      ...baselines.flatMap((baseline) => compare(baseline, { group, inherited }, history)),
+      ...sinceRestore(group, baselines, history),
+      ...withUnrecorded(group, history),
+    ].filter(({ before }) => canHold.has(before));
+    return merged(inherited, found);
+  });
+}
+
+/** The backups that record no volumes, and that no later backup was compared with. */
+export function unrecordedBackups(history: Pick<History, 'name' | 'info' | 'earlier'>): string[] {
+  const all = comparable(history);
+  const isSuperseded = ({ name }: Recorded) =>
+    all.some(
+      (later) =>
+        later.name > name &&
+        later.info.volumes &&
+        !isPartial(later.info) &&
+        scopeOf(later.name) === scopeOf(history.name) &&
+        originOf(later.info, recordedIdentity(history.info)) === 'own',
+    );
+  return all.filter((one) => !one.info.volumes && !isSuperseded(one)).map(({ name }) => name);
+}
+
+/** The other clusters of a divided set have other members. */
+function comparable({ info: own, earlier }: Pick<History, 'info' | 'earlier'>): Recorded[] {
+  const part = own.divided?.[0]?.cluster;
+  return earlier.flatMap(({ name, info }) => {
+    const isOtherPart = part !== undefined && (info?.divided?.[0]?.cluster ?? part) !== part;
+    return info && !info.previous && !isOtherPart ? { name, info } : [];
+  });
+}
+
+/**
+ * The last complete backup and the partial ones after it. A cluster that has none of its own may
+ * have been rebuilt, so then those of other clusters count.
+ */
+function baselinesAmong(backups: readonly Recorded[], own: BackupInfo): Recorded[] {
+  const originOfOne = ({ info }: Recorded) => originOf(info, recordedIdentity(own));
+  const hasOwn = backups.some((one) => originOfOne(one) === 'own');
+  const line = hasOwn ? backups.filter((one) => originOfOne(one) !== 'other') : backups;
+  const isFirm = (one: Recorded) => !isPartial(one.info) && (!hasOwn || originOfOne(one) === 'own');
+  return line.slice(Math.max(line.findLastIndex(isFirm), 0)).toReversed();
+}
+
+const groupCache = new WeakMap<BackupInfo, Map<string, VolumeRecord[]>>();
+
+function groupsOf(info: BackupInfo): ReadonlyMap<string, readonly VolumeRecord[]> {
+  let groups = groupCache.get(info);
+  if (groups) return groups;
+  groupCache.set(info, (groups = new Map<string, VolumeRecord[]>()));
+  for (const one of info.volumes ?? [])
+    groups.set(one.group, [...(groups.get(one.group) ?? []), one]);
+  return groups;
+}
+
+const recordsOf = (info: BackupInfo | undefined, group: string) =>
+  (info && groupsOf(info).get(group)) ?? [];
+
+const infoOf = (name: string | undefined, { earlier }: History) =>
+  earlier.find((one) => one.name === name)?.info;
+
+/** The PVC that has the same volume or has received its data, or else the one of the same name. */
+function successorOf(old: VolumeRecord, { volumes = [] }: BackupInfo): VolumeRecord | undefined {
+  return (
+    volumes.find((now) => continues(now, old)) ?? volumes.find((now) => now.claim === old.claim)
+  );
+}
+
+/** A break is settled when somebody has chosen a side, or when the earlier data is back. */
+function inheritedFrom(baseline: Recorded, group: string, history: History): Break[] {
+  const breaks = (baseline.info.breaks ?? []).filter((one) => one.group === group);
+  const [records, last] = [recordsOf(history.info, group), recordsOf(baseline.info, group)];
+  return breaks.map((one) => {
+    const earlier = recordsOf(infoOf(one.before, history), group);
+    const isBack = ({ claim }: Loss) => {
+      const isNamed = (record: VolumeRecord) => record.claim === claim;
+      const [now, old] = [records.find(isNamed), earlier.find(isNamed)];
+      if (!now?.measure) return false;
+      if (isRestoredSince(now, last.find(isNamed) ?? old)) return true;
+      return !!old && continues(now, old) && !lossOfContents(old.measure, now.measure);
+    };
+    const isSettled = one.state === 'total' ? one.losses.some(isBack) : one.losses.every(isBack);
+    return isSettled ? { ...one, state: 'settled' } : one;
+  });
+}
+
+function compare(
+  baseline: Recorded,
+  { group, inherited }: { group: string; inherited: readonly Break[] },
+  history: History,
+): Break[] {
+  const { name, info } = history;
+  const olds = recordsOf(baseline.info, group);
+  const pairs = olds.flatMap((old) => {
+    const now = successorOf(old, info);
+    return now ? { old, now, loss: lossOf(old, now, history) } : [];
+  });
+  if (isOfNeighbour(baseline, pairs, history)) return [];
+  const found = { before: baseline.name, after: name, group };
+  if (pairs.length === 0) return whenGone(found, baseline, info);
+  const losses = pairs.flatMap(({ loss }) => loss ?? []);
+  if (losses.length === 0) return [];
+  // A member that was lost earlier counts again once it has caught up with the others.
+  const isStillLost = ({ claim, measure }: VolumeRecord) =>
+    inherited
+      .flatMap((one) => (one.state === 'settled' ? [] : one.losses))
+      .some((loss) => loss.claim === claim && !!measure && hasShrunk(loss.measure, measure));
+  const running = pairs.filter(({ old, now }) => !old.isIdle && !now.isIdle);
+  const hasSurvivor = (running.length > 0 ? running : pairs).some(
+    ({ old, now, loss }) =>
+      !loss && !isStillLost(now) && (!old.measure || hasData(old.measure) || !!now.restore),
+  );
+  const scopes = [...new Set(pairs.flatMap(({ old, now }) => [...old.scopes, ...now.scopes]))];
+  return [{ ...found, scopes, losses, state: hasSurvivor ? 'partial' : 'total' }];
+}
+
+function lossOf(old: VolumeRecord, now: VolumeRecord, history: History): Loss | undefined {
+  const { claim, measure } = old;
+  if (!measure || !hasData(measure)) return undefined;
+  if (isRestoredSince(now, old) && !lossSinceRestore(now, history)) return undefined;
+  const cause = continues(now, old) ? lossOfContents(measure, now.measure) : 'replaced';
+  return cause && { claim, cause, measure };
+}
+
+/** What a restore has written may have been lost again before this backup. */
+function lossSinceRestore(now: VolumeRecord, history: History): Loss | undefined {
+  const source = recordsOf(infoOf(now.restore?.backup, history), now.group);
+  const measure = source.find(({ claim }) => claim === now.claim)?.measure;
+  const cause = lossOfContents(measure, now.measure);
+  return cause && measure && { claim: now.claim, cause, measure };
+}
+
+function sinceRestore(group: string, baselines: readonly Recorded[], history: History): Break[] {
+  const records = recordsOf(history.info, group);
+  const last = recordsOf(baselines[0]?.info, group);
+  const lost = records.flatMap((now) => {
+    const old = last.find(({ claim }) => claim === now.claim);
+    const loss = isRestoredSince(now, old) ? lossSinceRestore(now, history) : undefined;
+    return loss && now.restore ? { loss, before: now.restore.backup, scopes: now.scopes } : [];
+  });
+  const state = lost.length === records.length ? 'total' : 'partial';
+  return [...new Map(lost.map((one) => [one.before, one])).values()].map(({ before, scopes }) => {
+    const losses = lost.filter((one) => one.before === before).map(({ loss }) => loss);
+    return { before, after: history.name, group, scopes, losses, state };
+  });
+}
+
+/** PVCs that existed when another cluster took its backup have not replaced that cluster's. */
+function isOfNeighbour(
+  { name, info }: Recorded,
+  pairs: readonly { old: VolumeRecord; now: VolumeRecord }[],
+  history: History,
+): boolean {
+  if (originOf(info, recordedIdentity(history.info)) !== 'other') return false;
+  if (pairs.some(({ old, now }) => continues(now, old))) return false;
+  const ofGroup = pairs.map(({ now }) => history.createdMs.get(now.claim) ?? Infinity);
+  const times = pairs.length > 0 ? ofGroup : [...history.createdMs.values()];
+  return times.some((createdMs) => existedAt(createdMs, name));
+}
+
+/** A creation time has whole seconds, so one in the second of the backup proves nothing. */
+const existedAt = (createdMs: number, backup: string) => createdMs + 1000 <= timeOfName(backup);
+
+/** No PVC of the group is left. It was replaced if its workload has a new one of another name. */
+function whenGone(
+  found: Pick<Break, 'before' | 'after' | 'group'>,
+  baseline: Recorded,
+  info: BackupInfo,
+): Break[] {
+  const olds = recordsOf(baseline.info, found.group);
+  const losses = olds.flatMap(({ claim, measure }): Loss[] =>
+    measure && hasData(measure) ? [{ claim, cause: 'gone', measure }] : [],
+  );
+  if (losses.length === 0 || isPartial(info)) return [];
+  const scopes = olds[0]?.scopes ?? [];
+  const workloads = scopes.filter((scope) => !/^[^.]+\.(namespace|release)\./.test(scope));
+  const isSubstitute = (now: VolumeRecord) =>
+    !now.restore &&
+    now.scopes.some((scope) => workloads.includes(scope)) &&
+    !baseline.info.volumes?.some((old) => continues(now, old) || old.group === now.group);
+  return [
+    { ...found, scopes, losses, state: info.volumes?.some(isSubstitute) ? 'total' : 'partial' },
+  ];
+}
+
+/** A backup without records is of the same data only if the PVC is older than it. */
+function withUnrecorded(group: string, history: History): Break[] {
+  const records = recordsOf(history.info, group);
+  const breaks = [...history.unrecorded].flatMap(([before, measures]): Break[] => {
+    const isOwn = originOf(infoOf(before, history), recordedIdentity(history.info)) !== 'other';
+    const compared = records.filter(({ claim }) => measures.has(claim));
+    const losses = compared.flatMap((now): Loss[] => {
+      const [{ claim, restore }, measure] = [now, measures.get(now.claim)!];
+      const isSame = existedAt(history.createdMs.get(claim) ?? Infinity, before);
+      const change = lossSinceUnrecorded(before, measure, now.measure);
+      if (restore?.backup === before || (isSame && !restore)) {
+        return change && (isOwn || !isSame) ? [{ claim, cause: change, measure }] : [];
+      }
+      if (isSame && !change) return [];
+      return [{ claim, cause: restore || now.isMigrated ? 'unknown' : 'replaced', measure }];
+    });
+    if (losses.length === 0) return [];
+    const isTotal =
+      losses.length === compared.length && losses.every((one) => one.cause !== 'unknown');
+    const scopes = records[0]?.scopes ?? [];
+    return [
+      { before, after: history.name, group, scopes, losses, state: isTotal ? 'total' : 'partial' },
+    ];
+  });
+  // A restore asks about the last of them only.
+  const last = breaks.findLast(({ state }) => state === 'total');
+  return breaks.map((one) => (one === last ? one : { ...one, state: 'partial' }));
+}
+
+/** One break for each backup. When the last member is lost, the earlier losses count too. */
+function merged(inherited: readonly Break[], found: readonly Break[]): Break[] {
+  const isTotal = found.some(({ state }) => state === 'total');
+  const breaks = new Map<string, Break>();
+  for (const one of inherited) {
+    const state = isTotal && one.state === 'partial' ? 'total' : one.state;
+    if (!breaks.has(one.before)) breaks.set(one.before, { ...one, state });
+  }
+  for (const one of found) {
+    const known = breaks.get(one.before);
+    if (known?.state !== 'total' && known?.state !== one.state) breaks.set(one.before, one);
+  }
+  return [...breaks.values()].toSorted((one, other) => (one.before < other.before ? -1 : 1));
+}

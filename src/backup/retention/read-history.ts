@@ -1,0 +1,37 @@
+// Reads what the earlier backups in a location say about the volumes of a new one.
+import { describeBackups, readDescription } from '../format/backup-description.ts';
+import type { DescribedBackup } from '../format/backup-description.ts';
+import { scopeOf, unlessDamaged, volumesOf } from '../format/backup-format.ts';
+import type { VolumeMeasure } from '../format/volume-record.ts';
+import type { BackupPlace } from '../storage/backup-place.ts';
+
+/** The backups that may have volumes in common with one of `scope`, the oldest first. */
+export async function describeRelated(
+  place: BackupPlace,
+  scope: string,
+  names: readonly string[],
+): Promise<DescribedBackup[]> {
+  const namespaceOf = (one: string) => one.split('.')[0];
+  const isRelated = (other: string) =>
+    scope === 'all' || other === 'all' || namespaceOf(other) === namespaceOf(scope);
+  return await describeBackups(
+    place,
+    names.filter((name) => isRelated(scopeOf(name))),
+  );
+}
+
+/** The sizes of the volumes in backups that record none, by backup and PVC. */
+export async function measureUnrecorded(place: BackupPlace, names: readonly string[]) {
+  const all = new Map<string, Map<string, VolumeMeasure>>();
+  for (const name of names) {
+    const description = await readDescription(place, name).catch(unlessDamaged);
+    if (!description) continue;
+    const sizes = await place.sizes(name);
+    const measures = volumesOf(description.sums).map(({ namespace, claim, compression, files }) => {
+      const storedBytes = files.reduce((sum, file) => sum + (sizes.get(file) ?? 0), 0);
+      return [`${namespace}/${claim}`, { storedBytes, compression }] as const;
+    });
+    all.set(name, new Map(measures));
+  }
+  return all;
+}
