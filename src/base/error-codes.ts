@@ -415,6 +415,11 @@ export const ERRORS_BY_TOPIC = {
         'A volume cannot be given to another PVC: the old PVC is missing, unbound or in use, the new name is taken, or a wait timed out.',
       remedy: 'Remove the obstacle that the message names, and run the same command again.',
     },
+    ORD_OWNER: {
+      cause:
+        'Flux, Argo CD, an operator or the workload itself would start pods on the wrong data, or it could not be suspended or resumed.',
+      remedy: 'Run the commands in the message, or add `--suspend`.',
+    },
     ORD_RESTORE: {
       cause:
         'An object cannot be restored: the cluster rejected it or does not serve its kind, or a PVC was deleted during the restore.',
@@ -441,16 +446,16 @@ export const ERRORS_BY_TOPIC = {
     ORD_RESTORE_EXISTS: {
       cause: 'PVCs of the backup already exist, and a restore does not overwrite them.',
       remedy:
-        'Replace the data of the set with `--in-place`, or restore a copy with `--new-name` or `--new-namespace`.',
+        'Replace their data with `--in-place`, or restore a copy with `--new-name` or `--new-namespace`.',
     },
     ORD_RESTORE_IN_PLACE: {
       cause:
-        '`--in-place` cannot replace all data of the set, for example because a member is not in the backup.',
+        '`--in-place` cannot replace all data of the application, for example because a member is not in the backup.',
       remedy: 'Follow the advice in the message. Nothing has been changed.',
     },
     ORD_RESTORE_NOTHING: {
       cause: 'The cluster already has every object and PVC of the backup, so nothing was written.',
-      remedy: 'To replace the data of a running set, use `--in-place`.',
+      remedy: 'To replace the data of a running application, use `--in-place`.',
     },
     ORD_RESTORE_MEMBER: {
       cause:

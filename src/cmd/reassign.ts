@@ -5,10 +5,12 @@ import type { ClusterOptions } from '../client/open-cluster.ts';
 import { openCluster } from '../host/cluster/open-cluster.ts';
 import { reassignVolume } from '../reassign/reassign-volume.ts';
 import { printFirstLine } from './first-line.ts';
+import { warn } from './until-interrupted.ts';
 
 export interface ReassignFlags extends ClusterOptions {
   readonly to: string;
   readonly release?: string;
+  readonly suspend?: boolean;
   readonly timeout: number;
 }
 
@@ -25,6 +27,8 @@ export async function reassign(claim: string, flags: ReassignFlags): Promise<voi
     { namespace, from, to, release: flags.release },
     {
       client,
+      suspend: flags.suspend,
+      warn,
       clock: systemClock,
       timeoutMs: flags.timeout,
       onStep: (step) => process.stdout.write(texts[step] ?? ''),

@@ -19,7 +19,7 @@ export interface RestoreCommandOptions
   extends
     ClusterOptions,
     Pick<RestoreOptions, 'newName' | 'newNamespace' | 'ordinal' | 'image' | 'ignorePlacement'>,
-    Pick<RestoreOptions, 'inPlace' | 'allowFailed'>,
+    Pick<RestoreOptions, 'inPlace' | 'allowFailed' | 'suspend' | 'storageClass'>,
     PreviousOptions,
     ListOptions,
     RetentionPolicy,
@@ -57,17 +57,19 @@ export async function restoreFrom(
   const { backup, member, made, kept, volumes, ...result } = await restore(cluster, wanted);
   if (!result.hasWritten) {
     const message = `nothing was restored from ${backup}: all its objects and PVCs already exist`;
-    const action = 'to replace the data of a running set, use --in-place';
+    const action = 'to replace the data of a running application, use --in-place';
     throw new OrdinalError('ORD_RESTORE_NOTHING', message, { action });
   }
   const existing = kept === 0 ? '' : `; ${kept} already existed`;
   const what =
     member === undefined
       ? `${made} objects and ${count(volumes, 'volume')}`
-      : `the data of ${member}`;
+      : `the data of ${member}${made === 0 ? '' : ` and ${count(made, 'missing object')}`}`;
   print(`restored ${what} from backup ${backup}${existing}\n`);
   if (result.toApplyAgain.length === 0) return;
-  print('The namespace also had these, which were not restored. Apply them again:\n');
+  print(
+    'The namespace also had these, which were not restored. Apply them again, with the Secrets and permissions that they need:\n',
+  );
   for (const one of result.toApplyAgain) print(`  ${one}\n`);
 }
 
@@ -101,7 +103,8 @@ async function printPlan(cluster: OpenCluster, options: RestoreOptions): Promise
   if (objects.some(({ action }) => action === 'conflict')) {
     print(`\nA restore of ${backup} would be refused, because it never overwrites a PVC.\n`);
   } else if (options.ordinal !== undefined || options.inPlace) {
-    print(`\nA restore of ${backup} would overwrite ${count(objects.length, 'volume')}.\n`);
+    const volumes = count(objects.length - created.length, 'volume');
+    print(`\nA restore of ${backup} would overwrite ${volumes}.\n`);
   } else print(`\nA restore of ${backup} would create ${count(created.length, 'object')}.\n`);
   if (wide.length === 0) return;
   print('These are cluster-scoped, and affect the whole cluster:\n');

@@ -7,16 +7,17 @@ import { sleep, steadyMs, type Clock } from '../base/clock.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { listAll } from '../client/list-all.ts';
+import { suspendClaimOwners, type OwnerOptions } from './claim-owners.ts';
 import {
   isBeingReassigned,
+  markedClaim,
   nextStep,
   type Request,
   type Snapshot,
   type Step,
 } from './plan/next-step.ts';
 
-interface ReassignOptions {
-  readonly client: Client;
+interface ReassignOptions extends OwnerOptions {
   readonly clock: Clock;
   readonly timeoutMs: number;
   /** Is called after each change. */
@@ -30,10 +31,22 @@ export async function reassignVolume(request: Request, options: ReassignOptions)
   const { client, clock, timeoutMs, onStep } = options;
   const deadlineMs = steadyMs(clock) + timeoutMs;
   let volumeName: string | undefined;
+  let areOwnersChecked = false;
   for (;;) {
     const snapshot = await readSnapshot(client, request, volumeName);
     volumeName = snapshot.volume && nameOf(snapshot.volume);
     const step = nextStep(snapshot, request);
+    const marked = markedClaim(snapshot);
+    // An owner would undo a scale-down, so the user hears of it before hearing of a running pod.
+    if (
+      !areOwnersChecked &&
+      marked &&
+      step.do !== 'nothing' &&
+      (step.do !== 'refuse' || step.isOfPod)
+    ) {
+      await suspendClaimOwners(marked, request, options);
+      areOwnersChecked = true;
+    }
     if (step.do === 'nothing' || step.do === 'refuse') {
       if (step.do === 'nothing') return snapshot.next?.spec?.volumeName ?? '';
       throw new OrdinalError('ORD_REASSIGN', step.problem, { action: step.action });

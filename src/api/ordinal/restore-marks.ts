@@ -27,3 +27,9 @@ export const restoredMarks = (backup: string, uid: string) => ({
   [RESTORED_UID]: uid,
   [INCOMPLETE]: null,
 });
+
+/** True for a PVC that a restore has begun to write, and that nothing may therefore start on. */
+export function isPartlyRestored(claim: KubernetesObject): boolean {
+  const { annotations = {} } = claim.metadata;
+  return INCOMPLETE in annotations || (RESTORING in annotations && !restoredFromOf(claim));
+}

@@ -22,7 +22,7 @@ import {
   type Reading,
 } from '../objects/read-objects.ts';
 import { readRollouts } from '../objects/rollouts.ts';
-import { otherKindHint, type SetName } from '../objects/set-name.ts';
+import { CLAIM_SUBJECT, otherKindHint, type SetName } from '../objects/set-name.ts';
 import { isMemberClaim, isSet } from '../objects/set-objects.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 
@@ -40,6 +40,10 @@ export async function backupObjects(
   cluster: OpenCluster,
   named: SetName | undefined,
 ): Promise<BackupObjects> {
+  if (named?.kind === CLAIM_SUBJECT) {
+    const action = 'name its workload or its namespace, as in deploy/web or namespace/shop';
+    throw new OrdinalError('ORD_BACKUP_WHAT', 'a PVC cannot be backed up by itself', { action });
+  }
   const read = await readFor(cluster, named);
   const candidates = storable(read.objects);
   const select = (objects: KubernetesObject[]) =>

@@ -3,9 +3,9 @@ import { keyOf, nameOf, namespaceOf, type KubernetesObject } from '../../api/met
 import { scopeName } from '../format/backup-format.ts';
 import { templateOf } from './claim-users.ts';
 import { isRecordOf, isRenderedBy } from './helm-release.ts';
-import { groupKindOf } from './stored-objects.ts';
+import { groupKindOf, isClaim } from './stored-objects.ts';
 import { namedObjects, operatedObjects, ownerOfSets } from './operated-objects.ts';
-import { setKeyOf, type SetName } from './set-name.ts';
+import { CLAIM_SUBJECT, setKeyOf, type SetName } from './set-name.ts';
 import { isSet, setObjects, workloadObjects } from './set-objects.ts';
 
 const isDeployment = (object: KubernetesObject) => groupKindOf(object) === 'apps/Deployment';
@@ -20,6 +20,8 @@ export function subjectObjects(
   switch (custom ? undefined : kind) {
     case 'Namespace':
       return near;
+    case CLAIM_SUBJECT:
+      return near.filter((one) => isClaim(one) && nameOf(one) === name);
     case 'Deployment': {
       const deployment = near.find((one) => isDeployment(one) && nameOf(one) === name);
       return deployment ? workloadObjects(near, deployment) : [];

@@ -36,11 +36,15 @@ export async function readSetName(
   throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
 }
 
+/** It can only be restored, from the backup of something that contains it. */
+export const CLAIM_SUBJECT = 'PersistentVolumeClaim';
+
 /** What can be backed up besides sets, with the words for it. The first is in the backup's name. */
 const OTHER_SUBJECTS: Readonly<Record<string, readonly string[]>> = {
   Deployment: ['deployment', 'deployments', 'deploy'],
   'Helm release': ['release', 'helm'],
   Namespace: ['namespace', 'namespaces', 'ns'],
+  [CLAIM_SUBJECT]: ['pvc', 'persistentvolumeclaim', 'persistentvolumeclaims'],
 };
 
 /** A set, `deploy/web`, `release/shop` or `namespace/shop`. */

@@ -34,7 +34,8 @@ function isCoordinationRecord(object: KubernetesObject, sets: readonly AnySet[])
 }
 
 export async function coordinationRecords(client: Client, sets: readonly AnySet[]) {
-  const namespace = namespaceOf(sets[0] ?? {});
+  if (sets.length === 0) return [];
+  const namespace = namespaceOf(sets[0]!);
   const { items } = await listAll(client.resource(configMaps), { namespace });
   return items.filter((one) => isCoordinationRecord(one, sets));
 }

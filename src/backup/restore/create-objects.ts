@@ -1,15 +1,27 @@
 // Creates objects of any kind unless they exist, and gives them their owners, whose UIDs differ
 // from those in the backup.
 import type { CustomResourceDefinition, OwnerReference } from '../../api/generated/types.ts';
-import { nameOf, namespaceOf, uidOf, type KubernetesObject } from '../../api/meta/object.ts';
-import { ignoring, isAlreadyExists, isNotFound, StatusError } from '../../api/meta/status-error.ts';
+import {
+  isTerminating,
+  nameOf,
+  namespaceOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../api/meta/object.ts';
+import {
+  ignoring,
+  isAlreadyExists,
+  isForbidden,
+  isNotFound,
+  StatusError,
+} from '../../api/meta/status-error.ts';
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import type { Client } from '../../client/client.ts';
 import { KindFinder, type ServedKind } from '../../client/kind-finder.ts';
 import { untilSeen } from '../../client/until-seen.ts';
 import { additionsTo, differs } from './existing-objects.ts';
 import { RESTORING } from '../../api/ordinal/restore-marks.ts';
-import { groupKindOf, withoutAssignedFields } from '../objects/stored-objects.ts';
+import { groupKindOf, titleOf, withoutAssignedFields } from '../objects/stored-objects.ts';
 
 /** How long the server may take to serve the kind of a new CRD. */
 const KIND_MS_MAX = 30_000;
@@ -19,6 +31,8 @@ export interface MakerOptions {
   readonly backup?: string;
   /** Owners that already exist in this cluster. */
   readonly owners?: readonly OwnerReference[];
+  /** With it, a Secret or ConfigMap gets an existing owner of the same name, or else a warning. */
+  readonly warn?: (message: string) => void;
 }
 
 /** For an object that cannot be created in its final form. */
@@ -39,6 +53,7 @@ export class ObjectMaker {
   hasWritten = false;
   readonly #client: Client;
   readonly #backup: string | undefined;
+  readonly #warn: MakerOptions['warn'];
   #kinds: KindFinder;
   /** The groups and kinds of CRDs whose kinds have not been looked up yet. */
   readonly #expectedKinds = new Set<string>();
@@ -47,7 +62,8 @@ export class ObjectMaker {
   /** The paths of the objects whose owners did not exist when they were created. */
   readonly #unowned = new Map<KubernetesObject, string>();
 
-  constructor(client: Client, { backup, owners = [] }: MakerOptions) {
+  constructor(client: Client, { backup, owners = [], warn }: MakerOptions) {
+    this.#warn = warn;
     this.#client = client;
     this.#backup = backup;
     this.#kinds = new KindFinder(client);
@@ -65,6 +81,13 @@ export class ObjectMaker {
     });
   }
 
+  /** Like `makeOne`, for an object that was created elsewhere. Throws if it does not exist. */
+  async completeOne(object: KubernetesObject): Promise<void> {
+    await this.#makeOne(object, 'existing').catch((cause: unknown) => {
+      throw failure(object, cause);
+    });
+  }
+
   /** The objects that `giveOwners` has yet to complete. */
   get unowned(): KubernetesObject[] {
     return [...this.#unowned.keys()];
@@ -74,6 +97,7 @@ export class ObjectMaker {
   async giveOwners(object: KubernetesObject): Promise<void> {
     const path = this.#unowned.get(object)!;
     try {
+      await this.#findOwners(object);
       const live = await this.#get(path);
       if (live) await this.#complete(object, { live, path });
     } catch (cause) {
@@ -81,10 +105,15 @@ export class ObjectMaker {
     }
   }
 
-  async #makeOne(object: KubernetesObject, stages: Stages | undefined): Promise<void> {
+  async #makeOne(object: KubernetesObject, how: Stages | 'existing' | undefined): Promise<void> {
+    const stages = how === 'existing' ? undefined : how;
     const collection = collectionOf(object, await this.#kindOf(object));
     const path = `${collection}/${encodeURIComponent(nameOf(object))}`;
-    const live = await this.#createOrGet(object, { collection, path, first: stages?.first });
+    const live =
+      how === 'existing'
+        ? await this.#get(path)
+        : await this.#createOrGet(object, { collection, path, first: stages?.first });
+    if (!live) throw new OrdinalError('ORD_RESTORE', 'it was deleted during the restore');
     this.#owners.set(uidOf(object), { name: nameOf(live), uid: uidOf(live) });
     if (groupKindOf(object) === 'apiextensions.k8s.io/CustomResourceDefinition') {
       const { group, names } = (object as CustomResourceDefinition).spec;
@@ -96,6 +125,25 @@ export class ObjectMaker {
     const { ownerReferences = [] } = object.metadata;
     if (this.#ownersOf(object).length < ownerReferences.length) this.#unowned.set(object, path);
     if (!this.#unowned.has(object) || !isMarked) await this.#complete(object, { live, path });
+  }
+
+  /** The controllers that create Secrets from their own objects refuse one that is not theirs. */
+  async #findOwners(object: KubernetesObject): Promise<void> {
+    if (!this.#warn || !['/Secret', '/ConfigMap'].includes(groupKindOf(object))) return;
+    for (const { apiVersion, kind, name, uid } of object.metadata.ownerReferences ?? []) {
+      if (this.#owners.has(uid)) continue;
+      const served = await this.#kinds.find({ apiVersion, kind, metadata: {} });
+      const metadata = served?.namespaced ? { namespace: namespaceOf(object) } : {};
+      const collection = served && collectionOf({ apiVersion, kind, metadata }, served);
+      const reading = collection && this.#get(`${collection}/${encodeURIComponent(name)}`);
+      const owner = reading && (await reading.catch(ignoring(isForbidden)));
+      if (owner && !isTerminating(owner)) this.#owners.set(uid, { name, uid: uidOf(owner) });
+      else {
+        this.#warn(
+          `${titleOf(object)} was restored without its owner, ${kind} ${name}, which was not found; its controller may refuse to update it`,
+        );
+      }
+    }
   }
 
   async #kindOf(object: KubernetesObject): Promise<ServedKind> {

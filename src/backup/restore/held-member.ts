@@ -4,7 +4,6 @@
 import type { Pod, PodSpec } from '../../api/generated/types.ts';
 import { isTerminating, uidOf } from '../../api/meta/object.ts';
 import { ignoring, isAlreadyExists, isConflict, isNotFound } from '../../api/meta/status-error.ts';
-import { jobs } from '../../api/other-resources.ts';
 import { RESTORE_FINALIZER } from '../../api/ordinal/restore-finalizer.ts';
 import { pods } from '../../api/resources.ts';
 import type { Client, ObjectName } from '../../client/client.ts';
@@ -12,9 +11,9 @@ import { untilSeen } from '../../client/until-seen.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../volume-copy/leased-job.ts';
 import { timeoutOf, type Work } from '../../volume-copy/work.ts';
 import { isTerminal } from '../../workload/plan/pod-state.ts';
+import { isHeldByOther } from './holds/hold.ts';
+import { HELD_BY } from './plan/hold-pod.ts';
 
-/** On the pod: the Job that fills its volumes. Another may take over once it is deleted. */
-const HELD_BY = 'ordinal.dev/restored-by';
 /** On the pod: its volumes are incomplete until this backup has been written to them. */
 const FILLED_FROM = 'ordinal.dev/filled-from';
 
@@ -134,12 +133,9 @@ const heldBy = ({ metadata }: Pod) => metadata.annotations?.[HELD_BY];
 
 /** Finalizers can't be added to a terminating pod, so its successor is awaited. */
 async function isFree(client: Client, pod: Pod, job: string): Promise<boolean> {
-  const { finalizers = [], namespace = '' } = pod.metadata;
+  const { finalizers = [] } = pod.metadata;
   if (isTerminating(pod) && !finalizers.includes(RESTORE_FINALIZER)) return false;
-  const other = heldBy(pod);
-  if (other === undefined || other === job) return true;
-  const found = client.resource(jobs).get({ namespace, name: other });
-  return (await found.catch(ignoring(isNotFound))) === undefined;
+  return !(await isHeldByOther(client, pod, job));
 }
 
 /** The kubelet confirms this by requesting the removal of the object. */

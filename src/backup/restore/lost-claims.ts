@@ -1,13 +1,17 @@
 // Finds the PVCs that have no usable volume, and that a restore therefore recreates.
 import type { PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
 import { findCondition } from '../../api/meta/conditions.ts';
-import { isTerminating, nameOf } from '../../api/meta/object.ts';
+import { isTerminating, nameOf, uidOf } from '../../api/meta/object.ts';
 import { ignoring, isForbidden, isHidden, isNotFound } from '../../api/meta/status-error.ts';
 import { nodes, persistentVolumes } from '../../api/resources.ts';
 import { isOnNoNode } from '../../api/storage/lost-volume.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import type { Client } from '../../client/client.ts';
 import { listAll } from '../../client/list-all.ts';
+import { untilSeen } from '../../client/until-seen.ts';
+import { timeoutOf, type Work } from '../../volume-copy/work.ts';
+import { listPods } from '../objects/list-pods.ts';
+import { usersOf } from './claim-facts.ts';
 
 /** The scheduler's words in several versions of Kubernetes. */
 const OUT_OF_REACH = /volume node affinity conflict|match PersistentVolume's node affinity/;
@@ -53,4 +57,39 @@ export async function refuseSilentNode(client: Client, pod: Pod | undefined): Pr
   const message = `pod ${nameOf(pod)} cannot be stopped, because its node ${name} is unreachable`;
   const action = `if that node is gone for good, run \`kubectl delete node ${name}\` and restore again`;
   throw new OrdinalError('ORD_RESTORE_MEMBER', message, { action });
+}
+
+/** Kubernetes removes the pods of a deleted node after 40 to 60 seconds. */
+export async function awaitPodsOfDeletedNodes(
+  client: Client,
+  { namespace, claims }: { readonly namespace: string; readonly claims: readonly string[] },
+  work: Work,
+): Promise<void> {
+  const isDeleted = async (name: string) => {
+    const reading = client.resource(nodes).get({ name });
+    return await reading.then(
+      () => false,
+      (error: unknown) => isNotFound(error) || ignoring(isForbidden)(error),
+    );
+  };
+  for (const pod of usersOf(claims, await listPods(client, namespace))) {
+    const node = pod.spec?.nodeName ?? '';
+    if (!(await isDeleted(node))) continue;
+    const what = `Kubernetes has removed pod ${nameOf(pod)} of the deleted node ${node}`;
+    work.warn(`waiting until ${what}`);
+    const look = async () =>
+      !usersOf(claims, await listPods(client, namespace)).some(
+        (one) => uidOf(one) === uidOf(pod),
+      ) || undefined;
+    await untilSeen(look, { what, timeoutMs: timeoutOf(work), signal: work.signal });
+  }
+}
+
+/** For `catch`. A user who may not read nodes sees only that the helper pod fits on none. */
+export function withLostNodeAdvice(error: unknown): never {
+  const isOfHelper = error instanceof OrdinalError && error.code === 'ORD_HELPER_POD';
+  if (!isOfHelper || error.action || !/cannot be scheduled/.test(error.message)) throw error;
+  const action =
+    "if the member's node was just deleted, wait until its pod is gone, and run this again";
+  throw new OrdinalError(error.code, error.message, { action, cause: error });
 }

@@ -6,12 +6,18 @@ import { OrdinalError } from '../../base/errors.ts';
 import type { Environment } from '../../client/connection/proxy.ts';
 import type { OpenCluster } from '../../client/open-cluster.ts';
 import type { Work } from '../../volume-copy/work.ts';
-import type { DescribedBackup } from '../format/backup-description.ts';
-import { scopeName, scopeOf } from '../format/backup-format.ts';
+import { readDescription, type DescribedBackup } from '../format/backup-description.ts';
+import { scopeName, scopeOf, unlessDamaged, volumesOf } from '../format/backup-format.ts';
 import type { DecryptionOptions } from '../format/encryption.ts';
 import { openPlace, type OpenPlace } from '../storage/open-place.ts';
 import { readBackup, type ReadBackup } from '../format/read-backup.ts';
-import { isSetName, readSubject, setKeyOf, type SetName } from '../objects/set-name.ts';
+import {
+  CLAIM_SUBJECT,
+  isSetName,
+  readSubject,
+  setKeyOf,
+  type SetName,
+} from '../objects/set-name.ts';
 
 export interface BackupSource extends Partial<Work>, DecryptionOptions {
   /** A target of `backup`, for its latest backup, or one backup in it. */
@@ -36,17 +42,39 @@ export async function openBackup(
 ): Promise<OpenBackup> {
   const set = source.set === undefined ? undefined : await readSubject(source.set, cluster);
   const open = await openPlace(source.from, source.environment ?? {});
-  const scope = set && (await scopeIn(open, set));
+  const isOfClaim = set?.kind === CLAIM_SUBJECT;
+  const scope = set && (await (isOfClaim ? scopeWithClaim(open, set) : scopeIn(open, set)));
   const backup = await readBackup(open, scope, {
     client: cluster.client,
     identityFiles: source.identityFiles,
     warn: source.warn,
     allowFailed: source.allowFailed,
     isRehearsal: source.isRehearsal,
-    isOperated: set && (!isSetName(set) || scope !== scopeName(setKeyOf(set))),
+    isOperated: isOfClaim
+      ? undefined
+      : set && (!isSetName(set) || scope !== scopeName(setKeyOf(set))),
     narrow: (backups) => backupsForThisCluster(cluster, backups),
   });
   return { backup, set, place: open.place };
+}
+
+/** What the last backup that has the PVC was taken of. The usual rules then choose among those. */
+async function scopeWithClaim({ place, backup }: OpenPlace, { namespace, name }: SetName) {
+  if (backup !== undefined) return scopeOf(backup);
+  const isNear = (one: string) =>
+    scopeOf(one) === 'all' || scopeOf(one).startsWith(`${namespace}.`);
+  for (const one of (await place.list()).filter(isNear).toReversed()) {
+    const description = await readDescription(place, one).catch(unlessDamaged);
+    const volumes = description && !description.info.previous ? volumesOf(description.sums) : [];
+    if (volumes.some((volume) => volume.namespace === namespace && volume.claim === name))
+      return scopeOf(one);
+  }
+  const action = 'check the name and -n; see `ordinal restore SOURCE --list`';
+  throw new OrdinalError(
+    'ORD_BACKUP_MISSING',
+    `no backup has the data of PVC ${namespace}/${name}`,
+    { action },
+  );
 }
 
 /** The set `shop` or `shop-rack1` may be in the backup of an operator's object `shop`. */

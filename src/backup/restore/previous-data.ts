@@ -1,7 +1,7 @@
 // The data that a restore in place replaces is stored as a backup until the set is ready.
 // No restore picks such a backup unless it is named.
 import { join } from 'node:path';
-import { keyOf, uidOf } from '../../api/meta/object.ts';
+import { uidOf, type KubernetesObject } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import type { OpenCluster } from '../../client/open-cluster.ts';
@@ -18,7 +18,9 @@ import { isFolder, openPlace } from '../storage/open-place.ts';
 import type { PartWriterOptions } from '../create/part-writer.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import type { Refill } from './refill-volumes.ts';
-import { setKeyOf, type SetName } from '../objects/set-name.ts';
+import { subjectObjects } from '../objects/named-objects.ts';
+import { storedSubject } from './in-place-plan.ts';
+import { isSetName, setKeyOf, type SetName } from '../objects/set-name.ts';
 import { writeBackup } from '../create/write-backup.ts';
 
 export interface PreviousOptions {
@@ -43,6 +45,8 @@ interface Replaced {
   readonly backup: ReadBackup;
   readonly subject: SetName;
   readonly sets: readonly AnySet[];
+  /** The workloads that only the backup has. */
+  readonly missing: readonly KubernetesObject[];
 }
 
 export async function previousData(
@@ -72,7 +76,7 @@ export async function previousData(
         const action = 'name another location with --previous-to, or add --discard-previous';
         throw new OrdinalError('ORD_RESTORE', message, { action, cause });
       });
-      const limit = options.keepPrevious ? '' : ', until the set is ready';
+      const limit = options.keepPrevious ? '' : ', until the application is ready';
       work.warn(`the previous data is stored as ${sourceOf(name)}${limit}`);
     },
     list: async () => (await stored()).map(({ name }) => sourceOf(name)),
@@ -118,19 +122,29 @@ async function collectPrevious(
     backup,
     subject,
     sets,
+    missing,
     refills,
     output,
   }: Replaced & { refills: readonly Refill[]; output: PartWriterOptions },
 ) {
-  const own = subject.custom ? subject : { ...subject, kind: sets[0]!.kind };
-  const { objects } = await backupObjects(cluster, own);
+  const own = isSetName(subject) ? { ...subject, kind: sets[0]!.kind } : subject;
+  const claims = refills.flatMap((refill) => refill.claims);
+  // A release or a workload that no longer exists cannot be read, so the backup stands in for it.
+  const present = await backupObjects(cluster, own).catch((error: unknown) => {
+    if (error instanceof OrdinalError && error.code === 'ORD_BACKUP_WHAT') return undefined;
+    throw error;
+  });
+  const objects =
+    present && missing.length === 0
+      ? present.objects
+      : subjectObjects(backup.objects, storedSubject(backup, subject));
   const records = await coordinationRecords(cluster.client, sets);
   for (const refill of refills) await refill.save(output);
-  const saved = new Set(refills.flatMap(({ claims }) => claims.map(keyOf)));
   const known = new Set(objects.map(uidOf));
   return {
     objects: [
-      ...objects.filter((object) => !isClaim(object) || saved.has(keyOf(object))),
+      ...objects.filter((object) => !isClaim(object)),
+      ...claims,
       ...records.filter((record) => !known.has(uidOf(record))),
     ],
     leftOut: [],

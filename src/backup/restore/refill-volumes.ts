@@ -19,14 +19,11 @@ import type { RestoredMember, RestoredVolume } from './restored-members.ts';
 import { writeVolumes } from '../create/write-volumes.ts';
 
 /** A helper for the member that mounts nothing. */
-export function helperFor(
-  { set, member, volumes }: RestoredMember,
-  backup: ReadBackup,
-): HelperRequest {
+export function helperFor({ member, volumes }: RestoredMember, backup: ReadBackup): HelperRequest {
   const fsGroup = member.template.spec?.securityContext?.fsGroup;
   const files = volumes[0]?.files;
   return {
-    namespace: namespaceOf(set),
+    namespace: namespaceOf(volumes[0]?.stored ?? {}),
     member,
     placement: 'beside-member',
     volumes: [],

@@ -4,9 +4,13 @@ import { matches, selectorFromObject } from '../../api/meta/labels.ts';
 import { isControlledBy, keyOf, nameOf, type KubernetesObject } from '../../api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../../api/meta/status-error.ts';
 import { persistentVolumes, storageClasses } from '../../api/resources.ts';
+import { OrdinalError } from '../../base/errors.ts';
 import type { Client } from '../../client/client.ts';
 import { listAll } from '../../client/list-all.ts';
 import type { Work } from '../../volume-copy/work.ts';
+import type { ReadBackup } from '../format/read-backup.ts';
+import { subjectObjects } from '../objects/named-objects.ts';
+import type { SetName } from '../objects/set-name.ts';
 import { groupKindOf, isClaim, titleOf } from '../objects/stored-objects.ts';
 import type { Wanted } from './restore-selection.ts';
 import { isSet } from '../objects/set-objects.ts';
@@ -55,6 +59,47 @@ function isOffered({ metadata, spec, status }: PersistentVolume, claim: Persiste
   if (spec?.claimRef) return keyOf({ metadata: { ...spec.claimRef } }) === keyOf(claim);
   const isSelected = !selector || matches(selectorFromObject(selector), metadata.labels);
   return (spec?.storageClassName ?? '') === storageClassName && isSelected;
+}
+
+/** The backup as it would be if its PVCs had this class. Throws if the class does not exist. */
+export async function withStorageClass(
+  client: Client,
+  backup: ReadBackup,
+  {
+    storageClass: name,
+    set,
+    warn,
+  }: Work & { storageClass?: string | undefined; set: SetName | undefined },
+): Promise<ReadBackup> {
+  if (name === undefined) return backup;
+  const isRestored = (one: KubernetesObject) =>
+    groupKindOf(one) === 'storage.k8s.io/StorageClass' && nameOf(one) === name;
+  const chosen = set ? subjectObjects(backup.objects, set) : backup.objects;
+  if (!chosen.some(isRestored) && !(await isUsable(client, name))) {
+    const action = 'choose one from `kubectl get storageclasses`';
+    throw new OrdinalError('ORD_RESTORE', `the storage class "${name}" does not exist`, { action });
+  }
+  const sets = chosen.filter(isSet);
+  const claimWithClass = <T extends { spec?: ClaimSpec | undefined }>(claim: T): T => {
+    const { selector: _selector, ...spec } = claim.spec ?? {};
+    return { ...claim, spec: { ...spec, storageClassName: name } };
+  };
+  const change = (object: KubernetesObject): KubernetesObject => {
+    if (isClaim(object)) return claimWithClass(object);
+    if (sets.some((one) => isControlledBy(one, object))) {
+      return classesIn(object).reduce((one, old) => withClass(one, old, name), object);
+    }
+    if (!isSet(object) || !object.spec?.volumeClaimTemplates?.length) return object;
+    warn(
+      `if ${titleOf(object)} is created, its claim templates get the storage class "${name}"; change your manifests too`,
+    );
+    const volumeClaimTemplates = object.spec.volumeClaimTemplates.map(claimWithClass);
+    return { ...object, spec: { ...object.spec, volumeClaimTemplates } } as KubernetesObject;
+  };
+  return {
+    ...backup,
+    objects: backup.objects.map((one) => (chosen.includes(one) ? change(one) : one)),
+  };
 }
 
 /** Sets and their operators' objects get the default class in place of one that does not exist. */

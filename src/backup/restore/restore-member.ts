@@ -1,14 +1,22 @@
 // Restores single members while the others keep running: one that is named, or those whose PVCs are
 // missing.
-import { keyOf, nameOf, namespaceOf } from '../../api/meta/object.ts';
+import { keyOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import type { OpenCluster } from '../../client/open-cluster.ts';
 import type { Work } from '../../volume-copy/work.ts';
-import { INCOMPLETE, RESTORED_FROM } from '../../api/ordinal/restore-marks.ts';
+import { INCOMPLETE, RESTORED_FROM, restoredFromOf } from '../../api/ordinal/restore-marks.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
+import { checkStillThere } from './claim-identity.ts';
+import type { HoldOptions } from './holds/holds.ts';
+import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
 import { replaceData } from './replace-data.ts';
 import type { Wanted } from './restore-selection.ts';
-import { liveSet, restoredMembers, type RestoredMember } from './restored-members.ts';
+import {
+  liveSet,
+  restoredMembers,
+  type RestoredMember,
+  type RestoredVolume,
+} from './restored-members.ts';
 import type { SetName } from '../objects/set-name.ts';
 import { isSet, memberClaimParts } from '../objects/set-objects.ts';
 
@@ -21,7 +29,7 @@ export interface MemberName {
 export async function restoreMember(
   cluster: OpenCluster,
   backup: ReadBackup,
-  { set: named, ordinal, ...work }: MemberName & Work,
+  { set: named, ordinal, suspend, ...work }: MemberName & HoldOptions & Work,
 ): Promise<string> {
   const name = `${named.name}-${ordinal}`;
   const kept = backup.objects
@@ -30,8 +38,11 @@ export async function restoreMember(
   const set = kept && ((await liveSet(cluster.client, kept)) ?? kept);
   const isWanted = (claim: string) =>
     !!set && memberClaimParts(claim, set)?.ordinal === `${ordinal}`;
+  const { namespace } = named;
+  const claims = backup.volumes.map(({ claim }) => claim).filter(isWanted);
+  await awaitPodsOfDeletedNodes(cluster.client, { namespace, claims }, work);
   const members = set
-    ? await restoredMembers(cluster.client, backup, { sets: [set], isWanted })
+    ? await restoredMembers(cluster.client, backup, { namespace, workloads: [set], isWanted })
     : [];
   if (members.length === 0) {
     const message = `the backup ${backup.name} has no data of ${named.namespace}/${name}`;
@@ -42,7 +53,10 @@ export async function restoreMember(
       `only ${name} is restored. If the members replicate, they undo this or diverge; to return the whole set to the backup, use --in-place`,
     );
   }
-  await replaceData(cluster, { backup, members }, work);
+  await checkStillThere(
+    cluster.client,
+    await replaceData(cluster, { backup, members, suspend }, work),
+  );
   return name;
 }
 
@@ -65,22 +79,41 @@ export async function missingMembers(
   for (const kept of sets) {
     const set = await liveSet(client, kept);
     const isWanted = (claim: string) => !!memberClaimParts(claim, kept);
-    const all = set ? await restoredMembers(client, backup, { sets: [set], isWanted }) : [];
-    const volumes = all.flatMap((one) => one.volumes);
-    if (volumes.some(({ live }) => live?.metadata.annotations?.[INCOMPLETE])) continue;
-    const isFromBackup = ({ live }: (typeof volumes)[number]) =>
-      live?.metadata.annotations?.[RESTORED_FROM] === backup.name;
-    const hasOwnData = volumes.some((one) => !one.loss && !isFromBackup(one));
-    const lacking = all.filter(
-      (one) =>
-        (one.volumes.some(({ loss }) => loss === 'empty') && (hasOwnData || one.isActive)) ||
-        (one.unfinished === backup.name && one.volumes.some(isFromBackup)),
-    );
-    if (lacking.length === 0 || volumes.some(({ loss }) => loss === 'lost')) continue;
+    if (!set) continue;
+    const application = { namespace: namespaceOf(set), workloads: [set], isWanted };
+    const all = await restoredMembers(client, backup, application);
+    const lacking = lackingMembers(all, {
+      backup: backup.name,
+      isNewSet: uidOf(set) !== uidOf(kept),
+    });
+    if (lacking.length === 0) continue;
     members.push(
       ...lacking.map((one) => ({ ...one, volumes: one.volumes.filter(({ loss }) => loss) })),
     );
-    claims.push(...volumes.map(({ stored }) => `${namespaceOf(stored)}/${nameOf(stored)}`));
+    claims.push(...all.flatMap(({ volumes }) => volumes.map(({ stored }) => keyOf(stored))));
   }
   return { members, claims: new Set(claims) };
+}
+
+/** Empty if the other PVCs of the set are not a sound basis for restoring only the missing ones. */
+function lackingMembers(
+  all: readonly RestoredMember[],
+  { backup, isNewSet }: { backup: string; isNewSet: boolean },
+): RestoredMember[] {
+  const volumes = all.flatMap((one) => one.volumes);
+  const isBroken = ({ live, loss }: RestoredVolume) =>
+    loss === 'lost' || live?.metadata.annotations?.[INCOMPLETE] !== undefined;
+  if (volumes.some(isBroken)) return [];
+  const isFromBackup = ({ live }: RestoredVolume) => !!live && restoredFromOf(live) === backup;
+  const withOwnData = volumes.filter((one) => !one.loss && !isFromBackup(one));
+  // A set that was recreated starts empty, and would pass that on to the restored members.
+  const isNew = ({ live, stored }: RestoredVolume) =>
+    uidOf(live ?? {}) !== uidOf(stored) && !live?.metadata.annotations?.[RESTORED_FROM];
+  if (isNewSet && withOwnData.length > 0 && withOwnData.every(isNew)) return [];
+  const isEmpty = (one: RestoredMember) => one.volumes.some(({ loss }) => loss === 'empty');
+  const isStopped = (one: RestoredMember) =>
+    one.unfinished === backup && one.volumes.some(isFromBackup);
+  const isUrgent = (one: RestoredMember) =>
+    isStopped(one) || (isEmpty(one) && (withOwnData.length > 0 || one.isActive));
+  return all.some(isUrgent) ? all.filter((one) => isEmpty(one) || isStopped(one)) : [];
 }

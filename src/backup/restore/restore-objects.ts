@@ -1,52 +1,56 @@
 // Creates the selected objects of a backup. PVCs come first, with their data; what uses them is
 // created when they are complete.
 import type { OwnerReference, PersistentVolumeClaim } from '../../api/generated/types.ts';
-import { controllerOf, keyOf, nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
-import type { KubernetesObject } from '../../api/meta/object.ts';
+import { keyOf, nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
 import { ignoring, isNotFound, StatusError } from '../../api/meta/status-error.ts';
 import { namespaces, persistentVolumeClaims } from '../../api/resources.ts';
-import { errorMessage, OrdinalError } from '../../base/errors.ts';
+import { OrdinalError } from '../../base/errors.ts';
 import type { OpenCluster } from '../../client/open-cluster.ts';
 import type { Work } from '../../volume-copy/work.ts';
-import { byNamespace, claimUsers } from '../objects/claim-users.ts';
-import { groupKindOf, isClaim, titleOf } from '../objects/stored-objects.ts';
-import { objectMaker } from './create-objects.ts';
-import { storedLabels } from '../objects/namespace-facts.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
-import { RESTORED_FROM } from '../../api/ordinal/restore-marks.ts';
-import { restoreClaims, type NamespaceRestore } from './restore-claims.ts';
+import { byNamespace } from '../objects/claim-users.ts';
+import { storedLabels } from '../objects/namespace-facts.ts';
+import { isSet } from '../objects/set-objects.ts';
+import { groupKindOf, isClaim, titleOf } from '../objects/stored-objects.ts';
+import { claimFacts, existingClaimsError, viewNamespace } from './claim-facts.ts';
+import { DELETED, goneClaims } from './claim-identity.ts';
+import { objectMaker } from './create-objects.ts';
+import type { HoldOptions } from './holds/holds.ts';
+import { claimState } from './plan/next-step.ts';
 import { withExistingClasses } from './restore-class.ts';
+import { restoreData } from './restore-data.ts';
 import { restoreSteps } from './restore-order.ts';
 import { RestoreQueue } from './restore-queue.ts';
 import type { Wanted } from './restore-selection.ts';
-import { isSet } from '../objects/set-objects.ts';
 
-export interface ObjectsRestore {
+export interface ObjectsRestore extends HoldOptions {
   readonly backup: ReadBackup;
   readonly wanted: readonly Wanted[];
   readonly ignorePlacement: boolean;
   /** Owners that the objects name and that already exist in the cluster. */
   readonly owners?: readonly OwnerReference[];
+  /** The objects have their own names, so an owner with the original name is theirs. */
+  readonly isOriginal?: boolean;
 }
 
 /** Throws OrdinalError if any object is left, after it has restored all the others. */
 export async function restoreObjects(
   cluster: OpenCluster,
-  { backup, wanted: selected, ignorePlacement, owners = [] }: ObjectsRestore,
+  restore: ObjectsRestore,
   work: Work,
 ): Promise<{ made: number; kept: number; volumes: number; hasWritten: boolean }> {
+  const { backup, wanted: selected, owners = [], isOriginal } = restore;
   const { client } = cluster;
-  refuseConflicts(
-    await conflictsOf(
-      cluster,
-      selected.filter(({ skipped }) => !skipped),
-      backup.name,
-    ),
-  );
+  const conflicts = await conflictsOf(cluster, selected, backup.name);
+  if (conflicts.size > 0) throw existingClaimsError([...conflicts.values()]);
   const all = await withExistingClasses(client, selected, work);
   const wanted = all.filter(({ skipped }) => !skipped);
   work.signal.throwIfAborted();
-  const maker = objectMaker(client, { backup: backup.name, owners });
+  const maker = objectMaker(client, {
+    backup: backup.name,
+    owners,
+    ...(isOriginal && { warn: work.warn }),
+  });
   const queue = new RestoreQueue({ client, maker }, all, work);
   for (const { object, obstacle } of wanted) {
     const exists = !!obstacle && isClaim(object) && !!(await liveClaim(cluster, object));
@@ -56,16 +60,19 @@ export async function restoreObjects(
   const { before, claims, after } = restoreSteps(objects);
   await createNamespaces(cluster, { backup, objects }, work);
   await queue.create(before);
-  const volumes = new Map(
-    wanted.flatMap(({ object, volume, obstacle }) =>
-      volume && !obstacle && isClaim(object) ? [[object, volume] as const] : [],
-    ),
+  const { filled, failures, restored } = await restoreData(
+    cluster,
+    { ...restore, all, queue },
+    work,
   );
-  const common = { objects: all.map(({ object }) => object), backup, volumes, ignorePlacement };
-  const { filled, failures } = await fillClaims(cluster, common, work);
-  for (const [claim, error] of failures) queue.giveUp(claim, errorMessage(error));
   await queue.create([...claims, ...after]);
   await queue.finish();
+  for (const claim of await goneClaims(client, restored)) {
+    queue.giveUp(
+      claims.find((one) => keyOf(one) === keyOf(claim))!,
+      DELETED,
+    );
+  }
   reportOmissions(all, maker.differing, work);
   const { left } = queue;
   const made = [...new Set([...maker.created, ...filled])].filter((one) => !left.has(one)).length;
@@ -76,32 +83,22 @@ export async function restoreObjects(
   throw incomplete(left, { total: wanted.length, cause: [...failures.values()][0] });
 }
 
-/**
- * Data is never overwritten. PVCs that an earlier run has restored from this backup are complete.
- */
+/** The PVCs that exist and may hold data, which is never overwritten, by those of the backup. */
 export async function conflictsOf(
-  cluster: OpenCluster,
+  { client }: OpenCluster,
   wanted: readonly Wanted[],
   backup: string,
-): Promise<Map<KubernetesObject, string | undefined>> {
-  const conflicts = new Map<KubernetesObject, string | undefined>();
-  for (const { object, volume } of wanted) {
-    const claim = volume && (await liveClaim(cluster, object));
-    const other = claim?.metadata.annotations?.[RESTORED_FROM];
-    if (claim && other !== backup) conflicts.set(object, other);
+): Promise<Map<KubernetesObject, PersistentVolumeClaim>> {
+  const conflicts = new Map<KubernetesObject, PersistentVolumeClaim>();
+  const withData = wanted.filter(({ volume, skipped }) => volume && !skipped);
+  for (const claims of byNamespace(withData.map(({ object }) => object))) {
+    const view = await viewNamespace(client, namespaceOf(claims[0]!));
+    for (const claim of claims) {
+      const facts = claimFacts(nameOf(claim), view);
+      if (facts.live && claimState(facts, backup) === 'foreign') conflicts.set(claim, facts.live);
+    }
   }
   return conflicts;
-}
-
-function refuseConflicts(conflicts: ReadonlyMap<KubernetesObject, string | undefined>): void {
-  if (conflicts.size === 0) return;
-  const names = [...conflicts].map(
-    ([claim, from]) => keyOf(claim) + (from === undefined ? '' : ` (restored from ${from})`),
-  );
-  const action =
-    'replace the data of the set with --in-place, that of a lost member with --ordinal, or restore a copy with --new-name or --new-namespace';
-  const message = `these PVCs already exist: ${names.join(', ')}`;
-  throw new OrdinalError('ORD_RESTORE_EXISTS', message, { action });
 }
 
 async function liveClaim({ client }: OpenCluster, object: KubernetesObject) {
@@ -138,51 +135,6 @@ async function createNamespaces(
 function storedLabelsOf({ objects, namespace }: ReadBackup, name: string) {
   const stored = objects.find((one) => groupKindOf(one) === '/Namespace' && nameOf(one) === name);
   return stored ? storedLabels(stored.metadata.labels ?? {}) : namespace?.labels;
-}
-
-/** If the PVCs of a namespace cannot be filled together, each application is tried by itself. */
-async function fillClaims(
-  cluster: OpenCluster,
-  restore: Omit<NamespaceRestore, 'claims' | 'filled' | 'failed'>,
-  work: Work,
-) {
-  const filled = new Set<PersistentVolumeClaim>();
-  const failures = new Map<PersistentVolumeClaim, unknown>();
-  const fill = async (claims: readonly PersistentVolumeClaim[]): Promise<void> => {
-    const failed = new Map<PersistentVolumeClaim, unknown>();
-    try {
-      await restoreClaims(cluster, { ...restore, claims, filled, failed }, work);
-    } catch (error) {
-      work.signal.throwIfAborted();
-      if (!(error instanceof OrdinalError || error instanceof StatusError)) throw error;
-      const applications = byApplication(claims, restore.objects);
-      const isLeft = (claim: PersistentVolumeClaim) => !filled.has(claim);
-      if (applications.length === 1) {
-        const [first] = failed.keys();
-        for (const [claim, cause] of failed) failures.set(claim, cause);
-        const others = claims.filter((claim) => isLeft(claim) && !failed.has(claim));
-        for (const claim of others) failures.set(claim, first ? stoppedAt(first) : error);
-      } else for (const own of applications) if (own.some(isLeft)) await fill(own);
-    }
-  };
-  for (const claims of byNamespace([...restore.volumes.keys()])) await fill(claims);
-  return { filled, failures };
-}
-
-const stoppedAt = (claim: PersistentVolumeClaim) =>
-  new Error(`the restore of its application stopped at PVC ${keyOf(claim)}`);
-
-/** The sets of one operator's object count as one application. */
-function byApplication(
-  claims: readonly PersistentVolumeClaim[],
-  objects: readonly KubernetesObject[],
-): PersistentVolumeClaim[][] {
-  const groups = new Map<string, PersistentVolumeClaim[]>();
-  for (const { set, member, claims: own } of claimUsers(claims, { objects, pods: [] })) {
-    const key = set ? (controllerOf(set)?.uid ?? uidOf(set)) : member.name;
-    groups.set(key, [...(groups.get(key) ?? []), ...own]);
-  }
-  return [...groups.values()];
 }
 
 function reportOmissions(

@@ -9,13 +9,13 @@ import { additionsTo, differs } from './existing-objects.ts';
 import { groupKindOf, isClaim, titleOf } from '../objects/stored-objects.ts';
 import { collectionOf } from './create-objects.ts';
 import { needs } from './object-needs.ts';
-import { openBackup, warnOfGaps } from './open-backup.ts';
+import { bindableSpec, withExistingClasses } from './restore-class.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
-import { planInPlace } from './restore-in-place.ts';
+import { planInPlace } from './in-place-plan.ts';
 import { missingMembers } from './restore-member.ts';
 import { conflictsOf } from './restore-objects.ts';
 import { selectObjects, type Wanted } from './restore-selection.ts';
-import { refuseMemberElsewhere, setOfMember, type RestoreOptions } from './restore.ts';
+import { openForRestore, setOfMember, type RestoreOptions } from './restore.ts';
 import type { RestoredMember } from './restored-members.ts';
 import type { SetName } from '../objects/set-name.ts';
 import { isSet, memberClaimParts } from '../objects/set-objects.ts';
@@ -39,17 +39,23 @@ export async function previewRestore(
   options: RestoreOptions,
 ): Promise<RestorePreview> {
   const work = workOf(options);
-  refuseMemberElsewhere(options);
-  const { backup, set } = await openBackup(cluster, options);
-  warnOfGaps(backup, work);
+  const { backup, set } = await openForRestore(cluster, options);
   if (set && options.ordinal !== undefined) {
     return { backup: backup.name, objects: memberClaims(backup, set, options.ordinal) };
   }
   if (set && options.inPlace) {
-    const { members } = await planInPlace(cluster, { backup, subject: set }, work);
-    return { backup: backup.name, objects: members.flatMap(replacedClaims) };
+    const { members, missing } = await planInPlace(cluster, { backup, subject: set }, work);
+    const remark = 'with its other missing objects';
+    const created = missing.map(
+      (object) => ({ object, action: 'create', isClusterScoped: false, remark }) as const,
+    );
+    return { backup: backup.name, objects: [...members.flatMap(replacedClaims), ...created] };
   }
-  const all = selectObjects(backup, { ...options, set });
+  const all = await withExistingClasses(
+    cluster.client,
+    selectObjects(backup, { ...options, set }),
+    work,
+  );
   const conflicts = await conflictsOf(cluster, all, backup.name);
   const isCopy = options.newName !== undefined || options.newNamespace !== undefined;
   const { claims } = await missingMembers(cluster, { backup, wanted: isCopy ? [] : all });
@@ -94,7 +100,10 @@ async function verdictOn(
       return { action: 'create', remark: `unless it exists: ${errorMessage(error)}` };
     }
     if (earlier) return { action: 'create', remark: 'with its rollout in progress' };
-    return { action: 'create', remark: volume ? 'with its data' : '' };
+    if (!volume || !isClaim(object)) return { action: 'create', remark: '' };
+    const { storageClassName: name } = await bindableSpec(client, object, workOf({}));
+    const storage = name === undefined ? 'the default storage class' : `storage class "${name}"`;
+    return { action: 'create', remark: `with its data, in ${storage}` };
   }
 }
 

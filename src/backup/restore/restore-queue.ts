@@ -116,7 +116,9 @@ export class RestoreQueue {
     if (missing) {
       throw new OrdinalError('ORD_RESTORE', `it must not start without ${titleOf(missing)}`);
     }
-    const { earlier } = this.#wanted.get(object) ?? {};
+    const { earlier, volume } = this.#wanted.get(object) ?? {};
+    // If it has been deleted since it was filled, it must not come back empty.
+    if (volume) return await this.#maker.completeOne(object);
     if (earlier && isSet(object)) {
       const finish = () => resumeRollout(this.#client, object, this.#work.signal);
       return await this.#maker.makeOne(object, { first: withoutMembers(earlier), finish });

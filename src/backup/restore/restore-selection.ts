@@ -1,8 +1,10 @@
 // Which objects of a backup a restore creates, and under which names. Pure.
-import { keyOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
+import { keyOf, nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
 import { AWAITS_RESTORE, type AnySet } from '../../api/ordinal/any-set.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { assert } from '../../base/pure/assert.ts';
+import type { Member } from '../../volume-copy/plan/member.ts';
+import { claimUsers } from '../objects/claim-users.ts';
 import type { VolumeFiles } from '../format/backup-format.ts';
 import { isRecord } from '../objects/helm-release.ts';
 import { isClaim, isRecreated, isVolume } from '../objects/stored-objects.ts';
@@ -15,7 +17,13 @@ import {
 import type { ReadBackup } from '../format/read-backup.ts';
 import { inNamespace, renameSet } from '../objects/renamed-objects.ts';
 import { versionsOf } from '../objects/rollouts.ts';
-import { isSetName, kindHint, withOtherKind, type SetName } from '../objects/set-name.ts';
+import {
+  CLAIM_SUBJECT,
+  isSetName,
+  kindHint,
+  withOtherKind,
+  type SetName,
+} from '../objects/set-name.ts';
 import { isRevision, isSet } from '../objects/set-objects.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 
@@ -29,6 +37,8 @@ export interface Wanted {
   /** With its new name. */
   readonly object: KubernetesObject;
   readonly volume?: VolumeFiles | undefined;
+  /** For a PVC that is restored by itself: the pod that used it. */
+  readonly member?: Member | undefined;
   /** A set as it was before the rollout that is in progress. */
   readonly earlier?: AnySet | undefined;
   /** Present if the object is not created on purpose. */
@@ -53,6 +63,7 @@ export function selectObjects(backup: ReadBackup, choice: Choice): Wanted[] {
       other && namedObjects(backup.objects, other).length > 0 ? { action: kindHint(other) } : {};
     throw new OrdinalError('ORD_BACKUP_WHAT', `the backup ${backup.name} contains ${what}`, hint);
   }
+  if (set?.kind === CLAIM_SUBJECT) return [singleClaim(backup, found[0]!, choice)];
   // Backups of earlier versions have the PVCs of generic ephemeral volumes.
   let originals = found.filter((object) => !isRevision(object) && !isRecreated(object));
   if (newNamespace !== undefined) {
@@ -60,8 +71,10 @@ export function selectObjects(backup: ReadBackup, choice: Choice): Wanted[] {
     refuseSeveral(new Set(originals.map(namespaceOf)).size, '--new-namespace', 'namespaces');
   }
   if (choice.newName !== undefined && !canBeRenamed(backup, set)) {
-    const message = "--new-name works for a set or an operator's object only";
-    throw new OrdinalError('ORD_RESTORE_NAME', message, { action: 'use --new-namespace' });
+    const message = "--new-name works only for a set, an operator's object or one PVC";
+    throw new OrdinalError('ORD_RESTORE_NAME', message, {
+      action: 'use --new-namespace, or name a PVC as pvc/NAME',
+    });
   }
   const ownerAt = ownerIndex(originals, { set, backup });
   const owner = originals[ownerAt];
@@ -79,6 +92,23 @@ export function selectObjects(backup: ReadBackup, choice: Choice): Wanted[] {
   }));
   assertKeepsData(originals, wanted);
   return wanted;
+}
+
+/** A copy gets no labels, annotations or owners, because those of the original would prune it. */
+function singleClaim(backup: ReadBackup, original: KubernetesObject, choice: Choice): Wanted {
+  const volume = dataOf(backup).get(keyOf(original));
+  if (!volume) {
+    throw new OrdinalError(
+      'ORD_BACKUP_WHAT',
+      `the backup ${backup.name} has no data of PVC ${keyOf(original)}`,
+    );
+  }
+  const { newName: name = nameOf(original), newNamespace: namespace = namespaceOf(original) } =
+    choice;
+  const isCopy = `${namespace}/${name}` !== keyOf(original);
+  const object = isCopy ? { ...original, metadata: { namespace, name } } : original;
+  const [user] = claimUsers([original], { objects: backup.objects, pods: [] });
+  return { object, volume, member: user?.member, obstacle: obstacleOf(original, backup) };
 }
 
 /** The rules on which data depends. A selection that breaks one is not restored. */

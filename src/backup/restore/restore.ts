@@ -11,17 +11,23 @@ import type { PreviousOptions } from './previous-data.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { warnOfMissingRelease } from './release-hint.ts';
 import { replaceData } from './replace-data.ts';
+import { checkStillThere } from './claim-identity.ts';
+import type { HoldOptions } from './holds/holds.ts';
+import { reportOwners } from './report-owners.ts';
+import { withStorageClass } from './restore-class.ts';
 import { restoreInPlace } from './restore-in-place.ts';
 import { missingMembers, restoreMember } from './restore-member.ts';
 import { restoreObjects } from './restore-objects.ts';
 import { selectObjects } from './restore-selection.ts';
-import type { SetName } from '../objects/set-name.ts';
+import { CLAIM_SUBJECT, otherSubject, type SetName } from '../objects/set-name.ts';
 import { isSet, memberClaimParts } from '../objects/set-objects.ts';
 
-export interface RestoreOptions extends BackupSource, PreviousOptions {
+export interface RestoreOptions extends BackupSource, PreviousOptions, HoldOptions {
   readonly newName?: string | undefined;
   readonly newNamespace?: string | undefined;
-  /** Replace the data of all members of the running set. */
+  /** The class of the PVCs that are created, and of the claim templates of their sets. */
+  readonly storageClass?: string | undefined;
+  /** Replace the data of the running application. */
   readonly inPlace?: boolean | undefined;
   /** Only the data of this member, in place. */
   readonly ordinal?: number | undefined;
@@ -55,10 +61,8 @@ export async function restore(
   options: RestoreOptions,
 ): Promise<RestoreResult> {
   const work = workOf(options);
-  const { ordinal } = options;
-  refuseMemberElsewhere(options);
-  const { backup, set } = await openBackup(cluster, options);
-  warnOfGaps(backup, work);
+  const { ordinal, suspend } = options;
+  const { backup, set } = await openForRestore(cluster, options);
   const inPlace = {
     backup: backup.name,
     made: 0,
@@ -68,17 +72,36 @@ export async function restore(
     toApplyAgain: [],
   };
   if (set && options.inPlace) {
-    const { members } = await restoreInPlace(cluster, { backup, subject: set, options }, work);
-    return { ...inPlace, member: members.join(', ') };
+    const { members, made } = await restoreInPlace(
+      cluster,
+      { backup, subject: set, options },
+      work,
+    );
+    return { ...inPlace, made, member: members.join(', ') };
   }
   if (set && ordinal !== undefined) {
     const own = setOfMember(backup, set, ordinal);
     return {
       ...inPlace,
-      member: await restoreMember(cluster, backup, { set: own, ordinal, ...work }),
+      member: await restoreMember(cluster, backup, { set: own, ordinal, suspend, ...work }),
     };
   }
   return await restoreMissing(cluster, { backup, set, options }, work);
+}
+
+/** Checks the options, and reports what the user should know before anything is changed. */
+export async function openForRestore(cluster: OpenCluster, options: RestoreOptions) {
+  const work = workOf(options);
+  refuseMemberElsewhere(options);
+  const { backup, set } = await openBackup(cluster, options);
+  warnOfGaps(backup, work);
+  if (options.newName === undefined && options.newNamespace === undefined) {
+    await reportOwners(cluster.client, { backup, set }, work);
+  }
+  return {
+    set,
+    backup: await withStorageClass(cluster.client, backup, { ...options, set, ...work }),
+  };
 }
 
 async function restoreMissing(
@@ -98,12 +121,21 @@ async function restoreMissing(
   });
   const wanted = selected.filter(({ object }) => !isClaim(object) || !claims.has(keyOf(object)));
   const ignorePlacement = options.ignorePlacement === true;
-  const counts = await restoreObjects(cluster, { backup, wanted, ignorePlacement }, work);
+  const { suspend } = options;
+  const counts = await restoreObjects(
+    cluster,
+    { backup, wanted, ignorePlacement, suspend, isOriginal: !isCopy },
+    work,
+  );
   const filled = members.flatMap(({ volumes }) => volumes).length;
   if (members.length > 0) {
-    await replaceData(cluster, { backup, members }, work);
+    await checkStillThere(
+      cluster.client,
+      await replaceData(cluster, { backup, members, suspend }, work),
+    );
     const names = members.map(({ member }) => member.name).join(', ');
-    work.warn(`only the missing PVCs of ${names} were restored; the other PVCs keep their data`);
+    if (claims.size > filled)
+      work.warn(`only the missing PVCs of ${names} were restored; the other PVCs keep their data`);
   }
   if (!isCopy && (set ?? backup.info.set)) {
     const restored = selected.map(({ object }) => object);
@@ -121,13 +153,25 @@ async function restoreMissing(
   };
 }
 
-export function refuseMemberElsewhere(options: RestoreOptions): void {
+function refuseMemberElsewhere(options: RestoreOptions): void {
   const { set, ordinal, inPlace, newName, newNamespace } = options;
   const isOfOriginal = set !== undefined && newName === undefined && newNamespace === undefined;
-  if (inPlace && (!isOfOriginal || ordinal !== undefined)) {
-    const message = '--in-place restores all members of an existing set';
+  if ((inPlace || ordinal !== undefined) && options.storageClass !== undefined) {
+    const message =
+      '--storage-class cannot be used with --in-place or --ordinal, which keep the volumes';
+    const action = 'restore a copy with --new-name or --new-namespace';
+    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
+  }
+  if ((inPlace || ordinal !== undefined) && otherSubject(set ?? '', '')?.kind === CLAIM_SUBJECT) {
+    const message = 'a single PVC is restored only if it is missing, or as a copy with --new-name';
     const action =
-      'name the set, without --ordinal, --new-name or --new-namespace: ordinal restore SOURCE sts/web --in-place';
+      'to replace its data, name its workload: ordinal restore SOURCE deploy/web --in-place';
+    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
+  }
+  if (inPlace && (!isOfOriginal || ordinal !== undefined)) {
+    const message = '--in-place restores all data of an existing application';
+    const action =
+      'name the set, Deployment, release or namespace, without --ordinal, --new-name or --new-namespace: ordinal restore SOURCE sts/web --in-place';
     throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
   }
   if (ordinal === undefined || isOfOriginal) return;

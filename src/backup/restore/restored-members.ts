@@ -2,10 +2,11 @@
 import type { PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
 import { controllerOf, keyOf, nameOf, namespaceOf } from '../../api/meta/object.ts';
 import type { KubernetesObject } from '../../api/meta/object.ts';
-import { ignoring, isHidden, isNotFound } from '../../api/meta/status-error.ts';
+import { ignoring, isHidden } from '../../api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../../api/ordinal/any-set.ts';
 import { RESTORE_FINALIZER } from '../../api/ordinal/restore-finalizer.ts';
-import { persistentVolumeClaims, statefulSets } from '../../api/resources.ts';
+import { INCOMPLETE } from '../../api/ordinal/restore-marks.ts';
+import { statefulSets } from '../../api/resources.ts';
 import { isBlock } from '../../api/storage/volume-disk.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import type { Client } from '../../client/client.ts';
@@ -14,7 +15,8 @@ import type { VolumeFiles } from '../format/backup-format.ts';
 import { claimUsers } from '../objects/claim-users.ts';
 import { unfinishedRestoreOf } from './held-member.ts';
 import { isClaim } from '../objects/stored-objects.ts';
-import { listPods } from '../objects/list-pods.ts';
+import { claimFacts, viewNamespace } from './claim-facts.ts';
+import { claimState } from './plan/next-step.ts';
 import { lossOf, type Loss } from './lost-claims.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 
@@ -27,7 +29,10 @@ export interface RestoredVolume {
 }
 
 export interface RestoredMember {
-  readonly set: AnySet;
+  /** Absent for the pods of any other workload, and for a PVC that nothing uses. */
+  readonly set: AnySet | undefined;
+  /** Those of the whole application, as they are now. */
+  readonly workloads: readonly KubernetesObject[];
   readonly member: Member;
   /** Its set runs it. */
   readonly isActive: boolean;
@@ -46,16 +51,18 @@ export async function liveSet(client: Client, set: KubernetesObject): Promise<An
   );
 }
 
-/** `sets` are in one namespace. Throws OrdinalError `ORD_RESTORE_MEMBER`. */
+export interface Application {
+  readonly namespace: string;
+  readonly workloads: readonly KubernetesObject[];
+  readonly isWanted: (claim: string) => boolean;
+}
+
+/** Throws OrdinalError `ORD_RESTORE_MEMBER`. */
 export async function restoredMembers(
   client: Client,
   backup: ReadBackup,
-  {
-    sets,
-    isWanted = () => true,
-  }: { sets: readonly AnySet[]; isWanted?: (claim: string) => boolean },
+  { namespace, workloads, isWanted }: Application,
 ): Promise<RestoredMember[]> {
-  const namespace = namespaceOf(sets[0] ?? {});
   const filesOf = (claim: KubernetesObject) =>
     backup.volumes.find((one) => `${one.namespace}/${one.claim}` === keyOf(claim));
   const stored = backup.objects
@@ -64,27 +71,32 @@ export async function restoredMembers(
       (claim) => namespaceOf(claim) === namespace && filesOf(claim) && isWanted(nameOf(claim)),
     )
     .filter((claim) => !backup.info.claimsWithoutData?.includes(keyOf(claim)));
-  const pods = await listPods(client, namespace);
+  const view = await viewNamespace(client, namespace);
+  const { pods } = view;
   const members: RestoredMember[] = [];
-  for (const { set, member, claims, isActive } of claimUsers(stored, { objects: sets, pods })) {
-    if (!set) continue;
-    const pod = pods.find((one) => nameOf(one) === member.name);
-    refuseStranger(set, pod);
+  for (const { set, member, claims, isActive } of claimUsers(stored, {
+    objects: workloads,
+    pods,
+  })) {
+    const pod = set && pods.find((one) => nameOf(one) === member.name);
+    if (set) refuseStranger(set, pod);
     const volumes: RestoredVolume[] = [];
     for (const claim of claims) {
-      const name = { namespace, name: nameOf(claim) };
-      const live = await client
-        .resource(persistentVolumeClaims)
-        .get(name)
-        .catch(ignoring(isNotFound));
-      const [files, loss] = [filesOf(claim)!, await lossOf(client, live, member.pod)];
+      const facts = claimFacts(nameOf(claim), view);
+      const [{ live }, files] = [facts, filesOf(claim)!];
+      const isUnused = claimState(facts, backup.name) === 'replaceable';
+      const loss = isUnused ? 'empty' : await lossOf(client, live, member.pod);
       if (live && !loss && isBlock(live) !== (files.kind === 'raw')) {
         const message = `PVC ${keyOf(claim)} has a different volumeMode than the one in the backup`;
         throw new OrdinalError('ORD_RESTORE_MEMBER', message);
       }
       volumes.push({ files, stored: claim, live, loss });
     }
-    members.push({ set, member, isActive, volumes, unfinished: pod && unfinishedRestoreOf(pod) });
+    const [incomplete] = volumes.flatMap(
+      ({ live }) => live?.metadata.annotations?.[INCOMPLETE] ?? [],
+    );
+    const unfinished = (pod && unfinishedRestoreOf(pod)) ?? incomplete;
+    members.push({ set, workloads, member, isActive, volumes, unfinished });
   }
   return members;
 }

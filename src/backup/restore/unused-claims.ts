@@ -20,7 +20,7 @@ export interface PodHistory {
 export async function refuseUsedClaim(
   client: Client,
   claim: PersistentVolumeClaim,
-  history: PodHistory,
+  history: PodHistory | undefined,
 ): Promise<void> {
   if (!claim.spec?.volumeName || isTerminating(claim) || isOfBackup(claim)) return;
   const users = podsUsing([claim], await listPods(client, namespaceOf(claim)));
@@ -32,7 +32,9 @@ export async function refuseUsedClaim(
   throw new OrdinalError('ORD_RESTORE_MEMBER', message, { action });
 }
 
-function doubtFrom({ first, stopped }: PodHistory): string | undefined {
+function doubtFrom(history: PodHistory | undefined): string | undefined {
+  if (!history) return 'a pod may have run on it';
+  const { first, stopped } = history;
   const isFirst = (pod: Pod) => !!first && uidOf(pod) === uidOf(first);
   // A pod that had started before keeps the volumes that it had then.
   const hadStarted = !!first && hasStarted(first);

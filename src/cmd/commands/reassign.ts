@@ -9,6 +9,7 @@ export function reassignCommand(): Command {
     .argument('<pvc>', 'the PVC that has the data, such as pvc/data; it is deleted')
     .requiredOption('--to <name>', 'name of the new PVC, in the same namespace', nonEmpty)
     .option('--release <name>', 'the Helm release that is to adopt the new PVC', nonEmpty)
+    .option('--suspend', 'suspend Flux, Argo CD or an operator that would create the old PVC again')
     .addOption(durationOption('--timeout', 'how long to wait for the cluster', '5m'));
   return addClusterOptions(command).action(async (claim: string, flags: ReassignFlags) => {
     const { reassign } = await import('../reassign.ts');

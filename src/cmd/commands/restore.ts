@@ -13,18 +13,27 @@ import { addRetentionOptions } from './backup.ts';
 
 /** As in Kubernetes: an int32. */
 const ORDINAL_MAX = 2 ** 31 - 1;
-const RESTORE_OPTIONS = ['ordinal', 'inPlace', 'newName', 'ignorePlacement'];
+const RESTORE_OPTIONS = [
+  'ordinal',
+  'inPlace',
+  'newName',
+  'ignorePlacement',
+  'suspend',
+  'storageClass',
+];
 
 export function restoreCommand(): Command {
   const command = new Command('restore')
-    .description('restore missing objects and volumes from a backup, or the data of a running set')
+    .description(
+      'restore missing objects and volumes from a backup, or the data of a running application',
+    )
     .argument(
       '<source>',
       'a target of `ordinal backup`, for its latest backup, or one backup in it',
     )
     .argument(
       '[set]',
-      'sts/web, oset/web, mongodb/shop, deploy/web, release/shop (Helm) or namespace/shop (default: everything in the backup)',
+      'sts/web, oset/web, mongodb/shop, deploy/web, release/shop (Helm), namespace/shop or pvc/data (default: everything in the backup)',
     );
   addRestoreOptions(addHelperOptions(addClusterOptions(command)));
   addInspectionOptions(command);
@@ -40,13 +49,23 @@ export function restoreCommand(): Command {
 
 function addRestoreOptions(command: Command): void {
   command
-    .option('--in-place', 'stop all members of the running set, replace their data, and start them')
+    .option(
+      '--in-place',
+      'stop the pods of the running application, replace their data, and start them',
+    )
+    .option(
+      '--suspend',
+      'suspend Flux, Argo CD or an operator if the restore needs that, and resume it afterwards',
+    )
     .option(
       '--previous-to <target>',
       'with --in-place: the folder or bucket for the replaced data (default: the source)',
       nonEmpty,
     )
-    .option('--keep-previous', 'with --in-place: keep the replaced data after the set is ready')
+    .option(
+      '--keep-previous',
+      'with --in-place: keep the replaced data after the application is ready',
+    )
     .addOption(
       new Option('--discard-previous', 'with --in-place: do not store the replaced data').conflicts(
         ['previousTo', 'keepPrevious'],
@@ -58,7 +77,11 @@ function addRestoreOptions(command: Command): void {
         'replace the data of this member only, on new volumes if its own are lost',
       ).argParser(wholeNumber(ORDINAL_MAX)),
     )
-    .option('--new-name <name>', 'give the set, and the objects named after it, another name')
+    .option(
+      '--new-name <name>',
+      'give a PVC, or a set and the objects named after it, another name',
+    )
+    .option('--storage-class <name>', 'create the PVCs with this storage class', nonEmpty)
     .option(
       '--identity <file>',
       'decrypt the backup with the age private keys in this file; can be repeated',

@@ -35,7 +35,9 @@ export function podEvents(context: PodEventContext): EventHandler<Pod> {
       pending.delete(keyOf(pod));
       if (!wasPlaced && mayGetLateClaims(pod)) enqueue(keyOf(pod));
       const frees = wasPlaced && !hasEnded(previous) && hasEnded(pod);
-      if (frees || !wasPlaced) wake();
+      // The affinity of a pending pod may depend on the labels of this one.
+      const isRelabelled = !semanticEqual(previous.metadata.labels, pod.metadata.labels);
+      if (frees || !wasPlaced || isRelabelled) wake();
     },
     delete(pod: Pod) {
       state.deletePod(keyOf(pod));

@@ -14,6 +14,8 @@ import { ClusterState, SCHEDULER_NAME } from '../../controllers/scheduler/plan/c
 import type { NodeFacts } from '../../controllers/scheduler/plan/node-facts.ts';
 import { podFacts, type PodFacts } from '../../controllers/scheduler/plan/pod-facts.ts';
 import { hasMovedGate } from '../../api/ordinal/move-record.ts';
+import { holdSelects, isHold } from '../../api/ordinal/restore-hold.ts';
+import { isTerminal } from '../../workload/plan/pod-state.ts';
 import { explainClaim } from './explain-claim.ts';
 import type { Facts } from './facts.ts';
 import { kubectl, kubectlWords } from './command.ts';
@@ -37,8 +39,22 @@ export function explainPlacement(pod: Pod, facts: Facts): Reason[] {
       }),
     ];
   }
+  const hold = explainHold(pod, facts);
+  if (hold) return [hold];
   const claims = explainClaims(pod, facts);
   return claims.length > 0 ? claims : [explainLostVolume(pod, facts) ?? explainNodes(pod, facts)];
+}
+
+function explainHold(pod: Pod, { pods }: Facts): Reason | undefined {
+  const hold = pods.find((one) => isHold(one) && !isTerminal(one) && holdSelects(one, pod));
+  if (!hold) return undefined;
+  return makeReason('RestoreHold', {
+    message: `\`ordinal restore\` keeps it from starting until its data is complete, with pod ${nameOf(hold)}`,
+    since: pod.metadata.creationTimestamp,
+    opens:
+      'if that command was interrupted, run it again. Delete that pod only if this one may start ' +
+      'without its data',
+  });
 }
 
 function explainLostVolume(pod: Pod, { claims = [], volumes = [], nodes = [] }: Facts) {

@@ -21,7 +21,12 @@ export interface Snapshot {
 }
 
 export type Step =
-  | { readonly do: 'refuse'; readonly problem: string; readonly action: string }
+  | {
+      readonly do: 'refuse';
+      readonly problem: string;
+      readonly action: string;
+      readonly isOfPod?: true;
+    }
   | { readonly do: 'wait'; readonly until: string }
   | { readonly do: 'retain'; readonly patch: object; readonly claim: PersistentVolumeClaim }
   | { readonly do: 'delete'; readonly uid: string }
@@ -53,6 +58,10 @@ export function isBeingReassigned(volume: PersistentVolume, request: Request): b
   return progress?.from === request.from && progress.claim.metadata.namespace === request.namespace;
 }
 
+/** The old PVC or, once that is deleted, the copy of its labels and annotations. */
+export const markedClaim = ({ old, volume }: Snapshot) =>
+  old ?? (volume && progressOf(volume)?.claim);
+
 const refuse = (problem: string, action: string): Step => ({ do: 'refuse', problem, action });
 
 export function nextStep(snapshot: Snapshot, request: Request): Step {
@@ -82,7 +91,12 @@ function whileInUse({ users }: Snapshot, { from }: Request): Step | undefined {
   const names = users.map(nameOf).join(', ');
   return users.every(({ metadata }) => metadata.deletionTimestamp)
     ? { do: 'wait', until: `pod ${names} is gone` }
-    : refuse(`pod ${names} uses PVC ${from}`, 'delete its workload, or scale it to zero');
+    : {
+        do: 'refuse',
+        problem: `pod ${names} uses PVC ${from}`,
+        action: 'delete its workload, or scale it to zero',
+        isOfPod: true,
+      };
 }
 
 function continuation(

@@ -1,0 +1,65 @@
+// What a restore does about a workload that no hold can keep from starting: it has to be stopped,
+// and whatever would start it again has to be suspended.
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../api/meta/object.ts';
+import { OrdinalError } from '../../../base/errors.ts';
+import type { Client } from '../../../client/client.ts';
+import { asOwner, findOwners } from '../../../owners/find-owners.ts';
+import { canSuspend, isSuspended, isSuspendedForOthers } from '../../../owners/plan/suspension.ts';
+import { resumeCommands, suspendCommands, type Owner } from '../../../owners/plan/suspension.ts';
+import { suspendOwners } from '../../../owners/suspend-owners.ts';
+import type { Work } from '../../../volume-copy/work.ts';
+import type { ClaimWorkload } from './claim-workloads.ts';
+
+/** The owners of the workloads, and then the workloads themselves, which own their pods. */
+export async function ownersOf(
+  client: Client,
+  workloads: readonly ClaimWorkload[],
+): Promise<Owner[]> {
+  if (workloads.length === 0) return [];
+  const { owners } = await findOwners(
+    client,
+    workloads.map(({ object }) => object),
+  );
+  const live = workloads.filter(({ isLive, object }) => isLive && object.kind !== 'Pod');
+  return [...owners, ...live.map(({ object }) => asOwner(object))];
+}
+
+export interface Unheld {
+  /** With the reason for each. */
+  readonly workloads: ReadonlyMap<ClaimWorkload, string>;
+  readonly suspend: boolean;
+}
+
+/** Resolves when nothing will create their pods. Throws OrdinalError `ORD_OWNER`. */
+export async function stopUnheld(client: Client, { workloads, suspend }: Unheld, { warn }: Work) {
+  const [[first, reason] = []] = [...workloads].toSorted(([a], [b]) => +b.isLive - +a.isLive);
+  if (!first) return;
+  const namespace = namespaceOf(first.object);
+  const title = (object: KubernetesObject) => `${object.kind} ${namespace}/${nameOf(object)}`;
+  const refusal = (action: string, { object } = first, cause = reason) =>
+    new OrdinalError(
+      'ORD_OWNER',
+      `${title(object)} could start on partly restored data, and the restore cannot prevent that: ${cause}`,
+      { action },
+    );
+  const all = await ownersOf(client, [...workloads.keys()]);
+  const isOperated = all.some(({ role }) => role === 'operator');
+  for (const [workload, cause] of workloads) {
+    const { object, isLive } = workload;
+    if (isLive && object.kind === 'Pod' && !isOperated)
+      throw refusal('delete the pod first', workload, cause);
+  }
+  const owners = all.filter((one) => !isSuspended(one) || isSuspendedForOthers(one, namespace));
+  const unknown = owners.find((one) => !canSuspend(one));
+  if (unknown?.role === 'workload') throw refusal(`delete ${unknown.title} first`);
+  if (unknown && first.isLive) {
+    throw refusal(`tell ${unknown.title} to stop its pods, and run the restore again`);
+  }
+  const known = owners.filter(canSuspend);
+  if (known.length > 0 && !suspend) {
+    throw refusal(
+      `before the restore, run${suspendCommands(known)}and after it, run${resumeCommands(known)}or add --suspend, which does both`,
+    );
+  }
+  await suspendOwners(client, { namespace, owners: known, report: warn });
+}

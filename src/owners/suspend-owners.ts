@@ -1,0 +1,58 @@
+// Suspends and resumes owners. What was suspended is recorded on the owners, not in this process.
+import { ignoring, isNotFound } from '../api/meta/status-error.ts';
+import { errorMessage, OrdinalError } from '../base/errors.ts';
+import type { Client } from '../client/client.ts';
+import { apiOf } from './find-owners.ts';
+import { FIELD_MANAGER, isSuspendedFor, resumeCommands, resumePatch } from './plan/suspension.ts';
+import { suspendCommands, suspendPatch, type Owner } from './plan/suspension.ts';
+
+export interface Suspension {
+  /** Where the command works. */
+  readonly namespace: string;
+  readonly owners: readonly Owner[];
+  readonly report: (message: string) => void;
+}
+
+/** Returns the owners as they are afterwards. Throws OrdinalError `ORD_OWNER`. */
+export async function suspendOwners(
+  client: Client,
+  { namespace, owners, report }: Suspension,
+): Promise<Owner[]> {
+  const suspended: Owner[] = [];
+  for (const owner of owners) {
+    const live = await patch(client, owner, suspendPatch(owner, namespace)).catch(
+      (cause: unknown) => {
+        const message = `${owner.title} could not be suspended: ${errorMessage(cause)}`;
+        const action = `ask somebody who has the permission to run${suspendCommands([owner])}and run this command again`;
+        throw new OrdinalError('ORD_OWNER', message, { action, cause });
+      },
+    );
+    report(`suspended ${owner.title}`);
+    suspended.push({ ...owner, live });
+  }
+  return suspended;
+}
+
+/** Resumes those that Ordinal has suspended, also in a run that was killed. */
+export async function resumeOwners(client: Client, { namespace, owners, report }: Suspension) {
+  const left = owners.filter((owner) => isSuspendedFor(owner, namespace));
+  for (let owner = left.at(-1); owner; owner = left.at(-1)) {
+    await patch(client, owner, resumePatch(owner, namespace))
+      .catch(ignoring(isNotFound))
+      .catch((cause: unknown) => {
+        const message = `${owner.title} could not be resumed: ${errorMessage(cause)}`;
+        throw new OrdinalError('ORD_OWNER', message, {
+          action: `run${resumeCommands(left)}or run this command again`,
+          cause,
+        });
+      });
+    report(`resumed ${owner.title}`);
+    left.pop();
+  }
+}
+
+function patch(client: Client, owner: Owner, body: object) {
+  const { namespace, name } = owner;
+  const options = { fieldManager: FIELD_MANAGER };
+  return apiOf(client, owner).patch({ namespace, name }, { type: 'merge', body }, options);
+}
