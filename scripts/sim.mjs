@@ -5,6 +5,7 @@
 //   npm run sim -- SEED --move                              a set moves between two clusters
 //   npm run sim -- SEED --clusters                          one set runs in several clusters
 //   npm run sim -- SEED --backup                            a cluster is backed up and restored
+//   npm run sim -- SEED --owned                             a restore meets a GitOps tool
 //   npm run sim -- --seconds S [--from SEED] [--jobs J]     from a random seed unless one is given
 import { fork } from 'node:child_process';
 import { randomInt } from 'node:crypto';
@@ -33,6 +34,7 @@ const { values: options, positionals } = parseArgs({
     database: { type: 'boolean', default: false },
     move: { type: 'boolean', default: false },
     backup: { type: 'boolean', default: false },
+    owned: { type: 'boolean', default: false },
     clusters: { type: 'boolean', default: false },
     'no-shrink': { type: 'boolean', default: false },
     worker: { type: 'string' },
@@ -72,8 +74,12 @@ async function report(simulation, scenario, failed) {
   say(`  replay: npm run sim -- ${scenario.seed}${kind} --only '${only}' --trace${planted}`);
 }
 
-const runCommands = (simulation, seed) =>
-  options.backup ? simulation.runBackup(seed) : simulation.runMove(seed, options.bug);
+const isOfCommands = options.move || options.backup || options.owned;
+
+function runCommands(simulation, seed) {
+  if (options.owned) return simulation.runOwned(seed);
+  return options.backup ? simulation.runBackup(seed) : simulation.runMove(seed, options.bug);
+}
 
 async function runOneOfCommands(simulation, seed) {
   const { violation, trace, blows } = await runCommands(simulation, seed);
@@ -99,7 +105,7 @@ async function runOneOfClusters(simulation, seed) {
 
 async function runOne(simulation, seed) {
   if (options.clusters) return await runOneOfClusters(simulation, seed);
-  if (options.move || options.backup) return await runOneOfCommands(simulation, seed);
+  if (isOfCommands) return await runOneOfCommands(simulation, seed);
   const scenario = scenarioFor(simulation, seed);
   const bug = options.bug === undefined ? {} : { bug: options.bug };
   const startMs = performance.now();
@@ -128,7 +134,7 @@ async function work(file) {
   const bug = options.bug === undefined ? {} : { bug: options.bug };
   const simulate = () => {
     if (options.clusters) return runClusters(simulation, seed);
-    if (options.move || options.backup) return runCommands(simulation, seed);
+    if (isOfCommands) return runCommands(simulation, seed);
     return simulation.run(scenarioFor(simulation, seed), bug);
   };
   const runSeed = async () => {
@@ -144,7 +150,7 @@ async function work(file) {
 
 function counted() {
   if (options.clusters) return 'lines traced';
-  return options.move || options.backup ? 'commands struck' : 'decisions looked at';
+  return isOfCommands ? 'commands struck' : 'decisions looked at';
 }
 
 /** Runs many seeds, `jobs` at a time; resolves with the failed ones. */
@@ -158,7 +164,7 @@ async function runMany(file, { first, more }) {
       const child = fork(fileURLToPath(import.meta.url), [
         '--worker',
         file,
-        ...['database', 'move', 'backup', 'clusters'].flatMap((name) =>
+        ...['database', 'move', 'backup', 'owned', 'clusters'].flatMap((name) =>
           options[name] ? [`--${name}`] : [],
         ),
         ...['without', 'only', 'bug'].flatMap((name) =>

@@ -7,4 +7,5 @@ export { faults } from './faults.ts';
 export { workloads } from './workloads.ts';
 export { runMove } from './move/run-move.ts';
 export { runBackup } from './backup/run-backup.ts';
+export { runOwned } from './backup/run-owned.ts';
 export { runDivided } from './divided/random-run.ts';

@@ -42,11 +42,13 @@ export function heldMember(client: Client, name: ObjectName, holder: Holder): He
   const { job } = holder;
   const api = client.resource(pods);
   const get = async () => await api.get(name).catch(ignoring(isNotFound));
-  /** Returns undefined after a conflict. */
+  /** Returns undefined if the pod was changed or deleted meanwhile. */
   const write = async ({ metadata }: Pod, changed: object) => {
     const { uid, resourceVersion } = metadata;
     const body = { metadata: { uid, resourceVersion, ...changed } };
-    return await api.patch(name, { type: 'merge', body }).catch(ignoring(isConflict));
+    return await api
+      .patch(name, { type: 'merge', body })
+      .catch(ignoring((error) => isConflict(error) || isNotFound(error)));
   };
   const release = async () => {
     const free = async () => {

@@ -4,6 +4,7 @@ import { keyOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import type { OpenCluster } from '../../client/open-cluster.ts';
 import type { Work } from '../../volume-copy/work.ts';
+import { dataOriginOf } from '../../api/ordinal/data-origin.ts';
 import { INCOMPLETE, RESTORED_FROM, restoredFromOf } from '../../api/ordinal/restore-marks.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { checkStillThere } from './claim-identity.ts';
@@ -82,10 +83,7 @@ export async function missingMembers(
     if (!set) continue;
     const application = { namespace: namespaceOf(set), workloads: [set], isWanted };
     const all = await restoredMembers(client, backup, application);
-    const lacking = lackingMembers(all, {
-      backup: backup.name,
-      isNewSet: uidOf(set) !== uidOf(kept),
-    });
+    const lacking = lackingMembers(all, backup.name);
     if (lacking.length === 0) continue;
     members.push(
       ...lacking.map((one) => ({ ...one, volumes: one.volumes.filter(({ loss }) => loss) })),
@@ -96,20 +94,19 @@ export async function missingMembers(
 }
 
 /** Empty if the other PVCs of the set are not a sound basis for restoring only the missing ones. */
-function lackingMembers(
-  all: readonly RestoredMember[],
-  { backup, isNewSet }: { backup: string; isNewSet: boolean },
-): RestoredMember[] {
+function lackingMembers(all: readonly RestoredMember[], backup: string): RestoredMember[] {
   const volumes = all.flatMap((one) => one.volumes);
   const isBroken = ({ live, loss }: RestoredVolume) =>
     loss === 'lost' || live?.metadata.annotations?.[INCOMPLETE] !== undefined;
   if (volumes.some(isBroken)) return [];
   const isFromBackup = ({ live }: RestoredVolume) => !!live && restoredFromOf(live) === backup;
   const withOwnData = volumes.filter((one) => !one.loss && !isFromBackup(one));
-  // A set that was recreated starts empty, and would pass that on to the restored members.
+  // Members that have started on new, empty volumes would pass that on to the restored ones.
   const isNew = ({ live, stored }: RestoredVolume) =>
-    uidOf(live ?? {}) !== uidOf(stored) && !live?.metadata.annotations?.[RESTORED_FROM];
-  if (isNewSet && withOwnData.length > 0 && withOwnData.every(isNew)) return [];
+    !!live &&
+    !dataOriginOf(live).claims.includes(uidOf(stored)) &&
+    !live.metadata.annotations?.[RESTORED_FROM];
+  if (withOwnData.length > 0 && withOwnData.every(isNew)) return [];
   const isEmpty = (one: RestoredMember) => one.volumes.some(({ loss }) => loss === 'empty');
   const isStopped = (one: RestoredMember) =>
     one.unfinished === backup && one.volumes.some(isFromBackup);

@@ -33,6 +33,10 @@ export interface CommandOptions {
   readonly admit: (request: TransportRequest) => void;
   /** The directories whose files cannot be read. */
   readonly unreadable: ReadonlySet<string>;
+  /** Lets somebody else act before each step. */
+  readonly interfere?: () => Promise<void>;
+  /** Called before a script runs on the directory of a volume. */
+  readonly onScript?: (script: string, directory: string) => void;
 }
 
 /** What the programs of this machine are is asked only once. */
@@ -88,7 +92,7 @@ export class Command {
       if (blow.type === 'kill') this.#death.abort();
       else this.#interruption.abort(new OrdinalError('ORD_INTERRUPTED', 'interrupted'));
     }
-    if (!this.#death.signal.aborted) return;
+    if (!this.#death.signal.aborted) return counts ? await this.#options.interfere?.() : undefined;
     if (!this.#burial.signal.aborted) await once(this.#burial.signal, 'abort');
     throw new Error('killed');
   }
@@ -119,6 +123,7 @@ export class Command {
       const claim = spec?.volumes?.find((one) => one.name === name)?.persistentVolumeClaim;
       if (!claim) continue;
       const directory = await site.directoryOf(call.namespace, claim.claimName);
+      if (original.includes(mountPath)) this.#options.onScript?.(original, directory);
       const place = unreadable.has(directory) ? `${directory}-missing` : directory;
       script = script.replaceAll(new RegExp(`${mountPath}\\b`, 'g'), place);
     }

@@ -180,5 +180,6 @@ export async function inventory(site: Site): Promise<string[]> {
   const lists = Object.entries(kinds).flatMap(([version, names]) =>
     names.map((kind) => site.list(version, kind)),
   );
-  return (await Promise.all(lists)).flat().map(titleOf);
+  const helpers = site.pods.filter((pod) => nameOf(pod).startsWith('ordinal-'));
+  return [...(await Promise.all(lists)).flat(), ...helpers].map(titleOf);
 }

@@ -1,94 +1,38 @@
 // One seed: a random cluster is backed up and restored into an empty one, by commands that are
 // killed or interrupted at random steps and then run again. Every difference must have been
 // reported.
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ObjectMeta, PersistentVolumeClaim, Pod } from '../../../src/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../src/api/meta/object.ts';
 import { statusError } from '../../../src/api/meta/status-error.ts';
-import { loadEngines } from '../../../src/apiserver/custom-resources/load-engines.ts';
 import { backup } from '../../../src/backup/create/backup.ts';
 import { openPlace } from '../../../src/backup/storage/open-place.ts';
 import { listBackups } from '../../../src/backup/format/read-backup.ts';
 import { restore } from '../../../src/backup/restore/restore.ts';
 import { errorMessage, OrdinalError } from '../../../src/base/errors.ts';
-import { seededRandom, type Random } from '../../../src/base/random.ts';
 import type { TransportRequest } from '../../../src/client/transport.ts';
-import type { Violation } from '../world.ts';
-import { Command, type Blow, type CommandOptions } from './command.ts';
+import type { Blow, Command, CommandOptions } from './command.ts';
 import { dataSubject, differences, haveSameFiles, inventory, strays, titleOf } from './compare.ts';
 import { RandomCluster, type DrawnSet } from './random-cluster.ts';
-import { Site } from './site.ts';
-import { VirtualTime } from './virtual-time.ts';
+import type { Site } from './site.ts';
+import { LEASE_OVER_MS, Stage, Violated, type BackupRun } from './stage.ts';
 import { changeVolume, fillVolume } from './volume-files.ts';
 
-export interface BackupRun {
-  readonly violation: Violation | undefined;
-  readonly trace: readonly string[];
-  /** Commands that were killed or interrupted. */
-  readonly blows: number;
-}
-
-/** By then the cluster has deleted what a killed command left. */
-const LEASE_OVER_MS = 75_000;
 const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 const SETTLE_MS = 8000;
 
-class Violated extends Error {
-  readonly invariant: string;
-
-  constructor(invariant: string, message: string) {
-    super(message);
-    this.invariant = invariant;
-  }
-}
-
 export async function runBackup(seed: number): Promise<BackupRun> {
-  await loadEngines();
-  // Restores flush their volumes, which costs nothing in memory.
-  const directory = mkdtempSync(
-    join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'ordinal-sim-'),
-  );
-  const time = new VirtualTime();
-  const start = (name: string, salt: number) =>
-    Site.start({ name, time, directory, random: seededRandom(seed ^ salt) });
-  const [source, target] = [await start('source', 0x5a5a5a), await start('target', 0x7e7e7e)];
-  const run = new Run({ source, target, time, directory, random: seededRandom(seed) });
-  time.start();
-  let violation: Violation | undefined;
-  try {
-    await run.play();
-  } catch (error) {
-    const invariant = error instanceof Violated ? error.invariant : 'noInternalErrors';
-    const message = error instanceof Violated ? error.message : String((error as Error).stack);
-    violation = { invariant, message };
-  } finally {
-    try {
-      await run.buryKilled();
-      // A controller that is in the middle of a sync may need the clock to finish it.
-      await time.complete(Promise.all([source.stop(), target.stop()]));
-    } finally {
-      time.stop();
-    }
-    rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
-  }
-  return { violation, trace: run.trace, blows: run.blows };
+  const stage = new Stage(seed);
+  const source = await stage.startSite('source', 0x5a5a5a);
+  const target = await stage.startSite('target', 0x7e7e7e);
+  const run = new Run(Object.assign(stage, { source, target }));
+  return await stage.play(() => run.play());
 }
 
-interface Stage {
-  readonly source: Site;
-  readonly target: Site;
-  readonly time: VirtualTime;
-  readonly directory: string;
-  readonly random: Random;
-}
+type TwoSites = Stage & { readonly source: Site; readonly target: Site };
 
 class Run {
-  readonly trace: string[] = [];
-  blows = 0;
-  readonly #stage: Stage;
-  readonly #killed = new Map<Command, Promise<unknown>>();
+  readonly #stage: TwoSites;
   readonly #place: string;
   /** Undefined: the whole cluster is backed up. */
   #only: DrawnSet | undefined;
@@ -101,9 +45,9 @@ class Run {
   readonly #replaced = new Set<string>();
   #earlyStart: string | undefined;
 
-  constructor(stage: Stage) {
+  constructor(stage: TwoSites) {
     this.#stage = stage;
-    this.#place = join(stage.directory, this.#oneIn(4) ? 'backup.tar' : 'backups');
+    this.#place = join(stage.directory, this.#stage.oneIn(4) ? 'backup.tar' : 'backups');
   }
 
   async play(): Promise<void> {
@@ -113,9 +57,9 @@ class Run {
     const volumes = await this.#volumes();
     for (const directory of volumes.values()) fillVolume(directory, random);
     const original = new Set(await inventory(source));
-    if (this.#oneIn(3)) this.#only = cluster.sets[random.integer(cluster.sets.length)];
+    if (this.#stage.oneIn(3)) this.#only = cluster.sets[random.integer(cluster.sets.length)];
     if (this.#only?.isLeftBehind) return await this.#expectRefusal();
-    if (this.#oneIn(6)) {
+    if (this.#stage.oneIn(6)) {
       await this.#backUp();
       for (const directory of volumes.values()) changeVolume(directory, random);
     }
@@ -124,7 +68,7 @@ class Run {
     await this.#checkReport(await this.#backUp(), isDamaged);
     target.onStart = (pod) => this.#checkStart(pod);
     await this.#restoreAll();
-    await time.pass(this.#killed.size > 0 ? LEASE_OVER_MS : SETTLE_MS);
+    await time.pass(this.#stage.killed.size > 0 ? LEASE_OVER_MS : SETTLE_MS);
     if (this.#earlyStart) throw new Violated('startsOnCompleteData', this.#earlyStart);
     const sets = this.#only ? [this.#only] : cluster.sets;
     const found = await differences({
@@ -139,21 +83,12 @@ class Run {
     if (left.length > 0) throw new Violated('leavesNothingBehind', left.join(', '));
   }
 
-  async buryKilled(): Promise<void> {
-    for (const command of this.#killed.keys()) command.bury();
-    await this.#stage.time.complete(Promise.allSettled(this.#killed.values()));
-  }
-
-  #oneIn(count: number): boolean {
-    return this.#stage.random.integer(count) === 0;
-  }
-
   #isReported = (subject: RegExp) => this.#reports.some((report) => subject.test(report));
 
   #drawBlows(steps: number): Blow[] {
     const { random } = this.#stage;
     return Array.from({ length: [0, 0, 1, 1, 2][random.integer(5)]! }, () => ({
-      type: this.#oneIn(4) ? 'interrupt' : 'kill',
+      type: this.#stage.oneIn(4) ? 'interrupt' : 'kill',
       step: 1 + random.integer(this.#only ? Math.ceil(steps * 0.6) : steps),
     }));
   }
@@ -176,9 +111,9 @@ class Run {
   ): boolean {
     const { random } = this.#stage;
     const resources = ['networkpolicies', 'poddisruptionbudgets', 'pagers'];
-    if (this.#oneIn(6)) this.#forbidden = resources[random.integer(resources.length)];
+    if (this.#stage.oneIn(6)) this.#forbidden = resources[random.integer(resources.length)];
     if (this.#only) return this.#forbidden !== undefined;
-    const broken = this.#oneIn(6) && [...volumes.values()][random.integer(volumes.size || 1)];
+    const broken = this.#stage.oneIn(6) && [...volumes.values()][random.integer(volumes.size || 1)];
     if (broken) this.#unreadable.add(broken);
     return !!this.#forbidden || !!broken || hasDeadApi || sets.some((set) => set.isLeftBehind);
   }
@@ -189,31 +124,13 @@ class Run {
     options: Pick<CommandOptions, 'site' | 'blow' | 'admit'>,
     call: (command: Command, set: string | undefined) => Promise<unknown>,
   ): Promise<string[] | undefined> {
-    const { time } = this.#stage;
     const { set } = this.#only ?? {};
     const namespace = set ? namespaceOf(set) : 'default';
-    const command = new Command({ ...options, time, namespace, unreadable: this.#unreadable });
-    const running = call(command, set && `${set.kind.toLowerCase()}/${nameOf(set)}`);
-    this.trace.push(
-      `${name} ${set ? titleOf(set) : 'everything'} ${JSON.stringify(options.blow ?? '')}`,
+    return await this.#stage.command(
+      `${name} ${set ? titleOf(set) : 'everything'}`,
+      { ...options, namespace, unreadable: this.#unreadable },
+      (command) => call(command, set && `${set.kind.toLowerCase()}/${nameOf(set)}`),
     );
-    try {
-      const outcome = await time.complete(Promise.race([running, command.killed]));
-      if (outcome === 'killed')
-        this.#killed.set(
-          command,
-          running.catch(() => {}),
-        );
-    } catch (error) {
-      this.trace.push(`  failed: ${errorMessage(error)}`);
-      if (!command.wasStruck) throw Object.assign(error as Error, { warnings: command.warnings });
-    } finally {
-      this.trace.push(...command.warnings.map((warning) => `  ${warning}`));
-    }
-    if (!command.wasStruck) return command.warnings;
-    this.blows++;
-    await time.pass(this.#oneIn(3) ? LEASE_OVER_MS : 10);
-    return undefined;
   }
 
   #backUp(blow?: Blow) {
@@ -284,7 +201,7 @@ class Run {
           spec: { accessModes, resources },
         });
       }
-    } else if (blows.length === 0 && this.#oneIn(2)) {
+    } else if (blows.length === 0 && this.#stage.oneIn(2)) {
       await this.#expectIncomplete(this.#restore(undefined, 'services'), ['Service ']);
     }
     await this.#restore().catch((error: unknown) => {

@@ -45,6 +45,8 @@ export type Address = Pick<KubernetesObject, 'apiVersion' | 'kind' | 'metadata'>
 export class Site {
   /** Called before a pod starts. */
   onStart: (pod: Pod) => Promise<void> = () => Promise.resolve();
+  /** Called when the containers of a running pod have stopped. */
+  onStop: (pod: Pod) => void = () => {};
   readonly client: Client;
   readonly #http: Transport;
   readonly #embedded: Embedded;
@@ -143,6 +145,22 @@ export class Site {
     await this.client.transport.request({ method: 'PATCH', path, body, ...options });
   }
 
+  async delete(object: Address): Promise<void> {
+    const path = `${collectionPath(object)}/${nameOf(object)}`;
+    await this.client.transport.request({ method: 'DELETE', path }).catch(ignoring(isNotFound));
+  }
+
+  /** As Flux does: it creates the object, or takes its fields back. */
+  async apply(object: Address): Promise<void> {
+    await this.client.transport.request({
+      method: 'PATCH',
+      path: `${collectionPath(object)}/${nameOf(object)}`,
+      body: object,
+      contentType: 'application/apply-patch+yaml',
+      query: { fieldManager: 'gitops', force: 'true' },
+    });
+  }
+
   async get(object: Address): Promise<KubernetesObject | undefined> {
     const path = `${collectionPath(object)}/${nameOf(object)}`;
     const reply = this.client.transport.request({ method: 'GET', path });
@@ -204,12 +222,17 @@ export class Site {
     const api = this.client.resource(pods);
     const name = { namespace: namespaceOf(pod), name: nameOf(pod) };
     if (isTerminating(pod) && pod.metadata.deletionGracePeriodSeconds !== 0) {
+      if (!/^(Succeeded|Failed)$/.test(pod.status?.phase ?? '')) {
+        await api.updateStatus({ ...pod, status: { ...pod.status, phase: 'Succeeded' } });
+        if (pod.status?.phase === 'Running') this.onStop(pod);
+        return;
+      }
       await api.delete(name, { gracePeriodSeconds: 0, preconditions: { uid: uidOf(pod) } });
     } else if (!isTerminating(pod) && pod.spec?.nodeName && pod.status?.phase === 'Pending') {
       await this.onStart(pod);
       const containerStatuses = pod.spec.containers.map(({ name: container, image = '' }) => {
-        const state = { running: {} };
-        return { name: container, image, imageID: '', ready: true, restartCount: 0, state };
+        const running = { containerID: `sim://${uidOf(pod)}`, state: { running: {} } };
+        return { name: container, image, imageID: '', ready: true, restartCount: 0, ...running };
       });
       const conditions = [{ type: 'Ready', status: pod.spec.readinessGates ? 'False' : 'True' }];
       const status = { ...pod.status, phase: 'Running', conditions, containerStatuses };

@@ -71,7 +71,7 @@ export class VirtualTime {
     const { clock } = this;
     const startMs = clock.now();
     for (let stalls = 0; ;) {
-      await this.#idle();
+      await this.settle();
       if (await isDone()) return;
       const waitedMs = clock.now() - startMs;
       if (waitedMs > WAIT_MS_MAX) throw new Error('a wait did not end');
@@ -85,7 +85,8 @@ export class VirtualTime {
     }
   }
 
-  async #idle(): Promise<void> {
+  /** Resolves when the control planes have done all that needs no time. */
+  async settle(): Promise<void> {
     const state = () => this.activity.map((read) => read()).join();
     for (let before = ''; before !== state();) {
       before = state();

@@ -1,0 +1,211 @@
+// One seed: an application loses its data and is restored, while a GitOps tool applies, recreates,
+// scales and prunes it between any two requests. The user does what the messages say.
+import { readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { nameOf } from '../../../src/api/meta/object.ts';
+import { backup, restore } from '../../../src/backup/from-programs.ts';
+import { errorMessage, OrdinalError } from '../../../src/base/errors.ts';
+import type { Blow, Command } from './command.ts';
+import { contentsOf, NAMESPACE, OwnedApplication, type Action } from './owned-application.ts';
+import type { Site } from './site.ts';
+import { LEASE_OVER_MS, Stage, Violated, type BackupRun } from './stage.ts';
+import { changeVolume, fillVolume } from './volume-files.ts';
+
+const HEALING: readonly Action[] = ['apply', 'recreate', 'scale'];
+/** After these, nothing is killed or pruned any more, so the restore has to succeed. */
+const DISTURBED_ATTEMPTS = 3;
+const ATTEMPTS_MAX = 7;
+
+export async function runOwned(seed: number): Promise<BackupRun> {
+  const stage = new Stage(seed);
+  const run = new Run(stage, await stage.startSite('source', 0x5a5a5a));
+  return await stage.play(() => run.play());
+}
+
+interface Disturbance {
+  readonly actions: readonly Action[];
+  readonly blow?: Blow | undefined;
+}
+
+class Run {
+  readonly #stage: Stage;
+  readonly #site: Site;
+  readonly #app: OwnedApplication;
+  readonly #place: string;
+  /** By directory: the history of the copy that the last backup took. */
+  readonly #copiedTerms = new Map<string, number | undefined>();
+
+  constructor(stage: Stage, site: Site) {
+    [this.#stage, this.#site, this.#app] = [stage, site, new OwnedApplication(stage, site)];
+    this.#place = join(stage.directory, 'backups');
+  }
+
+  async play(): Promise<void> {
+    const { random, pick, oneIn, time, trace } = this.#stage;
+    const app = this.#app;
+    await app.install();
+    await app.write((directory) => {
+      fillVolume(directory, random);
+      writeFileSync(join(directory, 'table'), random.uuid().repeat(100));
+    });
+    for (const [name, directory] of await app.directories())
+      app.backedUp.set(name, contentsOf(directory));
+    const good = await this.#takeGoodBackup();
+
+    const loss = pick(['everything', 'everything', 'volumes', 'files'] as const);
+    trace.push(`lost: ${loss}`);
+    if (loss !== 'files') await app.lose({ keepsWorkloads: loss === 'volumes' });
+    else {
+      await app.write((directory) => {
+        changeVolume(directory, random);
+        writeFileSync(join(directory, 'table'), random.uuid().repeat(100));
+      });
+    }
+    if (loss !== 'files' && oneIn(3)) await this.#backUpEmpty(good);
+    await this.#recover({ good, inPlace: loss === 'files' });
+
+    await time.pass(LEASE_OVER_MS);
+    await app.heal();
+    await this.#checkData('at the end');
+    const jobs = await this.#site.list('batch/v1', 'Job');
+    const left = [...jobs, ...this.#site.pods]
+      .map(nameOf)
+      .filter((one) => one.startsWith('ordinal-'));
+    if (left.length > 0) throw new Violated('leavesNothingBehind', left.join(', '));
+  }
+
+  /** A backup that stops members may fail if the leader changes by itself, but never mix histories. */
+  async #takeGoodBackup(): Promise<string> {
+    const withoutSnapshots = this.#stage.oneIn(3);
+    const actions: Action[] = withoutSnapshots ? ['apply', 'switch leader'] : ['apply'];
+    await this.#backUp({ actions, withoutSnapshots }).catch(async (error: unknown) => {
+      if (!withoutSnapshots || !(error instanceof OrdinalError)) throw error;
+      await this.#app.heal();
+      await this.#backUp({ actions: ['apply'], withoutSnapshots });
+    });
+    const terms = new Set([...this.#copiedTerms.values()].filter((term) => term !== undefined));
+    if (terms.size > 1)
+      throw new Violated(
+        'membersAgree',
+        `the copies are of the histories ${[...terms].join(', ')}`,
+      );
+    await this.#app.heal();
+    return readdirSync(this.#place)[0]!;
+  }
+
+  /** The owner brings the application back, empty, and the schedule runs. */
+  async #backUpEmpty(good: string): Promise<void> {
+    await this.#app.heal();
+    for (let left = 1 + this.#stage.random.integer(2); left > 0; left--)
+      await this.#backUp({ actions: ['apply'] });
+    if (readdirSync(this.#place).includes(good)) return;
+    throw new Violated(
+      'keepsLastGoodBackup',
+      `retention has deleted ${good}, the only backup with the data`,
+    );
+  }
+
+  async #backUp({
+    actions,
+    withoutSnapshots = false,
+  }: Disturbance & { withoutSnapshots?: boolean }) {
+    const options = { to: this.#place, set: this.#app.subject, keep: 1, withoutSnapshots };
+    this.#copiedTerms.clear();
+    await this.#command(
+      `backup${withoutSnapshots ? ' --without-snapshots' : ''}`,
+      { actions },
+      ({ cluster, work }) => backup(cluster, { ...options, ...work }),
+    );
+  }
+
+  async #recover({ good, inPlace: isInPlace }: { good: string; inPlace: boolean }): Promise<void> {
+    const { random, oneIn, time } = this.#stage;
+    let [from, inPlace, last] = [this.#place, isInPlace, ''];
+    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+      const isDisturbed = attempt < DISTURBED_ATTEMPTS;
+      const type = oneIn(4) ? 'interrupt' : 'kill';
+      const blow =
+        isDisturbed && oneIn(2)
+          ? ({ type, step: 1 + random.integer(15 * this.#app.claims.length) } as const)
+          : undefined;
+      const actions = isDisturbed && oneIn(3) ? [...HEALING, 'prune' as const] : HEALING;
+      const options = { from, set: this.#app.subject, inPlace, timeoutMs: 120_000 };
+      try {
+        const title = `restore${inPlace ? ' --in-place' : ''}`;
+        const warnings = await this.#command(
+          title,
+          { actions, blow },
+          async ({ cluster, work }) => {
+            await restore(cluster, { ...options, ...work });
+            await this.#checkData('after a restore that succeeded');
+          },
+        );
+        if (warnings) return;
+      } catch (error) {
+        if (!(error instanceof OrdinalError)) throw error;
+        last = errorMessage(error);
+        if (last.includes(good) && error.code === 'ORD_BACKUP_BREAK')
+          from = join(this.#place, good);
+        if (error.action?.includes('--in-place')) inPlace = error.action !== 'omit --in-place';
+      }
+      if (oneIn(2)) await this.#app.act('apply');
+      await time.pass(2000);
+    }
+    throw new Violated('restores', last);
+  }
+
+  async #checkData(when: string): Promise<void> {
+    const { violation, backedUp } = this.#app;
+    if (violation) throw violation;
+    const directories = await this.#app.directories();
+    for (const [name, wanted] of backedUp) {
+      const directory = directories.get(name);
+      if (directory && contentsOf(directory) === wanted) continue;
+      this.#app.violation = new Violated(
+        'restoredMeansWritten',
+        `${when}, PVC ${name} ${directory ? 'has other data' : 'is missing'}`,
+      );
+      throw this.#app.violation;
+    }
+  }
+
+  async #command(
+    title: string,
+    { actions, blow }: Disturbance,
+    call: (command: Command) => Promise<unknown>,
+  ) {
+    const { oneIn, pick, time } = this.#stage;
+    const app = this.#app;
+    const rarity = pick([6, 20, 60]);
+    const interfere = async () => {
+      if (!oneIn(rarity)) return;
+      await app.act(pick(actions));
+      // The cluster reacts while the command is slow.
+      await time.settle();
+    };
+    const onScript = (script: string, directory: string) => {
+      app.checkScript(script, directory);
+      if (script.includes('-printf')) this.#copiedTerms.set(directory, app.terms.get(directory));
+    };
+    const options = {
+      site: this.#site,
+      namespace: NAMESPACE,
+      blow,
+      admit: () => {},
+      unreadable: new Set<string>(),
+    };
+    try {
+      return await this.#stage.command(
+        `${title} ${app.subject}`,
+        { ...options, interfere, onScript },
+        call,
+      );
+    } finally {
+      this.#throwViolation();
+    }
+  }
+
+  #throwViolation(): void {
+    if (this.#app.violation) throw this.#app.violation;
+  }
+}
