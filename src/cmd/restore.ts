@@ -1,6 +1,6 @@
 // `ordinal restore`: prints what was restored, listed, planned or verified.
 import { keyOf } from '../api/meta/object.ts';
-import type { PreviousOptions } from '../backup/restore/previous-data.ts';
+import type { PreviousOptions } from '../backup/restore/in-place/previous-data.ts';
 import { previewRestore, type PlannedObject } from '../backup/restore/restore-preview.ts';
 import { restore, type RestoreOptions } from '../backup/restore/restore.ts';
 import { hasRules, type RetentionPolicy } from '../backup/retention/retention.ts';

@@ -5,7 +5,7 @@ import { nameOf, type KubernetesObject } from '../../api/meta/object.ts';
 import { claimGroups } from '../create/claim-groups.ts';
 import { isKept, portable } from './stored-objects.ts';
 import { inNamespace, renameSet } from './renamed-objects.ts';
-import { restoreSteps } from '../restore/restore-order.ts';
+import { restoreSteps } from '../restore/objects/restore-order.ts';
 import { setObjects } from './set-objects.ts';
 
 const namespace = 'shop';

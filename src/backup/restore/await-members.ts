@@ -17,8 +17,8 @@ import { leads, works } from '../create/plan-stop.ts';
 import { activeOrdinalsOf } from '../objects/claim-users.ts';
 import type { SetName } from '../objects/set-name.ts';
 import { isSet } from '../objects/set-objects.ts';
-import { claimWorkloads, isPodOf, listWorkloads } from './holds/claim-workloads.ts';
-import { liveSet, type RestoredMember } from './restored-members.ts';
+import { claimWorkloads, isPodOf, listWorkloads } from './blockers/claim-workloads.ts';
+import { liveSet, type RestoredMember } from './in-place/restored-members.ts';
 
 /** Throws OrdinalError `ORD_TIMEOUT`. */
 export async function awaitMembers(

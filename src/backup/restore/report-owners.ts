@@ -8,7 +8,7 @@ import type { ReadBackup } from '../format/read-backup.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import type { SetName } from '../objects/set-name.ts';
 import { isClaim } from '../objects/stored-objects.ts';
-import { claimWorkloads, holdObstacle, listWorkloads } from './holds/claim-workloads.ts';
+import { claimWorkloads, holdObstacle, listWorkloads } from './blockers/claim-workloads.ts';
 
 /** It is silent about a workload that cannot be held, because the refusal names its owners. */
 export async function reportOwners(

@@ -7,7 +7,7 @@ import { ordinalsOf } from '../../api/ordinal/chosen-ordinals.ts';
 import { parseOrdinals, rangeWith } from '../../api/ordinal/ordinal-ranges.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../volume-copy/leased-job.ts';
 import { groupKindOf } from '../objects/stored-objects.ts';
-import type { Wanted } from '../restore/restore-selection.ts';
+import type { Wanted } from '../restore/objects/restore-selection.ts';
 import { isSet, memberClaimParts, variantsOf } from '../objects/set-objects.ts';
 
 /** The copy gets NetworkPolicies of its own, and needs no PodDisruptionBudget. */

@@ -14,7 +14,7 @@ import { ClusterState, SCHEDULER_NAME } from '../../controllers/scheduler/plan/c
 import type { NodeFacts } from '../../controllers/scheduler/plan/node-facts.ts';
 import { podFacts, type PodFacts } from '../../controllers/scheduler/plan/pod-facts.ts';
 import { hasMovedGate } from '../../api/ordinal/move-record.ts';
-import { holdSelects, isHold } from '../../api/ordinal/restore-hold.ts';
+import { holdSelects, isHold } from '../../api/ordinal/restore-blocker.ts';
 import { isTerminal } from '../../workload/plan/pod-state.ts';
 import { explainClaim } from './explain-claim.ts';
 import type { Facts } from './facts.ts';

@@ -1,0 +1,202 @@
+// Creates and removes the pod that holds one workload.
+import type { Pod } from '../../../api/generated/types.ts';
+import { canonicalJson } from '../../../api/meta/canonical-json.ts';
+import { findCondition } from '../../../api/meta/conditions.ts';
+import {
+  controllerOf,
+  isTerminating,
+  nameOf,
+  namespaceOf,
+  uidOf,
+} from '../../../api/meta/object.ts';
+import {
+  ignoring,
+  isAlreadyExists,
+  isConflict,
+  isForbidden,
+} from '../../../api/meta/status-error.ts';
+import { isNotFound, StatusError } from '../../../api/meta/status-error.ts';
+import { holdSelects } from '../../../api/ordinal/restore-blocker.ts';
+import { jobs } from '../../../api/other-resources.ts';
+import { pods } from '../../../api/resources.ts';
+import { steadyMs, systemClock } from '../../../base/clock.ts';
+import { OrdinalError } from '../../../base/errors.ts';
+import type { Client } from '../../../client/client.ts';
+import { untilSeen } from '../../../client/until-seen.ts';
+import { planHelper } from '../../../volume-copy/helper-job.ts';
+import { BACKUP_MANAGER, MANAGED_BY } from '../../../volume-copy/leased-job.ts';
+import { withoutPlacement } from '../../../volume-copy/plan/placement.ts';
+import { timeoutOf, type Work } from '../../../volume-copy/work.ts';
+import { isTerminal } from '../../../workload/plan/pod-state.ts';
+import { sha256 } from '../../format/backup-format.ts';
+import { listPods } from '../../objects/list-pods.ts';
+import { BEFORE_HOLD, HELD_BY, holdPod, isInEffect, occupiesNode } from '../plan/blocker-pod.ts';
+import { withClaims } from '../plan/blocker-pod.ts';
+import { isPodOf, type ClaimWorkload } from './claim-workloads.ts';
+
+/** kube-scheduler retries a pod after at most 10 seconds. */
+const UNSCHEDULABLE_MS_MAX = 25_000;
+/** Another restore may be writing large volumes. */
+const OTHER_MS_MAX = 24 * 3600 * 1000;
+const REMOVAL_MS_MAX = 60_000;
+/** The deletion of their pods costs nothing: it neither counts as a failure nor ends the pod. */
+const RECREATES_PODS = /^(ReplicaSet|ReplicationController|DaemonSet|StatefulSet|OrdinalSet)$/;
+
+const isGone = (error: unknown) => isNotFound(error) || isConflict(error);
+const placeOf = (pod: Pod) => ({ namespace: namespaceOf(pod), name: nameOf(pod) });
+
+/** A repeated restore finds the hold of the one before by this name. */
+export function holdNameOf({ object, selector, template }: ClaimWorkload): string {
+  const digest = sha256(canonicalJson([selector ?? {}, template.spec?.priorityClassName ?? '']));
+  return `ordinal-hold-${nameOf(object).replaceAll('.', '-').slice(0, 36)}-${digest.slice(0, 8)}`;
+}
+
+export interface WantedHold {
+  readonly workload: ClaimWorkload;
+  /** The Job of a restore that replaces data. No other restore uses the hold while it exists. */
+  readonly holder: string | undefined;
+}
+
+/**
+ * Resolves when no further pod of the workload can be scheduled. Throws OrdinalError
+ * `ORD_HELPER_POD` if the cluster does not accept the hold.
+ */
+export async function raiseHold(client: Client, wanted: WantedHold, work: Work): Promise<Pod> {
+  const { workload } = wanted;
+  const [namespace, name] = [namespaceOf(workload.object), holdNameOf(workload)];
+  const exempted = new Map<string, Pod>();
+  const exemptRunning = async (all: readonly Pod[]) => {
+    for (const pod of all.filter((one) => occupiesNode(one) && isPodOf(workload, one))) {
+      exempted.set(uidOf(pod), pod);
+      if (!pod.metadata.labels?.[BEFORE_HOLD])
+        await patchPod(client, pod, { labels: { [BEFORE_HOLD]: 'true' } });
+    }
+  };
+  let firstLookMs: number | undefined;
+  const look = async () => {
+    const all = await listPods(client, namespace);
+    const hold = all.find((pod) => nameOf(pod) === name);
+    if (!hold) throw new OrdinalError('ORD_RESTORE', `pod ${name} was deleted during the restore`);
+    if (isInEffect(hold)) return hold;
+    await exemptRunning(all);
+    firstLookMs ??= steadyMs(systemClock);
+    const { status, message } = findCondition(hold.status?.conditions, 'PodScheduled') ?? {};
+    const isHopeless =
+      status === 'False' && steadyMs(systemClock) - firstLookMs > UNSCHEDULABLE_MS_MAX;
+    if (!isHopeless) return undefined;
+    await removeHold(client, hold);
+    throw new OrdinalError('ORD_HELPER_POD', `pod ${name} cannot be scheduled: ${message}`);
+  };
+  const { signal } = work;
+  try {
+    await exemptRunning(await listPods(client, namespace));
+    await untilSeen(() => takeHold(client, wanted, work), {
+      what: `no other restore uses pod ${name}`,
+      timeoutMs: work.timeoutMs ?? OTHER_MS_MAX,
+      signal,
+    });
+    const what = `pod ${name} is scheduled`;
+    return await untilSeen(look, { what, timeoutMs: timeoutOf(work), signal, isEager: true });
+  } finally {
+    for (const pod of exempted.values())
+      await patchPod(client, pod, { labels: { [BEFORE_HOLD]: null } });
+  }
+}
+
+/** Returns undefined if it has to be tried again. */
+async function takeHold(client: Client, wanted: WantedHold, work: Work): Promise<Pod | undefined> {
+  const { workload, holder } = wanted;
+  const name = { namespace: namespaceOf(workload.object), name: holdNameOf(workload) };
+  const annotationsOf = (hold: Pod) => ({
+    ...hold.metadata.annotations,
+    ...withClaims(hold, workload),
+    ...(holder && { [HELD_BY]: holder }),
+  });
+  const found = await client.resource(pods).get(name).catch(ignoring(isNotFound));
+  if (found && (isTerminal(found) || isTerminating(found))) {
+    await removeHold(client, found);
+    return undefined;
+  }
+  if (found) {
+    if (await isHeldByOther(client, found, holder)) return undefined;
+    const { resourceVersion } = found.metadata;
+    return await patchPod(client, found, { resourceVersion, annotations: annotationsOf(found) });
+  }
+  const hold = await plannedHold(client, workload, work);
+  const annotated = { ...hold, metadata: { ...hold.metadata, annotations: annotationsOf(hold) } };
+  return await client
+    .resource(pods)
+    .create(annotated)
+    .catch(ignoring(isAlreadyExists))
+    .catch((cause: unknown) => {
+      if (!(cause instanceof StatusError) || ![400, 403, 422].includes(cause.code)) throw cause;
+      throw new OrdinalError('ORD_HELPER_POD', cause.message, { cause });
+    });
+}
+
+async function plannedHold(client: Client, workload: ClaimWorkload, work: Work): Promise<Pod> {
+  const { object, template, selector = {} } = workload;
+  const namespace = namespaceOf(object);
+  const member = withoutPlacement({ name: `${object.kind} ${nameOf(object)}`, template });
+  // The workload's pods would preempt a hold that has a lower priority.
+  const { priorityClassName } = template.spec ?? {};
+  const spec = { containers: [], ...member.template.spec, priorityClassName };
+  const request = { namespace, member: { ...member, template: { spec } }, volumes: [] };
+  const helper = await planHelper(client, { ...request, placement: 'near-member' }, work);
+  const labels = { [MANAGED_BY]: BACKUP_MANAGER };
+  return holdPod(helper, { namespace, name: holdNameOf(workload), selector, labels });
+}
+
+/** True while the Job of another restore that uses this pod exists. */
+export async function isHeldByOther(client: Client, pod: Pod, own: string | undefined) {
+  const name = pod.metadata.annotations?.[HELD_BY];
+  if (name === undefined || name === own) return false;
+  const reading = client.resource(jobs).get({ namespace: namespaceOf(pod), name });
+  return (await reading.catch(ignoring(isNotFound))) !== undefined;
+}
+
+/** Returns undefined if the pod was changed or replaced meanwhile. */
+export async function patchPod(client: Client, pod: Pod, metadata: object) {
+  const body = { metadata: { uid: uidOf(pod), ...metadata } };
+  return await client
+    .resource(pods)
+    .patch(placeOf(pod), { type: 'merge', body })
+    .catch(ignoring(isGone));
+}
+
+export async function removeHold(client: Client, hold: Pod): Promise<void> {
+  const api = client.resource(pods);
+  const deletion = { gracePeriodSeconds: 0, preconditions: { uid: uidOf(hold) } };
+  try {
+    await api.delete(placeOf(hold), deletion).catch(ignoring(isGone));
+  } catch (error) {
+    if (!isForbidden(error)) throw error;
+    // A restore needs no permission to delete pods: the garbage collector removes an orphan.
+    const owner = {
+      apiVersion: 'batch/v1',
+      kind: 'Job',
+      name: nameOf(hold),
+      uid: uidOf(hold).replace(/^.{8}/, '00000000'),
+    };
+    await patchPod(client, hold, { ownerReferences: [owner] });
+    const look = async () =>
+      (await api.get(placeOf(hold)).catch(ignoring(isNotFound))) ? undefined : true;
+    await untilSeen(look, { timeoutMs: REMOVAL_MS_MAX, what: `pod ${nameOf(hold)} is deleted` });
+  }
+}
+
+/** kube-scheduler takes up to five minutes to retry a pod that a hold has kept pending. */
+export async function replacePendingPods(client: Client, holds: readonly Pod[]): Promise<void> {
+  const isWaiting = (pod: Pod) =>
+    !pod.spec?.nodeName &&
+    !isTerminating(pod) &&
+    RECREATES_PODS.test(controllerOf(pod)?.kind ?? '') &&
+    holds.some((hold) => holdSelects(hold, pod));
+  for (const pod of (await listPods(client, namespaceOf(holds[0] ?? {}))).filter(isWaiting)) {
+    const preconditions = { uid: uidOf(pod), resourceVersion: pod.metadata.resourceVersion };
+    await client
+      .resource(pods)
+      .delete(placeOf(pod), { preconditions })
+      .catch(ignoring((error) => isGone(error) || isForbidden(error)));
+  }
+}

@@ -1,0 +1,187 @@
+// Keeps the workloads of one namespace from starting on the PVCs that a restore writes.
+import type { Pod } from '../../../api/generated/types.ts';
+import { isTerminating, nameOf, namespaceOf, uidOf } from '../../../api/meta/object.ts';
+import type { KubernetesObject } from '../../../api/meta/object.ts';
+import { isHold } from '../../../api/ordinal/restore-blocker.ts';
+import { isPartlyRestored } from '../../../api/ordinal/restore-marks.ts';
+import { OrdinalError } from '../../../base/errors.ts';
+import type { Client } from '../../../client/client.ts';
+import { isSuspendedFor, resumeCommands } from '../../../owners/plan/suspension.ts';
+import { resumeOwners } from '../../../owners/suspend-owners.ts';
+import { type Work } from '../../../volume-copy/work.ts';
+import { isTerminal } from '../../../workload/plan/pod-state.ts';
+import { allOrFirstError } from '../../all-or-first-error.ts';
+import { listPods } from '../../objects/list-pods.ts';
+import { claimFacts, viewNamespace, type NamespaceView } from '../claims/claim-facts.ts';
+import { claimsOfHold, isInEffect, isStillNeeded, withClaims } from '../plan/blocker-pod.ts';
+import type { ClaimFacts } from '../plan/next-step.ts';
+import { claimWorkloads, holdObstacle, listWorkloads } from './claim-workloads.ts';
+import type { Candidates, ClaimWorkload } from './claim-workloads.ts';
+import { holdNameOf, isHeldByOther, patchPod, raiseHold } from './blocker.ts';
+import { removeHold, replacePendingPods } from './blocker.ts';
+import { stopUsers } from './stop-users.ts';
+import { ownersOf, stopUnheld } from './unblocked-workloads.ts';
+
+export interface HoldOptions {
+  /** Suspend the owners of workloads that cannot be held, instead of refusing. */
+  readonly suspend?: boolean | undefined;
+}
+
+export interface HoldScope extends HoldOptions {
+  readonly namespace: string;
+  /** The names of all PVCs that the restore may write. */
+  readonly claims: readonly string[];
+  /** Those of the backup. */
+  readonly objects: readonly KubernetesObject[];
+  /** The Job of a restore that keeps the members of its sets stopped by their names. */
+  readonly holder?: string | undefined;
+  /** The PVCs that are not created again. The name of their stopped member is hold enough. */
+  readonly intact?: readonly string[];
+}
+
+export class Holds {
+  readonly #client: Client;
+  readonly #scope: HoldScope;
+  readonly #work: Work;
+  /** By the name of a PVC. It has none if its workloads are stopped in another way. */
+  readonly #raised = new Map<string, Pod[]>();
+  readonly #unused = new Set<string>();
+  /** The UIDs of the pods that had ended before anything was written. */
+  #ended = new Set<string>();
+
+  constructor(client: Client, scope: HoldScope, work: Work) {
+    [this.#client, this.#scope, this.#work] = [client, scope, work];
+  }
+
+  /** Resolves when no further pod can start on these PVCs. Throws OrdinalError `ORD_OWNER`. */
+  async raise(claims: readonly string[]): Promise<void> {
+    const { holder, suspend = false, intact = [] } = this.#scope;
+    const candidates = await this.#candidates();
+    const recreated = claims.filter((claim) => !intact.includes(claim));
+    const workloads = [
+      ...claimWorkloads(claims, candidates).filter(({ isOfMembers }) => !isOfMembers),
+      ...claimWorkloads(recreated, candidates).filter(({ isOfMembers }) => isOfMembers),
+    ];
+    const unheld = new Map<ClaimWorkload, string>();
+    const raised = new Map<string, Pod>();
+    const raise = async (same: readonly ClaimWorkload[]) => {
+      const workload = { ...same[0]!, claims: same.flatMap((one) => one.claims) };
+      try {
+        raised.set(
+          holdNameOf(workload),
+          await raiseHold(this.#client, { workload, holder }, this.#work),
+        );
+      } catch (error) {
+        if (!(error instanceof OrdinalError) || error.code !== 'ORD_HELPER_POD') throw error;
+        for (const one of same) unheld.set(one, error.message);
+      }
+    };
+    const byHold = new Map<string, ClaimWorkload[]>();
+    for (const workload of workloads) {
+      const [obstacle, name] = [holdObstacle(workload), holdNameOf(workload)];
+      if (obstacle) unheld.set(workload, obstacle);
+      else byHold.set(name, [...(byHold.get(name) ?? []), workload]);
+    }
+    await allOrFirstError([...byHold.values()].map(raise));
+    // A stopped member keeps its name, so its set cannot start it, whatever its template says.
+    for (const workload of workloads) if (holder && workload.isOfMembers) unheld.delete(workload);
+    await stopUnheld(this.#client, { workloads: unheld, suspend }, this.#work);
+    for (const claim of claims) {
+      this.#raised.set(
+        claim,
+        [...raised.values()].filter((hold) => claimsOfHold(hold).includes(claim)),
+      );
+    }
+    const view = await viewNamespace(this.#client, this.#scope.namespace);
+    const hasNoData = (name: string) => {
+      const { live, isBeingFilled, user } = claimFacts(name, view);
+      return !live || (!user && (isBeingFilled || isTerminating(live)));
+    };
+    // Without a known workload, nothing keeps a pod from using a PVC that appears later.
+    const isGuarded = (name: string) => workloads.some((one) => one.claims.includes(name));
+    await this.recordUnused(claims.filter((name) => isGuarded(name) && hasNoData(name)));
+  }
+
+  /** Stops the pods that run on the PVCs. Call it when the holds are raised. */
+  async stopUsers(): Promise<void> {
+    const pods = await stopUsers(this.#client, this.#scope, this.#work);
+    this.#ended = new Set(pods.filter(isTerminal).map(uidOf));
+  }
+
+  /** From now on, a new PVC with one of these names may be deleted, also by the next run. */
+  async recordUnused(claims: readonly string[]): Promise<void> {
+    for (const claim of claims) this.#unused.add(claim);
+    const holds = new Set(claims.flatMap((claim) => this.#raised.get(claim) ?? []).map(uidOf));
+    if (holds.size === 0) return;
+    for (const hold of await listPods(this.#client, this.#scope.namespace)) {
+      if (!holds.has(uidOf(hold))) continue;
+      const unused = claims.filter((claim) => claimsOfHold(hold).includes(claim));
+      await patchPod(this.#client, hold, { annotations: withClaims(hold, { claims: [], unused }) });
+    }
+  }
+
+  factsOf(claim: string, view: NamespaceView): ClaimFacts & { readonly isHeld: boolean } {
+    const isStillThere = (hold: Pod) =>
+      view.pods.some((pod) => uidOf(pod) === uidOf(hold) && isInEffect(pod));
+    const isHeld = this.#raised.get(claim)?.every(isStillThere) ?? false;
+    if (!isHeld) this.#unused.delete(claim);
+    const pods = view.pods.filter((pod) => !this.#ended.has(uidOf(pod)));
+    const facts = claimFacts(claim, { ...view, pods });
+    return { ...facts, isHeld, isKnownUnused: facts.isKnownUnused || this.#unused.has(claim) };
+  }
+
+  /** Lets the workloads start whose data is complete, and reports those that stay down. */
+  async release(): Promise<void> {
+    const { namespace, claims, holder } = this.#scope;
+    const view = await viewNamespace(this.#client, namespace);
+    const isOurs = (pod: Pod) =>
+      isHold(pod) && claimsOfHold(pod).some((one) => claims.includes(one));
+    const removed: Pod[] = [];
+    for (const hold of view.pods.filter(isOurs)) {
+      if (await isHeldByOther(this.#client, hold, holder)) continue;
+      if (isStillNeeded(hold, view)) this.#reportHold(hold);
+      else removed.push(hold);
+    }
+    await allOrFirstError(removed.map((hold) => removeHold(this.#client, hold)));
+    if (removed.length > 0) await replacePendingPods(this.#client, removed);
+    const isComplete = (name: string) =>
+      view.claims.some(
+        (one) => nameOf(one) === name && !isTerminating(one) && !isPartlyRestored(one),
+      );
+    await this.#resume(claims.every(isComplete));
+  }
+
+  /** Reports what keeps the workloads down after a failure, and changes nothing. */
+  async report(): Promise<void> {
+    for (const hold of new Set([...this.#raised.values()].flat())) this.#reportHold(hold);
+    await this.#resume(false);
+  }
+
+  #reportHold(hold: Pod): void {
+    this.#work.warn(
+      `pod ${namespaceOf(hold)}/${nameOf(hold)} keeps the pods that use PVC ${claimsOfHold(hold).join(', ')} from starting until a restore succeeds; delete it only if they may start without their data`,
+    );
+  }
+
+  async #resume(isSafe: boolean): Promise<void> {
+    const { namespace, claims } = this.#scope;
+    const all = await ownersOf(this.#client, claimWorkloads(claims, await this.#candidates()));
+    const owners = all.filter((owner) => isSuspendedFor(owner, namespace));
+    const report = this.#work.warn;
+    if (isSafe || owners.length === 0)
+      return await resumeOwners(this.#client, { namespace, owners, report });
+    report(
+      `what --suspend has suspended stays so until a restore succeeds; to resume it now, run${resumeCommands(owners).trimEnd()}`,
+    );
+  }
+
+  async #candidates(): Promise<Candidates> {
+    const { namespace, objects } = this.#scope;
+    const [live, pods] = await Promise.all([
+      listWorkloads(this.#client, namespace),
+      listPods(this.#client, namespace),
+    ]);
+    const stored = objects.filter((object) => namespaceOf(object) === namespace);
+    return { live, stored, pods };
+  }
+}

@@ -1,0 +1,164 @@
+// Gives the PVCs of a running application the data of a backup. The backup, the helper pods and
+// their image are checked before any pod is stopped. Once data has been deleted, the application
+// stays down until a run has succeeded.
+import { nameOf, uidOf } from '../../../api/meta/object.ts';
+import {
+  INCOMPLETE,
+  RESTORED_FROM,
+  restoredMarks,
+  RESTORING,
+} from '../../../api/ordinal/restore-marks.ts';
+import { REPLACE } from '../../../api/storage/lost-volume.ts';
+import type { OpenCluster } from '../../../client/open-cluster.ts';
+import { planHelper } from '../../../volume-copy/helper-job.ts';
+import { createLeasedJob, newJobName, type LeasedJob } from '../../../volume-copy/leased-job.ts';
+import type { Work } from '../../../volume-copy/work.ts';
+import { allOrFirstError, transferAll } from '../../all-or-first-error.ts';
+import type { ReadBackup } from '../../format/read-backup.ts';
+import { checkUndisturbed, patchClaim } from '../claims/claim-identity.ts';
+import { heldMember } from './held-member.ts';
+import { Holds, type HoldOptions } from '../blockers/blockers.ts';
+import { refuseSilentNode, withLostNodeAdvice } from './lost-claims.ts';
+import { recreateLost, refuseFilledMeanwhile, type StoppedMember } from './recreate-lost.ts';
+import { helperFor, Refill } from './refill-volumes.ts';
+import type { RestoredMember } from './restored-members.ts';
+
+export interface Replacement extends HoldOptions {
+  readonly backup: ReadBackup;
+  /** Of one namespace. */
+  readonly members: readonly RestoredMember[];
+  /** Runs when all have stopped, unless an earlier run has already changed their data. */
+  readonly beforeChange?: ((refills: readonly Refill[]) => Promise<void>) | undefined;
+  /** Runs when all data is complete, before any member starts. */
+  readonly beforeStart?: () => Promise<void>;
+}
+
+interface Run extends Replacement {
+  readonly steps: readonly (StoppedMember & { readonly refill: Refill })[];
+  readonly holds: Holds;
+  /** True while the application must not start. */
+  isIncomplete: boolean;
+}
+
+/** Resolves with the restored PVCs when the application may start. */
+export async function replaceData(cluster: OpenCluster, wanted: Replacement, work: Work) {
+  const { backup, members, suspend } = wanted;
+  const { client } = cluster;
+  for (const { member } of members) await refuseSilentNode(client, member.pod);
+  const request = helperFor(members[0]!, backup);
+  const { namespace } = request;
+  const template = await planHelper(client, request, work);
+  // This Job has no pod. While it exists, no other restore takes the members over.
+  const lease = { namespace, name: newJobName(), template, parallelism: 0 };
+  const job = await createLeasedJob(client, lease, work);
+  const holder = { job: lease.name, placeholderSpec: () => Promise.resolve(template.spec) };
+  const steps = members.map((target, index) => {
+    const own = { name: `${lease.name}-${index}`, owner: job.owner };
+    const held = target.set && heldMember(client, { namespace, name: target.member.name }, holder);
+    return { target, held, refill: new Refill({ cluster, backup, target, job: own }, work) };
+  });
+  const claims = members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored)));
+  const intact = steps.flatMap(({ refill }) => refill.claims.map(nameOf));
+  const scope = { namespace, claims, intact, objects: backup.objects, holder: lease.name, suspend };
+  const holds = new Holds(client, scope, work);
+  const run = {
+    ...wanted,
+    steps,
+    holds,
+    isIncomplete: members.some(({ unfinished }) => unfinished),
+  };
+  try {
+    await stopApplication(cluster, run, work);
+    return await writeData(cluster, run, work);
+  } finally {
+    await Promise.all(steps.map(({ refill }) => refill.close()));
+    await letStart(run, job, work);
+  }
+}
+
+async function stopApplication(cluster: OpenCluster, { steps, holds, members }: Run, work: Work) {
+  const refills = steps.map(({ refill }) => refill);
+  await transferAll(refills, (refill) => refill.prepare()).catch(withLostNodeAdvice);
+  await holds.raise(members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored))));
+  await allOrFirstError(steps.flatMap(({ held }) => held?.stop(work) ?? []));
+  await holds.stopUsers();
+  for (const step of steps) await refuseFilledMeanwhile(cluster, { ...step, holds });
+  await transferAll(refills, (refill) => refill.check());
+}
+
+async function writeData(cluster: OpenCluster, run: Run, work: Work) {
+  const { backup, steps, holds } = run;
+  const { client } = cluster;
+  const refills = steps.map(({ refill }) => refill);
+  const claims = refills.flatMap((refill) => refill.claims);
+  const checkClaims = () => checkUndisturbed(client, { claims, holds });
+  await checkClaims();
+  if (!run.isIncomplete) await run.beforeChange?.(refills);
+  await stageAll(refills, checkClaims, work);
+  run.isIncomplete = true;
+  for (const { held } of steps) await held?.fill(backup.name);
+  await replaceAll(cluster, { backup, refills }, work);
+  await Promise.all(refills.map((refill) => refill.close()));
+  const recreated = await recreateLost(cluster, run, work);
+  await run.beforeStart?.();
+  const all = [...claims, ...recreated];
+  await checkUndisturbed(client, { claims: all, holds });
+  for (const claim of all) {
+    const annotations = { ...restoredMarks(backup.name, uidOf(claim)), [RESTORING]: null };
+    await patchClaim(client, claim, { annotations });
+  }
+  run.isIncomplete = false;
+  return all;
+}
+
+async function letStart({ isIncomplete, members, steps, holds }: Run, job: LeasedJob, work: Work) {
+  const names = members.map(({ member }) => member.name).join(', ');
+  if (isIncomplete)
+    work.warn(`the data of ${names} is incomplete; it stays down until this command succeeds`);
+  try {
+    if (isIncomplete) await holds.report();
+    else
+      await allOrFirstError([
+        holds.release(),
+        ...steps.flatMap(({ held }) => held?.release() ?? []),
+      ]);
+  } finally {
+    await job.remove();
+  }
+}
+
+/** No volume loses its data before all that have room for it are staged. */
+async function stageAll(
+  refills: readonly Refill[],
+  check: () => Promise<void>,
+  work: Work,
+): Promise<void> {
+  try {
+    await transferAll(refills, (refill) => refill.stage());
+    await check();
+    work.signal.throwIfAborted();
+  } catch (error) {
+    await Promise.all(refills.map((refill) => refill.unstage()));
+    throw error;
+  }
+}
+
+async function replaceAll(
+  { client }: OpenCluster,
+  { backup, refills }: { backup: ReadBackup; refills: readonly Refill[] },
+  work: Work,
+): Promise<void> {
+  const explain = () =>
+    work.warn('the old data is already being replaced, so the restore continues');
+  work.signal.addEventListener('abort', explain);
+  try {
+    // A request to replace the member is outdated now, and would delete the restored data.
+    const annotations = { [INCOMPLETE]: backup.name, [RESTORED_FROM]: null, [REPLACE]: null };
+    for (const claim of refills.flatMap(({ claims }) => claims)) {
+      await patchClaim(client, claim, { annotations });
+    }
+    await transferAll(refills, (refill) => refill.replace());
+  } finally {
+    work.signal.removeEventListener('abort', explain);
+  }
+}
