@@ -12,7 +12,7 @@ import type { ReadBackup } from '../format/read-backup.ts';
 import { warnOfMissingRelease } from './objects/release-hint.ts';
 import { replaceData } from './in-place/replace-data.ts';
 import { checkStillThere } from './claims/claim-identity.ts';
-import type { HoldOptions } from './blockers/blockers.ts';
+import type { BlockerOptions } from './blockers/blockers.ts';
 import { reportOwners } from './report-owners.ts';
 import { withStorageClass } from './claims/restore-class.ts';
 import { restoreInPlace } from './in-place/restore-in-place.ts';
@@ -22,7 +22,7 @@ import { selectObjects } from './objects/restore-selection.ts';
 import { CLAIM_SUBJECT, otherSubject, type SetName } from '../objects/set-name.ts';
 import { isSet, memberClaimParts } from '../objects/set-objects.ts';
 
-export interface RestoreOptions extends BackupSource, PreviousOptions, HoldOptions {
+export interface RestoreOptions extends BackupSource, PreviousOptions, BlockerOptions {
   readonly newName?: string | undefined;
   readonly newNamespace?: string | undefined;
   /** The class of the PVCs that are created, and of the claim templates of their sets. */

@@ -14,7 +14,7 @@ import { ClusterState, SCHEDULER_NAME } from '../../controllers/scheduler/plan/c
 import type { NodeFacts } from '../../controllers/scheduler/plan/node-facts.ts';
 import { podFacts, type PodFacts } from '../../controllers/scheduler/plan/pod-facts.ts';
 import { hasMovedGate } from '../../api/ordinal/move-record.ts';
-import { holdSelects, isHold } from '../../api/ordinal/restore-blocker.ts';
+import { blockerSelects, isBlocker } from '../../api/ordinal/restore-blocker.ts';
 import { isTerminal } from '../../workload/plan/pod-state.ts';
 import { explainClaim } from './explain-claim.ts';
 import type { Facts } from './facts.ts';
@@ -39,17 +39,19 @@ export function explainPlacement(pod: Pod, facts: Facts): Reason[] {
       }),
     ];
   }
-  const hold = explainHold(pod, facts);
-  if (hold) return [hold];
+  const blocker = explainBlocker(pod, facts);
+  if (blocker) return [blocker];
   const claims = explainClaims(pod, facts);
   return claims.length > 0 ? claims : [explainLostVolume(pod, facts) ?? explainNodes(pod, facts)];
 }
 
-function explainHold(pod: Pod, { pods }: Facts): Reason | undefined {
-  const hold = pods.find((one) => isHold(one) && !isTerminal(one) && holdSelects(one, pod));
-  if (!hold) return undefined;
-  return makeReason('RestoreHold', {
-    message: `\`ordinal restore\` keeps it from starting until its data is complete, with pod ${nameOf(hold)}`,
+function explainBlocker(pod: Pod, { pods }: Facts): Reason | undefined {
+  const blocker = pods.find(
+    (one) => isBlocker(one) && !isTerminal(one) && blockerSelects(one, pod),
+  );
+  if (!blocker) return undefined;
+  return makeReason('RestoreBlocker', {
+    message: `\`ordinal restore\` keeps it from starting until its data is complete, with pod ${nameOf(blocker)}`,
     since: pod.metadata.creationTimestamp,
     opens:
       'if that command was interrupted, run it again. Delete that pod only if this one may start ' +

@@ -1,4 +1,4 @@
-// Creates and removes the pod that holds one workload.
+// Creates and removes the pod that blocks one workload.
 import type { Pod } from '../../../api/generated/types.ts';
 import { canonicalJson } from '../../../api/meta/canonical-json.ts';
 import { findCondition } from '../../../api/meta/conditions.ts';
@@ -16,7 +16,7 @@ import {
   isForbidden,
 } from '../../../api/meta/status-error.ts';
 import { isNotFound, StatusError } from '../../../api/meta/status-error.ts';
-import { holdSelects } from '../../../api/ordinal/restore-blocker.ts';
+import { blockerSelects } from '../../../api/ordinal/restore-blocker.ts';
 import { jobs } from '../../../api/other-resources.ts';
 import { pods } from '../../../api/resources.ts';
 import { steadyMs, systemClock } from '../../../base/clock.ts';
@@ -30,7 +30,13 @@ import { timeoutOf, type Work } from '../../../volume-copy/work.ts';
 import { isTerminal } from '../../../workload/plan/pod-state.ts';
 import { sha256 } from '../../format/backup-format.ts';
 import { listPods } from '../../objects/list-pods.ts';
-import { BEFORE_HOLD, HELD_BY, holdPod, isInEffect, occupiesNode } from '../plan/blocker-pod.ts';
+import {
+  BEFORE_BLOCKER,
+  HELD_BY,
+  blockerPod,
+  isInEffect,
+  occupiesNode,
+} from '../plan/blocker-pod.ts';
 import { withClaims } from '../plan/blocker-pod.ts';
 import { isPodOf, type ClaimWorkload } from './claim-workloads.ts';
 
@@ -45,52 +51,57 @@ const RECREATES_PODS = /^(ReplicaSet|ReplicationController|DaemonSet|StatefulSet
 const isGone = (error: unknown) => isNotFound(error) || isConflict(error);
 const placeOf = (pod: Pod) => ({ namespace: namespaceOf(pod), name: nameOf(pod) });
 
-/** A repeated restore finds the hold of the one before by this name. */
-export function holdNameOf({ object, selector, template }: ClaimWorkload): string {
+/** A repeated restore finds the blocker of the one before by this name. */
+export function blockerNameOf({ object, selector, template }: ClaimWorkload): string {
   const digest = sha256(canonicalJson([selector ?? {}, template.spec?.priorityClassName ?? '']));
-  return `ordinal-hold-${nameOf(object).replaceAll('.', '-').slice(0, 36)}-${digest.slice(0, 8)}`;
+  return `ordinal-blocker-${nameOf(object).replaceAll('.', '-').slice(0, 36)}-${digest.slice(0, 8)}`;
 }
 
-export interface WantedHold {
+export interface WantedBlocker {
   readonly workload: ClaimWorkload;
-  /** The Job of a restore that replaces data. No other restore uses the hold while it exists. */
+  /** The Job of a restore that replaces data. No other restore uses the blocker while it exists. */
   readonly holder: string | undefined;
 }
 
 /**
  * Resolves when no further pod of the workload can be scheduled. Throws OrdinalError
- * `ORD_HELPER_POD` if the cluster does not accept the hold.
+ * `ORD_HELPER_POD` if the cluster does not accept the blocker.
  */
-export async function raiseHold(client: Client, wanted: WantedHold, work: Work): Promise<Pod> {
+export async function raiseBlocker(
+  client: Client,
+  wanted: WantedBlocker,
+  work: Work,
+): Promise<Pod> {
   const { workload } = wanted;
-  const [namespace, name] = [namespaceOf(workload.object), holdNameOf(workload)];
+  const [namespace, name] = [namespaceOf(workload.object), blockerNameOf(workload)];
   const exempted = new Map<string, Pod>();
   const exemptRunning = async (all: readonly Pod[]) => {
     for (const pod of all.filter((one) => occupiesNode(one) && isPodOf(workload, one))) {
       exempted.set(uidOf(pod), pod);
-      if (!pod.metadata.labels?.[BEFORE_HOLD])
-        await patchPod(client, pod, { labels: { [BEFORE_HOLD]: 'true' } });
+      if (!pod.metadata.labels?.[BEFORE_BLOCKER])
+        await patchPod(client, pod, { labels: { [BEFORE_BLOCKER]: 'true' } });
     }
   };
   let firstLookMs: number | undefined;
   const look = async () => {
     const all = await listPods(client, namespace);
-    const hold = all.find((pod) => nameOf(pod) === name);
-    if (!hold) throw new OrdinalError('ORD_RESTORE', `pod ${name} was deleted during the restore`);
-    if (isInEffect(hold)) return hold;
+    const blocker = all.find((pod) => nameOf(pod) === name);
+    if (!blocker)
+      throw new OrdinalError('ORD_RESTORE', `pod ${name} was deleted during the restore`);
+    if (isInEffect(blocker)) return blocker;
     await exemptRunning(all);
     firstLookMs ??= steadyMs(systemClock);
-    const { status, message } = findCondition(hold.status?.conditions, 'PodScheduled') ?? {};
+    const { status, message } = findCondition(blocker.status?.conditions, 'PodScheduled') ?? {};
     const isHopeless =
       status === 'False' && steadyMs(systemClock) - firstLookMs > UNSCHEDULABLE_MS_MAX;
     if (!isHopeless) return undefined;
-    await removeHold(client, hold);
+    await removeBlocker(client, blocker);
     throw new OrdinalError('ORD_HELPER_POD', `pod ${name} cannot be scheduled: ${message}`);
   };
   const { signal } = work;
   try {
     await exemptRunning(await listPods(client, namespace));
-    await untilSeen(() => takeHold(client, wanted, work), {
+    await untilSeen(() => takeBlocker(client, wanted, work), {
       what: `no other restore uses pod ${name}`,
       timeoutMs: work.timeoutMs ?? OTHER_MS_MAX,
       signal,
@@ -99,22 +110,26 @@ export async function raiseHold(client: Client, wanted: WantedHold, work: Work):
     return await untilSeen(look, { what, timeoutMs: timeoutOf(work), signal, isEager: true });
   } finally {
     for (const pod of exempted.values())
-      await patchPod(client, pod, { labels: { [BEFORE_HOLD]: null } });
+      await patchPod(client, pod, { labels: { [BEFORE_BLOCKER]: null } });
   }
 }
 
 /** Returns undefined if it has to be tried again. */
-async function takeHold(client: Client, wanted: WantedHold, work: Work): Promise<Pod | undefined> {
+async function takeBlocker(
+  client: Client,
+  wanted: WantedBlocker,
+  work: Work,
+): Promise<Pod | undefined> {
   const { workload, holder } = wanted;
-  const name = { namespace: namespaceOf(workload.object), name: holdNameOf(workload) };
-  const annotationsOf = (hold: Pod) => ({
-    ...hold.metadata.annotations,
-    ...withClaims(hold, workload),
+  const name = { namespace: namespaceOf(workload.object), name: blockerNameOf(workload) };
+  const annotationsOf = (blocker: Pod) => ({
+    ...blocker.metadata.annotations,
+    ...withClaims(blocker, workload),
     ...(holder && { [HELD_BY]: holder }),
   });
   const found = await client.resource(pods).get(name).catch(ignoring(isNotFound));
   if (found && (isTerminal(found) || isTerminating(found))) {
-    await removeHold(client, found);
+    await removeBlocker(client, found);
     return undefined;
   }
   if (found) {
@@ -122,8 +137,11 @@ async function takeHold(client: Client, wanted: WantedHold, work: Work): Promise
     const { resourceVersion } = found.metadata;
     return await patchPod(client, found, { resourceVersion, annotations: annotationsOf(found) });
   }
-  const hold = await plannedHold(client, workload, work);
-  const annotated = { ...hold, metadata: { ...hold.metadata, annotations: annotationsOf(hold) } };
+  const blocker = await plannedBlocker(client, workload, work);
+  const annotated = {
+    ...blocker,
+    metadata: { ...blocker.metadata, annotations: annotationsOf(blocker) },
+  };
   return await client
     .resource(pods)
     .create(annotated)
@@ -134,17 +152,17 @@ async function takeHold(client: Client, wanted: WantedHold, work: Work): Promise
     });
 }
 
-async function plannedHold(client: Client, workload: ClaimWorkload, work: Work): Promise<Pod> {
+async function plannedBlocker(client: Client, workload: ClaimWorkload, work: Work): Promise<Pod> {
   const { object, template, selector = {} } = workload;
   const namespace = namespaceOf(object);
   const member = withoutPlacement({ name: `${object.kind} ${nameOf(object)}`, template });
-  // The workload's pods would preempt a hold that has a lower priority.
+  // The workload's pods would preempt a blocker that has a lower priority.
   const { priorityClassName } = template.spec ?? {};
   const spec = { containers: [], ...member.template.spec, priorityClassName };
   const request = { namespace, member: { ...member, template: { spec } }, volumes: [] };
   const helper = await planHelper(client, { ...request, placement: 'near-member' }, work);
   const labels = { [MANAGED_BY]: BACKUP_MANAGER };
-  return holdPod(helper, { namespace, name: holdNameOf(workload), selector, labels });
+  return blockerPod(helper, { namespace, name: blockerNameOf(workload), selector, labels });
 }
 
 /** True while the Job of another restore that uses this pod exists. */
@@ -164,35 +182,35 @@ export async function patchPod(client: Client, pod: Pod, metadata: object) {
     .catch(ignoring(isGone));
 }
 
-export async function removeHold(client: Client, hold: Pod): Promise<void> {
+export async function removeBlocker(client: Client, blocker: Pod): Promise<void> {
   const api = client.resource(pods);
-  const deletion = { gracePeriodSeconds: 0, preconditions: { uid: uidOf(hold) } };
+  const deletion = { gracePeriodSeconds: 0, preconditions: { uid: uidOf(blocker) } };
   try {
-    await api.delete(placeOf(hold), deletion).catch(ignoring(isGone));
+    await api.delete(placeOf(blocker), deletion).catch(ignoring(isGone));
   } catch (error) {
     if (!isForbidden(error)) throw error;
     // A restore needs no permission to delete pods: the garbage collector removes an orphan.
     const owner = {
       apiVersion: 'batch/v1',
       kind: 'Job',
-      name: nameOf(hold),
-      uid: uidOf(hold).replace(/^.{8}/, '00000000'),
+      name: nameOf(blocker),
+      uid: uidOf(blocker).replace(/^.{8}/, '00000000'),
     };
-    await patchPod(client, hold, { ownerReferences: [owner] });
+    await patchPod(client, blocker, { ownerReferences: [owner] });
     const look = async () =>
-      (await api.get(placeOf(hold)).catch(ignoring(isNotFound))) ? undefined : true;
-    await untilSeen(look, { timeoutMs: REMOVAL_MS_MAX, what: `pod ${nameOf(hold)} is deleted` });
+      (await api.get(placeOf(blocker)).catch(ignoring(isNotFound))) ? undefined : true;
+    await untilSeen(look, { timeoutMs: REMOVAL_MS_MAX, what: `pod ${nameOf(blocker)} is deleted` });
   }
 }
 
-/** kube-scheduler takes up to five minutes to retry a pod that a hold has kept pending. */
-export async function replacePendingPods(client: Client, holds: readonly Pod[]): Promise<void> {
+/** kube-scheduler takes up to five minutes to retry a pod that a blocker has kept pending. */
+export async function replacePendingPods(client: Client, blockers: readonly Pod[]): Promise<void> {
   const isWaiting = (pod: Pod) =>
     !pod.spec?.nodeName &&
     !isTerminating(pod) &&
     RECREATES_PODS.test(controllerOf(pod)?.kind ?? '') &&
-    holds.some((hold) => holdSelects(hold, pod));
-  for (const pod of (await listPods(client, namespaceOf(holds[0] ?? {}))).filter(isWaiting)) {
+    blockers.some((blocker) => blockerSelects(blocker, pod));
+  for (const pod of (await listPods(client, namespaceOf(blockers[0] ?? {}))).filter(isWaiting)) {
     const preconditions = { uid: uidOf(pod), resourceVersion: pod.metadata.resourceVersion };
     await client
       .resource(pods)

@@ -2,7 +2,7 @@
 import type { Pod } from '../../../api/generated/types.ts';
 import { isTerminating, nameOf, namespaceOf, uidOf } from '../../../api/meta/object.ts';
 import type { KubernetesObject } from '../../../api/meta/object.ts';
-import { isHold } from '../../../api/ordinal/restore-blocker.ts';
+import { isBlocker } from '../../../api/ordinal/restore-blocker.ts';
 import { isPartlyRestored } from '../../../api/ordinal/restore-marks.ts';
 import { OrdinalError } from '../../../base/errors.ts';
 import type { Client } from '../../../client/client.ts';
@@ -13,21 +13,21 @@ import { isTerminal } from '../../../workload/plan/pod-state.ts';
 import { allOrFirstError } from '../../all-or-first-error.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { claimFacts, viewNamespace, type NamespaceView } from '../claims/claim-facts.ts';
-import { claimsOfHold, isInEffect, isStillNeeded, withClaims } from '../plan/blocker-pod.ts';
+import { claimsOfBlocker, isInEffect, isStillNeeded, withClaims } from '../plan/blocker-pod.ts';
 import type { ClaimFacts } from '../plan/next-step.ts';
-import { claimWorkloads, holdObstacle, listWorkloads } from './claim-workloads.ts';
+import { claimWorkloads, blockerObstacle, listWorkloads } from './claim-workloads.ts';
 import type { Candidates, ClaimWorkload } from './claim-workloads.ts';
-import { holdNameOf, isHeldByOther, patchPod, raiseHold } from './blocker.ts';
-import { removeHold, replacePendingPods } from './blocker.ts';
+import { blockerNameOf, isHeldByOther, patchPod, raiseBlocker } from './blocker.ts';
+import { removeBlocker, replacePendingPods } from './blocker.ts';
 import { stopUsers } from './stop-users.ts';
-import { ownersOf, stopUnheld } from './unblocked-workloads.ts';
+import { ownersOf, stopUnblocked } from './unblocked-workloads.ts';
 
-export interface HoldOptions {
-  /** Suspend the owners of workloads that cannot be held, instead of refusing. */
+export interface BlockerOptions {
+  /** Suspend the owners of workloads that cannot be blocked, instead of refusing. */
   readonly suspend?: boolean | undefined;
 }
 
-export interface HoldScope extends HoldOptions {
+export interface BlockerScope extends BlockerOptions {
   readonly namespace: string;
   /** The names of all PVCs that the restore may write. */
   readonly claims: readonly string[];
@@ -35,13 +35,13 @@ export interface HoldScope extends HoldOptions {
   readonly objects: readonly KubernetesObject[];
   /** The Job of a restore that keeps the members of its sets stopped by their names. */
   readonly holder?: string | undefined;
-  /** The PVCs that are not created again. The name of their stopped member is hold enough. */
+  /** The PVCs that are not created again. Their stopped member needs no blocker. */
   readonly intact?: readonly string[];
 }
 
-export class Holds {
+export class Blockers {
   readonly #client: Client;
-  readonly #scope: HoldScope;
+  readonly #scope: BlockerScope;
   readonly #work: Work;
   /** By the name of a PVC. It has none if its workloads are stopped in another way. */
   readonly #raised = new Map<string, Pod[]>();
@@ -49,7 +49,7 @@ export class Holds {
   /** The UIDs of the pods that had ended before anything was written. */
   #ended = new Set<string>();
 
-  constructor(client: Client, scope: HoldScope, work: Work) {
+  constructor(client: Client, scope: BlockerScope, work: Work) {
     [this.#client, this.#scope, this.#work] = [client, scope, work];
   }
 
@@ -62,34 +62,35 @@ export class Holds {
       ...claimWorkloads(claims, candidates).filter(({ isOfMembers }) => !isOfMembers),
       ...claimWorkloads(recreated, candidates).filter(({ isOfMembers }) => isOfMembers),
     ];
-    const unheld = new Map<ClaimWorkload, string>();
+    const unblocked = new Map<ClaimWorkload, string>();
     const raised = new Map<string, Pod>();
     const raise = async (same: readonly ClaimWorkload[]) => {
       const workload = { ...same[0]!, claims: same.flatMap((one) => one.claims) };
       try {
         raised.set(
-          holdNameOf(workload),
-          await raiseHold(this.#client, { workload, holder }, this.#work),
+          blockerNameOf(workload),
+          await raiseBlocker(this.#client, { workload, holder }, this.#work),
         );
       } catch (error) {
         if (!(error instanceof OrdinalError) || error.code !== 'ORD_HELPER_POD') throw error;
-        for (const one of same) unheld.set(one, error.message);
+        for (const one of same) unblocked.set(one, error.message);
       }
     };
-    const byHold = new Map<string, ClaimWorkload[]>();
+    const byBlocker = new Map<string, ClaimWorkload[]>();
     for (const workload of workloads) {
-      const [obstacle, name] = [holdObstacle(workload), holdNameOf(workload)];
-      if (obstacle) unheld.set(workload, obstacle);
-      else byHold.set(name, [...(byHold.get(name) ?? []), workload]);
+      const [obstacle, name] = [blockerObstacle(workload), blockerNameOf(workload)];
+      if (obstacle) unblocked.set(workload, obstacle);
+      else byBlocker.set(name, [...(byBlocker.get(name) ?? []), workload]);
     }
-    await allOrFirstError([...byHold.values()].map(raise));
+    await allOrFirstError([...byBlocker.values()].map(raise));
     // A stopped member keeps its name, so its set cannot start it, whatever its template says.
-    for (const workload of workloads) if (holder && workload.isOfMembers) unheld.delete(workload);
-    await stopUnheld(this.#client, { workloads: unheld, suspend }, this.#work);
+    for (const workload of workloads)
+      if (holder && workload.isOfMembers) unblocked.delete(workload);
+    await stopUnblocked(this.#client, { workloads: unblocked, suspend }, this.#work);
     for (const claim of claims) {
       this.#raised.set(
         claim,
-        [...raised.values()].filter((hold) => claimsOfHold(hold).includes(claim)),
+        [...raised.values()].filter((blocker) => claimsOfBlocker(blocker).includes(claim)),
       );
     }
     const view = await viewNamespace(this.#client, this.#scope.namespace);
@@ -102,7 +103,7 @@ export class Holds {
     await this.recordUnused(claims.filter((name) => isGuarded(name) && hasNoData(name)));
   }
 
-  /** Stops the pods that run on the PVCs. Call it when the holds are raised. */
+  /** Stops the pods that run on the PVCs. Call it when the blockers are raised. */
   async stopUsers(): Promise<void> {
     const pods = await stopUsers(this.#client, this.#scope, this.#work);
     this.#ended = new Set(pods.filter(isTerminal).map(uidOf));
@@ -111,23 +112,25 @@ export class Holds {
   /** From now on, a new PVC with one of these names may be deleted, also by the next run. */
   async recordUnused(claims: readonly string[]): Promise<void> {
     for (const claim of claims) this.#unused.add(claim);
-    const holds = new Set(claims.flatMap((claim) => this.#raised.get(claim) ?? []).map(uidOf));
-    if (holds.size === 0) return;
-    for (const hold of await listPods(this.#client, this.#scope.namespace)) {
-      if (!holds.has(uidOf(hold))) continue;
-      const unused = claims.filter((claim) => claimsOfHold(hold).includes(claim));
-      await patchPod(this.#client, hold, { annotations: withClaims(hold, { claims: [], unused }) });
+    const blockers = new Set(claims.flatMap((claim) => this.#raised.get(claim) ?? []).map(uidOf));
+    if (blockers.size === 0) return;
+    for (const blocker of await listPods(this.#client, this.#scope.namespace)) {
+      if (!blockers.has(uidOf(blocker))) continue;
+      const unused = claims.filter((claim) => claimsOfBlocker(blocker).includes(claim));
+      await patchPod(this.#client, blocker, {
+        annotations: withClaims(blocker, { claims: [], unused }),
+      });
     }
   }
 
-  factsOf(claim: string, view: NamespaceView): ClaimFacts & { readonly isHeld: boolean } {
-    const isStillThere = (hold: Pod) =>
-      view.pods.some((pod) => uidOf(pod) === uidOf(hold) && isInEffect(pod));
-    const isHeld = this.#raised.get(claim)?.every(isStillThere) ?? false;
-    if (!isHeld) this.#unused.delete(claim);
+  factsOf(claim: string, view: NamespaceView): ClaimFacts & { readonly isBlocked: boolean } {
+    const isStillThere = (blocker: Pod) =>
+      view.pods.some((pod) => uidOf(pod) === uidOf(blocker) && isInEffect(pod));
+    const isBlocked = this.#raised.get(claim)?.every(isStillThere) ?? false;
+    if (!isBlocked) this.#unused.delete(claim);
     const pods = view.pods.filter((pod) => !this.#ended.has(uidOf(pod)));
     const facts = claimFacts(claim, { ...view, pods });
-    return { ...facts, isHeld, isKnownUnused: facts.isKnownUnused || this.#unused.has(claim) };
+    return { ...facts, isBlocked, isKnownUnused: facts.isKnownUnused || this.#unused.has(claim) };
   }
 
   /** Lets the workloads start whose data is complete, and reports those that stay down. */
@@ -135,14 +138,14 @@ export class Holds {
     const { namespace, claims, holder } = this.#scope;
     const view = await viewNamespace(this.#client, namespace);
     const isOurs = (pod: Pod) =>
-      isHold(pod) && claimsOfHold(pod).some((one) => claims.includes(one));
+      isBlocker(pod) && claimsOfBlocker(pod).some((one) => claims.includes(one));
     const removed: Pod[] = [];
-    for (const hold of view.pods.filter(isOurs)) {
-      if (await isHeldByOther(this.#client, hold, holder)) continue;
-      if (isStillNeeded(hold, view)) this.#reportHold(hold);
-      else removed.push(hold);
+    for (const blocker of view.pods.filter(isOurs)) {
+      if (await isHeldByOther(this.#client, blocker, holder)) continue;
+      if (isStillNeeded(blocker, view)) this.#reportBlocker(blocker);
+      else removed.push(blocker);
     }
-    await allOrFirstError(removed.map((hold) => removeHold(this.#client, hold)));
+    await allOrFirstError(removed.map((blocker) => removeBlocker(this.#client, blocker)));
     if (removed.length > 0) await replacePendingPods(this.#client, removed);
     const isComplete = (name: string) =>
       view.claims.some(
@@ -153,13 +156,13 @@ export class Holds {
 
   /** Reports what keeps the workloads down after a failure, and changes nothing. */
   async report(): Promise<void> {
-    for (const hold of new Set([...this.#raised.values()].flat())) this.#reportHold(hold);
+    for (const blocker of new Set([...this.#raised.values()].flat())) this.#reportBlocker(blocker);
     await this.#resume(false);
   }
 
-  #reportHold(hold: Pod): void {
+  #reportBlocker(blocker: Pod): void {
     this.#work.warn(
-      `pod ${namespaceOf(hold)}/${nameOf(hold)} keeps the pods that use PVC ${claimsOfHold(hold).join(', ')} from starting until a restore succeeds; delete it only if they may start without their data`,
+      `pod ${namespaceOf(blocker)}/${nameOf(blocker)} keeps the pods that use PVC ${claimsOfBlocker(blocker).join(', ')} from starting until a restore succeeds; delete it only if they may start without their data`,
     );
   }
 

@@ -110,8 +110,8 @@ function selectorOf(object: KubernetesObject, { metadata }: PodTemplateSpec) {
   return labels.length > 0 ? { matchLabels: Object.fromEntries(labels) } : undefined;
 }
 
-/** Why no hold can keep the workload's pods from starting. */
-export function holdObstacle({ object, template, selector }: ClaimWorkload): string | undefined {
+/** Why no blocker can keep the workload's pods from starting. */
+export function blockerObstacle({ object, template, selector }: ClaimWorkload): string | undefined {
   if (!selector) return 'its pods have no labels';
   if (object.kind !== 'Pod') return template.spec?.nodeName && 'its pod template sets nodeName';
   const controller = controllerOf(object);

@@ -1,4 +1,4 @@
-// Stops the pods that run on some PVCs, once a hold keeps their successors pending.
+// Stops the pods that run on some PVCs, once a blocker keeps their successors pending.
 import type { Pod } from '../../../api/generated/types.ts';
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../../api/meta/object.ts';
 import { ignoring, isConflict, isNotFound } from '../../../api/meta/status-error.ts';

@@ -1,5 +1,5 @@
-// What a restore does about a workload that no hold can keep from starting: it has to be stopped,
-// and whatever would start it again has to be suspended.
+// What a restore does about a workload that no blocker can keep from starting: it has to be
+// stopped, and whatever would start it again has to be suspended.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../api/meta/object.ts';
 import { OrdinalError } from '../../../base/errors.ts';
 import type { Client } from '../../../client/client.ts';
@@ -24,14 +24,18 @@ export async function ownersOf(
   return [...owners, ...live.map(({ object }) => asOwner(object))];
 }
 
-export interface Unheld {
+export interface Unblocked {
   /** With the reason for each. */
   readonly workloads: ReadonlyMap<ClaimWorkload, string>;
   readonly suspend: boolean;
 }
 
 /** Resolves when nothing will create their pods. Throws OrdinalError `ORD_OWNER`. */
-export async function stopUnheld(client: Client, { workloads, suspend }: Unheld, { warn }: Work) {
+export async function stopUnblocked(
+  client: Client,
+  { workloads, suspend }: Unblocked,
+  { warn }: Work,
+) {
   const [[first, reason] = []] = [...workloads].toSorted(([a], [b]) => +b.isLive - +a.isLive);
   if (!first) return;
   const namespace = namespaceOf(first.object);

@@ -8,7 +8,7 @@ import type { Client } from '../../../client/client.ts';
 import { listAll } from '../../../client/list-all.ts';
 import { byNamespace } from '../../objects/claim-users.ts';
 import { viewNamespace } from './claim-facts.ts';
-import type { Holds } from '../blockers/blockers.ts';
+import type { Blockers } from '../blockers/blockers.ts';
 
 const disturbed = (claim: PersistentVolumeClaim, what: string) =>
   new OrdinalError('ORD_RESTORE', `PVC ${keyOf(claim)} was not restored, because ${what}`, {
@@ -19,16 +19,17 @@ export const DELETED = 'it was deleted during the restore';
 /** Throws OrdinalError `ORD_RESTORE` unless these very PVCs exist, and only helpers use them. */
 export async function checkUndisturbed(
   client: Client,
-  { claims, holds }: { claims: readonly PersistentVolumeClaim[]; holds: Holds },
+  { claims, blockers }: { claims: readonly PersistentVolumeClaim[]; blockers: Blockers },
 ): Promise<void> {
   if (claims.length === 0) return;
   const view = await viewNamespace(client, namespaceOf(claims[0]!));
   for (const claim of claims) {
-    const { live, user, isHeld } = holds.factsOf(nameOf(claim), view);
+    const { live, user, isBlocked } = blockers.factsOf(nameOf(claim), view);
     if (!live || uidOf(live) !== uidOf(claim) || isTerminating(live))
       throw disturbed(claim, DELETED);
     if (user) throw disturbed(claim, `pod ${user} was started on it during the restore`);
-    if (!isHeld) throw disturbed(claim, 'the pod that kept its workload from starting was deleted');
+    if (!isBlocked)
+      throw disturbed(claim, 'the pod that kept its workload from starting was deleted');
   }
 }
 

@@ -32,7 +32,7 @@ import { claimUsers, dataKindOf, mountsOf, type ClaimUser } from '../../objects/
 import { ownerOfArchive } from './archive-owner.ts';
 import { existingClaimsError, viewNamespace } from './claim-facts.ts';
 import { checkUndisturbed, patchClaim } from './claim-identity.ts';
-import type { Holds } from '../blockers/blockers.ts';
+import type { Blockers } from '../blockers/blockers.ts';
 import { claimState } from '../plan/next-step.ts';
 import { bindableSpec } from './restore-class.ts';
 
@@ -43,7 +43,7 @@ export interface ClaimsRestore {
   /** Other PVCs of the same members. A new volume has to be where these are. */
   readonly beside?: readonly PersistentVolumeClaim[];
   readonly volumes: ReadonlyMap<PersistentVolumeClaim, VolumeFiles>;
-  readonly holds: Holds;
+  readonly blockers: Blockers;
   readonly ignorePlacement: boolean;
   /** For a PVC that is restored without its workload: as whom and where that would use it. */
   readonly member?: Member | undefined;
@@ -64,7 +64,7 @@ interface Started {
   readonly created: PersistentVolumeClaim[];
 }
 
-/** The workloads of the PVCs in `missing` must be held. */
+/** The workloads of the PVCs in `missing` must be blocked. */
 export async function fillClaims(
   cluster: OpenCluster,
   restore: ClaimsRestore & {
@@ -162,7 +162,7 @@ async function createClaim(
   restore: ClaimsRestore & { readonly claim: PersistentVolumeClaim; readonly helper: Helper },
   work: Work,
 ): Promise<PersistentVolumeClaim> {
-  const { claim, helper, backup, holds } = restore;
+  const { claim, helper, backup, blockers } = restore;
   const { namespace = '', name = '', labels, annotations } = claim.metadata;
   const wanted = {
     ...claim,
@@ -181,7 +181,7 @@ async function createClaim(
     const existing = await api.get({ namespace, name }).catch(ignoring(isNotFound));
     if (existing && isTerminating(existing)) return undefined;
     if (existing) {
-      const facts = holds.factsOf(name, await viewNamespace(client, namespace));
+      const facts = blockers.factsOf(name, await viewNamespace(client, namespace));
       if (!facts.live || isTerminating(facts.live)) return undefined;
       if (claimState(facts, backup.name) !== 'replaceable') throw existingClaimsError([facts.live]);
       const preconditions = { uid: uidOf(facts.live) };
@@ -198,7 +198,7 @@ async function fill(
   restore: ClaimsRestore & Started & { readonly filling: Filling },
   work: Work,
 ): Promise<void> {
-  const { filling, helper, created, backup, volumes, holds } = restore;
+  const { filling, helper, created, backup, volumes, blockers } = restore;
   const tools = await checkTools(helper, filling.missing.map(dataKindOf));
   for (const [index, claim] of filling.missing.entries()) {
     const volume = volumes.get(claim)!;
@@ -206,10 +206,10 @@ async function fill(
     const own = created[index]!;
     try {
       // The helper has mounted whichever PVC had the name when it started.
-      await checkUndisturbed(client, { claims: [own], holds });
+      await checkUndisturbed(client, { claims: [own], blockers });
       if (volume.kind === 'raw') await emptyVolume(helper, mounted);
       await writeArchive(helper, { ...mounted, data: backup.data(volume) }, work);
-      await checkUndisturbed(client, { claims: [own], holds });
+      await checkUndisturbed(client, { claims: [own], blockers });
       const ownerReferences = [{ $patch: 'delete', uid: helper.owner.uid }];
       await patchClaim(client, own, {
         ownerReferences,

@@ -18,13 +18,13 @@ export async function restoreClaims(
   restore: ClaimsRestore & { readonly claims: readonly PersistentVolumeClaim[] },
   work: Work,
 ): Promise<PersistentVolumeClaim[]> {
-  const { claims, holds, backup } = restore;
+  const { claims, blockers, backup } = restore;
   const namespace = namespaceOf(claims[0] ?? {});
   const fills = new Map<string, number>();
   const look = async () => {
     const view = await viewNamespace(cluster.client, namespace);
     const progress = claims.map(nameOf).map((name) => ({
-      ...holds.factsOf(name, view),
+      ...blockers.factsOf(name, view),
       name,
       fills: fills.get(name) ?? 0,
     }));
@@ -43,7 +43,7 @@ export async function restoreClaims(
         action,
       });
     }
-    if (step.do === 'hold') await holds.raise(step.claims);
+    if (step.do === 'block') await blockers.raise(step.claims);
     else if (step.do === 'fill') {
       for (const name of step.claims) fills.set(name, (fills.get(name) ?? 0) + 1);
       await fillClaims(cluster, { ...restore, missing: chosen, pods }, work);

@@ -10,7 +10,7 @@ import type { ReadBackup } from '../../format/read-backup.ts';
 import { byNamespace, claimUsers } from '../../objects/claim-users.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
 import type { ClaimsRestore } from './fill-claims.ts';
-import { Holds, type HoldOptions } from '../blockers/blockers.ts';
+import { Blockers, type BlockerOptions } from '../blockers/blockers.ts';
 import { restoreClaims } from './restore-claims.ts';
 import type { RestoreQueue } from '../objects/restore-queue.ts';
 import type { Wanted } from '../objects/restore-selection.ts';
@@ -20,7 +20,7 @@ const NOT_WRITTEN_AGAIN =
   'changed since';
 const TO_REPLACE = 'To replace their data, use --in-place.';
 
-interface DataRestore extends HoldOptions {
+interface DataRestore extends BlockerOptions {
   readonly backup: ReadBackup;
   readonly all: readonly Wanted[];
   readonly ignorePlacement: boolean;
@@ -56,16 +56,16 @@ export async function restoreData(
       objects,
       suspend,
     };
-    const holds = new Holds(cluster.client, scope, work);
-    const restore = { objects, backup, volumes, ignorePlacement, holds, member };
+    const blockers = new Blockers(cluster.client, scope, work);
+    const restore = { objects, backup, volumes, ignorePlacement, blockers, member };
     try {
       await restoreTogether(cluster, { ...restore, ...outcome, claims }, work);
     } catch (error) {
       // The first error is the one to report.
-      await holds.release().catch(() => holds.report().catch(() => {}));
+      await blockers.release().catch(() => blockers.report().catch(() => {}));
       throw error;
     }
-    await holds.release();
+    await blockers.release();
   }
   for (const [claim, error] of outcome.failures) queue.giveUp(claim, errorMessage(error));
   const written = new Set([...outcome.filled].map(keyOf));

@@ -9,7 +9,7 @@ import {
 } from '../../../api/meta/object.ts';
 import { ignoring, isHidden } from '../../../api/meta/status-error.ts';
 import { isDivided } from '../../../api/ordinal/any-set.ts';
-import { isHold } from '../../../api/ordinal/restore-blocker.ts';
+import { isBlocker } from '../../../api/ordinal/restore-blocker.ts';
 import { RESTORING } from '../../../api/ordinal/restore-marks.ts';
 import { secrets } from '../../../api/resources.ts';
 import { OrdinalError } from '../../../base/errors.ts';
@@ -72,7 +72,7 @@ export async function planInPlace(
   const hasBegun = members.some(
     ({ unfinished, volumes }) => unfinished ?? volumes.some(({ live }) => live),
   );
-  if (!hasBegun && missing.length === workloads.length && !view.pods.some(isHold)) {
+  if (!hasBegun && missing.length === workloads.length && !view.pods.some(isBlocker)) {
     throw refuse('neither its workloads nor its PVCs exist', 'omit --in-place');
   }
   const plan = { workloads, missing, members };

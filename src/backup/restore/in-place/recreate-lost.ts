@@ -10,7 +10,7 @@ import { allOrFirstError } from '../../all-or-first-error.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { viewNamespace } from '../claims/claim-facts.ts';
 import type { HeldMember } from './held-member.ts';
-import type { Holds } from '../blockers/blockers.ts';
+import type { Blockers } from '../blockers/blockers.ts';
 import { hasNoOwnData } from '../plan/next-step.ts';
 import { restoreClaims } from '../claims/restore-claims.ts';
 import type { RestoredMember } from './restored-members.ts';
@@ -30,13 +30,13 @@ const placeOf = (claim: PersistentVolumeClaim) => ({
 /** A member whose PVC was missing or empty may have started before it was stopped. */
 export async function refuseFilledMeanwhile(
   { client }: OpenCluster,
-  { target, held, holds }: StoppedMember & { readonly holds: Holds },
+  { target, held, blockers }: StoppedMember & { readonly blockers: Blockers },
 ): Promise<void> {
   const empty = target.volumes.filter(({ loss }) => loss === 'empty');
   if (empty.length === 0) return;
   const view = await viewNamespace(client, namespaceOf(empty[0]!.stored));
   for (const { stored } of empty) {
-    const { live, isKnownUnused } = holds.factsOf(nameOf(stored), view);
+    const { live, isKnownUnused } = blockers.factsOf(nameOf(stored), view);
     if (!live || (isKnownUnused && hasNoOwnData(live))) continue;
     const history = held && { first: target.member.pod, stopped: held.stopped };
     await refuseUsedClaim(client, live, history);
@@ -46,24 +46,24 @@ export async function refuseFilledMeanwhile(
 interface Recreation {
   readonly backup: ReadBackup;
   readonly steps: readonly StoppedMember[];
-  readonly holds: Holds;
+  readonly blockers: Blockers;
 }
 
 /** Returns the new PVCs. */
 export async function recreateLost(
   cluster: OpenCluster,
-  { backup, steps, holds }: Recreation,
+  { backup, steps, blockers }: Recreation,
   work: Work,
 ): Promise<PersistentVolumeClaim[]> {
   const affected = steps.filter(({ target }) => target.volumes.some(({ loss }) => loss));
   if (affected.length === 0) return [];
   const all = affected.flatMap(({ target }) => target.volumes);
   const claims = all.filter(({ loss }) => loss).map(({ stored }) => stored);
-  await holds.recordUnused(claims.map(nameOf));
+  await blockers.recordUnused(claims.map(nameOf));
   await allOrFirstError(affected.map((step) => deleteLost(cluster, { ...step, backup }, work)));
   const restore = {
     backup,
-    holds,
+    blockers,
     claims,
     beside: all.filter(({ loss }) => !loss).map(({ stored }) => stored),
     objects: [...new Set(affected.flatMap(({ target }) => target.workloads))],

@@ -17,13 +17,13 @@ import { allOrFirstError, transferAll } from '../../all-or-first-error.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { checkUndisturbed, patchClaim } from '../claims/claim-identity.ts';
 import { heldMember } from './held-member.ts';
-import { Holds, type HoldOptions } from '../blockers/blockers.ts';
+import { Blockers, type BlockerOptions } from '../blockers/blockers.ts';
 import { refuseSilentNode, withLostNodeAdvice } from './lost-claims.ts';
 import { recreateLost, refuseFilledMeanwhile, type StoppedMember } from './recreate-lost.ts';
 import { helperFor, Refill } from './refill-volumes.ts';
 import type { RestoredMember } from './restored-members.ts';
 
-export interface Replacement extends HoldOptions {
+export interface Replacement extends BlockerOptions {
   readonly backup: ReadBackup;
   /** Of one namespace. */
   readonly members: readonly RestoredMember[];
@@ -35,7 +35,7 @@ export interface Replacement extends HoldOptions {
 
 interface Run extends Replacement {
   readonly steps: readonly (StoppedMember & { readonly refill: Refill })[];
-  readonly holds: Holds;
+  readonly blockers: Blockers;
   /** True while the application must not start. */
   isIncomplete: boolean;
 }
@@ -60,11 +60,11 @@ export async function replaceData(cluster: OpenCluster, wanted: Replacement, wor
   const claims = members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored)));
   const intact = steps.flatMap(({ refill }) => refill.claims.map(nameOf));
   const scope = { namespace, claims, intact, objects: backup.objects, holder: lease.name, suspend };
-  const holds = new Holds(client, scope, work);
+  const blockers = new Blockers(client, scope, work);
   const run = {
     ...wanted,
     steps,
-    holds,
+    blockers,
     isIncomplete: members.some(({ unfinished }) => unfinished),
   };
   try {
@@ -76,22 +76,28 @@ export async function replaceData(cluster: OpenCluster, wanted: Replacement, wor
   }
 }
 
-async function stopApplication(cluster: OpenCluster, { steps, holds, members }: Run, work: Work) {
+async function stopApplication(
+  cluster: OpenCluster,
+  { steps, blockers, members }: Run,
+  work: Work,
+) {
   const refills = steps.map(({ refill }) => refill);
   await transferAll(refills, (refill) => refill.prepare()).catch(withLostNodeAdvice);
-  await holds.raise(members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored))));
+  await blockers.raise(
+    members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored))),
+  );
   await allOrFirstError(steps.flatMap(({ held }) => held?.stop(work) ?? []));
-  await holds.stopUsers();
-  for (const step of steps) await refuseFilledMeanwhile(cluster, { ...step, holds });
+  await blockers.stopUsers();
+  for (const step of steps) await refuseFilledMeanwhile(cluster, { ...step, blockers });
   await transferAll(refills, (refill) => refill.check());
 }
 
 async function writeData(cluster: OpenCluster, run: Run, work: Work) {
-  const { backup, steps, holds } = run;
+  const { backup, steps, blockers } = run;
   const { client } = cluster;
   const refills = steps.map(({ refill }) => refill);
   const claims = refills.flatMap((refill) => refill.claims);
-  const checkClaims = () => checkUndisturbed(client, { claims, holds });
+  const checkClaims = () => checkUndisturbed(client, { claims, blockers });
   await checkClaims();
   if (!run.isIncomplete) await run.beforeChange?.(refills);
   await stageAll(refills, checkClaims, work);
@@ -102,7 +108,7 @@ async function writeData(cluster: OpenCluster, run: Run, work: Work) {
   const recreated = await recreateLost(cluster, run, work);
   await run.beforeStart?.();
   const all = [...claims, ...recreated];
-  await checkUndisturbed(client, { claims: all, holds });
+  await checkUndisturbed(client, { claims: all, blockers });
   for (const claim of all) {
     const annotations = { ...restoredMarks(backup.name, uidOf(claim)), [RESTORING]: null };
     await patchClaim(client, claim, { annotations });
@@ -111,15 +117,19 @@ async function writeData(cluster: OpenCluster, run: Run, work: Work) {
   return all;
 }
 
-async function letStart({ isIncomplete, members, steps, holds }: Run, job: LeasedJob, work: Work) {
+async function letStart(
+  { isIncomplete, members, steps, blockers }: Run,
+  job: LeasedJob,
+  work: Work,
+) {
   const names = members.map(({ member }) => member.name).join(', ');
   if (isIncomplete)
     work.warn(`the data of ${names} is incomplete; it stays down until this command succeeds`);
   try {
-    if (isIncomplete) await holds.report();
+    if (isIncomplete) await blockers.report();
     else
       await allOrFirstError([
-        holds.release(),
+        blockers.release(),
         ...steps.flatMap(({ held }) => held?.release() ?? []),
       ]);
   } finally {

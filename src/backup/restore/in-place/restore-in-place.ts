@@ -9,7 +9,7 @@ import { isSet } from '../../objects/set-objects.ts';
 import { awaitApplication } from '../await-members.ts';
 import { checkStillThere } from '../claims/claim-identity.ts';
 import { resetRecords } from './coordination-records.ts';
-import type { HoldOptions } from '../blockers/blockers.ts';
+import type { BlockerOptions } from '../blockers/blockers.ts';
 import { planInPlace, storedSubject } from './in-place-plan.ts';
 import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
 import type { BackupSource } from '../open-backup.ts';
@@ -21,7 +21,7 @@ import { selectObjects } from '../objects/restore-selection.ts';
 interface InPlace {
   readonly backup: ReadBackup;
   readonly subject: SetName;
-  readonly options: BackupSource & PreviousOptions & HoldOptions;
+  readonly options: BackupSource & PreviousOptions & BlockerOptions;
 }
 
 /** Resolves when the application is ready with the data of the backup. */

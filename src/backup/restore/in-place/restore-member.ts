@@ -8,7 +8,7 @@ import { dataOriginOf } from '../../../api/ordinal/data-origin.ts';
 import { INCOMPLETE, RESTORED_FROM, restoredFromOf } from '../../../api/ordinal/restore-marks.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { checkStillThere } from '../claims/claim-identity.ts';
-import type { HoldOptions } from '../blockers/blockers.ts';
+import type { BlockerOptions } from '../blockers/blockers.ts';
 import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
 import { replaceData } from './replace-data.ts';
 import type { Wanted } from '../objects/restore-selection.ts';
@@ -30,7 +30,7 @@ export interface MemberName {
 export async function restoreMember(
   cluster: OpenCluster,
   backup: ReadBackup,
-  { set: named, ordinal, suspend, ...work }: MemberName & HoldOptions & Work,
+  { set: named, ordinal, suspend, ...work }: MemberName & BlockerOptions & Work,
 ): Promise<string> {
   const name = `${named.name}-${ordinal}`;
   const kept = backup.objects

@@ -15,7 +15,7 @@ import { groupKindOf, isClaim, titleOf } from '../../objects/stored-objects.ts';
 import { claimFacts, existingClaimsError, viewNamespace } from '../claims/claim-facts.ts';
 import { DELETED, goneClaims } from '../claims/claim-identity.ts';
 import { objectMaker } from './create-objects.ts';
-import type { HoldOptions } from '../blockers/blockers.ts';
+import type { BlockerOptions } from '../blockers/blockers.ts';
 import { claimState } from '../plan/next-step.ts';
 import { withExistingClasses } from '../claims/restore-class.ts';
 import { restoreData } from '../claims/restore-data.ts';
@@ -23,7 +23,7 @@ import { restoreSteps } from './restore-order.ts';
 import { RestoreQueue } from './restore-queue.ts';
 import type { Wanted } from './restore-selection.ts';
 
-export interface ObjectsRestore extends HoldOptions {
+export interface ObjectsRestore extends BlockerOptions {
   readonly backup: ReadBackup;
   readonly wanted: readonly Wanted[];
   readonly ignorePlacement: boolean;

@@ -10,7 +10,7 @@ export interface ClaimFacts {
   readonly isBeingFilled: boolean;
   /** A pod that has the PVC and a node, other than a helper pod. */
   readonly user: string | undefined;
-  /** A PVC of this name had no data at a time since which its workloads have been held. */
+  /** A PVC of this name had no data at a time since which its workloads have been blocked. */
   readonly isKnownUnused: boolean;
 }
 
@@ -43,13 +43,13 @@ export function hasNoOwnData(claim: PersistentVolumeClaim): boolean {
 export interface ClaimProgress extends ClaimFacts {
   readonly name: string;
   /** No pod of its workloads can start. */
-  readonly isHeld: boolean;
+  readonly isBlocked: boolean;
   /** How often this run has filled a PVC of this name. */
   readonly fills: number;
 }
 
 export type Step =
-  | { readonly do: 'refuse' | 'give-up' | 'hold' | 'wait' | 'fill'; readonly claims: string[] }
+  | { readonly do: 'refuse' | 'give-up' | 'block' | 'wait' | 'fill'; readonly claims: string[] }
   | { readonly do: 'nothing' };
 
 /** Whatever deletes a restored PVC this often will keep doing so. */
@@ -67,7 +67,7 @@ export function nextStep(claims: readonly ClaimProgress[], backup: string): Step
   return (
     step('refuse', (claim) => claimState(claim, backup) === 'foreign') ??
     step('give-up', ({ fills }) => fills >= FILLS_MAX) ??
-    step('hold', ({ isHeld }) => !isHeld) ??
+    step('block', ({ isBlocked }) => !isBlocked) ??
     step('wait', (claim) => claimState(claim, backup) === 'busy') ??
     step('fill', () => true) ?? { do: 'nothing' }
   );
