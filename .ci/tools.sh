@@ -79,6 +79,10 @@ install_mongodb() {
   conda mongodb mongodb
 }
 
+install_argo_cd() {
+  conda_program argocd argocd-cli
+}
+
 install_galera() {
   debian mariadbd:mariadb-server /usr/lib/galera:galera-4 rsync:rsync
 }

@@ -11,6 +11,7 @@
 #   cluster.sh stop-kubelet DIR NODE      stop a node's kubelet; its containers keep running
 #   cluster.sh start-kubelet DIR NODE     start the kubelet again
 #   cluster.sh run DIR NODE COMMAND...    run a command on a node, or on `control`
+#   cluster.sh argo-cd DIR                start Argo CD (see ../argo-cd.sh); its repositories must be below DIR
 #   cluster.sh forward DIR PORT           let pods reach an API server on this machine's 127.0.0.1:PORT; prints its URL
 #
 # DIR must not exist yet and must not be below /run or /var. The logs are in DIR/log.
@@ -170,6 +171,13 @@ forward() { # PORT
   echo "https://10.96.0.1:$1"
 }
 
+argo-cd() {
+  local log=$dir/log/argo-cd.log
+  [ -e "$log" ] || run control env KUBECONFIG="$dir/admin.conf" setsid --fork "$here/../argo-cd.sh" "$dir/argo-cd" >"$log" 2>&1 </dev/null
+  retry grep -q . "$log"
+  grep -qx ready "$log" || fail "Argo CD did not start: $(cat "$log")"
+}
+
 down() {
   local file pid group
   for file in "$dir"/pid/{forwarder*,control}; do
@@ -185,7 +193,7 @@ case $verb in
   cut | heal | stop-kubelet | start-kubelet) [ -n "${1:-}" ] && [ -d "$dir/nodes/$1" ] || fail "$verb needs one of: $(nodes | xargs)" ;;
 esac
 case $verb in
-  up | down | load | image | run | forward) "$verb" "$@" ;;
+  up | down | load | image | run | forward | argo-cd) "$verb" "$@" ;;
   cut) run control ip link set "$1" nomaster ;;
   heal) run control ip link set "$1" master lan ;;
   stop-kubelet) run "$1" "$here/node.sh" stop-kubelet "$dir" "$1" ;;

@@ -40,6 +40,7 @@ export async function openRealCluster(directory: string): Promise<Cluster> {
       const probe = () => api.kubectl(['get', '--raw', `/api/v1/nodes/${node}/proxy/healthz`]);
       await until('the kubelet is back', () => probe().catch(() => false), SLOWLY);
     },
+    startArgoCd: () => script('argo-cd').then(() => directory),
     controllerLog: () =>
       api.kubectl(['logs', '-n', SYSTEM, '-l', 'app.kubernetes.io/name', '--tail=300']),
     stop: () => Promise.resolve(),

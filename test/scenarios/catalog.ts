@@ -1,4 +1,5 @@
 // All scenarios, and the ways to choose among them.
+import { argoCdScenario } from './argo-cd.ts';
 import { backupScenarios } from './backups.ts';
 import { chartUpgradeScenarios } from './chart-upgrades.ts';
 import type { Cluster } from './cluster.ts';
@@ -35,6 +36,7 @@ export const scenarios: readonly Scenario[] = [
   fencingScenario,
   ...chartUpgradeScenarios,
   ...databaseRecoveryScenarios,
+  argoCdScenario,
   retainedCopiesScenario,
 ];
 

@@ -68,6 +68,8 @@ export interface Cluster {
   /** Absent where the controller or the kubelet is not a process of its own. */
   restartController?(): Promise<void>;
   restartKubelet?(node: string): Promise<void>;
+  /** Starts Argo CD, and returns a directory that it can read. Only the real cluster has it. */
+  startArgoCd?(): Promise<string>;
   controllerLog(): Promise<string>;
   stop(): Promise<void>;
 }

@@ -12,7 +12,7 @@ import { isRunning, type TestNamespace } from './test-namespace.ts';
 import { manifestOf, sized } from './test-set.ts';
 
 /** The Deployment `web` and its PVC. */
-function deploymentIn(namespace: TestNamespace, annotations: Record<string, string> = {}) {
+export function deploymentIn(namespace: TestNamespace, annotations: Record<string, string> = {}) {
   const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'files' } }];
   const { selector, template } = manifestOf(namespace, 'web', { pod: { volumes } }).spec;
   const spec = {
@@ -27,12 +27,12 @@ function deploymentIn(namespace: TestNamespace, annotations: Record<string, stri
   ];
 }
 
-async function inWeb(namespace: TestNamespace, script: string): Promise<string> {
+export async function inWeb(namespace: TestNamespace, script: string): Promise<string> {
   const find = () => namespace.podNames(isRunning).find((name) => name.startsWith('web-'));
   return await namespace.shell(await namespace.until('web is ready', find), script);
 }
 
-async function deleteNamespace({ cluster, name }: TestNamespace): Promise<void> {
+export async function deleteNamespace({ cluster, name }: TestNamespace): Promise<void> {
   await cluster.api.kubectl(['delete', 'namespace', name, '--timeout=180s']);
 }
 
@@ -85,6 +85,10 @@ export const installedApplicationScenarios: readonly Scenario[] = [
 
       await namespace.kubectl('delete', 'deploy/web', 'pvc/files', '--timeout=120s');
       await namespace.ordinal('restore', directory, 'deploy/web', ...TIMEOUT);
+      expect(await inWeb(namespace, 'xargs </data/log')).toBe('start after frozen');
+
+      await inWeb(namespace, 'rm /data/log');
+      await namespace.ordinal('restore', directory, 'deploy/web', '--in-place', ...TIMEOUT);
       expect(await inWeb(namespace, 'xargs </data/log')).toBe('start after frozen');
     },
   },

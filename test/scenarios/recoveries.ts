@@ -4,6 +4,7 @@ import { jobs } from '../../src/api/other-resources.ts';
 import { follow } from '../e2e/kubectl.ts';
 import { ordinalWords } from '../e2e/server.ts';
 import { TIMEOUT } from './backups.ts';
+import type { Api } from './cluster.ts';
 import type { Scenario } from './scenario.ts';
 import type { TestNamespace } from './test-namespace.ts';
 
@@ -22,10 +23,14 @@ export interface Recoverable {
 }
 
 /** Kills the restore as soon as it has reached a state, and runs it again. Returns its output. */
-async function restoreTwice(app: Recoverable, options: string[], isMidway: () => boolean) {
-  const { namespace, directory, word } = app;
+export async function restoreTwice(
+  app: Pick<Recoverable, 'namespace' | 'directory' | 'word'> & { readonly api?: Api },
+  options: string[],
+  isMidway: () => boolean,
+) {
+  const { namespace, directory, word, api: user = namespace.cluster.api } = app;
   const args = ['restore', directory, word, ...options, ...TIMEOUT];
-  const env = { KUBECONFIG: namespace.cluster.api.kubeconfig };
+  const env = { KUBECONFIG: user.kubeconfig };
   const first = follow([...ordinalWords, ...args, '-n', namespace.name], env);
   try {
     await namespace.until('the restore is midway', isMidway).catch((error: unknown) => {
@@ -42,7 +47,7 @@ async function restoreTwice(app: Recoverable, options: string[], isMidway: () =>
       .patch(name, { type: 'merge', body: { spec: { activeDeadlineSeconds: 1 } } })
       .catch(() => {});
   }
-  return await namespace.ordinal(...args);
+  return await user.ordinal([...args, '-n', namespace.name]);
 }
 
 const annotationOf = ({ namespace, name }: Recoverable, ordinal: number, key: string) =>

@@ -12,6 +12,8 @@ export interface Scenario {
   readonly profiles?: readonly Profile[];
   /** It disturbs nodes or needs much CPU, so no other scenario runs at the same time. */
   readonly runsAlone?: boolean;
+  /** Default: 15 minutes. */
+  readonly timeoutMs?: number;
   readonly needsRealCluster?: boolean;
   readonly needsPeer?: boolean;
   /** The programs of the machine cannot replace its images, so the quick part leaves it out. */

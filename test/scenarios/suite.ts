@@ -55,7 +55,11 @@ export function defineSuite(startCluster: () => Promise<Cluster>, runs: readonly
             await rendezvous.leave();
           }
         };
-        test.concurrent(`${run.scenario.name} (${run.profile})`, body, SCENARIO_MS);
+        test.concurrent(
+          `${run.scenario.name} (${run.profile})`,
+          body,
+          run.scenario.timeoutMs ?? SCENARIO_MS,
+        );
       }
     });
   }

@@ -1,0 +1,216 @@
+// PostgreSQL and a Deployment are recovered while the real Argo CD heals them. Each restore is killed
+// midway and repeated, most of them by a user who may act only in the application's namespace.
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Pod } from 'ordinalset';
+import { expect } from 'vitest';
+import { TIMEOUT } from './backups.ts';
+import { Api } from './cluster.ts';
+import { deleteNamespace, deploymentIn, inWeb } from './installed-applications.ts';
+import { placedExample, primaryOf } from './postgresql.ts';
+import { restoreTwice } from './recoveries.ts';
+import type { Scenario } from './scenario.ts';
+import { isRunning, type TestNamespace } from './test-namespace.ts';
+
+const ROWS = 50_000;
+const MEMBERS = ['postgresql-0', 'postgresql-1', 'postgresql-2'];
+const CHECKSUM =
+  'cd /data; find . -path ./lost+found -prune -o -type f -print | sort | xargs cat | cksum';
+const FILL =
+  'mkdir /data/pages; for n in $(seq 400); do head -c 9000 /dev/urandom >/data/pages/$n; done; sync';
+const SKIP = 'argocd.argoproj.io/skip-reconcile';
+
+/** An Application that heals and prunes, and its repository. */
+async function deployWithArgoCd(namespace: TestNamespace) {
+  const { name, cluster } = namespace;
+  const repository = join(await cluster.startArgoCd!(), `git-${name}`);
+  const inDefault = (...args: string[]) => cluster.api.kubectl([...args, '-n', 'default']);
+  const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
+  const tenant = {
+    apiVersion: 'rbac.authorization.k8s.io/v1',
+    kind: 'RoleBinding',
+    metadata: { name: 'tenant' },
+    roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'admin' },
+    subjects: [{ kind: 'ServiceAccount', namespace: 'default', name }],
+  };
+  const git = (...args: string[]) =>
+    execFileSync('git', [
+      '-C',
+      repository,
+      '-c',
+      'user.name=test',
+      '-c',
+      'user.email=test@example.com',
+      ...args,
+    ]);
+  const commit = (web: readonly object[]) => {
+    const own = { apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } };
+    const objects = [own, tenant, ...placedExample(namespace).objects, ...web];
+    writeFileSync(
+      join(repository, 'all.yaml'),
+      objects.map((one) => JSON.stringify(one)).join('\n---\n'),
+    );
+    git('add', '.');
+    git('commit', '--quiet', '--message=change');
+  };
+  mkdirSync(repository);
+  git('init', '--quiet');
+  commit(deploymentIn(namespace));
+  const spec = {
+    project: 'default',
+    source: { repoURL: `file://${repository}`, path: '.', targetRevision: 'HEAD' },
+    destination: { server: 'https://kubernetes.default.svc', namespace: name },
+    syncPolicy: {
+      automated: { prune: true, selfHeal: true },
+      retry: { limit: 100, backoff: { duration: '2s', factor: 1 } },
+    },
+  };
+  await cluster.api.apply(
+    [{ apiVersion: 'argoproj.io/v1alpha1', kind: 'Application', metadata: { name }, spec }],
+    '-n',
+    'default',
+  );
+  await inDefault('create', 'serviceaccount', name);
+  const annotate = (text: string) =>
+    inDefault('annotate', 'application', name, text, '--overwrite');
+  return {
+    annotate,
+    token: (await inDefault('create', 'token', name)).trim(),
+    annotations: () => inDefault('get', 'application', name, '-o=jsonpath={.metadata.annotations}'),
+    push: (web: readonly object[]) => (commit(web), annotate('argocd.argoproj.io/refresh=hard')),
+    remove: () => inDefault('delete', `application/${name}`, `serviceaccount/${name}`),
+  };
+}
+
+function withToken({ kubeconfig }: Api, file: string, token: string): Api {
+  const config = JSON.parse(readFileSync(kubeconfig, 'utf8')) as { users: { user: object }[] };
+  config.users[0]!.user = { token };
+  writeFileSync(file, JSON.stringify(config));
+  return new Api(file);
+}
+
+const marksOf = (namespace: TestNamespace, claim: string) =>
+  namespace.claim(claim)?.metadata.annotations ?? {};
+
+function isBeingWritten(namespace: TestNamespace, claim: string): boolean {
+  const marks = marksOf(namespace, claim);
+  return (
+    'ordinal.dev/incomplete' in marks ||
+    ('ordinal.dev/restoring' in marks && !('ordinal.dev/restored-uid' in marks))
+  );
+}
+
+/** Collects the pods that have a node while one of their PVCs is being written. */
+function watchEarlyStarts(namespace: TestNamespace) {
+  const early = new Set<string>();
+  const isEarly = ({ metadata, spec, status }: Pod) =>
+    !metadata.name?.startsWith('ordinal-') &&
+    !!spec?.nodeName &&
+    !/Succeeded|Failed/.test(status?.phase ?? '') &&
+    (spec.volumes ?? []).some((one) =>
+      isBeingWritten(namespace, one.persistentVolumeClaim?.claimName ?? ''),
+    );
+  const timer = setInterval(() => namespace.podNames(isEarly).forEach((pod) => early.add(pod)), 50);
+  return { early, stop: () => clearInterval(timer) };
+}
+
+export const argoCdScenario: Scenario = {
+  name: 'argo-cd',
+  profiles: ['hardened'],
+  runsAlone: true,
+  needsRealCluster: true,
+  timeoutMs: 1_800_000,
+  images: ['postgresql', 'node'],
+  async run({ cluster, namespace, directory, afterwards }) {
+    const argo = await deployWithArgoCd(namespace);
+    const { early, stop } = watchEarlyStarts(namespace);
+    afterwards(() => argo.remove().finally(stop));
+    const tenant = withToken(cluster.api, join(directory, 'kubeconfig'), argo.token);
+    const [backups, word] = [join(directory, 'backups'), `namespace/${namespace.name}`];
+    const sql = (pod: string, query: string) =>
+      namespace.shell(pod, `psql -h /tmp -U postgres -Atc "${query}"`, 'postgresql');
+    const write = async (query: string) => await sql(await primaryOf(namespace), query);
+    const allShow = (query: string, expected: number) =>
+      namespace.until(`each member answers ${expected} to ${query}`, async () => {
+        if (!MEMBERS.every((pod) => isRunning(namespace.pod(pod)))) return false;
+        const answers = await Promise.all(MEMBERS.map((pod) => sql(pod, query).catch(String)));
+        return answers.every((answer) => answer === `${expected}`);
+      });
+    const isWriting = (claim: string) => () => isBeingWritten(namespace, claim);
+
+    await allShow('select 1', 1);
+    await write(
+      `create table ledger as select generate_series(1, ${ROWS}) id; create table beat as select 0 n`,
+    );
+    await allShow('select count(*) from ledger', ROWS);
+    const checksum = await inWeb(namespace, `${FILL}; ${CHECKSUM}`);
+    const good = /^\d\S+(?=:)/m.exec(
+      await namespace.ordinal('backup', backups, word, ...TIMEOUT),
+    )?.[0];
+    let beat = 0;
+    const expectBackedUp = async () => {
+      await allShow('select count(*) from ledger', ROWS);
+      await write(`update beat set n = ${++beat}`);
+      await allShow('select n from beat', beat);
+      expect(await inWeb(namespace, CHECKSUM)).toBe(checksum);
+      expect([...early]).toEqual([]);
+      await namespace.until(
+        'no helper is left',
+        () => !namespace.podNames().join().includes('ordinal-'),
+      );
+    };
+
+    // Somebody deletes rows and files.
+    await write('delete from ledger where id > 100');
+    await inWeb(namespace, 'rm -r /data/pages');
+    await restoreTwice(
+      { namespace, directory: backups, word, api: tenant },
+      ['--in-place'],
+      isWriting('files'),
+    );
+    await expectBackedUp();
+
+    // Argo CD recreates the deleted namespace, empty, and the schedule backs that up.
+    await deleteNamespace(namespace);
+    await allShow(`select count(*) from pg_tables where tablename = 'ledger'`, 0);
+    await inWeb(namespace, 'test ! -e /data/pages');
+    await namespace.ordinal('backup', backups, word, '--keep=1', ...TIMEOUT);
+    await expect(namespace.ordinal('restore', backups, word, '--in-place')).rejects.toThrow(good);
+    const fromGood = { namespace, directory: `${backups}/${good}`, word };
+    await restoreTwice(
+      { ...fromGood, api: tenant },
+      ['--in-place'],
+      isWriting('data-postgresql-0'),
+    );
+    await expectBackedUp();
+
+    // Argo CD notices the deleted namespace only when the restore has begun.
+    await argo.annotate(`${SKIP}=true`);
+    await deleteNamespace(namespace);
+    const healing = namespace
+      .until('the restore writes', isWriting('data-postgresql-0'))
+      .then(() => argo.annotate(`${SKIP}-`));
+    await restoreTwice(fromGood, [], () => !!namespace.pod('postgresql-0'));
+    await healing;
+    await expectBackedUp();
+
+    // A pod that names its node cannot be kept pending, so Argo CD has to be suspended.
+    const [claim, deployment] = deploymentIn(namespace) as [object, { spec: { template: Pod } }];
+    Object.assign(deployment.spec.template.spec!, { nodeName: cluster.nodes[0] });
+    const unpinned = namespace.podNames().find((pod) => pod.startsWith('web-'))!;
+    await argo.push([claim, deployment]);
+    await namespace.until('the pod is replaced', () => !namespace.pod(unpinned));
+    await inWeb(namespace, 'rm -r /data/pages');
+    const web = { ...fromGood, word: 'deploy/web' };
+    await expect(
+      namespace.ordinal('restore', web.directory, web.word, '--in-place'),
+    ).rejects.toThrow(`kubectl patch applications.argoproj.io ${namespace.name} -n default`);
+    await restoreTwice(web, ['--in-place', '--suspend'], isWriting('files'));
+    await expectBackedUp();
+    expect(await argo.annotations()).not.toMatch(/skip-reconcile|suspended-for/);
+    await expect(namespace.ordinal('reassign', 'pvc/files', '--to=other')).rejects.toThrow(
+      'Argo CD Application',
+    );
+  },
+};
