@@ -16,7 +16,7 @@ import { isRunning, type TestNamespace } from './test-namespace.ts';
 const ROWS = 50_000;
 const MEMBERS = ['postgresql-0', 'postgresql-1', 'postgresql-2'];
 const CHECKSUM =
-  'cd /data; find . -path ./lost+found -prune -o -type f -print | sort | xargs cat | cksum';
+  'cd /data; find . -path ./lost+found -prune -o -type f -print | sort | xargs cat | sha256sum';
 const FILL =
   'mkdir /data/pages; for n in $(seq 400); do head -c 9000 /dev/urandom >/data/pages/$n; done; sync';
 const SKIP = 'argocd.argoproj.io/skip-reconcile';

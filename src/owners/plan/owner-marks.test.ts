@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest';
+import { ownerMarksOf } from './owner-marks.ts';
+
+const tracked = (application: string) => ({
+  annotations: { 'argocd.argoproj.io/tracking-id': `${application}:apps/Deployment:shop/web` },
+});
+const instance = { labels: { 'app.kubernetes.io/instance': 'shop' } };
+const controlledBy = (apiVersion: string) => ({
+  ownerReferences: [{ apiVersion, kind: 'Cluster', name: 'db', uid: 'u', controller: true }],
+});
+
+test.for<[object, string[]]>([
+  [
+    { labels: { 'helm.toolkit.fluxcd.io/name': 'db', 'helm.toolkit.fluxcd.io/namespace': 'apps' } },
+    ['HelmRelease apps/db'],
+  ],
+  [tracked('shop'), ['Application /shop']],
+  [tracked('team_shop'), ['Application team/shop']],
+  [instance, ['Application /shop?']],
+  [{ ...instance, managedFields: [{ manager: 'argocd-controller' }] }, ['Application /shop']],
+  [controlledBy('postgresql.cnpg.io/v1'), ['Cluster shop/db']],
+  [controlledBy('apps/v1'), []],
+  [tracked('--all'), []],
+  [tracked('shop; reboot'), []],
+])('the owners in %j', ([metadata, expected]) => {
+  const marks = ownerMarksOf({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { namespace: 'shop', ...metadata },
+  });
+  const titles = marks.map(
+    ({ kind, namespace = '', name, isGuess }) =>
+      `${kind} ${namespace}/${name}${isGuess ? '?' : ''}`,
+  );
+  expect(titles).toEqual(expected);
+});

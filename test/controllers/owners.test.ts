@@ -1,0 +1,133 @@
+// Finding, suspending and resuming the owners of an application.
+import { beforeAll, expect, test } from 'vitest';
+import { define } from '../../src/api/define-resource.ts';
+import type { KubernetesObject } from '../../src/api/meta/object.ts';
+import { horizontalPodAutoscalers } from '../../src/api/other-resources.ts';
+import { deployments, namespaces } from '../../src/api/resources.ts';
+import { openCluster } from '../../src/index.ts';
+import { asOwner, findOwners } from '../../src/owners/find-owners.ts';
+import { isSuspended } from '../../src/owners/plan/suspension.ts';
+import { resumeOwners, suspendOwners } from '../../src/owners/suspend-owners.ts';
+import { suspendClaimOwners } from '../../src/reassign/claim-owners.ts';
+import { until } from '../e2e/until.ts';
+import { claimOf, useCluster } from './control-plane.ts';
+
+const cluster = useCluster({ controllers: 'serviceaccount' });
+const GROUP = 'kustomize.toolkit.fluxcd.io';
+const kustomizations = define(`${GROUP}/v1`, ['kustomizations', 'Kustomization']);
+const clientOf = () => openCluster({ kubeconfig: cluster.kubeconfig }).client;
+const marks = (name: string) => ({ [`${GROUP}/name`]: name, [`${GROUP}/namespace`]: 'default' });
+
+beforeAll(async () => {
+  const schema = {
+    openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
+  };
+  const spec = {
+    group: GROUP,
+    scope: 'Namespaced',
+    names: { kind: 'Kustomization', plural: 'kustomizations' },
+    versions: [{ name: 'v1', served: true, storage: true, schema }],
+  };
+  const body = {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: `kustomizations.${GROUP}` },
+    spec,
+  };
+  await cluster.client.transport.request({
+    method: 'POST',
+    path: '/apis/apiextensions.k8s.io/v1/customresourcedefinitions',
+    body,
+  });
+  await until('the kind is served', () =>
+    clientOf()
+      .resource(kustomizations)
+      .list()
+      .catch(() => false),
+  );
+});
+
+async function kustomization(name: string, namespaces: string[]) {
+  const entries = namespaces.map((one) => ({ id: `${one}_web_apps_Deployment` }));
+  const object = {
+    apiVersion: `${GROUP}/v1`,
+    kind: 'Kustomization',
+    metadata: { namespace: 'default', name },
+    status: { inventory: { entries } },
+  };
+  await clientOf().resource(kustomizations).create(object);
+}
+
+async function deployment(namespace: string, owner: string) {
+  await cluster.create(namespaces, { metadata: { name: namespace } });
+  const labels = { app: 'web' };
+  const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'files' } }];
+  const template = {
+    metadata: { labels },
+    spec: { containers: [{ name: 'c', image: 'web' }], volumes },
+  };
+  const spec = { replicas: 3, selector: { matchLabels: labels }, template };
+  return await cluster.create(deployments, {
+    metadata: { namespace, name: 'web', labels: marks(owner) },
+    spec,
+  });
+}
+
+const ownersOf = async (object: KubernetesObject) =>
+  (await findOwners(clientOf(), [object])).owners;
+const report = () => {};
+
+test('another process resumes what was suspended, once no other namespace needs it', async () => {
+  await kustomization('both', ['one', 'two']);
+  const [one, two] = [await deployment('one', 'both'), await deployment('two', 'both')];
+  const read = () => cluster.client.resource(deployments).get({ namespace: 'one', name: 'web' });
+  const all = async () => [...(await ownersOf(one)), asOwner(await read())];
+  await suspendOwners(clientOf(), { namespace: 'one', owners: await all(), report });
+  await suspendOwners(clientOf(), { namespace: 'two', owners: await ownersOf(two), report });
+  expect((await read()).spec?.replicas).toBe(0);
+  await resumeOwners(clientOf(), { namespace: 'one', owners: await all(), report });
+  expect((await read()).spec?.replicas).toBe(3);
+  expect((await ownersOf(one)).map(isSuspended)).toEqual([true]);
+  await resumeOwners(clientOf(), { namespace: 'two', owners: await ownersOf(two), report });
+  expect((await ownersOf(one)).map(isSuspended)).toEqual([false]);
+});
+
+test('a label does not make an owner of something that deploys elsewhere', async () => {
+  await kustomization('payments', ['payments']);
+  const web = await deployment('tenant', 'payments');
+  const spec = {
+    maxReplicas: 5,
+    scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' },
+  };
+  await cluster.create(horizontalPodAutoscalers, {
+    metadata: { namespace: 'tenant', name: 'web' },
+    spec,
+  });
+  expect(await findOwners(clientOf(), [web])).toMatchObject({
+    owners: [],
+    absent: [{ name: 'payments' }],
+    autoscalers: ['HorizontalPodAutoscaler web'],
+  });
+});
+
+test('reassign refuses while Flux would recreate the PVC, and leaves it suspended', async () => {
+  await kustomization('wiki', ['wiki']);
+  const web = await deployment('wiki', 'wiki');
+  const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...claimOf('wiki', 'files') };
+  const warnings: string[] = [];
+  const check = (suspend: boolean) =>
+    suspendClaimOwners(
+      claim,
+      { namespace: 'wiki', from: 'files', to: 'new' },
+      { client: clientOf(), suspend, warn: (text) => warnings.push(text) },
+    );
+  const command = `kubectl patch kustomizations.${GROUP} wiki -n default --type merge`;
+  await expect(check(false)).rejects.toMatchObject({
+    code: 'ORD_OWNER',
+    action: expect.stringContaining(command),
+  });
+  await check(true);
+  await check(false);
+  expect((await ownersOf(web)).map(isSuspended)).toEqual([true]);
+  expect(warnings.at(-1)).toMatch(/must stay suspended until .*\n.*"suspend":null/);
+});
