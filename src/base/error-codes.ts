@@ -389,7 +389,7 @@ export const ERRORS_BY_TOPIC = {
     },
     ORD_BACKUP_STOP: {
       cause:
-        'A member cannot be stopped safely for the backup, or it restarted while its volumes were being copied.',
+        'A member cannot be stopped safely for the backup, it restarted while its volumes were being copied, or the leader kept changing.',
       remedy:
         'Let the PodDisruptionBudget and `minAvailable` allow one member to be down, and run the backup again.',
     },

@@ -305,6 +305,33 @@ describeWithPods('backups', () => {
     await until('its objects are gone', async () => (await leftovers()) === '');
   });
 
+  test('without snapshots, the members are copied again if the leader changes', async () => {
+    const target = join(place, 'stopped');
+    onTestFinished(() => rmSync(target, { recursive: true, force: true }));
+    await server.kubectl('rollout', 'status', 'statefulset/web', '--timeout=60s');
+    await server.kubectl('label', 'pod', 'web-1', 'role=master');
+    // The first member to be copied waits here until it has become the leader.
+    const before = 'touch /tmp/asked; until [ -e /data/elected ]; do sleep 0.05; done';
+    await inPod('web-1', 'touch /data/elected');
+    const running = run(
+      'backup',
+      target,
+      'sts/web',
+      '--without-snapshots',
+      '--before',
+      before,
+      '--timeout=30s',
+    );
+    await inPod('web-0', `timeout 30 sh -c 'until [ -e /tmp/asked ]; do sleep 0.05; done'`);
+    await server.kubectl('label', 'pod', 'web-1', 'role-');
+    await server.kubectl('label', 'pod', 'web-0', 'role=master');
+    await inPod('web-0', 'touch /data/elected');
+    const { code, stderr } = await running;
+    expect([code, stderr]).toEqual([0, expect.stringContaining('web-0 has become the leader')]);
+    const order = ['--sort-by=.metadata.creationTimestamp', '-l', 'app=web', '-o', 'name'];
+    expect((await server.kubectl('get', 'pods', ...order)).trim()).toBe('pod/web-1\npod/web-0');
+  });
+
   test('verifying one set of a whole backup deletes no backups', async () => {
     const whole = join(place, 'whole-for-keep');
     await succeed('backup', whole);

@@ -1,7 +1,10 @@
 // `backup --without-snapshots`: copies the volumes of one member at a time while it is stopped.
+// The leader comes last, so that all copies are from the time before another member takes over.
 import type { PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
+import { sleep, systemClock } from '../../base/clock.ts';
+import { OrdinalError } from '../../base/errors.ts';
 import type { OpenCluster } from '../../client/open-cluster.ts';
 import {
   mountAll,
@@ -19,41 +22,98 @@ import type { NamespaceBackup } from './backup-snapshots.ts';
 import { claimUsers, dataKindOf, mountsOf, podsUsing } from '../objects/claim-users.ts';
 import type { ClaimUser } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
-import { leads, refuseUnstoppable } from './plan-stop.ts';
+import { followLeadership, LeaderChanged, type Leadership } from './leadership.ts';
+import { applicationsOf, inCopyOrder, warningsOf, type Application } from './plan-copies.ts';
+import { refuseUnstoppable } from './plan-stop.ts';
 import { stoppableMember } from './stop-member.ts';
-import { writeVolumes } from './write-volumes.ts';
+import { discardVolumes, writeVolumes } from './write-volumes.ts';
+
+/** Each attempt stops the members again, so an application that keeps electing is left alone. */
+const ATTEMPTS_MAX = 2;
 
 export async function backUpWithoutSnapshots(
   cluster: OpenCluster,
-  { claims, objects, output, onFailure, hooks }: NamespaceBackup,
+  backup: NamespaceBackup,
   work: Work,
 ): Promise<void> {
-  const namespace = namespaceOf(claims[0] ?? {});
-  const look = async (left: readonly PersistentVolumeClaim[]) => {
-    const pods = await listPods(cluster.client, namespace);
-    const users = claimUsers(left, { objects, pods });
-    // The leader comes last, so that it hands over only once.
-    const isLeader = ({ set, member: { pod } }: ClaimUser) => !!set && !!pod && leads(set, pod);
-    return users.toSorted((one, other) => Number(isLeader(one)) - Number(isLeader(other)));
-  };
-  const users = await look(claims);
+  const { claims, output, onFailure, hooks } = backup;
+  const users = await currentUsers(cluster, backup, claims);
   for (const { set, member } of users) if (set) refuseUnstoppable(set, member);
-  for (const set of new Set(users.map((user) => user.set))) {
-    if (!set || users.filter((user) => user.set === set).length < 2) continue;
-    work.warn(
-      `warning: the volumes of ${set.kind} ${keyOf(set)} are not from one moment: its members are copied one after the other`,
-    );
+  // After a failure with one member, no other member is stopped.
+  for (const application of applicationsOf(users)) {
+    await copyApplication(cluster, { application, backup }, work);
   }
-  for (let left = claims; left.length > 0;) {
-    // Members move and leaders change while the others are copied.
-    const [user] = await look(left);
-    if (!user) return;
+  const rest = users.filter(({ set }) => !set).flatMap((user) => user.claims);
+  for (const user of await currentUsers(cluster, backup, rest)) {
     const fail = (error: unknown) => onFailure(user.claims, error);
-    // After a failure with one member, no other member is stopped.
-    if (user.set) await copyMember(cluster, { ...user, set: user.set, output, hooks }, work);
-    else await copyInUse(cluster, { ...user, output, hooks }, work).catch(fail);
-    left = left.filter((claim) => !user.claims.includes(claim));
+    await copyInUse(cluster, { ...user, output, hooks }, work).catch(fail);
   }
+}
+
+async function currentUsers(
+  { client }: OpenCluster,
+  { objects }: NamespaceBackup,
+  claims: readonly PersistentVolumeClaim[],
+): Promise<ClaimUser[]> {
+  if (claims.length === 0) return [];
+  return claimUsers(claims, { objects, pods: await listPods(client, namespaceOf(claims[0]!)) });
+}
+
+interface ApplicationBackup {
+  readonly application: Application;
+  readonly backup: NamespaceBackup;
+}
+
+async function copyApplication(cluster: OpenCluster, wanted: ApplicationBackup, work: Work) {
+  const { application, backup } = wanted;
+  const { title, sets, members } = application;
+  const writtenBefore = { ...backup.output.written };
+  for (let attempt = 1; ; attempt++) {
+    const leadership = await followLeadership(cluster.client, members.length > 1 ? sets : []);
+    try {
+      for (const warning of warningsOf(application, leadership.leaders)) work.warn(warning);
+      return await copyMembers(cluster, { ...wanted, leadership }, work);
+    } catch (error) {
+      if (!(error instanceof LeaderChanged)) throw error;
+      const message = `${error.message} of ${title} during the backup`;
+      if (attempt === ATTEMPTS_MAX) {
+        const action = 'run the backup again when the leader is stable';
+        throw new OrdinalError(
+          'ORD_BACKUP_STOP',
+          `${message}, so the copies of its members would not agree`,
+          { action },
+        );
+      }
+      work.warn(`${message}, so its members are copied again`);
+      await discardVolumes(
+        backup.output,
+        members.flatMap(({ claims }) => claims),
+      );
+      Object.assign(backup.output.written, writtenBefore);
+    } finally {
+      leadership.end();
+    }
+  }
+}
+
+async function copyMembers(
+  cluster: OpenCluster,
+  { application, backup, leadership }: ApplicationBackup & { readonly leadership: Leadership },
+  work: Work,
+): Promise<void> {
+  const { output, hooks } = backup;
+  for (const { set, claims, member } of inCopyOrder(application.members, leadership.leaders)) {
+    const leads = leadership.leaders.includes(member.name);
+    // The follower that has just returned may have to take over.
+    if (leads) await sleep(systemClock, (set.spec?.minReadySeconds ?? 0) * 1000, work.signal);
+    work.signal.throwIfAborted();
+    await leadership.isUnchanged();
+    // Members move while the others are copied.
+    for (const user of await currentUsers(cluster, backup, claims)) {
+      await copyMember(cluster, { ...user, set, output, hooks }, { leadership, work });
+    }
+  }
+  await leadership.isUnchanged();
 }
 
 type Copying = ClaimUser & Pick<NamespaceBackup, 'output' | 'hooks'>;
@@ -73,11 +133,11 @@ function readerOf(cluster: OpenCluster, { member, claims }: ClaimUser): HelperRe
 async function copyMember(
   cluster: OpenCluster,
   copying: Copying & { readonly set: AnySet },
-  work: Work,
+  { leadership, work }: { readonly leadership: Leadership; readonly work: Work },
 ): Promise<void> {
   const { set, member, claims, output } = copying;
   const reader = readerOf(cluster, copying);
-  const stoppable = stoppableMember(cluster, { set, member }, work);
+  const stoppable = stoppableMember(cluster, { set, member, leadership }, work);
   const read = async (shell: Shell) => {
     await warnOfWriters(cluster, copying, work);
     await writeVolumes(shell, { claims, output }, work);

@@ -43,6 +43,7 @@ export function refuseUnstoppable(set: AnySet, { name, template, pod }: Member):
 export interface StopView {
   readonly set: AnySet;
   readonly pod: Pod;
+  readonly isLeader: boolean;
   /** Of the namespace. */
   readonly pods: readonly Pod[];
   readonly budgets: readonly PodDisruptionBudget[];
@@ -53,20 +54,16 @@ export interface StopVerdict {
   readonly obstacle: string | undefined;
   /** True if every other member is ready, so that waiting is unlikely to help. */
   readonly areOthersReady: boolean;
-  readonly mustHandOver: boolean;
 }
 
-export function stopVerdict({ set, pod, pods, budgets }: StopView): StopVerdict {
+export function stopVerdict({ set, pod, isLeader, pods, budgets }: StopView): StopVerdict {
   const others = activeOrdinalsOf(set)
     .map((ordinal) => `${nameOf(set)}-${ordinal}`)
     .filter((name) => name !== nameOf(pod));
   const ready = new Set(pods.filter(works).map(nameOf));
   const unready = others.filter((name) => !ready.has(name));
   const readyCount = others.length - unready.length;
-  const verdict = {
-    areOthersReady: unready.length === 0,
-    mustHandOver: works(pod) && leads(set, pod) && others.length > 0,
-  };
+  const verdict = { areOthersReady: unready.length === 0 };
   if (!works(pod)) return { ...verdict, obstacle: undefined };
   const { minAvailable } = set.spec ?? {};
   const needed = quorumSize(minAvailable, ordinalsOf(set).length);
@@ -84,7 +81,7 @@ export function stopVerdict({ set, pod, pods, budgets }: StopView): StopVerdict 
   });
   // Without any rule of its own, a set loses one member at a time, as in a rolling update.
   const hasRule = minAvailable !== undefined || hasBudget;
-  const isBlocked = unready.length > 0 && (!hasRule || (verdict.mustHandOver && readyCount === 0));
+  const isBlocked = unready.length > 0 && (!hasRule || (isLeader && readyCount === 0));
   return {
     ...verdict,
     obstacle: isBlocked ? `${unready.join(', ')} must be ready first` : undefined,

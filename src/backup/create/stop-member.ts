@@ -11,26 +11,31 @@ import {
 import type { StatusError } from '../../api/meta/status-error.ts';
 import { type AnySet, HANDED_OVER } from '../../api/ordinal/any-set.ts';
 import { podDisruptionBudgets, pods } from '../../api/resources.ts';
-import { sleep, steadyMs, systemClock } from '../../base/clock.ts';
-import { errorMessage, OrdinalError } from '../../base/errors.ts';
+import { steadyMs, systemClock } from '../../base/clock.ts';
+import { OrdinalError } from '../../base/errors.ts';
 import { formatTime } from '../../base/pure/time.ts';
 import type { OpenCluster } from '../../client/open-cluster.ts';
 import { untilSeen } from '../../client/until-seen.ts';
 import type { Member } from '../../volume-copy/plan/member.ts';
 import { OUTGOING } from '../../volume-copy/plan/placement.ts';
 import { timeoutOf, type Work } from '../../volume-copy/work.ts';
-import { runHook } from '../../workload/run-hook.ts';
 import { listPods } from '../objects/list-pods.ts';
+import { LeaderChanged, type Leadership } from './leadership.ts';
 import { stopVerdict, works } from './plan-stop.ts';
 
 /** The status of a budget follows the pods within seconds. */
 const REFUSED_MS_MAX = 8000;
 const REPORT_AFTER_MS = 3000;
-const HOOK_RETRY_MS = 5000;
+
+interface Stopping {
+  readonly set: AnySet;
+  readonly member: Member;
+  readonly leadership: Leadership;
+}
 
 export function stoppableMember(
   cluster: OpenCluster,
-  { set, member }: { readonly set: AnySet; readonly member: Member },
+  { set, member, leadership }: Stopping,
   work: Work,
 ) {
   const api = cluster.client.resource(pods);
@@ -68,7 +73,7 @@ export function stoppableMember(
       }
     },
     async stop() {
-      if (member.pod) await evict(cluster, { set, pod: member.pod }, work);
+      if (member.pod) await evict(cluster, { set, member, leadership }, work);
       const isGone = async () => (isOutgoing(await read()) ? undefined : true);
       await untilSeen(isGone, { ...waiting, what: `pod ${member.name} has stopped` });
       await checkStillStopped();
@@ -87,32 +92,38 @@ export function stoppableMember(
 
 async function evict(
   cluster: OpenCluster,
-  { set, pod: original }: { readonly set: AnySet; readonly pod: Pod },
+  { set, member, leadership }: Stopping,
   work: Work,
 ): Promise<void> {
   const { client } = cluster;
-  const { namespace = '', name = '', uid } = original.metadata;
+  const { namespace = '', name = '', uid } = member.pod?.metadata ?? {};
+  const leads = leadership.leaders.includes(name);
   const startMs = steadyMs(systemClock);
   let hopefulMs = startMs;
   let obstacle: string | undefined;
   let isReported = false;
-  let hasHandedOver = false;
+  let isUnprotected = !leads;
   const attempt = async () => {
     const all = await listPods(client, namespace);
     const pod = all.find((one) => uidOf(one) === uid);
+    const isSteady = await leadership.isUnchanged(all);
+    if (!pod && leads && !isSteady) throw new LeaderChanged(`${name} has ceased to be the leader`);
     if (!pod) return true;
     const budgets = (await client.resource(podDisruptionBudgets).list({ namespace })).items;
-    const verdict = stopVerdict({ set, pod, pods: all, budgets });
-    obstacle = verdict.obstacle;
-    if (!obstacle && verdict.mustHandOver && !hasHandedOver) {
-      obstacle = await handOver(cluster, { set, pod }, work);
-      hasHandedOver = obstacle === undefined;
+    const verdict = stopVerdict({ set, pod, isLeader: leads, pods: all, budgets });
+    obstacle = isSteady ? verdict.obstacle : 'the application has no leader';
+    if (!obstacle && !isUnprotected) {
+      await liftProtection(cluster, set, pod);
+      isUnprotected = true;
       hopefulMs = steadyMs(systemClock);
+      return undefined;
     }
-    obstacle ??= await requestEviction(cluster, pod);
+    // A leader whose labels have just changed may already follow another member.
+    const { resourceVersion } = pod.metadata;
+    obstacle ??= await requestEviction(cluster, pod, leads ? { resourceVersion } : {});
     if (obstacle === undefined) return true;
     const nowMs = steadyMs(systemClock);
-    if (!verdict.areOthersReady) hopefulMs = nowMs;
+    if (!verdict.areOthersReady || !isSteady) hopefulMs = nowMs;
     if (nowMs - hopefulMs > REFUSED_MS_MAX) {
       const message = `cannot stop ${name} for the backup, although no other member is down: ${obstacle}`;
       const action = 'let the PodDisruptionBudget and minAvailable allow one member to be down';
@@ -126,30 +137,19 @@ async function evict(
   };
   const waiting = { signal: work.signal, timeoutMs: timeoutOf(work), reason: () => obstacle };
   await untilSeen(attempt, { ...waiting, what: `pod ${name} may be stopped` });
+  if (leads) leadership.end();
 }
 
-/** Returns the reason if the hook failed. */
-async function handOver(
-  { client, connection }: OpenCluster,
-  { set, pod }: { readonly set: AnySet; readonly pod: Pod },
-  work: Work,
-): Promise<string | undefined> {
-  const hook = set.spec?.hooks?.handOver;
-  if (!hook) return undefined;
-  const signal = AbortSignal.any([work.signal, AbortSignal.timeout(timeoutOf(work))]);
-  try {
-    await runHook(connection, { set, pod, hook }, signal);
-    // The controller protects a leader from evictions until it has this mark.
-    const { namespace = '', name = '', uid } = pod.metadata;
-    const body = {
-      metadata: { uid, annotations: { [HANDED_OVER]: formatTime(systemClock.now()) } },
-    };
-    await client.resource(pods).patch({ namespace, name }, { type: 'merge', body });
-    return undefined;
-  } catch (error) {
-    await sleep(systemClock, HOOK_RETRY_MS, work.signal);
-    return `its handOver hook failed: ${errorMessage(error)}`;
-  }
+/**
+ * The controller protects a leader from evictions until it has this mark. The hook does not run:
+ * the leader would follow its successor, and its copy would be of a later history than the others.
+ */
+async function liftProtection({ client }: OpenCluster, set: AnySet, pod: Pod): Promise<void> {
+  if (!set.spec?.hooks?.handOver) return;
+  const { namespace = '', name = '', uid } = pod.metadata;
+  const annotations = { [HANDED_OVER]: formatTime(systemClock.now()) };
+  const body = { metadata: { uid, annotations } };
+  await client.resource(pods).patch({ namespace, name }, { type: 'merge', body });
 }
 
 /** Returns the reason if a PodDisruptionBudget forbids it. */

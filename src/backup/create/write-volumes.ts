@@ -9,6 +9,7 @@ import { dataKindOf } from '../objects/claim-users.ts';
 import { OmittedFileNeeded } from './omitted-files.ts';
 import { PartWriter, type PartWriterOptions } from './part-writer.ts';
 import { driverOf } from './snapshot-classes.ts';
+import { indexFile, volumesOf } from '../format/backup-format.ts';
 import { fingerprinter, readIndex } from '../format/volume-index.ts';
 import { writeSegments, type VolumeSource, type WrittenVolume } from './write-segments.ts';
 
@@ -70,6 +71,23 @@ export async function writeVolumes(
     work.warn(
       `${file} of the backup ${earlier?.backup} is damaged or unavailable, so it was not reused`,
     );
+  }
+}
+
+/** Takes complete volumes out of the backup, so that they can be written again. */
+export async function discardVolumes(
+  { draft, sums, measures }: PartWriterOptions,
+  claims: readonly PersistentVolumeClaim[],
+): Promise<void> {
+  const keys = new Set(claims.map(keyOf));
+  for (const volume of volumesOf(sums)) {
+    const key = `${volume.namespace}/${volume.claim}`;
+    if (!keys.has(key)) continue;
+    measures.delete(key);
+    for (const file of [...volume.files, indexFile(volume)]) {
+      sums.delete(file);
+      await draft.discard(file);
+    }
   }
 }
 

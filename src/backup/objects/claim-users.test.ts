@@ -58,6 +58,7 @@ describe('stopping db-0', () => {
     return stopVerdict({
       set: setWith({ replicas: ready.length, ...spec }),
       pod: pods[0]!,
+      isLeader: 'leader' in spec,
       pods,
       budgets,
     });
@@ -74,10 +75,10 @@ describe('stopping db-0', () => {
     expect(verdict(majority, [false, false, true]).obstacle).toBeUndefined();
   });
 
-  it('hands over first if it leads and is not alone', () => {
+  it('needs a ready member to take over if it leads', () => {
     const leader = { selector: { matchLabels: { role: 'primary' } } };
-    expect(verdict({ leader }, [true, true]).mustHandOver).toBe(true);
-    expect(verdict({ leader }, [true]).mustHandOver).toBe(false);
+    expect(verdict({ leader }, [true]).obstacle).toBeUndefined();
+    expect(verdict({ minAvailable: 0 }, [true, false]).obstacle).toBeUndefined();
     expect(verdict({ leader, minAvailable: 0 }, [true, false]).obstacle).toContain('db-1');
   });
 
