@@ -433,6 +433,16 @@ export const ERRORS_BY_TOPIC = {
       cause: 'Every backup that could be restored has failed its verification.',
       remedy: 'Verify it again, or restore it anyway with `--allow-failed`.',
     },
+    ORD_BACKUP_FULL: {
+      cause: 'The file system of the backup target has no space left.',
+      remedy:
+        'Enlarge it, or delete old backups that are not held. Retention deletes nothing before a new backup is complete.',
+    },
+    ORD_BACKUP_EXTRACT: {
+      cause:
+        'Files of a backup could not be written, because they exist, lead out of the folder, or do not fit.',
+      remedy: 'Read the reason that is printed for each, and extract to an empty folder.',
+    },
     ORD_BACKUP_HOOK: {
       cause: 'A command that runs in a pod before or after the snapshots has failed.',
       remedy:

@@ -58,6 +58,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'ordinal restore /mnt/backups --list',
     'ordinal restore /mnt/backups sts/web --verify',
     'ordinal restore /mnt/backups sts/web --new-namespace copy',
+    'ordinal restore /mnt/backups sts/web --extract-to out --path data-web-0/index.html',
   ],
   reassign: ['ordinal reassign pvc/data --to data-db-0'],
   move: ['ordinal move sts/web --to other --plan', 'ordinal move sts/web --to other'],

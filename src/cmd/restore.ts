@@ -8,6 +8,7 @@ import { verifyBackup, type MemberResult, type VerifyOptions } from '../backup/v
 import { OrdinalError } from '../base/errors.ts';
 import type { ClusterOptions, OpenCluster } from '../client/open-cluster.ts';
 import { openCluster } from '../host/cluster/open-cluster.ts';
+import { readFiles, type FileOptions } from './backup-files.ts';
 import { printFirstLine } from './first-line.ts';
 import { printBackups, printRelease, type ListOptions } from './list-backups.ts';
 import { printUntrusted as print } from './print-untrusted.ts';
@@ -22,6 +23,7 @@ export interface RestoreCommandOptions
     Pick<RestoreOptions, 'inPlace' | 'allowFailed' | 'suspend' | 'storageClass'>,
     PreviousOptions,
     ListOptions,
+    Pick<FileOptions, 'listFiles' | 'extractTo' | 'path'>,
     RetentionPolicy,
     Pick<VerifyOptions, 'run' | 'withoutIsolation'> {
   readonly timeout?: number;
@@ -41,6 +43,7 @@ export async function restoreFrom(
   refuseStrayOptions(options);
   if (options.list) return await printBackups(from, set, options);
   if (options.releaseHold) return await printRelease(from);
+  if (options.listFiles || options.extractTo) return await readFiles(from, set, options);
   const work = { signal: untilInterrupted(), warn, environment: process.env, timeoutMs };
   const wanted = {
     ...options,
@@ -85,6 +88,12 @@ function refuseStrayOptions(options: RestoreCommandOptions): void {
     const message =
       '--previous-to, --keep-previous and --discard-previous are options of --in-place';
     throw new OrdinalError('ORD_RESTORE_IN_PLACE', message);
+  }
+  if (options.path && !options.listFiles && !options.extractTo) {
+    throw new OrdinalError(
+      'ORD_BACKUP_WHAT',
+      '--path is an option of --list-files and --extract-to',
+    );
   }
   if (!options.list && options.maxAge !== undefined) {
     throw new OrdinalError('ORD_BACKUP_WHAT', '--max-age is an option of --list');

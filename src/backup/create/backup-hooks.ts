@@ -10,7 +10,7 @@ import { allOrFirstError } from '../all-or-first-error.ts';
 import { podsUsing } from '../objects/claim-users.ts';
 import { isOfBackup } from '../objects/stored-objects.ts';
 import { listPods } from '../objects/list-pods.ts';
-import { hookOf, type BackupHooks, type PodHook } from './plan-hooks.ts';
+import { hasReplacedHooks, hookOf, type BackupHooks, type PodHook } from './plan-hooks.ts';
 
 export interface HookedClaims {
   readonly claims: readonly PersistentVolumeClaim[];
@@ -30,6 +30,11 @@ export async function withHooks<T>(
     claims,
     await listPods(cluster.client, namespaceOf(claims[0] ?? {})),
   ).filter((pod) => pod.status?.phase === 'Running' && !isTerminating(pod) && !isOfBackup(pod));
+  for (const pod of pods.filter((one) => hasReplacedHooks(one, hooks))) {
+    work.warn(
+      `the hooks in Velero's annotations of pod ${keyOf(pod)} do not run, because --before or --after replaces both`,
+    );
+  }
   const callsOf = (phase: 'before' | 'after') =>
     pods.flatMap((pod) => {
       const hook = hookOf(pod, phase, hooks);

@@ -10,6 +10,8 @@ import { backupObjects } from './backup-objects.ts';
 import type { EncryptionOptions } from '../format/encryption.ts';
 import { readNamespaceFacts } from '../objects/namespace-facts.ts';
 import { withFullSnapshotsIfNeeded } from './omitted-files.ts';
+import { restoreHookWarnings } from '../objects/restore-hooks.ts';
+import { explainFullTarget } from '../storage/full-target.ts';
 import { openPlace } from '../storage/open-place.ts';
 import type { PartWriterOptions } from './part-writer.ts';
 import type { BackupHooks } from './plan-hooks.ts';
@@ -56,6 +58,7 @@ export async function backup(cluster: OpenCluster, options: BackupOptions): Prom
   }
   const { objects, notes, divided, ...read } = await backupObjects(cluster, set);
   for (const { what, reason } of notes) work.warn(`${what}: ${reason}`);
+  for (const warning of restoreHookWarnings(objects)) work.warn(warning);
   const startMs = steadyMs(systemClock);
   const leftOut = [...read.leftOut];
   const namespace =
@@ -89,7 +92,9 @@ export async function backup(cluster: OpenCluster, options: BackupOptions): Prom
   const wanted = { ...options, cluster, set: set && setKeyOf(set) };
   const written = await withFullSnapshotsIfNeeded(({ mayOmit }) =>
     writeBackup(place, { ...wanted, collect: (output) => collect(output, mayOmit) }, work),
-  );
+  ).catch((error: unknown) => {
+    throw explainFullTarget(error, target);
+  });
   const seconds = (steadyMs(systemClock) - startMs) / 1000;
   return { ...written, objects: objects.length, seconds, leftOut };
 }

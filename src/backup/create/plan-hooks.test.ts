@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Pod } from '../../api/generated/types.ts';
-import { hookOf } from './plan-hooks.ts';
+import { restoreHookWarnings } from '../objects/restore-hooks.ts';
+import { hasReplacedHooks, hookOf } from './plan-hooks.ts';
 
 const podWith = (annotations: Record<string, string>): Pod => ({
   apiVersion: 'v1',
@@ -28,6 +29,27 @@ it("reads Velero's annotations with their defaults", () => {
   ]);
   expect(hookOf(pod, 'before', { ignoreHookAnnotations: true })).toBeUndefined();
   expect(hookOf(pod, 'before', { before: 'sync' })?.command).toEqual(['sh', '-c', 'sync']);
+});
+
+it('never runs one annotation without the other', () => {
+  const pod = podWith({
+    'pre.hook.backup.velero.io/command': '/bin/lock',
+    'post.hook.backup.velero.io/command': '/bin/unlock',
+  });
+  expect(hookOf(pod, 'before', { after: 'true' })).toBeUndefined();
+  expect(hookOf(pod, 'after', { before: 'true' })).toBeUndefined();
+  expect([hasReplacedHooks(pod, { after: 'true' }), hasReplacedHooks(pod, {})]).toEqual([
+    true,
+    false,
+  ]);
+});
+
+it("warns of Velero's restore hooks", () => {
+  const template = podWith({ 'post.hook.restore.velero.io/command': '/bin/load' });
+  const set = { ...template, apiVersion: 'apps/v1', kind: 'StatefulSet', spec: { template } };
+  expect(restoreHookWarnings([set, podWith({})])).toEqual([
+    expect.stringContaining('StatefulSet shop/db-0 has in post.hook.restore.velero.io/command'),
+  ]);
 });
 
 it('names an annotation that is not valid', () => {

@@ -28,7 +28,20 @@ export interface PodHook {
 /** Velero's default. */
 const ANNOTATED_TIMEOUT_MS = 30_000;
 
-/** An option replaces the annotation of the same phase. Throws OrdinalError `ORD_BACKUP_HOOK`. */
+const hasOptions = ({ before, after }: BackupHooks) => (before ?? after) !== undefined;
+
+/** True if the pod has hooks in annotations that the options keep from running. */
+export const hasReplacedHooks = ({ metadata }: Pod, hooks: BackupHooks) =>
+  hasOptions(hooks) &&
+  !hooks.ignoreHookAnnotations &&
+  Object.keys(metadata.annotations ?? {}).some((key) =>
+    key.endsWith('hook.backup.velero.io/command'),
+  );
+
+/**
+ * Either option replaces both annotations, because the second usually undoes the first. Throws
+ * OrdinalError `ORD_BACKUP_HOOK`.
+ */
 export function hookOf(
   pod: Pod,
   phase: 'before' | 'after',
@@ -36,7 +49,7 @@ export function hookOf(
 ): PodHook | undefined {
   const script = hooks[phase];
   if (script === undefined) {
-    return hooks.ignoreHookAnnotations ? undefined : annotatedHook(pod, phase);
+    return hooks.ignoreHookAnnotations || hasOptions(hooks) ? undefined : annotatedHook(pod, phase);
   }
   const container = hooks.container ?? dataContainerOf({ name: '', template: pod })?.name ?? '';
   return { command: ['sh', '-c', script], container, timeoutMs: undefined, mayFail: false };

@@ -9,6 +9,8 @@ import type { Work } from '../../volume-copy/work.ts';
 import { readDescription, type DescribedBackup } from '../format/backup-description.ts';
 import { scopeName, scopeOf, unlessDamaged, volumesOf } from '../format/backup-format.ts';
 import type { DecryptionOptions } from '../format/encryption.ts';
+import { subjectObjects } from '../objects/named-objects.ts';
+import { restoreHookWarnings } from '../objects/restore-hooks.ts';
 import { openPlace, type OpenPlace } from '../storage/open-place.ts';
 import { readBackup, type ReadBackup } from '../format/read-backup.ts';
 import {
@@ -55,6 +57,8 @@ export async function openBackup(
       : set && (!isSetName(set) || scope !== scopeName(setKeyOf(set))),
     narrow: (backups) => backupsForThisCluster(cluster, backups),
   });
+  const objects = set ? subjectObjects(backup.objects, set) : backup.objects;
+  for (const warning of restoreHookWarnings(objects)) source.warn?.(warning);
   return { backup, set, place: open.place };
 }
 

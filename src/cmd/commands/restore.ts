@@ -37,6 +37,7 @@ export function restoreCommand(): Command {
     );
   addRestoreOptions(addHelperOptions(addClusterOptions(command)));
   addInspectionOptions(command);
+  addFileOptions(command);
   return addRetentionOptions(command, 'after --verify has succeeded').action(
     async (source: string, set: string | undefined, options: RestoreCommandOptions) => {
       const { restoreFrom } = await import('../restore.ts');
@@ -133,5 +134,29 @@ function addInspectionOptions(command: Command): void {
     .option(
       '--without-isolation',
       'with --verify: start the copy even if it could reach the original',
+    );
+}
+
+function addFileOptions(command: Command): void {
+  const others = [...RESTORE_OPTIONS, 'list', 'plan', 'verify', 'releaseHold', 'newNamespace'];
+  command
+    .addOption(
+      new Option(
+        '--list-files',
+        'list the files in the volumes of the backup, without a cluster',
+      ).conflicts(others),
+    )
+    .addOption(
+      new Option(
+        '--extract-to <folder>',
+        'copy files of the backup into this folder, without a cluster',
+      )
+        .argParser(nonEmpty)
+        .conflicts([...others, 'listFiles']),
+    )
+    .option(
+      '--path <path>',
+      'with --list-files or --extract-to: only this file or directory, such as data-web-0/uploads; can be repeated',
+      repeatable,
     );
 }

@@ -1,0 +1,32 @@
+// The paths of files in a backup. A name need not be UTF-8, so each character is one byte. Pure.
+
+export const bytesOf = (text: string) => Buffer.from(text).toString('latin1');
+
+/** For messages and listings, in which a name must stay on its line. */
+export const textOf = (path: string) =>
+  Buffer.from(path, 'latin1')
+    .toString()
+    .replaceAll(/\p{Cc}/gu, '?');
+
+/** Drops empty components and `.`, but keeps `..`, so that such a path can be refused. */
+export const tidyPath = (path: string) =>
+  path
+    .split('/')
+    .filter((part) => part !== '' && part !== '.')
+    .join('/');
+
+export const isWithin = (path: string, directory: string) =>
+  directory === '' || path === directory || path.startsWith(`${directory}/`);
+
+/**
+ * True if a symbolic link at `path` leads to somewhere below `root`. After another name, which may
+ * be a link itself, `..` could lead anywhere.
+ */
+export function staysInside(target: string, { path, root }: { path: string; root: string }) {
+  const parts = tidyPath(target).split('/');
+  const ups = parts.lastIndexOf('..') + 1;
+  const depth = path.split('/').length - root.split('/').length - 1;
+  return (
+    !target.startsWith('/') && ups <= depth && parts.slice(0, ups).every((one) => one === '..')
+  );
+}

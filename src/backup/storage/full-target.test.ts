@@ -1,0 +1,24 @@
+import { expect, it } from 'vitest';
+import { explainFullTarget } from './full-target.ts';
+import { S3Refusal } from './s3/s3-client.ts';
+
+const ofSystem = (code: string) => Object.assign(new Error(code), { code });
+const ofBucket = (reason: string) =>
+  new S3Refusal('PUT', { code: 400, body: Buffer.from(`<Code>${reason}</Code>`) } as never);
+
+it.for([
+  [ofSystem('ENOSPC'), 'ORD_BACKUP_FULL'],
+  [ofSystem('EDQUOT'), 'ORD_BACKUP_FULL'],
+  [ofBucket('XMinioStorageFull'), 'ORD_S3'],
+  [ofBucket('QuotaExceeded'), 'ORD_S3'],
+] as const)('names the target and how to free space: %s', ([error, code]) => {
+  expect(explainFullTarget(error, 'nas/nightly')).toMatchObject({
+    code,
+    message: expect.stringContaining('nas/nightly is full'),
+    action: expect.stringContaining('delete old backups'),
+  });
+});
+
+it.for([ofSystem('EACCES'), ofBucket('AccessDenied')])('passes on %s', (error) => {
+  expect(explainFullTarget(error, 'nas/nightly')).toBe(error);
+});
