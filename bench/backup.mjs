@@ -1,6 +1,7 @@
 // `ordinal backup` and `restore` of a running set with data in eight files, in turns with restic
 // on the same files. restic takes no snapshot and starts no pod; it always encrypts.
-// Usage: node bench/backup.mjs [--rounds 3] [--mebibytes 512] [--encrypt]
+// Usage: node bench/backup.mjs [--rounds 3] [--mebibytes 512] [--encrypt] [--against REV]
+//   [--steps same,line,restore] [--repeats 5]
 import { spawnSync } from 'node:child_process';
 import {
   appendFileSync,
@@ -11,11 +12,12 @@ import {
   writeFileSync,
   writeSync,
 } from 'node:fs';
+import { availableParallelism, loadavg } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { execInPod, loadKubeconfig, namespaces, statefulSets } from '../dist/index.js';
+import { buildsToMeasure } from './against.mjs';
 import { median, row } from './measures.mjs';
 import { podOf, withServer } from './pod-server.mjs';
 import { setOf } from './stateful-set.mjs';
@@ -25,20 +27,30 @@ const { values: options } = parseArgs({
     rounds: { type: 'string', default: '3' },
     mebibytes: { type: 'string', default: '512' },
     encrypt: { type: 'boolean' },
+    against: { type: 'string' },
+    steps: { type: 'string', default: 'same,line,restore' },
+    repeats: { type: 'string', default: '5' },
   },
 });
 const MEBIBYTES = Number(options.mebibytes);
 const STEPS = {
-  first: `first backup of ${MEBIBYTES} MiB`,
+  first: 'first backup',
   same: 'backup, nothing changed',
   line: 'backup, one line appended to one file',
   restore: 'restore',
 };
+const steps = Object.keys(STEPS).filter((step) =>
+  ['first', ...options.steps.split(',')].includes(step),
+);
+/** Of the backup of unchanged data in each round, which is short and therefore noisy. */
+const REPEATS = Number(options.repeats);
+/** More than either tool's compression looks back. */
+const PATTERN_MEBIBYTES = 16;
 /** A backup trusts the change time of a file only if it is a few seconds old, as at night. */
 const SETTLE_MS = 3000;
 const namespace = 'default';
 const name = 'rows';
-const command = fileURLToPath(new URL('../bin/ordinal.js', import.meta.url));
+const builds = buildsToMeasure();
 
 const hasRestic = spawnSync('restic', ['version']).status === 0;
 const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -50,32 +62,49 @@ async function measure({ client, data }) {
   const source = join(data, 'bench-source');
   writeRows(source);
   await createSet(client, source);
-  const tools = [await ordinalIn(client, data), ...(hasRestic ? [resticIn(data, source)] : [])];
-  const times = tools.map(() => ({ first: [], same: [], line: [], restore: [] }));
+  const tools = [];
+  for (const [index, build] of builds.entries())
+    tools.push(await ordinalIn(client, data, build, index));
+  if (hasRestic) tools.push(resticIn(data, source));
+  const times = new Map(
+    tools.map((tool) => [tool, { first: [], same: [], line: [], restore: [] }]),
+  );
+  const turns = steps.flatMap((step) => Array(step === 'same' ? REPEATS : 1).fill(step));
+  const loads = [];
   for (let round = 0; round < Number(options.rounds); round++) {
     await pause(SETTLE_MS);
-    for (const step of Object.keys(STEPS)) {
-      for (const [index, tool] of tools.entries()) {
-        if (step === 'first') tool.init?.();
-        if (step === 'line') await tool.append();
-        // Neither tool pays for the other's dirty pages.
+    for (const [turn, step] of turns.entries()) {
+      if (step === 'first') for (const tool of tools) tool.init?.();
+      if (step === 'line') for (const tool of tools) await tool.append();
+      // Nobody is always the first.
+      for (const tool of (round + turn) % 2 ? tools.toReversed() : tools) {
+        // No tool pays for another's dirty pages.
         spawnSync('sync', ['-f', data]);
-        times[index][step].push(step === 'restore' ? tool.restore() : tool.backup());
+        times.get(tool)[step].push(step === 'restore' ? tool.restore() : tool.backup());
+        if (step === 'restore') await tool.removeCopy();
+        loads.push(loadavg()[0]);
       }
     }
-    for (const tool of tools) await tool.clear();
+    for (const tool of tools) tool.clear();
   }
-  const seconds = (ms) => `${(ms / 1000).toFixed(2)} s`;
-  for (const [step, title] of Object.entries(STEPS)) {
-    const [ours, restic] = times.map((all) => median(all[step]));
-    const ratio = restic ? ` = ${(ours / restic).toFixed(2)} × restic (${seconds(restic)})` : '';
-    row(title, seconds(ours) + ratio);
-  }
+  for (const step of steps) report(step, times);
+  row('load average meanwhile', `${median(loads).toFixed(1)} on ${availableParallelism()} cores`);
 }
 
-async function ordinalIn(client, data) {
-  const [target, kubeconfig, key] = ['bench-backups', 'kubeconfig', 'key'].map((file) =>
-    join(data, file),
+/** Each ratio is the median over the pairs of runs, which were next to each other in time. */
+function report(step, times) {
+  const seconds = (all) => `${(median(all) / 1000).toFixed(2)} s`;
+  const [[, ours], ...others] = [...times].map(([tool, all]) => [tool.name, all[step]]);
+  const ratios = others.map(([other, theirs]) => {
+    const ratio = median(ours.map((ms, index) => ms / theirs[index]));
+    return ` = ${ratio.toFixed(2)} × ${other} (${seconds(theirs)})`;
+  });
+  row(`${STEPS[step]}, ${MEBIBYTES} MiB`, seconds(ours) + ratios.join(''));
+}
+
+async function ordinalIn(client, data, { name: title, command }, index) {
+  const [target, kubeconfig, key] = [`bench-backups-${index}`, 'kubeconfig', `key-${index}`].map(
+    (file) => join(data, file),
   );
   const identity = await generateIdentity();
   writeFileSync(key, identity);
@@ -83,10 +112,12 @@ async function ordinalIn(client, data) {
   const run = (verb, ...words) =>
     timed(process.execPath, command, verb, target, name, '--kubeconfig', kubeconfig, ...words);
   return {
+    name: title,
     backup: () => run('backup', ...recipient),
     restore: () =>
       run('restore', '--new-namespace', 'copy', ...(options.encrypt ? ['--identity', key] : [])),
     async append() {
+      if (index > 0) return; // the builds share one volume
       const append = {
         namespace,
         pod: `${name}-0`,
@@ -95,8 +126,8 @@ async function ordinalIn(client, data) {
       const { exitCode } = await execInPod(loadKubeconfig({ path: kubeconfig }), append);
       if (exitCode !== 0) throw new Error(`appending a line: exit code ${exitCode}`);
     },
-    async clear() {
-      rmSync(target, { recursive: true });
+    clear: () => rmSync(target, { recursive: true }),
+    async removeCopy() {
       const api = client.resource(namespaces);
       await api.delete({ name: 'copy' });
       while (await api.get({ name: 'copy' }).catch(() => undefined)) await pause(200);
@@ -110,10 +141,12 @@ function resticIn(data, source) {
   const run = (...words) =>
     timed('restic', ...common, '--cache-dir', join(folder, 'cache'), ...words);
   return {
+    name: 'restic',
     init: () => run('init'),
     backup: () => run('backup', source),
     restore: () => run('restore', 'latest', '--target', join(folder, 'restored')),
     append: () => appendFileSync(join(source, 'table-3'), 'row\n'),
+    removeCopy: () => rmSync(join(folder, 'restored'), { recursive: true }),
     clear: () => rmSync(folder, { recursive: true }),
   };
 }
@@ -130,16 +163,20 @@ function timed(program, ...args) {
 /** As databases have them: a third is left when they are compressed. */
 function writeRows(folder) {
   mkdirSync(folder);
-  let seed = 7;
+  let [seed, text] = [7, ''];
+  while (text.length < PATTERN_MEBIBYTES * 2 ** 20) {
+    seed = (seed * 48_271) % 2_147_483_647;
+    text += `${text.length >> 20}-${text.length % 2 ** 20} customer ${seed} ${(seed % 1_000_003).toString(36)} order ok\n`;
+  }
+  const pattern = Buffer.from(text);
   for (let file = 0; file < 8; file++) {
     const descriptor = openSync(join(folder, `table-${file}`), 'w');
     for (let part = 0; part < MEBIBYTES / 8; part++) {
-      let text = '';
-      while (text.length < 2 ** 20) {
-        seed = (seed * 48_271) % 2_147_483_647;
-        text += `${part}-${text.length} customer ${seed} ${(seed % 1_000_003).toString(36)} order ok\n`;
-      }
-      writeSync(descriptor, text);
+      const start = (part % PATTERN_MEBIBYTES) * 2 ** 20;
+      const rows = pattern.subarray(start, start + 2 ** 20);
+      // Every page is different, so that neither tool finds duplicates.
+      for (let at = 0; at < rows.length; at += 8192) rows.write(`page ${file}-${part} `, at);
+      writeSync(descriptor, rows);
     }
     closeSync(descriptor);
   }

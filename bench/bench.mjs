@@ -147,7 +147,8 @@ try {
   runProgram('ingresses.mjs');
   runProgram('images.mjs');
   runProgram('snapshots.mjs');
-  runProgram('backup.mjs');
+  runProgram('backup.mjs', { words: against });
+  runProgram('backup.mjs', { words: ['--mebibytes', '5120', '--rounds', '1', ...against] });
   runProgram('move.mjs');
   runProgram('move-memory.mjs');
   runProgram('memory.mjs');

@@ -5,8 +5,17 @@ import { dirname, join } from 'node:path';
 import { systemErrorCode } from '../../base/errors.ts';
 import { exists } from '../../base/path-exists.ts';
 import { bytesMaxOf, damaged, isBackupName, SUMS_FILE, tooLarge } from '../format/backup-format.ts';
+import { parseSums, scopeOf, type Sums } from '../format/backup-format.ts';
 import { readIntact, type BackupDraft, type BackupPlace, type StoredFile } from './backup-place.ts';
-import { digestOfFile, openRegularFile, readRange } from './bounded-read.ts';
+import { openRegularFile, readRange } from './bounded-read.ts';
+import {
+  CHECKS_FILE,
+  formatChecks,
+  isSameFile,
+  parseChecks,
+  partChecker,
+} from './checked-parts.ts';
+import { restamped, stampOf, type Check } from './checked-parts.ts';
 import { removeAtTheEnd } from './cleanup/unfinished-files.ts';
 
 /** `.NAME.part`, or `.web.tar.NAME.part` of a file: being written, or being removed. */
@@ -16,17 +25,19 @@ const DRAFT_MS_MAX = 24 * 3600 * 1000;
 
 export function folderPlace(root: string, nowMs: () => number): BackupPlace {
   const draftOf = (backup: string) => join(root, `.${backup}.part`);
-  const checks = new Map<string, Promise<boolean>>();
-  const isIntact = ({ backup, file, digest }: StoredFile) => {
-    const key = `${backup}/${file} ${digest}`;
-    const check =
-      checks.get(key) ??
-      digestOfFile(join(root, backup, file), bytesMaxOf(file)).then(
-        (found) => found === digest,
-        () => false,
-      );
-    checks.set(key, check);
-    return check;
+  const checksOf = async (backup: string) =>
+    parseChecks(await readFileOf(root, backup, CHECKS_FILE).catch(() => undefined));
+  const check = partChecker(root, { checksOf, nowMs });
+  /** Removing a hard link changes the stamps of the parts that the last backup shares. */
+  const keepingStamps = async (removed: string, remove: () => Promise<void>) => {
+    const last = (await place.list()).findLast((name) => scopeOf(name) === scopeOf(removed));
+    if (last === undefined) return await remove();
+    const folder = join(root, last);
+    const valid = await restamped(folder, await checksOf(last), (old, now) => old === now);
+    await remove();
+    const content = formatChecks(await restamped(folder, valid, isSameFile));
+    // Without it, the next backup only takes longer.
+    if (content) await replaceFile(join(folder, CHECKS_FILE), content).catch(() => {});
   };
   const place: BackupPlace = {
     async list() {
@@ -37,14 +48,14 @@ export function folderPlace(root: string, nowMs: () => number): BackupPlace {
     },
     read: (backup, file) => readFileOf(root, backup, file),
     sizes: (backup) => sizesIn(join(root, backup)),
-    checkAhead: isIntact,
+    checkAhead: check,
     async create(backup) {
       await mkdir(root, { recursive: true, mode: 0o700 });
       await removeLeftDrafts(root, nowMs());
       const folder = draftOf(backup);
       await mkdir(folder, { mode: 0o700 });
       const endWatch = removeAtTheEnd(folder);
-      const draft = folderDraft({ place, root, backup, folder, isIntact, nowMs });
+      const draft = folderDraft({ place, root, backup, folder, check, nowMs });
       return {
         ...draft,
         finish: (sums) => draft.finish(sums).then(endWatch),
@@ -55,7 +66,7 @@ export function folderPlace(root: string, nowMs: () => number): BackupPlace {
     async remove(backup) {
       const draft = draftOf(backup);
       await rename(join(root, backup), draft);
-      await rm(draft, { recursive: true, force: true });
+      await keepingStamps(backup, () => rm(draft, { recursive: true, force: true }));
     },
   };
   return place;
@@ -66,11 +77,11 @@ interface DraftOptions {
   readonly root: string;
   readonly backup: string;
   readonly folder: string;
-  readonly isIntact: (stored: StoredFile) => Promise<boolean>;
+  readonly check: (stored: StoredFile) => Promise<Check | undefined>;
   readonly nowMs: () => number;
 }
 
-function folderDraft({ place, root, backup, folder, isIntact, nowMs }: DraftOptions): BackupDraft {
+function folderDraft({ place, root, backup, folder, check, nowMs }: DraftOptions): BackupDraft {
   const folders = new Set<string>([folder]);
   const prepare = async (file: string) => {
     const path = join(folder, file);
@@ -80,13 +91,30 @@ function folderDraft({ place, root, backup, folder, isIntact, nowMs }: DraftOpti
     await utimes(folder, nowMs() / 1000, nowMs() / 1000); // shows that the draft is in use
     return path;
   };
-  const write = async (file: string, content: Buffer) => writeDurably(await prepare(file), content);
+  const checks = new Map<string, Check>();
+  const write = async (file: string, content: Buffer) => {
+    const path = await prepare(file);
+    await writeDurably(path, content);
+    const now = file.startsWith('volumes/') && (await stampOf(path));
+    if (now) checks.set(file, { ...now, digest: '', readMs: nowMs() });
+  };
+  /** Parts with the same content share an inode, so the stamps are taken after the last link. */
+  const writeChecks = async (sums: Sums) => {
+    const stored = [...checks].flatMap(([file, one]) => {
+      const digest = sums.get(file);
+      return digest === undefined ? [] : [[file, { ...one, digest }] as const];
+    });
+    const content = formatChecks(await restamped(folder, new Map(stored), isSameFile));
+    if (content) await write(CHECKS_FILE, content);
+  };
   return {
     write,
     async reuse(file, from) {
-      if (!(await isIntact(from))) return false;
+      const checked = await check(from);
+      if (!checked) return false;
       try {
         await link(await realpath(join(root, from.backup, from.file)), await prepare(file));
+        checks.set(file, checked);
         return true;
       } catch {
         // The file system has no hard links, or the file has too many.
@@ -97,6 +125,7 @@ function folderDraft({ place, root, backup, folder, isIntact, nowMs }: DraftOpti
     },
     discard: (file) => rm(join(folder, file), { force: true }),
     async finish(sums) {
+      if (formatChecks(checks)) await writeChecks(parseSums(sums.toString(), backup));
       await write(SUMS_FILE, sums);
       await Promise.all([...folders].map(syncFolder));
       await rename(folder, join(root, backup));

@@ -1,0 +1,55 @@
+// Which parts a backup in a folder reads before it reuses them.
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { formatSums, sha256 } from '../format/backup-format.ts';
+import { CHECKS_FILE, parseChecks } from './checked-parts.ts';
+import { folderPlace } from './folder-place.ts';
+
+const content = Buffer.alloc(16 * 2 ** 20);
+const digest = sha256(content);
+const files = [0, 1, 2, 3].map((index) => `volumes/shop/data.tar.gz.00000${index}`);
+const nameOf = (day: number) => `2026120${day}T020000.000Z-shop.db`;
+let root: string;
+let clock = 0;
+/** Each command opens the folder anew. */
+const place = () => folderPlace(root, () => ++clock);
+
+/** Returns the numbers of the parts that were read, and of those that could not be reused. */
+async function backUp(day: number) {
+  const startMs = clock;
+  const draft = await place().create(nameOf(day));
+  const written: number[] = [];
+  for (const [index, file] of files.entries()) {
+    if (await draft.reuse(file, { backup: nameOf(day - 1), file, digest })) continue;
+    await draft.write(file, content);
+    written.push(index);
+  }
+  await draft.finish(Buffer.from(formatSums(new Map(files.map((file) => [file, digest])))));
+  const checks = parseChecks(await place().read(nameOf(day), CHECKS_FILE));
+  const isRead = (index: number) => checks.get(files[index]!)!.readMs > startMs;
+  return {
+    read: [...files.keys()].filter((one) => isRead(one) && !written.includes(one)),
+    written,
+  };
+}
+
+beforeEach(async () => {
+  root = mkdtempSync(join(tmpdir(), 'ordinal-checked-'));
+  await backUp(1);
+});
+afterEach(() => rmSync(root, { recursive: true }));
+
+it('reads the parts in turns, also after retention has removed other links to them', async () => {
+  expect(await backUp(2)).toEqual({ read: [0, 1], written: [] });
+  await place().remove(nameOf(1));
+  expect(await backUp(3)).toEqual({ read: [2, 3], written: [] });
+});
+
+it('does not trust a part that is missing, or was written to with its old time', async () => {
+  const script = `rm ${files[2]}; touch -r ${files[3]} time; echo x 1<>${files[3]}; touch -r time ${files[3]}`;
+  execFileSync('sh', ['-ec', script], { cwd: join(root, nameOf(1)) });
+  expect(await backUp(2)).toEqual({ read: [0, 1], written: [2, 3] });
+});

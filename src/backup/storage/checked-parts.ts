@@ -1,0 +1,114 @@
+// Spares a backup in a folder from reading every part that it reuses. Each backup notes the inode,
+// size and times of its parts. A part is trusted while they are the same, because no program can
+// write to a file and keep its change time. A disk can, so each backup also reads some parts again.
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { bytesMaxOf } from '../format/backup-format.ts';
+import type { StoredFile } from './backup-place.ts';
+import { digestOfFile } from './bounded-read.ts';
+
+/** In the folder of a backup. SHA256SUMS does not list it, and without it all parts are read. */
+export const CHECKS_FILE = 'checked.json';
+
+/** Every part is read at least once in so many backups. */
+const BACKUPS_PER_ROUND = 30;
+/** This takes a few hundredths of a second, so a small backup is always read as a whole. */
+const READ_BYTES_MIN = 32 * 2 ** 20;
+const STATS_AT_ONCE = 64;
+
+export interface Check {
+  readonly digest: string;
+  readonly bytes: number;
+  /** Of the file at a time when it had this digest. */
+  readonly stamp: string;
+  /** When it was last read or written. */
+  readonly readMs: number;
+}
+
+/** By file. */
+export type Checks = ReadonlyMap<string, Check>;
+
+/** Undefined unless it is a regular file. A new or removed hard link changes the stamp, too. */
+export async function stampOf(path: string) {
+  const stats = await stat(path, { bigint: true }).catch(() => undefined);
+  if (!stats?.isFile()) return undefined;
+  const { ino, size, mtimeNs, ctimeNs } = stats;
+  return { bytes: Number(size), stamp: `${ino} ${size} ${mtimeNs} ${ctimeNs}` };
+}
+
+/** True if the stamps differ at most in their change time. */
+export const isSameFile = (one: string, other: string) =>
+  one.replace(/\d+$/, '') === other.replace(/\d+$/, '');
+
+export function parseChecks(content: Buffer | undefined): Checks {
+  try {
+    const entries = JSON.parse(content?.toString() ?? '[]') as [string, Check][];
+    const isValid = ([file, { bytes, readMs, stamp }]: [string, Check]) =>
+      /^volumes\/[^/]+\/[^/]+$/.test(file) &&
+      bytes >= 0 &&
+      readMs >= 0 &&
+      typeof stamp === 'string';
+    return new Map(entries.filter(isValid));
+  } catch {
+    return new Map();
+  }
+}
+
+/** Undefined if the next backup would read all these parts anyway. */
+export const formatChecks = (checks: Checks) =>
+  bytesOf(checks) > READ_BYTES_MIN ? Buffer.from(JSON.stringify([...checks])) : undefined;
+
+const bytesOf = (checks: Checks) => [...checks.values()].reduce((sum, one) => sum + one.bytes, 0);
+
+/** Drops the parts that have not been read for the longest time, so that they are read now. */
+function withoutDue(checks: Checks): Checks {
+  let bytesLeft = Math.max(bytesOf(checks) / BACKUPS_PER_ROUND, READ_BYTES_MIN);
+  const trusted = new Map(checks);
+  for (const [file, { bytes }] of [...checks].toSorted(([, a], [, b]) => a.readMs - b.readMs)) {
+    if (bytesLeft <= 0) break;
+    bytesLeft -= bytes;
+    trusted.delete(file);
+  }
+  return trusted;
+}
+
+/** Returns a function that checks a stored file once, and gives undefined if it is damaged. */
+export function partChecker(
+  root: string,
+  { checksOf, nowMs }: { checksOf: (backup: string) => Promise<Checks>; nowMs: () => number },
+): (stored: StoredFile) => Promise<Check | undefined> {
+  const trusted = new Map<string, Promise<Checks>>();
+  const results = new Map<string, Promise<Check | undefined>>();
+  const check = async ({ backup, file, digest }: StoredFile) => {
+    if (!trusted.has(backup)) trusted.set(backup, checksOf(backup).then(withoutDue));
+    const path = join(root, backup, file);
+    const [known, now] = [(await trusted.get(backup))?.get(file), await stampOf(path)];
+    if (!now) return undefined;
+    if (known?.digest === digest && known.stamp === now.stamp) return known;
+    const found = await digestOfFile(path, bytesMaxOf(file)).catch(() => undefined);
+    return found === digest ? { ...now, digest, readMs: nowMs() } : undefined;
+  };
+  return (stored) => {
+    const key = `${stored.backup}/${stored.file} ${stored.digest}`;
+    if (!results.has(key)) results.set(key, check(stored));
+    return results.get(key)!;
+  };
+}
+
+/** The checks whose files in `folder` pass the test, with their present stamps. */
+export async function restamped(
+  folder: string,
+  checks: Checks,
+  isValid: (old: string, now: string) => boolean,
+): Promise<Checks> {
+  const valid = new Map<string, Check>();
+  const entries = [...checks];
+  while (entries.length > 0) {
+    const some = entries.splice(0, STATS_AT_ONCE).map(async ([file, check]) => {
+      const now = await stampOf(join(folder, file));
+      if (now && isValid(check.stamp, now.stamp)) valid.set(file, { ...check, ...now });
+    });
+    await Promise.all(some);
+  }
+  return valid;
+}
