@@ -2,6 +2,7 @@
 // killed.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { StatefulSet } from '../../src/api/generated/types.ts';
+import { dataOriginOf } from '../../src/api/ordinal/data-origin.ts';
 import { follow } from './kubectl.ts';
 import { shell } from './manifests.ts';
 import { describeWithPods, ordinal, ordinalWords, TestServer } from './server.ts';
@@ -104,6 +105,10 @@ describeWithPods('ordinal move', () => {
     expect(await names(old, 'pods,jobs')).toEqual([]);
     expect(await names(old, 'pvc')).toHaveLength(4);
     expect(await inPod(next, 'web-1', ODD)).toBe(odd);
+    // Backups recognize the data by this.
+    const arrived = JSON.parse(await shop(next, 'get', 'pvc/data-web-1', '-o', 'json')) as never;
+    const oldUid = await old.field('pvc data-web-1', '{.metadata.uid}', '-n', 'shop');
+    expect(dataOriginOf(arrived).claims).toContain(oldUid);
     const policy = '{.spec.persistentVolumeClaimRetentionPolicy.whenScaled}';
     expect(await next.field('sts web', policy, '-n', 'shop')).toBe('Delete');
 

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { persistentVolumeClaims, persistentVolumes, pods } from '../../src/api/resources.ts';
+import { dataOriginOf } from '../../src/api/ordinal/data-origin.ts';
 import { systemClock } from '../../src/base/clock.ts';
 import { startControlPlane, type ControlPlane } from '../../src/testing.ts';
 import { reassignVolume } from '../../src/reassign/reassign-volume.ts';
@@ -42,6 +43,7 @@ function reassign(from: string, to: string, killedAfter?: string) {
 
 test('it resumes after a kill at each step, and the volume is retained until it is bound', async () => {
   await createBound('old');
+  const oldUid = (await claimNamed('old')).metadata.uid;
   for (const step of ['retain', 'delete', 'reserve', 'create']) {
     await expect(reassign('old', 'new', step)).rejects.toThrow('killed');
     expect((await volumeNamed('old')).spec?.persistentVolumeReclaimPolicy).toBe('Retain');
@@ -54,6 +56,8 @@ test('it resumes after a kill at each step, and the volume is retained until it 
     status: { phase: 'Bound' },
   });
   expect((await volumeNamed('old')).spec?.persistentVolumeReclaimPolicy).toBe('Delete');
+  // Backups recognize the data by this.
+  expect(dataOriginOf(await claimNamed('new')).claims).toContain(oldUid);
 });
 
 test('it changes nothing while something is in the way', async () => {

@@ -13,7 +13,7 @@ export interface Extracted {
 }
 
 /**
- * Extracts all that it can, and reports each entry that it leaves out to `warn`. Throws OrdinalError
+ * Extracts all that it can, and reports each entry that it leaves out. Throws OrdinalError
  * `ORD_BACKUP_EXTRACT` if there was one, apart from FIFOs and devices, which have no data.
  */
 export async function extractFiles(
