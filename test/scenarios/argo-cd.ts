@@ -61,10 +61,7 @@ async function deployWithArgoCd(namespace: TestNamespace) {
     project: 'default',
     source: { repoURL: `file://${repository}`, path: '.', targetRevision: 'HEAD' },
     destination: { server: 'https://kubernetes.default.svc', namespace: name },
-    syncPolicy: {
-      automated: { prune: true, selfHeal: true },
-      retry: { limit: 100, backoff: { duration: '2s', factor: 1 } },
-    },
+    syncPolicy: { automated: { prune: true, selfHeal: true }, retry: { limit: 0 } },
   };
   await cluster.api.apply(
     [{ apiVersion: 'argoproj.io/v1alpha1', kind: 'Application', metadata: { name }, spec }],
@@ -76,6 +73,20 @@ async function deployWithArgoCd(namespace: TestNamespace) {
     inDefault('annotate', 'application', name, text, '--overwrite');
   return {
     annotate,
+    /** Argo CD stops healing after a failure, such as one while the namespace was terminating. */
+    async sync() {
+      const isIdle = async () =>
+        (await inDefault('get', 'application', name, '-o=jsonpath={.operation}')) === '';
+      await namespace.until('Argo CD is idle', isIdle);
+      await inDefault(
+        'patch',
+        'application',
+        name,
+        '--type=merge',
+        '-p',
+        '{"operation":{"sync":{}}}',
+      );
+    },
     token: (await inDefault('create', 'token', name)).trim(),
     annotations: () => inDefault('get', 'application', name, '-o=jsonpath={.metadata.annotations}'),
     push: (web: readonly object[]) => (commit(web), annotate('argocd.argoproj.io/refresh=hard')),
@@ -173,6 +184,7 @@ export const argoCdScenario: Scenario = {
 
     // Argo CD recreates the deleted namespace, empty, and the schedule backs that up.
     await deleteNamespace(namespace);
+    await argo.sync();
     await allShow(`select count(*) from pg_tables where tablename = 'ledger'`, 0);
     await inWeb(namespace, 'test ! -e /data/pages');
     await namespace.ordinal('backup', backups, word, '--keep=1', ...TIMEOUT);
