@@ -162,7 +162,12 @@ export const argoCdScenario: Scenario = {
     let beat = 0;
     const expectBackedUp = async () => {
       await allShow('select count(*) from ledger', ROWS);
-      await write(`update beat set n = ${++beat}`);
+      // Patroni labels the primary a moment before it has been promoted.
+      const update = `update beat set n = ${++beat}`;
+      await namespace.until(
+        'the primary takes a write',
+        async () => await write(update).catch(() => false),
+      );
       await allShow('select n from beat', beat);
       expect(await inWeb(namespace, CHECKSUM)).toBe(checksum);
       expect([...early]).toEqual([]);
