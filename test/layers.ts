@@ -37,11 +37,12 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   net: [...CLIENT_LAYER, 'net/transport', 'node/runtime'],
   'net/transport': ['base', 'api'],
   controllers: [...CLIENT_LAYER, 'workload', 'volume-copy'],
-  backup: [...CLIENT_LAYER, 'archive', 'workload', 'volume-copy'],
+  owners: CLIENT_LAYER,
+  backup: [...CLIENT_LAYER, 'archive', 'owners', 'workload', 'volume-copy'],
   'multicluster/link': [...CLIENT_LAYER, 'net', 'pki'],
   'multicluster/serviceimport': CLIENT_LAYER,
   'multicluster/move': [...CLIENT_LAYER, 'workload', 'volume-copy', 'backup'],
-  reassign: CLIENT_LAYER,
+  reassign: [...CLIENT_LAYER, 'owners'],
   catalog: ['base/pure', 'api'],
   lint: ['base', 'api', 'apiserver', 'catalog'],
   explain: [...EXPLAINERS, 'catalog', 'net/policy/plan'],
@@ -102,7 +103,7 @@ export interface BuiltInRule {
 export const builtInRules: readonly BuiltInRule[] = [
   {
     modules: ['node:child_process', 'node:worker_threads', 'node:cluster'],
-    folders: ['node', 'host', 'volume-copy/agent', 'backup/cleanup'],
+    folders: ['node', 'host', 'volume-copy/agent', 'backup/storage/cleanup'],
   },
   {
     modules: ['node:fs', 'node:fs/promises'],

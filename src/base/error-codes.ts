@@ -350,6 +350,12 @@ export const ERRORS_BY_TOPIC = {
       remedy:
         'Append the name of a backup to the source. `ordinal restore SOURCE --list` shows the names.',
     },
+    ORD_BACKUP_BREAK: {
+      cause:
+        'The volumes in the last backup were replaced or have lost their data since an earlier backup.',
+      remedy:
+        'Append the name of one of the two backups to the source. If the new data is right, release the earlier one with `--release-hold`.',
+    },
     ORD_BACKUP_DAMAGED: {
       cause: 'A file of the backup is missing or malformed, or it does not match its checksum.',
       remedy:
@@ -383,7 +389,7 @@ export const ERRORS_BY_TOPIC = {
     },
     ORD_BACKUP_STOP: {
       cause:
-        'A member cannot be stopped safely for the backup, or it restarted while its volumes were being copied.',
+        'A member cannot be stopped safely for the backup, it restarted while its volumes were being copied, or the leader kept changing.',
       remedy:
         'Let the PodDisruptionBudget and `minAvailable` allow one member to be down, and run the backup again.',
     },
@@ -409,6 +415,11 @@ export const ERRORS_BY_TOPIC = {
         'A volume cannot be given to another PVC: the old PVC is missing, unbound or in use, the new name is taken, or a wait timed out.',
       remedy: 'Remove the obstacle that the message names, and run the same command again.',
     },
+    ORD_OWNER: {
+      cause:
+        'Flux, Argo CD, an operator or the workload itself would start pods on the wrong data, or it could not be suspended or resumed.',
+      remedy: 'Run the commands in the message, or add `--suspend`.',
+    },
     ORD_RESTORE: {
       cause:
         'An object cannot be restored: the cluster rejected it or does not serve its kind, or a PVC was deleted during the restore.',
@@ -422,28 +433,39 @@ export const ERRORS_BY_TOPIC = {
       cause: 'Every backup that could be restored has failed its verification.',
       remedy: 'Verify it again, or restore it anyway with `--allow-failed`.',
     },
+    ORD_BACKUP_FULL: {
+      cause: 'The file system of the backup target has no space left.',
+      remedy:
+        'Enlarge it, or delete old backups that are not held. Retention deletes nothing before a new backup is complete.',
+    },
+    ORD_BACKUP_EXTRACT: {
+      cause:
+        'Files of a backup could not be written, because they exist, lead out of the folder, or do not fit.',
+      remedy: 'Read the reason that is printed for each, and extract to an empty folder.',
+    },
     ORD_BACKUP_HOOK: {
       cause: 'A command that runs in a pod before or after the snapshots has failed.',
       remedy:
         'Correct the command. If the one after the snapshots failed, check that the application accepts writes.',
     },
     ORD_BACKUP_STALE: {
-      cause: 'No good backup is as recent as `--max-age` requires.',
+      cause:
+        'No good backup is as recent as `--max-age` requires, or the last one does not continue the earlier data.',
       remedy: 'Check the Jobs that take and verify the backups.',
     },
     ORD_RESTORE_EXISTS: {
       cause: 'PVCs of the backup already exist, and a restore does not overwrite them.',
       remedy:
-        'Replace the data of the set with `--in-place`, or restore a copy with `--new-name` or `--new-namespace`.',
+        'Replace their data with `--in-place`, or restore a copy with `--new-name` or `--new-namespace`.',
     },
     ORD_RESTORE_IN_PLACE: {
       cause:
-        '`--in-place` cannot replace all data of the set, for example because a member is not in the backup.',
+        '`--in-place` cannot replace all data of the application, for example because a member is not in the backup.',
       remedy: 'Follow the advice in the message. Nothing has been changed.',
     },
     ORD_RESTORE_NOTHING: {
       cause: 'The cluster already has every object and PVC of the backup, so nothing was written.',
-      remedy: 'To replace the data of a running set, use `--in-place`.',
+      remedy: 'To replace the data of a running application, use `--in-place`.',
     },
     ORD_RESTORE_MEMBER: {
       cause:

@@ -5,11 +5,13 @@ import type { ClusterOptions } from '../client/open-cluster.ts';
 import { openCluster } from '../host/cluster/open-cluster.ts';
 import { reassignVolume } from '../reassign/reassign-volume.ts';
 import { printFirstLine } from './first-line.ts';
+import { warn } from './until-interrupted.ts';
 
 export interface ReassignFlags extends ClusterOptions {
   readonly to: string;
   readonly release?: string;
   readonly retain?: boolean;
+  readonly suspend?: boolean;
   readonly timeout: number;
 }
 
@@ -26,6 +28,8 @@ export async function reassign(claim: string, flags: ReassignFlags): Promise<voi
     { namespace, from, to, release: flags.release, retain: flags.retain },
     {
       client,
+      suspend: flags.suspend,
+      warn,
       clock: systemClock,
       timeoutMs: flags.timeout,
       onStep: (step) => process.stdout.write(texts[step] ?? ''),

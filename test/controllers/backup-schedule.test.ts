@@ -11,7 +11,7 @@ import { persistentVolumeClaims, persistentVolumes, secrets } from '../../src/ap
 import { serviceAccounts, statefulSets, storageClasses } from '../../src/api/resources.ts';
 import { snapshotDefinitions } from '../../src/api/snapshot/snapshot-definitions.ts';
 import { volumeSnapshotContents } from '../../src/api/snapshot/snapshot-resources.ts';
-import { deleteRetainedCopies } from '../../src/backup/retained-copies.ts';
+import { deleteRetainedCopies } from '../../src/backup/create/retained-copies.ts';
 import { startS3Server } from '../../src/backup/testing/s3-server.ts';
 import { applyManifests } from '../../src/client/apply-manifests.ts';
 import { objectsOf } from '../../src/client/manifest-objects.ts';
@@ -139,4 +139,10 @@ test('the Jobs name a retained copy, and delete it with --delete-retained', asyn
   const volume = await cluster.get(persistentVolumes, { name: 'disk' });
   expect(volume?.spec?.persistentVolumeReclaimPolicy).toBe('Delete');
   expect(await cluster.get(volumeSnapshotContents, { name: 'snapshot' })).toBeUndefined();
+});
+
+test('the schedule keeps the last 48 hours, whatever else it keeps', async () => {
+  const words = ['integration', 'backup', 's3://bucket/shop', 'sts/db', '--image=ordinal'];
+  const { stdout } = await ordinal([...words, '--keep=3']);
+  expect(stdout.match(/--keep\S*/g)).toEqual(['--keep-within=48h', '--keep=3']);
 });

@@ -13,6 +13,7 @@ export function reassignCommand(): Command {
       '--retain',
       'leave the reclaim policy at Retain, so that the volume outlives the new PVC',
     )
+    .option('--suspend', 'suspend Flux, Argo CD or an operator that would create the old PVC again')
     .addOption(durationOption('--timeout', 'how long to wait for the cluster', '5m'));
   return addClusterOptions(command).action(async (claim: string, flags: ReassignFlags) => {
     const { reassign } = await import('../reassign.ts');

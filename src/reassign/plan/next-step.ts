@@ -2,6 +2,7 @@
 // whose reclaim policy is Retain from before the old PVC is deleted until the new one is bound.
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
 import { nameOf, uidOf } from '../../api/meta/object.ts';
+import { originMark } from '../../api/ordinal/data-origin.ts';
 
 export interface Request {
   readonly namespace: string;
@@ -22,7 +23,12 @@ export interface Snapshot {
 }
 
 export type Step =
-  | { readonly do: 'refuse'; readonly problem: string; readonly action: string }
+  | {
+      readonly do: 'refuse';
+      readonly problem: string;
+      readonly action: string;
+      readonly isOfPod?: true;
+    }
   | { readonly do: 'wait'; readonly until: string }
   | { readonly do: 'retain'; readonly patch: object; readonly claim: PersistentVolumeClaim }
   | { readonly do: 'delete'; readonly uid: string }
@@ -71,6 +77,10 @@ export function formerClaimOf(
   };
 }
 
+/** The old PVC or, once that is deleted, the copy of its labels and annotations. */
+export const markedClaim = ({ old, volume }: Snapshot) =>
+  old ?? (volume && progressOf(volume)?.claim);
+
 const refuse = (problem: string, action: string): Step => ({ do: 'refuse', problem, action });
 
 export function nextStep(snapshot: Snapshot, request: Request): Step {
@@ -102,7 +112,12 @@ function whileInUse({ users }: Snapshot, { from }: Request): Step | undefined {
   const names = users.map(nameOf).join(', ');
   return users.every(({ metadata }) => metadata.deletionTimestamp)
     ? { do: 'wait', until: `pod ${names} is gone` }
-    : refuse(`pod ${names} uses PVC ${from}`, 'delete its workload, or scale it to zero');
+    : {
+        do: 'refuse',
+        problem: `pod ${names} uses PVC ${from}`,
+        action: 'delete its workload, or scale it to zero',
+        isOfPod: true,
+      };
 }
 
 function continuation(
@@ -151,10 +166,11 @@ function patchOf({ metadata }: PersistentVolume, spec: object, progress?: string
 }
 
 function newClaim(
-  { metadata, spec = {} }: PersistentVolumeClaim,
+  old: PersistentVolumeClaim,
   volume: PersistentVolume,
   { namespace, from, to, release }: Request,
 ): PersistentVolumeClaim {
+  const { metadata, spec = {} } = old;
   const { [MANAGED_BY]: _manager, ...labels } = metadata.labels ?? {};
   const kept = Object.entries(metadata.annotations ?? {}).filter(
     ([key]) => !OF_OLD_CLAIM.test(key),
@@ -173,7 +189,7 @@ function newClaim(
           },
         };
   const { dataSource: _source, dataSourceRef: _reference, selector: _selector, ...rest } = spec;
-  const annotations = { ...own.annotations, [ORIGIN]: from };
+  const annotations = { ...own.annotations, [ORIGIN]: from, ...originMark(old, nameOf(volume)) };
   const storageClassName = volume.spec?.storageClassName ?? '';
   return {
     apiVersion: 'v1',

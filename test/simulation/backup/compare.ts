@@ -118,7 +118,7 @@ function essenceOf(object: KubernetesObject) {
     };
   }
   const isUsers = ([key]: [string, string]) =>
-    !CLUSTER_ANNOTATIONS.test(key) && key !== 'ordinal.dev/restored-from';
+    !CLUSTER_ANNOTATIONS.test(key) && !/^ordinal\.dev\/restored-(from|uid)$/.test(key);
   const annotations = Object.fromEntries(
     Object.entries(metadata.annotations ?? {}).filter(isUsers),
   );
@@ -180,5 +180,6 @@ export async function inventory(site: Site): Promise<string[]> {
   const lists = Object.entries(kinds).flatMap(([version, names]) =>
     names.map((kind) => site.list(version, kind)),
   );
-  return (await Promise.all(lists)).flat().map(titleOf);
+  const helpers = site.pods.filter((pod) => nameOf(pod).startsWith('ordinal-'));
+  return [...(await Promise.all(lists)).flat(), ...helpers].map(titleOf);
 }
