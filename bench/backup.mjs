@@ -1,7 +1,7 @@
 // `ordinal backup` and `restore` of a running set with data in eight files, in turns with restic
 // on the same files. restic takes no snapshot and starts no pod; it always encrypts.
 // Usage: node bench/backup.mjs [--rounds 3] [--mebibytes 512] [--encrypt] [--against REV]
-//   [--steps same,line,restore] [--repeats 5]
+//   [--steps same,line,restore] [--repeats 3]
 import { spawnSync } from 'node:child_process';
 import {
   appendFileSync,
@@ -29,7 +29,7 @@ const { values: options } = parseArgs({
     encrypt: { type: 'boolean' },
     against: { type: 'string' },
     steps: { type: 'string', default: 'same,line,restore' },
-    repeats: { type: 'string', default: '5' },
+    repeats: { type: 'string', default: '3' },
   },
 });
 const MEBIBYTES = Number(options.mebibytes);
@@ -42,7 +42,7 @@ const STEPS = {
 const steps = Object.keys(STEPS).filter((step) =>
   ['first', ...options.steps.split(',')].includes(step),
 );
-/** Of the backup of unchanged data in each round, which is short and therefore noisy. */
+/** In each round, of the steps that can be repeated without a new first backup. */
 const REPEATS = Number(options.repeats);
 /** More than either tool's compression looks back. */
 const PATTERN_MEBIBYTES = 16;
@@ -69,7 +69,9 @@ async function measure({ client, data }) {
   const times = new Map(
     tools.map((tool) => [tool, { first: [], same: [], line: [], restore: [] }]),
   );
-  const turns = steps.flatMap((step) => Array(step === 'same' ? REPEATS : 1).fill(step));
+  const turns = steps.flatMap((step) =>
+    Array(['same', 'restore'].includes(step) ? REPEATS : 1).fill(step),
+  );
   const loads = [];
   for (let round = 0; round < Number(options.rounds); round++) {
     await pause(SETTLE_MS);

@@ -96,9 +96,11 @@ export async function writeBackup(
   let info: BackupInfo;
   let related: DescribedBackup[];
   try {
+    const describing = describeRelated(place, scopeOf(name), names);
+    describing.catch(() => {}); // it runs while the snapshots are taken, and is awaited below
     const content = await wanted.collect(output);
     info = describe(content, { created, set, here, encryption });
-    related = await describeRelated(place, scopeOf(name), await place.list());
+    related = await describing;
     const history = { ...content, ...output, name, info, earlier: related };
     if (!info.previous) info = await withHistory(place, history);
     for (const { before } of info.breaks ?? []) await draft.spare?.(before);

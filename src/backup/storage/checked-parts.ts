@@ -1,7 +1,7 @@
 // Spares a backup in a folder from reading every part that it reuses. Each backup notes the inode,
 // size and times of its parts. A part is trusted while they are the same, because no program can
 // write to a file and keep its change time. A disk can, so each backup also reads some parts again.
-import { stat } from 'node:fs/promises';
+import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { bytesMaxOf } from '../format/backup-format.ts';
 import type { StoredFile } from './backup-place.ts';
@@ -19,7 +19,7 @@ const STATS_AT_ONCE = 64;
 export interface Check {
   readonly digest: string;
   readonly bytes: number;
-  /** Of the file at a time when it had this digest. */
+  /** Of the file at a time when it had this digest. Empty for a symbolic link. */
   readonly stamp: string;
   /** When it was last read or written. */
   readonly readMs: number;
@@ -30,7 +30,7 @@ export type Checks = ReadonlyMap<string, Check>;
 
 /** Undefined unless it is a regular file. A new or removed hard link changes the stamp, too. */
 export async function stampOf(path: string) {
-  const stats = await stat(path, { bigint: true }).catch(() => undefined);
+  const stats = await lstat(path, { bigint: true }).catch(() => undefined);
   if (!stats?.isFile()) return undefined;
   const { ino, size, mtimeNs, ctimeNs } = stats;
   return { bytes: Number(size), stamp: `${ino} ${size} ${mtimeNs} ${ctimeNs}` };
@@ -83,10 +83,9 @@ export function partChecker(
     if (!trusted.has(backup)) trusted.set(backup, checksOf(backup).then(withoutDue));
     const path = join(root, backup, file);
     const [known, now] = [(await trusted.get(backup))?.get(file), await stampOf(path)];
-    if (!now) return undefined;
-    if (known?.digest === digest && known.stamp === now.stamp) return known;
+    if (known?.digest === digest && known.stamp === now?.stamp) return known;
     const found = await digestOfFile(path, bytesMaxOf(file)).catch(() => undefined);
-    return found === digest ? { ...now, digest, readMs: nowMs() } : undefined;
+    return found === digest ? { bytes: 0, stamp: '', ...now, digest, readMs: nowMs() } : undefined;
   };
   return (stored) => {
     const key = `${stored.backup}/${stored.file} ${stored.digest}`;

@@ -22,6 +22,8 @@ import { removeAtTheEnd } from './cleanup/unfinished-files.ts';
 const DRAFT = /^\.(?:.+\.)?(\d{8}T\d{6}.+)\.part$/;
 /** No part takes this long to write, so the command that began the draft has ended. */
 const DRAFT_MS_MAX = 24 * 3600 * 1000;
+/** The time of its folder shows that a draft is in use. */
+const TOUCH_EVERY_MS = 60_000;
 
 export function folderPlace(root: string, nowMs: () => number): BackupPlace {
   const draftOf = (backup: string) => join(root, `.${backup}.part`);
@@ -83,12 +85,16 @@ interface DraftOptions {
 
 function folderDraft({ place, root, backup, folder, check, nowMs }: DraftOptions): BackupDraft {
   const folders = new Set<string>([folder]);
+  let touchedMs = -Infinity;
   const prepare = async (file: string) => {
     const path = join(folder, file);
     const parent = dirname(path);
     if (!folders.has(parent)) await mkdir(parent, { recursive: true, mode: 0o700 });
     for (let one = parent; one !== folder; one = dirname(one)) folders.add(one);
-    await utimes(folder, nowMs() / 1000, nowMs() / 1000); // shows that the draft is in use
+    if (nowMs() - touchedMs >= TOUCH_EVERY_MS) {
+      touchedMs = nowMs();
+      await utimes(folder, touchedMs / 1000, touchedMs / 1000);
+    }
     return path;
   };
   const checks = new Map<string, Check>();
@@ -113,7 +119,8 @@ function folderDraft({ place, root, backup, folder, check, nowMs }: DraftOptions
       const checked = await check(from);
       if (!checked) return false;
       try {
-        await link(await realpath(join(root, from.backup, from.file)), await prepare(file));
+        const source = join(root, from.backup, from.file);
+        await link(checked.stamp === '' ? await realpath(source) : source, await prepare(file));
         checks.set(file, checked);
         return true;
       } catch {
