@@ -78,3 +78,17 @@ test('a chart whose new version switches persistence off by default', async (con
   expect(planned.stdout).toContain('error: persistentvolumeclaim/db [pvc-deleted]');
   expect((await run('plan', '--release', 'db', '--chart', old)).code).toBe(0);
 });
+
+test('a PVC with the time in its name is deleted by each upgrade', async (context) => {
+  const { chart, tools, root } = chartWorkshop(context);
+  const template = `
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: data-{{ now | unixEpoch }} }
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
+`;
+  const path = chart('timed', template);
+  const options = { env: { HOME: tools.environment.HOME }, cwd: root };
+  const { stdout } = await ordinal(['lint', '--chart', path, '--previous', path], options);
+  expect(stdout).toMatch(/^error: persistentvolumeclaim\/data-\d+ \[pvc-deleted\]/);
+});

@@ -76,7 +76,7 @@ export interface Files {
   readonly noneIf?: RegExp;
   /** The user that owns the files of Docker's official image, and of its Alpine variant. */
   readonly owner?: { readonly user: number; readonly onAlpine?: number };
-  /** It refuses files of another user, whatever their group and mode are. */
+  /** It refuses files of another user, and a directory that its group can write. */
   readonly mustOwn?: true;
   /** Why other families cannot use the files of this one, and a setting that makes up for it. */
   readonly boundTo?: Partial<Record<Family, { readonly why: string; readonly unless: RegExp }>>;

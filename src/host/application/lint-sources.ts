@@ -1,4 +1,6 @@
 // Renders the versions of an application and judges them. No cluster is involved.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { nameOf, type KubernetesObject } from '../../api/meta/object.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import type { Judgement } from '../../lint/lint-objects.ts';
 import type { Acceptance, Finding } from '../../lint/plan/finding.ts';
@@ -74,6 +76,8 @@ async function renderCharts(sources: Sources & { current: ChartSource }, tools: 
   });
   const read = readerOf(next.source, present, rules.asStored);
   const definitions = [...installed.objects, ...previousCrds, ...next.definitions];
+  // Otherwise `now` would give the upgrade the same name, as it never does in a cluster.
+  if (installed.objects.some(hasTimeInName)) await sleep(1000, undefined, { signal: tools.signal });
   const upgrade = await renderRelease(next.source, { read, revision: 1, definitions }, tools).catch(
     asValue,
   );
@@ -97,6 +101,10 @@ async function renderCharts(sources: Sources & { current: ChartSource }, tools: 
   };
   return { renders, releases: [latest, installed] };
 }
+
+/** A time to the second, as in `data-20250131235959` or `data-1738367999`. */
+const hasTimeInName = (object: KubernetesObject) =>
+  object.kind !== 'Job' && /(?<!\d)(20\d\d(-?\d\d){5}|1\d{9})(?!\d)/.test(nameOf(object));
 
 /** One render of the new version is enough to go on. */
 function asValue(error: unknown): OrdinalError {

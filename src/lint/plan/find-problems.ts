@@ -15,9 +15,11 @@ import { dataLeftBehind } from './rules/data-left-behind.ts';
 import { dataNotOnPvc } from './rules/data-not-on-pvc.ts';
 import { databaseRemoved } from './rules/database-removed.ts';
 import { evictionBlocked } from './rules/eviction-blocked.ts';
+import { filesDeleted } from './rules/files-deleted.ts';
 import { imageReplaced } from './rules/image-replaced.ts';
 import { majorVersion } from './rules/major-version.ts';
 import { membersRemoved } from './rules/members-removed.ts';
+import { modeRejected } from './rules/mode-rejected.ts';
 import { nameTooLong } from './rules/name-too-long.ts';
 import { namespaceDeleted } from './rules/namespace-deleted.ts';
 import { noReadinessProbe } from './rules/no-readiness-probe.ts';
@@ -44,6 +46,8 @@ const IMPLEMENTATIONS: Record<RuleName, Rule> = {
   'major-version': majorVersion,
   'image-replaced': imageReplaced,
   'user-changed': userChanged,
+  'mode-rejected': modeRejected,
+  'files-deleted': filesDeleted,
   'database-removed': databaseRemoved,
   'members-removed': membersRemoved,
   'operator-storage': operatorStorage,

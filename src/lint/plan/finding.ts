@@ -12,6 +12,8 @@ export const RULES = {
   'major-version': 'The new version of a database cannot simply open the old files.',
   'image-replaced': 'An image of another family gets the files of a database.',
   'user-changed': 'Another user gets the files on a PVC.',
+  'mode-rejected': 'Nothing corrects the mode that fsGroup gives the files of a database.',
+  'files-deleted': 'A new start script can delete a data directory.',
   'database-removed': 'The upgrade removes a database.',
   'members-removed': 'A scale-down removes members that have data or a vote.',
   'operator-storage': "A database's operator rejects or ignores a change of its storage.",

@@ -1,5 +1,6 @@
 // Pairs the containers of two versions that work on the same files.
 import type { Container } from '../../api/generated/types.ts';
+import { CATALOG, databaseOf } from '../../catalog/plan/catalog.ts';
 import type { Application } from './application.ts';
 import type { Change } from './change.ts';
 import { textsOf, variablesOf } from './data-paths.ts';
@@ -51,3 +52,18 @@ export const containersWithFiles = ({ workload, application }: Running): Running
   allContainers(workload)
     .filter((container) => workload.disks.some((disk) => mountsOf(container, disk).length > 0))
     .map((container) => ({ container, workload, application }));
+
+/** The command lines and scripts of these containers. */
+export const scriptsOnFiles = (running: Running): string =>
+  containersWithFiles(running)
+    .flatMap(({ container, workload, application }) => textsOf(container, workload, application))
+    .join('\n');
+
+/** By its image, or else by a variable that only one database has, such as PGDATA. */
+export function databaseIn({ container, workload, application }: Running) {
+  const variables = variablesOf(container, workload, application);
+  return (
+    databaseOf(container) ??
+    CATALOG.find(({ files }) => files?.variable && variables.has(files.variable))
+  );
+}

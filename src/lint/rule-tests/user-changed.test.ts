@@ -37,3 +37,15 @@ test('an init container can change the owner only as root', () => {
   expect(upgrade({ runAsUser: 0 })).toBe('');
   expect(upgrade({})).toMatch(/^error: .*runAsUser 1001, but its files belong to user 999/);
 });
+
+test('fsGroup may not make up for a chown that is removed', () => {
+  const upgrade = (owner: string) => {
+    const initContainers = [
+      { name: 'own', command: ['chown', '-R', owner, '/data'], ...mountAt('/data') },
+    ];
+    const current = of('app:2', { runAsUser: 101, fsGroup: 103 });
+    return found({ previous: of('app:1', {}, { initContainers }), current });
+  };
+  expect(upgrade('app:app')).toMatch(/^warning: .*chown of the previous version/);
+  expect(upgrade('101:103')).toBe('');
+});

@@ -4,7 +4,14 @@ import { ownerOfFiles } from '../../../catalog/plan/families.ts';
 import type { Rule } from '../change.ts';
 import { textsOf } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
-import { containersWithFiles, heirsOf, type Heir, type Running } from '../kept-files.ts';
+import {
+  containersWithFiles,
+  databaseIn,
+  heirsOf,
+  scriptsOnFiles,
+  type Heir,
+  type Running,
+} from '../kept-files.ts';
 import { mountsOf } from '../workload.ts';
 
 export const userChanged: Rule = (change) =>
@@ -25,12 +32,19 @@ function problemOf({ old, next }: Heir): Problem | undefined {
     settingOf(old, 'runAsUser'),
   );
   if (owner === user || containersWithFiles(next).some(changesOwner)) return undefined;
-  const database = databaseOf(next.container);
+  const database = databaseIn(next);
   const hasGroup = next.workload.pod.securityContext?.fsGroup !== undefined;
   const mustOwn = database?.files?.mustOwn === true;
+  const [, named] = /\bchown\s+(?:-\S+\s+)*["']?([^\s:"']+)/.exec(scriptsOnFiles(old)) ?? [];
   // A chart that starts to name the user mostly names the one that its image has always had.
-  if (owner === undefined && (hasGroup || settingOf(old, 'runAsNonRoot'))) return undefined;
-  const whose = owner === undefined ? "the old image's default user" : `user ${owner}`;
+  const isLikelySame =
+    named === undefined ? hasGroup || settingOf(old, 'runAsNonRoot') : named === String(user);
+  if (owner === undefined && isLikelySame) return undefined;
+  const unknown =
+    named === undefined
+      ? "the old image's default user"
+      : `user ${named}, by a chown of the previous version`;
+  const whose = owner === undefined ? unknown : `user ${owner}`;
   const effect = mustOwn
     ? `${database.name} refuses files that it does not own, and fsGroup changes only their group.`
     : hasGroup

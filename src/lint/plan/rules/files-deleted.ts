@@ -1,0 +1,78 @@
+// Finds new start scripts that can delete a data directory.
+import type { Rule } from '../change.ts';
+import { dataPathsOf, isAboutData, placeOf, textsOf, variablesOf } from '../data-paths.ts';
+import type { Problem } from '../finding.ts';
+import { containersWithFiles, heirsOf, type Running } from '../kept-files.ts';
+
+export const filesDeleted: Rule = (change) =>
+  heirsOf(change).flatMap(([heir]): Problem[] => {
+    if (!heir) return [];
+    const known = new Set(deletionsIn(heir.old).map(({ place }) => place));
+    const added = deletionsIn(heir.next).find(({ place }) => !known.has(place));
+    if (!added) return [];
+    return [
+      {
+        // The manifests do not decide the conditions of a script.
+        severity: 'warning',
+        object: heir.next.workload.object,
+        message: `A new script of container ${added.container} can delete ${added.path}, where the data is.`,
+        steps: [
+          { how: 'Read under which conditions it does, and take a backup before you upgrade.' },
+        ],
+        scenarios: ['upgrade'],
+      },
+    ];
+  });
+
+/** The commands of a pod that delete the whole of a PVC, or a data directory on it. */
+function deletionsIn(pod: Running) {
+  const containers = containersWithFiles(pod);
+  const placeOn = ({ container, workload }: Running, path: string) => {
+    const place = placeOf(container, path);
+    const isDisk = workload.disks.some(({ volume }) => volume === place?.volume);
+    return place && isDisk ? `${place.volume}:${place.path.replace(/\/?$/, '/')}` : [];
+  };
+  const directories = containers.flatMap((one) => {
+    const settings = [...dataPathsOf(one.container, one.workload, one.application)];
+    const paths = [
+      ...settings.flatMap(([name, path]) => (isAboutData(name) ? path : [])),
+      ...(one.container.volumeMounts ?? []).map(({ mountPath }) => mountPath),
+    ];
+    return paths.flatMap((path) => placeOn(one, path));
+  });
+  return containers.flatMap((one) =>
+    removedPaths(one).flatMap((path) =>
+      [placeOn(one, path)]
+        .flat()
+        .filter((place) => directories.some((directory) => directory.startsWith(place)))
+        .map((place) => ({ place, path, container: one.container.name })),
+    ),
+  );
+}
+
+const ASSIGNMENT = /^[ \t]*(?:export |local )?(\w+)=["']?([^\s"';]+)/gm;
+const RECURSIVE_REMOVAL = /\brm((?:[ \t]+-[\w-]+)+)[ \t]+([^\n;&|]+)/g;
+/** The limit of Linux. It also ends variables that double each other. */
+const PATH_LENGTH_MAX = 4096;
+
+function removedPaths({ container, workload, application }: Running): string[] {
+  const script = textsOf(container, workload, application).join('\n');
+  const removals = [...script.matchAll(RECURSIVE_REMOVAL)].filter(([, flags = '']) =>
+    /\s-\w*r|--recursive/i.test(flags),
+  );
+  if (removals.length === 0) return [];
+  const variables = variablesOf(container, workload, application);
+  const expand = (text: string) =>
+    text
+      .replaceAll(
+        /\$[{(]?(\w+)(?::\?)?[})]?/g,
+        (whole, name: string) => variables.get(name) ?? whole,
+      )
+      .slice(0, PATH_LENGTH_MAX);
+  for (const [, name = '', value = ''] of script.matchAll(ASSIGNMENT))
+    variables.set(name, expand(value));
+  return removals
+    .flatMap(([, , words = '']) => words.replaceAll(/["']/g, '').trim().split(/\s+/))
+    .map((word) => expand(word).replace(/\/\*$/, ''))
+    .filter((path) => path.startsWith('/'));
+}

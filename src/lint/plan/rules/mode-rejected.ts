@@ -1,0 +1,29 @@
+// Finds databases that refuse the mode which fsGroup gives their files, once nothing corrects it.
+import type { Rule } from '../change.ts';
+import type { Problem } from '../finding.ts';
+import { databaseIn, heirsOf, scriptsOnFiles, type Heir, type Running } from '../kept-files.ts';
+
+export const modeRejected: Rule = (change) =>
+  heirsOf(change).flatMap((heirs) => heirs.flatMap((heir) => problemOf(heir) ?? []).slice(0, 1));
+
+const correctsMode = (running: Running) =>
+  /\bchmod\s+(-\w+\s+)*(0*7[05]0|g[o]?-r?w|og-r?w)/.test(scriptsOnFiles(running));
+
+function problemOf({ old, next }: Heir): Problem | undefined {
+  const { fsGroup, fsGroupChangePolicy } = next.workload.pod.securityContext ?? {};
+  if (fsGroup === undefined || fsGroupChangePolicy === 'OnRootMismatch') return undefined;
+  const database = databaseIn(next);
+  if (!database?.files?.mustOwn || !correctsMode(old) || correctsMode(next)) return undefined;
+  return {
+    // The entry point of the image may correct the mode too.
+    severity: 'warning',
+    object: next.workload.object,
+    message: `fsGroup makes the files group-writable at each start, which ${database.name} refuses. The previous version corrected their mode with chmod, and the new one does not.`,
+    steps: [
+      {
+        how: 'Keep the init container that runs chmod, or set fsGroupChangePolicy: OnRootMismatch.',
+      },
+    ],
+    scenarios: ['upgrade'],
+  };
+}
