@@ -1,5 +1,5 @@
-// PostgreSQL and a Deployment are recovered while the real Argo CD heals them. Each restore is killed
-// midway and repeated, most of them by a user who may act only in the application's namespace.
+// PostgreSQL and a Deployment are recovered while the real Argo CD heals them. Each restore is
+// killed midway and repeated, two of them by a user who may act only in their namespace.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,12 +21,11 @@ const FILL =
   'mkdir /data/pages; for n in $(seq 400); do head -c 9000 /dev/urandom >/data/pages/$n; done; sync';
 const SKIP = 'argocd.argoproj.io/skip-reconcile';
 
-/** An Application that heals and prunes, and its repository. */
-async function deployWithArgoCd(namespace: TestNamespace) {
-  const { name, cluster } = namespace;
-  const repository = join(await cluster.startArgoCd!(), `git-${name}`);
-  const inDefault = (...args: string[]) => cluster.api.kubectl([...args, '-n', 'default']);
+/** Returns a function that commits the application with this Deployment. */
+function createRepository(namespace: TestNamespace, repository: string) {
+  const { name } = namespace;
   const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
+  const own = { apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } };
   const tenant = {
     apiVersion: 'rbac.authorization.k8s.io/v1',
     kind: 'RoleBinding',
@@ -34,28 +33,25 @@ async function deployWithArgoCd(namespace: TestNamespace) {
     roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'admin' },
     subjects: [{ kind: 'ServiceAccount', namespace: 'default', name }],
   };
-  const git = (...args: string[]) =>
-    execFileSync('git', [
-      '-C',
-      repository,
-      '-c',
-      'user.name=test',
-      '-c',
-      'user.email=test@example.com',
-      ...args,
-    ]);
-  const commit = (web: readonly object[]) => {
-    const own = { apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } };
+  const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.com'];
+  const git = (...args: string[]) => execFileSync('git', ['-C', repository, ...author, ...args]);
+  mkdirSync(repository);
+  git('init', '--quiet');
+  return (web: readonly object[]) => {
     const objects = [own, tenant, ...placedExample(namespace).objects, ...web];
-    writeFileSync(
-      join(repository, 'all.yaml'),
-      objects.map((one) => JSON.stringify(one)).join('\n---\n'),
-    );
+    const text = objects.map((one) => JSON.stringify(one)).join('\n---\n');
+    writeFileSync(join(repository, 'all.yaml'), text);
     git('add', '.');
     git('commit', '--quiet', '--message=change');
   };
-  mkdirSync(repository);
-  git('init', '--quiet');
+}
+
+/** Creates an Application that heals and prunes. */
+async function deployWithArgoCd(namespace: TestNamespace) {
+  const { name, cluster } = namespace;
+  const repository = join(await cluster.startArgoCd!(), `git-${name}`);
+  const inDefault = (...args: string[]) => cluster.api.kubectl([...args, '-n', 'default']);
+  const commit = createRepository(namespace, repository);
   commit(deploymentIn(namespace));
   const spec = {
     project: 'default',

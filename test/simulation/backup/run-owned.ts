@@ -74,7 +74,7 @@ class Run {
     if (left.length > 0) throw new Violated('leavesNothingBehind', left.join(', '));
   }
 
-  /** A backup that stops members may fail if the leader changes by itself, but never mix histories. */
+  /** A backup that stops members may fail if the leader changes, but must not mix histories. */
   async #takeGoodBackup(): Promise<string> {
     const withoutSnapshots = this.#stage.oneIn(3);
     const actions: Action[] = withoutSnapshots ? ['apply', 'switch leader'] : ['apply'];

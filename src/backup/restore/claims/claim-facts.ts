@@ -61,7 +61,7 @@ export function existingClaimsError(claims: readonly PersistentVolumeClaim[]): O
     return keyOf(claim) + (from === undefined ? '' : ` (restored from ${from})`);
   });
   const action =
-    'replace their data with --in-place, that of a lost member with --ordinal, or restore a copy with --new-name or --new-namespace';
+    'replace the data of the set or Deployment with --in-place, that of a lost member with --ordinal, or restore a copy with --new-name or --new-namespace';
   const message = `these PVCs already exist: ${names.join(', ')}`;
   return new OrdinalError('ORD_RESTORE_EXISTS', message, { action });
 }
