@@ -135,6 +135,7 @@ spec:
                 - --verify
                 - --new-namespace=backup-verify
                 - --keep=7 # old backups are deleted only if the new one passes
+                - --keep-within=48h
                 - --run=true # CHANGE: a command that checks your data; `true` checks only readiness
               resources: *resources
               securityContext: *security

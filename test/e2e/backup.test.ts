@@ -359,6 +359,7 @@ describeWithPods('backups', () => {
         // Only root may write to that folder.
         .replace(/runAsNonRoot: true\s+runAsUser: \d+/, 'runAsUser: 0')
         .replace('--keep=7', '--keep=1')
+        .replace('--keep-within=48h', '--keep-within=1s')
         .replace('--run=true', '--run=test -s /data/first'),
     );
     for (const job of ['earlier', 'now']) {
