@@ -100,43 +100,53 @@ const textOf = ({ findings }: LintResult, rules: RegExp, severities = /./) =>
     .map(({ object, message }) => `${object.metadata.name} ${message}`)
     .join('\n');
 
+/** For what hangs. Five cases run at once, each with up to a dozen runs of helm. */
+const CASE_MS = 300_000;
 const DELETIONS = /^(pvc|namespace|crd)-deleted$/;
 
-test.concurrent.for(CASES)('pair $number with $program', async ({ pair, program }, context) => {
-  const { result, report, install } = await prepare(context, program, pair);
-  const charts = JSON.stringify(pair).replaceAll(/\\n */g, ' ').replaceAll('\\"', '');
-  const predicted = effectsOf(result.change.transition, { passesRefusals: false });
-  const { run, installed } = await install();
+test.concurrent.for(CASES)(
+  'pair $number with $program',
+  { timeout: CASE_MS },
+  async ({ pair, program }, context) => {
+    const { result, report, install } = await prepare(context, program, pair);
+    const charts = JSON.stringify(pair).replaceAll(/\\n */g, ' ').replaceAll('\\"', '');
+    const predicted = effectsOf(result.change.transition, { passesRefusals: false });
+    const { run, installed } = await install();
 
-  const upgraded = await run(
-    'helm upgrade app ./new -n shop -f new/given.yaml --disable-openapi-validation',
-  );
-  expect(predictedFates(predicted.upgrade), `${upgraded.stderr} ${charts}`).toEqual(
-    observedFates(installed, upgraded.state),
-  );
-  const rejections = textOf(result, /^upgrade-rejected$/);
-  expect(rejections !== '', `${rejections} ${upgraded.stderr} ${charts}`).toBe(upgraded.hasFailed);
-  const lost = lostBetween(installed, upgraded.state);
-  for (const name of lost) expect(textOf(result, DELETIONS), charts).toContain(name);
-  if (!upgraded.hasFailed && lost.length === 0) expect(textOf(result, DELETIONS), charts).toBe('');
+    const upgraded = await run(
+      'helm upgrade app ./new -n shop -f new/given.yaml --disable-openapi-validation',
+    );
+    expect(predictedFates(predicted.upgrade), `${upgraded.stderr} ${charts}`).toEqual(
+      observedFates(installed, upgraded.state),
+    );
+    const rejections = textOf(result, /^upgrade-rejected$/);
+    expect(rejections !== '', `${rejections} ${upgraded.stderr} ${charts}`).toBe(
+      upgraded.hasFailed,
+    );
+    const lost = lostBetween(installed, upgraded.state);
+    for (const name of lost) expect(textOf(result, DELETIONS), charts).toContain(name);
+    if (!upgraded.hasFailed && lost.length === 0)
+      expect(textOf(result, DELETIONS), charts).toBe('');
 
-  const rolledBack = await run('helm rollback app 1 -n shop');
-  expect(predictedFates(predicted.rollback()), `${rolledBack.stderr} ${charts}`).toEqual(
-    observedFates(upgraded.state, rolledBack.state),
-  );
-  expect(predicted.rollback().refusals.length > 0, `${rolledBack.stderr} ${charts}`).toBe(
-    rolledBack.hasFailed,
-  );
-  if (report.upgrade === undefined) return;
+    const rolledBack = await run('helm rollback app 1 -n shop');
+    expect(predictedFates(predicted.rollback()), `${rolledBack.stderr} ${charts}`).toEqual(
+      observedFates(upgraded.state, rolledBack.state),
+    );
+    expect(predicted.rollback().refusals.length > 0, `${rolledBack.stderr} ${charts}`).toBe(
+      rolledBack.hasFailed,
+    );
+    if (report.upgrade === undefined) return;
 
-  // After the printed commands, nothing is lost that no warning names, even in a plain rollback.
-  const second = await install();
-  const errors = report.findings.filter(({ severity }) => severity === 'error');
-  const commands = errors.flatMap(({ steps }) => steps.flatMap((step) => step.commands));
-  const remedied = await second.run([...commands, report.upgrade].join('\n'));
-  const mayFail = textOf(result, /^upgrade-rejected$/, /warning/) !== '';
-  expect(remedied.hasFailed && !mayFail, `${remedied.stderr} ${charts}`).toBe(false);
-  const { state } = await second.run('helm rollback app 1 -n shop');
-  const warnings = textOf(result, /^pvc-deleted(-on-rollback)?$/, /warning/);
-  for (const name of lostBetween(second.installed, state)) expect(warnings, charts).toContain(name);
-});
+    // After the printed commands, nothing is lost that no warning names, even in a plain rollback.
+    const second = await install();
+    const errors = report.findings.filter(({ severity }) => severity === 'error');
+    const commands = errors.flatMap(({ steps }) => steps.flatMap((step) => step.commands));
+    const remedied = await second.run([...commands, report.upgrade].join('\n'));
+    const mayFail = textOf(result, /^upgrade-rejected$/, /warning/) !== '';
+    expect(remedied.hasFailed && !mayFail, `${remedied.stderr} ${charts}`).toBe(false);
+    const { state } = await second.run('helm rollback app 1 -n shop');
+    const warnings = textOf(result, /^pvc-deleted(-on-rollback)?$/, /warning/);
+    for (const name of lostBetween(second.installed, state))
+      expect(warnings, charts).toContain(name);
+  },
+);
