@@ -43,8 +43,9 @@ function problemOf({ old, next }: Heir): Problem | undefined {
   const unknown =
     named === undefined
       ? "the old image's default user"
-      : `user ${named}, by a chown of the previous version`;
+      : `the user ${named} from the chown of the previous version`;
   const whose = owner === undefined ? unknown : `user ${owner}`;
+  const doubt = owner === undefined && !Number(named) ? ', which may have another ID' : '';
   const effect = mustOwn
     ? `${database.name} refuses files that it does not own, and fsGroup changes only their group.`
     : hasGroup
@@ -55,7 +56,7 @@ function problemOf({ old, next }: Heir): Problem | undefined {
   return {
     severity: isCertain ? 'error' : 'warning',
     object: next.workload.object,
-    message: `Container ${next.container.name} gets runAsUser ${user}, but its files belong to ${whose}. ${effect}`,
+    message: `Container ${next.container.name} gets runAsUser ${user}, but its files belong to ${whose}${doubt}. ${effect}`,
     steps: [{ how: `Keep the present user, or ${chown}.` }],
     scenarios: ['upgrade'],
   };
