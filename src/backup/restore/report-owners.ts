@@ -7,10 +7,9 @@ import type { Work } from '../../volume-copy/work.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import type { SetName } from '../objects/set-name.ts';
-import { isClaim } from '../objects/stored-objects.ts';
+import { isClaim, titleOf } from '../objects/stored-objects.ts';
 import { claimWorkloads, blockerObstacle, listWorkloads } from './blockers/claim-workloads.ts';
 
-/** It is silent about a workload that cannot be blocked, because the refusal names its owners. */
 export async function reportOwners(
   client: Client,
   { backup, set }: { readonly backup: ReadBackup; readonly set: SetName | undefined },
@@ -23,7 +22,13 @@ export async function reportOwners(
   const live = await listWorkloads(client, namespace);
   const names = claims.map(({ metadata }) => metadata.name ?? '');
   const workloads = claimWorkloads(names, { live, stored, pods: [] });
-  if (workloads.length === 0 || workloads.some(blockerObstacle)) return;
+  const unblocked = workloads.find(blockerObstacle);
+  if (unblocked?.isLive && !unblocked.isOfMembers) {
+    warn(
+      `${titleOf(unblocked.object)} has to be suspended while its data is written, because ${blockerObstacle(unblocked)}`,
+    );
+  }
+  if (workloads.length === 0 || unblocked) return;
   const { owners, autoscalers } = await findOwners(
     client,
     workloads.map(({ object }) => object),

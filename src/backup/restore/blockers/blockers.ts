@@ -53,44 +53,40 @@ export class Blockers {
     [this.#client, this.#scope, this.#work] = [client, scope, work];
   }
 
+  /** Changes nothing. Throws what `raise` would throw because of a workload's template. */
+  async check(): Promise<void> {
+    if (this.#scope.suspend) return;
+    const workloads = this.#obstaclesOf(await this.#workloadsToBlock(this.#scope.claims));
+    await stopUnblocked(this.#client, { workloads, suspend: false }, this.#work);
+  }
+
   /** Resolves when no further pod can start on these PVCs. Throws OrdinalError `ORD_OWNER`. */
   async raise(claims: readonly string[]): Promise<void> {
-    const { holder, suspend = false, intact = [] } = this.#scope;
-    const candidates = await this.#candidates();
-    const recreated = claims.filter((claim) => !intact.includes(claim));
-    const workloads = [
-      ...claimWorkloads(claims, candidates).filter(({ isOfMembers }) => !isOfMembers),
-      ...claimWorkloads(recreated, candidates).filter(({ isOfMembers }) => isOfMembers),
-    ];
-    const unblocked = new Map<ClaimWorkload, string>();
-    const raised = new Map<string, Pod>();
+    const { holder, suspend = false } = this.#scope;
+    const workloads = await this.#workloadsToBlock(claims);
+    const byBlocker = new Map<string, ClaimWorkload[]>();
+    for (const workload of workloads.filter((one) => !blockerObstacle(one))) {
+      const name = blockerNameOf(workload);
+      byBlocker.set(name, [...(byBlocker.get(name) ?? []), workload]);
+    }
+    const raised: Pod[] = [];
+    const refusals = new Map<ClaimWorkload, string>();
     const raise = async (same: readonly ClaimWorkload[]) => {
       const workload = { ...same[0]!, claims: same.flatMap((one) => one.claims) };
       try {
-        raised.set(
-          blockerNameOf(workload),
-          await raiseBlocker(this.#client, { workload, holder }, this.#work),
-        );
+        raised.push(await raiseBlocker(this.#client, { workload, holder }, this.#work));
       } catch (error) {
         if (!(error instanceof OrdinalError) || error.code !== 'ORD_HELPER_POD') throw error;
-        for (const one of same) unblocked.set(one, error.message);
+        for (const one of same) refusals.set(one, error.message);
       }
     };
-    const byBlocker = new Map<string, ClaimWorkload[]>();
-    for (const workload of workloads) {
-      const [obstacle, name] = [blockerObstacle(workload), blockerNameOf(workload)];
-      if (obstacle) unblocked.set(workload, obstacle);
-      else byBlocker.set(name, [...(byBlocker.get(name) ?? []), workload]);
-    }
     await allOrFirstError([...byBlocker.values()].map(raise));
-    // A stopped member keeps its name, so its set cannot start it, whatever its template says.
-    for (const workload of workloads)
-      if (holder && workload.isOfMembers) unblocked.delete(workload);
+    const unblocked = this.#obstaclesOf(workloads, refusals);
     await stopUnblocked(this.#client, { workloads: unblocked, suspend }, this.#work);
     for (const claim of claims) {
       this.#raised.set(
         claim,
-        [...raised.values()].filter((blocker) => claimsOfBlocker(blocker).includes(claim)),
+        raised.filter((blocker) => claimsOfBlocker(blocker).includes(claim)),
       );
     }
     const view = await viewNamespace(this.#client, this.#scope.namespace);
@@ -175,6 +171,26 @@ export class Blockers {
       return await resumeOwners(this.#client, { namespace, owners, report });
     report(
       `what --suspend has suspended stays so until a restore succeeds; to resume it now, run${resumeCommands(owners).trimEnd()}`,
+    );
+  }
+
+  async #workloadsToBlock(claims: readonly string[]): Promise<ClaimWorkload[]> {
+    const candidates = await this.#candidates();
+    const recreated = claims.filter((claim) => !this.#scope.intact?.includes(claim));
+    return [
+      ...claimWorkloads(claims, candidates).filter(({ isOfMembers }) => !isOfMembers),
+      ...claimWorkloads(recreated, candidates).filter(({ isOfMembers }) => isOfMembers),
+    ];
+  }
+
+  /** A stopped member keeps its name, so its set cannot start it, whatever its template says. */
+  #obstaclesOf(workloads: readonly ClaimWorkload[], refusals?: ReadonlyMap<ClaimWorkload, string>) {
+    const exposed = workloads.filter(({ isOfMembers }) => !isOfMembers || !this.#scope.holder);
+    return new Map(
+      exposed.flatMap((workload) => {
+        const obstacle = refusals?.get(workload) ?? blockerObstacle(workload);
+        return obstacle ? [[workload, obstacle] as const] : [];
+      }),
     );
   }
 

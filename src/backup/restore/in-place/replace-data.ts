@@ -82,6 +82,7 @@ async function stopApplication(
   work: Work,
 ) {
   const refills = steps.map(({ refill }) => refill);
+  await blockers.check();
   await transferAll(refills, (refill) => refill.prepare()).catch(withLostNodeAdvice);
   await blockers.raise(
     members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored))),
