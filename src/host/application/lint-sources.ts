@@ -51,8 +51,10 @@ function chartOf(source: ChartSource) {
 type Chart = ReturnType<typeof chartOf>;
 
 /** Helm installs `crds/` before it renders. */
-const install = ({ source, definitions }: Chart, tools: ToolsWithFolder) =>
-  renderRelease(source, { read: readerOf(source, definitions), definitions }, tools);
+const installation = ({ source, definitions }: Chart) => ({
+  read: readerOf(source, definitions),
+  definitions,
+});
 
 /**
  * Three runs of helm: the installation of the previous version, the upgrade, and an installation of
@@ -61,9 +63,9 @@ const install = ({ source, definitions }: Chart, tools: ToolsWithFolder) =>
 async function renderCharts(sources: Sources & { current: ChartSource }, tools: ToolsWithFolder) {
   const next = chartOf(sources.current);
   const old = sources.previous?.kind === 'chart' ? chartOf(sources.previous) : undefined;
-  const [installed, fresh, rules] = await Promise.all([
-    install(old ?? next, tools),
-    install(next, tools).catch(asValue),
+  const first = old ?? next;
+  const [installed, rules] = await Promise.all([
+    renderRelease(first.source, installation(first), tools),
     loadRules(),
   ]);
   const { release, namespace } = next.source;
@@ -78,9 +80,17 @@ async function renderCharts(sources: Sources & { current: ChartSource }, tools: 
   const definitions = [...installed.objects, ...previousCrds, ...next.definitions];
   // Otherwise `now` would give the upgrade the same name, as it never does in a cluster.
   if (installed.objects.some(hasTimeInName)) await sleep(1000, undefined, { signal: tools.signal });
-  const upgrade = await renderRelease(next.source, { read, revision: 1, definitions }, tools).catch(
+  const upgrading = renderRelease(next.source, { read, revision: 1, definitions }, tools).catch(
     asValue,
   );
+  const similar = upgrading.then(
+    (one) => (one instanceof OrdinalError ? undefined : one),
+    () => undefined,
+  );
+  const [upgrade, fresh] = await Promise.all([
+    upgrading,
+    renderRelease(next.source, { ...installation(next), similar }, tools).catch(asValue),
+  ]);
   const latest = upgrade instanceof OrdinalError ? fresh : upgrade;
   if (latest instanceof OrdinalError) throw latest;
   const second = (fresh instanceof OrdinalError ? latest : fresh).objects;

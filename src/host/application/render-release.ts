@@ -15,6 +15,8 @@ import { chartArguments, runHelm } from './run-helm.ts';
 export interface RenderedRelease {
   /** With hooks, but without tests and `crds/`. */
   readonly objects: KubernetesObject[];
+  /** From which they were read. */
+  readonly text: string;
   /** The template of each object, such as `templates/db.yaml`, by its `identityOf`. */
   readonly templates: () => ReadonlyMap<string, string>;
   /** All templates that have rendered something. */
@@ -31,6 +33,8 @@ interface Cluster {
   readonly revision?: number;
   /** The CRDs that tell which custom kinds have no namespace. */
   readonly definitions?: readonly KubernetesObject[];
+  /** A render that may have the same text, which then need not be read again. */
+  readonly similar?: Promise<RenderedRelease | undefined>;
 }
 
 /** What `helm --output json` prints. */
@@ -43,7 +47,7 @@ interface Printed {
 
 export async function renderRelease(
   source: ChartSource,
-  { read, revision, definitions = [] }: Cluster,
+  { read, revision, definitions = [], similar }: Cluster,
   tools: ToolsWithFolder,
 ): Promise<RenderedRelease> {
   const { outcome, userAgent } = await withLookupServer(
@@ -67,10 +71,12 @@ export async function renderRelease(
   ].join('\n');
   const parse = (part: string) =>
     withNamespaces(objectsOfRelease(part, name), source.namespace, definitions);
-  const objects = parse(text);
+  const other = await similar;
+  const objects = other?.text === text ? other.objects : parse(text);
   const [, major, minor] = /^Helm\/v?(\d+)\.(\d+)/.exec(userAgent) ?? [];
   return {
     objects,
+    text,
     templates: () =>
       templatesIn(text, (part) => withNamespaces(parse(part), source.namespace, objects)),
     usedTemplates: Array.from(text.matchAll(SOURCE), ([, path = '']) => path),

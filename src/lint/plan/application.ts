@@ -20,7 +20,16 @@ export interface Application {
   readonly malformed: ReadonlyMap<KubernetesObject, string>;
 }
 
+/** Several steps need the same render, and decoding it takes longer than most rules do. */
+const DECODED = new WeakMap<readonly KubernetesObject[], Application>();
+
 export function applicationOf(rendered: readonly KubernetesObject[]): Application {
+  const application = DECODED.get(rendered) ?? indexed(rendered);
+  DECODED.set(rendered, application);
+  return application;
+}
+
+function indexed(rendered: readonly KubernetesObject[]): Application {
   const objects = new Map<string, KubernetesObject>();
   const workloads = new Map<string, Workload>();
   const users = new Map<string, Workload[]>();
