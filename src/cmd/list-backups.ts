@@ -85,7 +85,7 @@ function printHolds(backups: readonly ListedBackup[], held: ReadonlyMap<string, 
   for (const [name, hold] of held) {
     if (!names.has(name) && !names.has(hold.after)) continue;
     print(
-      `${name} is held, because there is a break before ${hold.after}: ${lossText(hold)}. To release it, run ${releaseCommand(name)}\n`,
+      `${name} is held, because there is a break before ${hold.after}: ${lossText(hold)}. To get its data back, restore SOURCE/${name} with --in-place; if that data is no longer needed, run ${releaseCommand(name)}\n`,
     );
   }
 }

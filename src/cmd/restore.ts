@@ -60,7 +60,10 @@ export async function restoreFrom(
   const { backup, member, made, kept, volumes, ...result } = await restore(cluster, wanted);
   if (!result.hasWritten) {
     const message = `nothing was restored from ${backup}: all its objects and PVCs already exist`;
-    const action = 'to replace the data of a running application, use --in-place';
+    const isCopy = options.newName !== undefined || options.newNamespace !== undefined;
+    const action = isCopy
+      ? 'for a fresh copy, delete this one or choose another name'
+      : 'to replace the data of a running application, use --in-place';
     throw new OrdinalError('ORD_RESTORE_NOTHING', message, { action });
   }
   const existing = kept === 0 ? '' : `; ${kept} already existed`;

@@ -4,11 +4,11 @@ import { errorMessage, OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { apiOf } from './find-owners.ts';
 import { FIELD_MANAGER, isSuspendedFor, resumeCommands, resumePatch } from './plan/suspension.ts';
-import { suspendCommands, suspendPatch, type Owner } from './plan/suspension.ts';
+import { suspendCommands, suspendPatch, type Owner, type Purpose } from './plan/suspension.ts';
+import { isSuspended, otherPurposesOf } from './plan/suspension.ts';
 
 export interface Suspension {
-  /** Where the command works. */
-  readonly namespace: string;
+  readonly purpose: Purpose;
   readonly owners: readonly Owner[];
   readonly report: (message: string) => void;
 }
@@ -16,28 +16,28 @@ export interface Suspension {
 /** Returns the owners as they are afterwards. Throws OrdinalError `ORD_OWNER`. */
 export async function suspendOwners(
   client: Client,
-  { namespace, owners, report }: Suspension,
+  { purpose, owners, report }: Suspension,
 ): Promise<Owner[]> {
   const suspended: Owner[] = [];
   for (const owner of owners) {
-    const live = await patch(client, owner, suspendPatch(owner, namespace)).catch(
+    const live = await patch(client, owner, suspendPatch(owner, purpose)).catch(
       (cause: unknown) => {
         const message = `${owner.title} could not be suspended: ${errorMessage(cause)}`;
         const action = `ask somebody who has the permission to run${suspendCommands([owner])}and run this command again`;
         throw new OrdinalError('ORD_OWNER', message, { action, cause });
       },
     );
-    report(`suspended ${owner.title}`);
+    if (!isSuspended(owner)) report(`suspended ${owner.title}`);
     suspended.push({ ...owner, live });
   }
   return suspended;
 }
 
 /** Resumes those that Ordinal has suspended, also in a run that was killed. */
-export async function resumeOwners(client: Client, { namespace, owners, report }: Suspension) {
-  const left = owners.filter((owner) => isSuspendedFor(owner, namespace));
+export async function resumeOwners(client: Client, { purpose, owners, report }: Suspension) {
+  const left = owners.filter((owner) => isSuspendedFor(owner, purpose));
   for (let owner = left.at(-1); owner; owner = left.at(-1)) {
-    await patch(client, owner, resumePatch(owner, namespace))
+    await patch(client, owner, resumePatch(owner, purpose))
       .catch(ignoring(isNotFound))
       .catch((cause: unknown) => {
         const message = `${owner.title} could not be resumed: ${errorMessage(cause)}`;
@@ -46,7 +46,8 @@ export async function resumeOwners(client: Client, { namespace, owners, report }
           cause,
         });
       });
-    report(`resumed ${owner.title}`);
+    const others = otherPurposesOf(owner, purpose).join(', ');
+    report(others ? `${owner.title} stays suspended for ${others}` : `resumed ${owner.title}`);
     left.pop();
   }
 }

@@ -12,7 +12,7 @@ import type { Client } from '../client/client.ts';
 import { listAll } from '../client/list-all.ts';
 import { findOwners } from '../owners/find-owners.ts';
 import { canSuspend, isSuspended, resumeCommands } from '../owners/plan/suspension.ts';
-import { suspendCommands } from '../owners/plan/suspension.ts';
+import { isSuspendedByOrdinal, suspendCommands } from '../owners/plan/suspension.ts';
 import { suspendOwners } from '../owners/suspend-owners.ts';
 import type { Request } from './plan/next-step.ts';
 
@@ -53,13 +53,21 @@ export async function suspendClaimOwners(
     const message = `${active.map(({ title }) => title).join(' and ')} ${danger}`;
     throw new OrdinalError('ORD_OWNER', message, { action });
   }
+  // Its own record keeps a restore that has suspended the same owner from resuming it.
+  const recorded = await suspendOwners(client, {
+    purpose: { command: 'reassign', namespace, claims: [from] },
+    owners: [...active, ...known.filter(isSuspendedByOrdinal)],
+    report: warn,
+  });
   const all = [
-    ...known.filter(isSuspended),
-    ...(await suspendOwners(client, { namespace, owners: active, report: warn })),
+    ...recorded,
+    ...known.filter((one) => isSuspended(one) && !isSuspendedByOrdinal(one)),
   ];
   if (all.length === 0) return;
   const titles = all.map(({ title }) => title).join(' and ');
-  warn(`${titles} must stay suspended until ${change}. Then run${resumeCommands(all).trimEnd()}`);
+  warn(
+    `${titles} stays suspended, also if this command fails. Once the volume is reassigned, do not resume it until ${change}. To resume it, run${resumeCommands(all).trimEnd()}`,
+  );
 }
 
 function uses(workload: KubernetesObject, claim: string): boolean {

@@ -76,19 +76,35 @@ async function deployment(namespace: string, owner: string) {
 const ownersOf = async (object: KubernetesObject) =>
   (await findOwners(clientOf(), [object])).owners;
 const report = () => {};
+const purposeIn = (namespace: string, claim = 'files') =>
+  ({ command: 'restore', namespace, claims: [claim] }) as const;
 
-test('another process resumes what was suspended, once no other namespace needs it', async () => {
+test('another process resumes what was suspended, once no other PVC needs that', async () => {
   await kustomization('both', ['one', 'two']);
   const [one, two] = [await deployment('one', 'both'), await deployment('two', 'both')];
   const read = () => cluster.client.resource(deployments).get({ namespace: 'one', name: 'web' });
   const all = async () => [...(await ownersOf(one)), asOwner(await read())];
-  await suspendOwners(clientOf(), { namespace: 'one', owners: await all(), report });
-  await suspendOwners(clientOf(), { namespace: 'two', owners: await ownersOf(two), report });
+  await suspendOwners(clientOf(), { purpose: purposeIn('one'), owners: await all(), report });
+  await suspendOwners(clientOf(), {
+    purpose: purposeIn('two'),
+    owners: await ownersOf(two),
+    report,
+  });
   expect((await read()).spec?.replicas).toBe(0);
-  await resumeOwners(clientOf(), { namespace: 'one', owners: await all(), report });
+  await resumeOwners(clientOf(), {
+    purpose: purposeIn('one', 'other'),
+    owners: await all(),
+    report,
+  });
+  expect((await read()).spec?.replicas).toBe(0);
+  await resumeOwners(clientOf(), { purpose: purposeIn('one'), owners: await all(), report });
   expect((await read()).spec?.replicas).toBe(3);
   expect((await ownersOf(one)).map(isSuspended)).toEqual([true]);
-  await resumeOwners(clientOf(), { namespace: 'two', owners: await ownersOf(two), report });
+  await resumeOwners(clientOf(), {
+    purpose: purposeIn('two'),
+    owners: await ownersOf(two),
+    report,
+  });
   expect((await ownersOf(one)).map(isSuspended)).toEqual([false]);
 });
 
@@ -129,5 +145,10 @@ test('reassign refuses while Flux would recreate the PVC, and leaves it suspende
   await check(true);
   await check(false);
   expect((await ownersOf(web)).map(isSuspended)).toEqual([true]);
-  expect(warnings.at(-1)).toMatch(/must stay suspended until .*\n.*"suspend":null/);
+  // A restore, even of the same PVC, does not undo that.
+  for (const change of [suspendOwners, resumeOwners]) {
+    await change(clientOf(), { purpose: purposeIn('wiki'), owners: await ownersOf(web), report });
+  }
+  expect((await ownersOf(web)).map(isSuspended)).toEqual([true]);
+  expect(warnings.at(-1)).toMatch(/stays suspended, .*\n.*"suspend":null/);
 });

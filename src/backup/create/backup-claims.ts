@@ -1,16 +1,25 @@
 // Writes the data of all PVCs of a backup, each in the best way that its volume allows.
 import type { PersistentVolumeClaim } from '../../api/generated/types.ts';
-import { isTerminating, keyOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
+import {
+  isTerminating,
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../api/meta/object.ts';
 import { StatusError } from '../../api/meta/status-error.ts';
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import type { OpenCluster } from '../../client/open-cluster.ts';
 import type { Work } from '../../volume-copy/work.ts';
 import { backUpFromSnapshots, type NamespaceBackup } from './backup-snapshots.ts';
 import { backUpWithoutSnapshots, copyInUse } from './backup-stopped.ts';
-import { byNamespace, claimUsers } from '../objects/claim-users.ts';
+import { byNamespace, claimUsers, templateOf } from '../objects/claim-users.ts';
 import { INCOMPLETE } from '../../api/ordinal/restore-marks.ts';
 import { isClaim } from '../objects/stored-objects.ts';
 import { listPods } from '../objects/list-pods.ts';
+import { isSet } from '../objects/set-objects.ts';
+import { claimWorkloads } from '../restore/blockers/claim-workloads.ts';
+import { unfinishedRestores } from '../restore/unfinished-restores.ts';
 import { snapshotClasses } from './snapshot-classes.ts';
 import { noSnapshot, type OnFailure } from './snapshots.ts';
 
@@ -46,7 +55,9 @@ export async function backUpClaims(
     for (const claim of claims) missing.set(keyOf(claim), errorMessage(error) + action);
   };
   const readable: PersistentVolumeClaim[] = [];
-  for (const claim of objects.filter(isClaim)) {
+  const awaited = await claimsAwaitingRestore(cluster, objects);
+  for (const claim of awaited) onFailure([claim], beingRestored(claim));
+  for (const claim of objects.filter(isClaim).filter((one) => !missing.has(keyOf(one)))) {
     const phase = claim.status?.phase;
     if (phase === 'Lost') missing.set(keyOf(claim), 'its PersistentVolume no longer exists');
     else if (phase !== 'Bound') continue;
@@ -60,6 +71,32 @@ export async function backUpClaims(
     else await backUpRunning(cluster, namespace, work).catch((error) => onFailure(claims, error));
   }
   return missing;
+}
+
+/** Also those that do not exist yet. Their state is the one that the restore is meant to end. */
+async function claimsAwaitingRestore(
+  { client }: OpenCluster,
+  objects: readonly KubernetesObject[],
+) {
+  const claims: PersistentVolumeClaim[] = [];
+  for (const near of byNamespace(
+    objects.filter((one) => isClaim(one) || isSet(one) || templateOf(one).length > 0),
+  )) {
+    const namespace = namespaceOf(near[0]!);
+    const names = [...(await unfinishedRestores(client, namespace)).keys()];
+    const used = claimWorkloads(names, { live: near, stored: [], pods: [] }).flatMap(
+      (one) => one.claims,
+    );
+    const present = near.filter(isClaim).map(nameOf);
+    for (const name of names.filter((one) => used.includes(one) || present.includes(one))) {
+      claims.push({
+        apiVersion: 'v1',
+        kind: 'PersistentVolumeClaim',
+        metadata: { namespace, name },
+      });
+    }
+  }
+  return claims;
 }
 
 const BEING_DELETED = 'the PVC is being deleted, so no snapshot or helper pod can use it';

@@ -43,7 +43,7 @@ export function warnOfBreaks(
   for (const one of info.breaks ?? []) {
     if (one.state !== 'total' && one.after !== name) continue;
     warn(
-      `warning: ${breakText(one, earlier)}. That backup is kept until you release it with ${releaseCommand(one.before)}`,
+      `warning: ${breakText(one, earlier)}. To get the earlier data back, restore SOURCE/${one.before} with --in-place. It is kept until you release it with ${releaseCommand(one.before)}`,
     );
   }
 }

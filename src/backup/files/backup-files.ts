@@ -11,7 +11,7 @@ import { describeBackups } from '../format/backup-description.ts';
 import { damaged, scopeName, scopeOf, type VolumeFiles } from '../format/backup-format.ts';
 import type { DecryptionOptions } from '../format/encryption.ts';
 import { readBackup, type ReadBackup } from '../format/read-backup.ts';
-import { otherSubject, setKeyOf } from '../objects/set-name.ts';
+import { CLAIM_SUBJECT, otherSubject, setKeyOf } from '../objects/set-name.ts';
 import { openPlace, type OpenPlace } from '../storage/open-place.ts';
 import { bytesOf, isWithin, textOf, tidyPath } from './file-paths.ts';
 
@@ -50,6 +50,13 @@ export interface BackupFiles {
 }
 
 export async function openFiles(source: FileSource, work: Work): Promise<BackupFiles> {
+  const subject = otherSubject(source.set ?? '', '');
+  if (subject?.kind === CLAIM_SUBJECT) {
+    const action = `name its workload, or nothing, and add --path ${subject.name}`;
+    throw new OrdinalError('ORD_BACKUP_WHAT', 'the files of one PVC are selected with --path', {
+      action,
+    });
+  }
   const open = await openPlace(source.from, source.environment ?? {});
   const scope = source.set === undefined ? undefined : await scopeFor(source.set, source, open);
   const backup = await readBackup(open, scope, { ...source, warn: work.warn });

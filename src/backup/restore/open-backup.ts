@@ -20,6 +20,8 @@ import {
   setKeyOf,
   type SetName,
 } from '../objects/set-name.ts';
+import type { VolumeRecord } from '../format/volume-record.ts';
+import { unfinishedRestores } from './unfinished-restores.ts';
 
 export interface BackupSource extends Partial<Work>, DecryptionOptions {
   /** A target of `backup`, for its latest backup, or one backup in it. */
@@ -40,13 +42,15 @@ export interface OpenBackup {
 
 export async function openBackup(
   cluster: OpenCluster,
-  source: BackupSource & { readonly isRehearsal?: boolean },
+  source: BackupSource & { readonly isRehearsal?: boolean; readonly mayContinue?: boolean },
 ): Promise<OpenBackup> {
   const set = source.set === undefined ? undefined : await readSubject(source.set, cluster);
   const open = await openPlace(source.from, source.environment ?? {});
   const isOfClaim = set?.kind === CLAIM_SUBJECT;
   const scope = set && (await (isOfClaim ? scopeWithClaim(open, set) : scopeIn(open, set)));
-  const backup = await readBackup(open, scope, {
+  const begun = source.mayContinue ? await begunBackup(cluster, open, { set, scope }) : undefined;
+  if (begun) source.warn?.(`continuing the unfinished restore of ${begun}`);
+  const backup = await readBackup({ ...open, backup: open.backup ?? begun }, scope, {
     client: cluster.client,
     identityFiles: source.identityFiles,
     warn: source.warn,
@@ -60,6 +64,30 @@ export async function openBackup(
   const objects = set ? subjectObjects(backup.objects, set) : backup.objects;
   for (const warning of restoreHookWarnings(objects)) source.warn?.(warning);
   return { backup, set, place: open.place };
+}
+
+/** The backup of an unfinished restore of this subject, even if a newer one has been taken since. */
+async function begunBackup(
+  { client }: OpenCluster,
+  { place, backup }: OpenPlace,
+  wanted: { set: SetName | undefined; scope: string | undefined },
+): Promise<string | undefined> {
+  if (backup !== undefined) return undefined;
+  const names = await place.list();
+  const scope = wanted.scope ?? scopeOf(names.at(-1) ?? '');
+  const namespace = scope === 'all' ? '' : (scope.split('.')[0] ?? '');
+  const claims = await unfinishedRestores(client, wanted.set?.namespace ?? namespace);
+  for (const name of new Set(claims.values())) {
+    if (!names.includes(name)) continue;
+    if (scopeOf(name) === scope) return name;
+    // A wider backup counts if that restore has begun with a PVC of this subject.
+    const { info } = (await readDescription(place, name).catch(unlessDamaged)) ?? {};
+    const isWider = scopeOf(name) === 'all' || info?.covers?.includes(scope);
+    const isBegun = ({ claim, scopes }: VolumeRecord) =>
+      scopes.includes(scope) && claims.get(claim.split('/')[1] ?? '') === name;
+    if (isWider && info?.volumes?.some(isBegun)) return name;
+  }
+  return undefined;
 }
 
 /** What the last backup that has the PVC was taken of. The usual rules then choose among those. */

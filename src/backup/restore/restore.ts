@@ -93,11 +93,10 @@ export async function restore(
 export async function openForRestore(cluster: OpenCluster, options: RestoreOptions) {
   const work = workOf(options);
   refuseMemberElsewhere(options);
-  const { backup, set } = await openBackup(cluster, options);
+  const isOriginal = options.newName === undefined && options.newNamespace === undefined;
+  const { backup, set } = await openBackup(cluster, { ...options, mayContinue: isOriginal });
   warnOfGaps(backup, work);
-  if (options.newName === undefined && options.newNamespace === undefined) {
-    await reportOwners(cluster.client, { backup, set }, work);
-  }
+  if (isOriginal) await reportOwners(cluster.client, { backup, set }, work);
   return {
     set,
     backup: await withStorageClass(cluster.client, backup, { ...options, set, ...work }),
@@ -164,8 +163,7 @@ function refuseMemberElsewhere(options: RestoreOptions): void {
   }
   if ((inPlace || ordinal !== undefined) && otherSubject(set ?? '', '')?.kind === CLAIM_SUBJECT) {
     const message = 'a single PVC is restored only if it is missing, or as a copy with --new-name';
-    const action =
-      'to replace its data, name its workload: ordinal restore SOURCE deploy/web --in-place';
+    const action = 'to replace its data, name the workload that uses it instead';
     throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
   }
   if (inPlace && (!isOfOriginal || ordinal !== undefined)) {

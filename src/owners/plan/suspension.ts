@@ -1,5 +1,6 @@
 // The field that suspends each kind of owner, and the patches and commands that set it. An
 // annotation records that Ordinal has set it, so that a repeated command resumes the owner.
+import { fnv32 } from '../../api/meta/fnv.ts';
 import { isJsonObject, type Json, type KubernetesObject } from '../../api/meta/object.ts';
 import { shellQuote } from '../../base/pure/shell-words.ts';
 
@@ -52,8 +53,25 @@ const SWITCHES: Readonly<Record<string, Switch>> = {
 
 /** Flux reverts the changes of kubectl's own field managers, but not those of this one. */
 export const FIELD_MANAGER = 'flux-client-side-apply';
-/** The namespace in which Ordinal works follows. Its value is the earlier `replicas`, if any. */
+/** A purpose follows. Its value is the earlier `replicas`, if the owner has any. */
 const SUSPENDED_FOR = 'suspended-for.ordinal.dev/';
+const NAME_LENGTH_MAX = 63;
+
+/** Why an owner is suspended. One owner may have many PVCs, each with a command of its own. */
+export interface Purpose {
+  readonly command: 'restore' | 'reassign';
+  readonly namespace: string;
+  readonly claims: readonly string[];
+}
+
+function keysOf({ command, namespace, claims }: Purpose): string[] {
+  return claims.map((claim) => {
+    const name = `${command}.${namespace}.${claim}`;
+    const digest = fnv32(name).toString(16);
+    const short = `${name.slice(0, NAME_LENGTH_MAX - digest.length)}${digest}`;
+    return SUSPENDED_FOR + (name.length > NAME_LENGTH_MAX ? short : name);
+  });
+}
 
 const switchOf = ({ group, kind }: Owner) => SWITCHES[`${group}/${kind}`];
 const annotationsOf = ({ live }: Owner) => live?.metadata.annotations ?? {};
@@ -66,23 +84,21 @@ function valueOf(owner: Owner): Json | undefined {
 export const canSuspend = (owner: Owner) => switchOf(owner) !== undefined;
 export const isSuspended = (owner: Owner) =>
   canSuspend(owner) && valueOf(owner) === switchOf(owner)?.value;
-export const isSuspendedFor = (owner: Owner, namespace: string) =>
-  SUSPENDED_FOR + namespace in annotationsOf(owner);
+export const isSuspendedFor = (owner: Owner, purpose: Purpose) =>
+  keysOf(purpose).some((key) => key in annotationsOf(owner));
 
-/** The namespaces for which Ordinal has suspended the owner. */
-const suspendedFor = (owner: Owner) =>
-  Object.keys(annotationsOf(owner))
-    .filter((key) => key.startsWith(SUSPENDED_FOR))
-    .map((key) => key.slice(SUSPENDED_FOR.length));
+const recordsOf = (owner: Owner) =>
+  Object.keys(annotationsOf(owner)).filter((key) => key.startsWith(SUSPENDED_FOR));
+const removalOf = (keys: readonly string[]) => Object.fromEntries(keys.map((key) => [key, null]));
 
-/** True if another run of Ordinal has suspended it, and would resume it during this one. */
-export const isSuspendedForOthers = (owner: Owner, namespace: string) =>
-  !isSuspendedFor(owner, namespace) && suspendedFor(owner).length > 0;
+/** True if a command of Ordinal has suspended it, and may resume it. */
+export const isSuspendedByOrdinal = (owner: Owner) =>
+  isSuspended(owner) && recordsOf(owner).length > 0;
 
 /** Only a number of replicas is taken from the record, which others can edit. */
 function earlierValue(owner: Owner): Json {
   if (switchOf(owner) !== NO_REPLICAS) return null;
-  const recorded = annotationsOf(owner)[SUSPENDED_FOR + owner.namespace];
+  const recorded = isSuspended(owner) ? annotationsOf(owner)[recordsOf(owner)[0] ?? ''] : undefined;
   const replicas = Number(recorded ?? valueOf(owner));
   return Number.isSafeInteger(replicas) && replicas > 0 ? replicas : 1;
 }
@@ -101,16 +117,24 @@ function patchOf(owner: Owner, value: Json | undefined, annotations?: object): P
   };
 }
 
-export function suspendPatch(owner: Owner, namespace: string): object {
-  const record = { [SUSPENDED_FOR + namespace]: JSON.stringify(earlierValue(owner) ?? true) };
-  return patchOf(owner, switchOf(owner)!.value, record);
+export function suspendPatch(owner: Owner, purpose: Purpose): object {
+  const record = JSON.stringify(earlierValue(owner) ?? true);
+  // Somebody has resumed the owner by hand, so the records that it still has mean nothing.
+  const stale = isSuspended(owner) ? {} : removalOf(recordsOf(owner));
+  const own = Object.fromEntries(keysOf(purpose).map((key) => [key, record]));
+  return patchOf(owner, switchOf(owner)!.value, { ...stale, ...own });
 }
 
-/** The owner stays suspended while a command in another namespace still needs that. */
-export function resumePatch(owner: Owner, namespace: string): object {
-  const isLast = suspendedFor(owner).every((one) => one === namespace);
-  const record = { [SUSPENDED_FOR + namespace]: null };
-  return patchOf(owner, isLast ? earlierValue(owner) : undefined, record);
+/** The other PVCs for which it has to stay suspended. */
+export const otherPurposesOf = (owner: Owner, purpose: Purpose) =>
+  recordsOf(owner)
+    .filter((key) => !keysOf(purpose).includes(key))
+    .map((key) => key.slice(SUSPENDED_FOR.length));
+
+export function resumePatch(owner: Owner, purpose: Purpose): object {
+  const resumes = isSuspended(owner) && otherPurposesOf(owner, purpose).length === 0;
+  const own = keysOf(purpose).filter((key) => key in annotationsOf(owner));
+  return patchOf(owner, resumes ? earlierValue(owner) : undefined, removalOf(own));
 }
 
 function commandOf({ resource, group, namespace, name }: Owner, patch: object): string {
@@ -122,8 +146,7 @@ function commandOf({ resource, group, namespace, name }: Owner, patch: object): 
 const suspendCommand = (owner: Owner) => commandOf(owner, patchOf(owner, switchOf(owner)!.value));
 
 function resumeCommand(owner: Owner): string {
-  const records = suspendedFor(owner).map((one) => [SUSPENDED_FOR + one, null] as const);
-  const annotations = records.length > 0 ? Object.fromEntries(records) : undefined;
+  const annotations = recordsOf(owner).length > 0 ? removalOf(recordsOf(owner)) : undefined;
   return commandOf(owner, patchOf(owner, earlierValue(owner), annotations));
 }
 

@@ -2,6 +2,7 @@
 // scales and prunes it between any two requests. The user does what the messages say.
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Pod } from '../../../src/api/generated/types.ts';
 import { nameOf } from '../../../src/api/meta/object.ts';
 import { backup, restore } from '../../../src/backup/from-programs.ts';
 import { errorMessage, OrdinalError } from '../../../src/base/errors.ts';
@@ -149,9 +150,26 @@ class Run {
         if (error.action?.includes('--in-place')) inPlace = error.action !== 'omit --in-place';
       }
       if (oneIn(2)) await this.#app.act('apply');
+      if (oneIn(2) && this.#isKeptDown()) await this.#backUpMeanwhile();
       await time.pass(2000);
     }
     throw new Violated('restores', last);
+  }
+
+  /** An unfinished restore keeps the whole application from running. */
+  #isKeptDown(): boolean {
+    const { pods } = this.#site;
+    const isMarked = ({ metadata }: Pod) => !!metadata.annotations?.['ordinal.dev/restoring'];
+    const runs = (pod: Pod) =>
+      !nameOf(pod).startsWith('ordinal-') && pod.status?.phase === 'Running';
+    return pods.some(isMarked) && !pods.some(runs);
+  }
+
+  /** The schedule may fail then, but must not change what the repeated restore writes. */
+  async #backUpMeanwhile(): Promise<void> {
+    await this.#backUp({ actions: ['apply'] }).catch((error: unknown) => {
+      if (!(error instanceof OrdinalError)) throw error;
+    });
   }
 
   async #checkData(when: string): Promise<void> {

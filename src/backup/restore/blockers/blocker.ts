@@ -17,6 +17,7 @@ import {
 } from '../../../api/meta/status-error.ts';
 import { isNotFound, StatusError } from '../../../api/meta/status-error.ts';
 import { blockerSelects } from '../../../api/ordinal/restore-blocker.ts';
+import { RESTORING } from '../../../api/ordinal/restore-marks.ts';
 import { jobs } from '../../../api/other-resources.ts';
 import { pods } from '../../../api/resources.ts';
 import { steadyMs, systemClock } from '../../../base/clock.ts';
@@ -59,6 +60,7 @@ export function blockerNameOf({ object, selector, template }: ClaimWorkload): st
 
 export interface WantedBlocker {
   readonly workload: ClaimWorkload;
+  readonly backup: string;
   /** The Job of a restore that replaces data. No other restore uses the blocker while it exists. */
   readonly holder: string | undefined;
 }
@@ -125,6 +127,7 @@ async function takeBlocker(
   const annotationsOf = (blocker: Pod) => ({
     ...blocker.metadata.annotations,
     ...withClaims(blocker, workload),
+    [RESTORING]: wanted.backup,
     ...(holder && { [HELD_BY]: holder }),
   });
   const found = await client.resource(pods).get(name).catch(ignoring(isNotFound));

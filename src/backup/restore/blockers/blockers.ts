@@ -31,6 +31,7 @@ export interface BlockerScope extends BlockerOptions {
   readonly namespace: string;
   /** The names of all PVCs that the restore may write. */
   readonly claims: readonly string[];
+  readonly backup: string;
   /** Those of the backup. */
   readonly objects: readonly KubernetesObject[];
   /** The Job of a restore that keeps the members of its sets stopped by their names. */
@@ -55,17 +56,18 @@ export class Blockers {
 
   /** Changes nothing. Throws what `raise` would throw because of a workload's template. */
   async check(): Promise<void> {
-    if (this.#scope.suspend) return;
-    const workloads = this.#obstaclesOf(await this.#workloadsToBlock(this.#scope.claims));
-    await stopUnblocked(this.#client, { workloads, suspend: false }, this.#work);
+    const { claims, suspend = false } = this.#scope;
+    const workloads = this.#obstaclesOf(await this.#workloadsToBlock(claims));
+    await stopUnblocked(this.#client, { workloads, suspend, isDryRun: true }, this.#work);
   }
 
   /** Resolves when no further pod can start on these PVCs. Throws OrdinalError `ORD_OWNER`. */
   async raise(claims: readonly string[]): Promise<void> {
-    const { holder, suspend = false } = this.#scope;
+    const { holder, backup, suspend = false } = this.#scope;
     const workloads = await this.#workloadsToBlock(claims);
     const byBlocker = new Map<string, ClaimWorkload[]>();
-    for (const workload of workloads.filter((one) => !blockerObstacle(one))) {
+    // Even where it cannot block, a blocker shows backups and the next run that a restore has begun.
+    for (const workload of workloads.filter(({ selector }) => selector)) {
       const name = blockerNameOf(workload);
       byBlocker.set(name, [...(byBlocker.get(name) ?? []), workload]);
     }
@@ -74,7 +76,7 @@ export class Blockers {
     const raise = async (same: readonly ClaimWorkload[]) => {
       const workload = { ...same[0]!, claims: same.flatMap((one) => one.claims) };
       try {
-        raised.push(await raiseBlocker(this.#client, { workload, holder }, this.#work));
+        raised.push(await raiseBlocker(this.#client, { workload, holder, backup }, this.#work));
       } catch (error) {
         if (!(error instanceof OrdinalError) || error.code !== 'ORD_HELPER_POD') throw error;
         for (const one of same) refusals.set(one, error.message);
@@ -165,10 +167,11 @@ export class Blockers {
   async #resume(isSafe: boolean): Promise<void> {
     const { namespace, claims } = this.#scope;
     const all = await ownersOf(this.#client, claimWorkloads(claims, await this.#candidates()));
-    const owners = all.filter((owner) => isSuspendedFor(owner, namespace));
+    const purpose = { command: 'restore', namespace, claims } as const;
+    const owners = all.filter((owner) => isSuspendedFor(owner, purpose));
     const report = this.#work.warn;
     if (isSafe || owners.length === 0)
-      return await resumeOwners(this.#client, { namespace, owners, report });
+      return await resumeOwners(this.#client, { purpose, owners, report });
     report(
       `what --suspend has suspended stays so until a restore succeeds; to resume it now, run${resumeCommands(owners).trimEnd()}`,
     );
@@ -188,7 +191,7 @@ export class Blockers {
     const exposed = workloads.filter(({ isOfMembers }) => !isOfMembers || !this.#scope.holder);
     return new Map(
       exposed.flatMap((workload) => {
-        const obstacle = refusals?.get(workload) ?? blockerObstacle(workload);
+        const obstacle = blockerObstacle(workload) ?? refusals?.get(workload);
         return obstacle ? [[workload, obstacle] as const] : [];
       }),
     );

@@ -1,10 +1,12 @@
 // What a restore does about a workload that no blocker can keep from starting: it has to be
 // stopped, and whatever would start it again has to be suspended.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../api/meta/object.ts';
+import { ignoring, isNotFound } from '../../../api/meta/status-error.ts';
+import { sleep, systemClock } from '../../../base/clock.ts';
 import { OrdinalError } from '../../../base/errors.ts';
 import type { Client } from '../../../client/client.ts';
-import { asOwner, findOwners } from '../../../owners/find-owners.ts';
-import { canSuspend, isSuspended, isSuspendedForOthers } from '../../../owners/plan/suspension.ts';
+import { apiOf, asOwner, findOwners } from '../../../owners/find-owners.ts';
+import { canSuspend, isSuspended, isSuspendedByOrdinal } from '../../../owners/plan/suspension.ts';
 import { resumeCommands, suspendCommands, type Owner } from '../../../owners/plan/suspension.ts';
 import { suspendOwners } from '../../../owners/suspend-owners.ts';
 import type { Work } from '../../../volume-copy/work.ts';
@@ -28,13 +30,18 @@ export interface Unblocked {
   /** With the reason for each. */
   readonly workloads: ReadonlyMap<ClaimWorkload, string>;
   readonly suspend: boolean;
+  readonly isDryRun?: boolean;
 }
+
+/** A sync that is under way when its owner is suspended may still scale the workload up again. */
+const LAST_SYNC_MS = 8000;
+const SUSPENSIONS_MAX = 5;
 
 /** Resolves when nothing will create their pods. Throws OrdinalError `ORD_OWNER`. */
 export async function stopUnblocked(
   client: Client,
-  { workloads, suspend }: Unblocked,
-  { warn }: Work,
+  { workloads, suspend, isDryRun }: Unblocked,
+  work: Work,
 ) {
   const [[first, reason] = []] = [...workloads].toSorted(([a], [b]) => +b.isLive - +a.isLive);
   if (!first) return;
@@ -53,7 +60,7 @@ export async function stopUnblocked(
     if (isLive && object.kind === 'Pod' && !isOperated)
       throw refusal('delete the pod first', workload, cause);
   }
-  const owners = all.filter((one) => !isSuspended(one) || isSuspendedForOthers(one, namespace));
+  const owners = all.filter((one) => !isSuspended(one));
   const unknown = owners.find((one) => !canSuspend(one));
   if (unknown?.role === 'workload') throw refusal(`delete ${unknown.title} first`);
   if (unknown && first.isLive) {
@@ -65,5 +72,32 @@ export async function stopUnblocked(
       `before the restore, run${suspendCommands(known)}and after it, run${resumeCommands(known)}or add --suspend, which does both`,
     );
   }
-  await suspendOwners(client, { namespace, owners: known, report: warn });
+  if (isDryRun) return;
+  const claims = [...new Set([...workloads.keys()].flatMap((one) => one.claims))];
+  const suspension = {
+    purpose: { command: 'restore', namespace, claims },
+    report: work.warn,
+  } as const;
+  // Another command must not resume what this one relies on.
+  const wanted = all.filter((one) => known.includes(one) || isSuspendedByOrdinal(one));
+  const suspended = await suspendOwners(client, { ...suspension, owners: wanted });
+  if (known.every(({ role }) => role === 'workload')) return;
+  for (let round = 0; round < SUSPENSIONS_MAX; round++) {
+    await sleep(systemClock, LAST_SYNC_MS, work.signal);
+    const present = await Promise.all(suspended.map((one) => readAgain(client, one)));
+    const undone = present.filter((one) => one.live && !isSuspended(one));
+    if (undone.length === 0) return;
+    await suspendOwners(client, { ...suspension, owners: undone });
+  }
+  throw refusal(
+    'something keeps undoing the suspension; find and stop it, and run the restore again',
+  );
+}
+
+async function readAgain(client: Client, owner: Owner): Promise<Owner> {
+  const { namespace, name } = owner;
+  return {
+    ...owner,
+    live: await apiOf(client, owner).get({ namespace, name }).catch(ignoring(isNotFound)),
+  };
 }

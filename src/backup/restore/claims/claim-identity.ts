@@ -12,7 +12,7 @@ import type { Blockers } from '../blockers/blockers.ts';
 
 const disturbed = (claim: PersistentVolumeClaim, what: string) =>
   new OrdinalError('ORD_RESTORE', `PVC ${keyOf(claim)} was not restored, because ${what}`, {
-    action: 'stop or suspend what did that, and run the same command again',
+    action: 'stop or suspend what did that, wait until it is idle, and run the same command again',
   });
 export const DELETED = 'it was deleted during the restore';
 

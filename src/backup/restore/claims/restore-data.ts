@@ -18,7 +18,7 @@ import type { Wanted } from '../objects/restore-selection.ts';
 const NOT_WRITTEN_AGAIN =
   'no data was written to these PVCs, which were restored from this backup before and may have ' +
   'changed since';
-const TO_REPLACE = 'To replace their data, use --in-place.';
+const TO_REPLACE = 'To replace the data of the original, use --in-place.';
 
 interface DataRestore extends BlockerOptions {
   readonly backup: ReadBackup;
@@ -53,6 +53,7 @@ export async function restoreData(
     const scope = {
       namespace: namespaceOf(claims[0]!),
       claims: claims.map(nameOf),
+      backup: backup.name,
       objects,
       suspend,
     };

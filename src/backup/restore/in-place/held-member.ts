@@ -10,6 +10,7 @@ import {
   isNotFound,
 } from '../../../api/meta/status-error.ts';
 import { RESTORE_FINALIZER } from '../../../api/ordinal/restore-finalizer.ts';
+import { RESTORING } from '../../../api/ordinal/restore-marks.ts';
 import { pods } from '../../../api/resources.ts';
 import type { Client, ObjectName } from '../../../client/client.ts';
 import { untilSeen } from '../../../client/until-seen.ts';
@@ -39,6 +40,7 @@ export interface HeldMember {
 export interface Holder {
   /** The name of the Job that owns the helper pods which fill the volumes. */
   readonly job: string;
+  readonly backup: string;
   /** A pod that the namespace admits, for a member that has none. */
   readonly placeholderSpec: () => Promise<PodSpec | undefined>;
 }
@@ -60,7 +62,7 @@ export function heldMember(client: Client, name: ObjectName, holder: Holder): He
       const pod = await get();
       if (!pod || heldBy(pod) !== job) return true;
       const finalizers = (pod.metadata.finalizers ?? []).filter((one) => one !== RESTORE_FINALIZER);
-      const annotations = { [HELD_BY]: null, [FILLED_FROM]: null };
+      const annotations = { [HELD_BY]: null, [RESTORING]: null, [FILLED_FROM]: null };
       return (await write(pod, { finalizers, annotations })) && true;
     };
     await untilSeen(free, { timeoutMs: WRITE_MS_MAX, what: `pod ${name.name} is released` });
@@ -76,7 +78,7 @@ export function heldMember(client: Client, name: ObjectName, holder: Holder): He
           return await api.create(await placeholder(name, holder)).catch(ignoring(isAlreadyExists));
         if (!(await isFree(client, pod, job))) return undefined;
         const finalizers = [...new Set([...(pod.metadata.finalizers ?? []), RESTORE_FINALIZER])];
-        return await write(pod, { finalizers, annotations: { [HELD_BY]: job } });
+        return await write(pod, { finalizers, annotations: marksOf(holder) });
       };
       const what = `pod ${name.name} can be stopped`;
       const pod = await untilSeen(take, {
@@ -112,9 +114,10 @@ export function heldMember(client: Client, name: ObjectName, holder: Holder): He
   };
 }
 
+const marksOf = ({ job, backup }: Holder) => ({ [HELD_BY]: job, [RESTORING]: backup });
+
 /** It is never scheduled. */
 async function placeholder({ namespace, name }: ObjectName, holder: Holder): Promise<Pod> {
-  const { job } = holder;
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -122,7 +125,7 @@ async function placeholder({ namespace, name }: ObjectName, holder: Holder): Pro
       ...(namespace === undefined ? {} : { namespace }),
       name,
       labels: { [MANAGED_BY]: BACKUP_MANAGER },
-      annotations: { [HELD_BY]: job },
+      annotations: marksOf(holder),
       finalizers: [RESTORE_FINALIZER],
     },
     spec: {

@@ -51,7 +51,8 @@ export async function replaceData(cluster: OpenCluster, wanted: Replacement, wor
   // This Job has no pod. While it exists, no other restore takes the members over.
   const lease = { namespace, name: newJobName(), template, parallelism: 0 };
   const job = await createLeasedJob(client, lease, work);
-  const holder = { job: lease.name, placeholderSpec: () => Promise.resolve(template.spec) };
+  const placeholderSpec = () => Promise.resolve(template.spec);
+  const holder = { job: lease.name, backup: backup.name, placeholderSpec };
   const steps = members.map((target, index) => {
     const own = { name: `${lease.name}-${index}`, owner: job.owner };
     const held = target.set && heldMember(client, { namespace, name: target.member.name }, holder);
@@ -59,8 +60,12 @@ export async function replaceData(cluster: OpenCluster, wanted: Replacement, wor
   });
   const claims = members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored)));
   const intact = steps.flatMap(({ refill }) => refill.claims.map(nameOf));
-  const scope = { namespace, claims, intact, objects: backup.objects, holder: lease.name, suspend };
-  const blockers = new Blockers(client, scope, work);
+  const scope = { namespace, claims, intact, holder: lease.name, suspend };
+  const blockers = new Blockers(
+    client,
+    { ...scope, backup: backup.name, objects: backup.objects },
+    work,
+  );
   const run = {
     ...wanted,
     steps,
