@@ -122,6 +122,43 @@ function watchEarlyStarts(namespace: TestNamespace) {
   return { early, stop: () => clearInterval(timer) };
 }
 
+function databaseIn(namespace: TestNamespace) {
+  const sql = (pod: string, query: string) =>
+    namespace.shell(pod, `psql -h /tmp -U postgres -Atc "${query}"`, 'postgresql');
+  const write = async (query: string) => await sql(await primaryOf(namespace), query);
+  const allShow = (query: string, expected: number) =>
+    namespace.until(`each member answers ${expected} to ${query}`, async () => {
+      if (!MEMBERS.every((pod) => isRunning(namespace.pod(pod)))) return false;
+      const answers = await Promise.all(MEMBERS.map((pod) => sql(pod, query).catch(String)));
+      return answers.every((answer) => answer === `${expected}`);
+    });
+  return { write, allShow };
+}
+
+/** A pod that names its node cannot be kept pending, so Argo CD has to be suspended. */
+async function recoverPinned(
+  { namespace, directory }: { namespace: TestNamespace; directory: string },
+  argo: Awaited<ReturnType<typeof deployWithArgoCd>>,
+  expectBackedUp: () => Promise<void>,
+) {
+  const [claim, deployment] = deploymentIn(namespace) as [object, { spec: { template: Pod } }];
+  Object.assign(deployment.spec.template.spec!, { nodeName: namespace.cluster.nodes[0] });
+  const unpinned = namespace.podNames().find((pod) => pod.startsWith('web-'))!;
+  await argo.push([claim, deployment]);
+  await namespace.until('the pod is replaced', () => !namespace.pod(unpinned));
+  await inWeb(namespace, 'rm -r /data/pages');
+  const web = { namespace, directory, word: 'deploy/web' };
+  await expect(namespace.ordinal('restore', web.directory, web.word, '--in-place')).rejects.toThrow(
+    `kubectl patch applications.argoproj.io ${namespace.name} -n default`,
+  );
+  await restoreTwice(web, ['--in-place', '--suspend'], () => isBeingWritten(namespace, 'files'));
+  await expectBackedUp();
+  expect(await argo.annotations()).not.toMatch(/skip-reconcile|suspended-for/);
+  await expect(namespace.ordinal('reassign', 'pvc/files', '--to=other')).rejects.toThrow(
+    'Argo CD Application',
+  );
+}
+
 export const argoCdScenario: Scenario = {
   name: 'argo-cd',
   profiles: ['hardened'],
@@ -135,15 +172,7 @@ export const argoCdScenario: Scenario = {
     afterwards(() => argo.remove().finally(stop));
     const tenant = withToken(cluster.api, join(directory, 'kubeconfig'), argo.token);
     const [backups, word] = [join(directory, 'backups'), `namespace/${namespace.name}`];
-    const sql = (pod: string, query: string) =>
-      namespace.shell(pod, `psql -h /tmp -U postgres -Atc "${query}"`, 'postgresql');
-    const write = async (query: string) => await sql(await primaryOf(namespace), query);
-    const allShow = (query: string, expected: number) =>
-      namespace.until(`each member answers ${expected} to ${query}`, async () => {
-        if (!MEMBERS.every((pod) => isRunning(namespace.pod(pod)))) return false;
-        const answers = await Promise.all(MEMBERS.map((pod) => sql(pod, query).catch(String)));
-        return answers.every((answer) => answer === `${expected}`);
-      });
+    const { write, allShow } = databaseIn(namespace);
     const isWriting = (claim: string) => () => isBeingWritten(namespace, claim);
 
     await allShow('select 1', 1);
@@ -208,22 +237,6 @@ export const argoCdScenario: Scenario = {
     await healing;
     await expectBackedUp();
 
-    // A pod that names its node cannot be kept pending, so Argo CD has to be suspended.
-    const [claim, deployment] = deploymentIn(namespace) as [object, { spec: { template: Pod } }];
-    Object.assign(deployment.spec.template.spec!, { nodeName: cluster.nodes[0] });
-    const unpinned = namespace.podNames().find((pod) => pod.startsWith('web-'))!;
-    await argo.push([claim, deployment]);
-    await namespace.until('the pod is replaced', () => !namespace.pod(unpinned));
-    await inWeb(namespace, 'rm -r /data/pages');
-    const web = { ...fromGood, word: 'deploy/web' };
-    await expect(
-      namespace.ordinal('restore', web.directory, web.word, '--in-place'),
-    ).rejects.toThrow(`kubectl patch applications.argoproj.io ${namespace.name} -n default`);
-    await restoreTwice(web, ['--in-place', '--suspend'], isWriting('files'));
-    await expectBackedUp();
-    expect(await argo.annotations()).not.toMatch(/skip-reconcile|suspended-for/);
-    await expect(namespace.ordinal('reassign', 'pvc/files', '--to=other')).rejects.toThrow(
-      'Argo CD Application',
-    );
+    await recoverPinned(fromGood, argo, expectBackedUp);
   },
 };

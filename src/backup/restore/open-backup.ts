@@ -50,7 +50,7 @@ export async function openBackup(
   const scope = set && (await (isOfClaim ? scopeWithClaim(open, set) : scopeIn(open, set)));
   const begun = source.mayContinue ? await begunBackup(cluster, open, { set, scope }) : undefined;
   if (begun) source.warn?.(`continuing the unfinished restore of ${begun}`);
-  const backup = await readBackup({ ...open, backup: open.backup ?? begun }, scope, {
+  const backup = await readBackup(begun ? { ...open, backup: begun } : open, scope, {
     client: cluster.client,
     identityFiles: source.identityFiles,
     warn: source.warn,
