@@ -40,8 +40,8 @@ export function upgradeCommand(flags: WritingFlags, details: UpgradeDetails): st
     ...chartWords({ ...flags, chart }, details),
     ...optionWords({ '-n': namespace }),
     ...(isHiding || flags.reusesValues ? ['--reset-then-reuse-values'] : []),
-    // Without any values, Helm would reuse those of the release.
-    ...(hasOwnValues && values.length === 0 ? ['--reset-values'] : []),
+    // Helm reuses the values of the release if the given ones are empty, as a file may be.
+    ...(hasOwnValues ? ['--reset-values'] : []),
     ...values,
     ...optionWords({ '--values': details.valuesFiles }),
     ...clusterWords(flags, '--kube-context'),

@@ -63,6 +63,10 @@ test.each<[WritingFlags, string | undefined]>([
     './new --set-string tag=1 --set-file a=b',
   ],
   [{ chart: './new', previousSet: ['a=1'] }, './new --reset-values'],
+  [
+    { chart: './new', values: ['/dev/null'], previousValues: ['old.yaml'] },
+    './new --reset-values --values /dev/null',
+  ],
   [{ chart: './new', set: ['password=hidden'] }, './new --reset-then-reuse-values'],
   [{ chart: './new', set: ['password=hidden'], previousSet: ['a=1'] }, undefined],
 ])('the upgrade of %j', (flags, words) => {
