@@ -75,3 +75,12 @@ test.each<[WritingFlags, string | undefined]>([
     words && `helm upgrade db ${words}`,
   );
 });
+
+test('the way back deletes the hooks on the new PVC, and takes no PVC for empty', () => {
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data-new-0' } }];
+  const job = hook(workload('batch/v1 Job', 'migrate', { pod: { volumes } }), 'post-upgrade');
+  const report = reportOf({ previous: [set('db')], current: [set('new'), job] });
+  expect(report.rollback?.[0]?.commands[0]).toContain('delete job/migrate');
+  expect(report.rollback?.[0]?.how).toContain('has the only copy of the data if');
+  expect(lintText(report)).toContain('stop at the first that fails');
+});

@@ -4,6 +4,7 @@ import { objectNear, type Application } from './application.ts';
 import type { Change } from './change.ts';
 import { stopCommands, stopEither } from './commands.ts';
 import type { Command, Problem, Step } from './finding.ts';
+import { clearCommands, jobsOn } from './jobs.ts';
 import { identityOf, listText } from './object-names.ts';
 import type { Disk, Workload } from './workload.ts';
 
@@ -33,11 +34,14 @@ export function reassignment(move: Move): Pick<Problem, 'steps' | 'solved'> {
   // A rollback may delete the new set, and no annotation keeps the PVCs that it owns.
   const retains = replacement.template !== undefined && next.deletesClaims;
   const flags = [...adoption(after, replacement), ...(retains ? ['--retain'] : [])];
+  const clearing = clearCommands(jobsOn(before, old.namespace, disk.claims));
+  const stop = clearing.length > 0 ? 'Delete the finished pods that mount the PVC, stop' : 'Stop';
   const forward: Step = {
     how: retains
-      ? 'Stop the old pods, and give the volume to the new PVC. The volume is retained, because the new set deletes its PVCs in a rollback:'
-      : 'Stop the old pods, and give the volume to the new PVC:',
+      ? `${stop} the old pods, and give the volume to the new PVC. The volume is retained, because the new set deletes its PVCs in a rollback:`
+      : `${stop} the old pods, and give the volume to the new PVC:`,
     commands: [
+      ...clearing,
       ...usersOf(before, disk).flatMap(stopCommands),
       ...reassign(disk, replacement, flags),
     ],
@@ -50,9 +54,16 @@ export function reassignment(move: Move): Pick<Problem, 'steps' | 'solved'> {
       return first && second ? stopEither(first, second) : stopCommands(one);
     },
   );
+  const jobs = [before, after].flatMap((application) =>
+    jobsOn(application, old.namespace, [...disk.claims, ...replacement.claims]),
+  );
   const back: Step = {
-    how: `Stop the pods, and give the volume back. If a rollback has already created an empty ${listText(disk.claims)}, ordinal reassign stops until you have deleted that PVC:`,
-    commands: [...stops, ...reassign(replacement, disk, adoption(before, disk))],
+    how: `Stop the pods, and give the volume back. If ${listText(disk.claims)} exists, ordinal reassign stops. That PVC has the only copy of the data if its volume was never reassigned; then skip the command. Delete it only if a rollback has created it anew and you have seen that the data is in ${listText(replacement.claims)}:`,
+    commands: [
+      ...clearCommands(jobs),
+      ...stops,
+      ...reassign(replacement, disk, adoption(before, disk)),
+    ],
   };
   return { steps: [forward], solved: { undo: [back] } };
 }

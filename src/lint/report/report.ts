@@ -100,13 +100,13 @@ export function resolvedText({
   }
   if (accepted.some(({ severity }) => severity === 'error'))
     return `The commands resolve ${names}, but not the accepted errors.`;
-  const next =
-    upgrade === undefined ? 'and then upgrade with all your values.' : 'and then upgrade:';
+  const next = upgrade === undefined ? 'upgrade with all your values.' : 'upgrade:';
   const caution =
     rollback.length > 1
       ? ' A rollback needs the steps below, so do not let it happen automatically.'
       : '';
-  return `The commands resolve ${names}.${caution} Run them in their order, ${next}`;
+  return `The commands resolve ${names}.${caution} Run the commands one at a time in their order, and stop at the first that fails. Only if all have succeeded, ${next}`;
 }
 
-export const ROLLBACK_TEXT = 'The way back, if the upgrade fails or you want to undo it:';
+export const ROLLBACK_TEXT =
+  'The way back, if the upgrade fails or you want to undo it. Stop at the first command that fails:';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { claim, deployment, linesOf, mountAt, set } from '../manifests.fixture.ts';
+import { claim, deployment, hook, linesOf, mountAt, set, workload } from '../manifests.fixture.ts';
 
 const found = linesOf('data-left-behind');
 
@@ -65,4 +65,21 @@ test('no command rests on a guessed successor', () => {
 test('the volume is retained if a rollback would delete the new set with its PVCs', () => {
   const spec = { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } };
   expect(found({ previous: [set('db')], current: [set('new', { spec })] })).toContain('--retain');
+});
+
+const jobOn = (claimName: string) =>
+  workload('batch/v1 Job', 'job', {
+    pod: { volumes: [{ name: 'data', persistentVolumeClaim: { claimName } }] },
+  });
+
+test('the finished pods that mount the old PVC are deleted before the database is stopped', () => {
+  const withJob = (job: ReturnType<typeof jobOn>) =>
+    found({ previous: [set('db'), job], current: [set('new')] });
+  expect(withJob(hook(jobOn('data-db-0'), 'post-install'))).toMatch(
+    /; delete job\/job .*; delete statefulset\/db .*; reassign/,
+  );
+  expect(withJob(jobOn('data-db-0'))).toMatch(
+    /; delete pod --selector=job-name=job .*phase!=Running.*; delete statefulset/,
+  );
+  expect(withJob(hook(jobOn('other'), 'post-install'))).not.toContain('job');
 });

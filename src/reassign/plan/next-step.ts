@@ -95,7 +95,7 @@ export function nextStep(snapshot: Snapshot, request: Request): Step {
   if (!volume || volume.spec?.claimRef?.uid !== uidOf(old)) {
     return refuse(`PVC ${from} is not bound to a volume`, 'name the PVC that has the data');
   }
-  if (next) return nameTaken(to);
+  if (next) return nameTaken(request);
   const claim = newClaim(old, volume, request);
   const present = volume.spec.persistentVolumeReclaimPolicy;
   const policy = request.retain ? 'Retain' : (present ?? 'Retain');
@@ -104,20 +104,28 @@ export function nextStep(snapshot: Snapshot, request: Request): Step {
   return whileInUse(snapshot, request) ?? { do: 'retain', patch, claim };
 }
 
-const nameTaken = (to: string) =>
-  refuse(`PVC ${to} already exists`, 'if its data is not needed, delete it and run this again');
+const nameTaken = ({ from, to }: Request) =>
+  refuse(
+    `PVC ${to} already exists, and may have the only copy of your data`,
+    `look at the files in both PVCs. Only if the data is in ${from} and you need nothing in ${to}, delete ${to} and run this again`,
+  );
 
-function whileInUse({ users }: Snapshot, { from }: Request): Step | undefined {
+const isFinished = ({ status }: Pod) => status?.phase === 'Succeeded' || status?.phase === 'Failed';
+
+function whileInUse({ users }: Snapshot, { from, namespace }: Request): Step | undefined {
   if (users.length === 0) return undefined;
-  const names = users.map(nameOf).join(', ');
-  return users.every(({ metadata }) => metadata.deletionTimestamp)
-    ? { do: 'wait', until: `pod ${names} is gone` }
-    : {
-        do: 'refuse',
-        problem: `pod ${names} uses PVC ${from}`,
-        action: 'delete its workload, or scale it to zero',
-        isOfPod: true,
-      };
+  const staying = users.filter(({ metadata }) => !metadata.deletionTimestamp);
+  const namesOf = (pods: readonly Pod[], separator = ', ') => pods.map(nameOf).join(separator);
+  if (staying.length === 0) return { do: 'wait', until: `pod ${namesOf(users)} is gone` };
+  const active = staying.filter((pod) => !isFinished(pod));
+  const [problem, action] =
+    active.length > 0
+      ? [`pod ${namesOf(active)} uses PVC ${from}`, 'delete its workload, or scale it to zero']
+      : [
+          `pod ${namesOf(staying)} has finished, but keeps PVC ${from} from being deleted`,
+          `run \`kubectl delete pod ${namesOf(staying, ' ')} -n ${namespace}\`, and then this again`,
+        ];
+  return { do: 'refuse', problem, action, isOfPod: true };
 }
 
 function continuation(
@@ -136,7 +144,7 @@ function continuation(
     const problem = `the reclaim policy of PersistentVolume ${nameOf(volume)} was changed`;
     return refuse(problem, 'set it to Retain, and run this again');
   }
-  if (next?.spec?.volumeName && next.spec.volumeName !== nameOf(volume)) return nameTaken(to);
+  if (next?.spec?.volumeName && next.spec.volumeName !== nameOf(volume)) return nameTaken(request);
   if (old && uidOf(old) === uid) {
     const deletion: Step = old.metadata.deletionTimestamp
       ? { do: 'wait', until: `PVC ${from} is gone` }

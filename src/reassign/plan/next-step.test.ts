@@ -1,0 +1,27 @@
+import { expect, test } from 'vitest';
+import { nextStep, type Snapshot } from './next-step.ts';
+
+const REQUEST = { namespace: 'shop', from: 'old', to: 'new' };
+const old = { metadata: { name: 'old', uid: '1' } };
+const volume = { metadata: { name: 'pv' }, spec: { claimRef: { uid: '1' } } };
+const pod = (name: string, phase: string) => ({ metadata: { name }, status: { phase } });
+const stepWith = (more: object) =>
+  nextStep({ old, volume, users: [], ...more } as unknown as Snapshot, REQUEST);
+
+test('finished pods are to be deleted, and running ones to be stopped', () => {
+  const users = [pod('a', 'Succeeded'), pod('b', 'Failed')];
+  expect(stepWith({ users })).toMatchObject({
+    problem: 'pod a, b has finished, but keeps PVC old from being deleted',
+    action: 'run `kubectl delete pod a b -n shop`, and then this again',
+  });
+  expect(stepWith({ users: [...users, pod('c', 'Running')] })).toMatchObject({
+    problem: 'pod c uses PVC old',
+    action: 'delete its workload, or scale it to zero',
+  });
+});
+
+test('a PVC with the new name is not taken for the empty one', () => {
+  expect(stepWith({ next: { metadata: { name: 'new' } } })).toMatchObject({
+    problem: 'PVC new already exists, and may have the only copy of your data',
+  });
+});
