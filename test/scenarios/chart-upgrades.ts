@@ -105,7 +105,7 @@ async function installed(stage: Stage, [old = [], next = []]: object[][], progra
     rules: errors.map(({ rule }) => rule),
     remedy: commandsOf(errors.flatMap(({ steps }) => steps)),
     upgrade: report.upgrade,
-    wayBack: commandsOf(report.rollback),
+    wayBack: commandsOf(report.rollback).map((command) => command.replace('REVISION', '1')),
     async expectData() {
       expect(await inPod('cat /data/key')).toBe(key);
       expect(atob(await namespace.kubectl('get', 'secret/db', '-o=jsonpath={.data.key}'))).toBe(
@@ -146,7 +146,7 @@ async function failedUpgrade(stage: Stage, [old = [], next = []]: object[][], em
     'already exists',
   );
   await namespace.kubectl('delete', 'pvc', emptyClaim);
-  await release.run(reassign, rollback.replace('rollback db', 'rollback db 1'));
+  await release.run(reassign, rollback);
   await release.expectData();
 }
 
@@ -188,7 +188,7 @@ export const chartUpgradeScenarios: readonly Scenario[] = [
     const release = await installed(stage, [deployment(stage), set(stage)], 'helm3');
     await release.run(...release.remedy, release.upgrade);
     await release.expectData();
-    // The way back announces this failure, and says to repeat the command with the revision.
+    // The way back announces this failure, and says to repeat the command.
     expect((await release.attempt(release.wayBack.join('\n'))).stderr).toMatch(
       /with the name "db" found/,
     );

@@ -2,6 +2,7 @@
 import { statSync } from 'node:fs';
 import { withoutLogin } from '../../catalog/plan/hide-secrets.ts';
 import type { ClusterOptions } from '../../client/open-cluster.ts';
+import { UNKNOWN_REVISION } from '../../lint/report/report.ts';
 import { word } from '../shell/printed-commands.ts';
 import { lacksDependencies } from './chart-dependencies.ts';
 import { isLocalChart, remoteName } from './locate-chart.ts';
@@ -82,7 +83,8 @@ export function rollbackCommand(flags: WritingFlags, revision?: number): string 
   }
   const words = [
     release,
-    ...(revision === undefined ? [] : [String(revision)]),
+    // Without a revision, Helm goes to the one before the last, which may be the failed upgrade.
+    String(revision ?? UNKNOWN_REVISION),
     ...optionWords({ '-n': namespace }),
     ...clusterWords(flags, '--kube-context'),
   ];

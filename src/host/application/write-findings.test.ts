@@ -24,7 +24,7 @@ test('the way back returns the volume before the rollback, and names what that d
   const current = [deployment('db'), claim('db'), claim('extra')];
   const { rollback = [] } = reportOf({ previous: [set('db')], current });
   expect(rollback.flatMap(({ commands }) => commands).join('\n')).toMatch(
-    /delete deployment\/db.*reassign pvc\/db --to data-db-0 -n shop\nhelm rollback db$/s,
+    /delete deployment\/db.*reassign pvc\/db --to data-db-0 -n shop\nhelm rollback db REVISION$/s,
   );
   expect(rollback.at(-1)?.how).toContain('That deletes extra, with');
 });
@@ -83,4 +83,13 @@ test('the way back deletes the hooks on the new PVC, and takes no PVC for empty'
   expect(report.rollback?.[0]?.commands[0]).toContain('delete job/migrate');
   expect(report.rollback?.[0]?.how).toContain('has the only copy of the data if');
   expect(lintText(report)).toContain('stop at the first that fails');
+});
+
+test('the rollback always names a revision, since the one before the last may have failed', () => {
+  const result = lintObjects({ release: 'db', previous: [set('db')], current: [set('new')] });
+  const unknown = lintText(writeFindings(result, FLAGS));
+  expect(unknown).toMatch(/First note the deployed revision.*before 4\.2.*rollback db REVISION\n/s);
+  const known = lintText(writeFindings({ ...result, revision: 7 }, FLAGS));
+  expect(known).toContain('helm rollback db 7\n');
+  expect(known).not.toMatch(/revision/i);
 });

@@ -94,9 +94,10 @@ function wayBack(solved: readonly Finding[], result: LintResult, flags: WritingF
     doomed.length > 0 &&
       `That deletes ${listText(doomed)}, with what the new version has written there.`,
     result.revision === undefined &&
-      'After more than one attempt, add the revision that `helm history` shows for the previous version.',
-    !rollsBackOverKept(renders.helmVersion ?? RECENT_HELM) &&
-      'This version of Helm stops at an object that was kept ("no … with the name … found"). Then repeat the command with that revision, and delete the workloads that only the new version has.',
+      'Replace REVISION with the one that was deployed before the upgrade (see `helm history`). Without it, Helm may go to the failed upgrade.',
+    rollsBackOverKept(renders.helmVersion ?? RECENT_HELM)
+      ? 'Helm before 4.2 may stop at a kept PVC; then repeat the command.'
+      : 'This version of Helm stops at an object that was kept ("no … with the name … found"). Then repeat the command, and delete the workloads that only the new version has.',
   ];
   return [
     ...steps,

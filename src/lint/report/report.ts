@@ -105,8 +105,15 @@ export function resolvedText({
     rollback.length > 1
       ? ' A rollback needs the steps below, so do not let it happen automatically.'
       : '';
-  return `The commands resolve ${names}.${caution} Run the commands one at a time in their order, and stop at the first that fails. Only if all have succeeded, ${next}`;
+  const needsRevision = rollback.at(-1)?.commands[0]?.split(' ').includes(UNKNOWN_REVISION);
+  const note = needsRevision
+    ? ' First note the deployed revision that `helm history` shows, because the way back needs it.'
+    : '';
+  return `The commands resolve ${names}.${caution}${note} Run the commands one at a time in their order, and stop at the first that fails. Only if all have succeeded, ${next}`;
 }
+
+/** Stands for a number that only the cluster knows. Helm rejects it if it is left in the command. */
+export const UNKNOWN_REVISION = 'REVISION';
 
 export const ROLLBACK_TEXT =
   'The way back, if the upgrade fails or you want to undo it. Stop at the first command that fails:';
