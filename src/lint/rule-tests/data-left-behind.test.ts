@@ -83,3 +83,11 @@ test('the finished pods that mount the old PVC are deleted before the database i
   );
   expect(withJob(hook(jobOn('other'), 'post-install'))).not.toContain('job');
 });
+
+test('no command removes a PVC that a hook of the upgrade mounts', () => {
+  const withHook = (events: string) =>
+    found({ previous: [set('db')], current: [set('new'), hook(jobOn('data-db-0'), events)] });
+  expect(withHook('pre-upgrade')).toMatch(/^error: [^;]*$/);
+  expect(withHook('post-install,post-upgrade')).toMatch(/^error: [^;]*$/);
+  expect(withHook('pre-install')).toContain('; reassign');
+});

@@ -1,11 +1,13 @@
 // Finds pods that will start without their old data.
 import type { PersistentVolumeClaim } from '../../../api/generated/types.ts';
+import { hookEventsOf } from '../../../api/helm-hooks.ts';
 import { compareQuantities, parseQuantity } from '../../../api/meta/quantity.ts';
 import { objectNear } from '../application.ts';
 import { isDeleted, type Change, type Rule } from '../change.ts';
 import { placeOf } from '../data-paths.ts';
 import { isDeletedAsHook, keepingObstacle } from '../deletions.ts';
 import type { Problem } from '../finding.ts';
+import { jobsOn } from '../jobs.ts';
 import { movedPath, type MovedPath } from '../moved-path.ts';
 import { labelOf, listText } from '../object-names.ts';
 import { reassignment } from '../reassignment.ts';
@@ -108,6 +110,7 @@ function replaced(found: Case, replacement: Disk): Problem {
       isDeletedAsHook(claim) &&
       `Change the chart so that ${to} is no hook, because Helm deletes it in each upgrade.`,
     claim && keepingObstacle(claim, change),
+    hookObstacle(found),
     disk.claims.length > replacement.claims.length &&
       `No new PVC takes the data in ${listText(disk.claims.slice(replacement.claims.length))}.`,
     move && `${move.what}. ${pathAdvice(move)}`,
@@ -123,6 +126,15 @@ function replaced(found: Case, replacement: Disk): Problem {
     message,
     steps: [...obstacles, rest].map((how) => ({ how })),
   };
+}
+
+/** The pod of such a hook would wait for a PVC that no longer exists. */
+function hookObstacle({ old, disk, change }: Case): string | undefined {
+  const hooks = jobsOn(change.after, old.namespace, disk.claims)
+    .filter(({ object }) => hookEventsOf(object).some((event) => event.endsWith('-upgrade')))
+    .map(({ object }) => labelOf(object));
+  if (hooks.length === 0) return undefined;
+  return `The hook ${listText(hooks)} mounts ${listText(disk.claims)}, which ordinal reassign would remove, so the upgrade would fail with the application stopped. If the hook copies the data, accept this finding. Otherwise switch the hook off, or change it so that it does not mount that PVC.`;
 }
 
 const KIND = 'PersistentVolumeClaim';
