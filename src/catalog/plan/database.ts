@@ -72,6 +72,8 @@ export interface Files {
   readonly directories?: Partial<Record<Family, string | ((major: number) => string)>>;
   /** The variable that moves them. */
   readonly variable?: string;
+  /** Matches the name of the option that moves them, on a command line or in a file. */
+  readonly option?: RegExp;
   /** Matches the settings of members that keep nothing, such as those that only route requests. */
   readonly noneIf?: RegExp;
   /** The user that owns the files of Docker's official image, and of its Alpine variant. */

@@ -55,8 +55,54 @@ export function dataPathsOf(container: Container, workload: Workload, applicatio
   const directory = isOfficial && directoryOf(container.image, database);
   const variable = database?.files?.variable;
   const isMoved = variable ? paths.has(variable) : [...paths.keys()].some(isAboutData);
-  if (directory && !isMoved) paths.set(variable ?? 'the data directory', directory);
+  if (directory && !isMoved) paths.set(variable ?? DATA_DIRECTORY, directory);
   return paths;
+}
+
+export const DATA_DIRECTORY = 'the data directory';
+
+/**
+ * As `dataPathsOf`, but the directory of a database has the same name whether an option, a variable
+ * or the image's default gives it. So two versions can be compared.
+ */
+export function comparablePathsOf(
+  container: Container,
+  workload: Workload,
+  application: Application,
+) {
+  const paths = dataPathsOf(container, workload, application);
+  const { option, variable } = databaseOf(container)?.files ?? {};
+  if (!option) return paths;
+  const ofOption = valueOfOption(option, textsOf(container, workload, application));
+  const directory = ofOption ?? (variable && paths.get(variable));
+  if (ofOption && variable) paths.delete(variable);
+  if (directory) paths.set(DATA_DIRECTORY, directory);
+  return paths;
+}
+
+/** The command line, which is the last text, overrides the files. These must agree. */
+function valueOfOption(option: RegExp, texts: readonly string[]): string | undefined {
+  const pattern = new RegExp(
+    String.raw`(?<![\w.-])(?:--)?(?:${option.source})["']?[ \t]*[=: \t][ \t]*["']?(/[\w./-]*)(?![\w./$-])`,
+    'g',
+  );
+  const valuesIn = (text: string) => Array.from(text.matchAll(pattern), ([, path]) => path);
+  const ofCommand = valuesIn(texts.at(-1) ?? '');
+  const [value, ...others] = new Set(ofCommand.length > 0 ? ofCommand : texts.flatMap(valuesIn));
+  return others.length === 0 ? value : undefined;
+}
+
+/** Fills in the variables of each `subPathExpr`, as far as the manifests give their values. */
+export function withSubPaths(container: Container, workload: Workload, application: Application) {
+  const variables = variablesOf(container, workload, application);
+  const volumeMounts = (container.volumeMounts ?? []).map((mount) => {
+    const subPathExpr = mount.subPathExpr?.replaceAll(
+      /\$\(([\w.-]+)\)/g,
+      (all, name: string) => variables.get(name) || all,
+    );
+    return subPathExpr === undefined ? mount : { ...mount, subPathExpr };
+  });
+  return { ...container, volumeMounts };
 }
 
 /** Its command line, and the files of the ConfigMaps that it mounts, without comments. */

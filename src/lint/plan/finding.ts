@@ -20,7 +20,8 @@ export const RULES = {
   'name-too-long': 'The name of a set is too long for the labels of its pods.',
   'secret-regenerated': 'A password or key on which stored data depends changes.',
   'value-ignored': 'Only one of the two charts reads a given value.',
-  'pvc-deleted-on-rollback': 'A rollback deletes a PVC that existed before the upgrade.',
+  'pvc-deleted-on-rollback':
+    'A rollback deletes a PVC that existed before the upgrade, or that of a new member.',
   'secret-needs-lookup': 'A generated password or key is kept only by Helm.',
   'rolling-update-on-rwo': 'A Deployment rolls over a ReadWriteOnce PVC.',
   'data-not-on-pvc': 'A database keeps its files outside a PVC.',

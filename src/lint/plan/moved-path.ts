@@ -2,7 +2,7 @@
 import type { Container } from '../../api/generated/types.ts';
 import { imageNameOf } from '../../catalog/plan/image.ts';
 import type { Application } from './application.ts';
-import { dataPathsOf, isAboutData, placeOf, textsOf } from './data-paths.ts';
+import { comparablePathsOf, isAboutData, placeOf, textsOf, withSubPaths } from './data-paths.ts';
 import { nextContainer } from './successors.ts';
 import { allContainers, containersOn, mountsOf, type Disk, type Workload } from './workload.ts';
 
@@ -35,13 +35,21 @@ export function movedPath(old: Side, next: Side): MovedPath | undefined {
 }
 
 function viewOf(container: Container, { application, workload, disk }: Side) {
+  const expanded = withSubPaths(container, workload, application);
   const onDisk = (path: string) => {
-    const place = placeOf(container, path);
+    const place = placeOf(expanded, path);
     return place?.volume === disk.volume ? place.path : undefined;
   };
-  const settings = dataPathsOf(container, workload, application);
+  const settings = comparablePathsOf(container, workload, application);
   const image = imageNameOf(container);
-  return { name: container.name, image, mounts: mountsOf(container, disk), settings, onDisk };
+  const mounts = mountsOf(container, disk);
+  const expressionsOf = (one: Container) =>
+    mountsOf(one, disk)
+      .map(({ subPathExpr }) => subPathExpr)
+      .join();
+  const expressions = expressionsOf(container);
+  const unknowns = String(expressionsOf(expanded).match(/\$\([\w.-]+\)/g));
+  return { name: container.name, image, mounts, settings, onDisk, expressions, unknowns };
 }
 
 type View = ReturnType<typeof viewOf>;
@@ -56,10 +64,13 @@ function movesOf(old: View, next: View): MovedPath[] {
   const undecided = old.mounts
     .map(({ mountPath }) => mountPath)
     .filter((mountPath) => !common.some(([, path]) => isBelow(path, mountPath)));
-  return [
+  const moves = [
     ...common.flatMap(([name]) => movedSetting(name, old, next) ?? []),
     ...undecided.flatMap((mountPath) => movedMount(mountPath, old, next) ?? []),
   ];
+  // A variable whose value only one version shows may well keep that value.
+  const isOpen = old.expressions === next.expressions && old.unknowns !== next.unknowns;
+  return isOpen ? moves.map((move) => ({ ...move, isCertain: false })) : moves;
 }
 
 function movedSetting(name: string, old: View, next: View): MovedPath | undefined {

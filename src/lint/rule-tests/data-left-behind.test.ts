@@ -91,3 +91,61 @@ test('no command removes a PVC that a hook of the upgrade mounts', () => {
   expect(withHook('post-install,post-upgrade')).toMatch(/^error: [^;]*$/);
   expect(withHook('pre-install')).toContain('; reassign');
 });
+
+test('a subPathExpr follows its variables', () => {
+  const of = (variable: object) => ({
+    ...mountAt('/data', { subPathExpr: '$(V)' }),
+    env: [{ name: 'V', ...variable }],
+  });
+  const ofPod = of({ valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } });
+  expect(between(of({ value: '1' }), of({ value: '2' }))).toMatch(/^error: .*at \/2 on the/);
+  expect(between(mountAt('/data', { subPath: '1' }), of({ value: '1' }))).toBe('');
+  expect(between(ofPod, ofPod)).toBe('');
+  expect(between(of({ value: 'db-0' }), ofPod)).toMatch(/^warning: /);
+});
+
+test('other ordinals exchange PVCs, which mere scaling does not', () => {
+  const to = (replicas: number, start: number) =>
+    found({
+      previous: [set('db', { spec: { replicas: 2 } })],
+      current: [set('db', { spec: { replicas, ordinals: { start } } })],
+    });
+  expect(to(2, 1)).toMatch(/^error: .*data in data-db-0, .*empty PVC data-db-2/);
+  expect([to(3, 0), to(1, 0)]).toEqual(['', '']);
+});
+
+test.each([
+  ['mysql:8.0', '/var/lib/mysql', '--datadir='],
+  ['mariadb:11.4', '/var/lib/mysql', '--datadir='],
+  ['mongo:7.0', '/data/db', '--dbpath '],
+  ['postgres:16', '/var/lib/postgresql/data', '-D '],
+  ['postgres:16', '/var/lib/postgresql/data', '-c data_directory='],
+  ['redis:7.2', '/data', '--dir '],
+])('an option takes the place of the default of %s', (image, directory, option) => {
+  const plain = { image, ...mountAt(directory) };
+  const at = (path: string) => ({ ...plain, args: `${option}${path}`.split(' ') });
+  expect(between(plain, at(`${directory}/x`))).toMatch(/^error: .*at \/x on the volume/);
+  expect(between(at(`${directory}/x`), plain)).toMatch(/^error: /);
+  expect(between(plain, at('/tmp'))).toMatch(/^error: .*outside the volume/);
+  expect(between(plain, at(directory))).toBe('');
+});
+
+test('the options of other directories and programs move no data', () => {
+  const mysql = { image: 'mysql:8.0', ...mountAt('/var/lib/mysql') };
+  expect(between(mysql, { ...mysql, args: ['--innodb-data-home-dir=/other'] })).toBe('');
+  const postgres = { image: 'postgres:16', ...mountAt('/var/lib/postgresql/data') };
+  const command = ['sh', '-c', 'pg_basebackup -U postgres -D /copy'];
+  expect(between(postgres, { ...postgres, command })).toBe('');
+});
+
+test('the hostPath of a database changes', () => {
+  const on = (path: string, image = 'postgres:16') => [
+    deployment('db', {
+      container: { image, ...mountAt('/var/lib/postgresql/data') },
+      pod: { volumes: [{ name: 'data', hostPath: { path } }] },
+    }),
+  ];
+  expect(found({ previous: on('/a'), current: on('/b') })).toMatch(/^error: .*in \/a .*use \/b\./);
+  expect(found({ previous: on('/a'), current: on('/a/') })).toBe('');
+  expect(found({ previous: on('/a', 'app:1'), current: on('/b', 'app:1') })).toBe('');
+});

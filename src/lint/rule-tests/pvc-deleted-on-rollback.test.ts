@@ -11,3 +11,14 @@ test('a new set takes over a kept PVC, and deletes it when it is rolled back', (
   expect(found({ previous, current: of('Delete') })).toMatch(/^warning: .*statefulset\/db/);
   expect(found({ previous, current: of('Retain') })).toBe('');
 });
+
+test('the rollback of a scale-up deletes the PVCs of the new members', () => {
+  const scaleUp = (whenScaled: string) => {
+    const of = (replicas: number) => [
+      set('db', { spec: { replicas, persistentVolumeClaimRetentionPolicy: { whenScaled } } }),
+    ];
+    return found({ previous: of(1), current: of(3) });
+  };
+  expect(scaleUp('Delete')).toMatch(/^warning: .*deletes data-db-1.* data-db-2 with them\.$/);
+  expect(scaleUp('Retain')).toBe('');
+});

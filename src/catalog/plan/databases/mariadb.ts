@@ -36,6 +36,7 @@ export const MARIADB: Database = {
   },
   files: {
     directories: { ...MYSQL.files.directories, Bitnami: '/bitnami/mariadb/data' },
+    option: MYSQL.files.option,
     owner: { user: 999 },
   },
   members: MYSQL.members,

@@ -43,6 +43,7 @@ export const MYSQL = {
     advice: STEPWISE,
   },
   files: {
+    option: /datadir/,
     directories: {
       official: '/var/lib/mysql',
       Percona: '/var/lib/mysql',

@@ -130,6 +130,8 @@ export const POSTGRESQL: Database = {
       Spilo: '/home/postgres/pgdata/pgroot/data',
     },
     variable: 'PGDATA',
+    // Other programs have a -D too, so it counts only among the arguments of the server.
+    option: /data_directory|^(?:\S*(?:postgres|entrypoint\.sh) ){0,2}(?:-[^\n;&|]{0,999} )?-D/,
     owner: { user: 999, onAlpine: 70 },
     mustOwn: true,
     boundTo: {

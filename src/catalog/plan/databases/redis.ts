@@ -17,6 +17,7 @@ export const REDIS = {
   },
   files: {
     directories: { official: '/data' },
+    option: /dir/,
     owner: { user: 999 },
     strictLoading: 'aof-load-truncated no',
   },

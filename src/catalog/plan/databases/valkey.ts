@@ -14,6 +14,6 @@ export const VALKEY: Database = {
     opensFilesOf: { Redis: '7.2', KeyDB: '6' },
     advice: BACKUP,
   },
-  files: { directories: { official: '/data' } },
+  files: { directories: { official: '/data' }, option: /dir/ },
   otherKinds: /^Valkey(Cluster|Replication|Failover)?\./,
 };

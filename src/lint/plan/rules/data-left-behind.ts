@@ -13,6 +13,7 @@ import { labelOf, listText } from '../object-names.ts';
 import { reassignment } from '../reassignment.ts';
 import { mountPathsOf, replacementOf, successionsOf } from '../successors.ts';
 import type { Disk, Workload } from '../workload.ts';
+import { leftOnNodes } from './left-on-nodes.ts';
 
 interface Case {
   readonly old: Workload;
@@ -22,7 +23,9 @@ interface Case {
   readonly change: Change;
 }
 
-export const dataLeftBehind: Rule = (change) =>
+export const dataLeftBehind: Rule = (change) => [...leftOnClaims(change), ...leftOnNodes(change)];
+
+const leftOnClaims: Rule = (change) =>
   successionsOf(change).flatMap(({ old, next, isGuess }) =>
     old.disks
       .filter(
@@ -43,7 +46,10 @@ function problemOf(found: Case): Problem | undefined {
   const { old, next, disk, change } = found;
   const claims = new Set(old.namespace === next.namespace ? disk.claims : []);
   const kept = next.disks.find((one) => one.claims.some((claim) => claims.has(claim)));
-  if (kept) return movedOnDisk(found, kept);
+  if (kept) {
+    const problems = [movedOnDisk(found, kept), renumbered(found, kept)];
+    return problems.find((one) => one?.severity === 'error') ?? problems.find(Boolean);
+  }
   const replacement = replacementOf(found, disk, change);
   if (replacement) return replaced(found, replacement);
   return isStillUsed(old, disk, change) ? undefined : dropped(found);
@@ -70,6 +76,24 @@ function movedOnDisk(found: Case, kept: Disk): Problem | undefined {
     object: found.next.object,
     message: `${move.what}. It ${move.isCertain ? 'will' : 'may'} start without the data in ${listText(found.disk.claims)}.`,
     steps: [{ how: pathAdvice(move) }],
+    scenarios: ['upgrade'],
+  };
+}
+
+/** With another `ordinals.start`, a set keeps some of its PVCs, and exchanges the others. */
+function renumbered({ next, disk, change }: Case, kept: Disk): Problem | undefined {
+  const without = ({ claims }: Disk, other: Disk) => {
+    const others = new Set(other.claims);
+    return claims.filter((claim) => !others.has(claim));
+  };
+  const [left, fresh] = [without(disk, kept), without(kept, disk)];
+  if (!disk.template || !kept.template || left.length === 0 || fresh.length === 0) return undefined;
+  const exists = isInCluster(next, { ...kept, claims: fresh }, change) === true;
+  return {
+    severity: exists ? 'warning' : 'error',
+    object: next.object,
+    message: `The ordinals of its members change. No pod will use the data in ${listText(left)}, and new members will start on ${exists ? '' : 'the new, empty PVC '}${listText(fresh)}.`,
+    steps: [{ how: 'Keep the present value of ordinals.start.' }],
     scenarios: ['upgrade'],
   };
 }

@@ -1,9 +1,11 @@
-// Finds the PVCs that survive the upgrade, but not a rollback after it.
-import type { Rule } from '../change.ts';
+// Finds the PVCs that survive the upgrade or belong to new members, but do not survive a rollback after it.
+import { nameOf } from '../../../api/meta/object.ts';
+import { append } from '../application.ts';
+import type { Change, Rule } from '../change.ts';
 import { keepCommand } from '../commands.ts';
 import { destroys } from '../effect/outcome.ts';
 import type { Problem } from '../finding.ts';
-import { labelOf } from '../object-names.ts';
+import { identityOf, labelOf, listText } from '../object-names.ts';
 
 export const pvcDeletedOnRollback: Rule = (change) => {
   const { effect, deployer, renders } = change;
@@ -13,7 +15,7 @@ export const pvcDeletedOnRollback: Rule = (change) => {
   const survivors = [...effect.outcomes.values()].filter(
     (one) => one.object.kind === 'PersistentVolumeClaim' && /^(update|leave)$/.test(one.action),
   );
-  return survivors.flatMap((survivor): Problem[] => {
+  const ofSurvivors = survivors.flatMap((survivor): Problem[] => {
     const { object } = survivor;
     const outcome = change.rollback().outcomeOf(object);
     const cause = outcome && destroys(outcome) ? outcome.cause : undefined;
@@ -26,4 +28,22 @@ export const pvcDeletedOnRollback: Rule = (change) => {
         : { how: 'Take a backup, and do not upgrade with --rollback-on-failure or --atomic.' };
     return [{ severity: 'warning', object, message, steps: [step] }];
   });
+  return [...ofSurvivors, ...ofNewMembers(change)];
 };
+
+/** The rollback of a scale-up is a scale-down. */
+function ofNewMembers({ effect, rollback, after }: Change): Problem[] {
+  const bySet = new Map<string, string[]>();
+  for (const { object, action } of effect.outcomes.values()) {
+    if (object.kind !== 'PersistentVolumeClaim' || action !== 'create') continue;
+    const cause = rollback().outcomeOf(object)?.cause;
+    if (cause?.is === 'scaled') append(bySet, identityOf(cause.of), nameOf(object));
+  }
+  return [...bySet].flatMap(([identity, claims]): Problem[] => {
+    const object = after.objects.get(identity);
+    const message = `A rollback removes the new members, and the retention policy (whenScaled: Delete) deletes ${listText(claims)} with them.`;
+    const how =
+      'Set persistentVolumeClaimRetentionPolicy.whenScaled to Retain in an upgrade before this one, or move the data off the new members before a rollback.';
+    return object ? [{ severity: 'warning', object, message, steps: [{ how }] }] : [];
+  });
+}
