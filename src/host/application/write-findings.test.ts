@@ -93,3 +93,19 @@ test('the rollback always names a revision, since the one before the last may ha
   expect(known).toContain('helm rollback db 7\n');
   expect(known).not.toMatch(/revision/i);
 });
+
+test('a larger new PVC is to be expanded later, and has no way back without a way forward', () => {
+  const larger = claim('new', { resources: { requests: { storage: '5Gi' } } });
+  const previous = [deployment('db'), claim('db')];
+  const report = reportOf({ previous, current: [deployment('new'), larger] });
+  expect(lintText(report)).toContain('You can expand it afterwards');
+  expect(report.resolved).toHaveLength(1);
+  expect(report.rollback).toBeUndefined();
+});
+
+test('keeping a renamed custom resource is an alternative to keeping its name', () => {
+  const cluster = (name: string) => [object('postgresql.cnpg.io/v1 Cluster', name)];
+  expect(reportOf({ previous: cluster('a'), current: cluster('b') }).findings[0]?.fix).toMatch(
+    /^Keep the name a\.\nOr keep .* copy its data .*:\nkubectl annotate/,
+  );
+});

@@ -1,6 +1,7 @@
 // Finds pods that will start without their old data.
 import type { PersistentVolumeClaim } from '../../../api/generated/types.ts';
 import { hookEventsOf } from '../../../api/helm-hooks.ts';
+import { nameOf } from '../../../api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../../api/meta/quantity.ts';
 import { objectNear } from '../application.ts';
 import { isDeleted, type Change, type Rule } from '../change.ts';
@@ -127,9 +128,7 @@ function replaced(found: Case, replacement: Disk): Problem {
   const obstacles = [
     isGuess &&
       `First make sure that ${labelOf(object)} is the successor of ${labelOf(old.object)}.`,
-    claim &&
-      !fitsVolume(claim, found) &&
-      `Give ${to} the storage class, access modes and size of ${from}, since the upgrade cannot change them.`,
+    ...(claim ? misfitsOf(claim, found) : []),
     claim &&
       isDeletedAsHook(claim) &&
       `Change the chart so that ${to} is no hook, because Helm deletes it in each upgrade.`,
@@ -163,19 +162,26 @@ function hookObstacle({ old, disk, change }: Case): string | undefined {
 
 const KIND = 'PersistentVolumeClaim';
 
-/** Whether the manifest of the new PVC can be applied to a copy of the old one. */
-function fitsVolume({ spec = {} }: PersistentVolumeClaim, { old, disk, change }: Case): boolean {
+/** Advice wherever the manifest of the new PVC cannot be applied to a copy of the old one. */
+function misfitsOf(claim: PersistentVolumeClaim, { old, disk, change }: Case): string[] {
   const source =
     disk.template ?? objectNear<PersistentVolumeClaim>(change.before, old, [KIND, disk.claims[0]]);
-  const present = source?.spec;
-  if (!present) return false;
+  const [spec = {}, present] = [claim.spec, source?.spec];
+  const [from, to] = [listText(disk.claims), nameOf(claim)];
+  if (!present) return [`Give ${to} the storage class, access modes and size of ${from}.`];
   const sizeOf = ({ resources }: typeof spec) =>
     parseQuantity(resources?.requests?.['storage'] ?? 0);
-  return (
+  const growth = compareQuantities(sizeOf(spec), sizeOf(present));
+  const isAlike =
     [undefined, present.storageClassName].includes(spec.storageClassName) &&
-    String(spec.accessModes) === String(present.accessModes) &&
-    compareQuantities(sizeOf(spec), sizeOf(present)) === 0
-  );
+    String(spec.accessModes) === String(present.accessModes);
+  return [
+    !isAlike &&
+      `Give ${to} the storage class and access modes of ${from}, since the upgrade cannot change them.`,
+    growth < 0 && `Give ${to} the size of ${from}, since a PVC cannot shrink.`,
+    growth > 0 &&
+      `Give ${to} the size of ${from} for this upgrade. You can expand it afterwards, if its storage class allows that.`,
+  ].filter((text) => text !== false);
 }
 
 function dropped({ old, next, disk }: Case): Problem {

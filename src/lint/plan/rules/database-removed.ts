@@ -10,7 +10,7 @@ import { isDeleted, type Change, type Rule } from '../change.ts';
 import { hostFinder, remainingClients } from '../clients.ts';
 import { prevention, severityOf } from '../deletions.ts';
 import { destroys, type Outcome } from '../effect/outcome.ts';
-import type { Problem } from '../finding.ts';
+import type { Problem, Step } from '../finding.ts';
 import { identityOf, labelOf, listText } from '../object-names.ts';
 import { successionsOf } from '../successors.ts';
 import { containersOn, type Workload } from '../workload.ts';
@@ -105,9 +105,19 @@ function removedResource(
     severity: losesClaims || isMissed ? severityOf(outcome, change) : 'warning',
     object,
     message: sentences.filter(Boolean).join(' '),
-    steps: [
-      { how: successor ? `Keep the name ${name}, or copy the data to the new database.` : MIGRATE },
-      ...prevention(outcome, change).steps,
-    ],
+    steps: alternatives(prevention(outcome, change).steps, successor ? name : undefined),
   };
+}
+
+/** `oldName` is given if the database is renamed. */
+function alternatives(keeping: readonly Step[], oldName: string | undefined): Step[] {
+  const commands = keeping.flatMap((step) => step.commands ?? []);
+  if (commands.length === 0) {
+    const how = oldName
+      ? `Keep the name ${oldName}, or copy the data to the new database.`
+      : MIGRATE;
+    return [{ how }, ...keeping];
+  }
+  const how = 'Or keep the old database through the upgrade, and copy its data afterwards:';
+  return [{ how: oldName ? `Keep the name ${oldName}.` : MIGRATE }, { how, commands }];
 }
