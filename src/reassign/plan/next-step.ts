@@ -86,7 +86,7 @@ const refuse = (problem: string, action: string): Step => ({ do: 'refuse', probl
 export function nextStep(snapshot: Snapshot, request: Request): Step {
   const { next, volume } = snapshot;
   const old = snapshot.old ?? (volume && formerClaimOf(volume, request));
-  const { from, to, namespace } = request;
+  const { from, namespace } = request;
   const progress = volume && progressOf(volume);
   if (volume && progress) return continuation({ ...snapshot, volume }, progress, request);
   const isDone = next?.metadata.annotations?.[ORIGIN] === from && next.status?.phase === 'Bound';

@@ -157,7 +157,7 @@ function hookObstacle({ old, disk, change }: Case): string | undefined {
     .filter(({ object }) => hookEventsOf(object).some((event) => event.endsWith('-upgrade')))
     .map(({ object }) => labelOf(object));
   if (hooks.length === 0) return undefined;
-  return `The hook ${listText(hooks)} mounts ${listText(disk.claims)}, which ordinal reassign would remove, so the upgrade would fail with the application stopped. If the hook copies the data, accept this finding. Otherwise switch the hook off, or change it so that it does not mount that PVC.`;
+  return `The hook ${listText(hooks)} mounts PVC ${listText(disk.claims)}, which ordinal reassign would remove, so the upgrade would fail with the application stopped. If the hook copies the data, accept this finding. Otherwise switch the hook off, or change it so that it does not mount that PVC.`;
 }
 
 const KIND = 'PersistentVolumeClaim';
