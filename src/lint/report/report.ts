@@ -112,7 +112,7 @@ export function resolvedText({
   return `The commands resolve ${names}.${caution}${note} Run the commands one at a time in their order, and stop at the first that fails. Only if all have succeeded, ${next}`;
 }
 
-/** Stands for a number that only the cluster knows. Helm rejects it if it is left in the command. */
+/** Stands for a number that only the cluster knows. Helm rejects it unless it is replaced. */
 export const UNKNOWN_REVISION = 'REVISION';
 
 export const ROLLBACK_TEXT =

@@ -1,4 +1,4 @@
-// Finds the PVCs that survive the upgrade or belong to new members, but do not survive a rollback after it.
+// Finds the PVCs that exist after the upgrade, but do not survive a rollback.
 import { nameOf } from '../../../api/meta/object.ts';
 import { append } from '../application.ts';
 import type { Change, Rule } from '../change.ts';
