@@ -2,6 +2,7 @@
 import { statSync } from 'node:fs';
 import { withoutLogin } from '../../catalog/plan/hide-secrets.ts';
 import type { ClusterOptions } from '../../client/open-cluster.ts';
+import { UNKNOWN_REVISION } from '../../lint/report/report.ts';
 import { word } from '../shell/printed-commands.ts';
 import { lacksDependencies } from './chart-dependencies.ts';
 import { isLocalChart, remoteName } from './locate-chart.ts';
@@ -40,8 +41,8 @@ export function upgradeCommand(flags: WritingFlags, details: UpgradeDetails): st
     ...chartWords({ ...flags, chart }, details),
     ...optionWords({ '-n': namespace }),
     ...(isHiding || flags.reusesValues ? ['--reset-then-reuse-values'] : []),
-    // Without any values, Helm would reuse those of the release.
-    ...(hasOwnValues && values.length === 0 ? ['--reset-values'] : []),
+    // Helm reuses the values of the release if the given ones are empty, as a file may be.
+    ...(hasOwnValues ? ['--reset-values'] : []),
     ...values,
     ...optionWords({ '--values': details.valuesFiles }),
     ...clusterWords(flags, '--kube-context'),
@@ -82,7 +83,8 @@ export function rollbackCommand(flags: WritingFlags, revision?: number): string 
   }
   const words = [
     release,
-    ...(revision === undefined ? [] : [String(revision)]),
+    // Without a revision, Helm goes to the one before the last, which may be the failed upgrade.
+    String(revision ?? UNKNOWN_REVISION),
     ...optionWords({ '-n': namespace }),
     ...clusterWords(flags, '--kube-context'),
   ];

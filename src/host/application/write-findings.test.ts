@@ -24,7 +24,7 @@ test('the way back returns the volume before the rollback, and names what that d
   const current = [deployment('db'), claim('db'), claim('extra')];
   const { rollback = [] } = reportOf({ previous: [set('db')], current });
   expect(rollback.flatMap(({ commands }) => commands).join('\n')).toMatch(
-    /delete deployment\/db.*reassign pvc\/db --to data-db-0 -n shop\nhelm rollback db$/s,
+    /delete deployment\/db.*reassign pvc\/db --to data-db-0 -n shop\nhelm rollback db REVISION$/s,
   );
   expect(rollback.at(-1)?.how).toContain('That deletes extra, with');
 });
@@ -63,11 +63,49 @@ test.each<[WritingFlags, string | undefined]>([
     './new --set-string tag=1 --set-file a=b',
   ],
   [{ chart: './new', previousSet: ['a=1'] }, './new --reset-values'],
+  [
+    { chart: './new', values: ['/dev/null'], previousValues: ['old.yaml'] },
+    './new --reset-values --values /dev/null',
+  ],
   [{ chart: './new', set: ['password=hidden'] }, './new --reset-then-reuse-values'],
   [{ chart: './new', set: ['password=hidden'], previousSet: ['a=1'] }, undefined],
 ])('the upgrade of %j', (flags, words) => {
   const details = { valuesFiles: [], chartVersion: '2.0.0', usesPlainHttp: false };
   expect(upgradeCommand({ ...flags, release: 'db' }, details)).toBe(
     words && `helm upgrade db ${words}`,
+  );
+});
+
+test('the way back deletes the hooks on the new PVC, and takes no PVC for empty', () => {
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data-new-0' } }];
+  const job = hook(workload('batch/v1 Job', 'migrate', { pod: { volumes } }), 'post-upgrade');
+  const report = reportOf({ previous: [set('db')], current: [set('new'), job] });
+  expect(report.rollback?.[0]?.commands[0]).toContain('delete job/migrate');
+  expect(report.rollback?.[0]?.how).toContain('has the only copy of the data if');
+  expect(lintText(report)).toContain('stop at the first that fails');
+});
+
+test('the rollback always names a revision, since the one before the last may have failed', () => {
+  const result = lintObjects({ release: 'db', previous: [set('db')], current: [set('new')] });
+  const unknown = lintText(writeFindings(result, FLAGS));
+  expect(unknown).toMatch(/First note the deployed revision.*before 4\.2.*rollback db REVISION\n/s);
+  const known = lintText(writeFindings({ ...result, revision: 7 }, FLAGS));
+  expect(known).toContain('helm rollback db 7\n');
+  expect(known).not.toMatch(/revision/i);
+});
+
+test('a larger new PVC is to be expanded later, and has no way back without a way forward', () => {
+  const larger = claim('new', { resources: { requests: { storage: '5Gi' } } });
+  const previous = [deployment('db'), claim('db')];
+  const report = reportOf({ previous, current: [deployment('new'), larger] });
+  expect(lintText(report)).toContain('You can expand it afterwards');
+  expect(report.resolved).toHaveLength(1);
+  expect(report.rollback).toBeUndefined();
+});
+
+test('keeping a renamed custom resource is an alternative to keeping its name', () => {
+  const cluster = (name: string) => [object('postgresql.cnpg.io/v1 Cluster', name)];
+  expect(reportOf({ previous: cluster('a'), current: cluster('b') }).findings[0]?.fix).toMatch(
+    /^Keep the name a\.\nOr keep .* copy its data .*:\nkubectl annotate/,
   );
 });

@@ -60,10 +60,13 @@ function remedyOf(result: LintResult, flags: WritingFlags): Partial<LintReport> 
   // Helm itself has failed to render this upgrade, so the command would probably fail too.
   const isComplete = solved.length === errors.length && result.change.renders.refusal === undefined;
   const upgrade = isComplete ? upgradeCommand(flags, details) : undefined;
+  // While an error blocks the way forward, only commands that need undoing have a way back.
+  const isBlocked = errors.some((one) => !one.solved && one.accepted === undefined);
+  const hasWayBack = !isBlocked || solved.some((one) => one.solved?.undo?.length);
   return {
     resolved: solved.map(({ rule, object }) => ({ rule, object: labelOf(object) })),
     ...(upgrade === undefined ? {} : { upgrade }),
-    rollback: wayBack(solved, result, flags),
+    ...(hasWayBack && { rollback: wayBack(solved, result, flags) }),
   };
 }
 
@@ -94,9 +97,10 @@ function wayBack(solved: readonly Finding[], result: LintResult, flags: WritingF
     doomed.length > 0 &&
       `That deletes ${listText(doomed)}, with what the new version has written there.`,
     result.revision === undefined &&
-      'After more than one attempt, add the revision that `helm history` shows for the previous version.',
-    !rollsBackOverKept(renders.helmVersion ?? RECENT_HELM) &&
-      'This version of Helm stops at an object that was kept ("no … with the name … found"). Then repeat the command with that revision, and delete the workloads that only the new version has.',
+      'Replace REVISION with the one that was deployed before the upgrade (see `helm history`). Without it, Helm may go to the failed upgrade.',
+    rollsBackOverKept(renders.helmVersion ?? RECENT_HELM)
+      ? 'Helm before 4.2 may stop at a kept PVC; then repeat the command.'
+      : 'This version of Helm stops at an object that was kept ("no … with the name … found"). Then repeat the command, and delete the workloads that only the new version has.',
   ];
   return [
     ...steps,

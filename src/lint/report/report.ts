@@ -100,13 +100,20 @@ export function resolvedText({
   }
   if (accepted.some(({ severity }) => severity === 'error'))
     return `The commands resolve ${names}, but not the accepted errors.`;
-  const next =
-    upgrade === undefined ? 'and then upgrade with all your values.' : 'and then upgrade:';
+  const next = upgrade === undefined ? 'upgrade with all your values.' : 'upgrade:';
   const caution =
     rollback.length > 1
       ? ' A rollback needs the steps below, so do not let it happen automatically.'
       : '';
-  return `The commands resolve ${names}.${caution} Run them in their order, ${next}`;
+  const needsRevision = rollback.at(-1)?.commands[0]?.split(' ').includes(UNKNOWN_REVISION);
+  const note = needsRevision
+    ? ' First note the deployed revision that `helm history` shows, because the way back needs it.'
+    : '';
+  return `The commands resolve ${names}.${caution}${note} Run the commands one at a time in their order, and stop at the first that fails. Only if all have succeeded, ${next}`;
 }
 
-export const ROLLBACK_TEXT = 'The way back, if the upgrade fails or you want to undo it:';
+/** Stands for a number that only the cluster knows. Helm rejects it unless it is replaced. */
+export const UNKNOWN_REVISION = 'REVISION';
+
+export const ROLLBACK_TEXT =
+  'The way back, if the upgrade fails or you want to undo it. Stop at the first command that fails:';

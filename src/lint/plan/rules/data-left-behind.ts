@@ -1,16 +1,20 @@
 // Finds pods that will start without their old data.
 import type { PersistentVolumeClaim } from '../../../api/generated/types.ts';
+import { hookEventsOf } from '../../../api/helm-hooks.ts';
+import { nameOf } from '../../../api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../../api/meta/quantity.ts';
 import { objectNear } from '../application.ts';
 import { isDeleted, type Change, type Rule } from '../change.ts';
 import { placeOf } from '../data-paths.ts';
 import { isDeletedAsHook, keepingObstacle } from '../deletions.ts';
 import type { Problem } from '../finding.ts';
+import { jobsOn } from '../jobs.ts';
 import { movedPath, type MovedPath } from '../moved-path.ts';
 import { labelOf, listText } from '../object-names.ts';
 import { reassignment } from '../reassignment.ts';
 import { mountPathsOf, replacementOf, successionsOf } from '../successors.ts';
 import type { Disk, Workload } from '../workload.ts';
+import { leftOnNodes } from './left-on-nodes.ts';
 
 interface Case {
   readonly old: Workload;
@@ -20,7 +24,9 @@ interface Case {
   readonly change: Change;
 }
 
-export const dataLeftBehind: Rule = (change) =>
+export const dataLeftBehind: Rule = (change) => [...leftOnClaims(change), ...leftOnNodes(change)];
+
+const leftOnClaims: Rule = (change) =>
   successionsOf(change).flatMap(({ old, next, isGuess }) =>
     old.disks
       .filter(
@@ -41,7 +47,10 @@ function problemOf(found: Case): Problem | undefined {
   const { old, next, disk, change } = found;
   const claims = new Set(old.namespace === next.namespace ? disk.claims : []);
   const kept = next.disks.find((one) => one.claims.some((claim) => claims.has(claim)));
-  if (kept) return movedOnDisk(found, kept);
+  if (kept) {
+    const problems = [movedOnDisk(found, kept), renumbered(found, kept)];
+    return problems.find((one) => one?.severity === 'error') ?? problems.find(Boolean);
+  }
   const replacement = replacementOf(found, disk, change);
   if (replacement) return replaced(found, replacement);
   return isStillUsed(old, disk, change) ? undefined : dropped(found);
@@ -68,6 +77,24 @@ function movedOnDisk(found: Case, kept: Disk): Problem | undefined {
     object: found.next.object,
     message: `${move.what}. It ${move.isCertain ? 'will' : 'may'} start without the data in ${listText(found.disk.claims)}.`,
     steps: [{ how: pathAdvice(move) }],
+    scenarios: ['upgrade'],
+  };
+}
+
+/** With another `ordinals.start`, a set keeps some of its PVCs, and exchanges the others. */
+function renumbered({ next, disk, change }: Case, kept: Disk): Problem | undefined {
+  const without = ({ claims }: Disk, other: Disk) => {
+    const others = new Set(other.claims);
+    return claims.filter((claim) => !others.has(claim));
+  };
+  const [left, fresh] = [without(disk, kept), without(kept, disk)];
+  if (!disk.template || !kept.template || left.length === 0 || fresh.length === 0) return undefined;
+  const exists = isInCluster(next, { ...kept, claims: fresh }, change) === true;
+  return {
+    severity: exists ? 'warning' : 'error',
+    object: next.object,
+    message: `The ordinals of its members change. No pod will use the data in ${listText(left)}, and new members will start on ${exists ? '' : 'the new, empty PVC '}${listText(fresh)}.`,
+    steps: [{ how: 'Keep the present value of ordinals.start.' }],
     scenarios: ['upgrade'],
   };
 }
@@ -101,13 +128,12 @@ function replaced(found: Case, replacement: Disk): Problem {
   const obstacles = [
     isGuess &&
       `First make sure that ${labelOf(object)} is the successor of ${labelOf(old.object)}.`,
-    claim &&
-      !fitsVolume(claim, found) &&
-      `Give ${to} the storage class, access modes and size of ${from}, since the upgrade cannot change them.`,
+    ...(claim ? misfitsOf(claim, found) : []),
     claim &&
       isDeletedAsHook(claim) &&
       `Change the chart so that ${to} is no hook, because Helm deletes it in each upgrade.`,
     claim && keepingObstacle(claim, change),
+    hookObstacle(found),
     disk.claims.length > replacement.claims.length &&
       `No new PVC takes the data in ${listText(disk.claims.slice(replacement.claims.length))}.`,
     move && `${move.what}. ${pathAdvice(move)}`,
@@ -125,21 +151,37 @@ function replaced(found: Case, replacement: Disk): Problem {
   };
 }
 
+/** The pod of such a hook would wait for a PVC that no longer exists. */
+function hookObstacle({ old, disk, change }: Case): string | undefined {
+  const hooks = jobsOn(change.after, old.namespace, disk.claims)
+    .filter(({ object }) => hookEventsOf(object).some((event) => event.endsWith('-upgrade')))
+    .map(({ object }) => labelOf(object));
+  if (hooks.length === 0) return undefined;
+  return `The hook ${listText(hooks)} mounts PVC ${listText(disk.claims)}, which ordinal reassign would remove, so the upgrade would fail with the application stopped. If the hook copies the data, accept this finding. Otherwise switch the hook off, or change it so that it does not mount that PVC.`;
+}
+
 const KIND = 'PersistentVolumeClaim';
 
-/** Whether the manifest of the new PVC can be applied to a copy of the old one. */
-function fitsVolume({ spec = {} }: PersistentVolumeClaim, { old, disk, change }: Case): boolean {
+/** Advice wherever the manifest of the new PVC cannot be applied to a copy of the old one. */
+function misfitsOf(claim: PersistentVolumeClaim, { old, disk, change }: Case): string[] {
   const source =
     disk.template ?? objectNear<PersistentVolumeClaim>(change.before, old, [KIND, disk.claims[0]]);
-  const present = source?.spec;
-  if (!present) return false;
+  const [spec = {}, present] = [claim.spec, source?.spec];
+  const [from, to] = [listText(disk.claims), nameOf(claim)];
+  if (!present) return [`Give ${to} the storage class, access modes and size of ${from}.`];
   const sizeOf = ({ resources }: typeof spec) =>
     parseQuantity(resources?.requests?.['storage'] ?? 0);
-  return (
+  const growth = compareQuantities(sizeOf(spec), sizeOf(present));
+  const isAlike =
     [undefined, present.storageClassName].includes(spec.storageClassName) &&
-    String(spec.accessModes) === String(present.accessModes) &&
-    compareQuantities(sizeOf(spec), sizeOf(present)) === 0
-  );
+    String(spec.accessModes) === String(present.accessModes);
+  return [
+    !isAlike &&
+      `Give ${to} the storage class and access modes of ${from}, since the upgrade cannot change them.`,
+    growth < 0 && `Give ${to} the size of ${from}, since a PVC cannot shrink.`,
+    growth > 0 &&
+      `Give ${to} the size of ${from} for this upgrade. You can expand it afterwards, if its storage class allows that.`,
+  ].filter((text) => text !== false);
 }
 
 function dropped({ old, next, disk }: Case): Problem {
