@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { runBackup } from './run-backup.ts';
+import { runOwned } from './run-owned.ts';
 
 const hasGnuTar = spawnSync('tar', ['--version']).stdout?.includes('GNU tar');
 
@@ -9,5 +10,13 @@ test.skipIf(!hasGnuTar).each([1, 6, 9, 19])(
   'seed %i: the restored cluster differs only where the backup has reported it',
   async (seed) => {
     expect((await runBackup(seed)).violation).toBeUndefined();
+  },
+);
+
+// Restores without blockers and breaks fail these seeds, each for another invariant.
+test.skipIf(!hasGnuTar).each([1, 6, 10, 15])(
+  'seed %i: the data comes back although a GitOps tool owns the application',
+  async (seed) => {
+    expect((await runOwned(seed)).violation).toBeUndefined();
   },
 );
