@@ -14,6 +14,7 @@ import type { Scenario } from './scenario.ts';
 import { isRunning, type TestNamespace } from './test-namespace.ts';
 
 const ROWS = 50_000;
+const CREATE_TABLES = `create table ledger as select generate_series(1, ${ROWS}) id; create table beat as select 0 n`;
 const MEMBERS = ['postgresql-0', 'postgresql-1', 'postgresql-2'];
 const CHECKSUM =
   'cd /data; find . -path ./lost+found -prune -o -type f -print | sort | xargs cat | sha256sum';
@@ -176,14 +177,11 @@ export const argoCdScenario: Scenario = {
     const isWriting = (claim: string) => () => isBeingWritten(namespace, claim);
 
     await allShow('select 1', 1);
-    await write(
-      `create table ledger as select generate_series(1, ${ROWS}) id; create table beat as select 0 n`,
-    );
+    await write(CREATE_TABLES);
     await allShow('select count(*) from ledger', ROWS);
     const checksum = await inWeb(namespace, `${FILL}; ${CHECKSUM}`);
-    const good = /^\d\S+(?=:)/m.exec(
-      await namespace.ordinal('backup', backups, word, ...TIMEOUT),
-    )?.[0];
+    const report = await namespace.ordinal('backup', backups, word, ...TIMEOUT);
+    const good = /^\d\S+(?=:)/m.exec(report)?.[0];
     let beat = 0;
     const expectBackedUp = async () => {
       await allShow('select count(*) from ledger', ROWS);

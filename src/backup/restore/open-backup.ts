@@ -66,7 +66,7 @@ export async function openBackup(
   return { backup, set, place: open.place };
 }
 
-/** The backup of an unfinished restore of this subject, even if a newer one has been taken since. */
+/** The backup of an unfinished restore of this subject, even if a newer one exists by now. */
 async function begunBackup(
   { client }: OpenCluster,
   { place, backup }: OpenPlace,

@@ -3,6 +3,13 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+// The cluster loads these on first use, in real time, which the virtual clock would not wait for.
+import '../../../src/api/meta/parse-yaml.ts';
+import '../../../src/controllers/deployment/deployment-controller.ts';
+import '../../../src/controllers/job/job-controller.ts';
+import '../../../src/controllers/replicaset/replicaset-controller.ts';
+import '../../../src/controllers/ttlafterfinished/ttlafterfinished-controller.ts';
+import '../../../src/controllers/volumesnapshot/volumegroupsnapshot-controller.ts';
 import { loadEngines } from '../../../src/apiserver/custom-resources/load-engines.ts';
 import { errorMessage } from '../../../src/base/errors.ts';
 import { seededRandom, type Random } from '../../../src/base/random.ts';

@@ -66,7 +66,7 @@ export class Blockers {
     const { holder, backup, suspend = false } = this.#scope;
     const workloads = await this.#workloadsToBlock(claims);
     const byBlocker = new Map<string, ClaimWorkload[]>();
-    // Even where it cannot block, a blocker shows backups and the next run that a restore has begun.
+    // Even where it cannot block, a blocker tells backups and the next run that a restore began.
     for (const workload of workloads.filter(({ selector }) => selector)) {
       const name = blockerNameOf(workload);
       byBlocker.set(name, [...(byBlocker.get(name) ?? []), workload]);
