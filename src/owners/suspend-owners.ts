@@ -36,7 +36,7 @@ export async function suspendOwners(
 /** Resumes those that Ordinal has suspended, also in a run that was killed. */
 export async function resumeOwners(client: Client, { purpose, owners, report }: Suspension) {
   const left = owners.filter((owner) => isSuspendedFor(owner, purpose));
-  for (let owner = left.at(-1); owner; owner = left.at(-1)) {
+  for (const owner of left.toReversed()) {
     await patch(client, owner, resumePatch(owner, purpose))
       .catch(ignoring(isNotFound))
       .catch((cause: unknown) => {
