@@ -79,7 +79,10 @@ async function begunBackup(
   const claims = await unfinishedRestores(client, wanted.set?.namespace ?? namespace);
   for (const name of new Set(claims.values())) {
     if (!names.includes(name)) continue;
-    if (scopeOf(name) === scope) return name;
+    if (scopeOf(name) === scope) {
+      if (!wanted.set && scope === 'all') requireNewest(name, names.at(-1)!);
+      return name;
+    }
     // A wider backup counts if that restore has begun with a PVC of this subject.
     const { info } = (await readDescription(place, name).catch(unlessDamaged)) ?? {};
     const isWider = scopeOf(name) === 'all' || info?.covers?.includes(scope);
@@ -88,6 +91,14 @@ async function begunBackup(
     if (isWider && info?.volumes?.some(isBegun)) return name;
   }
   return undefined;
+}
+
+/** Any tenant can create such a pod, so it must not choose the backup for all namespaces. */
+function requireNewest(begun: string, newest: string): void {
+  if (begun === newest) return;
+  const message = `a pod records an unfinished restore of ${begun}, but the newest backup is ${newest}`;
+  const action = `name the backup to restore: SOURCE/${begun} or SOURCE/${newest}`;
+  throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
 }
 
 /** What the last backup that has the PVC was taken of. The usual rules then choose among those. */
