@@ -149,7 +149,7 @@ function permissionsOf(plan: Plan): object[] {
   const rules = [
     ...(plan.isWide ? [rule('*', '*', ['list']), ...SET_RULES] : SET_RULES),
     ...HELPER_RULES,
-    ...(stops ? [rule('', 'pods/eviction', ['create'])] : []),
+    ...(stops ? [rule('', 'pods/eviction', ['create']), rule('', 'pods', ['watch'])] : []),
   ];
   const labels = {
     'ordinal.dev/scratch': 'true',

@@ -77,7 +77,8 @@ async function copyApplication(cluster: OpenCluster, wanted: ApplicationBackup, 
       if (!(error instanceof LeaderChanged)) throw error;
       const message = `${error.message} of ${title} during the backup`;
       if (attempt === ATTEMPTS_MAX) {
-        const action = 'run the backup again when the leader is stable';
+        const action =
+          'run the backup again when the leader is stable; if it hands over whenever it stops, use snapshots';
         throw new OrdinalError(
           'ORD_BACKUP_STOP',
           `${message}, so the copies of its members would not agree`,

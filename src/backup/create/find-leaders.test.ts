@@ -1,8 +1,9 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import type { Pod, Service } from '../../api/generated/types.ts';
-import { nameOf } from '../../api/meta/object.ts';
+import { nameOf, type JsonObject } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import type { Client } from '../../client/client.ts';
+import type { WatchHandler } from '../../client/transport.ts';
 import { POD_NAME_LABEL } from '../../volume-copy/plan/member.ts';
 import { findLeaders } from './find-leaders.ts';
 import { followLeadership, LeaderChanged } from './leadership.ts';
@@ -78,14 +79,45 @@ it('copies the leader last, and warns if there is none', () => {
   expect(warningsOf(application!, [])[1]).toContain('no leader of StatefulSet shop/db');
 });
 
-it('remembers another leader, also when the first one leads again', async () => {
-  const [leader, follower] = [{ role: 'master' }, { role: 'replica' }];
+const [leader, follower] = [{ role: 'master' }, { role: 'replica' }];
+
+async function followed() {
   const list = async () => ({ items: podsOf(leader, follower), metadata: {} });
-  const client = { resource: () => ({ list }) } as unknown as Client;
+  let handler: WatchHandler;
+  const watch = async (_selection: unknown, given: WatchHandler) => void (handler = given);
+  const client = { resource: () => ({ list, watch }) } as unknown as Client;
   const leadership = await followLeadership(client, [setOf()]);
+  onTestFinished(() => leadership.end());
+  const change = (ordinal: number, labels: Labels, metadata = {}) => {
+    const pod = podsOf(labels, labels)[ordinal]!;
+    const object = { metadata: { ...pod.metadata, ...metadata } } as unknown as JsonObject;
+    handler.event({ type: 'MODIFIED', object });
+  };
+  return { leadership, change };
+}
+
+it('remembers another leader, also when the first one leads again', async () => {
+  const { leadership } = await followed();
   expect(await leadership.isUnchanged()).toBe(true);
   expect(await leadership.isUnchanged(podsOf(follower, follower))).toBe(false);
   await expect(leadership.isUnchanged(podsOf(follower, leader))).rejects.toThrow(LeaderChanged);
   await expect(leadership.isUnchanged()).rejects.toThrow('db-1 has become the leader');
-  leadership.end();
+});
+
+it('notices a leader that moves away and back between two looks', async () => {
+  const { leadership, change } = await followed();
+  change(1, leader);
+  change(1, follower);
+  await expect(leadership.isUnchanged()).rejects.toThrow('db-1 has become the leader');
+});
+
+it('lets a stopping leader have a successor, but not follow it', async () => {
+  const { leadership, change } = await followed();
+  const stopping = { deletionTimestamp: '2026-01-01T00:00:00Z' };
+  leadership.expectSuccessor();
+  change(0, {}, stopping);
+  change(1, leader);
+  expect(await leadership.isUnchanged()).toBe(true);
+  change(0, follower, stopping);
+  await expect(leadership.isUnchanged()).rejects.toThrow('db-0 has followed another leader');
 });

@@ -59,6 +59,13 @@ function behindService(pods: readonly Pod[], services: readonly Service[]): Pod[
   return selected.size === 1 ? [...selected] : [];
 }
 
+/** A leader that merely stops loses its label. One that gets a follower's has joined a successor. */
+export function hasBecomeFollower(leader: Pod, later: Pod): boolean {
+  return Object.entries(later.metadata.labels ?? {}).some(
+    ([key, value]) => leader.metadata.labels?.[key] !== value && FOLLOWER_WORD.test(value),
+  );
+}
+
 /** Identifies one period of leadership. A leader that has restarted was elected again. */
 export function termOf(leader: Pod): string {
   const statuses = leader.status?.containerStatuses ?? [];

@@ -1,18 +1,20 @@
 // Follows who leads an application while its members are copied one after the other. Copies from
 // before and after a change of the leader belong to different histories: after a restore, the older
 // ones elect a leader of their own, and the database may not notice that the newer ones differ.
-import type { Pod } from '../../api/generated/types.ts';
-import { isControlledBy, nameOf, namespaceOf } from '../../api/meta/object.ts';
+import type { Pod, Service } from '../../api/generated/types.ts';
+import { isControlledBy, isTerminating, nameOf } from '../../api/meta/object.ts';
+import { namespaceOf, uidOf } from '../../api/meta/object.ts';
 import { ignoring, isForbidden } from '../../api/meta/status-error.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
-import { services } from '../../api/resources.ts';
+import { pods as podResource, services } from '../../api/resources.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import type { Client } from '../../client/client.ts';
 import { listAll } from '../../client/list-all.ts';
+import type { WatchEvent } from '../../client/transport.ts';
 import { listPods } from '../objects/list-pods.ts';
-import { findLeaders, termOf } from './find-leaders.ts';
+import { findLeaders, hasBecomeFollower, termOf } from './find-leaders.ts';
 
-/** A leader that moves away and back during one long copy is away for longer than this. */
+/** For Services that select the leader, and for a user who may not watch pods. */
 const LOOK_EVERY_MS = 2000;
 
 /** The copies so far are of no use. */
@@ -23,7 +25,8 @@ export interface Leadership {
   readonly leaders: readonly string[];
   /** Throws LeaderChanged if another has led since. False while one of them does not lead. */
   isUnchanged(pods?: readonly Pod[]): Promise<boolean>;
-  /** Stops following. Once the backup has stopped a leader, a change is expected. */
+  /** The backup has stopped a leader. It may now get a successor, but must not follow it. */
+  expectSuccessor(): void;
   end(): void;
 }
 
@@ -32,36 +35,88 @@ export async function followLeadership(
   sets: readonly AnySet[],
 ): Promise<Leadership> {
   const namespace = namespaceOf(sets[0] ?? {});
-  const read = async (known?: readonly Pod[]) => {
-    const pods = known ?? (await listPods(client, namespace));
+  const leadersAmong = (pods: readonly Pod[], known: readonly Service[]) => {
     const members = sets.flatMap((set) =>
       pods.filter((pod) => isControlledBy(pod, set)).map((pod) => ({ set, pod })),
     );
-    const list = await listAll(client.resource(services), { namespace }).catch(
-      ignoring(isForbidden),
-    );
-    return findLeaders(members, list?.items ?? []);
+    return findLeaders(members, known);
   };
-  const first = sets.length > 0 ? await read() : [];
-  const terms = new Set(first.map(termOf));
+  const read = async (pods: readonly Pod[]) => {
+    const api = client.resource(services);
+    const list = await listAll(api, { namespace }).catch(ignoring(isForbidden));
+    return leadersAmong(pods, list?.items ?? []);
+  };
+  const api = client.resource(podResource);
+  const start = sets.length > 0 ? await listAll(api, { namespace }) : undefined;
+  const first = start ? await read(start.items) : [];
   const isKnown = first.length > 0 || sets.some(({ spec }) => spec?.leader?.selector);
-  const ended = new AbortController();
-  let successor: string | undefined;
+  const terms = new Set(first.map(termOf));
+  let change: string | undefined;
+  let isPolled = isKnown;
+  const note = (leaders: readonly Pod[]) => {
+    const successor = leaders.find((pod) => !terms.has(termOf(pod)));
+    if (successor) change ??= `${nameOf(successor)} has become the leader`;
+  };
   const isUnchanged = async (pods?: readonly Pod[]) => {
-    if (ended.signal.aborted) return true;
-    const now = await read(pods);
-    successor ??= now.find((pod) => !terms.has(termOf(pod)))?.metadata.name;
-    if (successor !== undefined) throw new LeaderChanged(`${successor} has become the leader`);
+    const now = isPolled ? await read(pods ?? (await listPods(client, namespace))) : first;
+    if (isPolled) note(now);
+    if (change !== undefined) throw new LeaderChanged(change);
     return now.length === terms.size;
   };
-  const follow = async () => {
-    while (!ended.signal.aborted) {
-      await sleep(systemClock, LOOK_EVERY_MS, ended.signal);
-      // The next check of the backup itself reports what this one has found.
-      await isUnchanged().catch(() => {});
-    }
+  const ended = new AbortController();
+  if (start && isKnown) {
+    const latest = new Map(start.items.map((pod) => [uidOf(pod), pod]));
+    const isStopping = (leader: Pod) => isTerminating(latest.get(uidOf(leader)) ?? leader);
+    const see = (pod: Pod, isGone: boolean) => {
+      const leader = first.find((one) => uidOf(one) === uidOf(pod));
+      if (isGone && !leader) latest.delete(uidOf(pod));
+      else latest.set(uidOf(pod), pod);
+      if (!first.some(isStopping)) note(leadersAmong([...latest.values()], []));
+      else if (leader && hasBecomeFollower(leader, pod))
+        change ??= `${nameOf(pod)} has followed another leader`;
+    };
+    const { resourceVersion } = start;
+    // The next check of the backup itself reports what these have found.
+    const look = () => isUnchanged().catch(() => {});
+    void followPods(client, { namespace, resourceVersion, see, look }, ended.signal);
+  }
+  return {
+    leaders: first.map(nameOf),
+    isUnchanged,
+    expectSuccessor: () => void (isPolled = false),
+    end: () => ended.abort(),
   };
-  if (isKnown) void follow();
-  else ended.abort();
-  return { leaders: first.map(nameOf), isUnchanged, end: () => ended.abort() };
+}
+
+interface Following {
+  readonly namespace: string;
+  readonly resourceVersion: string;
+  /** Gets each change of a pod. A poll would miss a leader that moves away and back. */
+  readonly see: (pod: Pod, isGone: boolean) => void;
+  readonly look: () => Promise<unknown>;
+}
+
+async function followPods(client: Client, following: Following, signal: AbortSignal) {
+  const { namespace, see, look } = following;
+  let { resourceVersion } = following;
+  let isWatching = false;
+  const event = ({ type, object }: WatchEvent) => {
+    if (type === 'ERROR') return;
+    const pod = object as unknown as Pod;
+    resourceVersion = pod.metadata.resourceVersion ?? resourceVersion;
+    see(pod, type === 'DELETED');
+  };
+  const end = () => void (isWatching = false);
+  while (!signal.aborted) {
+    if (!isWatching) {
+      isWatching = true;
+      await client
+        .resource(podResource)
+        .watch({ namespace, resourceVersion }, { event, end }, { signal })
+        // Schedules of earlier versions may only list pods.
+        .catch((error: unknown) => void (isWatching = isForbidden(error)));
+    }
+    await sleep(systemClock, LOOK_EVERY_MS, signal);
+    if (!signal.aborted) await look();
+  }
 }

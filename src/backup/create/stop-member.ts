@@ -137,7 +137,7 @@ async function evict(
   };
   const waiting = { signal: work.signal, timeoutMs: timeoutOf(work), reason: () => obstacle };
   await untilSeen(attempt, { ...waiting, what: `pod ${name} may be stopped` });
-  if (leads) leadership.end();
+  if (leads) leadership.expectSuccessor();
 }
 
 /**
