@@ -106,7 +106,9 @@ class OwnerLookup {
     const { version, resource } = definition;
     const title = `${who} ${kind} ${namespace}/${name}`;
     const role = tool === 'operator' ? 'operator' : 'deployer';
-    return { title, role, group, version, kind, resource, namespace, name, live: known };
+    const isUnconfirmed = known && deploysTo(known, this.#namespace) === undefined;
+    const place = { group, version, kind, resource, namespace, name };
+    return { title, role, ...place, live: known, ...(isUnconfirmed && { isUnconfirmed }) };
   }
 
   async #read(definition: ResourceDefinition, { namespace, name }: OwnerMark) {
@@ -115,7 +117,7 @@ class OwnerLookup {
       namespace === undefined
         ? (await api.list({ fieldSelector: `metadata.name=${name}` })).items
         : [await api.get({ namespace, name }).catch(ignoring(isNotFound))];
-    return candidates.find((one) => one && mayDeployTo(one, this.#namespace));
+    return candidates.find((one) => one && deploysTo(one, this.#namespace) !== false);
   }
 
   #kindsOf(group: string): Promise<ResourceDefinition[]> {
@@ -129,21 +131,27 @@ class OwnerLookup {
 }
 
 interface Deployer {
-  readonly spec?: { readonly destination?: { readonly namespace?: string } };
+  readonly spec?: {
+    readonly destination?: { readonly namespace?: string };
+    readonly targetNamespace?: string;
+  };
   readonly status?: {
     readonly resources?: readonly { readonly namespace?: string }[];
     readonly inventory?: { readonly entries?: readonly { readonly id?: string }[] };
   };
 }
 
-/** Marks are copied with their objects, and can be forged, so the owner's own list decides. */
-function mayDeployTo(owner: KubernetesObject, namespace: string): boolean {
-  if (namespaceOf(owner) === namespace) return true;
+/**
+ * Marks are copied with their objects, and can be forged, so the owner's own list decides.
+ * Undefined if it has none: a chart may write to any namespace.
+ */
+function deploysTo(owner: KubernetesObject, namespace: string): boolean | undefined {
   const { spec, status } = owner as Deployer;
-  const known = [
-    spec?.destination?.namespace,
+  const declared = [namespaceOf(owner), spec?.destination?.namespace, spec?.targetNamespace];
+  const listed = [
     ...(status?.resources ?? []).map((one) => one.namespace),
     ...(status?.inventory?.entries ?? []).map(({ id }) => id?.split('_')[0]),
   ].filter(Boolean);
-  return known.length === 0 || known.includes(namespace);
+  if ([...declared, ...listed].includes(namespace)) return true;
+  return listed.length > 0 || spec?.destination?.namespace ? false : undefined;
 }

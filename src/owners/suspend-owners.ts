@@ -1,11 +1,15 @@
 // Suspends and resumes owners. What was suspended is recorded on the owners, not in this process.
-import { ignoring, isNotFound } from '../api/meta/status-error.ts';
+import { ignoring, isConflict, isNotFound } from '../api/meta/status-error.ts';
+import type { KubernetesObject } from '../api/meta/object.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { apiOf } from './find-owners.ts';
 import { FIELD_MANAGER, isSuspendedFor, resumeCommands, resumePatch } from './plan/suspension.ts';
 import { suspendCommands, suspendPatch, type Owner, type Purpose } from './plan/suspension.ts';
 import { isSuspended, otherPurposesOf } from './plan/suspension.ts';
+
+/** An owner's controller writes its status often, but not all the time. */
+const CONFLICTS_MAX = 10;
 
 export interface Suspension {
   readonly purpose: Purpose;
@@ -18,9 +22,15 @@ export async function suspendOwners(
   client: Client,
   { purpose, owners, report }: Suspension,
 ): Promise<Owner[]> {
+  const unconfirmed = owners.filter((owner) => owner.isUnconfirmed && !isSuspended(owner));
+  if (unconfirmed[0]) {
+    const message = `the application's marks name ${unconfirmed[0].title}, but that object does not name namespace ${purpose.namespace}`;
+    const action = `if it does own the application, run${suspendCommands(unconfirmed)}and run this command again`;
+    throw new OrdinalError('ORD_OWNER', message, { action });
+  }
   const suspended: Owner[] = [];
   for (const owner of owners) {
-    const live = await patch(client, owner, suspendPatch(owner, purpose)).catch(
+    const live = await patch(client, owner, (now) => suspendPatch(now, purpose)).catch(
       (cause: unknown) => {
         const message = `${owner.title} could not be suspended: ${errorMessage(cause)}`;
         const action = `ask somebody who has the permission to run${suspendCommands([owner])}and run this command again`;
@@ -37,7 +47,7 @@ export async function suspendOwners(
 export async function resumeOwners(client: Client, { purpose, owners, report }: Suspension) {
   const left = owners.filter((owner) => isSuspendedFor(owner, purpose));
   for (const owner of left.toReversed()) {
-    await patch(client, owner, resumePatch(owner, purpose))
+    const live = await patch(client, owner, (now) => resumePatch(now, purpose))
       .catch(ignoring(isNotFound))
       .catch((cause: unknown) => {
         const message = `${owner.title} could not be resumed: ${errorMessage(cause)}`;
@@ -46,14 +56,29 @@ export async function resumeOwners(client: Client, { purpose, owners, report }: 
           cause,
         });
       });
-    const others = otherPurposesOf(owner, purpose).join(', ');
+    const others = otherPurposesOf({ ...owner, live }, purpose).join(', ');
     report(others ? `${owner.title} stays suspended for ${others}` : `resumed ${owner.title}`);
     left.pop();
   }
 }
 
-function patch(client: Client, owner: Owner, body: object) {
-  const { namespace, name } = owner;
-  const options = { fieldManager: FIELD_MANAGER };
-  return apiOf(client, owner).patch({ namespace, name }, { type: 'merge', body }, options);
+/** Another command may add or remove its own record at the same time, which changes the patch. */
+async function patch(
+  client: Client,
+  owner: Owner,
+  patchOf: (owner: Owner) => { metadata?: object },
+): Promise<KubernetesObject> {
+  const api = apiOf(client, owner);
+  const place = { namespace: owner.namespace, name: owner.name };
+  for (let [{ live }, conflicts] = [owner, 0]; ; conflicts++) {
+    const change = patchOf({ ...owner, live });
+    const resourceVersion = live?.metadata.resourceVersion;
+    const body = { ...change, metadata: { ...change.metadata, resourceVersion } };
+    try {
+      return await api.patch(place, { type: 'merge', body }, { fieldManager: FIELD_MANAGER });
+    } catch (error) {
+      if (!isConflict(error) || conflicts === CONFLICTS_MAX) throw error;
+      live = await api.get(place);
+    }
+  }
 }

@@ -6,7 +6,7 @@ import { horizontalPodAutoscalers } from '../../src/api/other-resources.ts';
 import { deployments, namespaces } from '../../src/api/resources.ts';
 import { openCluster } from '../../src/index.ts';
 import { asOwner, findOwners } from '../../src/owners/find-owners.ts';
-import { isSuspended } from '../../src/owners/plan/suspension.ts';
+import { isSuspended, type Owner } from '../../src/owners/plan/suspension.ts';
 import { resumeOwners, suspendOwners } from '../../src/owners/suspend-owners.ts';
 import { suspendClaimOwners } from '../../src/reassign/claim-owners.ts';
 import { until } from '../e2e/until.ts';
@@ -151,4 +151,27 @@ test('reassign refuses while Flux would recreate the PVC, and leaves it suspende
   }
   expect((await ownersOf(web)).map(isSuspended)).toEqual([true]);
   expect(warnings.at(-1)).toMatch(/stays suspended, .*\n.*"suspend":null/);
+});
+
+test('two commands that have read an owner at the same time do not undo each other', async () => {
+  await kustomization('raced', ['first', 'second']);
+  const [first, second] = [await deployment('first', 'raced'), await deployment('second', 'raced')];
+  const command = (namespace: string, owners: readonly Owner[]) =>
+    [clientOf(), { purpose: purposeIn(namespace), owners, report }] as const;
+  const ofFirst = await suspendOwners(...command('first', await ownersOf(first)));
+  const ofSecond = await suspendOwners(...command('second', await ownersOf(second)));
+  await resumeOwners(...command('first', ofFirst));
+  expect((await ownersOf(first)).map(isSuspended)).toEqual([true]);
+  await resumeOwners(...command('second', ofSecond));
+  expect((await ownersOf(first)).map(isSuspended)).toEqual([false]);
+});
+
+test('an owner in another namespace that lists no objects is named, but not suspended', async () => {
+  await kustomization('silent', []);
+  const web = await deployment('guest', 'silent');
+  const suspension = { purpose: purposeIn('guest'), owners: await ownersOf(web), report };
+  await expect(suspendOwners(clientOf(), suspension)).rejects.toThrow(
+    'default/silent, but that object does not name namespace guest',
+  );
+  expect((await ownersOf(web)).map(isSuspended)).toEqual([false]);
 });

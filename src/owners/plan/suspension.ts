@@ -18,6 +18,8 @@ export interface Owner {
   readonly name: string;
   /** Undefined if the user may not read it. */
   readonly live: KubernetesObject | undefined;
+  /** Only a mark on the application names it, and the application's users can write that. */
+  readonly isUnconfirmed?: boolean;
 }
 
 interface Switch {
@@ -117,7 +119,7 @@ function patchOf(owner: Owner, value: Json | undefined, annotations?: object): P
   };
 }
 
-export function suspendPatch(owner: Owner, purpose: Purpose): object {
+export function suspendPatch(owner: Owner, purpose: Purpose): Patch {
   const record = JSON.stringify(earlierValue(owner) ?? true);
   // Somebody has resumed the owner by hand, so the records that it still has mean nothing.
   const stale = isSuspended(owner) ? {} : removalOf(recordsOf(owner));
@@ -131,9 +133,9 @@ export const otherPurposesOf = (owner: Owner, purpose: Purpose) =>
     .filter((key) => !keysOf(purpose).includes(key))
     .map((key) => key.slice(SUSPENDED_FOR.length));
 
-export function resumePatch(owner: Owner, purpose: Purpose): object {
-  const resumes = isSuspended(owner) && otherPurposesOf(owner, purpose).length === 0;
+export function resumePatch(owner: Owner, purpose: Purpose): Patch {
   const own = keysOf(purpose).filter((key) => key in annotationsOf(owner));
+  const resumes = isSuspended(owner) && own.length > 0 && own.length === recordsOf(owner).length;
   return patchOf(owner, resumes ? earlierValue(owner) : undefined, removalOf(own));
 }
 
