@@ -59,7 +59,7 @@ function behindService(pods: readonly Pod[], services: readonly Service[]): Pod[
   return selected.size === 1 ? [...selected] : [];
 }
 
-/** A leader that merely stops loses its label. One that gets a follower's has joined a successor. */
+/** A leader that merely stops loses its label. One that joins a successor gets another. */
 export function hasBecomeFollower(leader: Pod, later: Pod): boolean {
   return Object.entries(later.metadata.labels ?? {}).some(
     ([key, value]) => leader.metadata.labels?.[key] !== value && FOLLOWER_WORD.test(value),
