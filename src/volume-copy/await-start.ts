@@ -108,6 +108,8 @@ class HelperWatch {
     this.#eventsReadMs = steadyMs(systemClock);
     for (const { reason, message = '' } of await this.#warningsOf(pod)) {
       if (reason === 'FailedCreate' && !pod) throw this.#failure(`was refused: ${message}`);
+      // The Job is deleted with its pod as soon as that has failed.
+      if (reason === 'BackoffLimitExceeded' && !pod) throw this.#failure('failed before it ran');
       if (reason === 'FailedScheduling' || reason === 'FailedCreate') continue;
       this.obstacle = `${reason}: ${message}`;
       // The API server learns a moment later that the node may read the pod's PVCs.

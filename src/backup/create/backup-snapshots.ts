@@ -4,7 +4,7 @@ import { controllerOf, keyOf, namespaceOf, type KubernetesObject } from '../../a
 import { persistentVolumeClaims } from '../../api/resources.ts';
 import type { OpenCluster } from '../../client/open-cluster.ts';
 import { createHelper, mountAll, planHelper, withHelper } from '../../volume-copy/helper-job.ts';
-import type { HelperRequest } from '../../volume-copy/helper-job.ts';
+import type { Helper, HelperRequest } from '../../volume-copy/helper-job.ts';
 import { createLeasedJob, newJobName, type LeasedJob } from '../../volume-copy/leased-job.ts';
 import { runningUserOf } from '../../volume-copy/running-user.ts';
 import type { Work } from '../../volume-copy/work.ts';
@@ -55,6 +55,10 @@ export async function backUpFromSnapshots(
     template.spec?.containers[0]?.image === 'host'
       ? undefined
       : withHelper(cluster, { request: { ...first, owner: job.owner }, work: untilFailure }, skip);
+  // A quota may not allow this pod beside the trial. It stays pending until its PVCs exist.
+  const early = trial
+    ? undefined
+    : createReader(cluster, { user: users[0]!, job, index: 0 }, work).catch(() => undefined);
   const temporary: Temporary = { volumes: [], contents: [] };
   const wanted = { plan, owner: job.owner, omitsUnchangedSince, onFailure };
   const taking = withHooks(cluster, { claims, hooks, work: untilFailure }, (onCut) =>
@@ -74,9 +78,13 @@ export async function backUpFromSnapshots(
         (claim) => snapshots.find((one) => one.claim === claim) ?? [],
       );
       const readable = { ...user, claims: own.map(({ claim }) => claim) };
+      const isWhole = own.length === user.claims.length;
+      const prepared = index === 0 ? await early : undefined;
+      if (!isWhole) await prepared?.remove();
       if (own.length === 0) continue;
       const isLast = index === users.length - 1;
-      const member = { user: readable, snapshots: own, index, isLast };
+      const helper = isWhole ? prepared : undefined;
+      const member = { user: readable, snapshots: own, index, isLast, helper };
       const common = { job, omitsUnchangedSince, output, temporary };
       await readSnapshots(cluster, { ...member, ...common }, work).catch((error: unknown) => {
         onFailure(readable.claims, error);
@@ -85,6 +93,7 @@ export async function backUpFromSnapshots(
   } finally {
     abandoned.abort();
     await Promise.allSettled([trial, taking]);
+    await (await early)?.remove();
     await job.remove();
     await deleteRetainedCopies(client, { claims, plan, ...temporary }, work);
   }
@@ -110,32 +119,47 @@ interface MemberSnapshots {
   /** Tells the members of one backup apart. */
   readonly index: number;
   readonly isLast: boolean;
+  /** The result of `createReader`, if that has been called already. */
+  readonly helper: Helper | undefined;
   readonly omitsUnchangedSince: number | undefined;
   readonly output: PartWriterOptions;
   /** Receives the volumes of the copies. */
   readonly temporary: Temporary;
 }
 
-async function readSnapshots(
+const copyName = (job: string, at: number) => `${job}-${at}`;
+
+/** The helper that mounts the copies of a member's PVCs. */
+function createReader(
   cluster: OpenCluster,
-  { user, snapshots, job, index, isLast, omitsUnchangedSince, output, temporary }: MemberSnapshots,
+  { user, job, index }: Pick<MemberSnapshots, 'user' | 'job' | 'index'>,
   work: Work,
-): Promise<void> {
+): Promise<Helper> {
   const name = `${job.owner.name}-${index}`;
-  const copyName = (at: number) => `${name}-${at}`;
-  const copies = mountsOf(user.claims).map((mount, at) => ({ ...mount, claim: copyName(at) }));
-  const reader = readerOf(cluster, user);
+  const copies = mountsOf(user.claims).map((mount, at) => ({
+    ...mount,
+    claim: copyName(name, at),
+  }));
   const volumes = mountAll(copies, { readOnly: true });
-  const helper = await createHelper(cluster, { ...reader, name, owner: job.owner, volumes }, work);
+  return createHelper(
+    cluster,
+    { ...readerOf(cluster, user), name, owner: job.owner, volumes },
+    work,
+  );
+}
+
+async function readSnapshots(cluster: OpenCluster, member: MemberSnapshots, work: Work) {
+  const { user, snapshots, job, isLast, omitsUnchangedSince, output, temporary } = member;
+  const namespace = namespaceOf(user.claims[0] ?? {});
+  const helper = member.helper ?? (await createReader(cluster, member, work));
+  const copyNames = snapshots.map((_, at) => copyName(helper.owner.name, at));
   try {
     for (const [at, snapshot] of snapshots.entries()) {
-      const metadata = { namespace: reader.namespace, name: copyName(at) };
-      const copy = copyOf(snapshot, { ...metadata, ownerReferences: [helper.owner] });
-      await cluster.client.resource(persistentVolumeClaims).create(copy);
+      const metadata = { namespace, name: copyNames[at]!, ownerReferences: [helper.owner] };
+      await cluster.client.resource(persistentVolumeClaims).create(copyOf(snapshot, metadata));
     }
     await helper.start();
-    const copyNames = copies.map(({ claim }) => claim);
-    const provisioned = await volumeNamesOf(cluster.client, reader.namespace, copyNames);
+    const provisioned = await volumeNamesOf(cluster.client, namespace, copyNames);
     temporary.volumes.push(...provisioned);
     await stopRetainingVolumes(cluster.client, provisioned);
     const mounted = { claims: user.claims, snapshotMs: job.createdMs, omitsUnchangedSince, output };

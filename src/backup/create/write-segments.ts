@@ -19,6 +19,8 @@ const PREPARE_BYTES = 48 * 2 ** 20;
 export interface VolumeSource {
   readonly shell: Shell;
   readonly mounted: MountedVolume;
+  /** The result of `listVolume`, if that has been called already. */
+  readonly listing?: Promise<SegmentPlanner> | undefined;
   readonly writer: PartWriter;
   readonly fingerprint: Fingerprint;
   readonly earlierSegments: readonly EarlierSegment[];
@@ -99,16 +101,19 @@ export async function writeSegments(source: VolumeSource, work: Work): Promise<W
 const isCertainToBeRead = ({ isUnchanged, earlier }: PlannedSegment) =>
   !isUnchanged && earlier?.content === undefined;
 
-async function planSegments(source: VolumeSource, work: Work) {
-  const {
-    shell,
-    mounted,
-    fingerprint,
-    frozenMs = -Infinity,
-    omitsUnchangedSince = -Infinity,
-  } = source;
+export async function listVolume(
+  shell: Shell,
+  volume: MountedVolume,
+  work: Work,
+): Promise<SegmentPlanner> {
   const planner = new SegmentPlanner();
-  await listFiles(shell, { ...mounted, onData: (piece) => planner.push(piece) }, work);
+  await listFiles(shell, { ...volume, onData: (piece) => planner.push(piece) }, work);
+  return planner;
+}
+
+async function planSegments(source: VolumeSource, work: Work) {
+  const { fingerprint, frozenMs = -Infinity, omitsUnchangedSince = -Infinity } = source;
+  const planner = await (source.listing ?? listVolume(source.shell, source.mounted, work));
   const settledSeconds = settledSecondsAt(frozenMs);
   // In a snapshot that is a copy of a directory, every file has a new change time.
   const withContentDigest = planner.oldestSeconds >= settledSeconds;

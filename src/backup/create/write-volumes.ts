@@ -11,7 +11,12 @@ import { PartWriter, type PartWriterOptions } from './part-writer.ts';
 import { driverOf } from './snapshot-classes.ts';
 import { indexFile, volumesOf } from '../format/backup-format.ts';
 import { fingerprinter, readIndex } from '../format/volume-index.ts';
-import { writeSegments, type VolumeSource, type WrittenVolume } from './write-segments.ts';
+import {
+  listVolume,
+  writeSegments,
+  type VolumeSource,
+  type WrittenVolume,
+} from './write-segments.ts';
 
 export interface MountedClaims {
   /** In the order of their mounts. */
@@ -30,6 +35,12 @@ export async function writeVolumes(
   work: Work,
 ): Promise<void> {
   const { earlier, encryption } = output;
+  // The first volume is listed while the programs are checked. Without them, that fails unheard.
+  const listing =
+    claims[0] && dataKindOf(claims[0]) === 'tar'
+      ? listVolume(shell, { kind: 'tar', path: mountPathOf(0), claim: keyOf(claims[0]) }, work)
+      : undefined;
+  listing?.catch(() => {});
   const { compression, canSelect } = await checkTools(shell, claims.map(dataKindOf));
   output.onVolume?.();
   for (const [index, claim] of claims.entries()) {
@@ -48,6 +59,7 @@ export async function writeVolumes(
     const source = {
       shell,
       mounted,
+      listing: index === 0 ? listing : undefined,
       writer,
       fingerprint,
       earlierSegments,

@@ -85,7 +85,15 @@ interface HasImage {
 }
 
 /** The database or the application that an image runs. */
-export function entryOf({ image }: HasImage): Database | undefined {
+export function entryOf(container: HasImage): Database | undefined {
+  if (!ENTRIES.has(container)) ENTRIES.set(container, findEntry(container));
+  return ENTRIES.get(container);
+}
+
+/** Most rules of `lint` ask about every container. */
+const ENTRIES = new WeakMap<HasImage, Database | undefined>();
+
+function findEntry({ image }: HasImage): Database | undefined {
   const { owner, name } = parseImage(image);
   const isOtherProgram = [COMPANION, PROXY, CLIENT_IMAGE].some((pattern) => pattern.test(name));
   return CATALOG.find(

@@ -92,8 +92,9 @@ const VARIABLES = {
   // With this driver Helm does not ask the server about each object, so it needs no CRDs.
   HELM_DRIVER: 'memory',
   HELM_MEMORY_DRIVER_DATA: RELEASES_FILE,
-  // The cache of discovery would otherwise grow in the user's home with each run.
-  KUBECACHEDIR: 'cache',
+  // No folder can be made below a file. A cache of discovery would never be used again, and
+  // writing and deleting it takes a tenth of the whole run.
+  KUBECACHEDIR: RELEASES_FILE,
 };
 const SOURCE = /^# Source: [^/\n]+\/(.+)$/gm;
 
