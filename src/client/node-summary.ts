@@ -11,6 +11,8 @@ export interface NodeSummary {
       readonly capacityBytes?: number;
       readonly usedBytes?: number;
       readonly availableBytes?: number;
+      readonly inodes?: number;
+      readonly inodesFree?: number;
     }[];
   }[];
 }

@@ -11,7 +11,8 @@ const claim = (name: string): PersistentVolumeClaim => ({
 
 test('a PVC has the usage of its mount, and its pods; without a mount it has only its size', () => {
   const pvcRef = { namespace: 'shop', name: 'data' };
-  const volume = [{ pvcRef, capacityBytes: 100, usedBytes: 40, availableBytes: 50 }, {}];
+  const inodes = { inodes: 10, inodesFree: 1 };
+  const volume = [{ pvcRef, capacityBytes: 100, usedBytes: 40, availableBytes: 50, ...inodes }, {}];
   const told = [
     { pods: ['a', 'b'].map((name) => ({ podRef: { namespace: 'default', name }, volume })) },
     {},
@@ -23,6 +24,8 @@ test('a PVC has the usage of its mount, and its pods; without a mount it has onl
       capacityBytes: 100,
       usedBytes: 40,
       availableBytes: 50,
+      inodesUsed: 9,
+      inodesFree: 1,
       pods: ['a', 'b'],
     },
     { namespace: 'shop', claim: 'unused', capacityBytes: 2 ** 30, pods: [] },

@@ -23,6 +23,9 @@ export interface ClaimFill {
   readonly capacityBytes: number;
   readonly usedBytes?: number;
   readonly availableBytes?: number;
+  /** Absent for a file system that has no fixed number of them. */
+  readonly inodesUsed?: number;
+  readonly inodesFree?: number;
   readonly pods: readonly string[];
 }
 
@@ -65,7 +68,7 @@ export function fillOf(
     const own = mounts.filter(
       ({ pvcRef }) => pvcRef?.name === name && pvcRef.namespace === namespace,
     );
-    const { capacityBytes, usedBytes, availableBytes } = own[0] ?? {};
+    const { capacityBytes, usedBytes, availableBytes, inodes, inodesFree } = own[0] ?? {};
     const asked =
       claim.status?.capacity?.['storage'] ?? claim.spec?.resources?.requests?.['storage'];
     return {
@@ -74,6 +77,9 @@ export function fillOf(
       capacityBytes: capacityBytes ?? quantityToNumber(parseQuantity(asked ?? '0')),
       ...(usedBytes === undefined ? {} : { usedBytes }),
       ...(availableBytes === undefined ? {} : { availableBytes }),
+      ...(inodes && inodesFree !== undefined
+        ? { inodesUsed: inodes - inodesFree, inodesFree }
+        : {}),
       pods: own.map(({ pod }) => pod),
     };
   });
@@ -82,21 +88,22 @@ export function fillOf(
 function table(fills: readonly ClaimFill[]): string {
   const bytes = (value?: number) => (value === undefined ? '-' : formatBinary(value));
   return textTable([
-    ['NAMESPACE', 'CLAIM', 'SIZE', 'USED', 'FREE', 'USE%', 'PODS'],
-    ...fills.map(({ namespace, claim, capacityBytes, usedBytes, availableBytes, pods }) => [
-      namespace,
-      claim,
-      bytes(capacityBytes),
-      bytes(usedBytes),
-      bytes(availableBytes),
-      percentage(usedBytes, availableBytes),
-      pods.join(',') || '-',
+    ['NAMESPACE', 'CLAIM', 'SIZE', 'USED', 'FREE', 'USE%', 'PODS', 'INODES%'],
+    ...fills.map((fill) => [
+      fill.namespace,
+      fill.claim,
+      bytes(fill.capacityBytes),
+      bytes(fill.usedBytes),
+      bytes(fill.availableBytes),
+      percentage(fill.usedBytes, fill.availableBytes),
+      fill.pods.join(',') || '-',
+      percentage(fill.inodesUsed, fill.inodesFree),
     ]),
   ]);
 }
 
 /** Of what programs can use, rounded up: as `df` has it. */
-function percentage(usedBytes?: number, availableBytes?: number): string {
-  if (usedBytes === undefined || availableBytes === undefined) return '-';
-  return `${Math.ceil((100 * usedBytes) / Math.max(usedBytes + availableBytes, 1))}%`;
+function percentage(used?: number, free?: number): string {
+  if (used === undefined || free === undefined) return '-';
+  return `${Math.ceil((100 * used) / Math.max(used + free, 1))}%`;
 }

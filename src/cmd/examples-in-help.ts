@@ -61,7 +61,10 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'ordinal restore /mnt/backups sts/web --new-namespace copy',
     'ordinal restore /mnt/backups sts/web --extract-to out --path data-web-0/index.html',
   ],
-  reassign: ['ordinal reassign pvc/data --to data-db-0'],
+  reassign: [
+    'ordinal reassign pvc/data --to data-db-0',
+    'ordinal reassign pv/pvc-4f1c --to data-db-0',
+  ],
   move: ['ordinal move sts/web --to other --plan', 'ordinal move sts/web --to other'],
   link: ['ordinal link other --namespaces shop', 'ordinal link other --remove'],
   install: ['ordinal install --image registry.example.com/ordinal:0.1.0 | kubectl apply -f -'],

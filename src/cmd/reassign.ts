@@ -3,7 +3,7 @@ import { systemClock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { ClusterOptions } from '../client/open-cluster.ts';
 import { openCluster } from '../host/cluster/open-cluster.ts';
-import { reassignVolume } from '../reassign/reassign-volume.ts';
+import { claimNameOf, reassignVolume } from '../reassign/reassign-volume.ts';
 import { printFirstLine } from './first-line.ts';
 import { warn } from './until-interrupted.ts';
 
@@ -15,17 +15,21 @@ export interface ReassignFlags extends ClusterOptions {
   readonly timeout: number;
 }
 
-export async function reassign(claim: string, flags: ReassignFlags): Promise<void> {
-  const [from, to] = [claimName(claim), claimName(flags.to)];
+export async function reassign(source: string, flags: ReassignFlags): Promise<void> {
+  const [, named] = /^(?:pv|persistentvolumes?)\/([a-z0-9][a-z0-9.-]*)$/i.exec(source) ?? [];
+  const [given, to] = [named ?? claimName(source), claimName(flags.to)];
   const { client, namespace } = openCluster(flags);
-  printFirstLine(`reassigning the volume of PVC ${from} to PVC ${to}`);
+  printFirstLine(
+    `reassigning ${named ? 'PersistentVolume' : 'the volume of PVC'} ${given} to PVC ${to}`,
+  );
+  const from = named ? await claimNameOf(client, named, namespace) : given;
   const texts: Readonly<Record<string, string>> = {
     retain: 'The volume is retained while it has no PVC.\n',
     delete: `PVC ${from} is deleted.\n`,
     create: `PVC ${to} is created.\n`,
   };
   const volume = await reassignVolume(
-    { namespace, from, to, release: flags.release, retain: flags.retain },
+    { namespace, from, to, volume: named, release: flags.release, retain: flags.retain },
     {
       client,
       suspend: flags.suspend,

@@ -3,6 +3,7 @@
 import type { Readable } from 'node:stream';
 import type { NodeConnection } from '../base/node-connection.ts';
 import { nameOf, namespaceOf } from '../api/meta/object.ts';
+import { fullerOf } from '../controllers/statefulset/plan/fill-level.ts';
 import type { MeasureVolumes } from '../controllers/statefulset/volume-watcher.ts';
 import { HOOK_OUTPUT_CHARS_MAX, type RunInPod } from '../workload/run-hook.ts';
 
@@ -39,9 +40,11 @@ export function measureOnNodes(connections: ReadonlyMap<string, NodeConnection>)
     const own = usage?.pods.find(
       ({ namespace, name }) => namespace === namespaceOf(pod) && name === nameOf(pod),
     );
-    const levels = (own?.volumes ?? []).map(
-      ({ claim, usedBytes: used, availableBytes: free }) => [claim, { used, free }] as const,
-    );
+    const levels = (own?.volumes ?? []).map((volume) => {
+      const { claim, usedBytes, availableBytes, inodes, inodesFree } = volume;
+      const ofInodes = { used: inodes - inodesFree, free: inodesFree };
+      return [claim, fullerOf({ used: usedBytes, free: availableBytes }, ofInodes)] as const;
+    });
     return new Map(levels);
   };
 }

@@ -1,15 +1,18 @@
 // What would happen if manifests were applied: nothing is changed for it.
 import { DEFAULT_VERSION } from '../api/emulated-version.ts';
-import type { Pod } from '../api/generated/types.ts';
+import type { Deployment, Pod } from '../api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject, controllerOf } from '../api/meta/object.ts';
+import { ignoring, isHidden } from '../api/meta/status-error.ts';
 import { isDivided, type AnySet } from '../api/ordinal/any-set.ts';
 import { groupVersion } from '../api/resource-definition.ts';
+import { persistentVolumeClaims } from '../api/resources.ts';
 import type { Clock } from '../base/clock.ts';
 import { showsSecret } from '../catalog/plan/hide-secrets.ts';
 import type { Client } from '../client/client.ts';
 import { ordinalSetKind, STATEFUL_SETS } from '../controllers/statefulset/set-kind.ts';
 import { changedFields, type FieldChange } from '../api/meta/changed-fields.ts';
 import { wordsFor } from './plan/command.ts';
+import { warningsOfRelease } from './plan/deleted-claims.ts';
 import { forecastSet, type SetForecast } from './plan/forecast-set.ts';
 import { notesOnDivided } from './plan/kinds/explain-divided.ts';
 import { KindFinder, type ServedKind } from '../client/kind-finder.ts';
@@ -145,7 +148,11 @@ async function forecastOne(
     ({ resource }) =>
       resource.kind === manifest.kind && groupVersion(resource) === manifest.apiVersion,
   );
-  if (!kindOfSet || namespace === undefined) return known;
+  if (namespace === undefined) return known;
+  if (!kindOfSet) {
+    const notes = live && isTaken ? await notesOnClaims(client, live, changes) : [];
+    return notes.length > 0 ? { ...known, notes } : known;
+  }
   if (live && known.change === 'none') {
     const notes = await notesOnRollout(kindOfSet.read(live), { client, clock, write });
     return notes.length > 0 ? { ...known, notes } : known;
@@ -169,6 +176,27 @@ async function forecastOne(
   if (obstacle === undefined) return { ...known, ...writeForecast(foretold, write) };
   const note = `do not delete the set, because the new one would be rejected too: ${obstacle}`;
   return obstacle === refusal ? known : { ...known, notes: [note] };
+}
+
+/** For a Deployment or another workload whose pods the change stops. */
+async function notesOnClaims(
+  client: Client,
+  live: KubernetesObject,
+  changes: readonly FieldChange[],
+): Promise<string[]> {
+  const stopsPods = ({ field, to }: FieldChange) =>
+    field.startsWith('spec.template') || (field === 'spec.replicas' && to === 0);
+  const volumes = (live as Deployment).spec?.template?.spec?.volumes;
+  if (!Array.isArray(volumes) || !changes.some(stopsPods)) return [];
+  const [api, namespace] = [client.resource(persistentVolumeClaims), namespaceOf(live)];
+  const names = volumes.flatMap((one) => one.persistentVolumeClaim?.claimName ?? []);
+  const found = await Promise.all(
+    names.map((name) => api.get({ namespace, name }).catch(ignoring(isHidden))),
+  );
+  return warningsOfRelease(
+    found.filter((one) => one !== undefined),
+    'its pods',
+  );
 }
 
 /** A set of the other kind with the same name has the pods that this one would need. */

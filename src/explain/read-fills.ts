@@ -30,10 +30,12 @@ export async function readFills(
   );
   const fills = new Map<string, VolumeFill>();
   const volumes = summaries.flatMap((one) => one?.pods ?? []).flatMap((pod) => pod.volume ?? []);
-  for (const { pvcRef, capacityBytes, availableBytes } of volumes) {
+  for (const { pvcRef, capacityBytes, availableBytes, inodes, inodesFree } of volumes) {
     if (!pvcRef || capacityBytes === undefined || availableBytes === undefined) continue;
     const fill = { capacityBytes: Number(capacityBytes), availableBytes: Number(availableBytes) };
-    fills.set(`${pvcRef.namespace}/${pvcRef.name}`, fill);
+    const files = inodes &&
+      inodesFree !== undefined && { inodes: Number(inodes), inodesFree: Number(inodesFree) };
+    fills.set(`${pvcRef.namespace}/${pvcRef.name}`, { ...fill, ...files });
   }
   return fills;
 }

@@ -2,7 +2,7 @@
 import { DEFAULT_VERSION } from '../api/emulated-version.ts';
 import type { Pod } from '../api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../api/meta/object.ts';
-import { isHidden, isNotFound } from '../api/meta/status-error.ts';
+import { ignoring, isHidden, isNotFound } from '../api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../api/ordinal/any-set.ts';
 import { withDefaults } from '../api/ordinal/ordinalset-defaults.ts';
 import * as others from '../api/other-resources.ts';
@@ -10,6 +10,7 @@ import type { ResourceDefinition } from '../api/resource-definition.ts';
 import {
   deployments,
   nodes,
+  persistentVolumes,
   podDisruptionBudgets,
   pods,
   secrets,
@@ -75,6 +76,7 @@ export async function readForKind(question: Question): Promise<Read> {
   const asked = base.facts.pods.filter(isWanted);
   const more = await allOf({
     fills: readFills(client, asked.length > 0 ? asked : base.facts.pods),
+    releasedVolumes: readReleased(question, base.facts),
     nodes:
       daemonSets.length > 0
         ? read(nodes, 'DaemonSet').then((all) => all ?? base.facts.nodes)
@@ -87,6 +89,24 @@ export async function readForKind(question: Question): Promise<Read> {
     facts: { ...base.facts, ...lists, ...more, sets: [...(plain ?? []), ...ordinal] },
     unread: [...new Set([...base.unread, ...unread])].toSorted(),
   };
+}
+
+const WITH_CLAIMS: readonly (ExplainedKind | undefined)[] = [
+  undefined,
+  'StatefulSet',
+  'OrdinalSet',
+  'Pod',
+  'PersistentVolumeClaim',
+];
+
+/** They only add notes, and few may list them, so a refusal is not reported. */
+async function readReleased({ client, kind }: Question, { claims, volumes }: Facts) {
+  if (!claims?.length || !WITH_CLAIMS.includes(kind)) return undefined;
+  const all = volumes ?? (await listOf(client, persistentVolumes, {}).catch(ignoring(isHidden)));
+  return all?.filter(
+    ({ spec, status }) =>
+      status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy === 'Retain',
+  );
 }
 
 async function allOf<T extends object>(parts: T): Promise<{ [K in keyof T]: Awaited<T[K]> }> {

@@ -1,7 +1,7 @@
 // Gives the volume of a PVC to a new PVC. It can be killed at any moment, and run again.
 import type { Pod } from '../api/generated/types.ts';
 import { nameOf } from '../api/meta/object.ts';
-import { ignoring, isConflict, isNotFound } from '../api/meta/status-error.ts';
+import { ignoring, isAlreadyExists, isConflict, isNotFound } from '../api/meta/status-error.ts';
 import { persistentVolumeClaims, persistentVolumes, pods } from '../api/resources.ts';
 import { sleep, steadyMs, type Clock } from '../base/clock.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
@@ -9,6 +9,7 @@ import type { Client } from '../client/client.ts';
 import { listAll } from '../client/list-all.ts';
 import { suspendClaimOwners, type OwnerOptions } from './claim-owners.ts';
 import {
+  claimOfVolume,
   formerClaimOf,
   isBeingReassigned,
   markedClaim,
@@ -27,12 +28,28 @@ interface ReassignOptions extends OwnerOptions {
 
 const POLL_MS = 200;
 
+/** The name of the PVC that a volume has or had. Throws OrdinalError `ORD_REASSIGN`. */
+export async function claimNameOf(
+  client: Client,
+  name: string,
+  namespace: string,
+): Promise<string> {
+  const claim = claimOfVolume(await client.resource(persistentVolumes).get({ name }));
+  if (claim.namespace === namespace) return claim.name;
+  const [problem, action] =
+    claim.name === ''
+      ? ['is reserved for no PVC', 'create a PVC that names it in spec.volumeName']
+      : [`belongs to namespace ${claim.namespace}`, `add -n ${claim.namespace}`];
+  throw new OrdinalError('ORD_REASSIGN', `PersistentVolume ${name} ${problem}`, { action });
+}
+
 /** Returns the name of the volume when the new PVC is bound to it. */
 export async function reassignVolume(request: Request, options: ReassignOptions): Promise<string> {
   const { client, clock, timeoutMs, onStep } = options;
   const deadlineMs = steadyMs(clock) + timeoutMs;
-  let volumeName: string | undefined;
-  let areOwnersChecked = false;
+  let volumeName = request.volume;
+  // An owner can do no harm if the PVC gets its old name back.
+  let areOwnersChecked = request.from === request.to;
   for (;;) {
     const snapshot = await readSnapshot(client, request, volumeName);
     volumeName = snapshot.volume && nameOf(snapshot.volume);
@@ -70,7 +87,9 @@ async function readSnapshot(client: Client, request: Request, known?: string): P
   const { namespace, from, to } = request;
   const claimNamed = (name: string) =>
     client.resource(persistentVolumeClaims).get({ namespace, name }).catch(ignoring(isNotFound));
-  const [old, next] = await Promise.all([claimNamed(from), claimNamed(to)]);
+  const [named, next] = await Promise.all([claimNamed(from), claimNamed(to)]);
+  const isItsClaim = named?.spec?.volumeName === request.volume && named?.status?.phase === 'Bound';
+  const old = request.volume === undefined || isItsClaim ? named : undefined;
   const volumes = client.resource(persistentVolumes);
   const begun = known ? [] : (await listAll(volumes, {})).items;
   const resumed = begun.find((one) => isBeingReassigned(one, request));
@@ -78,7 +97,7 @@ async function readSnapshot(client: Client, request: Request, known?: string): P
   const released = old || resumed ? [] : begun.filter((one) => formerClaimOf(one, request));
   if (released.length > 1) {
     const problem = `the retained volumes ${released.map(nameOf).join(', ')} all had a PVC ${from}`;
-    throw new OrdinalError('ORD_REASSIGN', problem, { action: 'bind the right one by hand' });
+    throw new OrdinalError('ORD_REASSIGN', problem, { action: 'name the right one as pv/NAME' });
   }
   const name = known ?? (resumed ?? released[0])?.metadata.name ?? old?.spec?.volumeName;
   const volume = name ? await volumes.get({ name }).catch(ignoring(isNotFound)) : undefined;
@@ -101,7 +120,9 @@ async function perform(step: Step, { client, request, volume }: Target): Promise
   if (step.do === 'retain') {
     // The old PVC counts against a quota only until it is deleted.
     const isOfQuota = (error: unknown) => errorMessage(error).includes('exceeded quota');
-    await claims.create(step.claim, { dryRun: true }).catch(ignoring(isOfQuota));
+    await claims
+      .create(step.claim, { dryRun: true })
+      .catch(ignoring((error) => isOfQuota(error) || isAlreadyExists(error)));
   }
   if ('patch' in step) {
     await client.resource(persistentVolumes).patch(volume, { type: 'merge', body: step.patch });

@@ -3,7 +3,7 @@ import { persistentVolumeClaims, persistentVolumes, pods } from '../../src/api/r
 import { dataOriginOf } from '../../src/api/ordinal/data-origin.ts';
 import { systemClock } from '../../src/base/clock.ts';
 import { startControlPlane, type ControlPlane } from '../../src/testing.ts';
-import { reassignVolume } from '../../src/reassign/reassign-volume.ts';
+import { claimNameOf, reassignVolume } from '../../src/reassign/reassign-volume.ts';
 
 const namespace = 'default';
 let plane: ControlPlane;
@@ -86,4 +86,57 @@ test('a retained volume outlives its new PVC, and can be given back', async () =
   await expect.poll(async () => (await volumeNamed('first')).status?.phase).toBe('Released');
   expect(await reassign('second', 'first')).toBe('first');
   expect((await claimNamed('first')).status?.phase).toBe('Bound');
+});
+
+async function release(name: string): Promise<void> {
+  await createBound(name);
+  const body = { spec: { persistentVolumeReclaimPolicy: 'Retain' } };
+  await plane.client.resource(persistentVolumes).patch({ name }, { type: 'merge', body });
+  await plane.client.resource(persistentVolumeClaims).delete({ namespace, name });
+  await expect.poll(async () => (await volumeNamed(name)).status?.phase).toBe('Released');
+}
+
+async function bindAgain(volume: string, killedAfter?: string) {
+  const onStep = (step: string) => {
+    if (step === killedAfter) throw new Error('killed');
+  };
+  const options = { client: plane.client, clock: systemClock, timeoutMs: 60_000, onStep };
+  const from = await claimNameOf(plane.client, volume, namespace);
+  return await reassignVolume({ namespace, from, to: volume, volume }, options);
+}
+
+const createClaim = (name: string, volumeName: string) =>
+  plane.client.resource(persistentVolumeClaims).create({
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { namespace, name },
+    spec: {
+      accessModes: ['ReadWriteOnce'],
+      storageClassName: 'by-hand',
+      resources: { requests: { storage: '1Mi' } },
+      volumeName,
+    },
+  });
+
+test('a Released volume gets its PVC back, also after kills, but never replaces a later one', async () => {
+  await release('lost');
+  await createClaim('lost', 'another');
+  await expect(bindAgain('lost')).rejects.toThrow('PVC lost already exists');
+  await expect(claimNameOf(plane.client, 'lost', 'shop')).rejects.toThrow('namespace default');
+  await plane.client.resource(persistentVolumeClaims).delete({ namespace, name: 'lost' });
+  await expect.poll(() => claimNamed('lost').catch(() => 'gone')).toBe('gone');
+  for (const step of ['retain', 'reserve', 'create'])
+    await expect(bindAgain('lost', step)).rejects.toThrow('killed');
+  expect([await bindAgain('lost'), await bindAgain('lost')]).toEqual(['lost', 'lost']);
+  expect((await claimNamed('lost')).status?.phase).toBe('Bound');
+});
+
+test('a PVC that names a Released volume is bound to it', async () => {
+  await release('named');
+  const { uid } = (await createClaim('named', 'named')).metadata;
+  expect(await bindAgain('named')).toBe('named');
+  expect(await claimNamed('named')).toMatchObject({
+    metadata: { uid },
+    status: { phase: 'Bound' },
+  });
 });

@@ -6,7 +6,10 @@ import type { ReassignFlags } from '../reassign.ts';
 export function reassignCommand(): Command {
   const command = new Command('reassign')
     .description('give the volume of a PVC to a new PVC with another name, without copying it')
-    .argument('<pvc>', 'the PVC that has the data, such as pvc/data; it is deleted')
+    .argument(
+      '<pvc>',
+      'the PVC that has the data, such as pvc/data, which is deleted; or a retained volume, as pv/NAME',
+    )
     .requiredOption('--to <name>', 'name of the new PVC, in the same namespace', nonEmpty)
     .option('--release <name>', 'the Helm release that is to adopt the new PVC', nonEmpty)
     .option(

@@ -15,11 +15,13 @@ const MINUTE_MS = 60_000;
 const gates = { featureGates: new Map<string, boolean>(), emulatedVersion: '1.36' } as const;
 const asked: string[] = [];
 let answer = '';
+let answerForInodes = '';
 /** What the node tells, whether the member runs or not. */
 let measured = new Map<string, FillLevel>();
 const kind = ordinalSetKind(gates, (pod, { command, container }) => {
   asked.push(`${pod.metadata.name} ${container}: ${command.join(' ')}`);
-  return Promise.resolve({ exitCode: answer === '' ? 1 : 0, output: answer || 'df: not found' });
+  const output = command.includes('-Pi') ? answerForInodes : answer;
+  return Promise.resolve({ exitCode: output === '' ? 1 : 0, output: output || 'df: not found' });
 });
 const kit = useController(DEFAULT_OPTIONS, { ...kind, measureVolumes: async () => measured });
 
@@ -54,13 +56,14 @@ async function create(volumeGrowth: AnySetSpec['volumeGrowth']) {
 
 beforeEach(() => {
   asked.length = 0;
+  answerForInodes = '';
   measured = new Map();
 });
 
 it('OS-408: a volume that is nearly full grows, up to the limit', async () => {
   answer = filled(79, 21);
   await create({ limit: '1400Mi' });
-  expect(asked).toEqual(['web-0 c: df -Pk /data']);
+  expect(asked).toEqual(['web-0 c: df -Pk /data', 'web-0 c: df -Pi /data']);
   expect(size()).toBe('1Gi');
   answer = filled(80, 20);
   await kit.pass(MINUTE_MS);
@@ -86,6 +89,14 @@ it('OS-408: the set says how full that is, and by how much it grows', async () =
   answer = filled(55, 45);
   await create({ threshold: '50%', increase: '2Gi', limit: '10Gi' });
   expect(size()).toBe('3072Mi');
+});
+
+it('OS-408: a volume also grows when its inodes run out', async () => {
+  [answer, answerForInodes] = [filled(20, 80), filled(95, 5)];
+  await create({ limit: '10Gi' });
+  expect(await kit.eventTexts()).toContain(
+    'VolumeGrows: PVC data-web-0 of 1Gi uses 95 % of its inodes: expanding it to 1280Mi',
+  );
 });
 
 it('OS-408: a member that can not tell is named', async () => {

@@ -3,7 +3,7 @@
 import type { PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
 import { isTerminating, keyOf, nameOf, namespaceOf } from '../../api/meta/object.ts';
 import { isConflict } from '../../api/meta/status-error.ts';
-import type { AnySet, SetHook } from '../../api/ordinal/any-set.ts';
+import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { persistentVolumeClaims } from '../../api/resources.ts';
 import type { Clock, Timer } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';
@@ -13,7 +13,7 @@ import type { Lister } from '../../client/informer.ts';
 import { isRunningReady } from '../../workload/plan/pod-state.ts';
 import type { RunInPod } from '../../workload/run-hook.ts';
 import { mountedClaim } from './plan/claims.ts';
-import { type FillLevel, percentOf, sizeWhenFull } from './plan/fill-level.ts';
+import { type FillLevel, fullerOf, percentOf, sizeWhenFull } from './plan/fill-level.ts';
 import { ofSize, sizeOf } from './plan/claim-size.ts';
 
 /** How full the mounted claims of a pod are, by their names, whether its containers run or not. */
@@ -82,10 +82,10 @@ export class VolumeWatcher {
   async #askAll(set: AnySet, pods: readonly Pod[], runInPod: RunInPod): Promise<void> {
     for (const pod of pods) {
       const measured = await this.#options.measureVolumes?.(pod).catch(() => undefined);
-      for (const { name, hook } of looksInto(set, pod)) {
+      for (const { name, ...mount } of looksInto(set, pod)) {
         if (this.#abort.signal.aborted) return;
         try {
-          const level = measured?.get(name) ?? (await this.#ask(pod, hook, runInPod));
+          const level = measured?.get(name) ?? (await this.#ask(pod, mount, runInPod));
           await this.#keepRoom(set, { namespace: namespaceOf(set), name }, level);
         } catch (error) {
           // Looked at again soon.
@@ -98,11 +98,15 @@ export class VolumeWatcher {
     }
   }
 
-  async #ask(pod: Pod, hook: SetHook, runInPod: RunInPod): Promise<FillLevel> {
-    const { exitCode, output } = await runInPod(pod, hook, this.#abort.signal);
+  async #ask(pod: Pod, { container, path }: Mount, runInPod: RunInPod): Promise<FillLevel> {
+    const df = (flags: string) =>
+      runInPod(pod, { container, command: ['df', flags, path] }, this.#abort.signal);
+    const { exitCode, output } = await df('-Pk');
     const level = fillLevel(output);
     if (exitCode !== 0 || !level) throw new Error(output.trim());
-    return level;
+    // Not every df has this option, and not every file system counts inodes.
+    const inodes = await df('-Pi').catch(() => undefined);
+    return fullerOf(level, inodes?.exitCode === 0 ? fillLevel(inodes.output) : undefined);
   }
 
   async #keepRoom(
@@ -117,7 +121,10 @@ export class VolumeWatcher {
     const size = sizeWhenFull(claim, level, growth);
     if (size === undefined) return;
     const before = sizeOf(claim);
-    const what = `PVC ${name.name} of ${before} is ${percentOf(level)} % full`;
+    const fill = level.isOfInodes
+      ? `uses ${percentOf(level)} % of its inodes`
+      : `is ${percentOf(level)} % full`;
+    const what = `PVC ${name.name} of ${before} ${fill}`;
     if (size === before) {
       this.#say(set, 'Warning', 'VolumeAtLimit', `${what}, and has reached its limit`);
       return;
@@ -131,20 +138,25 @@ export class VolumeWatcher {
   }
 }
 
+interface Mount {
+  readonly container: string;
+  readonly path: string;
+}
+
 /** How full each claim of a member is, is seen where it is mounted. */
-function looksInto(set: AnySet, pod: Pod): { name: string; hook: SetHook }[] {
+function looksInto(set: AnySet, pod: Pod): (Mount & { name: string })[] {
   return (set.spec?.volumeClaimTemplates ?? []).flatMap((template) => {
     const name = mountedClaim(pod, nameOf(template));
     for (const { name: container, volumeMounts = [] } of pod.spec?.containers ?? []) {
       const path = volumeMounts.find((mount) => mount.name === nameOf(template))?.mountPath;
       if (name === undefined || path === undefined) continue;
-      return [{ name, hook: { container, command: ['df', '-Pk', path] } }];
+      return [{ name, container, path }];
     }
     return [];
   });
 }
 
-/** What `df -Pk` says: device, size, used, free, percent, place. */
+/** What `df -P` says: device, size, used, free, percent, place. */
 function fillLevel(output: string): FillLevel | undefined {
   const [, used, free] = /\s\d+\s+(\d+)\s+(\d+)\s+\d+%\s/.exec(output) ?? [];
   return used === undefined ? undefined : { used: Number(used), free: Number(free) };

@@ -34,3 +34,14 @@ test('the advice for a full volume moves on with each step that the user takes',
   const pending = { type: 'FileSystemResizePending', status: 'True' };
   expect(adviceFor('1Gi', [pending])).toBe('delete pod/db-0 -n shop');
 });
+
+test('a volume without free inodes is full, whatever room it has', () => {
+  const claim = { metadata: { namespace: 'shop', name: 'data' }, kind: 'PersistentVolumeClaim' };
+  const messagesFor = (inodesFree: number) => {
+    const fill = { capacityBytes: 2 ** 26, availableBytes: 2 ** 25, inodes: 2048, inodesFree };
+    const known = { ...facts, fills: new Map([['shop/data', fill]]) };
+    return explainFullClaim(claim as PersistentVolumeClaim, 'it', known).map((one) => one.message);
+  };
+  expect(messagesFor(0)).toEqual(['it can take no more files: all of its 2048 inodes are used']);
+  expect(messagesFor(500)).toEqual([]);
+});

@@ -11,14 +11,20 @@ import { makeReason, type Reason } from './reason.ts';
 
 const MIB = 2 ** 20;
 /** A file system refuses before its last block is used; of a large one, a share is still much. */
-const FULL = { share: 0.02, bytes: 16 * MIB };
+const FULL = { share: 0.02, bytes: 16 * MIB, inodes: 16 };
 
 const bytesOf = (quantity: string) => quantityToNumber(parseQuantity(quantity));
 
-function isFull(fill: VolumeFill | undefined): boolean {
+function lacksBytes(fill: VolumeFill | undefined): boolean {
   if (!fill || fill.capacityBytes === 0) return false;
   return fill.availableBytes <= Math.min(fill.capacityBytes * FULL.share, FULL.bytes);
 }
+
+const lacksInodes = (fill: VolumeFill | undefined) =>
+  !!fill?.inodes &&
+  (fill.inodesFree ?? Infinity) <= Math.min(fill.inodes * FULL.share, FULL.inodes);
+
+const isFull = (fill: VolumeFill | undefined) => lacksBytes(fill) || lacksInodes(fill);
 
 /** `what`: `its volume`. */
 export function explainFullClaim(
@@ -27,9 +33,12 @@ export function explainFullClaim(
   facts: Facts,
 ): Reason[] {
   const broken = explainBreakage(claim, what);
-  if (broken.length > 0 || !isFull(facts.fills?.get(keyOf(claim)))) return broken;
+  const fill = facts.fills?.get(keyOf(claim));
+  if (broken.length > 0 || !isFull(fill)) return broken;
   const size = claim.status?.capacity?.['storage'] ?? '0';
-  const message = `${what} is full: all of its ${size} are used`;
+  const message = lacksBytes(fill)
+    ? `${what} is full: all of its ${size} are used`
+    : `${what} can take no more files: all of its ${fill?.inodes} inodes are used`;
   const requested = claim.spec?.resources?.requests?.['storage'] ?? size;
   if (bytesOf(requested) > bytesOf(size)) {
     const resize = pendingResize(claim, facts);
@@ -44,7 +53,7 @@ export function explainFullClaim(
   return [
     makeReason('VolumeFull', {
       message,
-      opens: 'free up space, or expand the volume:',
+      opens: `${lacksBytes(fill) ? 'free up space' : 'delete files'}, or expand the volume:`,
       commands: [patchCommand(claim, { spec: { resources: { requests: { storage } } } })],
     }),
   ];

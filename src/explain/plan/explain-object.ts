@@ -2,8 +2,9 @@
 import type { PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { claimNames } from '../../api/core/volume/claims-of-pod.ts';
-import { nameOf, uidOf } from '../../api/meta/object.ts';
+import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import { parsePodName } from '../../controllers/statefulset/plan/identity.ts';
+import { notesOnReleased } from './deleted-claims.ts';
 import { explainClaim } from './explain-claim.ts';
 import { explainFullClaim } from './explain-full-volume.ts';
 import { explainPod, stateOf } from './explain-pod.ts';
@@ -58,6 +59,7 @@ export function explainClaimObject(claim: PersistentVolumeClaim, facts: Facts): 
       ...(own ? [own] : ofUsers),
     ],
     works: isBound,
+    notes: notesOnReleased(namespaceOf(claim), (name) => name === nameOf(claim), facts),
   });
 }
 

@@ -16,6 +16,7 @@ import { plan } from '../../controllers/statefulset/plan/plan.ts';
 import { rivalsOf, sharedClaims } from '../../controllers/statefulset/plan/same-claims.ts';
 import type { Plan, Snapshot, Wait } from '../../controllers/statefulset/plan/snapshot.ts';
 import { podObject } from '../../controllers/statefulset/plan/waits.ts';
+import { isClaimOfSet, notesOnReleased } from './deleted-claims.ts';
 import { membersOf, snapshotOf } from './engine-view.ts';
 import { explainCreation } from './explain-creation.ts';
 import { explainGate, isOfOne } from './explain-gate.ts';
@@ -73,6 +74,8 @@ function explainMembers(set: AnySet, facts: Facts): ExplainedSet {
   const isQuiet = whole.length === 0 && members.every((member) => member.waits.length === 0);
   const service = explainSetService(set, facts, isQuiet);
   const move = explainMove(set);
+  const released = notesOnReleased(namespaceOf(set), (name) => isClaimOfSet(set, name), facts);
+  const notes = [...notesOnFailure(set), ...released];
   const waits = [...(move ? [move] : []), ...whole, ...(service ? [service] : [])];
   return {
     object: `${set.kind}/${nameOf(set)}`,
@@ -81,19 +84,19 @@ function explainMembers(set: AnySet, facts: Facts): ExplainedSet {
     summary: summaryOf(snapshot, reports),
     waits,
     members,
-    ...notesOnFailure(set),
+    ...(notes.length > 0 && { notes }),
     isSettled: waits.length === 0 && members.every((member) => member.waits.length === 0),
   };
 }
 
 /** The members have the cause, so the failure of the rollout as a whole is only a note. */
-function notesOnFailure(set: AnySet): { notes?: string[] } {
+function notesOnFailure(set: AnySet): string[] {
   const progress = findCondition(set.status?.conditions, 'Progressing');
-  if (progress?.reason !== 'ProgressDeadlineExceeded') return {};
+  if (progress?.reason !== 'ProgressDeadlineExceeded') return [];
   const release = helmReleaseOf(set);
   const rollback = release ? helmRollbackText(set, release) : '`ordinal rollout undo`';
   const remedy = `fix the cause, or roll back with ${rollback}`;
-  return { notes: [`the rollout has failed, because ${progress.message}; ${remedy}`] };
+  return [`the rollout has failed, because ${progress.message}; ${remedy}`];
 }
 
 function severityOfSet(waits: readonly Reason[], members: readonly MemberReport[]) {

@@ -50,6 +50,8 @@ export interface Facts {
   /** Pods of all namespaces, for what is free on the nodes. */
   readonly allPods?: readonly Pod[] | undefined;
   readonly volumes?: readonly PersistentVolume[] | undefined;
+  /** The retained volumes whose PVCs were deleted. */
+  readonly releasedVolumes?: readonly PersistentVolume[] | undefined;
   readonly storageClasses?: readonly StorageClass[] | undefined;
   readonly services?: readonly Service[] | undefined;
   readonly ingressClasses?: readonly IngressClass[] | undefined;
@@ -65,6 +67,9 @@ export interface Facts {
 export interface VolumeFill {
   readonly capacityBytes: number;
   readonly availableBytes: number;
+  /** Absent for a file system that has no fixed number of them. */
+  readonly inodes?: number;
+  readonly inodesFree?: number;
 }
 
 /** `shop/web-0/main`. */

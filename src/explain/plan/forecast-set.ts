@@ -1,7 +1,8 @@
 // What a manifest would do to a set: which fields and pods, in which order, at what price.
 import { nameLengthFault, SET_NAME_LENGTH_MAX } from '../../api/apps/set-name-length.ts';
+import { claimNames } from '../../api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../api/generated/types.ts';
-import { nameOf } from '../../api/meta/object.ts';
+import { isTerminating, nameOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { unknownOverrideFields } from '../../api/ordinal/overrides.ts';
 import { limitFaults } from '../../api/ordinal/set-limits.ts';
@@ -16,6 +17,7 @@ import { explainGate } from './explain-gate.ts';
 import { rivalsOf, type Rival } from '../../controllers/statefulset/plan/same-claims.ts';
 import type { Snapshot, Wait } from '../../controllers/statefulset/plan/snapshot.ts';
 import { changedFields, type FieldChange } from '../../api/meta/changed-fields.ts';
+import { warningsOfRelease } from './deleted-claims.ts';
 import { membersOf, snapshotOf } from './engine-view.ts';
 import { createPlacement } from './explain-placement.ts';
 import { explainPod } from './explain-pod.ts';
@@ -87,8 +89,19 @@ export function forecastSet(
     immutable: immutable.map(({ field }) => field),
     wayAround: steps,
     rollout,
-    notes: notesOn({ live, wanted, fields, facts }),
+    notes: [...releasedBy(rollout, facts), ...notesOn({ live, wanted, fields, facts })],
   };
+}
+
+function releasedBy({ steps }: Rollout, { pods, claims = [], volumes }: Facts): string[] {
+  const stopped = new Set(steps.filter(({ does }) => does !== 'resize').map(({ pod }) => pod));
+  const deleted = claims.filter(isTerminating);
+  return pods
+    .filter((pod) => stopped.has(nameOf(pod)))
+    .flatMap((pod) => {
+      const held = deleted.filter((claim) => claimNames(pod).includes(nameOf(claim)));
+      return warningsOfRelease(held, nameOf(pod), volumes);
+    });
 }
 
 /** The forecast plans once for every change of every pod, which takes minutes beyond this. */

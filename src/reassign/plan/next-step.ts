@@ -8,6 +8,8 @@ export interface Request {
   readonly namespace: string;
   readonly from: string;
   readonly to: string;
+  /** The volume that PVC `from` had. A later PVC of that name is then left alone. */
+  readonly volume?: string | undefined;
   /** The Helm release that is to adopt the new PVC. */
   readonly release?: string | undefined;
   /** The reclaim policy stays Retain, so the volume outlives the new PVC. */
@@ -60,6 +62,12 @@ export function isBeingReassigned(volume: PersistentVolume, request: Request): b
   return progress?.from === request.from && progress.claim.metadata.namespace === request.namespace;
 }
 
+/** The PVC that a volume has or had, also while it is being given to another one. */
+export function claimOfVolume(volume: PersistentVolume): { namespace: string; name: string } {
+  const { namespace = '', name = '' } = volume.spec?.claimRef ?? {};
+  return { namespace, name: progressOf(volume)?.from ?? name };
+}
+
 /** The PVC from which a retained volume was released, as far as the volume tells. */
 export function formerClaimOf(
   { spec = {}, status }: PersistentVolume,
@@ -91,11 +99,20 @@ export function nextStep(snapshot: Snapshot, request: Request): Step {
   if (volume && progress) return continuation({ ...snapshot, volume }, progress, request);
   const isDone = next?.metadata.annotations?.[ORIGIN] === from && next.status?.phase === 'Bound';
   if (!snapshot.old && isDone) return { do: 'nothing' };
+  if (request.volume !== undefined && next && volume?.spec?.claimRef?.uid === uidOf(next)) {
+    return { do: 'nothing' };
+  }
+  if (!old && request.volume !== undefined) {
+    const problem = `PersistentVolume ${request.volume} is neither bound, nor Released with the reclaim policy Retain`;
+    return refuse(problem, `see \`kubectl get pv ${request.volume}\``);
+  }
   if (!old) return refuse(`PVC ${from} does not exist in ${namespace}`, 'check its name and -n');
   if (!volume || volume.spec?.claimRef?.uid !== uidOf(old)) {
     return refuse(`PVC ${from} is not bound to a volume`, 'name the PVC that has the data');
   }
-  if (next) return nameTaken(request);
+  // Kubernetes does not bind a PVC to the Released volume that it names.
+  const isWaiting = next?.spec?.volumeName === nameOf(volume) && next.status?.phase === 'Pending';
+  if (next && !isWaiting) return nameTaken(request);
   const claim = newClaim(old, volume, request);
   const present = volume.spec.persistentVolumeReclaimPolicy;
   const policy = request.retain ? 'Retain' : (present ?? 'Retain');
@@ -104,10 +121,12 @@ export function nextStep(snapshot: Snapshot, request: Request): Step {
   return whileInUse(snapshot, request) ?? { do: 'retain', patch, claim };
 }
 
-const nameTaken = ({ from, to }: Request) =>
+const nameTaken = ({ from, to, volume }: Request) =>
   refuse(
     `PVC ${to} already exists, and may have the only copy of your data`,
-    `look at the files in both PVCs. Only if the data is in ${from} and you need nothing in ${to}, delete ${to} and run this again`,
+    volume === undefined
+      ? `look at the files in both PVCs. Only if the data is in ${from} and you need nothing in ${to}, delete ${to} and run this again`
+      : `stop its pods, keep its data with \`ordinal reassign pvc/${to} --to ${to}-newer\`, and run this again`,
   );
 
 const isFinished = ({ status }: Pod) => status?.phase === 'Succeeded' || status?.phase === 'Failed';

@@ -8,6 +8,8 @@ import { sizeOf } from './claim-size.ts';
 export interface FillLevel {
   readonly used: number;
   readonly free: number;
+  /** It counts inodes instead of bytes. */
+  readonly isOfInodes?: true;
 }
 
 const MIB = 2 ** 20;
@@ -18,6 +20,10 @@ const bytesOf = (size: string | number = 0) => quantityToNumber(parseQuantity(si
 
 export const percentOf = ({ used, free }: FillLevel): number =>
   Math.ceil((100 * used) / Math.max(used + free, 1));
+
+/** A volume is full when it runs out of either. */
+export const fullerOf = (bytes: FillLevel, inodes: FillLevel | undefined): FillLevel =>
+  inodes && percentOf(inodes) > percentOf(bytes) ? { ...inodes, isOfInodes: true } : bytes;
 
 /** The size that a claim gets now; its own if it has reached the limit; absent: it has room. */
 export function sizeWhenFull(
