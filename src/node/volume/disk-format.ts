@@ -28,6 +28,17 @@ const MIB = 1024 * 1024;
 const XFS_LOG_BYTES = 64 * MIB;
 const LAZY = 'nodiscard,lazy_itable_init=1,lazy_journal_init=1';
 
+/**
+ * A check that may write creates lost+found, and fails if no inode is left for that. It ends with 1
+ * when it has put something right.
+ */
+const GROW_EXT4_FILE = `e2fsck -p -E journal_only "$1"
+if [ $? -le 1 ] && dumpe2fs -h "$1" | grep -q '^Free inodes: *0$' && e2fsck -f -n "$1"; then
+  resize2fs -f "$1"
+else
+  e2fsck -f -p "$1" || [ $? = 1 ] && resize2fs "$1"
+fi`;
+
 export const DISK_FORMATS: Readonly<Record<DiskFormatName, DiskFormat>> = {
   ext4: {
     leastBytes: 4 * MIB,
@@ -38,14 +49,7 @@ export const DISK_FORMATS: Readonly<Record<DiskFormatName, DiskFormat>> = {
     // `df` shows the whole size, as the PVC does.
     mountOptions: 'noinit_itable,errors=remount-ro,minixdf',
     growMounted: ({ device }) => ['resize2fs', device],
-    // The check ends with 1 when it has put something right.
-    growFile: (file) => [
-      'sh',
-      '-c',
-      'e2fsck -f -p "$1" || [ $? = 1 ] && resize2fs "$1"',
-      'sh',
-      file,
-    ],
+    growFile: (file) => ['sh', '-c', GROW_EXT4_FILE, 'sh', file],
     usualReserve: (blocks) => Math.min(Math.floor(blocks / 50), 4096),
     reserve: ({ device }, blocks) => [
       'sh',

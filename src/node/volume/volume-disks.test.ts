@@ -143,6 +143,18 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
     await disks.remove(path);
   });
 
+  test('ext4 grows although it has no free inode', async () => {
+    const path = join(root, 'no-inodes');
+    await disks.create(path, 8 * MIB);
+    await disks.attach(path, 'ext4', 'one');
+    await inside(`i=0; while true >${path}/$i; do i=$((i + 1)); done`);
+    await disks.release('one');
+    expect(await disks.grow(path, 'ext4', 32 * MIB)).toBe(true);
+    await disks.attach(path, 'ext4', 'two');
+    expect(await inside(`touch ${path}/more && echo created`)).toBe('created');
+    await disks.remove(path);
+  });
+
   test('a copy of one that was still to grow has its whole size', async () => {
     const [path, copy] = [join(root, 'f'), join(root, 'g')];
     await disks.create(path, 16 * MIB);
