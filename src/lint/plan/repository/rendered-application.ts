@@ -1,0 +1,81 @@
+// One application of a GitOps repository at one revision, as the rules get it.
+import type { KubernetesObject } from '../../../api/meta/object.ts';
+import type { Renders } from '../renders.ts';
+
+/** `helm` is a chart that nothing declares, and `kubectl` such a kustomization or folder. */
+export type DeployerName = 'argocd' | 'flux' | 'helmfile' | 'helm' | 'kubectl';
+
+export interface Place {
+  /** From the root of the repository, with forward slashes. */
+  readonly file: string;
+  readonly line: number;
+}
+
+export interface SourceFile {
+  /** From the root of the repository, with forward slashes. */
+  readonly path: string;
+  readonly text: string;
+}
+
+/** A value that is encrypted, or that only the cluster has. */
+export interface UnknownValue {
+  /** For sentences: `the variable DOMAIN`, `the values in secret/db`. */
+  readonly name: string;
+  /** The text that stands for it in the objects. Without one, it may affect any field. */
+  readonly placeholder?: string | undefined;
+}
+
+/** What Helm needs to know of a release that it installs itself, as it does not for Argo CD. */
+export interface RenderedChart extends Pick<
+  Renders,
+  'crds' | 'upgraded' | 'refusal' | 'helmVersion'
+> {
+  readonly release: string;
+  readonly namespace: string;
+  /** The name in Chart.yaml. */
+  readonly chartName?: string | undefined;
+}
+
+export interface RenderedApplication {
+  /**
+   * Unique in a revision, and the same in the next one exactly if the tool takes it for the same
+   * application. It has the cluster, and the kind, namespace and name of the declaration.
+   */
+  readonly id: string;
+  /** For people: `shop/db`. */
+  readonly name: string;
+  readonly deployer: DeployerName;
+  /** Applications share objects only if this is the same. */
+  readonly cluster?: string | undefined;
+  /**
+   * The Application, Kustomization or HelmRelease as the cluster gets it, after all patches and
+   * substitutions. Pruning, finalizers, force and remediation are read from it.
+   */
+  readonly declaration?: KubernetesObject | undefined;
+  /** The ApplicationSet or ResourceSet that generates the declaration. */
+  readonly generator?: KubernetesObject | undefined;
+  /** The `id` of the application among whose objects the declaration or its generator is. */
+  readonly parent?: string | undefined;
+  /** Where the declaration or its generator is written, or else the main file. */
+  readonly place?: Place | undefined;
+  /** With their namespaces. They include the declarations of other applications. */
+  readonly objects: readonly KubernetesObject[];
+  /** A second render, which shows the values that are generated. */
+  readonly repeated?: readonly KubernetesObject[] | undefined;
+  /** Of a HelmRelease, a release of a helmfile, or a chart. */
+  readonly chart?: RenderedChart | undefined;
+  readonly unknown?: readonly UnknownValue[] | undefined;
+  /** The files of the repository that went into the render. They are read only for findings. */
+  readonly files?: (() => readonly SourceFile[]) | undefined;
+  /** Why it could not be rendered. Then it has no objects. */
+  readonly failure?: string | undefined;
+  /** The change does not affect it. It is not judged, but others may use or take its objects. */
+  readonly isContext?: boolean | undefined;
+}
+
+/** An application that only one list has is removed or new, so affected ones must be in both. */
+export interface Revisions {
+  /** Without it, only standing dangers are found. */
+  readonly previous?: readonly RenderedApplication[] | undefined;
+  readonly current: readonly RenderedApplication[];
+}
