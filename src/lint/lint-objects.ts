@@ -44,4 +44,5 @@ const RULES_BY_TYPE = new Map(
   servedKinds.map(({ resource, rules }) => [`${groupVersion(resource)} ${resource.kind}`, rules]),
 );
 
-const builtInRules: RulesOf = ({ apiVersion, kind }) => RULES_BY_TYPE.get(`${apiVersion} ${kind}`);
+export const builtInRules: RulesOf = ({ apiVersion, kind }) =>
+  RULES_BY_TYPE.get(`${apiVersion} ${kind}`);

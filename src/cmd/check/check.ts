@@ -22,7 +22,8 @@ import { hiding } from '../../check/run/run-schedule.ts';
 import type { ToolsWithFolder } from '../../host/application/application-source.ts';
 import { lintSources } from '../../host/application/lint-sources.ts';
 import { renderSource } from '../../host/application/render-source.ts';
-import { isPlainWord, settingsInSecrets } from '../../host/application/report-secrets.ts';
+import { settingsInSecrets } from '../../host/application/report-secrets.ts';
+import { isPlainWord } from '../../lint/plan/without-secrets.ts';
 import {
   allSettings,
   refuseArguments,

@@ -5,7 +5,7 @@ import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/objec
 import { objectsOf } from '../../client/manifest-objects.ts';
 import type { Finding } from '../../lint/plan/finding.ts';
 import { identityOf } from '../../lint/plan/object-names.ts';
-import type { Place } from '../../lint/report/sarif.ts';
+import type { Place } from '../../lint/plan/repository/rendered-application.ts';
 import type { LintResult } from './lint-sources.ts';
 import { OPTIONS_FILE, type ApplicationFlags } from './resolve-sources.ts';
 import { readUserFile } from './user-file.ts';

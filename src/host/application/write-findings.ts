@@ -3,6 +3,7 @@ import { nameOf, namespaceOf } from '../../api/meta/object.ts';
 import { RECENT_HELM, rollsBackOverKept } from '../../lint/plan/effect/helm-versions.ts';
 import type { Command, Finding, Step } from '../../lint/plan/finding.ts';
 import { labelOf, listText } from '../../lint/plan/object-names.ts';
+import { withoutSecrets } from '../../lint/plan/without-secrets.ts';
 import type { LintReport, WrittenFinding, WrittenStep } from '../../lint/report/report.ts';
 import { ordinalCommand, word } from '../shell/printed-commands.ts';
 import type { LintResult } from './lint-sources.ts';
@@ -16,7 +17,7 @@ import {
   valueWords,
   type WritingFlags,
 } from './printed-helm.ts';
-import { settingsInSecrets, withoutSecrets } from './report-secrets.ts';
+import { settingsInSecrets } from './report-secrets.ts';
 import { allSettings, previousValuesOf } from './resolve-sources.ts';
 
 export function writeFindings(result: LintResult, given: WritingFlags): LintReport {

@@ -61,8 +61,17 @@ export function append<T>(lists: Map<string, T[]>, key: string, item: T): void {
   else lists.set(key, [item]);
 }
 
+/** An object of a repository is a part of its application, and of its cluster. */
+const DECODED_OBJECTS = new WeakMap<KubernetesObject, KubernetesObject>();
+
 /** As the API server reads it: without nulls and unknown fields, and with checked types. */
 function decoded(object: KubernetesObject): KubernetesObject {
+  const result = DECODED_OBJECTS.get(object) ?? decode(object);
+  DECODED_OBJECTS.set(object, result);
+  return result;
+}
+
+function decode(object: KubernetesObject): KubernetesObject {
   const isSet = object.kind === 'OrdinalSet';
   // The schemas in CRDs are large, and the rules read none of them.
   const isKnown = isBuiltIn(object) && object.kind !== 'CustomResourceDefinition';

@@ -35,9 +35,8 @@ export interface Change {
 
 export type Rule = (change: Change) => Problem[];
 
-function transitionOf(renders: Renders, rulesOf: RulesOf): Transition {
+function transitionOf(renders: Renders, rulesOf: RulesOf, deployer: Deployer): Transition {
   const { previous = [], current, upgraded, previousCrds = [], crds = [] } = renders;
-  const deployer = deployerOf(renders);
   const from = { application: applicationOf(previous), crds: previousCrds };
   const to = {
     application: applicationOf(renders.previous ? (upgraded ?? current) : current),
@@ -48,9 +47,13 @@ function transitionOf(renders: Renders, rulesOf: RulesOf): Transition {
   return { deployer, installed, from, to, rulesOf };
 }
 
-export function changeOf(renders: Renders, rulesOf: RulesOf): Change {
-  const transition = transitionOf(renders, rulesOf);
-  const { deployer, from, to } = transition;
+export function changeOf(
+  renders: Renders,
+  rulesOf: RulesOf,
+  deployer = deployerOf(renders),
+): Change {
+  const transition = transitionOf(renders, rulesOf, deployer);
+  const { from, to } = transition;
   const [applied, after] = [from.application, to.application];
   const live = new Map(renders.live?.map((object) => [identityOf(object), object]));
   const present = () => (renders.previous ?? []).map((one) => live.get(identityOf(one)) ?? one);

@@ -3,10 +3,12 @@ import { hookEventsOf } from '../../api/helm-hooks.ts';
 import type { KubernetesObject } from '../../api/meta/object.ts';
 import type { Change } from './change.ts';
 import { keepCommand } from './commands.ts';
+import { SYNC_OPTIONS } from './effect/argo-cd.ts';
 import { deletionPoliciesOf } from './effect/helm.ts';
 import { destroys, type Outcome } from './effect/outcome.ts';
 import type { Problem } from './finding.ts';
 import { identityOf, labelOf } from './object-names.ts';
+import { fieldsText, rejectedFields } from './rejected-fields.ts';
 
 const SHORT_KINDS: Readonly<Record<string, string>> = {
   PersistentVolumeClaim: 'PVC',
@@ -33,22 +35,39 @@ export function originOf(outcome: Outcome, { effect }: Change): Outcome {
 
 /** A script may have conditions that the manifests do not decide. */
 export const severityOf = (outcome: Outcome, change: Change): Problem['severity'] =>
-  originOf(outcome, change).cause?.is === 'script' ? 'warning' : 'error';
+  originOf(outcome, change).cause?.is === 'script' || isConditional(outcome, change)
+    ? 'warning'
+    : 'error';
 
-/** A sentence without its full stop, which ends with "deletes it". */
-export function deletionText({ object, cause, action }: Outcome, change: Change): string {
+/** The deletion waits for a person, or depends on what the manifests do not say. */
+export function isConditional(outcome: Outcome, change: Change): boolean {
+  const { cause } = originOf(outcome, change);
+  return cause?.is === 'removed' && cause.condition !== undefined;
+}
+
+/** A sentence without its full stop, which ends with "deletes it" and its condition. */
+export function deletionText(outcome: Outcome, change: Change): string {
+  const { object, cause, action } = outcome;
   const [noun, deleter] = [nounOf(object), change.deployer.name];
   if (cause?.is === 'dependent') {
-    return `The upgrade deletes ${labelOf(cause.of)}, to which this ${noun} belongs, so Kubernetes deletes it`;
+    return `The upgrade ${isConditional(outcome, change) ? 'may delete' : 'deletes'} ${labelOf(cause.of)}, to which this ${noun} belongs, so Kubernetes deletes it`;
   }
   if (cause?.is === 'script') {
     return `The script of the hook ${labelOf(cause.of)} names this ${noun}, and probably deletes it`;
   }
   if (cause?.is === 'hook') {
     const when = action === 'replace' ? 'creates it anew in each upgrade, and first ' : '';
-    return `This ${noun} is a hook, so ${deleter} ${when}deletes it`;
+    return `This ${noun} is a hook, so ${cause.by ?? deleter} ${when}deletes it`;
   }
-  return `${whyItLeaves(object, change)}, so ${deleter} deletes it`;
+  if (cause?.is === 'forced') {
+    const { rejection, by, setting } = cause;
+    return rejection
+      ? `The upgrade changes what is immutable: ${fieldsText(object, rejectedFields(object, rejection))}. Because of ${setting}, ${by} creates this ${noun} anew, and first deletes it`
+      : `Because of ${setting}, ${by} creates this ${noun} anew in each sync, and first deletes it`;
+  }
+  const { text = `${whyItLeaves(object, change)}, so ${deleter} deletes it`, condition } =
+    cause?.is === 'removed' ? cause : {};
+  return condition === undefined ? text : `${text} (${condition})`;
 }
 
 function whyItLeaves(object: KubernetesObject, { after, renders }: Change): string {
@@ -89,6 +108,10 @@ export function prevention(outcome: Outcome, change: Change): Pick<Problem, 'ste
   if (cause?.is === 'script') {
     return { steps: [{ how: `Read the script of ${labelOf(cause.of)} before you upgrade.` }] };
   }
+  if (cause?.is === 'forced') {
+    const fields = cause.rejection ? 'keep the immutable fields as they are, and ' : '';
+    return { steps: [{ how: `To keep ${name}, ${fields}remove ${cause.setting}.` }] };
+  }
   const isHook = [object, outcome.object].some((one) =>
     isDeletedAsHook(change.after.objects.get(identityOf(one)) ?? { ...one, metadata: {} }),
   );
@@ -103,5 +126,9 @@ export function prevention(outcome: Outcome, change: Change): Pick<Problem, 'ste
     !change.after.objects.has(identityOf(outcome.object));
   const kept = isRemovedToo ? [object, outcome.object] : [object];
   const commands = kept.map((one) => keepCommand(one, change));
-  return { steps: [{ how: `Keep ${name}:`, commands }], solved: {} };
+  const mayBeOfArgo = change.renders.release !== undefined && !change.renders.live;
+  const note = mayBeOfArgo
+    ? ` (if Argo CD deploys the chart, with ${SYNC_OPTIONS}=Prune=false instead)`
+    : '';
+  return { steps: [{ how: `Keep ${name}${note}:`, commands }], solved: {} };
 }

@@ -6,6 +6,7 @@ import { keepingObstacle, nounOf } from './deletions.ts';
 import type { Refusal } from './effect/outcome.ts';
 import type { Problem } from './finding.ts';
 import { identityOf, labelOf } from './object-names.ts';
+import type { Renders } from './renders.ts';
 
 export function refusedByDeployer(
   refusal: Exclude<Refusal, { is: 'immutable' }>,
@@ -54,23 +55,24 @@ function foreign(object: KubernetesObject, change: Change): Problem {
     markCommand('label', object, labels),
   ];
   const how = `Hand the ${noun} to the release, and keep a rollback from deleting it:`;
-  const steps = [{ how, commands }];
+  const asEdit = `Give the ${noun} of the chart another name, or let Helm take ownership of the existing one.`;
+  const steps = [{ how, commands, asEdit }];
   return { severity: 'error', object, message: message(origin), steps, solved: {} };
 }
 
 /** Stands for the release in findings that are about no single object. */
-export const releaseObject = ({ renders }: Change): KubernetesObject => ({
+export const releaseObject = (renders: Renders): KubernetesObject => ({
   apiVersion: 'helm.sh/v1',
   kind: 'Release',
   metadata: { name: renders.release ?? '', namespace: renders.namespace ?? 'default' },
 });
 
 /** The chart may look for something that only the real cluster has, so this is no error. */
-export function unrenderedUpgrade(change: Change): Problem[] {
-  const { refusal } = change.renders;
+export function unrenderedUpgrade(renders: Renders): Problem[] {
+  const { refusal } = renders;
   if (refusal === undefined) return [];
   const message = `Helm can render the chart for an installation, but not for this upgrade: ${refusal}`;
   const how =
     'Give the values that the chart asks for. If it needs other objects of your cluster, use ordinal plan --release.';
-  return [{ severity: 'warning', object: releaseObject(change), message, steps: [{ how }] }];
+  return [{ severity: 'warning', object: releaseObject(renders), message, steps: [{ how }] }];
 }

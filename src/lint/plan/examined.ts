@@ -25,7 +25,11 @@ export interface Examined {
 
 const isUnderstood = (object: KubernetesObject) => operatedStoreOf(object)?.operator !== undefined;
 
-export function examinedOf({ before, after, renders }: Change): Examined {
+export function examinedOf({
+  before,
+  after,
+  renders,
+}: Pick<Change, 'before' | 'after' | 'renders'>): Examined {
   const workloads = new Map([...before.workloads, ...after.workloads]);
   const declared = new Set(
     [before, after].flatMap((one) => objectsOfKind(one, 'PersistentVolumeClaim')).map(identityOf),
@@ -51,6 +55,22 @@ export function examinedOf({ before, after, renders }: Change): Examined {
       externalPvcs: [...mounted].filter((identity) => !declared.has(identity)).length,
       hooks: [...after.objects.values()].filter((one) => isHook(one) && runsScript(one)).length,
       upgrade: renders.refusal !== undefined,
+    },
+  };
+}
+
+export function totalOf(parts: readonly Examined[]): Examined {
+  const sum = (countOf: (part: Examined) => number) =>
+    parts.reduce((total, part) => total + countOf(part), 0);
+  return {
+    workloads: sum(({ workloads }) => workloads),
+    pvcs: sum(({ pvcs }) => pvcs),
+    customResources: sum(({ customResources }) => customResources),
+    notExamined: {
+      customResources: sum(({ notExamined }) => notExamined.customResources),
+      externalPvcs: sum(({ notExamined }) => notExamined.externalPvcs),
+      hooks: sum(({ notExamined }) => notExamined.hooks),
+      upgrade: parts.some(({ notExamined }) => notExamined.upgrade),
     },
   };
 }

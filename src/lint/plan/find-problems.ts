@@ -76,8 +76,14 @@ const OF_EACH_UPGRADE = new Set<RuleName>([
   'object-missing',
 ]);
 
-function problemsOf(rule: RuleName, change: Change, toItself: Change | undefined): Problem[] {
-  const find = IMPLEMENTATIONS[rule];
+type Rules = Partial<Record<RuleName, Rule>>;
+
+function problemsOf(
+  rule: RuleName,
+  change: Change,
+  { toItself, rules }: { toItself: Change | undefined; rules: Rules },
+): Problem[] {
+  const find = rules[rule] ?? IMPLEMENTATIONS[rule];
   if (toItself && OF_EACH_UPGRADE.has(rule)) {
     return find(toItself).map(({ object, message, steps }) => ({
       severity: 'warning',
@@ -109,20 +115,27 @@ function withoutRepetitions(findings: readonly Finding[]): Finding[] {
   );
 }
 
-/** Errors come first. */
-export function findProblems(change: Change, accepted: readonly Acceptance[]): Finding[] {
+/** Errors come first. `rules` take the place of the usual ones. */
+export function findProblems(
+  change: Change,
+  accepted: readonly Acceptance[],
+  rules: Rules = {},
+): Finding[] {
   const { live, renders, rulesOf } = change;
   const isAlone = !renders.previous && (renders.upgraded ?? renders.refusal) !== undefined;
   const itself = { ...renders, previous: renders.current, previousCrds: renders.crds };
-  const toItself = isAlone ? changeOf(itself, rulesOf) : undefined;
+  const toItself = isAlone ? changeOf(itself, rulesOf, change.deployer) : undefined;
   const findings = RULE_NAMES.flatMap((rule) =>
-    problemsOf(rule, change, toItself).map((problem): Finding => {
+    problemsOf(rule, change, { toItself, rules }).map((problem): Finding => {
       const identity = identityOf(problem.object);
       const reason = [
         ...[problem.object, change.after.objects.get(identity), live.get(identity)].map(
           (object) => object?.metadata.annotations?.[`${ACCEPT_ANNOTATION}${rule}`],
         ),
-        accepted.find((one) => one.rule === rule && isAbout(one, problem.object))?.reason,
+        accepted.find(
+          (one) =>
+            one.rule === rule && one.application === undefined && isAbout(one, problem.object),
+        )?.reason,
       ].find((text) => typeof text === 'string' && text.trim() !== '');
       return { rule, ...problem, ...(reason === undefined ? {} : { accepted: reason }) };
     }),

@@ -1,4 +1,5 @@
 // What a rule reports about manifests, and the steps that get the user past it.
+import type { FieldChange } from '../../api/meta/changed-fields.ts';
 import type { KubernetesObject } from '../../api/meta/object.ts';
 
 /** What each rule finds, in the order in which findings are reported. */
@@ -46,6 +47,8 @@ export interface Step {
   /** One or more whole sentences. */
   readonly how: string;
   readonly commands?: readonly Command[];
+  /** What takes the place of a step with commands in a GitOps repository. */
+  readonly asEdit?: string;
 }
 
 export interface Solution {
@@ -61,6 +64,8 @@ export interface Problem {
   readonly severity: 'error' | 'warning';
   readonly object: KubernetesObject;
   readonly message: string;
+  /** The immutable fields that it is about. */
+  readonly fields?: readonly FieldChange[];
   /** To be taken before the upgrade. */
   readonly steps: readonly Step[];
   /** The commands of the steps resolve the problem. */
@@ -81,5 +86,7 @@ export interface Acceptance {
   readonly rule: RuleName;
   /** `KIND/NAME`. Absent: any object. */
   readonly object?: string;
+  /** The name of an application of a repository. Absent: any application. */
+  readonly application?: string;
   readonly reason: string;
 }

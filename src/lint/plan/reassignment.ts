@@ -40,6 +40,7 @@ export function reassignment(move: Move): Pick<Problem, 'steps' | 'solved'> {
     how: retains
       ? `${stop} the old pods, and give the volume to the new PVC. The volume is retained, because the new set deletes its PVCs in a rollback:`
       : `${stop} the old pods, and give the volume to the new PVC:`,
+    asEdit: `Keep the PVC's name ${listText(disk.claims)}, for example with the chart's existingClaim, fullnameOverride or release name. Otherwise stop the pods, and give the volume to the new PVC with ordinal reassign before you merge this change.`,
     commands: [
       ...clearing,
       ...usersOf(before, disk).flatMap(stopCommands),

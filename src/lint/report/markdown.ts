@@ -1,9 +1,13 @@
 // Findings for a comment on a pull request, or for the summary of a job.
 import {
+  originText,
   resolvedText,
   ROLLBACK_TEXT,
   shownFindings,
+  stepText,
   summaryOf,
+  unexaminedOf,
+  unexaminedText,
   type LintReport,
   type View,
   type WrittenFinding,
@@ -12,10 +16,15 @@ import {
 
 export function lintMarkdown(report: LintReport, view: View): string {
   const { accepted, resolved, upgrade, rollback, note } = report;
+  const unexamined = unexaminedOf(report);
   const paragraphs = [
     '## ordinal lint',
     ...(note === undefined ? [] : [escaped(note)]),
     ...shownFindings(report, view).flatMap(findingParagraphs),
+    ...(unexamined.length === 0 ? [] : ['### Not examined']),
+    ...unexamined.map(
+      (one) => `- ${escaped(`${one.name} (${one.deployer}): ${unexaminedText(one)}`)}`,
+    ),
     ...(resolved ? ['### Upgrade', escaped(resolvedText(report))] : []),
     ...(upgrade === undefined ? [] : [codeBlock([upgrade])]),
     ...(rollback ? ['### Rollback', ROLLBACK_TEXT, ...rollback.flatMap(stepParagraphs)] : []),
@@ -26,17 +35,20 @@ export function lintMarkdown(report: LintReport, view: View): string {
   return `${paragraphs.join('\n\n')}\n`;
 }
 
-function findingParagraphs({ severity, object, rule, message, steps }: WrittenFinding): string[] {
+function findingParagraphs(finding: WrittenFinding): string[] {
+  const { severity, object, rule, message, steps } = finding;
+  const origin = originText(finding);
   return [
     `### ${severity === 'error' ? 'Error' : 'Warning'}: ${escaped(object)} (${rule})`,
+    ...(origin === '' ? [] : [escaped(`In ${origin}.`)]),
     escaped(message),
     ...steps.flatMap(stepParagraphs),
   ];
 }
 
-const stepParagraphs = ({ how, commands }: WrittenStep) => [
-  escaped(how),
-  ...(commands.length === 0 ? [] : [codeBlock(commands)]),
+const stepParagraphs = (step: WrittenStep) => [
+  escaped(stepText(step)),
+  ...(step.commands.length === 0 ? [] : [codeBlock(step.commands)]),
 ];
 
 /** Names come from the chart, and must not become markup, links or mentions. */

@@ -2,10 +2,14 @@
 import type { Examined } from '../plan/examined.ts';
 import type { RuleName } from '../plan/finding.ts';
 import { listText } from '../plan/object-names.ts';
+import type { DeployerName } from '../plan/repository/rendered-application.ts';
 
 export interface WrittenStep {
   readonly how: string;
   readonly commands: readonly string[];
+  /** In a repository, where to make the edit. */
+  readonly file?: string;
+  readonly line?: number;
 }
 
 export interface WrittenFinding {
@@ -14,12 +18,26 @@ export interface WrittenFinding {
   /** `statefulset/db`. */
   readonly object: string;
   readonly namespace?: string;
+  /** In a repository: its application, and where the change causes it. */
+  readonly application?: string;
+  readonly file?: string;
+  readonly line?: number;
   readonly message: string;
   /** The steps as one text, with each command on a line of its own. */
   readonly fix: string;
   readonly steps: readonly WrittenStep[];
   /** The previous version has this warning too. */
   readonly unchanged?: true;
+}
+
+export interface WrittenApplication {
+  readonly name: string;
+  readonly deployer: DeployerName;
+  readonly examined: boolean;
+  /** Why it was not examined. */
+  readonly reason?: string;
+  /** Why the user accepts that. */
+  readonly accepted?: string;
 }
 
 export interface LintReport {
@@ -34,10 +52,41 @@ export interface LintReport {
   /** What the commands assume. */
   readonly note?: string;
   readonly examined: Examined;
+  /** Of a repository: those that the change affects, or else all. Of manifests: the unread ones. */
+  readonly applications?: readonly WrittenApplication[];
+  /** The applications were compared with a base revision. */
+  readonly compared?: true;
 }
 
 export const hasErrors = ({ findings }: LintReport) =>
   findings.some(({ severity }) => severity === 'error');
+
+export const unexaminedOf = ({ applications = [] }: LintReport) =>
+  applications.filter(({ examined }) => !examined);
+
+const isIncomplete = (report: LintReport) =>
+  unexaminedOf(report).some(({ accepted }) => accepted === undefined);
+
+export function exitCodeOf(report: LintReport): 0 | 1 | 2 {
+  if (hasErrors(report)) return 1;
+  return isIncomplete(report) ? 2 : 0;
+}
+
+/** `apps/db.yaml:12`. */
+const placeText = ({ file, line }: Pick<WrittenStep, 'file' | 'line'>) =>
+  file === undefined ? undefined : `${file}:${line ?? 1}`;
+
+/** A step's sentences, after the place of its edit. */
+export const stepText = (step: WrittenStep) =>
+  [placeText(step), step.how].filter(Boolean).join(': ');
+
+/** `shop/db, apps/db.yaml:12`. Empty outside a repository. */
+export const originText = (finding: WrittenFinding) =>
+  [finding.application, placeText(finding)].filter(Boolean).join(', ');
+
+export function unexaminedText({ reason = '', accepted }: WrittenApplication): string {
+  return accepted === undefined ? reason : `${reason} (accepted: ${accepted})`;
+}
 
 export interface View {
   /** Warnings that the upgrade does not change are only counted. */
@@ -61,7 +110,20 @@ export function summaryOf(report: LintReport, view: View): string {
   ].filter(Boolean);
   const rest = others.length === 0 ? '' : `, besides ${others.join(' and ')}`;
   const found = `${counted(errors, 'error')} and ${counted(shown.length - errors, 'warning')}`;
-  return `Found ${found}${rest}. ${examinedText(report.examined)}`;
+  const { applications = [], compared, examined } = report;
+  if (applications.length === 0 && !compared) {
+    return `Found ${found}${rest}. Examined ${examinedText(examined)}`;
+  }
+  const { length } = applications;
+  const done = length - unexaminedOf(report).length;
+  const noun = `${compared ? 'changed ' : ''}application${length === 1 ? '' : 's'}`;
+  const scope = `examined ${done} of ${length} ${noun}`;
+  if (isIncomplete(report)) {
+    // It must not read like a pass.
+    const seen = shown.length === 0 ? 'nothing' : found;
+    return `The result is incomplete: ${scope}, and found ${seen} in what could be read${rest}. That was ${examinedText(examined)}`;
+  }
+  return `Found ${found}${rest}, and ${scope}${length === 0 ? '.' : `, with ${examinedText(examined)}`}`;
 }
 
 function examinedText({ workloads, pvcs, customResources, notExamined }: Examined): string {
@@ -77,7 +139,7 @@ function examinedText({ workloads, pvcs, customResources, notExamined }: Examine
     ...ifAny(notExamined.hooks, 'hook script'),
     ...(notExamined.upgrade ? ['the chart as an upgrade renders it'] : []),
   ];
-  return `Examined ${listText(done)}${left.length > 0 ? `; not examined: ${left.join(', ')}` : ''}.`;
+  return `${listText(done)}${left.length > 0 ? `; not examined: ${left.join(', ')}` : ''}.`;
 }
 
 /** Names the findings that the commands resolve. It promises nothing about any others. */

@@ -1,10 +1,14 @@
 // Findings for a terminal.
 import { terminalLine } from '../../base/terminal-text.ts';
 import {
+  originText,
   resolvedText,
   ROLLBACK_TEXT,
   shownFindings,
+  stepText,
   summaryOf,
+  unexaminedOf,
+  unexaminedText,
   type LintReport,
   type View,
   type WrittenFinding,
@@ -13,12 +17,13 @@ import {
 
 function findingLines(finding: WrittenFinding): string[] {
   const { severity, object, rule, message, steps } = finding;
+  const origin = originText(finding);
   return [
-    `${severity}: ${object} [${rule}]`,
+    `${severity}: ${object} [${rule}]${origin && ` in ${origin}`}`,
     `  ${message}`,
-    ...steps.flatMap(({ how, commands }) => [
-      `  → ${how}`,
-      ...commands.map((command) => `      ${command}`),
+    ...steps.flatMap((step) => [
+      `  → ${stepText(step)}`,
+      ...step.commands.map((command) => `      ${command}`),
     ]),
   ];
 }
@@ -34,6 +39,12 @@ export function lintText(report: LintReport, view: View = {}): string {
   const paragraphs = [
     ...shownFindings(report, view).map(findingLines),
     ...accepted.map(({ object, rule, reason }) => [`accepted: ${object} [${rule}]`, `  ${reason}`]),
+    ...unexaminedOf(report).map((one) => [
+      `not examined: ${one.name} [${one.deployer}]`,
+      ...unexaminedText(one)
+        .split('\n')
+        .map((line) => `  ${line}`),
+    ]),
     ...(resolved ? [[resolvedText(report), ...(upgrade ? [`      ${upgrade}`] : [])]] : []),
     ...(rollback ? [rollbackLines(rollback)] : []),
     ...(note === undefined ? [] : [[note]]),

@@ -41,3 +41,34 @@ test('a PVC that becomes an install hook leaves the release', () => {
     /^error: This PVC becomes a hook.*resource-policy=keep/,
   );
 });
+
+test('in manifests, the marks of Argo CD and Flux keep a PVC, and that of Helm only may', () => {
+  const removing = (marks: object) => {
+    const { metadata } = claim('db');
+    const previous = [{ ...claim('db'), metadata: { ...metadata, ...marks } }];
+    return found({ release: undefined, previous, current: [] });
+  };
+  expect(removing({ annotations: { 'helm.sh/resource-policy': 'keep' } })).toMatch(
+    /^warning: .*unless that tool is Helm/,
+  );
+  expect(removing({ labels: { 'kustomize.toolkit.fluxcd.io/prune': 'disabled' } })).toBe('');
+  expect(
+    removing({ annotations: { 'argocd.argoproj.io/sync-options': 'Replace=true, Prune=false' } }),
+  ).toBe('');
+  expect(removing({ annotations: { 'argocd.argoproj.io/sync-options': 'Delete=false' } })).toMatch(
+    /^error/,
+  );
+});
+
+test.for([
+  { 'kustomize.toolkit.fluxcd.io/force': 'enabled' },
+  { 'argocd.argoproj.io/sync-options': 'Force=true,Replace=true' },
+])('in manifests, %o deletes a PVC whose class changes, but Helm ignores it', (marks) => {
+  const [previous, current = []] = ['slow', 'fast'].map((storageClassName) => [
+    annotated(claim('db', { storageClassName }), marks),
+  ]);
+  expect(found({ release: undefined, previous, current })).toMatch(
+    /^error: .*creates this PVC anew/,
+  );
+  expect(found({ previous, current })).toBe('');
+});

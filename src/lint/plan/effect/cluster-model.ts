@@ -6,7 +6,7 @@ import { append } from '../application.ts';
 import { definedKindOf, groupKindOf, identityOf } from '../object-names.ts';
 import type { RulesOf } from '../renders.ts';
 import { templateClaimsOf } from '../workload.ts';
-import { changesOnlyFreeFields, rejectionOf, updateOf } from './merged-update.ts';
+import { changesOnlyFreeFields, rejectionOf, updateOf, type Rejection } from './merged-update.ts';
 import type { Cause, Outcome, Refusal } from './outcome.ts';
 
 export interface ClusterOptions {
@@ -48,14 +48,22 @@ export class ClusterModel {
     this.refusals.push(refusal);
   }
 
+  /** What a dry run of `apply` shows. */
+  rejectionOf(wanted: KubernetesObject, original = wanted): Rejection | undefined {
+    const stored = this.find(wanted);
+    const versions = stored && { original, wanted, stored };
+    if (!versions || changesOnlyFreeFields(versions)) return undefined;
+    const update = updateOf(versions, this.#options.rulesOf);
+    return update && rejectionOf(update);
+  }
+
   /** Creates the object, or merges it into the stored one, which came from `original`. */
   apply(wanted: KubernetesObject, original?: KubernetesObject): void {
     const identity = identityOf(wanted);
     const stored = this.#objects.get(identity);
     if (!stored) return this.#create(wanted);
     const versions = { original: original ?? wanted, wanted, stored };
-    const update = !changesOnlyFreeFields(versions) && updateOf(versions, this.#options.rulesOf);
-    const rejection = update && rejectionOf(update);
+    const rejection = this.rejectionOf(wanted, original);
     if (rejection) this.refuse({ is: 'immutable', object: wanted, rejection });
     if (rejection && this.hasFailed) return;
     if (!this.outcomes.has(identity)) {

@@ -11,12 +11,21 @@ export interface HelmRelease {
   readonly name: string;
   readonly namespace: string;
   readonly helmVersion: HelmVersion;
+  /** It adopts objects that exist, as with `--take-ownership`. */
+  readonly takesOwnership?: boolean;
+  /** As with `--no-hooks`. */
+  readonly skipsHooks?: boolean;
 }
 
 const POLICY = 'helm.sh/resource-policy';
+export const HELM_KEEP = { [POLICY]: 'keep' };
 
 /** An upgrade takes only this exact text, although `helm uninstall` ignores case and spaces. */
-const keeps = ({ metadata }: KubernetesObject) => metadata.annotations?.[POLICY] === 'keep';
+export const helmKeepsOnUpgrade = ({ metadata }: KubernetesObject) =>
+  metadata.annotations?.[POLICY] === 'keep';
+
+export const helmKeepsOnUninstall = ({ metadata }: KubernetesObject) =>
+  metadata.annotations?.[POLICY]?.trim().toLowerCase() === 'keep';
 
 const ownershipOf = ({ name, namespace }: HelmRelease) => ({
   labels: { 'app.kubernetes.io/managed-by': 'Helm' },
@@ -26,8 +35,8 @@ const ownershipOf = ({ name, namespace }: HelmRelease) => ({
 export function helmDeployer(release: HelmRelease): Deployer {
   return {
     name: 'Helm',
-    keepingAnnotations: { [POLICY]: 'keep' },
-    keeps,
+    keepingAnnotations: HELM_KEEP,
+    keeps: helmKeepsOnUpgrade,
     ownership: ownershipOf(release),
     install(cluster, version) {
       for (const crd of version.crds) cluster.apply(crd);
@@ -38,7 +47,7 @@ export function helmDeployer(release: HelmRelease): Deployer {
     upgrade(cluster, from, to) {
       const run = { cluster, release, to };
       refuseUndefinedKinds(run, from);
-      refuseForeignObjects(run, from);
+      if (!release.takesOwnership) refuseForeignObjects(run, from);
       if (cluster.hasFailed) return from;
       change('upgrade', run, from);
       return to;
@@ -113,7 +122,7 @@ function change(operation: 'upgrade' | 'rollback', run: Run, from: Version): voi
   if (cluster.hasFailed) return;
   for (const [identity, object] of old) {
     const stored = next.has(identity) ? undefined : cluster.find(object);
-    if (stored && !keeps(stored)) cluster.delete(object, { is: 'removed' });
+    if (stored && !helmKeepsOnUpgrade(stored)) cluster.delete(object, { is: 'removed' });
   }
   runHooks(`post-${operation}`, run);
 }
@@ -127,6 +136,7 @@ export function deletionPoliciesOf(hook: KubernetesObject): string[] {
 
 /** Hooks are assumed to succeed. Their deletion ignores the annotation that keeps other objects. */
 function runHooks(event: string, { cluster, release, to }: Run): void {
+  if (release.skipsHooks) return;
   const weightOf = ({ metadata }: KubernetesObject) =>
     Number(metadata.annotations?.['helm.sh/hook-weight']) || 0;
   const hooks = [...to.application.objects.values()]

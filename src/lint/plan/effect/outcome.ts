@@ -11,9 +11,22 @@ export type Action = 'create' | 'update' | 'replace' | 'delete' | 'leave' | 'ski
 
 export type Cause =
   /** The deployer no longer finds it among the objects that it manages. */
-  | { readonly is: 'removed' }
+  | {
+      readonly is: 'removed';
+      /** Where several deployers are at work: a clause that ends with "deletes it". */
+      readonly text?: string;
+      /** As in `Fate`. */
+      readonly condition?: string | undefined;
+    }
+  /** The tool `by` deletes it and creates it anew. Without a rejection, it does so each time. */
+  | {
+      readonly is: 'forced';
+      readonly by: string;
+      readonly setting: string;
+      readonly rejection: Rejection | undefined;
+    }
   /** It is a hook, and its deletion policy applies. */
-  | { readonly is: 'hook' }
+  | { readonly is: 'hook'; readonly by?: string }
   /** The script of the hook `of` seems to delete it. Only a run could show that for certain. */
   | { readonly is: 'script'; readonly of: KubernetesObject }
   /** It goes with `of`, which is its Namespace, its CRD or its owner. */

@@ -8,7 +8,7 @@ import {
 } from '../../../catalog/plan/operated-store.ts';
 import { isDeleted, type Change, type Rule } from '../change.ts';
 import { hostFinder, remainingClients } from '../clients.ts';
-import { prevention, severityOf } from '../deletions.ts';
+import { isConditional, prevention, severityOf } from '../deletions.ts';
 import { destroys, type Outcome } from '../effect/outcome.ts';
 import type { Problem, Step } from '../finding.ts';
 import { identityOf, labelOf, listText } from '../object-names.ts';
@@ -42,7 +42,7 @@ export const databaseRemoved: Rule = (change) => {
       .flatMap((host) => (served.has(host) ? [] : (clients.get(host) ?? [])))
       .filter((user) => user !== old);
   return [
-    ...workloads.flatMap((old) => removedWorkload(old, usersOf(old)) ?? []),
+    ...workloads.flatMap((old) => removedWorkload(old, usersOf(old), change) ?? []),
     ...resources.map((one) => removedResource(one, clients, change)),
   ];
 };
@@ -50,15 +50,21 @@ export const databaseRemoved: Rule = (change) => {
 const usersText = (users: readonly Workload[]) =>
   listText([...new Set(users.map(({ object }) => labelOf(object)))]);
 
-function removedWorkload(old: Workload, users: readonly Workload[]): Problem | undefined {
+function removedWorkload(
+  old: Workload,
+  users: readonly Workload[],
+  change: Change,
+): Problem | undefined {
   const [database] = containersOn(old, old.disks).flatMap((one) => databaseOf(one) ?? []);
   if (!database || users.length === 0) return undefined;
   const claims = listText(old.disks.flatMap((disk) => disk.claims));
   const hasPeer = users.every((user) =>
     user.pod.containers?.some((one) => databaseOf(one) === database),
   );
+  const outcome = change.effect.outcomeOf(old.object);
+  const mayStay = outcome !== undefined && isConditional(outcome, change);
   return {
-    severity: database.mayBeCache || hasPeer ? 'warning' : 'error',
+    severity: database.mayBeCache || hasPeer || mayStay ? 'warning' : 'error',
     object: old.object,
     message: `The new version does not have this ${database.name}, which ${usersText(users)} used. The application continues without the data in ${claims}.`,
     steps: [{ how: MIGRATE }],

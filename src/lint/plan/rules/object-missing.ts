@@ -2,7 +2,7 @@
 import { nameOf, type KubernetesObject } from '../../../api/meta/object.ts';
 import { isHook } from '../application.ts';
 import type { Change, Rule } from '../change.ts';
-import { deletionText, nounOf, originOf, prevention } from '../deletions.ts';
+import { deletionText, isConditional, nounOf, originOf, prevention } from '../deletions.ts';
 import { runsScript } from '../effect/hook-script.ts';
 import type { Outcome } from '../effect/outcome.ts';
 import type { Problem } from '../finding.ts';
@@ -66,7 +66,7 @@ function problemOf(
   { change, mayBeMade }: { change: Change; mayBeMade: boolean },
 ): Problem {
   const { object, action, cause } = outcome;
-  const severity = mayBeMade ? 'warning' : 'error';
+  const severity = mayBeMade || isConditional(outcome, change) ? 'warning' : 'error';
   const unless = mayBeMade ? ', unless an operator or a Job creates it' : '';
   const effect = `New pods of ${labelOf(user.object)} cannot start without it${unless}.`;
   if (action === 'delete') {
@@ -76,7 +76,7 @@ function problemOf(
   const noun = nounOf(object);
   const why =
     cause?.is === 'hook'
-      ? `This ${noun} is a hook that Helm deletes after it has run`
+      ? `This ${noun} is a hook that ${cause.by ?? 'Helm'} deletes after it has run`
       : isHook(object)
         ? `This ${noun} is a hook that does not run in an upgrade, so it is never created`
         : `The chart renders this ${noun} only for an installation, so the upgrade never creates it`;

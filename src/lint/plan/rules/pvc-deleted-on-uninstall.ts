@@ -2,16 +2,14 @@
 import type { KubernetesObject } from '../../../api/meta/object.ts';
 import { isHook, objectsOfKind } from '../application.ts';
 import type { Rule } from '../change.ts';
+import { helmKeepsOnUninstall } from '../effect/helm.ts';
 import type { Problem } from '../finding.ts';
 import { identityOf } from '../object-names.ts';
 
 export const pvcDeletedOnUninstall: Rule = (change) => {
   if (change.renders.release === undefined) return [];
   const isKept = (object: KubernetesObject) =>
-    [object, change.live.get(identityOf(object))].some(
-      (one) =>
-        one?.metadata.annotations?.['helm.sh/resource-policy']?.trim().toLowerCase() === 'keep',
-    );
+    [object, change.live.get(identityOf(object))].some((one) => one && helmKeepsOnUninstall(one));
   const claims = objectsOfKind(change.after, 'PersistentVolumeClaim')
     .filter((claim) => !isKept(claim) && !isHook(claim))
     .map((object): Problem => ({

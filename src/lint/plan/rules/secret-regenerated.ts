@@ -9,7 +9,7 @@ import {
 } from '../changing-credentials.ts';
 import { kubectlNear } from '../commands.ts';
 import { credentialsOf } from '../credentials.ts';
-import { prevention } from '../deletions.ts';
+import { isConditional, prevention } from '../deletions.ts';
 import type { Problem } from '../finding.ts';
 import { identityOf, labelOf } from '../object-names.ts';
 import { referencesOf } from '../references.ts';
@@ -76,7 +76,9 @@ function pinning(changing: readonly ChangingCredential[], { renders }: Change) {
     const where =
       renders.release === undefined ? 'Put the present value into the new manifest.' : OWN_VALUE;
     const how = `${where} This saves it, in base64:`;
-    return { steps: [{ how, commands: save('yaml', `${nameOf(secret)}-secret.yaml`) }] };
+    return {
+      steps: [{ how, commands: save('yaml', `${nameOf(secret)}-secret.yaml`), asEdit: OWN_VALUE }],
+    };
   }
   const valuesFile = `${nameOf(secret)}-values.yaml`;
   const how = `Pin the present value in ${valuesFile}. Keep that file secret, and pass it to every upgrade:`;
@@ -107,8 +109,9 @@ export function deletedSecrets(change: Change): Problem[] {
     if (!next || object.kind !== 'Secret' || outcome?.action !== 'delete') continue;
     if (!referencesOf(next).some(({ identity }) => identity === identityOf(object))) continue;
     const message = `This upgrade deletes the Secret, but ${labelOf(next.object)} still needs it for its stored data.`;
+    const severity = isConditional(outcome, change) ? 'warning' : 'error';
     const remedy = prevention(outcome, change);
-    problems.set(identityOf(object), { severity: 'error', object, message, ...remedy });
+    problems.set(identityOf(object), { severity, object, message, ...remedy });
   }
   return [...problems.values()];
 }

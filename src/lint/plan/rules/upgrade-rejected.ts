@@ -2,14 +2,13 @@
 import type { DeploymentStrategy, PersistentVolumeClaim } from '../../../api/generated/types.ts';
 import type { FieldChange } from '../../../api/meta/changed-fields.ts';
 import { jsonEqual } from '../../../api/meta/json-equal.ts';
-import { nameOf, type Json, type KubernetesObject } from '../../../api/meta/object.ts';
+import { nameOf, type KubernetesObject } from '../../../api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../../api/meta/quantity.ts';
 import { isHook } from '../application.ts';
 import type { Change, Rule } from '../change.ts';
 import { deleteCommand, kubectlNear, stopCommands, stopEither } from '../commands.ts';
 import { refusedByDeployer, unrenderedUpgrade } from '../deployer-refusals.ts';
 import {
-  ALLOCATED_IP,
   changesOnlyFreeFields,
   rejectionOf,
   updateOf,
@@ -19,16 +18,11 @@ import {
 import type { Outcome } from '../effect/outcome.ts';
 import type { Problem, Step } from '../finding.ts';
 import { identityOf, labelOf, listText } from '../object-names.ts';
+import { fieldsText, rejectedFields } from '../rejected-fields.ts';
 import type { Workload } from '../workload.ts';
 
-/** For these kinds the server rejects the spec as a whole, without naming the field. */
-const FIXED_IN_SPEC: Readonly<Record<string, RegExp>> = {
-  StatefulSet: /^spec\.(selector|serviceName|podManagementPolicy|volumeClaimTemplates)\b/,
-  PersistentVolumeClaim: /^spec\.(?!resources\.requests|volumeAttributesClassName)/,
-};
 /** Deleting one of these loses data. */
-const HAS_DATA = /^(PersistentVolume(Claim)?|Secret|Namespace|CustomResourceDefinition)$/;
-const VALUE_LENGTH_MAX = 40;
+export const HAS_DATA = /^(PersistentVolume(Claim)?|Secret|Namespace|CustomResourceDefinition)$/;
 
 export const upgradeRejected: Rule = (change) => {
   const { effect, after, rulesOf } = change;
@@ -46,18 +40,15 @@ export const upgradeRejected: Rule = (change) => {
       ? immutableChange(refusal.object, refusal.rejection, change)
       : refusedByDeployer(refusal, change),
   );
-  return [...refusals, ...doubts, ...unrenderedUpgrade(change)];
+  return [...refusals, ...doubts, ...unrenderedUpgrade(change.renders)];
 };
-
-const fieldsText = (object: KubernetesObject, fields: readonly FieldChange[]) =>
-  listText(fields.map((field) => fieldText(field, object)));
 
 function immutableChange(object: KubernetesObject, rejection: Rejection, change: Change): Problem {
   const fields = rejectedFields(object, rejection);
   const message = `Kubernetes rejects this upgrade, because it changes what is immutable: ${fieldsText(object, fields)}.`;
   // Something else may have removed a finished hook.
   const severity = isHook(object) && object.kind === 'Job' ? 'warning' : 'error';
-  return { severity, object, message, ...wayThrough(object, fields, change) };
+  return { severity, object, message, fields, ...wayThrough(object, fields, change) };
 }
 
 function replacedByScript(wanted: KubernetesObject, outcome: Outcome, { rulesOf }: Change) {
@@ -86,13 +77,14 @@ function leftoverStrategy(object: KubernetesObject, { updated }: Update, { after
   if (type === 'RollingUpdate' || !rollingUpdate || written?.rollingUpdate !== undefined) {
     return undefined;
   }
+  const asEdit = `Set spec.${field}.rollingUpdate to null, or keep the strategy.`;
   const patch = JSON.stringify({ spec: { [field]: { type, rollingUpdate: null } } });
   const commands = [kubectlNear(object, 'patch', labelOf(object), '--type=merge', '-p', patch)];
   return {
     severity: 'warning',
     object,
     message: `The strategy becomes ${type}, but the cluster has added spec.${field}.rollingUpdate. With server-side apply, as in Helm 4, that field stays and Kubernetes rejects the upgrade.`,
-    steps: [{ how: 'Change the strategy before the upgrade:', commands }],
+    steps: [{ how: 'Change the strategy before the upgrade:', commands, asEdit }],
   } satisfies Problem;
 }
 
@@ -102,34 +94,13 @@ function namedClass(object: KubernetesObject, { stored }: Update, { live }: Chan
   const classOf = (claim: PersistentVolumeClaim) => claim.spec?.storageClassName;
   if (classOf(stored) !== undefined || classOf(object) === undefined) return undefined;
   const commands = [kubectlNear(object, 'get', labelOf(object))];
+  const asEdit = 'Name the storage class that the PVC has in the cluster.';
   return {
     severity: 'warning',
     object,
     message: `The PVC had the cluster's default storage class, and now names "${classOf(object)}". If these differ, Kubernetes rejects the upgrade.`,
-    steps: [{ how: 'Name the storage class that the PVC has:', commands }],
+    steps: [{ how: 'Name the storage class that the PVC has:', commands, asEdit }],
   } satisfies Problem;
-}
-
-function rejectedFields({ kind }: KubernetesObject, { causes, changes }: Rejection): FieldChange[] {
-  const named = causes.map(({ field = '' }) => field.replace(/s\[\d+\]$/, ''));
-  const fields = changes.filter(({ field }) =>
-    named.some((name) =>
-      name === 'spec' && FIXED_IN_SPEC[kind]
-        ? FIXED_IN_SPEC[kind].test(field)
-        : field === name || field.startsWith(`${name}.`) || field.startsWith(`${name}[`),
-    ),
-  );
-  return fields.length > 0 ? fields : [...new Set(named)].map((field) => ({ field }));
-}
-
-function fieldText({ field, from, to }: FieldChange, { kind }: KubernetesObject): string {
-  const isShort = (value: Json | undefined) =>
-    typeof value !== 'object' && String(value).length <= VALUE_LENGTH_MAX;
-  const maySecret = kind === 'Secret' || /\.(env|args|command)\b/.test(field);
-  if (maySecret || from === to || !isShort(from) || !isShort(to)) return field;
-  const text = (value: Json | undefined) =>
-    value === ALLOCATED_IP ? 'an address' : (JSON.stringify(value) ?? 'unset');
-  return `${field} (${text(from)} → ${text(to)})`;
 }
 
 function wayThrough(

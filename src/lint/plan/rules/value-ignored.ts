@@ -8,7 +8,7 @@ export const valueIgnored: Rule = (change) => {
   const { byPrevious = [], byCurrent = [] } = change.renders.unreadValues ?? {};
   const problem = (message: string, how: string): Problem => ({
     severity: 'warning',
-    object: releaseObject(change),
+    object: releaseObject(change.renders),
     message,
     steps: [{ how }],
   });

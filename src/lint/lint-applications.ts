@@ -1,0 +1,79 @@
+// Judges the rendered applications of a GitOps repository, and makes a report of the result.
+import { namespaceOf } from '../api/meta/object.ts';
+import { builtInRules } from './lint-objects.ts';
+import { totalOf } from './plan/examined.ts';
+import type { Acceptance } from './plan/finding.ts';
+import { labelOf } from './plan/object-names.ts';
+import {
+  isNamed,
+  judgeApplications,
+  type RepositoryFinding,
+} from './plan/repository/judge-applications.ts';
+import type { Pair } from './plan/repository/pairs.ts';
+import type { Revisions } from './plan/repository/rendered-application.ts';
+import {
+  stepText,
+  type LintReport,
+  type WrittenApplication,
+  type WrittenFinding,
+} from './report/report.ts';
+
+interface Options {
+  readonly accepted?: readonly Acceptance[] | undefined;
+  /** The applications that need not be examined. */
+  readonly acceptedUnexamined?: readonly { application: string; reason: string }[] | undefined;
+}
+
+export function lintApplications(revisions: Revisions, options: Options = {}): LintReport {
+  const { accepted = [] } = options;
+  const { pairs, findings, examined } = judgeApplications(revisions, {
+    rulesOf: builtInRules,
+    accepted,
+  });
+  return {
+    findings: findings.filter((one) => one.accepted === undefined).map(writeFinding),
+    accepted: findings.flatMap((one) =>
+      one.accepted === undefined ? [] : { ...writeFinding(one), reason: one.accepted },
+    ),
+    examined: totalOf(examined),
+    applications: pairs
+      .filter(({ isChanged }) => isChanged)
+      .map((one) => writeApplication(one, options)),
+    ...(revisions.previous && { compared: true }),
+  };
+}
+
+function writeApplication({ application, failure }: Pair, options: Options): WrittenApplication {
+  const { name, deployer } = application;
+  if (failure === undefined) return { name, deployer, examined: true };
+  const entry = options.acceptedUnexamined?.find((one) => isNamed(application, one.application));
+  return {
+    name,
+    deployer,
+    examined: false,
+    reason: failure,
+    ...(entry && { accepted: entry.reason }),
+  };
+}
+
+function writeFinding(finding: RepositoryFinding): WrittenFinding {
+  const { rule, severity, object, message, application, place, edits, isUnchanged } = finding;
+  const steps = edits.map(({ how, place: at }) => ({
+    how,
+    commands: [],
+    ...(at && { file: at.file, line: at.line }),
+  }));
+  const namespace = namespaceOf(object);
+  return {
+    rule,
+    severity,
+    object: labelOf(object),
+    ...(namespace !== '' && { namespace }),
+    application: application.name,
+    ...place,
+    message,
+    fix: steps.map(stepText).join('\n'),
+    steps,
+    ...(isUnchanged && { unchanged: true }),
+  };
+}

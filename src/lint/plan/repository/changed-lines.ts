@@ -1,0 +1,66 @@
+// Compares the files of an application in two revisions, line by line.
+import type { Place, SourceFile } from './rendered-application.ts';
+
+export interface ChangedLine extends Place {
+  readonly text: string;
+  /** Only the base has it. `line` is then where it was taken out, if the file still exists. */
+  readonly isRemoved: boolean;
+}
+
+export const linesOf = (text: string) => text.split(/\r?\n/);
+
+export function changedLines(
+  previous: readonly SourceFile[],
+  current: readonly SourceFile[],
+): ChangedLine[] {
+  const [olds, news] = [previous, current].map(
+    (files) => new Map(files.map(({ path, text }) => [path, text])),
+  );
+  return [...new Set([...current, ...previous].map(({ path }) => path))].flatMap((file) => {
+    const [old, next] = [olds?.get(file), news?.get(file)];
+    if (old === next) return [];
+    const lines =
+      old === undefined || next === undefined
+        ? linesOf(old ?? next ?? '').map((text, index) => ({
+            text,
+            line: index + 1,
+            isRemoved: next === undefined,
+          }))
+        : difference(linesOf(old), linesOf(next));
+    return lines.filter(({ text }) => !/^\s*(#|$)/.test(text)).map((one) => ({ file, ...one }));
+  });
+}
+
+/** Beyond this distance, a line counts as changed even if it occurs again. It keeps this linear. */
+const SEARCH_MAX = 200;
+
+/** After a difference, it goes on at the nearest pair of equal lines. */
+function difference(old: readonly string[], next: readonly string[]): Omit<ChangedLine, 'file'>[] {
+  const result: Omit<ChangedLine, 'file'>[] = [];
+  let [from, to] = [0, 0];
+  while (from < old.length || to < next.length) {
+    const [removed, added] = gapAt(
+      old.slice(from, from + SEARCH_MAX),
+      next.slice(to, to + SEARCH_MAX),
+    );
+    for (const [index, text] of next.slice(to, to + added).entries()) {
+      result.push({ text, line: to + index + 1, isRemoved: false });
+    }
+    const line = Math.max(Math.min(to + 1, next.length - 1), 1);
+    for (const text of old.slice(from, from + removed))
+      result.push({ text, line, isRemoved: true });
+    const isEqual = Number(removed + added === 0);
+    [from, to] = [from + removed + isEqual, to + added + isEqual];
+  }
+  return result;
+}
+
+/** How many lines each side has before the next one that they share. */
+function gapAt(old: readonly string[], next: readonly string[]): [number, number] {
+  for (let distance = 0; distance < old.length + next.length - 1; distance++) {
+    for (let removed = 0; removed <= Math.min(distance, old.length - 1); removed++) {
+      if (old[removed] === next[distance - removed]) return [removed, distance - removed];
+    }
+  }
+  return [old.length, next.length];
+}

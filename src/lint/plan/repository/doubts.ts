@@ -1,0 +1,131 @@
+// Turns an error into a warning where the repository does not decide it.
+import type { PersistentVolume, PersistentVolumeClaim } from '../../../api/generated/types.ts';
+import { jsonEqual } from '../../../api/meta/json-equal.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../api/meta/object.ts';
+import { operatedStoreOf } from '../../../catalog/plan/operated-store.ts';
+import { objectsOfKind } from '../application.ts';
+import { fieldOf } from '../effect/fields.ts';
+import { remediatesByUninstalling } from '../effect/flux.ts';
+import type { Finding } from '../finding.ts';
+import { identityOf, listText } from '../object-names.ts';
+import { manifestsOf, type Case } from './case.ts';
+import { asGenerated } from './generated-secrets.ts';
+import { isIgnoredByArgo } from './ignored-differences.ts';
+import { lineWithValue } from './places.ts';
+import { standsIn, textOfField, textOfObject } from './unknown-values.ts';
+
+/** Returns a sentence with the reason, if there is one. */
+type Doubt = (found: Case) => string | undefined;
+
+export function weighed(found: Case): Finding {
+  const { finding } = found;
+  if (finding.severity !== 'error') return finding;
+  const doubt = DOUBTS.map((one) => one(found)).find(Boolean);
+  if (!doubt) return asGenerated(found) ?? finding;
+  return { ...finding, severity: 'warning', message: `${finding.message} ${doubt}` };
+}
+
+const unknownOf = ({ pair }: Case) => [...(pair.old?.unknown ?? []), ...(pair.next?.unknown ?? [])];
+
+const dependsOn = (names: readonly string[]) =>
+  names.length === 0
+    ? undefined
+    : `That depends on ${listText([...new Set(names)])}, which lint cannot read.`;
+
+const onPlaceholder: Doubt = (found) => {
+  const { finding, fields, removal, change } = found;
+  const unknown = unknownOf(found);
+  if (unknown.length === 0) return undefined;
+  const namesIn = (text: string) =>
+    unknown.filter((one) => standsIn(one, text)).map(({ name }) => name);
+  const manifests = manifestsOf(found);
+  if (fields.length > 0) {
+    // One known field is enough for a rejection.
+    const names = fields.map((field) => namesIn(textOfField(field, manifests)));
+    return names.every((list) => list.length > 0) ? dependsOn(names.flat()) : undefined;
+  }
+  if (removal && removal.reason.is !== 'retargeted') {
+    // A new object may be the old one, if either name is unknown.
+    const added = objectsOfKind(change.after, removal.object.kind).filter(
+      (one) => !change.before.objects.has(identityOf(one)),
+    );
+    const isPruned = removal.reason.is === 'pruned' && added.length > 0;
+    return isPruned
+      ? dependsOn(namesIn([removal.object, ...added].map(identityOf).join()))
+      : undefined;
+  }
+  const texts = finding.rule === 'secret-regenerated' ? manifests.map(textOfObject) : [];
+  return dependsOn(namesIn([finding.message, ...texts].join()));
+};
+
+/** Unknown values can set any field, but not one that the change itself sets. */
+const onValues: Doubt = (found) => {
+  const { pair, removal } = found;
+  const names = unknownOf(found).flatMap(({ name, placeholder }) => (placeholder ? [] : name));
+  if (names.length === 0 || (removal && /ended|retargeted/.test(removal.reason.is)))
+    return undefined;
+  const [old, next] = [pair.old, pair.next].map((one) => fieldOf(one?.declaration, 'spec.values'));
+  const isOfValues = found.fields.length === 0 && !jsonEqual(old, next);
+  return isOfValues || lineWithValue(found) ? undefined : dependsOn(names);
+};
+
+const ignoredDifference: Doubt = ({ finding, fields, pair }) => {
+  const application = pair.next?.declaration;
+  const isIgnored =
+    finding.rule === 'upgrade-rejected' &&
+    fields.length > 0 &&
+    fields.every(({ field }) => isIgnoredByArgo(finding.object, field, application));
+  return isIgnored
+    ? 'But the Application ignores differences there, so Argo CD leaves the field as it is, and the change has no effect.'
+    : undefined;
+};
+
+const remediated: Doubt = ({ finding, fields, pair, change }) =>
+  finding.rule === 'upgrade-rejected' &&
+  fields.length > 0 &&
+  remediatesByUninstalling(pair.next?.declaration) &&
+  fieldOf(pair.next?.declaration, 'spec.upgrade.remediation.retries') &&
+  change.effect.outcomeOf(finding.object)?.action === 'replace'
+    ? 'Flux then uninstalls the release, and installs it again.'
+    : undefined;
+
+/** A PersistentVolume that is written by hand is retained by default. */
+const retainedVolume: Doubt = ({ finding: { rule, object }, change }) => {
+  if (rule !== 'pvc-deleted' || object.kind !== 'PersistentVolumeClaim') return undefined;
+  const { volumeName } = (object as PersistentVolumeClaim).spec ?? {};
+  const volume = objectsOfKind<PersistentVolume>(change.before, 'PersistentVolume').find((one) => {
+    const { name, namespace } = one.spec?.claimRef ?? {};
+    return (
+      nameOf(one) === volumeName || (name === nameOf(object) && namespace === namespaceOf(object))
+    );
+  });
+  return volume && (volume.spec?.persistentVolumeReclaimPolicy ?? 'Retain') === 'Retain'
+    ? `Here the data stays, because the PersistentVolume ${nameOf(volume)} is retained. A new PVC cannot bind it while it is released.`
+    : undefined;
+};
+
+/** Many applications bring their own Namespace, and take it along when they leave. */
+const ownNamespace: Doubt = ({ finding: { rule, object }, change, pair }) => {
+  if (rule !== 'namespace-deleted') return undefined;
+  const isInside = (one: KubernetesObject) => namespaceOf(one) === nameOf(object);
+  const workloads = [...change.before.workloads.values()].filter((one) => isInside(one.object));
+  const hasData =
+    workloads.some(({ disks }) => disks.length > 0) ||
+    [...change.before.objects.values()].some(
+      (one) => isInside(one) && (one.kind === 'PersistentVolumeClaim' || operatedStoreOf(one)),
+    );
+  const isOwn = workloads.some((one) =>
+    pair.old?.objects.some((own) => identityOf(own) === identityOf(one.object)),
+  );
+  const isUsed = [...change.after.objects.values()].some(isInside);
+  return isOwn && !hasData && !isUsed ? 'The application itself has no data there.' : undefined;
+};
+
+const DOUBTS = [
+  onPlaceholder,
+  onValues,
+  ignoredDifference,
+  remediated,
+  retainedVolume,
+  ownNamespace,
+];

@@ -1,0 +1,121 @@
+// Judges the applications of a repository, those of each cluster together.
+import type { KubernetesObject } from '../../../api/meta/object.ts';
+import { isAbout } from '../acceptance.ts';
+import { applicationOf } from '../application.ts';
+import { changeOf } from '../change.ts';
+import { unrenderedUpgrade } from '../deployer-refusals.ts';
+import { examinedOf, type Examined } from '../examined.ts';
+import { findProblems } from '../find-problems.ts';
+import type { Acceptance, Finding } from '../finding.ts';
+import type { Renders, RulesOf } from '../renders.ts';
+import { withoutSecrets } from '../without-secrets.ts';
+import { caseOf, ownerFinder, type Case } from './case.ts';
+import { weighed } from './doubts.ts';
+import { editsOf, type Edit } from './edits.ts';
+import { deletedWithApplication } from './own-rules.ts';
+import { groupsOf, isJudged, pairsOf, upgradedObjects, type Pair } from './pairs.ts';
+import { causeOf } from './places.ts';
+import { Removals } from './removals.ts';
+import type { Place, RenderedApplication, Revisions } from './rendered-application.ts';
+import { repositoryDeployer } from './repository-deployer.ts';
+
+export interface RepositoryFinding extends Finding {
+  readonly application: RenderedApplication;
+  readonly place: Place | undefined;
+  /** They take the place of the steps. */
+  readonly edits: readonly Edit[];
+}
+
+interface Options {
+  readonly rulesOf: RulesOf;
+  readonly accepted: readonly Acceptance[];
+}
+
+/** A name without its cluster stands for the application in all clusters. */
+export const isNamed = ({ name }: RenderedApplication, given: string) =>
+  name === given || name.startsWith(`${given} (`);
+
+export function judgeApplications(revisions: Revisions, { rulesOf, accepted }: Options) {
+  const pairs = pairsOf(revisions);
+  const removals = new Removals(pairs);
+  const hasBase = revisions.previous !== undefined;
+  const groups = groupsOf(pairs).map((group) => {
+    const deployer = repositoryDeployer(group, removals);
+    const change = changeOf(rendersOf(group, hasBase), rulesOf, deployer);
+    const ownerOf = ownerFinder(group);
+    const rules = { 'pvc-deleted-on-uninstall': deletedWithApplication(ownerOf) };
+    const surroundings = { change, ownerOf, removed: deployer.removed };
+    const cases = withoutSecrets(findProblems(change, accepted, rules), change).flatMap(
+      (finding) => caseOf(finding, surroundings) ?? [],
+    );
+    const unrendered = group.filter(isJudged).flatMap((pair): Case[] => {
+      const { release, namespace, refusal } = pair.next?.chart ?? {};
+      const problems = unrenderedUpgrade({ current: [], release, namespace, refusal });
+      const findings = problems.map((one) => ({ rule: 'upgrade-rejected' as const, ...one }));
+      const rest = { change, pair, deletion: undefined, removal: undefined, fields: [] };
+      return withoutSecrets(findings, change).map((finding) => ({ finding, ...rest }));
+    });
+    const findings = [...cases, ...unrendered].map((one) => findingOf(one, accepted));
+    return { change, findings, examined: examinedIn(group.filter(isJudged), hasBase) };
+  });
+  const rank = ({ severity }: Finding) => Number(severity !== 'error');
+  return {
+    pairs,
+    changes: groups.map(({ change }) => change),
+    findings: groups
+      .flatMap(({ findings }) => findings)
+      .sort((left, right) => rank(left) - rank(right)),
+    examined: groups.map(({ examined }) => examined),
+  };
+}
+
+/** Where two applications have an object, the manifest of a changed one counts. */
+function rendersOf(group: readonly Pair[], hasBase: boolean): Renders {
+  const all = (listOf: (pair: Pair) => Renders['previous']) =>
+    group.toReversed().flatMap((pair) => listOf(pair) ?? []);
+  const current = all(({ next }) => next?.objects);
+  const repeated = all(({ next }) => next?.repeated ?? next?.objects);
+  if (hasBase) {
+    return {
+      previous: all(({ old }) => old?.objects),
+      current,
+      repeated,
+      upgraded: all(upgradedObjects),
+    };
+  }
+  const upgraded = all(({ next }) => next?.chart?.upgraded ?? next?.repeated ?? next?.objects);
+  return { current, repeated, upgraded };
+}
+
+/** Declarations are not counted, because each of them is an application. */
+function examinedIn(pairs: readonly Pair[], hasBase: boolean): Examined {
+  const isDeclaration = ({ apiVersion }: KubernetesObject) =>
+    /^(argoproj\.io|.*\.fluxcd\.io|fluxcd\.controlplane\.io)\//.test(apiVersion);
+  const { previous = [], current } = rendersOf(pairs, hasBase);
+  const without = (objects: Renders['current']) =>
+    applicationOf(objects.filter((one) => !isDeclaration(one)));
+  const refusal = pairs.map(({ next }) => next?.chart?.refusal).find(Boolean);
+  return examinedOf({
+    before: without(previous),
+    after: without(current),
+    renders: { current, refusal },
+  });
+}
+
+function findingOf(found: Case, accepted: readonly Acceptance[]): RepositoryFinding {
+  const { application } = found.pair;
+  const finding = weighed(found);
+  const reason = accepted.find(
+    (entry) =>
+      entry.rule === finding.rule &&
+      isNamed(application, entry.application ?? application.name) &&
+      isAbout(entry, finding.object),
+  )?.reason;
+  return {
+    ...(reason !== undefined && { accepted: reason }),
+    ...finding,
+    application,
+    place: causeOf(found),
+    edits: editsOf({ ...found, finding }),
+  };
+}

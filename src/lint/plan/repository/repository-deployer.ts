@@ -1,0 +1,142 @@
+// All tools of a repository as one deployer, so that the rules see the applications of a cluster
+// together.
+import { jsonEqual } from '../../../api/meta/json-equal.ts';
+import type { KubernetesObject } from '../../../api/meta/object.ts';
+import { applicationOf, type Application } from '../application.ts';
+import { argoSync } from '../effect/argo-cd.ts';
+import type { ClusterModel } from '../effect/cluster-model.ts';
+import type { Deployer, Version } from '../effect/deployer.ts';
+import { fieldOf } from '../effect/fields.ts';
+import { fluxMethod, remediatesByUninstalling } from '../effect/flux.ts';
+import { HELM_KEEP, helmDeployer, helmKeepsOnUpgrade } from '../effect/helm.ts';
+import { RECENT_HELM } from '../effect/helm-versions.ts';
+import { applyWithAnyTool } from '../effect/kubectl.ts';
+import { syncObject } from '../effect/sync.ts';
+import { identityOf } from '../object-names.ts';
+import { isJudged, upgradedObjects, type Pair } from './pairs.ts';
+import { removalText } from './removal-text.ts';
+import type { Removal, Removals } from './removals.ts';
+import type { RenderedApplication } from './rendered-application.ts';
+import { engineOf, fateOnUninstall } from './tools.ts';
+
+export interface RepositoryDeployer extends Deployer {
+  /** After `upgrade`: why it has deleted an object, by its `identityOf`. */
+  readonly removed: ReadonlyMap<string, Removal>;
+}
+
+const NOTHING = applicationOf([]);
+
+export function repositoryDeployer(pairs: readonly Pair[], removals: Removals): RepositoryDeployer {
+  const removed = new Map<string, Removal>();
+  const remove = (cluster: ClusterModel, removal: Removal) => {
+    const { object, condition, pair, reason } = removal;
+    if (!cluster.find(object)) return;
+    removed.set(identityOf(object), removal);
+    const propagation = fieldOf(pair.old?.declaration, 'spec.uninstall.deletionPropagation');
+    const orphans = reason.is !== 'pruned' && propagation === 'orphan';
+    cluster.delete(object, { is: 'removed', text: removalText(removal), condition }, { orphans });
+  };
+  return {
+    // Only Helm's deletions and refusals do not name their tool.
+    name: 'Helm',
+    keepingAnnotations: HELM_KEEP,
+    keeps: helmKeepsOnUpgrade,
+    removed,
+    install(cluster, { application }) {
+      if (application.objects.size === 0) return;
+      for (const { old } of pairs) if (old) install(cluster, old);
+    },
+    upgrade(cluster, from, to) {
+      // The deletions come first, which is the worst order that the tools may choose.
+      const all = pairs.flatMap((pair) => removals.of(pair));
+      for (const removal of all.toSorted((left, right) => rankOf(left) - rankOf(right))) {
+        remove(cluster, removal);
+      }
+      for (const pair of pairs) {
+        const { old, next } = pair;
+        if (!next) continue;
+        if (!old || removals.isReinstalled(pair)) install(cluster, next, from.application);
+        else if (isJudged(pair) && upgradeFails(cluster, pair, old, next)) {
+          const uninstalled = remediationOf(pair, next);
+          for (const removal of uninstalled) remove(cluster, removal);
+          if (uninstalled.length > 0) install(cluster, next);
+        }
+      }
+      return to;
+    },
+    // The way back is another commit, which is judged when it is made.
+    rollBack() {},
+  };
+}
+
+/** An object is explained by its own deletion rather than its Namespace's, and by a certain one. */
+const rankOf = ({ object, condition }: Removal) =>
+  (condition === undefined ? 0 : 2) +
+  Number(/^(Namespace|CustomResourceDefinition)$/.test(object.kind));
+
+function helmOf({ chart, name, deployer, declaration }: RenderedApplication, action: string) {
+  const isSet = (setting: string) => fieldOf(declaration, `spec.${action}.${setting}`) === true;
+  return helmDeployer({
+    name: chart?.release ?? name,
+    namespace: chart?.namespace ?? 'default',
+    helmVersion: chart?.helmVersion ?? RECENT_HELM,
+    takesOwnership: deployer === 'flux' && !isSet('disableTakeOwnership'),
+    skipsHooks: isSet('disableHooks'),
+  });
+}
+
+/** `present` has the manifests of the objects that other applications have left. */
+function install(cluster: ClusterModel, next: RenderedApplication, present = NOTHING): void {
+  const application = applicationOf(next.objects);
+  if (engineOf(next) !== 'helm') sync(cluster, next, present);
+  else helmOf(next, 'install').install(cluster, { application, crds: next.chart?.crds ?? [] });
+}
+
+function sync(cluster: ClusterModel, next: RenderedApplication, from: Application): void {
+  const { declaration, deployer } = next;
+  const to = applicationOf(next.objects);
+  if (deployer === 'argocd') {
+    const isOutOfSync = (one: KubernetesObject) =>
+      !jsonEqual(one, from.objects.get(identityOf(one)));
+    argoSync(cluster, { from, to, application: declaration, isOutOfSync });
+  } else if (deployer === 'flux') {
+    for (const [identity, wanted] of to.objects) {
+      const original = from.objects.get(identity);
+      syncObject(cluster, { wanted, original }, (one, stored) =>
+        fluxMethod(one, stored, declaration),
+      );
+    }
+  } else applyWithAnyTool(cluster, from, to);
+}
+
+/** Carries out the upgrade, without what it prunes. */
+function upgradeFails(
+  cluster: ClusterModel,
+  pair: Pair,
+  old: RenderedApplication,
+  next: RenderedApplication,
+): boolean {
+  const refusals = cluster.refusals.length;
+  if (engineOf(next) === 'helm') {
+    const crds = next.chart?.crds ?? [];
+    const to: Version = { application: applicationOf(upgradedObjects(pair)), crds };
+    const staying = old.objects.filter((one) => to.application.objects.has(identityOf(one)));
+    const from = { application: applicationOf(staying), crds: old.chart?.crds ?? [] };
+    if (String(fieldOf(next.declaration, 'spec.upgrade.crds')).startsWith('Create')) {
+      for (const crd of crds) cluster.apply(crd);
+    }
+    helmOf(next, 'upgrade').upgrade(cluster, from, to);
+  } else if (old === next || !jsonEqual(old.objects, next.objects)) {
+    // With the same objects nothing is out of sync, so no hook runs and nothing is replaced.
+    sync(cluster, next, applicationOf(old.objects));
+  }
+  return cluster.refusals.slice(refusals).some(({ is }) => is === 'immutable');
+}
+
+/** Helm uninstalls the failed revision, so the marks in the new manifests count. */
+function remediationOf(pair: Pair, next: RenderedApplication): Removal[] {
+  if (!remediatesByUninstalling(next.declaration)) return [];
+  return [...applicationOf(upgradedObjects(pair)).objects.values()]
+    .filter((object) => fateOnUninstall(object).is === 'deleted')
+    .map((object) => ({ object, pair, reason: { is: 'remediated' } }));
+}

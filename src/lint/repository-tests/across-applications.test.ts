@@ -1,0 +1,167 @@
+import { expect, test } from 'vitest';
+import {
+  argo,
+  family,
+  helmRelease,
+  kustomization,
+  newFindings,
+  verdicts,
+} from '../applications.fixture.ts';
+import { lintApplications } from '../lint-applications.ts';
+import {
+  annotated,
+  claim,
+  deployment,
+  mountAt,
+  object,
+  set,
+  unplaced,
+} from '../manifests.fixture.ts';
+import type { RenderedApplication } from '../plan/repository/rendered-application.ts';
+
+const data = claim('data');
+const DELETED = ['error pvc-deleted persistentvolumeclaim/data'];
+const context = (one: RenderedApplication) => ({ ...one, isContext: true });
+const plain = (id: string, objects: RenderedApplication['objects']): RenderedApplication => ({
+  id,
+  name: id,
+  deployer: 'kubectl',
+  objects,
+});
+
+function mounting(claimName: string) {
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName } }];
+  return deployment('web', { pod: { volumes }, spec: { strategy: { type: 'Recreate' } } });
+}
+
+test('a PVC that moves between two applications may be pruned first', () => {
+  const found = newFindings(
+    [kustomization('a', [data]), kustomization('b', [])],
+    [kustomization('a', []), kustomization('b', [data])],
+  );
+  expect(found).toMatchObject([
+    {
+      severity: 'error',
+      application: 'a',
+      message: expect.stringMatching(/moves to the Kustomization b/),
+    },
+  ]);
+});
+
+test('a PVC that another application has always had too may stay', () => {
+  const other = context(kustomization('b', [data]));
+  expect(verdicts([kustomization('a', [data]), other], [kustomization('a', []), other])).toEqual([
+    'warning pvc-deleted persistentvolumeclaim/data',
+  ]);
+});
+
+test('a folder that no tool declares may move, but its overlays do not stand in for each other', () => {
+  expect(verdicts([plain('old', [data])], [plain('new', [data])])).toEqual([]);
+  const prod = plain('prod', [data]);
+  expect(verdicts([plain('test', [data]), prod], [plain('test', []), prod])).toEqual(DELETED);
+  const shared = claim('data', { accessModes: ['ReadWriteMany'] });
+  for (const order of [0, 1]) {
+    const next = [prod].toSpliced(order, 0, plain('test', [shared]));
+    expect(newFindings([plain('test', [data]), prod], next)).toMatchObject([
+      { rule: 'upgrade-rejected', application: 'test' },
+    ]);
+  }
+});
+
+test('applications of other clusters do not take a PVC over', () => {
+  const inCluster = (cluster: string, objects: (typeof data)[]) => ({
+    ...kustomization('db', objects),
+    id: cluster,
+    cluster,
+  });
+  const [found] = newFindings(
+    [inCluster('a', [data]), inCluster('b', [])],
+    [inCluster('a', []), inCluster('b', [data])],
+  );
+  expect(found?.message).toMatch(/^This PVC leaves/);
+});
+
+test('existingClaim names a new PVC outside the chart', () => {
+  const version = (name: string, claims: string[]) =>
+    family(
+      kustomization(
+        'app',
+        claims.map((one) => claim(one)),
+      ),
+      helmRelease('web', [mounting(name)]),
+    );
+  expect(newFindings(version('data', ['data']), version('files', ['data', 'files']))).toMatchObject(
+    [
+      {
+        severity: 'error',
+        rule: 'data-left-behind',
+        application: 'web',
+        fix: expect.stringMatching(/existingClaim/),
+      },
+    ],
+  );
+});
+
+test('the set of a renamed application is compared with its predecessor', () => {
+  const postgres = (name: string, tag: number) => [
+    argo(name, [
+      set(name, {
+        container: { image: `postgres:${tag}`, ...mountAt('/var/lib/postgresql/data') },
+      }),
+    ]),
+  ];
+  expect(verdicts(postgres('db', 16), postgres('store', 17))).toEqual([
+    'error data-left-behind statefulset/store',
+    'error major-version statefulset/store',
+  ]);
+});
+
+test('a Namespace takes the PVCs of unchanged applications with it', () => {
+  const other = context(
+    helmRelease('db', [annotated(data, { 'helm.sh/resource-policy': 'keep' })]),
+  );
+  const old = kustomization('namespaces', [unplaced('v1 Namespace', 'shop')]);
+  expect(verdicts([old, other], [kustomization('namespaces', []), other])).toEqual([
+    ...DELETED,
+    'error namespace-deleted namespace/shop',
+  ]);
+  expect(verdicts([old], [kustomization('namespaces', [])])).toEqual([
+    'error namespace-deleted namespace/shop',
+  ]);
+});
+
+test('an application without data may take its own Namespace along', () => {
+  const web = deployment('web', { pod: { volumes: [] } });
+  expect(verdicts([kustomization('web', [unplaced('v1 Namespace', 'shop'), web])], [])).toEqual([
+    'warning namespace-deleted namespace/shop',
+  ]);
+});
+
+test('the data of a retained PersistentVolume outlives its PVC', () => {
+  const removing = (spec: object) => {
+    const volume = { ...unplaced('v1 PersistentVolume', 'nas'), spec };
+    return verdicts([kustomization('db', [volume, claim('data', { volumeName: 'nas' })])], []);
+  };
+  expect(removing({})).toEqual(['warning pvc-deleted persistentvolumeclaim/data']);
+  expect(removing({ persistentVolumeReclaimPolicy: 'Delete' })).toEqual(DELETED);
+});
+
+test('an unchanged application gets no findings of its own, and is not counted', () => {
+  const both = [
+    context(helmRelease('db', [data])),
+    kustomization('web', [object('v1 ConfigMap', 'a')]),
+  ];
+  expect(lintApplications({ previous: both, current: both })).toMatchObject({
+    findings: [],
+    applications: [{ name: 'web', deployer: 'flux', examined: true }],
+  });
+});
+
+test('applications that declare each other end the search', () => {
+  const [a, b] = [kustomization('a', [data]), kustomization('b', [])];
+  const circle = [
+    { ...a, objects: [data, b.declaration!], parent: b.id },
+    { ...b, objects: [a.declaration!], parent: a.id },
+  ];
+  expect(lintApplications({ previous: circle, current: [] }).applications).toHaveLength(2);
+});

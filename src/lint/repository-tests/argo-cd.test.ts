@@ -1,0 +1,133 @@
+import { expect, test } from 'vitest';
+import { argo, family, newFindings, verdicts, withFinalizer } from '../applications.fixture.ts';
+import { annotated, claim, hook, object, secret, secretAs, set } from '../manifests.fixture.ts';
+
+const OPTIONS = 'argocd.argoproj.io/sync-options';
+const data = claim('data');
+const settings = object('v1 ConfigMap', 'settings');
+const DELETED = ['error pvc-deleted persistentvolumeclaim/data'];
+const MAYBE = ['warning pvc-deleted persistentvolumeclaim/data'];
+
+test.for([
+  [{}, DELETED, DELETED],
+  [{ 'helm.sh/resource-policy': 'keep' }, DELETED, []],
+  [{ [OPTIONS]: 'Delete=false' }, DELETED, []],
+  [{ [OPTIONS]: 'Prune=false' }, [], DELETED],
+  [{ [OPTIONS]: 'Prune=false, Delete=false' }, [], []],
+  [{ [OPTIONS]: 'Prune=confirm,Delete=confirm' }, MAYBE, MAYBE],
+  [{ 'kustomize.toolkit.fluxcd.io/prune': 'disabled' }, DELETED, DELETED],
+] as const)(
+  'a PVC with %o is pruned, and its Application is deleted',
+  ([marks, pruned, deleted]) => {
+    const old = withFinalizer(argo('db', [annotated(data, marks), settings]));
+    expect(verdicts([old], [argo('db', [settings])])).toEqual(pruned);
+    expect(verdicts([old], [])).toEqual(deleted);
+  },
+);
+
+test('without automatic pruning, the deletion waits for a person', () => {
+  for (const syncPolicy of [
+    {},
+    { automated: {} },
+    { automated: { prune: true, enabled: false } },
+  ]) {
+    const [old, next] = [[data, settings], [settings]].map((one) =>
+      argo('db', one, { syncPolicy }),
+    );
+    expect(verdicts([old!], [next!])).toEqual(MAYBE);
+  }
+});
+
+test('pruning that the same commit switches off may come too late', () => {
+  const [found] = newFindings(
+    [argo('db', [data, settings])],
+    [argo('db', [settings], { syncPolicy: {} })],
+  );
+  expect(found).toMatchObject({
+    severity: 'error',
+    message: expect.stringMatching(/before it stops pruning/),
+  });
+});
+
+test('a renamed Application deletes its PVC only with the finalizer', () => {
+  expect(verdicts([argo('db', [data])], [argo('store', [data])])).toEqual([]);
+  expect(verdicts([withFinalizer(argo('db', [data]))], [argo('store', [data])])).toEqual(DELETED);
+});
+
+test('the Application that takes a PVC over cannot change what is immutable', () => {
+  const faster = claim('data', { accessModes: ['ReadWriteMany'] });
+  expect(verdicts([argo('db', [data])], [argo('store', [faster])])).toEqual([
+    'error upgrade-rejected persistentvolumeclaim/data',
+  ]);
+});
+
+test.for([
+  [{}, DELETED],
+  [{ preserveResourcesOnDeletion: true }, []],
+  [{ applicationsSync: 'create-update' }, []],
+] as const)('a folder is renamed under an ApplicationSet with %o', ([syncPolicy, expected]) => {
+  const generator = object('argoproj.io/v1alpha1 ApplicationSet', 'apps', { spec: { syncPolicy } });
+  const generated = (name: string) => ({ ...argo(name, [data]), generator });
+  expect(verdicts([generated('db')], [generated('store')])).toEqual(expected);
+  const root = { ...argo('root', []), isContext: true };
+  expect(verdicts(family(root, generated('db')), family(root, generated('store')))).toEqual(
+    expected,
+  );
+});
+
+test('an Application is deleted only if its parent prunes it', () => {
+  const child = withFinalizer(argo('db', [data]));
+  const removing = (root: ReturnType<typeof argo>, one = child) =>
+    verdicts(family(root, one), [root]);
+  expect(removing(argo('root', [settings]))).toEqual(DELETED);
+  expect(removing(argo('root', [settings], { syncPolicy: {} }))).toEqual(MAYBE);
+  const declaration = annotated(child.declaration!, { [OPTIONS]: 'Prune=false' });
+  expect(removing(argo('root', [settings]), { ...child, declaration })).toEqual([]);
+});
+
+test('Force and Replace delete a PVC in each sync, and Force alone if an update is rejected', () => {
+  const change = (options: string, spec = {}) =>
+    verdicts(
+      [argo('db', [annotated(data, { [OPTIONS]: options })])],
+      [argo('db', [annotated(claim('data', spec), { [OPTIONS]: options }), settings])],
+    );
+  expect(change('Force=true,Replace=true')).toEqual(DELETED);
+  expect(change('Force=true')).toEqual([]);
+  expect(change('Force=true', { accessModes: ['ReadWriteMany'] })).toEqual(DELETED);
+});
+
+test("a PVC that is an install hook of Helm is deleted in each of Argo CD's syncs", () => {
+  const objects = [
+    hook(data, 'pre-install'),
+    set('db', {
+      pod: { volumes: [{ name: 'files', persistentVolumeClaim: { claimName: 'data' } }] },
+    }),
+  ];
+  expect(verdicts([argo('db', objects)], [argo('db', [...objects, settings])])).toEqual(DELETED);
+  expect(verdicts([argo('db', objects)], [argo('db', objects)])).toEqual([]);
+});
+
+test.for([
+  [{ jsonPointers: ['/spec/accessModes'] }, 'warning'],
+  [{ jqPathExpressions: ['.spec.accessModes'] }, 'warning'],
+  [{ jsonPointers: ['/spec/volumeName'] }, 'error'],
+  [{ jsonPointers: ['/spec'], name: 'other' }, 'error'],
+] as const)('a change that is rejected, with ignoreDifferences %o', ([entry, severity]) => {
+  const spec = {
+    syncPolicy: { syncOptions: ['RespectIgnoreDifferences=true'] },
+    ignoreDifferences: [{ kind: 'PersistentVolumeClaim', ...entry }],
+  };
+  const next = argo('db', [claim('data', { accessModes: ['ReadWriteMany'] })], spec);
+  expect(newFindings([argo('db', [data], spec)], [next])).toMatchObject([{ severity }]);
+});
+
+test('a password that each render generates is not blamed on the commit', () => {
+  const db = set('db', { container: { image: 'postgres:17', ...secretAs('POSTGRES_PASSWORD') } });
+  const rendered = (first: string, second: string) => [
+    { ...argo('db', [db, secret(first)]), repeated: [db, secret(second)] },
+  ];
+  expect(verdicts(rendered('aaa', 'bbb'), rendered('ccc', 'ddd'))).toEqual([]);
+  expect(verdicts(rendered('aaa', 'aaa'), rendered('ccc', 'ccc'))).toEqual([
+    'error secret-regenerated secret/auth',
+  ]);
+});

@@ -1,0 +1,150 @@
+import { expect, test } from 'vitest';
+import {
+  argo,
+  family,
+  helmRelease,
+  kustomization,
+  newFindings,
+  withFiles,
+} from '../applications.fixture.ts';
+import { lintApplications } from '../lint-applications.ts';
+import { claim, set } from '../manifests.fixture.ts';
+import type { RenderedApplication } from '../plan/repository/rendered-application.ts';
+import { lintMarkdown } from '../report/markdown.ts';
+import { exitCodeOf, summaryOf } from '../report/report.ts';
+import { lintSarif } from '../report/sarif.ts';
+import { lintText } from '../report/text.ts';
+
+const data = claim('data');
+const failed = (one: RenderedApplication) => ({ ...one, objects: [], failure: 'No chart.' });
+const manifest = (name: string, size: string) =>
+  `kind: PersistentVolumeClaim\nmetadata:\n  name: ${name}\nspec:\n  storage: ${size}\n`;
+const sized = (name: string, storage: string) =>
+  claim(name, { resources: { requests: { storage } } });
+
+test('a deletion is prevented by one commit before the change', () => {
+  const report = lintApplications({
+    previous: [
+      withFiles(kustomization('db', [data]), {
+        'k.yaml': 'resources:\n- a.yaml\n- data.yaml\n- z.yaml\n',
+        'data.yaml': `---\n${manifest('data', '1Gi')}`,
+      }),
+    ],
+    current: [withFiles(kustomization('db', []), { 'k.yaml': 'resources:\n- a.yaml\n- z.yaml\n' })],
+  });
+  expect(lintText(report).split('\n')).toEqual([
+    'error: persistentvolumeclaim/data [pvc-deleted] in db, data.yaml:2',
+    '  This PVC leaves the Kustomization db, so Flux deletes it, and with most storage classes also its data.',
+    '  → data.yaml:2: First merge a commit that only gives persistentvolumeclaim/data the annotation kustomize.toolkit.fluxcd.io/prune: disabled, and wait until it is applied.',
+    '  → data.yaml:2: Then merge this change. The PVC then stays in the cluster. If it is no longer needed, accept this finding instead.',
+    '',
+    'Found 1 error and no warnings, and examined 1 of 1 changed application, with no workloads and 1 PVC.',
+    '',
+  ]);
+  expect(exitCodeOf(report)).toBe(1);
+});
+
+test.for(['\n', '\r\n'])('a finding is at the changed line of its own object', (end) => {
+  const version = (a: string, b: string) => [
+    withFiles(argo('db', [sized('a', a), sized('b', b)]), {
+      'pvcs.yaml': `${manifest('a', a)}---\n${manifest('b', b)}`.replaceAll('\n', end),
+    }),
+  ];
+  expect(newFindings(version('1Gi', '5Gi'), version('2Gi', '2Gi'))).toMatchObject([
+    { object: 'persistentvolumeclaim/b', file: 'pvcs.yaml', line: 11 },
+  ]);
+});
+
+test('a new major version is at the line with its tag', () => {
+  const version = (other: string, tag: string) => [
+    withFiles(helmRelease('db', [set('db', { container: { image: `postgres:${tag}` } })]), {
+      'release.yaml': `interval: ${other}\nvalues:\n  image:\n    tag: "${tag}"\n`,
+    }),
+  ];
+  expect(newFindings(version('1h', '17.6'), version('2h', '18.1'))).toMatchObject([
+    { rule: 'major-version', line: 4 },
+  ]);
+});
+
+test.for([argo, kustomization, helmRelease])('no fix is a command (%#)', (declare) => {
+  const version = (name: string, serviceName: string) => [
+    declare('db', [claim(name), set('db', { spec: { serviceName } }), set(name)]),
+  ];
+  const found = newFindings(version('a', 'a'), version('b', 'b'));
+  expect(found.map(({ rule }) => rule)).toEqual([
+    'pvc-deleted',
+    'data-left-behind',
+    'upgrade-rejected',
+  ]);
+  for (const { fix, steps } of found) {
+    expect(fix).toMatch(/^(?![^]*(helm upgrade|kubectl))[^]+\.$/);
+    expect(steps.flatMap(({ commands }) => commands)).toEqual([]);
+  }
+});
+
+test('an application that was not rendered is named in each format, and does not pass', () => {
+  const [db, web] = [helmRelease('db', [data]), argo('web', [])];
+  const revisions = { previous: [db, web], current: [failed(db), web] };
+  const report = lintApplications(revisions);
+  expect(report.findings).toEqual([]);
+  expect(report.applications).toEqual([
+    { name: 'db', deployer: 'flux', examined: false, reason: 'No chart.' },
+    { name: 'web', deployer: 'argocd', examined: true },
+  ]);
+  for (const text of [lintText(report), lintMarkdown(report, {}), lintSarif(report)]) {
+    expect(text).toMatch(/db[^]*No chart[^]*examined 1 of 2 changed applications/);
+    expect(text).not.toContain('no errors');
+  }
+  expect(exitCodeOf(report)).toBe(2);
+  const accepting = (application: string) =>
+    exitCodeOf(
+      lintApplications(revisions, { acceptedUnexamined: [{ application, reason: 'Private.' }] }),
+    );
+  expect([accepting('db'), accepting('web')]).toEqual([0, 2]);
+});
+
+test('the children of a parent that was not rendered are not taken for removed', () => {
+  const root = kustomization('root', []);
+  const report = lintApplications({
+    previous: family(root, kustomization('db', [data])),
+    current: [failed(root)],
+  });
+  expect(report).toMatchObject({
+    findings: [],
+    applications: [{ examined: false }, { reason: expect.stringMatching(/belongs to root/) }],
+  });
+});
+
+test('an invalid object keeps only its own application from being examined', () => {
+  const current = [argo('db', [sized('data', 'big')]), argo('web', [])];
+  const { applications } = lintApplications({ previous: [], current });
+  expect(applications).toMatchObject([
+    { reason: expect.stringMatching(/persistentvolumeclaim\/data is not valid/) },
+    { examined: true },
+  ]);
+});
+
+test('a finding is accepted only for the named application', () => {
+  const open = (application: string) => {
+    const accepted = [{ rule: 'pvc-deleted', application, reason: 'A cache.' } as const];
+    return lintApplications({ previous: [kustomization('db', [data])], current: [] }, { accepted })
+      .findings.length;
+  };
+  expect([open('db'), open('web')]).toEqual([0, 1]);
+});
+
+test('without a base, the standing warnings of all applications are reported', () => {
+  const current = [kustomization('db', [data]), argo('web', [claim('files')])];
+  const report = lintApplications({ current });
+  expect(report.findings).toMatchObject([
+    {
+      rule: 'pvc-deleted-on-uninstall',
+      application: 'db',
+      fix: expect.stringMatching(/prune: disabled/),
+    },
+  ]);
+  expect(summaryOf(report, {})).toContain('examined 2 of 2 applications');
+  expect(lintApplications({ previous: current, current }).findings).toMatchObject([
+    { unchanged: true },
+  ]);
+});
