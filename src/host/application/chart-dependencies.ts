@@ -106,7 +106,7 @@ async function repositoryArguments(dependencies: readonly Dependency[], build: B
   return [`--repository-config=${file}`, `--repository-cache=${folder}`];
 }
 
-async function addedRepositories(tools: Tools): Promise<JsonObject[]> {
+export async function addedRepositories(tools: Tools): Promise<JsonObject[]> {
   const { stdout } = await runHelm(['env', 'HELM_REPOSITORY_CONFIG'], tools);
   return listIn(stdout.trim(), 'repositories');
 }

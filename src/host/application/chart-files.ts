@@ -41,7 +41,7 @@ function inFolder(root: string, prefix: string, parents: readonly string[]): [st
   });
 }
 
-function inArchive(archive: Buffer): Map<string, Buffer> {
+export function inArchive(archive: Buffer): Map<string, Buffer> {
   const files = new Map<string, Buffer>();
   let [path, parts] = ['', new Array<Buffer>()];
   const reader = new TarReader({

@@ -27,8 +27,13 @@ export async function renderSource(
   return withNamespaces(source.objects, source.namespace);
 }
 
-/** As Argo CD renders it: with the capabilities of a cluster, but without `lookup`. */
 async function renderChart(source: ChartSource, tools: Tools) {
+  const text = await templateChart(source, ['--include-crds'], tools);
+  return withNamespaces(objectsOfRelease(text, basename(source.chart)), source.namespace);
+}
+
+/** As Argo CD renders it: with the capabilities of a cluster, but without `lookup`. */
+export async function templateChart(source: ChartSource, given: readonly string[], tools: Tools) {
   const apis = servedKindsOf(source).map(({ apiVersion, kind }) =>
     [apiVersion, kind].filter(Boolean),
   );
@@ -37,10 +42,10 @@ async function renderChart(source: ChartSource, tools: Tools) {
     `--kube-version=${serverVersionOf(source).gitVersion}`,
     `--api-versions=${[...names].join()}`,
   ];
-  const args = ['template', '--include-crds', '--skip-tests', ...flags, ...chartArguments(source)];
+  const args = ['template', ...given, '--skip-tests', ...flags, ...chartArguments(source)];
   const outcome = await runHelm(args, tools);
   if (outcome.exitCode !== 0) throw renderError(source, outcome);
-  return withNamespaces(objectsOfRelease(outcome.stdout, basename(source.chart)), source.namespace);
+  return outcome.stdout;
 }
 
 export function renderError(source: ChartSource, outcome: ToolOutcome) {

@@ -1,0 +1,167 @@
+// The applications of one revision as a forest: a root is applied by hand, and the objects of an
+// application declare its children. Only applications that may lead to others are rendered for it.
+import { availableParallelism } from 'node:os';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
+import { OrdinalError } from '../../base/errors.ts';
+import { inputError } from '../application/application-source.ts';
+import { withNamespaces } from '../application/render-source.ts';
+import { declared, isRelease, unreadable, type Application, type Output, type Release } from './application.ts';
+import { cached, jsonText, once } from './fields.ts';
+import type { Revision } from './revision.ts';
+import { scopeOf } from './scope.ts';
+import { declaresByTemplates, isDeclaration, sourceOf, sourcesIn } from './sources/declarations.ts';
+
+export interface Root {
+  readonly file: string;
+  /** Of a file that stands for several installations. */
+  readonly variant?: string | undefined;
+  readonly isGuess?: boolean | undefined;
+  /** Its file declares its applications, which are otherwise plain ones. */
+  readonly isDeclared: boolean;
+  /** All below it, by their `key`. */
+  readonly nodes: Map<string, Node>;
+}
+
+export interface Node {
+  readonly application: Application;
+  /** Unique in its root. */
+  readonly key: string;
+  readonly root: Root;
+  readonly parent: Node | undefined;
+  /** The cluster that gets its objects, as seen from the root. */
+  readonly destination: string;
+  /** Its parent cannot be rendered, so its declaration was taken from the file as it is. */
+  readonly isAssumed: boolean;
+  /** It may declare applications that name folders, so it is rendered in each run. */
+  readonly isBranch: boolean;
+  readonly render: () => Promise<Output | Release | OrdinalError>;
+  /** Set once `render` has ended. */
+  result?: Output | Release | OrdinalError;
+  isExpanded?: boolean;
+}
+
+export interface Deployment {
+  readonly revision: Revision;
+  readonly roots: Root[];
+  /** The applications that read a file. */
+  readonly readers: Map<string, Node[]>;
+}
+
+/** Real trees are three or four deep. */
+const DEPTH_MAX = 16;
+/** Each run of Helm takes up to 200 MB for a large chart. */
+const PARALLEL_MAX = 8;
+
+export async function inParallel<T, R>(items: readonly T[], work: (item: T) => Promise<R>) {
+  const results: R[] = [];
+  const queue = items.entries();
+  const worker = async () => {
+    for (const [index, item] of queue) results[index] = await work(item);
+  };
+  await Promise.all(Array.from({ length: Math.min(availableParallelism(), PARALLEL_MAX) }, worker));
+  return results;
+}
+
+/** What is wrong with one application does not stop the others. */
+export function asFailure(error: unknown, { workspace }: Revision): OrdinalError {
+  workspace.signal.throwIfAborted();
+  if (error instanceof OrdinalError) return error;
+  // Nobody has validated the manifests, so a field may have any type.
+  return inputError(`its manifests cannot be read: ${String(error)}`);
+}
+
+export const nodesOf = ({ roots }: Deployment) => roots.flatMap(({ nodes }) => [...nodes.values()]);
+
+export const ancestorsOf = ({ parent }: Pick<Node, 'parent'>): Node[] =>
+  parent ? [parent, ...ancestorsOf(parent)] : [];
+
+export const hasFailed = ({ result }: Node) => result instanceof OrdinalError;
+
+export const objectsOf = ({ result }: Node): readonly KubernetesObject[] =>
+  !result || result instanceof OrdinalError || isRelease(result) ? [] : result.objects;
+
+type Position = Pick<Node, 'root' | 'parent'> & { readonly isAssumed?: boolean };
+
+export function addNode(application: Application, position: Position, deployment: Deployment) {
+  const { root, parent, isAssumed = parent?.isAssumed ?? false } = position;
+  const plain = `${parent?.destination ?? ''} ${application.key}`;
+  const twin = root.nodes.get(plain);
+  const isSame = (one: Node) =>
+    ancestorsOf(position).includes(one) ||
+    jsonText(one.application.declaration) === jsonText(application.declaration);
+  if (twin && isSame(twin)) return undefined;
+  const key = twin ? `${plain} in ${parent?.key} ${application.inputs[0]}` : plain;
+  if (root.nodes.has(key)) return undefined;
+  const render = once(async () => {
+    node.result = await Promise.resolve()
+      .then(application.render)
+      .catch((error: unknown) => asFailure(error, deployment.revision));
+    return node.result;
+  });
+  const destination = application.destination ?? parent?.destination ?? '';
+  const isBranch = mayBeBranch(application, deployment.revision);
+  const node: Node = { application, key, root, parent, destination, isAssumed, isBranch, render };
+  root.nodes.set(key, node);
+  for (const file of application.inputs) {
+    cached(deployment.readers, deployment.revision.tree.realPath(file) ?? file, () => []).push(node);
+  }
+  return node;
+}
+
+export async function applicationsOf(
+  declaration: KubernetesObject,
+  position: Position,
+  deployment: Deployment,
+): Promise<Application[]> {
+  const source = sourceOf(declaration);
+  try {
+    if (ancestorsOf(position).length > DEPTH_MAX) throw inputError('it is nested too deeply');
+    return (await source?.applications(declaration, scopeOf(position, deployment))) ?? [];
+  } catch (error) {
+    const deployer = source?.group === 'argoproj.io' ? 'argocd' : 'flux';
+    const fields = { ...declared(declaration, deployer), mayDeclare: true };
+    return [unreadable(fields, asFailure(error, deployment.revision))];
+  }
+}
+
+/** The declarations in a file as it is. */
+export const declarationsIn = (file: string, revision: Revision) =>
+  (sourcesIn(file, revision).length === 0 ? [] : revision.index.objectsIn(file))
+    .filter(isDeclaration)
+    .flatMap((one) => withNamespaces([one], sourceOf(one)?.namespace ?? ''));
+
+const mayBeBranch = (application: Application, revision: Revision) =>
+  !application.isRelease && (
+  application.mayDeclare === true ||
+  application.inputs.some((file) => sourcesIn(file, revision).some((one) => one.isBranch)) ||
+  declaresByTemplates(application.inputs, revision));
+
+/** Renders the applications and adds their children, and the same for all branches among these. */
+export async function expand(nodes: readonly Node[], deployment: Deployment): Promise<void> {
+  const { revision } = deployment;
+  const open = nodes.filter(({ isExpanded }) => !isExpanded);
+  if (open.length === 0) return;
+  for (const node of open) node.isExpanded = true;
+  await inParallel(open, (node) => node.render());
+  const children: Node[] = [];
+  for (const parent of open) {
+    const position = { root: parent.root, parent, isAssumed: parent.isAssumed || hasFailed(parent) };
+    const declarations = hasFailed(parent)
+      ? parent.application.inputs.flatMap((file) => declarationsIn(file, revision))
+      : objectsOf(parent).filter(isDeclaration).map(inItsNamespace);
+    for (const declaration of declarations) {
+      for (const application of await applicationsOf(declaration, position, deployment)) {
+        children.push(...[addNode(application, position, deployment) ?? []].flat());
+      }
+    }
+  }
+  await expand(children.filter(({ isBranch }) => isBranch), deployment);
+}
+
+/** Argo CD reads none in `default`, so whoever applies it names another namespace. */
+function inItsNamespace(declaration: KubernetesObject): KubernetesObject {
+  const source = sourceOf(declaration);
+  if (source?.group !== 'argoproj.io' || namespaceOf(declaration) !== 'default') return declaration;
+  const metadata = { ...declaration.metadata, name: nameOf(declaration), namespace: source.namespace };
+  return { ...declaration, metadata };
+}

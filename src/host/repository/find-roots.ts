@@ -1,0 +1,150 @@
+// Finds the roots of a revision: the files from which the others are reached. A file that is in the
+// folder of an application, but that nothing reads, is switched off and is no root.
+import { posix } from 'node:path';
+import { unreadable, type Application, type FileSource } from './application.ts';
+import {
+  addNode,
+  applicationsOf,
+  asFailure,
+  declarationsIn,
+  expand,
+  type Deployment,
+  type Root,
+} from './deployment.ts';
+import { once } from './fields.ts';
+import { objectsIn } from './manifest-index.ts';
+import type { Revision } from './revision.ts';
+import { declaresByTemplates, sourcesIn } from './sources/declarations.ts';
+import { plainChart } from './sources/plain-chart.ts';
+import { plainFolder } from './sources/plain-folder.ts';
+import { plainKustomization } from './sources/plain-kustomization.ts';
+
+const FILE_SOURCES: readonly FileSource[] = [plainChart, plainKustomization];
+
+/** A file that is a root unless another one leads to it. */
+interface Candidate {
+  readonly file: string;
+  readonly isDeclared: boolean;
+  /** The files to which it leads, as far as they are known without rendering. */
+  readonly inputs: readonly string[];
+  readonly open: () => Promise<[Root, readonly Application[]][]>;
+}
+
+export async function findDeployment(revision: Revision): Promise<Deployment> {
+  const deployment: Deployment = { revision, roots: [], readers: new Map() };
+  const files = [...revision.tree.entries.keys()].filter((file) => !file.startsWith('.github/'));
+  const candidates = new Map<string, Candidate>();
+  for (const file of files) {
+    const source = FILE_SOURCES.find((one) => one.matches(file, revision));
+    if (source) candidates.set(file, fileCandidate(file, source, revision));
+    else if (sourcesIn(file, revision).length > 0) {
+      candidates.set(file, await declaredCandidate(file, deployment));
+    }
+  }
+  const coverage = coverageOf(candidates, deployment);
+  const openAll = async (isWanted: (file: string) => boolean) => {
+    for (const candidate of byReach(candidates, revision)) {
+      if (isWanted(candidate.file)) await coverage.open(candidate, { isWeak: candidate.isDeclared });
+    }
+    for (const file of files.filter((one) => isWanted(one) && !coverage.has(one, true))) {
+      if (!plainFolder.matches(file, revision) || coverage.has(file, true)) continue;
+      await coverage.open(fileCandidate(file, plainFolder, revision), { isWeak: true });
+    }
+  };
+  const isHidden = (file: string) => /(^|\/)\./.test(file);
+  await openAll((file) => !isHidden(file));
+  if (deployment.roots.length === 0) await openAll(isHidden);
+  return deployment;
+}
+
+function fileCandidate(file: string, source: FileSource, revision: Revision): Candidate {
+  const open: Candidate['open'] = async () =>
+    (await source.variants(file, revision)).map(({ name, isGuess, applications }) => [
+      { file, variant: name, isGuess, isDeclared: false, nodes: new Map() },
+      applications,
+    ]);
+  return { file, isDeclared: false, inputs: source.inputs(file, revision), open };
+}
+
+async function declaredCandidate(file: string, deployment: Deployment): Promise<Candidate> {
+  const { revision } = deployment;
+  const root: Root = { file, isDeclared: true, nodes: new Map() };
+  const read = once(async () => {
+    const all: Application[] = [];
+    for (const declaration of declarationsIn(file, revision)) {
+      all.push(...(await applicationsOf(declaration, { root, parent: undefined }, deployment)));
+    }
+    // An application that manages this file brings the others, with its patches.
+    const managing = all.filter(({ inputs }) => inputs.includes(file));
+    return managing.length > 0 ? managing : all;
+  });
+  const leadsOn =
+    sourcesIn(file, revision).some((source) => source.isBranch) ||
+    /GitRepository|HelmChart/.test(revision.index.textOf(file));
+  return {
+    file,
+    isDeclared: true,
+    inputs: leadsOn ? (await read()).flatMap(({ inputs }) => inputs) : [],
+    open: async () => [[root, [...(await read()), ...unparsed(file, revision)]]],
+  };
+}
+
+function unparsed(file: string, revision: Revision): Application[] {
+  try {
+    objectsIn(revision.tree.text(file), file);
+    return [];
+  } catch (error) {
+    const deployer = revision.index.textOf(file).includes('argoproj.io/') ? 'argocd' : 'flux';
+    const fields = { key: `file ${file}`, name: file, deployer, inputs: [file] } as const;
+    return [unreadable(fields, asFailure(error, revision))];
+  }
+}
+
+/** A candidate comes before all that it leads to, unless they lead back to it. */
+function byReach(candidates: ReadonlyMap<string, Candidate>, revision: Revision): Candidate[] {
+  const edges = new Map(
+    [...candidates.values()].map((one) => [one, one.inputs.flatMap((file) => candidates.get(file) ?? [])]),
+  );
+  const generating = new Set([...edges.keys()].filter((one) => declaresByTemplates(one.inputs, revision)));
+  const ranked = [...edges.keys()].map((candidate) => {
+    const reached = new Set([candidate]);
+    for (const one of reached) for (const next of edges.get(one) ?? []) reached.add(next);
+    // Only a render shows where the applications of a chart lead.
+    const isOpen = [...reached].some((one) => generating.has(one));
+    const rank = [+isOpen, reached.size, +candidate.isDeclared, -candidate.file.split('/').length];
+    return { candidate, rank };
+  });
+  const compare = (left: number[], right: number[]) =>
+    left.map((value, index) => (right[index] ?? 0) - value).find(Boolean) ?? 0;
+  return ranked
+    .sort((a, b) => compare(a.rank, b.rank) || (a.candidate.file < b.candidate.file ? -1 : 1))
+    .map(({ candidate }) => candidate);
+}
+
+function coverageOf(candidates: ReadonlyMap<string, Candidate>, deployment: Deployment) {
+  const { readers } = deployment;
+  const [managed, plain, reached] = [new Set<string>(), new Set<string>(), new Set<string>()];
+  const isIn = (path: string, folders: ReadonlySet<string>): boolean =>
+    path !== '.' && (folders.has(posix.dirname(path)) || isIn(posix.dirname(path), folders));
+  /** A weak candidate is also switched off by a plain kustomization or a chart around it. */
+  const has = (file: string, isWeak: boolean) =>
+    readers.has(file) || reached.has(file) || isIn(file, managed) || (isWeak && isIn(file, plain));
+  const open = async (candidate: Candidate, { isWeak }: { isWeak: boolean }) => {
+    if (has(candidate.file, isWeak)) return;
+    const opened = (await candidate.open()).filter(([, applications]) => applications.length > 0);
+    const nodes = opened.flatMap(([root, applications]) => {
+      deployment.roots.push(root);
+      return applications.flatMap((one) => addNode(one, { root, parent: undefined }, deployment) ?? []);
+    });
+    await expand(nodes.filter(({ isBranch }) => isBranch), deployment);
+    const folder = posix.dirname(candidate.file);
+    if (!isWeak && folder !== '.') plain.add(folder);
+    for (const { application, isExpanded } of opened.flatMap(([root]) => [...root.nodes.values()])) {
+      for (const one of application.folders ?? []) managed.add(one);
+      // The charts of its HelmReleases, which are no applications yet.
+      const inner = isExpanded ? [] : application.inputs.flatMap((file) => candidates.get(file) ?? []);
+      for (const file of inner.flatMap((one) => (one.isDeclared ? one.inputs : []))) reached.add(file);
+    }
+  };
+  return { has, open };
+}

@@ -1,0 +1,137 @@
+// Copies a kustomization with all that it refers to, and rewrites each reference to a name in its
+// own folder. kustomize then builds the copy with its load restrictor on, and needs no network.
+import { posix } from 'node:path';
+import type { Json, JsonObject } from '../../../api/meta/object.ts';
+import { inputError } from '../../application/application-source.ts';
+import { jsonText, mappingsAt, textAt, textsAt } from '../fields.ts';
+import { pathFrom, type FileTree } from '../git/file-tree.ts';
+import { documentsIn } from '../manifest-index.ts';
+import type { Revision } from '../revision.ts';
+import { notAllowed } from '../workspace.ts';
+import { downloadFile } from './download.ts';
+import { inflateChart } from './inflate-chart.ts';
+import {
+  isInline,
+  mapPaths,
+  mapReferences,
+  PLUGIN_FIELDS,
+  readKustomization,
+  remoteOf,
+  type Kustomization,
+} from './kustomization-file.ts';
+
+export interface KustomizationCopy {
+  readonly files: Map<string, Buffer | string>;
+  /** What each name in the copy stands for, for errors. */
+  readonly origins: Map<string, string>;
+  /** The files that are programs of plugins. */
+  readonly programs: Set<string>;
+  hasCharts: boolean;
+  hasPlugins: boolean;
+}
+
+interface Step {
+  readonly copy: KustomizationCopy;
+  readonly revision: Revision;
+  /** Builds a folder that has the configurations of plugins. */
+  readonly build: (kustomization: Kustomization, parents: Step['parents']) => Promise<string>;
+  /** Empty, or it ends with a slash. */
+  readonly prefix: string;
+  readonly parents: readonly Kustomization[];
+}
+
+/** Kustomizations that include each other several times can multiply without end. */
+const FILES_MAX = 20_000;
+const DEPTH_MAX = 40;
+
+export async function copyKustomization(kustomization: Kustomization, step: Step): Promise<void> {
+  const { copy, prefix, parents } = step;
+  const { tree, folder } = kustomization;
+  if (parents.some((one) => one.tree === tree && one.folder === folder) || parents.length > DEPTH_MAX) {
+    throw inputError(`the kustomization in ${folder} includes itself`);
+  }
+  const inner = { ...step, parents: [...parents, kustomization] };
+  const pending: (() => Promise<unknown>)[] = [];
+  const add = (origin: string, fill: (path: string) => Promise<unknown>) => {
+    if (copy.origins.size > FILES_MAX) throw inputError(`${folder} has more than ${FILES_MAX} files`);
+    const name = `copy-${copy.origins.size}-`;
+    copy.origins.set(name, origin);
+    pending.push(() => fill(`${prefix}${name}`));
+    return name;
+  };
+  const addText = (origin: string, text: () => string | Promise<string>) =>
+    add(origin, async (path) => copy.files.set(path, await text()));
+  const replace = (reference: string) =>
+    isInline(reference)
+      ? addText(folder, () => reference)
+      : add(remoteOf(reference) ? reference : pathFrom(folder, reference), (path) =>
+          copyReference(reference, kustomization, { ...inner, prefix: path }),
+        );
+  const { helmCharts: _, helmGlobals: __, ...content } = mapReferences(kustomization.content, replace);
+  for (const field of PLUGIN_FIELDS.filter((one) => one in content)) {
+    const found = await configurationsOf(textsAt(content, field), kustomization, inner);
+    const usable = found.flatMap((one) => usablePlugin(one, { kustomization, replace, step }));
+    content[field] = usable.map((one) => addText(`the ${field} of ${folder}`, () => jsonText(one)));
+  }
+  const namespace = inner.parents.map((one) => textAt(one.content, 'namespace')).find(Boolean);
+  const charts = mappingsAt(kustomization.content, 'helmCharts').map((entry) =>
+    addText(`the chart ${textAt(entry, 'name')}`, () =>
+      inflateChart(entry, { ...kustomization, namespace }, step.revision.workspace),
+    ),
+  );
+  copy.hasCharts ||= charts.length > 0;
+  // kustomize refuses a kustomization without any field.
+  const resources = [...textsAt(content, 'resources'), ...charts];
+  copy.files.set(`${prefix}kustomization.yaml`, jsonText({ ...content, resources }));
+  for (const fill of pending) await fill();
+}
+
+async function locate(reference: string, from: Kustomization, revision: Revision) {
+  const remote = remoteOf(reference);
+  if (typeof remote === 'string') return await downloadFile(remote, revision.workspace);
+  const tree: FileTree = remote ? await revision.treeOf(remote) : from.tree;
+  const path = remote?.path ?? pathFrom(from.folder, reference);
+  return tree.isFolder(path) ? readKustomization(tree, path) : tree.read(path);
+}
+
+async function copyReference(reference: string, from: Kustomization, step: Step): Promise<void> {
+  const found = await locate(reference, from, step.revision);
+  if (Buffer.isBuffer(found)) step.copy.files.set(step.prefix, found);
+  else await copyKustomization(found, { ...step, prefix: `${step.prefix}/` });
+}
+
+async function configurationsOf(entries: readonly string[], from: Kustomization, step: Step) {
+  const configurations: Json[] = [];
+  for (const entry of entries) {
+    const found = isInline(entry) ? Buffer.from(entry) : await locate(entry, from, step.revision);
+    const text = Buffer.isBuffer(found) ? found.toString() : await step.build(found, step.parents);
+    configurations.push(...documentsIn(text, entry).filter((one) => one !== null));
+  }
+  return configurations;
+}
+
+interface PluginContext {
+  readonly kustomization: Kustomization;
+  readonly replace: (reference: string) => string;
+  readonly step: Step;
+}
+
+function usablePlugin(configuration: Json, { kustomization, replace, step }: PluginContext): Json[] {
+  const { tree, folder } = kustomization;
+  const kind = textAt(configuration, 'kind') ?? '';
+  const annotations = jsonText((configuration as JsonObject)['metadata']);
+  const isBuiltIn = textAt(configuration, 'apiVersion') === 'builtin' && !/List$|^Helm/.test(kind);
+  if (isBuiltIn && !annotations.includes('/function')) return [mapPaths(configuration, replace)];
+  // It only decrypts Secrets, which are then as unknown as those that only the cluster has.
+  if (/^(ksops|SopsSecretGenerator)$/.test(kind)) return [];
+  if (!step.revision.workspace.allowExec) throw notAllowed(`${folder} uses the plugin ${kind}`);
+  step.copy.hasPlugins = true;
+  // Nothing says which files a plugin reads, so it gets those of its folder.
+  for (const file of tree.filesUnder(folder).filter((one) => tree.isFile(one))) {
+    const path = `${step.prefix}${posix.relative(`/${folder}`, `/${file}`)}`;
+    if (/\/?[Kk]ustomization(\.ya?ml)?$/.test(path)) continue;
+    step.copy.files.set(path, tree.read(file));
+    step.copy.programs.add(path);
+  }
+  return [configuration];
+}

@@ -1,0 +1,56 @@
+// Evaluates the Go templates of ApplicationSets and ResourceSets. Helm has the same language and
+// functions, and its templates can neither run a program nor read a file.
+import type { JsonObject } from '../../../api/meta/object.ts';
+import { inputError } from '../../application/application-source.ts';
+import { helmProblem, runHelm } from '../../application/run-helm.ts';
+import { digestOf, jsonText } from '../fields.ts';
+import { shared, writeFolder, type Workspace } from '../workspace.ts';
+
+/** The functions that Argo CD and the Flux Operator add. */
+const FUNCTIONS = `
+{{- define "normalize" }}{{ regexReplaceAll "[^a-z0-9.-]" (lower .) "-" | trunc 253 | trimAll "-." }}{{ end }}
+{{- define "slugify" }}{{ regexReplaceAll "[^a-z0-9]+" (lower .) "-" | trunc 63 | trimAll "-" }}{{ end }}`;
+
+/** Changes the code in the actions of a template, but not the texts in quotes. */
+export const mapCode = (action: string, change: (code: string) => string) =>
+  action.replaceAll(/"(?:\\.|[^"\\])*"|`[^`]*`|[^"`]+/gs, (part) =>
+    /^["`]/.test(part) ? part : change(part),
+  );
+
+const withFunctions = (template: string) =>
+  template.replaceAll(/\{\{.*?\}\}/gs, (action) =>
+    mapCode(action, (code) => code.replaceAll(/(?<![\w.$])(normalize|slugify)\b/g, 'include "$1"')),
+  );
+
+/** For each of the `contexts`, the results of all templates. */
+export function evaluateTemplates(
+  templates: readonly string[],
+  contexts: readonly JsonObject[],
+  workspace: Workspace,
+): Promise<string[][]> {
+  const values = jsonText({ contexts });
+  const calls = templates.map((_, index) => `(include "t${index}" .)`).join(' ');
+  const files = new Map([
+    ['Chart.yaml', jsonText({ apiVersion: 'v2', name: 'template', version: '1.0.0' })],
+    ['values.yaml', values],
+    ['templates/_functions', FUNCTIONS],
+    ...templates.map((text, index): [string, string] => [
+      `templates/_${index}`,
+      `{{ define "t${index}" }}${withFunctions(text)}{{ end }}`,
+    ]),
+    [
+      'templates/results.yaml',
+      `results:\n{{ range .Values.contexts }}- R{{ list ${calls} | toJson | b64enc }}\n{{ end }}`,
+    ],
+  ]);
+  return shared(workspace, `templates ${digestOf(jsonText([...files]))}`, async () => {
+    const outcome = await runHelm(['template', writeFolder(files, workspace)], workspace);
+    if (outcome.exitCode !== 0) {
+      throw inputError(`cannot evaluate its template: ${helmProblem(outcome)}`);
+    }
+    return Array.from(
+      outcome.stdout.matchAll(/^- R(\S+)$/gm),
+      ([, text = '']) => JSON.parse(Buffer.from(text, 'base64').toString()) as string[],
+    );
+  });
+}

@@ -1,0 +1,99 @@
+// Builds a kustomization with kustomize, or else with kubectl.
+import { chmodSync } from 'node:fs';
+import { devNull } from 'node:os';
+import { join } from 'node:path';
+import type { JsonObject, KubernetesObject } from '../../../api/meta/object.ts';
+import { inputError } from '../../application/application-source.ts';
+import { runTool } from '../../process/run-tool.ts';
+import { digestOf, jsonText } from '../fields.ts';
+import { fileTree } from '../git/file-tree.ts';
+import { objectsIn } from '../manifest-index.ts';
+import type { Revision } from '../revision.ts';
+import { decrypted } from '../unknown-values.ts';
+import { shared, writeFolder, type Workspace } from '../workspace.ts';
+import { copyKustomization, type KustomizationCopy } from './copy-kustomization.ts';
+import type { Kustomization } from './kustomization-file.ts';
+
+export interface Built {
+  readonly objects: readonly KubernetesObject[];
+  /** Then another build may generate other values. */
+  readonly hasCharts: boolean;
+}
+
+/** A thousand objects take a few seconds. */
+const KUSTOMIZE_MINUTES_MAX = 5;
+
+export async function buildKustomization(
+  kustomization: Kustomization,
+  revision: Revision,
+): Promise<Built> {
+  const { workspace } = revision;
+  const { text, key, hasCharts } = await buildText(kustomization, revision, []);
+  const objects = shared(workspace, `objects ${key}`, () =>
+    objectsIn(text, kustomization.folder).map((one) => decrypted(one, workspace)),
+  );
+  return { objects, hasCharts };
+}
+
+/** Applies the fields of a kustomization to objects that are in no file. */
+export async function transformed(
+  objects: readonly KubernetesObject[],
+  content: JsonObject,
+  revision: Revision,
+) {
+  const text = Buffer.from(objects.map(jsonText).join('\n---\n'));
+  const tree = fileTree(new Map([['objects', { id: '', type: 'file' }]]), () => text);
+  const kustomization = { tree, folder: '.', content: { ...content, resources: ['objects'] } };
+  return (await buildKustomization(kustomization, revision)).objects;
+}
+
+async function buildText(
+  kustomization: Kustomization,
+  revision: Revision,
+  parents: readonly Kustomization[],
+) {
+  const copy: KustomizationCopy = {
+    files: new Map(),
+    origins: new Map(),
+    programs: new Set(),
+    hasCharts: false,
+    hasPlugins: false,
+  };
+  const build = async (inner: Kustomization, outer: readonly Kustomization[]): Promise<string> =>
+    (await buildText(inner, revision, outer)).text;
+  await copyKustomization(kustomization, { copy, revision, build, prefix: '', parents });
+  const key = digestOf([...copy.files].map(([path, content]) => path + digestOf(content)).join());
+  const text = await shared(revision.workspace, `kustomize ${key}`, () =>
+    run(copy, kustomization.folder, revision.workspace),
+  );
+  return { text, key, hasCharts: copy.hasCharts };
+}
+
+async function run(copy: KustomizationCopy, name: string, workspace: Workspace): Promise<string> {
+  const cwd = writeFolder(copy.files, workspace);
+  for (const program of copy.programs) chmodSync(join(cwd, program), 0o700);
+  // Older versions take the value of a variable in an env file from the environment.
+  const needed = Object.entries(workspace.environment).filter(
+    ([variable]) => copy.hasPlugins || /^(PATH|HOME|SYSTEMROOT|(ASDF|MISE|AQUA|XDG)_\w+)$/i.test(variable),
+  );
+  const environment = { ...Object.fromEntries(needed), KUBECONFIG: devNull };
+  const deadline = AbortSignal.timeout(KUSTOMIZE_MINUTES_MAX * 60_000);
+  // The current folder stays, because version managers choose the program by it.
+  const options = { environment, signal: AbortSignal.any([workspace.signal, deadline]) };
+  const args = [...(copy.hasPlugins ? ['--enable-alpha-plugins', '--enable-exec'] : []), cwd];
+  const outcome = await (async () =>
+    (await runTool(['kustomize', 'build', ...args], options)) ??
+    (await runTool(['kubectl', 'kustomize', ...args], options)))().catch((error: unknown) => {
+    if (!deadline.aborted) throw error;
+    throw inputError(`kustomize did not build ${name} within ${KUSTOMIZE_MINUTES_MAX} minutes`);
+  });
+  if (!outcome) throw inputError(`${name} needs kustomize or kubectl, which is not on the PATH`);
+  if (outcome.exitCode === 0) return outcome.stdout;
+  const problem = outcome.stderr
+    .replaceAll(/^# Warning: .*\n/gm, '')
+    .replace(/^error: /i, '')
+    .replaceAll(`${cwd}/`, '')
+    .replaceAll(cwd, name)
+    .replaceAll(/(?:copy-\d+-\/)*(copy-\d+-)/g, (all, last: string) => copy.origins.get(last) ?? all);
+  throw inputError(`kustomize cannot build ${name}: ${problem}`);
+}

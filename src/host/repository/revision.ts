@@ -1,0 +1,85 @@
+// One revision of the user's repository, and the way from a URL in it to the files that it means.
+import { textAt, listAt, at } from './fields.ts';
+import { pathFrom, type FileTree } from './git/file-tree.ts';
+import { commitTree } from './git/read-trees.ts';
+import { isPinned, remoteTree, repositoryName } from './git/remote-tree.ts';
+import { commitOf } from './git/run-git.ts';
+import { manifestIndex, type ManifestIndex } from './manifest-index.ts';
+import { shared, type Workspace } from './workspace.ts';
+
+/** A folder or a file in some git repository. */
+export interface GitPlace {
+  /** Absent for the user's repository. */
+  readonly url?: string | undefined;
+  /** A branch, a tag or a commit. */
+  readonly revision?: string | undefined;
+  readonly path: string;
+}
+
+export interface Revision {
+  readonly tree: FileTree;
+  readonly index: ManifestIndex;
+  readonly workspace: Workspace;
+  /** Whether the place is in `tree`. Any branch is, because the change will get there. */
+  isHere(place: GitPlace): boolean;
+  treeOf(place: GitPlace): Promise<FileTree>;
+}
+
+/** `remotes` has the URLs of the clone's remotes. */
+export function revisionsOf(
+  trees: readonly FileTree[],
+  remotes: readonly string[],
+  workspace: Workspace,
+): Revision[] {
+  const indexes = trees.map((tree) => [tree, manifestIndex(tree, workspace)] as const);
+  const exists = (path: string) => path !== '.' && trees.some((tree) => tree.realPath(path));
+  // A fork, a mirror or a copy has another URL than its manifests name, but it has their paths.
+  const proven = indexes.flatMap(([, index]) => namedPlaces(index)).filter(({ path }) => exists(path));
+  const ownNames = new Set([...remotes, ...proven.flatMap(({ url }) => url ?? [])].map(repositoryName));
+  const isOwn = ({ url, path }: GitPlace) =>
+    url === undefined || ownNames.has(repositoryName(url)) || exists(path);
+  const isHere = (place: GitPlace) => isOwn(place) && !isPinned(place.revision ?? '');
+  const otherTree = async (place: GitPlace) => {
+    const { url = remotes[0] ?? '', revision = 'HEAD' } = place;
+    const git = { ...workspace, cwd: workspace.root };
+    const isClone = remotes.map(repositoryName).includes(repositoryName(url));
+    const commit = isOwn(place) ? await commitOf(revision, git) : undefined;
+    const local = commit === undefined ? undefined : await commitTree(commit, git);
+    if (local && (isClone || local.realPath(place.path))) return local;
+    return await remoteTree(url, revision, workspace);
+  };
+  return indexes.map(([tree, index]) => ({
+    tree,
+    index,
+    workspace,
+    isHere,
+    treeOf: async (place) =>
+      isHere(place)
+        ? tree
+        : await shared(workspace, `tree ${place.url} ${place.revision} ${isOwn(place)}`, () =>
+            otherTree(place),
+          ),
+  }));
+}
+
+/** A path in a manifest of Argo CD or Flux, which starts at the root even with a slash. */
+export const rootedPath = (path = '.') => pathFrom('.', path.replace(/^\/+/, '') || '.');
+
+function namedPlaces(index: ManifestIndex): GitPlace[] {
+  const specs = (kind: string) => index.objectsOfKind(kind).map(([, one]) => at(one, 'spec'));
+  const ofArgo = specs('Application')
+    .flatMap((spec) => [at(spec, 'source'), ...listAt(spec, 'sources')])
+    .filter((source) => !isPinned(textAt(source, 'targetRevision') ?? ''))
+    .map((source) => ({ url: textAt(source, 'repoURL'), path: textAt(source, 'path') }));
+  const ofValues = specs('Application').flatMap((spec) => valuePlaces(listAt(spec, 'sources')));
+  return [...ofArgo, ...ofValues].map(({ url, path }) => ({ url, path: rootedPath(path) }));
+}
+
+function valuePlaces(sources: readonly unknown[]) {
+  const files = sources.flatMap((source) => listAt(source, 'helm', 'valueFiles'));
+  return files.flatMap((file) => {
+    const [, ref, path] = /^\$([^/]+)\/(.+)$/.exec(textAt(file) ?? '') ?? [];
+    const source = ref && sources.find((one) => textAt(one, 'ref') === ref);
+    return source ? [{ url: textAt(source, 'repoURL'), path }] : [];
+  });
+}

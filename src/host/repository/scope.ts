@@ -1,0 +1,88 @@
+// Finds the objects that a declaration refers to, such as a HelmRepository or a ConfigMap with
+// variables. It renders only the applications whose files seem to have them.
+import { posix } from 'node:path';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
+import { OrdinalError } from '../../base/errors.ts';
+import { isRelease, type Reference, type Scope } from './application.ts';
+import type { Deployment, Node, Root } from './deployment.ts';
+import { KUSTOMIZATION_NAMES } from './render/kustomization-file.ts';
+import type { Revision } from './revision.ts';
+import { decrypted } from './unknown-values.ts';
+
+type Objects = readonly KubernetesObject[];
+
+const INDEXES = new WeakMap<Objects, Map<string, KubernetesObject>>();
+const GENERATING = new WeakMap<Revision['tree'], string[]>();
+
+function findIn(objects: Objects, { kind, namespace, name }: Reference) {
+  const index =
+    INDEXES.get(objects) ??
+    new Map(objects.map((one) => [`${one.kind}/${namespaceOf(one)}/${nameOf(one)}`, one]));
+  INDEXES.set(objects, index);
+  return index.get(`${kind}/${namespace}/${name}`);
+}
+
+const objectsIn = (result: Node['result']) =>
+  !result || result instanceof OrdinalError || isRelease(result) ? [] : result.objects;
+
+/** How many folders two paths have in common. */
+function nearness(path: string, other: string): number {
+  const names = other.split('/');
+  const index = path.split('/').findIndex((name, place) => name !== names[place]);
+  return index < 0 ? names.length : index;
+}
+
+export function scopeOf(
+  { root, parent }: { readonly root: Root; readonly parent: Node | undefined },
+  { revision, readers }: Deployment,
+): Scope {
+  const here = parent?.application.inputs[0] ?? root.file;
+  const inAncestors = (reference: Reference, node = parent): KubernetesObject | undefined =>
+    node && (findIn(objectsIn(node.result), reference) ?? (node.parent && inAncestors(reference, node.parent)));
+  const rank = (file: string) => nearness(file, root.file) * 100 + nearness(file, here);
+  const inFiles = ({ kind, namespace, name }: Reference) => {
+    const [[, object] = []] = revision.index
+      .objectsOfKind(kind)
+      .filter(([, one]) => nameOf(one) === name && ['', namespace].includes(namespaceOf(one)))
+      .sort(([left], [right]) => rank(right) - rank(left));
+    const placed = object && { ...object, metadata: { ...object.metadata, namespace } };
+    return placed && decrypted(placed, revision.workspace);
+  };
+  const find: Scope['find'] = async (reference, { isBuilt = false } = {}) => {
+    const inherited = inAncestors(reference);
+    if (inherited) return inherited;
+    const affinity = (node: Node) => (node.root === root ? 1000 : nearness(node.root.file, root.file));
+    const providers = [...new Set(filesFor(reference, revision).flatMap((file) => readers.get(file) ?? []))]
+      .filter((node) => node.root === root || node.root.isDeclared)
+      .sort((left, right) => affinity(right) - affinity(left));
+    for (const { application, render } of providers) {
+      if (!application.build) continue;
+      const objects = isBuilt ? await application.build().catch(() => []) : objectsIn(await render());
+      const found = findIn(objects, reference);
+      if (found) return found;
+    }
+    return inFiles(reference);
+  };
+  return {
+    ...revision,
+    siblings: objectsIn(parent?.result),
+    known: (reference) => inAncestors(reference) ?? inFiles(reference),
+    find,
+  };
+}
+
+/** A kustomization may add a prefix or a suffix to the name, or generate the object. */
+function filesFor({ kind, name }: Reference, { tree, index }: Revision): string[] {
+  const written = index.objectsOfKind(kind).filter(([, one]) => name.includes(nameOf(one)));
+  const generating =
+    GENERATING.get(tree) ??
+    [...tree.entries.keys()]
+      .filter((file) => KUSTOMIZATION_NAMES.includes(posix.basename(file)))
+      .filter((file) => /^(configMap|secret)Generator/m.test(index.textOf(file)));
+  GENERATING.set(tree, generating);
+  const isGenerated = ['ConfigMap', 'Secret'].includes(kind);
+  return [
+    ...written.map(([file]) => file),
+    ...(isGenerated ? generating.filter((file) => index.textOf(file).includes(name)) : []),
+  ];
+}

@@ -1,0 +1,79 @@
+// Finds the chart of a HelmRelease, through `chart` or `chartRef`.
+import type { Json, KubernetesObject } from '../../../api/meta/object.ts';
+import { inputError } from '../../application/application-source.ts';
+import type { Scope } from '../application.ts';
+import { at, textAt, textsAt } from '../fields.ts';
+import { chartInputs, type AssembledChart, type ChartPlace } from '../render/assemble-chart.ts';
+import type { RemoteChart } from '../render/download.ts';
+import { rootedPath } from '../revision.ts';
+import { notFound, referenceOf, sourcePlace } from './flux-source.ts';
+
+interface FluxChart {
+  /** Changes if another chart is meant. */
+  readonly identity: unknown;
+  readonly locate: () => Promise<{
+    readonly place: ChartPlace;
+    /** The contents of `valuesFiles`. */
+    readonly defaults: (chart: AssembledChart) => string[];
+  }>;
+}
+
+const valuesFilesOf = (spec: Json | undefined) =>
+  [textAt(spec, 'valuesFile') ?? [], textsAt(spec, 'valuesFiles')].flat().map(rootedPath);
+
+/** The files of a chart in this repository. */
+export function localInputs(release: KubernetesObject, scope: Scope): string[] {
+  const reference = referenceOf(at(release, 'spec', 'chartRef'), release);
+  const owner = reference.kind === 'HelmChart' ? (scope.known(reference) ?? release) : release;
+  const spec = owner === release ? at(release, 'spec', 'chart', 'spec') : at(owner, 'spec');
+  const source = referenceOf(at(spec, 'sourceRef'), owner);
+  const path = rootedPath(textAt(spec, 'chart'));
+  if (source.kind !== 'GitRepository' || !sourcePlace(source, path, scope).isHere) return [];
+  return [...chartInputs(scope.tree, path), ...valuesFilesOf(spec)];
+}
+
+export async function chartOf(release: KubernetesObject, scope: Scope): Promise<FluxChart> {
+  const chartRef = at(release, 'spec', 'chartRef');
+  if (!chartRef) return await chartOfSpec(at(release, 'spec', 'chart', 'spec'), release, scope);
+  const reference = referenceOf(chartRef, release);
+  const source = await scope.find(reference);
+  if (!source) throw notFound(reference);
+  if (source.kind === 'HelmChart') return await chartOfSpec(at(source, 'spec'), source, scope);
+  if (source.kind !== 'OCIRepository') throw inputError(`a chart in a ${source.kind} cannot be read`);
+  const [, repository = '', name = ''] = /^(.*)\/([^/]+)\/?$/.exec(textAt(source, 'spec', 'url') ?? '') ?? [];
+  const [digest, semver, tag] = ['digest', 'semver', 'tag'].map((f) => textAt(source, 'spec', 'ref', f));
+  // Helm writes the + of a version as _ in a tag. Renovate appends the digest to the tag.
+  const version = semver ?? tag?.replace(/@.*/, '').replace('_', '+').replace(/^latest$/, '');
+  const isByDigest = digest !== undefined && !version;
+  return remoteChart({ repository, name: isByDigest ? `${name}@${digest}` : name, version: version || undefined });
+}
+
+function remoteChart(place: RemoteChart, spec?: Json): FluxChart {
+  const defaults = (chart: AssembledChart) =>
+    valuesFilesOf(spec).flatMap((file) => {
+      const text = chart.text(file);
+      if (text !== undefined || at(spec, 'ignoreMissingValuesFiles') === true) return text ?? [];
+      throw inputError(`the chart ${place.name} has no file ${file}`);
+    });
+  return { identity: [place, valuesFilesOf(spec)], locate: () => Promise.resolve({ place, defaults }) };
+}
+
+async function chartOfSpec(spec: Json | undefined, owner: KubernetesObject, scope: Scope) {
+  const name = textAt(spec, 'chart');
+  if (name === undefined) throw inputError('it names no chart');
+  const reference = referenceOf(at(spec, 'sourceRef'), owner);
+  if (reference.kind === 'HelmRepository') {
+    const repository = textAt(await scope.find(reference), 'spec', 'url');
+    if (repository === undefined) throw notFound(reference);
+    return remoteChart({ repository, name, version: textAt(spec, 'version') }, spec);
+  }
+  const path = rootedPath(name);
+  const source = sourcePlace(reference, path, scope);
+  const locate = async () => {
+    const tree = await source.tree();
+    const isNeeded = (file: string) => at(spec, 'ignoreMissingValuesFiles') !== true || tree.isFile(file);
+    const defaults = () => valuesFilesOf(spec).filter(isNeeded).map((file) => tree.text(file));
+    return { place: { tree, path }, defaults };
+  };
+  return { identity: [source.identity, path, valuesFilesOf(spec)], locate };
+}

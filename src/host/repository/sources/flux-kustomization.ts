@@ -1,0 +1,114 @@
+// A Kustomization of Flux: a folder, the changes that its spec makes to it, and its variables.
+import { posix } from 'node:path';
+import type { Json, KubernetesObject } from '../../../api/meta/object.ts';
+import { withNamespaces } from '../../application/render-source.ts';
+import { declared, type Application, type DeclaredSource, type Scope } from '../application.ts';
+import { at, listAt, mappingAt, once, textAt, textsAt } from '../fields.ts';
+import { pathFrom, type FileTree } from '../git/file-tree.ts';
+import { isIgnored } from '../globs.ts';
+import {
+  edited,
+  kustomizationFileIn,
+  kustomizationInputs,
+  readKustomization,
+  type Kustomization,
+} from '../render/kustomization-file.ts';
+import { buildKustomization } from '../render/run-kustomize.ts';
+import { rootedPath } from '../revision.ts';
+import { kustomizeFields, withCommonMetadata } from './flux-patches.ts';
+import { referenceOf, sourcePlace } from './flux-source.ts';
+import { substitutionOf } from './flux-variables.ts';
+
+export const fluxKustomization: DeclaredSource = {
+  group: 'kustomize.toolkit.fluxcd.io',
+  kind: 'Kustomization',
+  namespace: 'flux-system',
+  fields: ['sourceRef'],
+  isBranch: true,
+  applications: (declaration, scope) => [applicationOf(declaration, scope)],
+};
+
+/** What Flux leaves out of every repository, as far as it can be a manifest. */
+const ALWAYS_IGNORED = `.github/ .circleci/ .travis.yml .gitlab-ci.yml appveyor.yml .drone.yml
+  cloudbuild.yaml codeship-*.yml .goreleaser.yml .sops.yaml .flux.yaml`.replaceAll(/\s+/g, '\n');
+
+function applicationOf(declaration: KubernetesObject, scope: Scope): Application {
+  const spec = mappingAt(declaration, 'spec');
+  const path = rootedPath(textAt(spec, 'path'));
+  const reference = referenceOf(spec['sourceRef'], declaration);
+  const source = sourcePlace(reference, path, scope);
+  const read = (tree: FileTree) => {
+    const ignore = textAt(scope.known(reference), 'spec', 'ignore');
+    return withSpec(kustomizationAt(tree, path, ignore), spec);
+  };
+  const inputs = source.isHere ? inputsOf(path, read, scope) : [];
+  const substitution = once(() => substitutionOf(declaration, scope));
+  const build = once(async () => {
+    const { objects } = await buildKustomization(read(await source.tree()), scope);
+    return withNamespaces(objects, 'default');
+  });
+  return {
+    ...declared(declaration, 'flux'),
+    destination: textAt(spec, 'kubeConfig', 'secretRef', 'name'),
+    inputs,
+    folders: source.isHere ? [path] : [],
+    settings: async () => [source.identity, (await substitution()).usedBy(inputs)],
+    build,
+    async render() {
+      const objects = (await substitution()).apply(await build());
+      return { objects: withCommonMetadata(objects, spec) };
+    },
+  };
+}
+
+function inputsOf(path: string, read: (tree: FileTree) => Kustomization, scope: Scope): string[] {
+  const own = kustomizationFileIn(scope.tree, path) ?? path;
+  try {
+    return [own, ...kustomizationInputs(read(scope.tree), scope)];
+  } catch {
+    // The render fails for the same reason.
+    return [own];
+  }
+}
+
+function withSpec(kustomization: Kustomization, spec: Json): Kustomization {
+  const { tree, folder } = kustomization;
+  const components = textsAt(spec, 'components').filter(
+    (one) => at(spec, 'ignoreMissingComponents') !== true || tree.isFolder(pathFrom(folder, one)),
+  );
+  const listed = listAt(kustomization.content, 'components');
+  return edited(kustomization, {
+    ...kustomizeFields(spec),
+    components: components.filter((one) => !listed.includes(one)),
+    namespace: textAt(spec, 'targetNamespace'),
+    namePrefix: textAt(spec, 'namePrefix'),
+    nameSuffix: textAt(spec, 'nameSuffix'),
+  });
+}
+
+/** For a folder without a kustomization, Flux generates one with all manifests below it. */
+function kustomizationAt(tree: FileTree, path: string, ignore: string | undefined): Kustomization {
+  if (!tree.isFolder(path) || kustomizationFileIn(tree, path)) return readKustomization(tree, path);
+  const resourcesIn = (folder: string): string[] =>
+    tree.list(folder).flatMap((entry) => {
+      if (!tree.isFolder(entry)) return /\.ya?ml$/.test(entry) && isKept(entry) ? [entry] : [];
+      const inner = kustomizationFileIn(tree, entry);
+      if (inner !== undefined) return isKept(inner) ? [entry] : [];
+      // Flux does not follow links to folders.
+      return tree.realPath(entry) === entry ? resourcesIn(entry) : [];
+    });
+  const isKept = (file: string) => !isLeftOut(file, tree, ignore);
+  const folder = tree.realPath(path) ?? path;
+  const resources = resourcesIn(folder).map((one) => `./${posix.relative(`/${folder}`, `/${one}`)}`);
+  return { tree, folder, content: { resources } };
+}
+
+function isLeftOut(file: string, tree: FileTree, ignore = ''): boolean {
+  const names = file.split('/');
+  const verdicts = names.map((_, depth) => {
+    const rules = [...names.slice(0, depth), '.sourceignore'].join('/');
+    return tree.isFile(rules) ? isIgnored(names.slice(depth).join('/'), tree.text(rules)) : undefined;
+  });
+  const own = [...verdicts, isIgnored(file, ignore)].findLast((one) => one !== undefined);
+  return own ?? isIgnored(file, ALWAYS_IGNORED) ?? false;
+}

@@ -1,0 +1,55 @@
+// Flux's references to sources: which repository and which revision they mean.
+import { namespaceOf, type KubernetesObject } from '../../../api/meta/object.ts';
+import { inputError } from '../../application/application-source.ts';
+import type { Reference, Scope } from '../application.ts';
+import { textAt } from '../fields.ts';
+import type { FileTree } from '../git/file-tree.ts';
+import type { GitPlace } from '../revision.ts';
+
+export const referenceOf = (field: unknown, from: KubernetesObject): Reference => ({
+  kind: textAt(field, 'kind') ?? '',
+  name: textAt(field, 'name') ?? '',
+  namespace: textAt(field, 'namespace') ?? namespaceOf(from),
+});
+
+export const notFound = ({ kind, namespace, name }: Reference) =>
+  inputError(`the ${kind} ${namespace}/${name} is not in the repository`);
+
+export interface SourcePlace {
+  /** The files are in the revision that is examined. */
+  readonly isHere: boolean;
+  /** Changes if other files are meant. */
+  readonly identity: unknown;
+  tree(): Promise<FileTree>;
+}
+
+/** The installation of Flux creates the source of its own repository, which may be in no file. */
+export function sourcePlace(reference: Reference, path: string, scope: Scope): SourcePlace {
+  const source = scope.known(reference);
+  const ref = (...fields: string[]) =>
+    fields.map((field) => textAt(source, 'spec', 'ref', field)).find(Boolean);
+  const url = textAt(source, 'spec', 'url');
+  const failing = (error: Error) => ({
+    isHere: false,
+    identity: [url, ref('digest', 'semver', 'tag')],
+    tree: () => Promise.reject(error),
+  });
+  const isInstalled = reference.name === 'flux-system';
+  const hasPath = path !== '.' && scope.tree.realPath(path) !== undefined;
+  if (!source && !isInstalled && !hasPath && reference.kind !== 'GitRepository') {
+    return failing(notFound(reference));
+  }
+  const isGit = reference.kind === 'GitRepository';
+  // An artifact with the same paths is built from this repository.
+  if (!isGit && !isInstalled && !hasPath) {
+    return failing(inputError(`the files of the ${reference.kind} ${reference.name} cannot be read`));
+  }
+  if (isGit && ref('semver') !== undefined && ref('commit', 'name') === undefined && !hasPath) {
+    return failing(inputError(`the GitRepository ${reference.name} has a range of versions`));
+  }
+  const tag = ref('tag');
+  const revision = ref('commit', 'name') ?? (tag === undefined ? ref('branch') : `refs/tags/${tag}`);
+  const place: GitPlace = isGit ? { url: isInstalled ? undefined : url, revision, path } : { path };
+  const isHere = scope.isHere(place);
+  return { isHere, identity: isHere || place, tree: () => scope.treeOf(place) };
+}

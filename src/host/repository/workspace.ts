@@ -1,0 +1,61 @@
+// What all renders of one run share: the user's permissions, a temporary folder, and results.
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { dirname, join, sep } from 'node:path';
+import {
+  inputError,
+  type Capabilities,
+  type ToolsWithFolder,
+} from '../application/application-source.ts';
+import { cacheDirectory } from '../directory/cache-directory.ts';
+import { cached } from './fields.ts';
+
+export interface Permissions {
+  /** No request leaves the machine, and only what is cached can be rendered. */
+  readonly offline?: boolean | undefined;
+  /** The plugins and commands that the repository names may run. */
+  readonly allowExec?: boolean | undefined;
+}
+
+export interface Workspace extends ToolsWithFolder, Permissions, Capabilities {
+  /** Of the user's repository. */
+  readonly root: string;
+  /** Most of the work is the same for both revisions. */
+  readonly results: Map<string, unknown>;
+}
+
+export type Files = ReadonlyMap<string, Buffer | string>;
+
+export const shared = <T>({ results }: Workspace, key: string, compute: () => T) =>
+  cached(results, key, compute) as T;
+
+/** Programs get a folder with copies of what they need, and never see the repository. */
+export function writeFolder(files: Files, workspace: Workspace): string {
+  const folder = mkdtempSync(join(workspace.folder, 'render-'));
+  const made = new Map<string, unknown>();
+  for (const [path, content] of files) {
+    const file = join(folder, path);
+    if (!file.startsWith(`${folder}${sep}`)) throw inputError(`the path ${path} is not allowed`);
+    cached(made, dirname(file), () => mkdirSync(dirname(file), { recursive: true }));
+    writeFileSync(file, content);
+  }
+  return folder;
+}
+
+/** A folder of the user's cache. Without one, downloads last only for this run. */
+export function cacheFolder(name: string, workspace: Workspace): string {
+  const created = (parent: string) => {
+    mkdirSync(join(parent, name), { recursive: true, mode: 0o700 });
+    return join(parent, name);
+  };
+  try {
+    return created(cacheDirectory() ?? workspace.folder);
+  } catch {
+    return created(workspace.folder);
+  }
+}
+
+export const notCached = (what: string) =>
+  inputError(`${what} is not in the cache, and --offline forbids downloading it`);
+
+export const notAllowed = (what: string) =>
+  inputError(`${what}, which runs only with --allow-exec`);
