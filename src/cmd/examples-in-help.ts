@@ -9,6 +9,8 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'ordinal check -f redis.yaml --workload redis --html report.html',
   ],
   lint: [
+    'ordinal lint',
+    'ordinal lint --since HEAD~1 apps/shop',
     'ordinal lint --chart ./chart --values prod.yaml',
     'ordinal lint --chart shop/db --version 2.0.0 --previous-version 1.4.2 --release db',
     'ordinal lint --chart ./chart --values new.yaml --previous-values old.yaml --release db',

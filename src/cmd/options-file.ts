@@ -9,15 +9,20 @@ import { inputError } from '../host/application/application-source.ts';
 import { OPTIONS_FILE } from '../host/application/resolve-sources.ts';
 import { readYamlMapping } from '../host/application/user-file.ts';
 import { isUrl } from '../host/application/values-files.ts';
+import type { UnexaminedAcceptance } from '../host/repository/unread-declarations.ts';
 import { RULE_NAMES, type Acceptance } from '../lint/plan/finding.ts';
 
 export interface OptionsFile {
   readonly file: string;
   /** The findings about manifests that the user knows and accepts. */
   readonly accepted: readonly Acceptance[];
+  /** The applications that need not be examined. */
+  readonly acceptedUnexamined: readonly UnexaminedAcceptance[];
 }
 
 const FILE_MIB_MAX = 1;
+/** In `accept`, it stands for an application that cannot be rendered. */
+const NOT_EXAMINED = 'not-examined';
 
 const PATHS = new Set([
   'filename',
@@ -49,14 +54,14 @@ const LISTS = new Set([
 ]);
 /** These have the form `KEY=FILE`. */
 const FILE_SETTINGS = new Set(['setFile', 'previousSetFile']);
-/** A file in the current folder must not lead the check to a cluster of the user. */
-const ONLY_AS_FLAG = new Set(['context', 'kubeconfig', 'allowClusterScoped']);
+/** A file in the current folder must not lead to a cluster of the user, allow programs, or choose its own base. */
+const ONLY_AS_FLAG = new Set(['context', 'kubeconfig', 'allowClusterScoped', 'allowExec', 'since']);
 /** `check` reads the same file, and does not have this option. */
 const ONLY_OF_LINT = 'all';
 const VERSIONS = new Set(['version', 'previousVersion', 'kubeVersion']);
 /** A flag of one of these groups replaces the whole group in the file. */
 const ALTERNATIVES = [
-  ['filename', 'kustomize', 'chart'],
+  ['filename', 'kustomize', 'chart', 'app'],
   ['workload', 'write'],
   ['workload', 'read'],
   ['only', 'skip', 'explore', 'replay'],
@@ -69,7 +74,8 @@ const ALTERNATIVES = [
 export function applyOptionsFile(command: Command, other?: Command): OptionsFile | undefined {
   const content = readOptionsFile(command.getOptionValue('config') as string | undefined);
   if (!content) return undefined;
-  const { file, accepted, options } = content;
+  const { options, ...rest } = content;
+  const { file } = rest;
   const isOnCommandLine = (name: string) => command.getOptionValueSource(name) === 'cli';
   for (const [key, value] of Object.entries(options)) {
     const option = optionNamed(key, command);
@@ -79,6 +85,8 @@ export function applyOptionsFile(command: Command, other?: Command): OptionsFile
     if (ONLY_AS_FLAG.has(name) || name === ONLY_OF_LINT)
       throw invalid(file, `${key} must be given on the command line`);
     const group = [name, ...ALTERNATIVES.filter((names) => names.includes(name)).flat()];
+    // --since asks for the repository, whatever input the file names.
+    if (name !== 'app' && group.includes('app')) group.push('since');
     if (value === null || group.some(isOnCommandLine)) continue;
     try {
       command.setOptionValueWithSource(name, parse(option, value, dirname(file)), 'config');
@@ -87,7 +95,7 @@ export function applyOptionsFile(command: Command, other?: Command): OptionsFile
       throw invalid(file, `${key} ${problem}`);
     }
   }
-  return { file, accepted };
+  return rest;
 }
 
 export const readAcceptances = (given?: string) => readOptionsFile(given)?.accepted ?? [];
@@ -101,7 +109,14 @@ function readOptionsFile(given: string | undefined) {
     mibMax: FILE_MIB_MAX,
     code: 'ORD_CHECK_INPUT',
   });
-  return { file, options, accepted: [accept ?? []].flat().map((one) => acceptanceOf(one, file)) };
+  const entries = [accept ?? []].flat().map((one) => acceptanceOf(one, file));
+  const accepted = entries.filter((one) => 'rule' in one);
+  return {
+    file,
+    options,
+    accepted,
+    acceptedUnexamined: entries.flatMap((one) => ('rule' in one ? [] : [one])),
+  };
 }
 
 function optionNamed(key: string, { options }: Command): Option | undefined {
@@ -110,21 +125,30 @@ function optionNamed(key: string, { options }: Command): Option | undefined {
   );
 }
 
-function acceptanceOf(entry: Json, file: string): Acceptance {
+function acceptanceOf(entry: Json, file: string): Acceptance | UnexaminedAcceptance {
   const refuse = (problem: string) =>
     inputError(
       `${file}: an entry of accept ${problem}`,
-      'write `- { rule: RULE, object: KIND/NAME, reason: TEXT }`; object is optional',
+      'write `- { rule: RULE, object: KIND/NAME, reason: TEXT }`; object is optional, and so is `application: NAME`',
     );
   if (!isJsonObject(entry)) throw refuse('is not a mapping');
-  const { rule: named, object, reason, ...rest } = entry;
+  const { rule: named, object, application, reason, ...rest } = entry;
   const [unknown] = Object.keys(rest);
   if (unknown !== undefined) throw refuse(`has the unknown key "${unknown}"`);
-  const rule = RULE_NAMES.find((name) => name === named);
-  if (!rule) throw refuse(`needs one of the rules ${RULE_NAMES.join(', ')}`);
+  const rules = [...RULE_NAMES, NOT_EXAMINED] as const;
+  const rule = rules.find((name) => name === named);
+  if (!rule) throw refuse(`needs one of the rules ${rules.join(', ')}`);
   if (typeof reason !== 'string' || reason.trim() === '') throw refuse('needs a reason');
-  if (object === undefined) return { rule, reason };
-  if (typeof object === 'string' && /^[^/]+\/[^/]+$/.test(object)) return { rule, object, reason };
+  if (application !== undefined && typeof application !== 'string') {
+    throw refuse('has an application that is not a text');
+  }
+  if (rule === NOT_EXAMINED) {
+    if (application !== undefined && object === undefined) return { application, reason };
+    throw refuse(`for ${NOT_EXAMINED} needs an application, and no object`);
+  }
+  const common = { rule, reason, ...(application !== undefined && { application }) };
+  if (object === undefined) return common;
+  if (typeof object === 'string' && /^[^/]+\/[^/]+$/.test(object)) return { ...common, object };
   throw refuse('has an object that is not of the form KIND/NAME');
 }
 

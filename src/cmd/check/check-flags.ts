@@ -4,9 +4,9 @@ import { goDurationText } from '../../api/meta/go-duration.ts';
 import { withoutLogin } from '../../catalog/plan/hide-secrets.ts';
 import type { ScenarioName } from '../../check/plan/report.ts';
 import type { WorkloadChoice } from '../../check/plan/workloads/find-databases.ts';
-import type { ApplicationFlags } from '../../host/application/resolve-sources.ts';
+import type { RepositoryFlags } from '../repository-options.ts';
 
-export interface CheckFlags extends ApplicationFlags {
+export interface CheckFlags extends RepositoryFlags {
   readonly setup?: string;
   readonly postInstall?: string;
   readonly afterRestart?: string;

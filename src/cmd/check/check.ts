@@ -27,15 +27,15 @@ import { isPlainWord } from '../../lint/plan/without-secrets.ts';
 import {
   allSettings,
   refuseArguments,
-  resolveSources,
   type Sources,
 } from '../../host/application/resolve-sources.ts';
 import { secretTextsOf } from '../../host/application/secret-texts.ts';
 import { writeFindings } from '../../host/application/write-findings.ts';
 import { tiedFolder } from '../../host/lifecycle/tied-folder.ts';
+import { unreadDeclarations } from '../../host/repository/unread-declarations.ts';
 import { ordinalCommand } from '../../host/shell/printed-commands.ts';
 import type { Acceptance } from '../../lint/plan/finding.ts';
-import type { WrittenFinding } from '../../lint/report/report.ts';
+import type { LintReport } from '../../lint/report/report.ts';
 import { lintText } from '../../lint/report/text.ts';
 import { errorText } from '../command-line.ts';
 import { applyOptionsFile } from '../options-file.ts';
@@ -44,6 +44,7 @@ import { repeatedWords, type CheckFlags } from './check-flags.ts';
 import { clusterCounter, clusterSourceOf } from './clusters.ts';
 import { printReport, printStores } from './print-report.ts';
 import { showMilestone, showProgress, showResult } from './progress.ts';
+import { readApplication } from './read-application.ts';
 import { assertWritable, setupOf, workloadOf, workOf } from './read-input.ts';
 import { readRecord, saveRecord, saveSchedule } from './saved-files.ts';
 
@@ -110,13 +111,13 @@ async function run(invocation: Invocation): Promise<number> {
   const { flags, tools, secrets } = invocation;
   const [work, workload] = [workOf(flags), workloadOf(flags)];
   if (!flags.dryRun) showProgress('reading the application');
-  const sources = await resolveSources(flags, { ...tools, allowsNoPods: flags.dryRun === true });
+  const sources = await readApplication(invocation.command, tools);
   if (flags.dryRun) {
     const objects = await renderSource(sources.current, tools);
     const lasting = objects.filter((one) =>
       hookEventsOf(one).every((on) => on.endsWith('install') || on.endsWith('upgrade')),
     );
-    printStores(plannedStores(subjectOf(lasting), workload), flags);
+    printStores(plannedStores(subjectOf(lasting), workload), flags, unreadDeclarations(objects));
     return 0;
   }
   for (const source of [sources.current, sources.previous ?? []].flat()) {
@@ -126,14 +127,14 @@ async function run(invocation: Invocation): Promise<number> {
   }
   const source = await clusterSourceOf(flags, sources, tools);
   const options = { ...(await optionsOf(invocation, sources)), workload, work };
-  const findings = await printFindings(invocation, sources);
+  const { findings, applications } = await printFindings(invocation, sources);
   const startMs = performance.now();
   const finished: History[] = [];
   const finish = (outcome: Omit<CheckRecord, 'seconds'>, isComplete: boolean) => {
     const record = { ...outcome, seconds: toSeconds(performance.now() - startMs) };
     const report = reportOf(record, rerunOf(invocation, record));
     showProgress('');
-    printReport(report, flags, { findings, isComplete });
+    printReport(report, flags, { findings, applications, isComplete });
     if (flags.saveHistory !== undefined) saveRecord(flags.saveHistory, record);
     return exitCodeOf(report);
   };
@@ -189,7 +190,7 @@ async function optionsOf(
 async function printFindings(
   { flags, tools, accepted, secrets }: Invocation,
   sources: Sources,
-): Promise<readonly WrittenFinding[]> {
+): Promise<Pick<LintReport, 'findings' | 'applications'>> {
   // A chart may need a cluster to be rendered, and installing it names any other fault.
   const found = await lintSources(sources, tools, accepted).catch((error: unknown) => {
     tools.signal.throwIfAborted();
@@ -198,17 +199,21 @@ async function printFindings(
     warn(terminalLine(`the rules of \`ordinal lint\` were not applied: ${problem}`));
     return undefined;
   });
-  if (!found) return [];
+  if (!found) return { findings: [] };
   const inSecrets = settingsInSecrets(allSettings(flags), found.change);
   for (const text of inSecrets.filter((one) => canBeHidden(one) && !isPlainWord(one)))
     secrets.add(text);
-  const report = writeFindings(found, flags);
-  if (report.findings.length > 0) {
+  const applications = unreadDeclarations(found.change.renders.current);
+  const report = {
+    ...writeFindings(found, flags),
+    ...(applications.length > 0 && { applications }),
+  };
+  if (report.findings.length + applications.length > 0) {
     showProgress('');
     const stream = flags.output === 'text' ? process.stdout : process.stderr;
     stream.write(`The manifests alone show this (\`ordinal lint\`):\n\n${lintText(report)}\n`);
   }
-  return report.findings;
+  return report;
 }
 
 /** It also saves the schedule that a search has found, because the command needs the file. */

@@ -12,7 +12,7 @@ import {
 import { DEFAULT_SCENARIOS, SCENARIO_NAMES } from '../../check/plan/report.ts';
 import type { WorkloadChoice } from '../../check/plan/workloads/find-databases.ts';
 import type { CheckWork } from '../../check/run-check.ts';
-import { inputError, type Tools } from '../../host/application/application-source.ts';
+import { inputError, type ToolsWithFolder } from '../../host/application/application-source.ts';
 import { buildKustomization } from '../../host/application/resolve-sources.ts';
 import { readManifests } from '../../host/cluster/read-manifests.ts';
 import type { CheckFlags } from './check-flags.ts';
@@ -57,7 +57,7 @@ export function workloadOf(flags: CheckFlags): WorkloadChoice {
 export async function setupOf(
   setup: string,
   flags: CheckFlags,
-  tools: Tools,
+  tools: ToolsWithFolder,
 ): Promise<Preparation> {
   const isFolder = existsSync(setup) && statSync(setup).isDirectory();
   if (!isFolder && !/^\S+\.(ya?ml|json)$/.test(setup)) return commandPreparation(setup);

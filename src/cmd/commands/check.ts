@@ -13,6 +13,7 @@ import {
   repeatable,
   wholeNumber,
 } from '../options.ts';
+import { addRepositoryOptions } from '../repository-options.ts';
 
 const NODES_MAX = 20;
 const CLUSTERS_MAX = 32;
@@ -175,6 +176,14 @@ export function checkCommand(): Command {
     'test whether an application keeps its data through restarts, crashes and outages',
   );
   addStepOptions(command);
+  command
+    .optionsGroup('The repository (instead of -f, -k and --chart):')
+    .option(
+      '--app <name>',
+      'an application of this GitOps repository, as `ordinal lint` names it',
+      nonEmpty,
+    );
+  addRepositoryOptions(command);
   addWorkloadOptions(command);
   addScenarioOptions(command);
   addClusterOptions(command);

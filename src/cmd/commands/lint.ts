@@ -2,11 +2,13 @@
 import { Command, Option } from 'commander';
 import { addApplicationOptions } from '../application-options.ts';
 import { nonEmpty } from '../options.ts';
+import { addRepositoryOptions } from '../repository-options.ts';
 
 export function lintCommand(): Command {
-  const command = new Command('lint').description(
-    'find out from manifests alone whether a chart or its upgrade endangers data',
-  );
+  const command = new Command('lint')
+    .description('find out from manifests alone whether a change or an upgrade endangers data')
+    .argument('[path...]', 'with --since: examine only the applications that have files there');
+  addRepositoryOptions(command.optionsGroup('The repository (without -f, -k and --chart):'));
   return addApplicationOptions(command)
     .optionsGroup('Options:')
     .option(
@@ -20,8 +22,10 @@ export function lintCommand(): Command {
         .choices(['text', 'json', 'markdown', 'sarif'])
         .default('text'),
     )
-    .addHelpText('after', '\nExits with 1 if it finds an error, and with 2 if the input is bad.')
-    .allowExcessArguments()
+    .addHelpText(
+      'after',
+      '\nExits with 1 if it finds an error, and with 2 if the input is bad or an application was not examined.',
+    )
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
     .action(async () => {
       const { lint } = await import('../lint/lint.ts');

@@ -11,6 +11,7 @@ export function planCommand(): Command {
   addClusterOptions(command)
     .option('-f, --filename <file...>', 'manifest files or folders, or - for standard input')
     .option('-R, --recursive', 'also read the subfolders of folders', false)
+    .option('-k, --kustomize <dir>', 'a folder with a kustomization', nonEmpty)
     .option('--release <name>', 'the installed Helm release that --chart upgrades', nonEmpty);
   return addChartOptions(command)
     .option(

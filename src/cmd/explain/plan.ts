@@ -9,17 +9,23 @@ import { forecastText } from './forecast-text.ts';
 import type { ClusterOptions } from '../../client/open-cluster.ts';
 import { inputError } from '../../host/application/application-source.ts';
 import { lintApply } from '../../host/application/lint-in-cluster.ts';
-import { hasValues, type ApplicationFlags } from '../../host/application/resolve-sources.ts';
+import {
+  buildKustomization,
+  hasValues,
+  readManifestsBesideOptions,
+  type ApplicationFlags,
+} from '../../host/application/resolve-sources.ts';
 import { writeFindings } from '../../host/application/write-findings.ts';
 import { loadOperators } from '../../host/bundled-operators.ts';
 import { openCluster } from '../../host/cluster/open-cluster.ts';
-import { readManifests } from '../../host/cluster/read-manifests.ts';
+import { tiedFolder } from '../../host/lifecycle/tied-folder.ts';
+import { unreadDeclarations } from '../../host/repository/unread-declarations.ts';
 import { stepWriter } from '../../host/shell/write-step.ts';
 import type { Finding } from '../../lint/plan/finding.ts';
 import type { WrittenFinding } from '../../lint/report/report.ts';
 import { lintText } from '../../lint/report/text.ts';
 import { readAcceptances } from '../options-file.ts';
-import { warn } from '../until-interrupted.ts';
+import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { leavingLine, planRelease, type Leaving } from './plan-release.ts';
 
 export interface PlanCommandOptions extends ClusterOptions, Omit<ApplicationFlags, 'namespace'> {
@@ -61,7 +67,10 @@ const isInvalid = ({ change, immutable = [] }: Forecast) =>
   change === 'refused' && immutable.length === 0;
 
 async function planOf(flags: PlanCommandOptions) {
-  const manifests = manifestsOf(flags);
+  const manifests = await manifestsOf(flags);
+  for (const { name, reason } of unreadDeclarations(manifests ?? [])) {
+    warn(terminalLine(`${name} is not examined: ${reason}`));
+  }
   const accepted = readAcceptances(flags.config);
   const cluster = openCluster(flags);
   const { client, namespace } = cluster;
@@ -84,16 +93,25 @@ async function planOf(flags: PlanCommandOptions) {
 }
 
 /** Undefined for the upgrade of a release. */
-function manifestsOf(flags: PlanCommandOptions) {
-  const { filename, recursive = false, release, chart } = flags;
-  if (!filename && release !== undefined && chart !== undefined) return undefined;
-  if (!filename || (release ?? chart) !== undefined || hasValues(flags)) {
-    throw inputError('specify either -f, or --release with --chart and its values');
+async function manifestsOf(flags: PlanCommandOptions) {
+  const { filename, kustomize, release, chart } = flags;
+  const inputs = [filename, kustomize].filter(Boolean).length;
+  if (inputs === 0 && release !== undefined && chart !== undefined) return undefined;
+  if (inputs !== 1 || (release ?? chart) !== undefined || hasValues(flags)) {
+    throw inputError('specify either -f, -k, or --release with --chart and its values');
   }
-  const manifests = readManifests(filename, recursive);
+  const manifests = filename
+    ? readManifestsBesideOptions(filename, flags)
+    : await built(kustomize ?? '');
   if (manifests.length > 0) return manifests;
   const action = 'pass files, directories or - (standard input) with -f';
   throw new OrdinalError('ORD_MANIFEST', 'no manifests were found', { action });
+}
+
+async function built(kustomization: string) {
+  const folder = tiedFolder();
+  const tools = { signal: untilInterrupted(), environment: process.env, folder: folder.path };
+  return await buildKustomization(kustomization, tools).finally(() => folder.remove());
 }
 
 /** The output stays a list of objects. A finding about a hook adds an entry. */

@@ -1,26 +1,30 @@
-// `ordinal lint`: prints what the rules find in an application.
+// `ordinal lint`: prints what the rules find in an application, or in those of a repository.
 import type { Command } from 'commander';
 import { terminalLine } from '../../base/terminal-text.ts';
+import type { ToolsWithFolder } from '../../host/application/application-source.ts';
 import { placesOf } from '../../host/application/finding-places.ts';
 import { lintSources } from '../../host/application/lint-sources.ts';
 import {
   refuseArguments,
   resolveSources,
-  type ApplicationFlags,
+  type Sources,
 } from '../../host/application/resolve-sources.ts';
 import { writeFindings } from '../../host/application/write-findings.ts';
 import { tiedFolder } from '../../host/lifecycle/tied-folder.ts';
+import { unreadDeclarations } from '../../host/repository/unread-declarations.ts';
 import { misdirected } from '../../lint/plan/acceptance.ts';
 import { lintMarkdown } from '../../lint/report/markdown.ts';
-import { hasErrors } from '../../lint/report/report.ts';
+import { exitCodeOf } from '../../lint/report/report.ts';
 import { lintSarif } from '../../lint/report/sarif.ts';
 import { lintText } from '../../lint/report/text.ts';
 import { errorText } from '../command-line.ts';
 import { checkCommand } from '../commands/check.ts';
-import { applyOptionsFile } from '../options-file.ts';
+import { applyOptionsFile, type OptionsFile } from '../options-file.ts';
+import { usesRepository, type RepositoryFlags } from '../repository-options.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
+import type { RepositoryInvocation } from './lint-repository.ts';
 
-interface LintFlags extends ApplicationFlags {
+interface LintFlags extends RepositoryFlags {
   readonly output: 'text' | 'json' | 'markdown' | 'sarif';
   readonly all?: boolean;
 }
@@ -30,27 +34,25 @@ export async function lint(command: Command): Promise<number> {
   const signal = untilInterrupted();
   let folder: ReturnType<typeof tiedFolder> | undefined;
   try {
-    refuseArguments(command.args);
+    if (command.getOptionValue('since') === undefined) refuseArguments(command.args);
     const options = applyOptionsFile(command, checkCommand());
     if (options) warn(`using the options in ${options.file}`);
     const flags = command.opts<LintFlags>();
+    const isRepository = usesRepository(command);
     folder = tiedFolder();
     const tools = { signal, environment: process.env, folder: folder.path };
-    const sources = await resolveSources(flags, { ...tools, allowsNoPods: true });
-    const result = await lintSources(sources, tools, options?.accepted);
-    for (const { rule, object } of misdirected(options?.accepted ?? [], result.findings)) {
-      warn(`${options?.file} accepts ${rule} for ${object}, but no finding is about that object`);
-    }
-    const report = writeFindings(result, flags);
+    const { report, places } = isRepository
+      ? await ofRepository({ flags, paths: command.args, options }, tools)
+      : await ofInput(flags, options, tools);
     const view = { folds: flags.all !== true };
     const formats = {
       text: () => lintText(report, view),
       json: () => `${JSON.stringify(report, null, 2)}\n`,
       markdown: () => lintMarkdown(report, view),
-      sarif: () => lintSarif(report, placesOf(result, flags)),
+      sarif: () => lintSarif(report, places?.()),
     };
     process.stdout.write(formats[flags.output]());
-    return hasErrors(report) ? 1 : 0;
+    return exitCodeOf(report);
   } catch (error) {
     const lines = errorText(signal.aborted ? signal.reason : error).split('\n');
     process.stderr.write(lines.map(terminalLine).join('\n'));
@@ -58,4 +60,38 @@ export async function lint(command: Command): Promise<number> {
   } finally {
     folder?.remove();
   }
+}
+
+async function ofRepository(invocation: RepositoryInvocation, tools: ToolsWithFolder) {
+  const { lintRepository } = await import('./lint-repository.ts');
+  return { report: await lintRepository(invocation, tools), places: undefined };
+}
+
+async function ofInput(flags: LintFlags, options: OptionsFile | undefined, tools: ToolsWithFolder) {
+  const sources = await withDefaults(await resolveSources(flags, { ...tools, allowsNoPods: true }));
+  const result = await lintSources(sources, tools, options?.accepted);
+  for (const { rule, object } of misdirected(options?.accepted ?? [], result.findings)) {
+    warn(`${options?.file} accepts ${rule} for ${object}, but no finding is about that object`);
+  }
+  const { previous = [], current } = result.change.renders;
+  const applications = unreadDeclarations([...previous, ...current], options?.acceptedUnexamined);
+  return {
+    report: { ...writeFindings(result, flags), applications },
+    places: () => placesOf(result, flags),
+  };
+}
+
+async function withDefaults(sources: Sources): Promise<Sources> {
+  if (sources.current.kind === 'chart') return sources;
+  const { withoutVariables } = await import('../../host/repository/unset-variables.ts');
+  const objects = new Set<string>();
+  const settled = withoutVariables(sources, (object) => objects.add(object));
+  for (const object of objects) {
+    warn(
+      terminalLine(
+        `${object} has variables: their defaults were used, and fields without one were not examined`,
+      ),
+    );
+  }
+  return settled;
 }

@@ -60,7 +60,10 @@ const installation = ({ source, definitions }: Chart) => ({
  * Three runs of helm: the installation of the previous version, the upgrade, and an installation of
  * the new version, which shows what is generated. Without a previous version, the chart is both.
  */
-export async function renderCharts(sources: Sources & { current: ChartSource }, tools: ToolsWithFolder) {
+export async function renderCharts(
+  sources: Sources & { current: ChartSource },
+  tools: ToolsWithFolder,
+) {
   const next = chartOf(sources.current);
   const old = sources.previous?.kind === 'chart' ? chartOf(sources.previous) : undefined;
   const first = old ?? next;

@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { KubernetesObject } from '../../api/meta/object.ts';
+import { OrdinalError } from '../../base/errors.ts';
 import { shellWord } from '../../base/pure/shell-words.ts';
 import { objectsOf } from '../../client/manifest-objects.ts';
 import { readManifests } from '../cluster/read-manifests.ts';
@@ -177,20 +178,40 @@ async function resolveManifests(
   return { kind: 'manifests', objects, namespace: flags.namespace ?? 'default' };
 }
 
-function readManifestsBesideOptions(
+export function readManifestsBesideOptions(
   paths: readonly string[],
   { recursive = false, config }: Pick<ApplicationFlags, 'recursive' | 'config'>,
 ): KubernetesObject[] {
   const optionFiles = [OPTIONS_FILE, basename(config ?? OPTIONS_FILE)];
-  return readManifests(paths, recursive, (name) => optionFiles.includes(name));
+  const met = new Set<string>();
+  try {
+    return readManifests(paths, recursive, (name) => met.add(name) && optionFiles.includes(name));
+  } catch (error) {
+    const names = [...met, ...paths.map((path) => basename(path))];
+    const other = names.find((name) => /^(kustomization\.ya?ml|Chart\.yaml)$/.test(name));
+    if (other === undefined || !(error instanceof OrdinalError)) throw error;
+    const [what, flag] = other === 'Chart.yaml' ? ['chart', '--chart'] : ['kustomization', '-k'];
+    throw new OrdinalError(
+      error.code,
+      `${paths.join(', ')} has a ${what}, but -f reads only manifests (${error.message})`,
+      {
+        action: `use ${flag} for one ${what}, or \`ordinal lint\` without options for a whole repository`,
+        cause: error,
+      },
+    );
+  }
 }
 
-export async function buildKustomization(folder: string, tools: Tools) {
+export async function buildKustomization(folder: string, tools: ToolsWithFolder) {
   const outcome =
     (await runTool(['kustomize', 'build', '--', folder], tools)) ??
     (await runTool(['kubectl', 'kustomize', '--', folder], tools));
   if (!outcome) throw notInstalled('-k needs kustomize or kubectl');
   if (outcome.exitCode === 0) return objectsOf(outcome.stdout, folder);
+  if (outcome.stderr.includes('--enable-helm')) {
+    const { kustomizeWithCharts } = await import('../repository/kustomize-with-charts.ts');
+    return await kustomizeWithCharts(folder, tools);
+  }
   throw inputError(`kustomize cannot build ${folder}: ${outcome.stderr}`);
 }
 

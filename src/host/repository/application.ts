@@ -62,7 +62,10 @@ export interface Scope extends Revision {
   /** Renders nothing: it looks at the objects of the parents, and at the files as they are. */
   known(reference: Reference): KubernetesObject | undefined;
   /** Renders the applications that may have the object. `isBuilt` stops before their variables. */
-  find(reference: Reference, options?: { isBuilt?: boolean }): Promise<KubernetesObject | undefined>;
+  find(
+    reference: Reference,
+    options?: { isBuilt?: boolean },
+  ): Promise<KubernetesObject | undefined>;
   /** The objects that the parent has. */
   readonly siblings: Objects;
 }

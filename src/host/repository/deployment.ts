@@ -5,7 +5,14 @@ import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/objec
 import { OrdinalError } from '../../base/errors.ts';
 import { inputError } from '../application/application-source.ts';
 import { withNamespaces } from '../application/render-source.ts';
-import { declared, isRelease, unreadable, type Application, type Output, type Release } from './application.ts';
+import {
+  declared,
+  isRelease,
+  unreadable,
+  type Application,
+  type Output,
+  type Release,
+} from './application.ts';
 import { cached, jsonText, once } from './fields.ts';
 import type { Revision } from './revision.ts';
 import { scopeOf } from './scope.ts';
@@ -103,7 +110,9 @@ export function addNode(application: Application, position: Position, deployment
   const node: Node = { application, key, root, parent, destination, isAssumed, isBranch, render };
   root.nodes.set(key, node);
   for (const file of application.inputs) {
-    cached(deployment.readers, deployment.revision.tree.realPath(file) ?? file, () => []).push(node);
+    cached(deployment.readers, deployment.revision.tree.realPath(file) ?? file, () => []).push(
+      node,
+    );
   }
   return node;
 }
@@ -131,10 +140,10 @@ export const declarationsIn = (file: string, revision: Revision) =>
     .flatMap((one) => withNamespaces([one], sourceOf(one)?.namespace ?? ''));
 
 const mayBeBranch = (application: Application, revision: Revision) =>
-  !application.isRelease && (
-  application.mayDeclare === true ||
-  application.inputs.some((file) => sourcesIn(file, revision).some((one) => one.isBranch)) ||
-  declaresByTemplates(application.inputs, revision));
+  !application.isRelease &&
+  (application.mayDeclare === true ||
+    application.inputs.some((file) => sourcesIn(file, revision).some((one) => one.isBranch)) ||
+    declaresByTemplates(application.inputs, revision));
 
 /** Renders the applications and adds their children, and the same for all branches among these. */
 export async function expand(nodes: readonly Node[], deployment: Deployment): Promise<void> {
@@ -145,7 +154,11 @@ export async function expand(nodes: readonly Node[], deployment: Deployment): Pr
   await inParallel(open, (node) => node.render());
   const children: Node[] = [];
   for (const parent of open) {
-    const position = { root: parent.root, parent, isAssumed: parent.isAssumed || hasFailed(parent) };
+    const position = {
+      root: parent.root,
+      parent,
+      isAssumed: parent.isAssumed || hasFailed(parent),
+    };
     const declarations = hasFailed(parent)
       ? parent.application.inputs.flatMap((file) => declarationsIn(file, revision))
       : objectsOf(parent).filter(isDeclaration).map(inItsNamespace);
@@ -155,13 +168,20 @@ export async function expand(nodes: readonly Node[], deployment: Deployment): Pr
       }
     }
   }
-  await expand(children.filter(({ isBranch }) => isBranch), deployment);
+  await expand(
+    children.filter(({ isBranch }) => isBranch),
+    deployment,
+  );
 }
 
 /** Argo CD reads none in `default`, so whoever applies it names another namespace. */
 function inItsNamespace(declaration: KubernetesObject): KubernetesObject {
   const source = sourceOf(declaration);
   if (source?.group !== 'argoproj.io' || namespaceOf(declaration) !== 'default') return declaration;
-  const metadata = { ...declaration.metadata, name: nameOf(declaration), namespace: source.namespace };
+  const metadata = {
+    ...declaration.metadata,
+    name: nameOf(declaration),
+    namespace: source.namespace,
+  };
   return { ...declaration, metadata };
 }

@@ -5,7 +5,13 @@ import { errorMessage } from '../../base/errors.ts';
 import { expand, hasFailed, objectsOf, type Deployment, type Node } from './deployment.ts';
 import { at, digestOf, jsonText, textAt } from './fields.ts';
 import { isWithin } from './git/file-tree.ts';
-import { pairApplications, SIDES, sidesOf, type Deployments, type Pair } from './pair-applications.ts';
+import {
+  pairApplications,
+  SIDES,
+  sidesOf,
+  type Deployments,
+  type Pair,
+} from './pair-applications.ts';
 import { chartInputs } from './render/assemble-chart.ts';
 import { sourcesIn } from './sources/declarations.ts';
 
@@ -17,7 +23,8 @@ export interface Affected {
 }
 
 /** A HelmRelease or a ResourceSet in another folder may refer to these. */
-const REFERRED_KINDS = /^(ConfigMap|Secret|(Git|Helm|OCI)Repository|HelmChart|ResourceSetInputProvider)$/;
+const REFERRED_KINDS =
+  /^(ConfigMap|Secret|(Git|Helm|OCI)Repository|HelmChart|ResourceSetInputProvider)$/;
 
 /** Without a previous revision, all are affected. */
 export async function findAffected(
@@ -50,7 +57,11 @@ export async function findAffected(
     await Promise.all(
       SIDES.map(async (side) => {
         const deployment = deployments[side];
-        if (deployment) await expand(open.flatMap((pair) => pair[side] ?? []), deployment);
+        if (deployment)
+          await expand(
+            open.flatMap((pair) => pair[side] ?? []),
+            deployment,
+          );
       }),
     );
   }
@@ -74,7 +85,8 @@ async function fingerprintOf({ application, parent }: Node, { revision }: Deploy
 function dropLeftovers(previous: Deployment, current: Deployment, changed: readonly string[]) {
   const isUsed = (file: string, { readers }: Deployment, byDeclared = false) =>
     (readers.get(file) ?? []).some(
-      (node) => node.application.declaration !== undefined || (!byDeclared && node.root.file !== file),
+      (node) =>
+        node.application.declaration !== undefined || (!byDeclared && node.root.file !== file),
     ) && !(readers.get(file) ?? []).some(({ root }) => root.file === file);
   const textOf = (file: string, { revision }: Deployment) => revision.index.textOf(file);
   const moved = new Set(
@@ -99,8 +111,10 @@ function dropAssumed(pairs: readonly Pair[]): void {
   for (const pair of pairs) {
     const [failed, ...others] = sidesOf(pair).filter(hasFailed);
     if (!failed || others.length > 0 || sidesOf(pair).length < 2) continue;
-    const isBelow = (node: Node | undefined): boolean => !!node && (node.parent === failed || isBelow(node.parent));
-    for (const node of [...failed.root.nodes.values()].filter(isBelow)) failed.root.nodes.delete(node.key);
+    const isBelow = (node: Node | undefined): boolean =>
+      !!node && (node.parent === failed || isBelow(node.parent));
+    for (const node of [...failed.root.nodes.values()].filter(isBelow))
+      failed.root.nodes.delete(node.key);
   }
 }
 
@@ -145,9 +159,14 @@ function mayRefer(node: Node | undefined, names: ReadonlySet<string>, { revision
   const { inputs, declaration } = node.application;
   const files = inputs.filter((file) => sourcesIn(file, revision).length > 0);
   if (files.length === 0) return false;
-  const texts = [jsonText(at(declaration, 'spec')), ...files.map((file) => revision.index.textOf(file))];
+  const texts = [
+    jsonText(at(declaration, 'spec')),
+    ...files.map((file) => revision.index.textOf(file)),
+  ];
   // A patch or a variable may put the name together.
-  const isIndirect = texts.some((text) => /(?:Ref|From):\s+(?:.*\n){0,3}?.*name: .*\$\{/.test(text));
+  const isIndirect = texts.some((text) =>
+    /(?:Ref|From):\s+(?:.*\n){0,3}?.*name: .*\$\{/.test(text),
+  );
   const own = textAt(declaration, 'metadata', 'name') ?? '';
   return (
     (isIndirect && [...names].some((name) => name.includes(own))) ||

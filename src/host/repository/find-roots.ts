@@ -44,7 +44,8 @@ export async function findDeployment(revision: Revision): Promise<Deployment> {
   const coverage = coverageOf(candidates, deployment);
   const openAll = async (isWanted: (file: string) => boolean) => {
     for (const candidate of byReach(candidates, revision)) {
-      if (isWanted(candidate.file)) await coverage.open(candidate, { isWeak: candidate.isDeclared });
+      if (isWanted(candidate.file))
+        await coverage.open(candidate, { isWeak: candidate.isDeclared });
     }
     for (const file of files.filter((one) => isWanted(one) && !coverage.has(one, true))) {
       if (!plainFolder.matches(file, revision) || coverage.has(file, true)) continue;
@@ -103,9 +104,14 @@ function unparsed(file: string, revision: Revision): Application[] {
 /** A candidate comes before all that it leads to, unless they lead back to it. */
 function byReach(candidates: ReadonlyMap<string, Candidate>, revision: Revision): Candidate[] {
   const edges = new Map(
-    [...candidates.values()].map((one) => [one, one.inputs.flatMap((file) => candidates.get(file) ?? [])]),
+    [...candidates.values()].map((one) => [
+      one,
+      one.inputs.flatMap((file) => candidates.get(file) ?? []),
+    ]),
   );
-  const generating = new Set([...edges.keys()].filter((one) => declaresByTemplates(one.inputs, revision)));
+  const generating = new Set(
+    [...edges.keys()].filter((one) => declaresByTemplates(one.inputs, revision)),
+  );
   const ranked = [...edges.keys()].map((candidate) => {
     const reached = new Set([candidate]);
     for (const one of reached) for (const next of edges.get(one) ?? []) reached.add(next);
@@ -134,16 +140,26 @@ function coverageOf(candidates: ReadonlyMap<string, Candidate>, deployment: Depl
     const opened = (await candidate.open()).filter(([, applications]) => applications.length > 0);
     const nodes = opened.flatMap(([root, applications]) => {
       deployment.roots.push(root);
-      return applications.flatMap((one) => addNode(one, { root, parent: undefined }, deployment) ?? []);
+      return applications.flatMap(
+        (one) => addNode(one, { root, parent: undefined }, deployment) ?? [],
+      );
     });
-    await expand(nodes.filter(({ isBranch }) => isBranch), deployment);
+    await expand(
+      nodes.filter(({ isBranch }) => isBranch),
+      deployment,
+    );
     const folder = posix.dirname(candidate.file);
     if (!isWeak && folder !== '.') plain.add(folder);
-    for (const { application, isExpanded } of opened.flatMap(([root]) => [...root.nodes.values()])) {
+    for (const { application, isExpanded } of opened.flatMap(([root]) => [
+      ...root.nodes.values(),
+    ])) {
       for (const one of application.folders ?? []) managed.add(one);
       // The charts of its HelmReleases, which are no applications yet.
-      const inner = isExpanded ? [] : application.inputs.flatMap((file) => candidates.get(file) ?? []);
-      for (const file of inner.flatMap((one) => (one.isDeclared ? one.inputs : []))) reached.add(file);
+      const inner = isExpanded
+        ? []
+        : application.inputs.flatMap((file) => candidates.get(file) ?? []);
+      for (const file of inner.flatMap((one) => (one.isDeclared ? one.inputs : [])))
+        reached.add(file);
     }
   };
   return { has, open };

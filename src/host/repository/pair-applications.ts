@@ -50,7 +50,9 @@ function clustersOf({ previous, current }: Deployments): Map<Root, string> {
   const files = new Set(
     groups.flatMap((group) =>
       group
-        .filter((root) => group.some((other) => other !== root && folderOf(other) === folderOf(root)))
+        .filter((root) =>
+          group.some((other) => other !== root && folderOf(other) === folderOf(root)),
+        )
         .map(({ file }) => file),
     ),
   );
@@ -58,7 +60,9 @@ function clustersOf({ previous, current }: Deployments): Map<Root, string> {
     if (root.variant === undefined) {
       return files.has(root.file) ? root.file : folders.has(folderOf(root)) ? folderOf(root) : '';
     }
-    const isAlone = lists.flat().every((one) => one.variant !== root.variant || one.file === root.file);
+    const isAlone = lists
+      .flat()
+      .every((one) => one.variant !== root.variant || one.file === root.file);
     return isAlone ? root.variant : `${folderOf(root)} ${root.variant}`;
   };
   return withMoves(new Map(lists.flat().map((root) => [root, nameOf(root)])), lists);
@@ -73,7 +77,8 @@ function withMoves(names: Map<Root, string>, [before = [], after = []]: readonly
   const free = new Set(only(after, before));
   const moves = new Map<string | undefined, string>();
   for (const old of only(before, after)) {
-    const common = (root: Root) => [...root.nodes.keys()].filter((key) => old.nodes.has(key)).length;
+    const common = (root: Root) =>
+      [...root.nodes.keys()].filter((key) => old.nodes.has(key)).length;
     const [best] = [...free].filter(common).sort((left, right) => common(right) - common(left));
     if (!best || moves.has(names.get(old))) continue;
     moves.set(names.get(old), names.get(best) ?? '');

@@ -17,7 +17,8 @@ export function placeOf(node: Node, revision: Revision): Place {
   if (!written) return { file: root.file, line: 1 };
   const { index } = revision;
   const files = parent?.application.inputs ?? [root.file];
-  const isOfKind = (text: string) => text.includes(`\nkind: ${written.kind}\n`) || text.startsWith(`kind: ${written.kind}\n`);
+  const isOfKind = (text: string) =>
+    text.includes(`\nkind: ${written.kind}\n`) || text.startsWith(`kind: ${written.kind}\n`);
   const isNamed = (text: string) =>
     text.match(/(?<=^ {1,4}name: *(&\w+ +)?["']?)[\w.-]+/m)?.[0] === nameOf(written);
   const found = files.flatMap((file) => {
@@ -26,11 +27,13 @@ export function placeOf(node: Node, revision: Revision): Place {
     const documents = documentsOf(text);
     return documents.flatMap((document, position) => {
       if (!isOfKind(document) || !document.includes(written.apiVersion)) return [];
-      const before = documents.slice(0, position).join('') + document.slice(0, document.search(/^kind:/m));
+      const before =
+        documents.slice(0, position).join('') + document.slice(0, document.search(/^kind:/m));
       return { file, line: before.split('\n').length, isNamed: isNamed(document) };
     });
   });
-  const { file, line } = found.find((one) => one.isNamed) ?? found[0] ?? { file: files[0] ?? root.file, line: 1 };
+  const { file, line } = found.find((one) => one.isNamed) ??
+    found[0] ?? { file: files[0] ?? root.file, line: 1 };
   return { file: revision.tree.realPath(file) ?? file, line };
 }
 

@@ -2,7 +2,11 @@
 import { realpathSync } from 'node:fs';
 import { relative, resolve, sep } from 'node:path';
 import type { Revisions } from '../../lint/plan/repository/rendered-application.ts';
-import { inputError, type Capabilities, type ToolsWithFolder } from '../application/application-source.ts';
+import {
+  inputError,
+  type Capabilities,
+  type ToolsWithFolder,
+} from '../application/application-source.ts';
 import { servedKindsOf } from '../application/cluster-apis.ts';
 import { findAffected, type Affected } from './find-affected.ts';
 import { findDeployment } from './find-roots.ts';
@@ -29,7 +33,10 @@ export interface Repository {
   readonly baseName: string | undefined;
 }
 
-export async function readRepository(options: RepositoryOptions, given: ToolsWithFolder): Promise<Repository> {
+export async function readRepository(
+  options: RepositoryOptions,
+  given: ToolsWithFolder,
+): Promise<Repository> {
   const { cwd, since, offline, allowExec, kubeVersion, apiVersions } = options;
   servedKindsOf(options);
   // A partial clone would fetch the files that it lacks.
@@ -45,10 +52,20 @@ export async function readRepository(options: RepositoryOptions, given: ToolsWit
   const old = base && (await commitTree(base.commit, git, tree));
   const changedFiles = old ? changedPaths(old, tree) : [];
   const results = new Map<string, unknown>();
-  const workspace: Workspace = { ...tools, root, results, offline, allowExec, kubeVersion, apiVersions };
+  const workspace: Workspace = {
+    ...tools,
+    root,
+    results,
+    offline,
+    allowExec,
+    kubeVersion,
+    apiVersions,
+  };
   const urls = remotes?.split('\n').map((line) => line.slice(line.indexOf(' ') + 1)) ?? [];
   const trees = old && changedFiles.length > 0 ? [tree, old] : [tree];
-  const [current, previous] = await Promise.all(revisionsOf(trees, urls, workspace).map(findDeployment));
+  const [current, previous] = await Promise.all(
+    revisionsOf(trees, urls, workspace).map(findDeployment),
+  );
   if (!current || current.roots.length + (previous?.roots.length ?? 0) === 0) {
     throw inputError(
       `${root} has no application of Argo CD, Flux or helmfile, no kustomization, no chart and no manifests`,
@@ -69,21 +86,33 @@ export async function renderRepository(
 ): Promise<RenderedRepository> {
   const { pairs, changed, unread } = await findAffected(deployments, changedFiles);
   const { root } = deployments.current.revision.workspace;
-  const places = paths.map((path) => relative(root, resolve(realpathSync(cwd), path)).replaceAll(sep, '/') || '.');
+  const places = paths.map(
+    (path) => relative(root, resolve(realpathSync(cwd), path)).replaceAll(sep, '/') || '.',
+  );
   const isAt = (pair: Pair, place: string) =>
     SIDES.some((side) => {
       const [node, deployment] = [pair[side], deployments[side]];
-      return node && deployment && pathsOf(node, deployment.revision).some((one) => isWithin(one, place));
+      return (
+        node && deployment && pathsOf(node, deployment.revision).some((one) => isWithin(one, place))
+      );
     });
   for (const [index, place] of places.entries()) {
     if (pairs.some((pair) => isAt(pair, place))) continue;
-    throw inputError(`no application has a file in ${paths[index]}`, 'check the path, or leave it out');
+    throw inputError(
+      `no application has a file in ${paths[index]}`,
+      'check the path, or leave it out',
+    );
   }
   const isChosen = (pair: Pair) => places.length === 0 || places.some((place) => isAt(pair, place));
   const chosen = [...changed].filter(isChosen);
   const context = [...changed].filter((pair) => sidesOf(pair).every(({ result }) => result));
   return {
-    revisions: await renderRevisions({ pairs, chosen, context: deployments.previous ? context : [] }, deployments),
-    unread: unread.filter((file) => places.length === 0 || places.some((place) => isWithin(file, place))),
+    revisions: await renderRevisions(
+      { pairs, chosen, context: deployments.previous ? context : [] },
+      deployments,
+    ),
+    unread: unread.filter(
+      (file) => places.length === 0 || places.some((place) => isWithin(file, place)),
+    ),
   };
 }

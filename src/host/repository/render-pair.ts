@@ -9,7 +9,10 @@ import { asFailure } from './deployment.ts';
 import type { Pair } from './pair-applications.ts';
 import type { Revision } from './revision.ts';
 
-export type Rendered = Pick<RenderedApplication, 'objects' | 'repeated' | 'chart' | 'unknown' | 'failure'>;
+export type Rendered = Pick<
+  RenderedApplication,
+  'objects' | 'repeated' | 'chart' | 'unknown' | 'failure'
+>;
 
 type Result = Output | Release | OrdinalError | undefined;
 type Renders = Awaited<ReturnType<typeof renderCharts>>['renders'];
@@ -21,9 +24,14 @@ export async function renderPair(pair: Pair, revision: Revision) {
   const [previous, current] = await Promise.all([pair.previous?.render(), pair.current?.render()]);
   const [old, next] = [releaseIn(previous), releaseIn(current)];
   const isUpgrade =
-    old && next && old.source.release === next.source.release && old.source.namespace === next.source.namespace;
+    old &&
+    next &&
+    old.source.release === next.source.release &&
+    old.source.namespace === next.source.namespace;
   // If that fails, each version alone shows which of them is at fault.
-  const upgrade = isUpgrade ? await renderUpgrade(old, next, revision).catch(() => undefined) : undefined;
+  const upgrade = isUpgrade
+    ? await renderUpgrade(old, next, revision).catch(() => undefined)
+    : undefined;
   if (upgrade) return upgrade;
   const [before, after] = await Promise.all([alone(previous, revision), alone(current, revision)]);
   return { previous: before, current: after };

@@ -1,10 +1,11 @@
 // Renders the chosen applications, and gives them the form that the rules take.
 import { nameOf, namespaceOf } from '../../api/meta/object.ts';
 import { OrdinalError } from '../../base/errors.ts';
-import { identityOf } from '../../lint/plan/object-names.ts';
-import type { RenderedApplication, Revisions } from '../../lint/plan/repository/rendered-application.ts';
+import type {
+  RenderedApplication,
+  Revisions,
+} from '../../lint/plan/repository/rendered-application.ts';
 import { ancestorsOf, inParallel, nodesOf, type Node } from './deployment.ts';
-import { cached } from './fields.ts';
 import { SIDES, sidesOf, type Deployments, type Pair } from './pair-applications.ts';
 import { filesOf, placeOf } from './places.ts';
 import { failed, renderPair, type Rendered } from './render-pair.ts';
@@ -26,11 +27,20 @@ export const displayName = (pair: Pair) => {
   return pair.cluster === '' || isPlain ? name : `${name} (${pair.cluster})`;
 };
 
-export async function renderRevisions(choice: Choice, deployments: Deployments): Promise<Revisions> {
+export async function renderRevisions(
+  choice: Choice,
+  deployments: Deployments,
+): Promise<Revisions> {
   const { revision } = deployments.current;
   const pairOf = new Map(choice.pairs.flatMap((pair) => sidesOf(pair).map((node) => [node, pair])));
   const parents = choice.chosen.flatMap(sidesOf).flatMap(ancestorsOf);
-  const all = [...new Set([...choice.chosen, ...choice.context, ...parents.flatMap((one) => pairOf.get(one) ?? [])])];
+  const all = [
+    ...new Set([
+      ...choice.chosen,
+      ...choice.context,
+      ...parents.flatMap((one) => pairOf.get(one) ?? []),
+    ]),
+  ];
   const results: Results = new Map(
     await inParallel(all, async (pair) => [pair, await renderPair(pair, revision)] as const),
   );
@@ -40,15 +50,18 @@ export async function renderRevisions(choice: Choice, deployments: Deployments):
     const blocker = !pair.current && pair.previous && blockerOf(pair.previous, deployments);
     if (blocker) result.current = failed(blocker, revision);
   }
-  const [chosen, apart] = [new Set(choice.chosen), overlapping(results)];
+  const chosen = new Set(choice.chosen);
   const list = (side: (typeof SIDES)[number]) =>
     [...results].flatMap(([pair, result]): RenderedApplication[] => {
       const [node, rendered] = [pair[side] ?? pair.previous, result[side]];
       const own = (pair[side] ? deployments[side] : deployments.previous)?.revision;
       if (!node || !rendered || !own) return [];
       const { deployer, declaration, generator } = node.application;
-      const marked = unknownIn([...rendered.objects, ...(declaration ? [declaration] : [])], own.workspace);
-      const cluster = [pair.cluster, node.destination, apart.has(pair) ? pair.id : ''];
+      const marked = unknownIn(
+        [...rendered.objects, ...(declaration ? [declaration] : [])],
+        own.workspace,
+      );
+      const cluster = [pair.cluster, node.destination];
       return [
         {
           ...rendered,
@@ -74,25 +87,10 @@ function blockerOf({ application: { generator }, root }: Node, { current }: Depl
   const keys = [
     `file ${root.file}`,
     ...(generator ? [`${generator.kind}/${namespaceOf(generator)}/${nameOf(generator)}`] : []),
-    `${root.file} ${root.variant}`,
   ];
   const blocker = nodesOf(current).find(
-    ({ application }) => keys.includes(application.key) && (application.declaration ?? application.inputs[0]),
+    ({ application }) =>
+      keys.includes(application.key) && (application.declaration ?? application.inputs[0]),
   );
   return blocker?.result instanceof OrdinalError ? blocker.result : undefined;
-}
-
-/** Overlays that nothing declares and that have the same objects are for different clusters. */
-function overlapping(results: Results): Set<Pair> {
-  const owners = new Map<string, Set<Pair>>();
-  for (const [pair, result] of results) {
-    if (sidesOf(pair).some(({ application }) => application.declaration)) continue;
-    for (const side of SIDES) {
-      for (const object of result[side]?.objects ?? []) {
-        if (namespaceOf(object) === '') continue;
-        cached(owners, `${side} ${pair.cluster} ${identityOf(object)}`, () => new Set<Pair>()).add(pair);
-      }
-    }
-  }
-  return new Set([...owners.values()].flatMap((pairs) => (pairs.size > 1 ? [...pairs] : [])));
 }

@@ -34,8 +34,12 @@ export function revisionsOf(
   const indexes = trees.map((tree) => [tree, manifestIndex(tree, workspace)] as const);
   const exists = (path: string) => path !== '.' && trees.some((tree) => tree.realPath(path));
   // A fork, a mirror or a copy has another URL than its manifests name, but it has their paths.
-  const proven = indexes.flatMap(([, index]) => namedPlaces(index)).filter(({ path }) => exists(path));
-  const ownNames = new Set([...remotes, ...proven.flatMap(({ url }) => url ?? [])].map(repositoryName));
+  const proven = indexes
+    .flatMap(([, index]) => namedPlaces(index))
+    .filter(({ path }) => exists(path));
+  const ownNames = new Set(
+    [...remotes, ...proven.flatMap(({ url }) => url ?? [])].map(repositoryName),
+  );
   const isOwn = ({ url, path }: GitPlace) =>
     url === undefined || ownNames.has(repositoryName(url)) || exists(path);
   const isHere = (place: GitPlace) => isOwn(place) && !isPinned(place.revision ?? '');

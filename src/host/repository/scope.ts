@@ -38,7 +38,9 @@ export function scopeOf(
 ): Scope {
   const here = parent?.application.inputs[0] ?? root.file;
   const inAncestors = (reference: Reference, node = parent): KubernetesObject | undefined =>
-    node && (findIn(objectsIn(node.result), reference) ?? (node.parent && inAncestors(reference, node.parent)));
+    node &&
+    (findIn(objectsIn(node.result), reference) ??
+      (node.parent && inAncestors(reference, node.parent)));
   const rank = (file: string) => nearness(file, root.file) * 100 + nearness(file, here);
   const inFiles = ({ kind, namespace, name }: Reference) => {
     const [[, object] = []] = revision.index
@@ -51,13 +53,18 @@ export function scopeOf(
   const find: Scope['find'] = async (reference, { isBuilt = false } = {}) => {
     const inherited = inAncestors(reference);
     if (inherited) return inherited;
-    const affinity = (node: Node) => (node.root === root ? 1000 : nearness(node.root.file, root.file));
-    const providers = [...new Set(filesFor(reference, revision).flatMap((file) => readers.get(file) ?? []))]
+    const affinity = (node: Node) =>
+      node.root === root ? 1000 : nearness(node.root.file, root.file);
+    const providers = [
+      ...new Set(filesFor(reference, revision).flatMap((file) => readers.get(file) ?? [])),
+    ]
       .filter((node) => node.root === root || node.root.isDeclared)
       .sort((left, right) => affinity(right) - affinity(left));
     for (const { application, render } of providers) {
       if (!application.build) continue;
-      const objects = isBuilt ? await application.build().catch(() => []) : objectsIn(await render());
+      const objects = isBuilt
+        ? await application.build().catch(() => [])
+        : objectsIn(await render());
       const found = findIn(objects, reference);
       if (found) return found;
     }

@@ -13,7 +13,8 @@ import { shared, type Workspace } from './workspace.ts';
 
 const PLACEHOLDER = /unknown-[\da-f]{8}/g;
 
-const namesOf = (workspace: Workspace) => shared(workspace, 'unknown', () => new Map<string, string>());
+const namesOf = (workspace: Workspace) =>
+  shared(workspace, 'unknown', () => new Map<string, string>());
 
 /** It is valid in names and labels, and is the same for the same `identity`. */
 export function placeholderFor(name: string, identity: string, workspace: Workspace): string {

@@ -45,7 +45,7 @@ export async function findBase(since: string | undefined, git: Git): Promise<Bas
 }
 
 function defaultBranch(lines: readonly string[], environment: NodeJS.ProcessEnv) {
-  const refs = new Map(lines.map((line) => line.split(' ') as [string, string?]));
+  const refs = new Map(lines.map((line) => line.split(' ') as [string, string | undefined]));
   const named = (branch: string) =>
     [`refs/remotes/origin/${branch}`, `refs/heads/${branch}`].find((ref) => refs.has(ref));
   // Another branch in its place could hide the changes of the pull request.

@@ -40,7 +40,8 @@ export function chartInputs(tree: FileTree, path: string, parents: string[] = []
   const files = tree.filesUnder(path);
   const inner = (file: string) => (path === '.' ? file : file.slice(path.length + 1));
   const readsFiles = files.some(
-    (file) => file.includes('templates/') && tree.isFile(file) && tree.read(file).includes('.Files'),
+    (file) =>
+      file.includes('templates/') && tree.isFile(file) && tree.read(file).includes('.Files'),
   );
   const local = ['Chart.yaml', 'requirements.yaml'].flatMap((name) => {
     const file = pathFrom(path, name);
@@ -48,7 +49,9 @@ export function chartInputs(tree: FileTree, path: string, parents: string[] = []
     return Array.from(text.matchAll(/file:\/\/([^\s"',}]+)/g), ([, place = '']) => place);
   });
   return [
-    ...files.filter((one) => readsFiles || OF_CHART.test(inner(one)) || !BESIDE_CHART.test(inner(one))),
+    ...files.filter(
+      (one) => readsFiles || OF_CHART.test(inner(one)) || !BESIDE_CHART.test(inner(one)),
+    ),
     ...local.flatMap((place) => chartInputs(tree, pathFrom(path, place), [...parents, path])),
   ];
 }
@@ -66,10 +69,7 @@ export async function assembleChart(
     // Errors name a chart by its folder.
     const folder = name?.replaceAll(/[^\w-]/g, '-') ?? 'chart';
     const kept = [...files]
-      .filter(
-        ([path, content]) =>
-          !isSchema(path) || (checksValues && isClosed(content)),
-      )
+      .filter(([path, content]) => !isSchema(path) || (checksValues && isClosed(content)))
       .map(([path, content]) => [`${folder}/${path}`, content] as const);
     const hasSchemas = [...files.keys()].some(isSchema);
     return { folder: join(writeFolder(new Map(kept), workspace), folder), name, hasSchemas, text };
@@ -85,7 +85,9 @@ function isClosed(schema: Buffer): boolean {
   const leadsOutside = (name: string, value: unknown) =>
     typeof value === 'string' &&
     (name === '$schema'
-      ? !/^https?:\/\/json-schema\.org\/(draft-0[467]\/|draft\/20(19-09|20-12)\/)?schema#?$/.test(value)
+      ? !/^https?:\/\/json-schema\.org\/(draft-0[467]\/|draft\/20(19-09|20-12)\/)?schema#?$/.test(
+          value,
+        )
       : /^\$(ref|dynamicRef|recursiveRef)$/.test(name) && !value.startsWith('#'));
   let isOpen = false;
   try {
@@ -126,7 +128,9 @@ function missingDependencies(files: ChartFiles, path: string): RemoteChart[] {
   const mapping = (file: string) => readMapping(`${path}/${file}`, `${files.get(file) ?? ''}`);
   const listed = (...names: string[]) =>
     names.flatMap((name) => mappingsAt(mapping(name), 'dependencies')).filter(isJsonObject);
-  const present = [...files.keys()].filter((one) => /^charts\/[^/]+\/Chart\.yaml$/.test(one)).map(mapping);
+  const present = [...files.keys()]
+    .filter((one) => /^charts\/[^/]+\/Chart\.yaml$/.test(one))
+    .map(mapping);
   const locked = listed('Chart.lock', 'requirements.lock');
   return listed('Chart.yaml', 'requirements.yaml').flatMap((dependency) => {
     const [name = '', repository, wanted = '*'] = ['name', 'repository', 'version'].map((field) =>

@@ -47,13 +47,17 @@ const DEPTH_MAX = 40;
 export async function copyKustomization(kustomization: Kustomization, step: Step): Promise<void> {
   const { copy, prefix, parents } = step;
   const { tree, folder } = kustomization;
-  if (parents.some((one) => one.tree === tree && one.folder === folder) || parents.length > DEPTH_MAX) {
+  if (
+    parents.some((one) => one.tree === tree && one.folder === folder) ||
+    parents.length > DEPTH_MAX
+  ) {
     throw inputError(`the kustomization in ${folder} includes itself`);
   }
   const inner = { ...step, parents: [...parents, kustomization] };
   const pending: (() => Promise<unknown>)[] = [];
   const add = (origin: string, fill: (path: string) => Promise<unknown>) => {
-    if (copy.origins.size > FILES_MAX) throw inputError(`${folder} has more than ${FILES_MAX} files`);
+    if (copy.origins.size > FILES_MAX)
+      throw inputError(`${folder} has more than ${FILES_MAX} files`);
     const name = `copy-${copy.origins.size}-`;
     copy.origins.set(name, origin);
     pending.push(() => fill(`${prefix}${name}`));
@@ -67,7 +71,11 @@ export async function copyKustomization(kustomization: Kustomization, step: Step
       : add(remoteOf(reference) ? reference : pathFrom(folder, reference), (path) =>
           copyReference(reference, kustomization, { ...inner, prefix: path }),
         );
-  const { helmCharts: _, helmGlobals: __, ...content } = mapReferences(kustomization.content, replace);
+  const {
+    helmCharts: _,
+    helmGlobals: __,
+    ...content
+  } = mapReferences(kustomization.content, replace);
   for (const field of PLUGIN_FIELDS.filter((one) => one in content)) {
     const found = await configurationsOf(textsAt(content, field), kustomization, inner);
     const usable = found.flatMap((one) => usablePlugin(one, { kustomization, replace, step }));
@@ -116,7 +124,10 @@ interface PluginContext {
   readonly step: Step;
 }
 
-function usablePlugin(configuration: Json, { kustomization, replace, step }: PluginContext): Json[] {
+function usablePlugin(
+  configuration: Json,
+  { kustomization, replace, step }: PluginContext,
+): Json[] {
   const { tree, folder } = kustomization;
   const kind = textAt(configuration, 'kind') ?? '';
   const annotations = jsonText((configuration as JsonObject)['metadata']);

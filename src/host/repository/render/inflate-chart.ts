@@ -18,7 +18,10 @@ export async function inflateChart(
   const [name = '', repository, version] = ['name', 'repo', 'version'].map((f) => textAt(entry, f));
   const path = chartHomeOf(kustomization, entry);
   const isLocal = repository === undefined || tree.isFolder(path);
-  const chart = await assembleChart(isLocal ? { tree, path } : { repository, name, version }, workspace);
+  const chart = await assembleChart(
+    isLocal ? { tree, path } : { repository, name, version },
+    workspace,
+  );
   const read = async (file: string) =>
     /^https?:\/\//.test(file)
       ? (await downloadFile(file, workspace)).toString()
@@ -44,5 +47,9 @@ export async function inflateChart(
     workspace,
   );
   const hasCrds = at(entry, 'includeCRDs') === true;
-  return await helmTemplate(source, { hasCrds, hasHooks: at(entry, 'skipHooks') !== true }, workspace);
+  return await helmTemplate(
+    source,
+    { hasCrds, hasHooks: at(entry, 'skipHooks') !== true },
+    workspace,
+  );
 }

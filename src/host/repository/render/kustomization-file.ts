@@ -31,7 +31,9 @@ const OTHER_FIELDS = `apiVersion kind metadata namePrefix nameSuffix namespace c
 /** Go ignores the case of names in JSON. */
 const folded = (name: string) => name.toUpperCase().toLowerCase();
 const FIELDS = new Map(
-  [RESOURCE_FIELDS, OBJECT_FIELDS, PLUGIN_FIELDS, OTHER_FIELDS].flat().map((one) => [folded(one), one]),
+  [RESOURCE_FIELDS, OBJECT_FIELDS, PLUGIN_FIELDS, OTHER_FIELDS]
+    .flat()
+    .map((one) => [folded(one), one]),
 );
 
 export const kustomizationFileIn = (tree: FileTree, folder: string) =>
@@ -151,7 +153,8 @@ export function kustomizationInputs(kustomization: Kustomization, revision: Revi
     const isElsewhere = typeof remote === 'string' || (remote && !revision.isHere(remote));
     if (isInline(reference) || isElsewhere) return reference;
     const path = remote?.path ?? pathFrom(folder, reference);
-    for (const file of tree.isFolder(path) ? folderInputs(path, revision) : [path]) inputs.add(file);
+    for (const file of tree.isFolder(path) ? folderInputs(path, revision) : [path])
+      inputs.add(file);
     return reference;
   };
   for (const entry of PLUGIN_FIELDS.flatMap((field) => textsAt(content, field))) add(entry);

@@ -74,7 +74,8 @@ async function run(copy: KustomizationCopy, name: string, workspace: Workspace):
   for (const program of copy.programs) chmodSync(join(cwd, program), 0o700);
   // Older versions take the value of a variable in an env file from the environment.
   const needed = Object.entries(workspace.environment).filter(
-    ([variable]) => copy.hasPlugins || /^(PATH|HOME|SYSTEMROOT|(ASDF|MISE|AQUA|XDG)_\w+)$/i.test(variable),
+    ([variable]) =>
+      copy.hasPlugins || /^(PATH|HOME|SYSTEMROOT|(ASDF|MISE|AQUA|XDG)_\w+)$/i.test(variable),
   );
   const environment = { ...Object.fromEntries(needed), KUBECONFIG: devNull };
   const deadline = AbortSignal.timeout(KUSTOMIZE_MINUTES_MAX * 60_000);
@@ -94,6 +95,9 @@ async function run(copy: KustomizationCopy, name: string, workspace: Workspace):
     .replace(/^error: /i, '')
     .replaceAll(`${cwd}/`, '')
     .replaceAll(cwd, name)
-    .replaceAll(/(?:copy-\d+-\/)*(copy-\d+-)/g, (all, last: string) => copy.origins.get(last) ?? all);
+    .replaceAll(
+      /(?:copy-\d+-\/)*(copy-\d+-)/g,
+      (all, last: string) => copy.origins.get(last) ?? all,
+    );
   throw inputError(`kustomize cannot build ${name}: ${problem}`);
 }

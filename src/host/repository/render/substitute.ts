@@ -15,7 +15,8 @@ const TRIMMED_LENGTH_MAX = 1000;
 export function substituteText(text: string, variables: Variables): string {
   return text.replaceAll(EXPRESSION, (all, length: string, name: string, rest: string) => {
     if (all === '$$') return '$';
-    const [, operator = '', operand = ''] = /^(:?[-=+?]|:|\/[/#%]?|##?|%%?|\^\^?|,,?)?(.*)$/s.exec(rest) ?? [];
+    const [, operator = '', operand = ''] =
+      /^(:?[-=+?]|:|\/[/#%]?|##?|%%?|\^\^?|,,?)?(.*)$/s.exec(rest) ?? [];
     const value = variables(name, /[-=]$/.test(operator)) ?? '';
     if (length) return `${value.length}`;
     if (operator === '') return operand === '' ? value : all;
@@ -37,7 +38,8 @@ function applied(operator: string, value: string, operand: () => string): string
   if (!operator.startsWith('/')) return trimmed(operator, value, operand());
   const [old = '', ...others] = operand().split('/');
   const replacement = others.join('/');
-  if (operator === '/#') return value.startsWith(old) ? replacement + value.slice(old.length) : value;
+  if (operator === '/#')
+    return value.startsWith(old) ? replacement + value.slice(old.length) : value;
   if (operator === '/%') {
     return value.endsWith(old) ? value.slice(0, value.length - old.length) + replacement : value;
   }
@@ -45,7 +47,10 @@ function applied(operator: string, value: string, operand: () => string): string
 }
 
 function trimmed(operator: string, value: string, pattern: string): string {
-  const lengths = Array.from({ length: Math.min(value.length, TRIMMED_LENGTH_MAX) + 1 }, (_, n) => n);
+  const lengths = Array.from(
+    { length: Math.min(value.length, TRIMMED_LENGTH_MAX) + 1 },
+    (_, n) => n,
+  );
   const cut = (count: number) => (operator[0] === '#' ? count : value.length - count);
   const parts = (count: number) => {
     const [start, end] = [value.slice(0, cut(count)), value.slice(cut(count))];
@@ -53,7 +58,8 @@ function trimmed(operator: string, value: string, pattern: string): string {
   };
   const matches = (count: number) =>
     matchesGlob(parts(count).removed, pattern, { crossesFolders: true });
-  return parts((operator.length === 2 ? lengths.findLast(matches) : lengths.find(matches)) ?? 0).kept;
+  return parts((operator.length === 2 ? lengths.findLast(matches) : lengths.find(matches)) ?? 0)
+    .kept;
 }
 
 /** A text that YAML writes without quotes. */

@@ -1,7 +1,18 @@
 // An ApplicationSet of Argo CD: it generates Applications from a template.
-import { namespaceOf, type Json, type JsonObject, type KubernetesObject } from '../../../api/meta/object.ts';
+import {
+  namespaceOf,
+  type Json,
+  type JsonObject,
+  type KubernetesObject,
+} from '../../../api/meta/object.ts';
 import { inputError } from '../../application/application-source.ts';
-import { declared, unreadable, type Application, type DeclaredSource, type Scope } from '../application.ts';
+import {
+  declared,
+  unreadable,
+  type Application,
+  type DeclaredSource,
+  type Scope,
+} from '../application.ts';
 import { at, mappingAt, mappingsAt, mapTexts, merged, textAt } from '../fields.ts';
 import { documentsIn } from '../manifest-index.ts';
 import { evaluateTemplates } from '../render/go-templates.ts';
@@ -26,14 +37,22 @@ async function applications(set: KubernetesObject, scope: Scope): Promise<Applic
     scope,
     isGoTemplate,
     fill: (template, all) =>
-      isGoTemplate ? fillGo(template, all, scope) : Promise.resolve(all.map((one) => fillPlain(template, one))),
+      isGoTemplate
+        ? fillGo(template, all, scope)
+        : Promise.resolve(all.map((one) => fillPlain(template, one))),
     onIncomplete: (reason) => gaps.add(reason),
   };
   for (const generator of mappingsAt(spec, 'generators')) {
     const generated = await generate(generator, context);
     const own = Object.values(generator).map((one) => mappingAt(one, 'template'));
-    const template = { template: merged(mappingAt(spec, 'template'), ...own), patch: spec['templatePatch'] ?? '' };
-    const filled = await context.fill(template, generated.map(({ parameters }) => parameters));
+    const template = {
+      template: merged(mappingAt(spec, 'template'), ...own),
+      patch: spec['templatePatch'] ?? '',
+    };
+    const filled = await context.fill(
+      template,
+      generated.map(({ parameters }) => parameters),
+    );
     for (const [index, one] of filled.entries()) {
       const application = argoApplicationOf(applicationFrom(one, set), scope);
       const inputs = [...application.inputs, ...(generated[index]?.files ?? [])];
@@ -42,7 +61,9 @@ async function applications(set: KubernetesObject, scope: Scope): Promise<Applic
   }
   // It has no declaration, so it is named only when a changed file belongs to no application.
   const { key, name, deployer } = declared(set, 'argocd');
-  const rest = [...gaps].map((reason) => unreadable({ key, name, deployer, mayDeclare: true }, inputError(reason)));
+  const rest = [...gaps].map((reason) =>
+    unreadable({ key, name, deployer, mayDeclare: true }, inputError(reason)),
+  );
   return [...found, ...rest];
 }
 
@@ -50,9 +71,15 @@ function applicationFrom(filled: Json, set: KubernetesObject): KubernetesObject 
   const [patch] = documentsIn(textAt(filled, 'patch') ?? '', 'its templatePatch');
   const { metadata, spec } = merged(mappingAt(filled, 'template'), mappingAt(patch));
   const name = textAt(metadata, 'name') ?? '';
-  if (!/^[^\s{}]+$/.test(name)) throw inputError(`it generates an Application with the name "${name}"`);
+  if (!/^[^\s{}]+$/.test(name))
+    throw inputError(`it generates an Application with the name "${name}"`);
   const named = { ...mappingAt(metadata), name, namespace: namespaceOf(set) };
-  return { apiVersion: set.apiVersion, kind: 'Application', metadata: named, spec } as KubernetesObject;
+  return {
+    apiVersion: set.apiVersion,
+    kind: 'Application',
+    metadata: named,
+    spec,
+  } as KubernetesObject;
 }
 
 function fillPlain(template: Json, parameters: JsonObject): Json {
@@ -76,6 +103,9 @@ async function fillGo(template: Json, all: readonly JsonObject[], { workspace }:
   const complex = [...texts].filter((text) => all.some((one) => simple(text, one).includes('{{')));
   const results = complex.length > 0 ? await evaluateTemplates(complex, all, workspace) : [];
   return all.map((parameters, index) =>
-    mapTexts(template, (text) => results[index]?.[complex.indexOf(text)] ?? simple(text, parameters)),
+    mapTexts(
+      template,
+      (text) => results[index]?.[complex.indexOf(text)] ?? simple(text, parameters),
+    ),
   );
 }

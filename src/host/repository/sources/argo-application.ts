@@ -39,9 +39,14 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): 
   const renderOnce = async () => {
     const outputs = [];
     for (const source of sources) outputs.push(await renderSource(source));
-    const objects = withNamespaces(outputs.flatMap((one) => one.objects), namespace);
+    const objects = withNamespaces(
+      outputs.flatMap((one) => one.objects),
+      namespace,
+    );
     // Of objects with the same name, the last counts.
-    const distinct = new Map(objects.map((one, index) => [nameOf(one) ? identityOf(one) : index, one]));
+    const distinct = new Map(
+      objects.map((one, index) => [nameOf(one) ? identityOf(one) : index, one]),
+    );
     return { objects: [...distinct.values()], hasCharts: outputs.some((one) => one.hasCharts) };
   };
   return {
@@ -69,7 +74,11 @@ function withOverrides(source: ArgoSource, tree: FileTree): ArgoSource {
   const files = overrideFiles(source).filter((file) => tree.isFile(file));
   const overrides = files.map((file) => {
     const { helm, kustomize, directory } = readMapping(file, tree.text(file));
-    return { ...(helm && { helm }), ...(kustomize && { kustomize }), ...(directory && { directory }) };
+    return {
+      ...(helm && { helm }),
+      ...(kustomize && { kustomize }),
+      ...(directory && { directory }),
+    };
   });
   return { ...source, fields: merged(source.fields, ...(overrides as JsonObject[])) };
 }
@@ -107,7 +116,9 @@ async function renderSource(source: ArgoSource) {
   if (isPackaged(source)) return await argoHelm.render(source, undefined);
   const plugin = fields['plugin'] && (textAt(fields, 'plugin', 'name') ?? '');
   if (typeof plugin === 'string' && !isKustomizePlugin(plugin, scope)) {
-    throw inputError(`it needs the plugin ${plugin || 'that Argo CD discovers'}, which only Argo CD can run`);
+    throw inputError(
+      `it needs the plugin ${plugin || 'that Argo CD discovers'}, which only Argo CD can run`,
+    );
   }
   const tree = await scope.treeOf(placeOf(fields));
   const complete = withOverrides(source, tree);
@@ -122,7 +133,9 @@ function isKustomizePlugin(name: string, { tree, index }: Scope): boolean {
     [...tree.entries.keys()].some((file) => {
       const definition = /\.ya?ml$/.test(file) ? index.textOf(file).split(name).slice(1) : [];
       const start = definition.map((text) => /generate:(.*\n){1,6}/.exec(text.slice(0, 500))?.[0]);
-      return start.some((text) => text && command.test(text) && !/[|&;] *\w/.test(text.replaceAll(/\|\n/g, '')));
+      return start.some(
+        (text) => text && command.test(text) && !/[|&;] *\w/.test(text.replaceAll(/\|\n/g, '')),
+      );
     })
   );
 }

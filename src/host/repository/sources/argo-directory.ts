@@ -14,22 +14,30 @@ export const argoDirectory: SourceTool = {
     const objects = filesOf(source, tree).flatMap((file) => {
       if (file.endsWith('.jsonnet')) throw inputError(`${file} is Jsonnet, which is not rendered`);
       const text = tree.text(file);
-      const isSkipped = !text.includes('apiVersion') || text.includes('+argocd:skip-file-rendering');
+      const isSkipped =
+        !text.includes('apiVersion') || text.includes('+argocd:skip-file-rendering');
       return isSkipped ? [] : objectsIn(text, file);
     });
     const { workspace } = source.scope;
-    return Promise.resolve({ objects: objects.map((one) => decrypted(one, workspace)), hasCharts: false });
+    return Promise.resolve({
+      objects: objects.map((one) => decrypted(one, workspace)),
+      hasCharts: false,
+    });
   },
 };
 
 function filesOf({ fields }: ArgoSource, tree: FileTree): string[] {
   const { path } = placeOf(fields);
   const isRecursive = at(fields, 'directory', 'recurse') === true;
-  const files = isRecursive ? tree.filesUnder(path) : tree.list(path).filter((one) => !tree.isFolder(one));
+  const files = isRecursive
+    ? tree.filesUnder(path)
+    : tree.list(path).filter((one) => !tree.isFolder(one));
   const matches = (file: string, field: string) => {
     const pattern = textAt(fields, 'directory', field);
     const inner = posix.relative(`/${path}`, `/${file}`);
-    return pattern === undefined ? undefined : matchesGlob(inner, pattern, { crossesFolders: true });
+    return pattern === undefined
+      ? undefined
+      : matchesGlob(inner, pattern, { crossesFolders: true });
   };
   return files
     .filter((file) => isManifestName(file) || file.endsWith('.jsonnet'))

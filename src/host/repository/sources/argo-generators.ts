@@ -38,7 +38,12 @@ export async function generate(generator: JsonObject, context: GeneratorContext)
   if (!run) throw inputError(`only Argo CD knows what its generator ${name} generates`);
   const fields = mappingAt(generator, name);
   const generated = await run(fields, context);
-  const values = fields['values'] && (await context.fill(fields['values'], generated.map((one) => one.parameters)));
+  const values =
+    fields['values'] &&
+    (await context.fill(
+      fields['values'],
+      generated.map((one) => one.parameters),
+    ));
   return generated
     .map((one, index) =>
       values ? { ...one, parameters: { ...one.parameters, values: values[index] ?? {} } } : one,
@@ -52,7 +57,9 @@ const selects = (selector: Json | undefined, labels: Record<string, string>) =>
 /** As templates without `goTemplate` name them: `cluster.address`. */
 export function flattened(value: Json, prefix = ''): Record<string, string> {
   if (typeof value !== 'object' || value === null) return { [prefix]: textAt(value) ?? '' };
-  const inner = Object.entries(value).map(([name, one]) => flattened(one, prefix ? `${prefix}.${name}` : name));
+  const inner = Object.entries(value).map(([name, one]) =>
+    flattened(one, prefix ? `${prefix}.${name}` : name),
+  );
   return Object.fromEntries(inner.flatMap((one) => Object.entries(one)));
 }
 
@@ -63,28 +70,45 @@ function list(fields: JsonObject): Promise<Generated[]> {
 }
 
 const normalized = (name: string) =>
-  name.toLowerCase().replaceAll(/[^a-z\d.-]/g, '-').replaceAll(/^[-.]+|[-.]+$/g, '');
+  name
+    .toLowerCase()
+    .replaceAll(/[^a-z\d.-]/g, '-')
+    .replaceAll(/^[-.]+|[-.]+$/g, '');
 
 async function git(fields: JsonObject, { scope, isGoTemplate }: GeneratorContext) {
   const entries = [...mappingsAt(fields, 'directories'), ...mappingsAt(fields, 'files')];
   const patterns = (isExcluded: boolean) =>
-    entries.filter((one) => (one['exclude'] === true) === isExcluded).map((one) => textAt(one, 'path') ?? '');
+    entries
+      .filter((one) => (one['exclude'] === true) === isExcluded)
+      .map((one) => textAt(one, 'path') ?? '');
   const ofFiles = mappingsAt(fields, 'directories').length === 0;
   const selected = (tree: FileTree) => {
     const matches = (path: string, pattern: string) =>
       // Files are matched as by `git ls-files`, and folders one level for each part.
-      ofFiles ? matchesGlob(path, pattern, { crossesFolders: true }) : matchesGlob(path, pattern.replaceAll('**', '*'));
+      ofFiles
+        ? matchesGlob(path, pattern, { crossesFolders: true })
+        : matchesGlob(path, pattern.replaceAll('**', '*'));
     return (ofFiles ? [...tree.entries.keys()].sort() : foldersOf(tree, '.'))
       .filter((path) => patterns(false).some((pattern) => matches(path, pattern)))
       .filter((path) => !patterns(true).some((pattern) => matches(path, pattern)));
   };
   const fixed = (patterns(false)[0] ?? '').replace(/(^|\/)[^/]*[*?[{].*$/, '');
   const path = selected(scope.tree)[0] ?? (fixed || '.');
-  const tree = await scope.treeOf({ url: textAt(fields, 'repoURL'), revision: textAt(fields, 'revision'), path });
+  const tree = await scope.treeOf({
+    url: textAt(fields, 'repoURL'),
+    revision: textAt(fields, 'revision'),
+    path,
+  });
   const prefix = textAt(fields, 'pathParamPrefix');
   return selected(tree).flatMap((found): Generated[] => {
-    const own = pathParameters(ofFiles ? posix.dirname(found) : found, ofFiles ? found : undefined, isGoTemplate);
-    const contents = ofFiles ? [documentsIn(tree.text(found), found).find(Boolean) ?? {}].flat() : [{}];
+    const own = pathParameters(
+      ofFiles ? posix.dirname(found) : found,
+      ofFiles ? found : undefined,
+      isGoTemplate,
+    );
+    const contents: Json[] = ofFiles
+      ? [documentsIn(tree.text(found), found).find(Boolean) ?? {}].flat()
+      : [{}];
     return contents.filter(isJsonObject).map((content) => ({
       parameters: { ...content, ...(prefix === undefined ? own : { [prefix]: own }) },
       files: ofFiles && tree === scope.tree ? [found] : [],
@@ -98,12 +122,16 @@ const foldersOf = (tree: FileTree, folder: string): string[] =>
     .filter((one) => !tree.entries.has(one) && !posix.basename(one).startsWith('.'))
     .flatMap((one) => [one, ...foldersOf(tree, one)]);
 
-function pathParameters(folder: string, file: string | undefined, isGoTemplate: boolean): JsonObject {
+function pathParameters(
+  folder: string,
+  file: string | undefined,
+  isGoTemplate: boolean,
+): JsonObject {
   const [basename, filename] = [posix.basename(folder), file && posix.basename(file)];
   const names = {
     basename,
     basenameNormalized: normalized(basename),
-    ...(filename && { filename, filenameNormalized: normalized(filename) }),
+    ...(filename !== undefined && { filename, filenameNormalized: normalized(filename) }),
   };
   const segments = folder.split('/');
   if (isGoTemplate) return { path: { path: folder, segments, ...names } };
@@ -118,16 +146,23 @@ async function matrix(fields: JsonObject, context: GeneratorContext) {
   // The second may use the parameters of the first, but its `values` also use its own.
   const [name = ''] = Object.keys(second).filter((one) => one !== 'selector');
   const { values, ...rest } = mappingAt(second, name);
-  const filled = await context.fill({ ...second, [name]: rest }, outer.map((one) => one.parameters));
+  const filled = await context.fill(
+    { ...second, [name]: rest },
+    outer.map((one) => one.parameters),
+  );
   for (const [index, left] of outer.entries()) {
     const inner = await generate(mappingAt(filled[index]), context);
     const both = inner.map((right) => merged(right.parameters, left.parameters));
     const own = values ? await context.fill(values, both) : [];
     for (const [place, parameters] of both.entries()) {
       const files = [...left.files, ...(inner[place]?.files ?? [])];
-      combined.push({ parameters: merged(values ? { values: own[place] ?? {} } : {}, parameters), files });
+      combined.push({
+        parameters: merged(values ? { values: own[place] ?? {} } : {}, parameters),
+        files,
+      });
     }
-    if (combined.length > APPLICATIONS_MAX) throw inputError(`it generates more than ${APPLICATIONS_MAX} applications`);
+    if (combined.length > APPLICATIONS_MAX)
+      throw inputError(`it generates more than ${APPLICATIONS_MAX} applications`);
   }
   return combined;
 }
@@ -140,7 +175,10 @@ async function merge(fields: JsonObject, context: GeneratorContext) {
   );
   return base.map((one) => {
     const all = [one, ...others.flat().filter((other) => keyOf(other) === keyOf(one))];
-    return { parameters: merged(...all.map(({ parameters }) => parameters)), files: all.flatMap(({ files }) => files) };
+    return {
+      parameters: merged(...all.map(({ parameters }) => parameters)),
+      files: all.flatMap(({ files }) => files),
+    };
   });
 }
 
@@ -155,7 +193,12 @@ function clusters(fields: JsonObject, { scope, onIncomplete }: GeneratorContext)
       return { name, server, metadata: mappingAt(one, 'metadata'), files: [file] };
     })
     .filter(({ metadata }) => selects(fields['selector'], flattened(at(metadata, 'labels') ?? {})));
-  const own = { name: 'in-cluster', server: 'https://kubernetes.default.svc', metadata: {}, files: [] };
+  const own = {
+    name: 'in-cluster',
+    server: 'https://kubernetes.default.svc',
+    metadata: {},
+    files: [],
+  };
   return Promise.resolve(
     (listed.length > 0 ? listed : [own]).map(({ files, metadata, ...cluster }) => ({
       parameters: {

@@ -6,7 +6,12 @@ import { at, jsonText, mappingsAt, textAt, textsAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { matchesGlob } from '../globs.ts';
 import { objectsIn } from '../manifest-index.ts';
-import { assembleChart, chartInputs, type AssembledChart, type ChartPlace } from '../render/assemble-chart.ts';
+import {
+  assembleChart,
+  chartInputs,
+  type AssembledChart,
+  type ChartPlace,
+} from '../render/assemble-chart.ts';
 import { downloadFile } from '../render/download.ts';
 import { chartSourceOf, helmTemplate, plainValues } from '../render/helm-release.ts';
 import { rootedPath, type GitPlace } from '../revision.ts';
@@ -17,7 +22,9 @@ import { placeOf, type ArgoSource, type SourceTool } from './argo-source.ts';
 export const argoHelm: SourceTool<FileTree | undefined> = {
   plan(source, tree) {
     const { fields, scope } = source;
-    const parameters = mappingsAt(fields, 'helm', 'fileParameters').map((one) => textAt(one, 'path') ?? '');
+    const parameters = mappingsAt(fields, 'helm', 'fileParameters').map(
+      (one) => textAt(one, 'path') ?? '',
+    );
     const files = [...textsAt(fields, 'helm', 'valueFiles'), ...parameters].flatMap((file) => {
       const place = fileOf(file, source);
       const isHere = typeof place !== 'string' && (place.isOfRef ? scope.isHere(place) : tree);
@@ -49,16 +56,24 @@ export const argoHelm: SourceTool<FileTree | undefined> = {
       kubeVersion: textAt(fields, 'helm', 'kubeVersion'),
       apiVersions: textsAt(fields, 'helm', 'apiVersions'),
     };
-    const checksValues = at(fields, 'helm', 'skipSchemaValidation') !== true && !hasPlaceholder(jsonText(settings));
-    const chart = checksValues && unchecked.hasSchemas ? await assembleChart(place, workspace) : unchecked;
+    const checksValues =
+      at(fields, 'helm', 'skipSchemaValidation') !== true && !hasPlaceholder(jsonText(settings));
+    const chart =
+      checksValues && unchecked.hasSchemas ? await assembleChart(place, workspace) : unchecked;
     const hasCrds = at(fields, 'helm', 'skipCrds') !== true;
-    const text = await helmTemplate(chartSourceOf(chart, settings, workspace), { hasCrds }, workspace);
+    const text = await helmTemplate(
+      chartSourceOf(chart, settings, workspace),
+      { hasCrds },
+      workspace,
+    );
     return { objects: objectsIn(text, `the output of the chart ${chart.name}`), hasCharts: true };
   },
 };
 
 function packagedChart({ fields }: ArgoSource): ChartPlace {
-  const [url = '', name, version] = ['repoURL', 'chart', 'targetRevision'].map((f) => textAt(fields, f));
+  const [url = '', name, version] = ['repoURL', 'chart', 'targetRevision'].map((f) =>
+    textAt(fields, f),
+  );
   const repository = url.includes('://') ? url : `oci://${url}`;
   if (name !== undefined && !url.endsWith(`/${name}`)) return { repository, name, version };
   if (name !== undefined && !url.startsWith('oci://')) return { repository, name, version };
@@ -111,7 +126,9 @@ function fileOf(given: string, source: ArgoSource): string | (GitPlace & { isOfR
 }
 
 const expanded = (path: string, tree: FileTree) =>
-  /[*?[]/.test(path) ? [...tree.entries.keys()].filter((one) => matchesGlob(one, path)).sort() : [path];
+  /[*?[]/.test(path)
+    ? [...tree.entries.keys()].filter((one) => matchesGlob(one, path)).sort()
+    : [path];
 
 async function readValues(file: string, source: ArgoSource, own: FileTree | AssembledChart) {
   const { fields, scope } = source;

@@ -27,13 +27,16 @@ function kustomizationOf({ fields }: ArgoSource, tree: FileTree) {
   const kustomization = readKustomization(tree, placeOf(fields).path);
   const options = mappingAt(fields, 'kustomize');
   const isNeeded = (component: string) =>
-    options['ignoreMissingComponents'] !== true || tree.isFolder(pathFrom(kustomization.folder, component));
+    options['ignoreMissingComponents'] !== true ||
+    tree.isFolder(pathFrom(kustomization.folder, component));
   const labels = options['commonLabels'] && {
     pairs: options['commonLabels'],
     includeSelectors: options['labelWithoutSelector'] !== true,
     includeTemplates: options['labelIncludeTemplates'] === true,
   };
-  const annotations = [kustomization.content, options].map((one) => mappingAt(one, 'commonAnnotations'));
+  const annotations = [kustomization.content, options].map((one) =>
+    mappingAt(one, 'commonAnnotations'),
+  );
   return edited(kustomization, {
     namePrefix: textAt(options, 'namePrefix'),
     nameSuffix: textAt(options, 'nameSuffix'),
@@ -41,7 +44,10 @@ function kustomizationOf({ fields }: ArgoSource, tree: FileTree) {
     commonAnnotations: at(options, 'commonAnnotations') && merged(...annotations),
     labels: labels ? [labels] : [],
     images: textsAt(options, 'images').map(imageOf),
-    replicas: mappingsAt(options, 'replicas').map((one) => ({ ...one, count: Number(textAt(one, 'count')) })),
+    replicas: mappingsAt(options, 'replicas').map((one) => ({
+      ...one,
+      count: Number(textAt(one, 'count')),
+    })),
     patches: listAt(options, 'patches'),
     components: textsAt(options, 'components').filter(isNeeded),
   });

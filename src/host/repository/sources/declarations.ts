@@ -27,7 +27,8 @@ export const isDeclaration = (object: KubernetesObject) =>
 /** The sources of the declarations that a file seems to have. It is not parsed. */
 export const sourcesIn = (file: string, { index }: Revision) =>
   DECLARED_SOURCES.filter(
-    ({ kind, group }) => index.kindsIn(file).includes(kind) && index.textOf(file).includes(`${group}/v`),
+    ({ kind, group }) =>
+      index.kindsIn(file).includes(kind) && index.textOf(file).includes(`${group}/v`),
   );
 
 /** Whether the templates among the files of a chart generate applications. */

@@ -39,13 +39,26 @@ export async function chartOf(release: KubernetesObject, scope: Scope): Promise<
   const source = await scope.find(reference);
   if (!source) throw notFound(reference);
   if (source.kind === 'HelmChart') return await chartOfSpec(at(source, 'spec'), source, scope);
-  if (source.kind !== 'OCIRepository') throw inputError(`a chart in a ${source.kind} cannot be read`);
-  const [, repository = '', name = ''] = /^(.*)\/([^/]+)\/?$/.exec(textAt(source, 'spec', 'url') ?? '') ?? [];
-  const [digest, semver, tag] = ['digest', 'semver', 'tag'].map((f) => textAt(source, 'spec', 'ref', f));
+  if (source.kind !== 'OCIRepository')
+    throw inputError(`a chart in a ${source.kind} cannot be read`);
+  const [, repository = '', name = ''] =
+    /^(.*)\/([^/]+)\/?$/.exec(textAt(source, 'spec', 'url') ?? '') ?? [];
+  const [digest, semver, tag] = ['digest', 'semver', 'tag'].map((f) =>
+    textAt(source, 'spec', 'ref', f),
+  );
   // Helm writes the + of a version as _ in a tag. Renovate appends the digest to the tag.
-  const version = semver ?? tag?.replace(/@.*/, '').replace('_', '+').replace(/^latest$/, '');
+  const version =
+    semver ??
+    tag
+      ?.replace(/@.*/, '')
+      .replace('_', '+')
+      .replace(/^latest$/, '');
   const isByDigest = digest !== undefined && !version;
-  return remoteChart({ repository, name: isByDigest ? `${name}@${digest}` : name, version: version || undefined });
+  return remoteChart({
+    repository,
+    name: isByDigest ? `${name}@${digest}` : name,
+    version: version || undefined,
+  });
 }
 
 function remoteChart(place: RemoteChart, spec?: Json): FluxChart {
@@ -55,7 +68,10 @@ function remoteChart(place: RemoteChart, spec?: Json): FluxChart {
       if (text !== undefined || at(spec, 'ignoreMissingValuesFiles') === true) return text ?? [];
       throw inputError(`the chart ${place.name} has no file ${file}`);
     });
-  return { identity: [place, valuesFilesOf(spec)], locate: () => Promise.resolve({ place, defaults }) };
+  return {
+    identity: [place, valuesFilesOf(spec)],
+    locate: () => Promise.resolve({ place, defaults }),
+  };
 }
 
 async function chartOfSpec(spec: Json | undefined, owner: KubernetesObject, scope: Scope) {
@@ -71,8 +87,12 @@ async function chartOfSpec(spec: Json | undefined, owner: KubernetesObject, scop
   const source = sourcePlace(reference, path, scope);
   const locate = async () => {
     const tree = await source.tree();
-    const isNeeded = (file: string) => at(spec, 'ignoreMissingValuesFiles') !== true || tree.isFile(file);
-    const defaults = () => valuesFilesOf(spec).filter(isNeeded).map((file) => tree.text(file));
+    const isNeeded = (file: string) =>
+      at(spec, 'ignoreMissingValuesFiles') !== true || tree.isFile(file);
+    const defaults = () =>
+      valuesFilesOf(spec)
+        .filter(isNeeded)
+        .map((file) => tree.text(file));
     return { place: { tree, path }, defaults };
   };
   return { identity: [source.identity, path, valuesFilesOf(spec)], locate };

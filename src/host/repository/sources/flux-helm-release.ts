@@ -1,6 +1,11 @@
 // A HelmRelease of Flux: its chart, its values and its post-renderers.
 import { hookEventsOf } from '../../../api/helm-hooks.ts';
-import { nameOf, namespaceOf, type JsonObject, type KubernetesObject } from '../../../api/meta/object.ts';
+import {
+  nameOf,
+  namespaceOf,
+  type JsonObject,
+  type KubernetesObject,
+} from '../../../api/meta/object.ts';
 import type { UnknownValue } from '../../../lint/plan/repository/rendered-application.ts';
 import { inputError } from '../../application/application-source.ts';
 import { declared, type Application, type DeclaredSource, type Scope } from '../application.ts';
@@ -9,7 +14,13 @@ import { documentsIn } from '../manifest-index.ts';
 import { assembleChart, readMapping } from '../render/assemble-chart.ts';
 import { chartSourceOf } from '../render/helm-release.ts';
 import { transformed } from '../render/run-kustomize.ts';
-import { dataOf, hasPlaceholder, isEncrypted, placeholderFor, withoutCiphertext } from '../unknown-values.ts';
+import {
+  dataOf,
+  hasPlaceholder,
+  isEncrypted,
+  placeholderFor,
+  withoutCiphertext,
+} from '../unknown-values.ts';
 import { chartOf, localInputs } from './flux-chart.ts';
 import { kustomizeFields, withCommonMetadata } from './flux-patches.ts';
 import { referenceOf } from './flux-source.ts';
@@ -61,14 +72,19 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
 function releaseNameOf(declaration: KubernetesObject): string {
   const target = textAt(declaration, 'spec', 'targetNamespace');
   const name =
-    textAt(declaration, 'spec', 'releaseName') ?? [target ?? [], nameOf(declaration)].flat().join('-');
+    textAt(declaration, 'spec', 'releaseName') ??
+    [target ?? [], nameOf(declaration)].flat().join('-');
   if (name.length <= RELEASE_LENGTH_MAX) return name;
   return `${name.slice(0, 40)}-${digestOf(name).slice(0, 12)}`;
 }
 
 /** A value with a `targetPath` is set as by `--set`, and wins even over `spec.values`. */
 async function valuesOf(declaration: KubernetesObject, scope: Scope) {
-  const [layers, set, unknown] = [new Array<JsonObject>(), new Array<string>(), new Array<UnknownValue>()];
+  const [layers, set, unknown] = [
+    new Array<JsonObject>(),
+    new Array<string>(),
+    new Array<UnknownValue>(),
+  ];
   const ciphertexts: string[] = [];
   for (const entry of mappingsAt(declaration, 'spec', 'valuesFrom')) {
     const reference = referenceOf(entry, declaration);
@@ -80,8 +96,11 @@ async function valuesOf(declaration: KubernetesObject, scope: Scope) {
     if (text === undefined && isOptional && (source || reference.kind === 'ConfigMap')) continue;
     if (source && text === undefined) throw inputError(`${where} has no key ${key}`);
     if (path !== undefined) {
-      const value = text ?? placeholderFor(`${key} in ${where}`, `${where} ${key}`, scope.workspace);
-      set.push(`${path}=${value.replace(/^(["'])(.*)\1$/s, '$2').replaceAll(/[\\,]|^\{/g, '\\$&')}`);
+      const value =
+        text ?? placeholderFor(`${key} in ${where}`, `${where} ${key}`, scope.workspace);
+      set.push(
+        `${path}=${value.replace(/^(["'])(.*)\1$/s, '$2').replaceAll(/[\\,]|^\{/g, '\\$&')}`,
+      );
     } else if (text === undefined || /^unknown-\w+$/.test(text)) {
       unknown.push({ name: `the values in ${where}` });
       ciphertexts.push(text ?? '');

@@ -99,7 +99,9 @@ function kustomizationAt(tree: FileTree, path: string, ignore: string | undefine
     });
   const isKept = (file: string) => !isLeftOut(file, tree, ignore);
   const folder = tree.realPath(path) ?? path;
-  const resources = resourcesIn(folder).map((one) => `./${posix.relative(`/${folder}`, `/${one}`)}`);
+  const resources = resourcesIn(folder).map(
+    (one) => `./${posix.relative(`/${folder}`, `/${one}`)}`,
+  );
   return { tree, folder, content: { resources } };
 }
 
@@ -107,7 +109,9 @@ function isLeftOut(file: string, tree: FileTree, ignore = ''): boolean {
   const names = file.split('/');
   const verdicts = names.map((_, depth) => {
     const rules = [...names.slice(0, depth), '.sourceignore'].join('/');
-    return tree.isFile(rules) ? isIgnored(names.slice(depth).join('/'), tree.text(rules)) : undefined;
+    return tree.isFile(rules)
+      ? isIgnored(names.slice(depth).join('/'), tree.text(rules))
+      : undefined;
   });
   const own = [...verdicts, isIgnored(file, ignore)].findLast((one) => one !== undefined);
   return own ?? isIgnored(file, ALWAYS_IGNORED) ?? false;

@@ -12,7 +12,9 @@ export function kustomizeFields(spec: Json | undefined): { patches: JsonObject[]
     patches: [
       ...mappingsAt(spec, 'patches').map((one) => targeted(one, textAt(one, 'patch'))),
       ...mappingsAt(spec, 'patchesStrategicMerge').map((one) => ({ patch: jsonText(one) })),
-      ...mappingsAt(spec, 'patchesJson6902').map((one) => targeted(one, jsonText(at(one, 'patch')))),
+      ...mappingsAt(spec, 'patchesJson6902').map((one) =>
+        targeted(one, jsonText(at(one, 'patch'))),
+      ),
     ],
     images: listAt(spec, 'images'),
   };

@@ -1,6 +1,11 @@
 // A ResourceSet of the Flux Operator: templates of objects, and the inputs that fill them.
 import { stringify } from 'yaml';
-import { nameOf, namespaceOf, type JsonObject, type KubernetesObject } from '../../../api/meta/object.ts';
+import {
+  nameOf,
+  namespaceOf,
+  type JsonObject,
+  type KubernetesObject,
+} from '../../../api/meta/object.ts';
 import { identityOf } from '../../../lint/plan/object-names.ts';
 import { inputError } from '../../application/application-source.ts';
 import { withNamespaces } from '../../application/render-source.ts';
@@ -22,7 +27,9 @@ export const fluxResourceSet: DeclaredSource = {
   applications(declaration, scope) {
     const inputs = once(() => inputsOf(declaration, scope));
     const render = async () => ({ objects: await objectsOf(declaration, await inputs(), scope) });
-    const mayDeclare = /kustomize\.toolkit\.fluxcd\.io\/v|"HelmRelease"|: HelmRelease/.test(jsonText(declaration));
+    const mayDeclare = /kustomize\.toolkit\.fluxcd\.io\/v|"HelmRelease"|: HelmRelease/.test(
+      jsonText(declaration),
+    );
     return [{ ...declared(declaration, 'flux'), inputs: [], settings: inputs, mayDeclare, render }];
   },
 };
@@ -35,7 +42,9 @@ async function inputsOf(declaration: KubernetesObject, scope: Scope): Promise<Js
   for (const entry of mappingsAt(declaration, 'spec', 'inputsFrom')) {
     for (const provider of await providersOf(entry, declaration, scope)) {
       if (textAt(provider, 'spec', 'type') !== 'Static') {
-        throw inputError(`only the cluster knows the inputs of the ${PROVIDER} ${nameOf(provider)}`);
+        throw inputError(
+          `only the cluster knows the inputs of the ${PROVIDER} ${nameOf(provider)}`,
+        );
       }
       const id = digestOf(nameOf(provider)).slice(0, 8);
       inputs.push({ id, ...mappingAt(provider, 'spec', 'defaultValues') });
@@ -46,7 +55,8 @@ async function inputsOf(declaration: KubernetesObject, scope: Scope): Promise<Js
 
 async function providersOf(entry: JsonObject, set: KubernetesObject, scope: Scope) {
   const labels = Object.entries(mappingAt(entry, 'selector', 'matchLabels'));
-  if (at(entry, 'selector', 'matchExpressions')) throw inputError('matchExpressions are not supported');
+  if (at(entry, 'selector', 'matchExpressions'))
+    throw inputError('matchExpressions are not supported');
   const inFiles = scope.index.objectsOfKind(PROVIDER).map(([, one]) => one);
   const names = entry['selector']
     ? [...scope.siblings, ...inFiles]
@@ -74,7 +84,12 @@ async function objectsOf(set: KubernetesObject, inputs: readonly JsonObject[], s
   const spec = mappingAt(set, 'spec');
   const templates = [
     ...mappingsAt(spec, 'resources').map((one) =>
-      stringify(one, { lineWidth: 0, singleQuote: true, version: '1.1', aliasDuplicateObjects: false }),
+      stringify(one, {
+        lineWidth: 0,
+        singleQuote: true,
+        version: '1.1',
+        aliasDuplicateObjects: false,
+      }),
     ),
     textAt(spec, 'resourcesTemplate') ?? '',
   ];
@@ -84,7 +99,9 @@ async function objectsOf(set: KubernetesObject, inputs: readonly JsonObject[], s
   const objects = withNamespaces(
     texts.flat().flatMap((text) => objectsIn(text, `the ResourceSet ${nameOf(set)}`)),
     namespaceOf(set),
-  ).filter(({ metadata }) => metadata.annotations?.['fluxcd.controlplane.io/reconcile'] !== 'disabled');
+  ).filter(
+    ({ metadata }) => metadata.annotations?.['fluxcd.controlplane.io/reconcile'] !== 'disabled',
+  );
   // Of objects with the same name, the first counts.
   const distinct = new Map(objects.toReversed().map((one) => [identityOf(one), one]));
   return withCommonMetadata([...distinct.values()].toReversed(), spec);

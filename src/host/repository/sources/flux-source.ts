@@ -42,13 +42,16 @@ export function sourcePlace(reference: Reference, path: string, scope: Scope): S
   const isGit = reference.kind === 'GitRepository';
   // An artifact with the same paths is built from this repository.
   if (!isGit && !isInstalled && !hasPath) {
-    return failing(inputError(`the files of the ${reference.kind} ${reference.name} cannot be read`));
+    return failing(
+      inputError(`the files of the ${reference.kind} ${reference.name} cannot be read`),
+    );
   }
   if (isGit && ref('semver') !== undefined && ref('commit', 'name') === undefined && !hasPath) {
     return failing(inputError(`the GitRepository ${reference.name} has a range of versions`));
   }
   const tag = ref('tag');
-  const revision = ref('commit', 'name') ?? (tag === undefined ? ref('branch') : `refs/tags/${tag}`);
+  const revision =
+    ref('commit', 'name') ?? (tag === undefined ? ref('branch') : `refs/tags/${tag}`);
   const place: GitPlace = isGit ? { url: isInstalled ? undefined : url, revision, path } : { path };
   const isHere = scope.isHere(place);
   return { isHere, identity: isHere || place, tree: () => scope.treeOf(place) };

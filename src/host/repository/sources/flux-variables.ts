@@ -31,10 +31,14 @@ export async function substitutionOf(
     for (const [name, value] of source ? dataOf(source) : []) values.set(name, value);
     hasExternal ||= !source;
   }
-  const placeholder = (name: string) => placeholderFor(`the variable ${name}`, name, scope.workspace);
+  const placeholder = (name: string) =>
+    placeholderFor(`the variable ${name}`, name, scope.workspace);
   // Another Kustomization would have substituted these.
   for (const [name, value] of values) {
-    values.set(name, value.replaceAll(/\$\{(\w+)\}/g, (_, n: string) => values.get(n) ?? placeholder(n)));
+    values.set(
+      name,
+      value.replaceAll(/\$\{(\w+)\}/g, (_, n: string) => values.get(n) ?? placeholder(n)),
+    );
   }
   for (const [name, value] of Object.entries(mappingAt(postBuild, 'substitute'))) {
     values.set(name, textAt(value) ?? '');
@@ -44,7 +48,10 @@ export async function substitutionOf(
     values.get(name)?.replaceAll('\n', '') ??
     (hasExternal && !hasDefault ? placeholder(name) : undefined);
   const substituted = (object: KubernetesObject) => {
-    const result = substituteValue(object as unknown as Json, variables) as unknown as KubernetesObject;
+    const result = substituteValue(
+      object as unknown as Json,
+      variables,
+    ) as unknown as KubernetesObject;
     const name = textAt(result, 'metadata', 'name') ?? nameOf(object);
     return { ...result, metadata: { ...result.metadata, name } };
   };
@@ -56,6 +63,7 @@ export async function substitutionOf(
       const names = new Set(texts.flatMap((text) => text.match(/(?<=\$\{#?)\w+/g) ?? []));
       return [...names].map((name) => values.get(name) ?? hasExternal);
     },
-    apply: (objects) => objects.map((one) => (isActive && !isSwitchedOff(one) ? substituted(one) : one)),
+    apply: (objects) =>
+      objects.map((one) => (isActive && !isSwitchedOff(one) ? substituted(one) : one)),
   };
 }

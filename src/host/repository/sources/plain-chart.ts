@@ -20,7 +20,9 @@ export const plainChart: FileSource = {
     const named = revision.tree.filesUnder(folder).flatMap((path) => {
       const [, ...names] = VARIANT.exec(posix.relative(`/${folder}`, `/${path}`)) ?? [];
       const name = names.find(Boolean);
-      return name === undefined ? [] : { name, applications: [applicationOf(folder, path, revision)] };
+      return name === undefined
+        ? []
+        : { name, applications: [applicationOf(folder, path, revision)] };
     });
     const alone = applicationOf(folder, undefined, revision);
     if (named.length > 0 && alone.mayDeclare) return named;
@@ -28,7 +30,11 @@ export const plainChart: FileSource = {
   },
 };
 
-function applicationOf(folder: string, values: string | undefined, revision: Revision): Application {
+function applicationOf(
+  folder: string,
+  values: string | undefined,
+  revision: Revision,
+): Application {
   const { tree, workspace } = revision;
   const inputs = [...chartInputs(tree, folder), ...[values ?? []].flat()];
   const mayDeclare = declaresByTemplates(inputs, revision);

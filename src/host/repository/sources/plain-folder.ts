@@ -28,7 +28,12 @@ export const plainFolder: FileSource = {
     const [folder, files] = [posix.dirname(file), inputs(file, revision)];
     const render = () => {
       const objects = files.flatMap((one) => objectsIn(tree.text(one), one));
-      return { objects: withNamespaces(objects.map((one) => decrypted(one, workspace)), 'default') };
+      return {
+        objects: withNamespaces(
+          objects.map((one) => decrypted(one, workspace)),
+          'default',
+        ),
+      };
     };
     const application = {
       key: `folder ${folder}`,
@@ -38,6 +43,8 @@ export const plainFolder: FileSource = {
       render: () => Promise.resolve().then(render),
     };
     // Templates of other tools look like manifests.
-    return [{ applications: [application], isGuess: !files.some((one) => hasApplication(one, revision)) }];
+    return [
+      { applications: [application], isGuess: !files.some((one) => hasApplication(one, revision)) },
+    ];
   },
 };

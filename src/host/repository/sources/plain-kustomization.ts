@@ -2,7 +2,11 @@
 import { posix } from 'node:path';
 import { withNamespaces } from '../../application/render-source.ts';
 import type { FileSource } from '../application.ts';
-import { folderInputs, KUSTOMIZATION_NAMES, readKustomization } from '../render/kustomization-file.ts';
+import {
+  folderInputs,
+  KUSTOMIZATION_NAMES,
+  readKustomization,
+} from '../render/kustomization-file.ts';
 import { buildKustomization } from '../render/run-kustomize.ts';
 
 export const plainKustomization: FileSource = {
@@ -14,7 +18,10 @@ export const plainKustomization: FileSource = {
   variants(file, revision) {
     const folder = posix.dirname(file);
     const build = async () => {
-      const { objects } = await buildKustomization(readKustomization(revision.tree, folder), revision);
+      const { objects } = await buildKustomization(
+        readKustomization(revision.tree, folder),
+        revision,
+      );
       return withNamespaces(objects, 'default');
     };
     const application = {

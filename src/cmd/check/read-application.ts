@@ -1,0 +1,35 @@
+// The application of `ordinal check`: from its flags, or with --app from the repository.
+import type { Command } from 'commander';
+import { terminalLine } from '../../base/terminal-text.ts';
+import { inputError, type ToolsWithFolder } from '../../host/application/application-source.ts';
+import { resolveSources, type Sources } from '../../host/application/resolve-sources.ts';
+import { usesRepository } from '../repository-options.ts';
+import { warn } from '../until-interrupted.ts';
+import type { CheckFlags } from './check-flags.ts';
+
+export async function readApplication(command: Command, tools: ToolsWithFolder): Promise<Sources> {
+  const flags = command.opts<CheckFlags>();
+  if (!usesRepository(command)) {
+    return await resolveSources(flags, { ...tools, allowsNoPods: flags.dryRun === true });
+  }
+  if (flags.app === undefined) {
+    throw inputError(
+      'specify the application with exactly one of -f, -k and --chart',
+      'in a GitOps repository, name one of its applications with --app',
+    );
+  }
+  const [{ readRepository }, { sourcesOfApplication }] = await Promise.all([
+    import('../../host/repository/read-repository.ts'),
+    import('../../host/repository/application-sources.ts'),
+  ]);
+  const repository = await readRepository({ ...flags, cwd: process.cwd() }, tools);
+  const { leftOut, ...sources } = await sourcesOfApplication(flags.app, repository);
+  const upgrade = sources.previous
+    ? `its upgrade from ${repository.baseName}`
+    : 'no upgrade, because it has no other version in the base';
+  warn(terminalLine(`checking ${flags.app} with ${upgrade}`));
+  if (leftOut.length > 0) {
+    warn(terminalLine(`objects of these kinds are not installed: ${leftOut.join(', ')}`));
+  }
+  return sources;
+}

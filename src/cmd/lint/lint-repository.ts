@@ -1,0 +1,44 @@
+// `ordinal lint` without an input: the applications of the git repository around the current folder.
+import { terminalLine } from '../../base/terminal-text.ts';
+import type { ToolsWithFolder } from '../../host/application/application-source.ts';
+import { readRepository, renderRepository } from '../../host/repository/read-repository.ts';
+import type { LintReport } from '../../lint/report/report.ts';
+import type { OptionsFile } from '../options-file.ts';
+import type { RepositoryFlags } from '../repository-options.ts';
+import { warn } from '../until-interrupted.ts';
+
+export interface RepositoryInvocation {
+  readonly flags: RepositoryFlags;
+  readonly paths: readonly string[];
+  readonly options: OptionsFile | undefined;
+}
+
+/** More names than these would hide the report. */
+const UNREAD_MAX = 5;
+
+export async function lintRepository(
+  { flags, paths, options }: RepositoryInvocation,
+  tools: ToolsWithFolder,
+): Promise<LintReport> {
+  const cwd = process.cwd();
+  // The rules load while git and kustomize run.
+  const [repository, { lintApplications }] = await Promise.all([
+    readRepository({ ...flags, cwd }, tools),
+    import('../../lint/lint-applications.ts'),
+  ]);
+  const { baseName, changedFiles } = repository;
+  warn(
+    terminalLine(
+      changedFiles.length > 0
+        ? `comparing the working tree with ${baseName}`
+        : `${baseName === undefined ? 'there is no commit yet' : `the working tree is the same as ${baseName}`}, so no upgrade is examined`,
+    ),
+  );
+  const { revisions, unread } = await renderRepository(repository, { paths, cwd });
+  if (unread.length > 0) {
+    const rest = unread.length > UNREAD_MAX ? ` and ${unread.length - UNREAD_MAX} more` : '';
+    const files = `${unread.slice(0, UNREAD_MAX).join(', ')}${rest}`;
+    warn(terminalLine(`no application reads these changed files: ${files}`));
+  }
+  return lintApplications(revisions, options);
+}
