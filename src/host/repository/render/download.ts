@@ -1,7 +1,6 @@
 // Downloads charts and files, and keeps them in the user's cache.
 import { existsSync, mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { errorMessage } from '../../../base/errors.ts';
 import { withoutLogin } from '../../../catalog/plan/hide-secrets.ts';
 import { inputError } from '../../application/application-source.ts';
 import { addedRepositories } from '../../application/chart-dependencies.ts';
@@ -19,9 +18,6 @@ export interface RemoteChart {
 }
 
 const EXACT_VERSION = /^v?\d+\.\d+\.\d+([-+_][\w.+-]+)?$/;
-/** The manifests of an operator with all its CRDs have a few MiB. */
-const FILE_BYTES_MAX = 32 * 2 ** 20;
-const FILE_SECONDS_MAX = 120;
 
 interface Download {
   readonly what: string;
@@ -99,23 +95,7 @@ function loginFor(repository: string, workspace: Workspace) {
 }
 
 export function downloadFile(url: string, workspace: Workspace): Promise<Buffer> {
-  const get = async () => {
-    const { EnvHttpProxyAgent, fetch } = await import('undici');
-    const dispatcher = new EnvHttpProxyAgent({ maxResponseSize: FILE_BYTES_MAX });
-    const deadline = AbortSignal.timeout(FILE_SECONDS_MAX * 1000);
-    try {
-      const signal = AbortSignal.any([workspace.signal, deadline]);
-      const response = await fetch(url, { dispatcher, signal });
-      if (!response.ok) throw new Error(`the server answered ${response.status}`);
-      return Buffer.from(await response.arrayBuffer());
-    } catch (error) {
-      workspace.signal.throwIfAborted();
-      const cause = errorMessage((error instanceof Error && error.cause) || error);
-      throw inputError(withoutLogin(`cannot download ${url}: ${cause}`));
-    } finally {
-      await dispatcher.destroy();
-    }
-  };
+  const get = async () => await (await import('./fetch-file.ts')).fetchFile(url, workspace.signal);
   const isFinal = /\/(v?\d+\.\d+\.\d+[^/]*|[\da-f]{40})\//.test(url);
   return throughCache({ what: `the file ${url}`, isFinal, get }, workspace);
 }
