@@ -95,7 +95,7 @@ function loginFor(repository: string, workspace: Workspace) {
 }
 
 export function downloadFile(url: string, workspace: Workspace): Promise<Buffer> {
-  const get = async () => await (await import('./fetch-file.ts')).fetchFile(url, workspace.signal);
+  const get = async () => await (await import('./fetch-file.ts')).fetchFile(url, workspace);
   const isFinal = /\/(v?\d+\.\d+\.\d+[^/]*|[\da-f]{40})\//.test(url);
   return throughCache({ what: `the file ${url}`, isFinal, get }, workspace);
 }

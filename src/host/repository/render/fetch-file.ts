@@ -1,32 +1,47 @@
 // Gets a file over HTTP, through the proxy that the environment names. It is loaded on demand.
-import { EnvHttpProxyAgent, fetch } from 'undici';
 import { errorMessage } from '../../../base/errors.ts';
 import { withoutLogin } from '../../../catalog/plan/hide-secrets.ts';
-import { inputError } from '../../application/application-source.ts';
+import { createConnections, type Connections } from '../../../node/image/registry/connections.ts';
+import { inputError, type Tools } from '../../application/application-source.ts';
 
 /** The manifests of an operator with all its CRDs have a few MiB. */
 const FILE_MIB_MAX = 32;
 const FILE_SECONDS_MAX = 120;
+const REDIRECTS_MAX = 10;
 
-export async function fetchFile(url: string, interrupt: AbortSignal): Promise<Buffer> {
-  const dispatcher = new EnvHttpProxyAgent();
-  const signal = AbortSignal.any([interrupt, AbortSignal.timeout(FILE_SECONDS_MAX * 1000)]);
+export async function fetchFile(url: string, tools: Tools): Promise<Buffer> {
+  const connections = createConnections({ env: tools.environment, tlsOf: () => undefined });
+  connections.trustMachine();
+  const signal = AbortSignal.any([tools.signal, AbortSignal.timeout(FILE_SECONDS_MAX * 1000)]);
   try {
-    const response = await fetch(url, { dispatcher, signal });
-    if (!response.ok) throw new Error(`the server answered ${response.status}`);
-    const parts: Uint8Array[] = [];
-    let size = 0;
-    for await (const part of (response.body ?? []) as AsyncIterable<Uint8Array>) {
-      size += part.length;
-      if (size > FILE_MIB_MAX * 2 ** 20) throw new Error(`it is larger than ${FILE_MIB_MAX} MiB`);
-      parts.push(part);
-    }
-    return Buffer.concat(parts);
+    return await follow(new URL(url), connections, signal);
   } catch (error) {
-    interrupt.throwIfAborted();
-    const cause = errorMessage((error instanceof Error && error.cause) || error);
-    throw inputError(withoutLogin(`cannot download ${url}: ${cause}`));
+    tools.signal.throwIfAborted();
+    throw inputError(withoutLogin(`cannot download ${url}: ${errorMessage(error)}`));
   } finally {
-    await dispatcher.destroy();
+    await connections.close();
   }
+}
+
+async function follow(first: URL, connections: Connections, signal: AbortSignal) {
+  for (let url = first, count = 0; count < REDIRECTS_MAX; count++) {
+    const request = { origin: url.origin, path: url.pathname + url.search, method: 'GET', signal };
+    const { statusCode, headers, body } = await (await connections.to(url)).request(request);
+    if (statusCode === 200) return await contentOf(body);
+    await body.dump();
+    if (typeof headers['location'] !== 'string') throw new Error(`the server answered ${statusCode}`);
+    url = new URL(headers['location'], url);
+  }
+  throw new Error('the server redirects without end');
+}
+
+async function contentOf(body: AsyncIterable<Buffer>): Promise<Buffer> {
+  const parts: Buffer[] = [];
+  let size = 0;
+  for await (const part of body) {
+    size += part.length;
+    if (size > FILE_MIB_MAX * 2 ** 20) throw new Error(`it is larger than ${FILE_MIB_MAX} MiB`);
+    parts.push(part);
+  }
+  return Buffer.concat(parts);
 }
