@@ -125,6 +125,7 @@ await build({
     'host-dialer': 'src/host/network/host-dialer.ts',
     'network-process': 'src/host/network/network-process.ts',
     'move-agent': 'src/volume-copy/agent/move-agent.ts',
+    'github-action': 'src/host/github/action-program.ts',
     'envtest-etcd': 'src/envtest/etcd-program.ts',
   },
   banner: { js: ownUrl },

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Runs Argo CD's application controller and repository server, with Redis, for the cluster of $KUBECONFIG.
 #
-#   argo-cd.sh DIR    prints "ready", and then runs until it is ended; its logs are in DIR
+#   argo-cd.sh DIR [--with-application-sets]    prints "ready", and then runs until it is ended; its logs are in DIR
 #
 # It needs kubectl, git, redis-server and `argocd`, whose one binary contains the servers. Applications belong in the
 # namespace `default` and the project `default`, with the server https://kubernetes.default.svc and a file:// repository.
@@ -11,13 +11,13 @@ fail() {
   echo "argo-cd.sh: $*" >&2
   exit 1
 }
-[ $# = 1 ] || fail 'specify a directory for the logs'
+[ $# = 1 ] || [ "${2:-}" = --with-application-sets ] || fail 'specify a directory for the logs'
 [ -z "$(ip route show default)" ] || fail 'run it in a network namespace of its own'
 [ -s "${KUBECONFIG:-}" ] || fail 'KUBECONFIG must name the cluster'
 mkdir -p "$1/plugins"
 dir=$(realpath "$1")
 
-definition() { # KIND PLURAL
+definition() { # KIND PLURAL [SUBRESOURCES]
   kubectl apply -f - <<END
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -30,6 +30,7 @@ spec:
     - name: v1alpha1
       served: true
       storage: true
+      subresources: { ${3:-} }
       schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } }
 END
   until kubectl wait --for=condition=Established "crd/$2.argoproj.io" 2>&1; do ((SECONDS < 120)) || fail "$1 is not served"; done
@@ -45,6 +46,7 @@ await_port() {
 {
   definition Application applications
   definition AppProject appprojects
+  [ $# = 1 ] || definition ApplicationSet applicationsets 'status: {}'
   kubectl apply -n default -f - <<END
 apiVersion: v1
 kind: ConfigMap
@@ -76,5 +78,10 @@ await_port 8081
 ARGOCD_BINARY_NAME=argocd-application-controller argocd -n default --redis 127.0.0.1:6379 --self-heal-timeout-seconds 2 \
   --repo-server 127.0.0.1:8081 --repo-server-plaintext --commit-server 127.0.0.1:8086 >"$dir/controller.log" 2>&1 &
 await_port 8082
+if [ $# = 2 ]; then
+  ARGOCD_BINARY_NAME=argocd-applicationset-controller argocd -n default --argocd-repo-server 127.0.0.1:8081 --repo-server-plaintext \
+    --metrics-addr 127.0.0.1:8083 --probe-addr 127.0.0.1:8085 --webhook-addr 127.0.0.1:7000 >"$dir/application-sets.log" 2>&1 &
+  await_port 8083
+fi
 echo ready
 wait -n

@@ -39,6 +39,7 @@ const entryPoints = [
   'src/api/all-facts.ts',
   'src/api/index.ts',
   'src/check/agent/check-agent.ts',
+  'src/host/github/action-program.ts',
   'src/host/network/host-dialer.ts',
   'src/host/network/network-process.ts',
   'src/cmd/programs.ts',

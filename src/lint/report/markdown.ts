@@ -35,6 +35,10 @@ export function lintMarkdown(report: LintReport, view: View): string {
   return `${paragraphs.join('\n\n')}\n`;
 }
 
+/** For a run that has ended without a report. */
+export const failureMarkdown = (messages: string) =>
+  `## ordinal lint\n\nNothing was examined, because the command failed.\n\n${escaped(messages)}\n`;
+
 function findingParagraphs(finding: WrittenFinding): string[] {
   const { severity, object, rule, message, steps } = finding;
   const origin = originText(finding);

@@ -14,6 +14,8 @@ import {
   deployment,
   mountAt,
   object,
+  secret,
+  secretAs,
   set,
   unplaced,
 } from '../manifests.fixture.ts';
@@ -164,4 +166,27 @@ test('applications that declare each other end the search', () => {
     { ...b, objects: [a.declaration!], parent: a.id },
   ];
   expect(lintApplications({ previous: circle, current: [] }).applications).toHaveLength(2);
+});
+
+test('an unrelated new application is not taken for the successor of a removed one', () => {
+  const running = (name: string, image: string) => [
+    argo(name, [set(name, { container: { image } })]),
+  ];
+  expect(verdicts(running('music', 'music:1'), running('films', 'films:1'))).toEqual([
+    'warning data-left-behind statefulset/films',
+  ]);
+});
+
+test('a Secret may make way for an ExternalSecret', () => {
+  const db = set('db', { container: { image: 'postgres:17', ...secretAs('POSTGRES_PASSWORD') } });
+  const previous = [kustomization('db', [db, secret('one')])];
+  const external = kustomization('secrets', [
+    object('external-secrets.io/v1 ExternalSecret', 'auth'),
+  ]);
+  expect(verdicts(previous, [kustomization('db', [db]), external])).toEqual([
+    'warning secret-regenerated secret/auth',
+  ]);
+  expect(verdicts(previous, [kustomization('db', [db])])).toEqual([
+    'error secret-regenerated secret/auth',
+  ]);
 });

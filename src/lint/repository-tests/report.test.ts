@@ -124,6 +124,11 @@ test('an invalid object keeps only its own application from being examined', () 
   ]);
 });
 
+test('an invalid object that does not change keeps nothing from being examined', () => {
+  const version = (...objects: (typeof data)[]) => [argo('db', [sized('other', 'big'), ...objects])];
+  expect(newFindings(version(data), version())).toMatchObject([{ rule: 'pvc-deleted' }]);
+});
+
 test('a finding is accepted only for the named application', () => {
   const open = (application: string) => {
     const accepted = [{ rule: 'pvc-deleted', application, reason: 'A cache.' } as const];

@@ -2,12 +2,14 @@
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../api/generated/types.ts';
 import { jsonEqual } from '../../../api/meta/json-equal.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../api/meta/object.ts';
+import { imageNameOf } from '../../../catalog/plan/image.ts';
 import { operatedStoreOf } from '../../../catalog/plan/operated-store.ts';
-import { objectsOfKind } from '../application.ts';
+import { applicationOf, objectsOfKind } from '../application.ts';
 import { fieldOf } from '../effect/fields.ts';
 import { remediatesByUninstalling } from '../effect/flux.ts';
 import type { Finding } from '../finding.ts';
-import { identityOf, listText } from '../object-names.ts';
+import { identityOf, isBuiltIn, labelOf, listText } from '../object-names.ts';
+import { successionsOf } from '../successors.ts';
 import { manifestsOf, type Case } from './case.ts';
 import { asGenerated } from './generated-secrets.ts';
 import { isIgnoredByArgo } from './ignored-differences.ts';
@@ -121,7 +123,36 @@ const ownNamespace: Doubt = ({ finding: { rule, object }, change, pair }) => {
   return isOwn && !hasData && !isUsed ? 'The application itself has no data there.' : undefined;
 };
 
+/** A Secret often makes way for an ExternalSecret or a SealedSecret of the same name. */
+const providedSecret: Doubt = ({ finding: { rule, object }, deletion, change }) => {
+  if (rule !== 'secret-regenerated' || !deletion) return undefined;
+  const provider = [...change.after.objects.values()].find(
+    (one) =>
+      !isBuiltIn(one) &&
+      /Secret|Item/.test(one.kind) &&
+      namespaceOf(one) === namespaceOf(object) &&
+      textOfObject(one).includes(`"${nameOf(object)}"`),
+  );
+  return provider && `That is harmless if ${labelOf(provider)} provides the same values.`;
+};
+
+/** One commit may remove an application and add an unrelated one with the same mount path. */
+const unrelatedSuccessor: Doubt = ({ finding: { rule, object }, change, pair }) => {
+  if (rule !== 'data-left-behind') return undefined;
+  const { old, next } = successionsOf(change).find((one) => one.next?.object === object) ?? {};
+  if (!old || !next || identityOf(old.object) === identityOf(object)) return undefined;
+  const images = new Set(old.pod.containers?.map(imageNameOf));
+  const isRelated =
+    next.pod.containers?.some((one) => images.has(imageNameOf(one))) ||
+    applicationOf(pair.old?.objects ?? []).workloads.has(identityOf(old.object));
+  return isRelated
+    ? undefined
+    : `That matters only if it is the successor of ${labelOf(old.object)}.`;
+};
+
 const DOUBTS = [
+  providedSecret,
+  unrelatedSuccessor,
   onPlaceholder,
   onValues,
   ignoredDifference,

@@ -27,34 +27,38 @@ type ById = ReadonlyMap<string, RenderedApplication>;
 /** Without a previous revision, each application is paired with itself. */
 export function pairsOf({ previous, current }: Revisions): Pair[] {
   const byId = (list: readonly RenderedApplication[]): ById =>
-    new Map(list.map((one) => [one.id, readable(one)]));
+    new Map(list.map((one) => [one.id, withoutUnreadableFields(one)]));
   const news = byId(current);
   const olds = previous ? byId(previous) : news;
   return [...new Map([...olds, ...news])].map(([id, application]): Pair => {
     const [old, next] = [olds.get(id), news.get(id)];
     const isChanged = [old, next].some((one) => one && one.isContext !== true);
+    const failureOf = (one?: RenderedApplication, other?: RenderedApplication) =>
+      one?.failure ?? (one && isChanged ? invalidObject(one, previous && other) : undefined);
+    const former = failureOf(old, next);
     const failure =
-      next?.failure ??
-      (old?.failure === undefined ? undefined : `In the base revision: ${old.failure}`) ??
+      failureOf(next, old) ??
+      (former && `In the base revision: ${former}`) ??
       (next ? undefined : hiddenBy(application, olds, news)) ??
       (old ? undefined : hiddenBy(application, news, olds));
     if (isChanged && failure === undefined) return { application, old, next, isChanged };
     const same = isChanged ? old : application;
     const known = same?.failure === undefined ? same : undefined;
     // Its parent may have changed all the same.
-    const former = known && { ...known, parent: (old ?? known).parent };
-    return { application, old: former, next: known, isChanged, ...(failure && { failure }) };
+    const earlier = known && { ...known, parent: (old ?? known).parent };
+    return { application, old: earlier, next: known, isChanged, ...(failure && { failure }) };
   });
 }
 
-function readable(given: RenderedApplication): RenderedApplication {
-  const application = withoutUnreadableFields(given);
-  const lists = [application.objects, application.chart?.upgraded ?? []];
-  const [malformed] = lists.flatMap((objects) => [...applicationOf(objects).malformed]);
-  if (!malformed || given.failure !== undefined) return application;
-  // An unchanged application is only searched for PVCs and their users.
-  if (given.isContext) return application;
-  return { ...application, failure: `${labelOf(malformed[0])} is not valid: ${malformed[1]}` };
+/** An invalid object that the change leaves alone hides nothing about the change. */
+function invalidObject({ objects, chart }: RenderedApplication, other?: RenderedApplication) {
+  const isUnchanged = (object: KubernetesObject) =>
+    other !== undefined &&
+    jsonEqual(applicationOf(other.objects).manifests.get(identityOf(object)), object);
+  const [found] = [objects, chart?.upgraded ?? []]
+    .flatMap((list) => [...applicationOf(list).malformed])
+    .filter(([object]) => !isUnchanged(object));
+  return found && `${labelOf(found[0])} is not valid: ${found[1]}`;
 }
 
 /** An application only seems to be missing where one that declares it could not be rendered. */

@@ -1,0 +1,60 @@
+// Finds the revision with which the checkout of a workflow is compared, and fetches it if needed.
+import { spawnSync } from 'node:child_process';
+
+/** The parts of the event's payload that are read. */
+export interface WorkflowEvent {
+  readonly pull_request?: {
+    readonly number: number;
+    readonly base: { readonly sha: string };
+    readonly head: { readonly sha: string };
+  };
+  readonly merge_group?: { readonly base_sha: string };
+  /** Of a push. */
+  readonly before?: string;
+}
+
+/** For a server that does not answer. The whole history of a large repository takes minutes. */
+const GIT_TIMEOUT_MS = 600_000;
+
+function git(...args: string[]): string {
+  const { status, stdout, stderr, error } = spawnSync('git', args, {
+    encoding: 'utf8',
+    timeout: GIT_TIMEOUT_MS,
+  });
+  if (status === 0) return stdout.trim();
+  throw new Error(
+    `Cannot find the base revision, because git ${args[0]} failed: ${error?.message ?? stderr.trim()}. Run actions/checkout first, with fetch-depth: 0.`,
+  );
+}
+
+function fetched(commit: string): string {
+  if (spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`]).status === 0) return commit;
+  // A depth would make a complete clone shallow.
+  git('fetch', '--quiet', '--no-tags', ...(isShallow() ? ['--depth=1'] : []), 'origin', commit);
+  return commit;
+}
+
+const isShallow = () => git('rev-parse', '--is-shallow-repository') === 'true';
+
+/** Undefined leaves the choice to `ordinal lint`. */
+export function baseRevision(event: WorkflowEvent): string | undefined {
+  if (!event.pull_request) {
+    const commit = event.merge_group?.base_sha ?? event.before;
+    // A new branch comes from a commit of zeros.
+    return commit !== undefined && /[^0]/.test(commit) ? fetched(commit) : undefined;
+  }
+  const { base, head } = event.pull_request;
+  // A shallow clone hides the parents from all commands but this one.
+  const [header = ''] = git('cat-file', 'commit', 'HEAD').split('\n\n');
+  const [first, second] = header.match(/(?<=^parent )\w+/gm) ?? [];
+  // GitHub's merge commit may have a newer base than the event names.
+  if (first !== undefined && second === head.sha) return fetched(first);
+  if (spawnSync('git', ['merge-base', '--is-ancestor', head.sha, 'HEAD']).status !== 0) {
+    throw new Error(
+      'The checkout does not have the pull request, so there is nothing to examine. Use the event pull_request, or give actions/checkout the head of the pull request as its ref.',
+    );
+  }
+  if (isShallow())
+    git('fetch', '--quiet', '--no-tags', '--unshallow', 'origin', base.sha, head.sha);
+  return git('merge-base', fetched(base.sha), 'HEAD');
+}
