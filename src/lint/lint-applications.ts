@@ -9,7 +9,7 @@ import {
   judgeApplications,
   type RepositoryFinding,
 } from './plan/repository/judge-applications.ts';
-import type { Pair } from './plan/repository/pairs.ts';
+import { gapOf, type Pair } from './plan/repository/pairs.ts';
 import type { Revisions } from './plan/repository/rendered-application.ts';
 import {
   stepText,
@@ -43,7 +43,8 @@ export function lintApplications(revisions: Revisions, options: Options = {}): L
   };
 }
 
-function writeApplication({ application, failure }: Pair, options: Options): WrittenApplication {
+function writeApplication(pair: Pair, options: Options): WrittenApplication {
+  const { application, failure = gapOf(pair) } = pair;
   const { name, deployer } = application;
   if (failure === undefined) return { name, deployer, examined: true };
   const entry = options.acceptedUnexamined?.find((one) => isNamed(application, one.application));

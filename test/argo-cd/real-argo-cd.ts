@@ -44,7 +44,10 @@ export async function startArgoCd(folder: string) {
     throw new Error('Argo CD did not start');
   }
   const kubectl = async (...args: string[]) => {
-    const { code, stdout, stderr } = await runCommand(['kubectl', ...args], { env, timeoutMs: SETTLING.timeout });
+    const { code, stdout, stderr } = await runCommand(['kubectl', ...args], {
+      env,
+      timeoutMs: SETTLING.timeout,
+    });
     expect(code, stderr).toBe(0);
     return stdout;
   };

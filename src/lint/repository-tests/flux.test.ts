@@ -43,7 +43,10 @@ test.for([
 });
 
 test('a renamed Kustomization uninstalls a HelmRelease that itself stays the same', () => {
-  const release = { ...helmRelease('db', [data]), isContext: true };
+  const release = {
+    ...helmRelease('db', [data], { values: { persistence: {} } }),
+    isContext: true,
+  };
   const named = (name: string) => family(kustomization(name, []), release);
   expect(newFindings(named('old'), named('new'))).toMatchObject([
     {

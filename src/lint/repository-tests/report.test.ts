@@ -103,6 +103,14 @@ test('an application that was not rendered is named in each format, and does not
   expect([accepting('db'), accepting('web')]).toEqual([0, 2]);
 });
 
+test('the rest of an application with a gap is judged, but it does not count as examined', () => {
+  const version = (...objects: (typeof data)[]) => [{ ...argo('db', objects), gap: 'No chart.' }];
+  expect(lintApplications({ previous: version(data), current: version() })).toMatchObject({
+    findings: [{ severity: 'error' }],
+    applications: [{ examined: false, reason: 'No chart.' }],
+  });
+});
+
 test('the children of a parent that was not rendered are not taken for removed', () => {
   const root = kustomization('root', []);
   const report = lintApplications({
@@ -125,7 +133,9 @@ test('an invalid object keeps only its own application from being examined', () 
 });
 
 test('an invalid object that does not change keeps nothing from being examined', () => {
-  const version = (...objects: (typeof data)[]) => [argo('db', [sized('other', 'big'), ...objects])];
+  const version = (...objects: (typeof data)[]) => [
+    argo('db', [sized('other', 'big'), ...objects]),
+  ];
   expect(newFindings(version(data), version())).toMatchObject([{ rule: 'pvc-deleted' }]);
 });
 

@@ -58,6 +58,11 @@ const ABOUT_DELETION = new Set<RuleName>([
   'secret-regenerated',
 ]);
 
+/** An object of Argo CD or Flux themselves. What it stands for is judged as an application. */
+export const isOfDeployer = ({ apiVersion, kind }: KubernetesObject) =>
+  /^(\w+\.toolkit\.fluxcd\.io|fluxcd\.controlplane\.io)\//.test(apiVersion) ||
+  (apiVersion.startsWith('argoproj.io/') && kind.startsWith('App'));
+
 interface Surroundings {
   readonly change: Change;
   readonly ownerOf: OwnerOf;
@@ -67,6 +72,7 @@ interface Surroundings {
 /** Undefined if the finding is about an application that the change leaves alone. */
 export function caseOf(finding: Finding, surroundings: Surroundings): Case | undefined {
   const { change, ownerOf, removed } = surroundings;
+  if (isOfDeployer(finding.object)) return undefined;
   const outcome = ABOUT_DELETION.has(finding.rule) && change.effect.outcomeOf(finding.object);
   const deletion = outcome && destroys(outcome) ? originOf(outcome, change) : undefined;
   const cause = deletion?.cause;

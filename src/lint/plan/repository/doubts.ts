@@ -13,6 +13,7 @@ import { successionsOf } from '../successors.ts';
 import { manifestsOf, type Case } from './case.ts';
 import { asGenerated } from './generated-secrets.ts';
 import { isIgnoredByArgo } from './ignored-differences.ts';
+import { gapOf } from './pairs.ts';
 import { lineWithValue } from './places.ts';
 import { standsIn, textOfField, textOfObject } from './unknown-values.ts';
 
@@ -150,7 +151,13 @@ const unrelatedSuccessor: Doubt = ({ finding: { rule, object }, change, pair }) 
     : `That matters only if it is the successor of ${labelOf(old.object)}.`;
 };
 
+const inGap: Doubt = ({ finding, pair }) =>
+  finding.rule === 'object-missing' && gapOf(pair) !== undefined
+    ? 'The part of the application that was not rendered may have it.'
+    : undefined;
+
 const DOUBTS = [
+  inGap,
   providedSecret,
   unrelatedSuccessor,
   onPlaceholder,

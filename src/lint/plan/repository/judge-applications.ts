@@ -1,5 +1,4 @@
 // Judges the applications of a repository, those of each cluster together.
-import type { KubernetesObject } from '../../../api/meta/object.ts';
 import { isAbout } from '../acceptance.ts';
 import { applicationOf } from '../application.ts';
 import { changeOf } from '../change.ts';
@@ -9,7 +8,7 @@ import { findProblems } from '../find-problems.ts';
 import type { Acceptance, Finding } from '../finding.ts';
 import type { Renders, RulesOf } from '../renders.ts';
 import { withoutSecrets } from '../without-secrets.ts';
-import { caseOf, ownerFinder, type Case } from './case.ts';
+import { caseOf, isOfDeployer, ownerFinder, type Case } from './case.ts';
 import { weighed } from './doubts.ts';
 import { editsOf, type Edit } from './edits.ts';
 import { deletedWithApplication } from './own-rules.ts';
@@ -89,11 +88,9 @@ function rendersOf(group: readonly Pair[], hasBase: boolean): Renders {
 
 /** Declarations are not counted, because each of them is an application. */
 function examinedIn(pairs: readonly Pair[], hasBase: boolean): Examined {
-  const isDeclaration = ({ apiVersion }: KubernetesObject) =>
-    /^(argoproj\.io|.*\.fluxcd\.io|fluxcd\.controlplane\.io)\//.test(apiVersion);
   const { previous = [], current } = rendersOf(pairs, hasBase);
   const without = (objects: Renders['current']) =>
-    applicationOf(objects.filter((one) => !isDeclaration(one)));
+    applicationOf(objects.filter((one) => !isOfDeployer(one)));
   const refusal = pairs.map(({ next }) => next?.chart?.refusal).find(Boolean);
   return examinedOf({
     before: without(previous),

@@ -22,6 +22,8 @@ export interface Pair {
 
 export const isJudged = ({ isChanged, failure }: Pair) => isChanged && failure === undefined;
 
+export const gapOf = ({ old, next }: Pair) => next?.gap ?? old?.gap;
+
 type ById = ReadonlyMap<string, RenderedApplication>;
 
 /** Without a previous revision, each application is paired with itself. */

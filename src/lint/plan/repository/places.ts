@@ -140,7 +140,8 @@ export function causeOf(found: Case): Place | undefined {
   const ended = removal?.reason.is === 'ended' ? rootOf(removal).pair.application : undefined;
   const own = documentOf(finding.object, pair.application);
   const place = ended
-    ? declarationPlace(ended)
+    ? // A generator stays as it is when a folder goes.
+      ((ended.generator && own) ?? declarationPlace(ended))
     : finding.isUnchanged || pair.old === pair.next || !pair.old
       ? own
       : (lineWithValue(found) ?? changesOf(pair)[0] ?? own);

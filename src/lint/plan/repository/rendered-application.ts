@@ -69,6 +69,8 @@ export interface RenderedApplication {
   readonly files?: (() => readonly SourceFile[]) | undefined;
   /** Why it could not be rendered. Then it has no objects. */
   readonly failure?: string | undefined;
+  /** Why a part could not be rendered. Both revisions lack that part, and the rest is judged. */
+  readonly gap?: string | undefined;
   /** The change does not affect it. It is not judged, but others may use or take its objects. */
   readonly isContext?: boolean | undefined;
 }
