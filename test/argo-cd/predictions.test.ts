@@ -43,7 +43,7 @@ describe.runIf(COUNT > 0)('the real Argo CD', () => {
 
   afterAll(async () => {
     await argo?.stop();
-    if (!process.env['KEEP']) rmSync(folder, { recursive: true, force: true });
+    rmSync(folder, { recursive: true, force: true });
   });
 
   test.for(COMMITS)('$namespace: $features.change', (commit) => {
