@@ -54,7 +54,7 @@ const LISTS = new Set([
 ]);
 /** These have the form `KEY=FILE`. */
 const FILE_SETTINGS = new Set(['setFile', 'previousSetFile']);
-/** A file in the current folder must not lead to a cluster of the user, allow programs, or choose its own base. */
+/** A file of a repository must not lead to a user's cluster, allow programs, or choose the base. */
 const ONLY_AS_FLAG = new Set(['context', 'kubeconfig', 'allowClusterScoped', 'allowExec', 'since']);
 /** `check` reads the same file, and does not have this option. */
 const ONLY_OF_LINT = 'all';

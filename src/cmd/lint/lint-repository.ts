@@ -1,4 +1,4 @@
-// `ordinal lint` without an input: the applications of the git repository around the current folder.
+// `ordinal lint` without an input: the applications of the current git repository.
 import { terminalLine } from '../../base/terminal-text.ts';
 import type { ToolsWithFolder } from '../../host/application/application-source.ts';
 import { readRepository, renderRepository } from '../../host/repository/read-repository.ts';

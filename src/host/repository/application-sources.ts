@@ -7,14 +7,8 @@ import { inputError, type ApplicationSource } from '../application/application-s
 import { renderSource } from '../application/render-source.ts';
 import type { Sources } from '../application/resolve-sources.ts';
 import { isRelease } from './application.ts';
-import {
-  ancestorsOf,
-  expand,
-  nodesOf,
-  objectsOf,
-  type Deployment,
-  type Node,
-} from './deployment.ts';
+import { expand } from './deployment.ts';
+import { ancestorsOf, nodesOf, objectsOf, type Deployment, type Node } from './node.ts';
 import { findAffected } from './find-affected.ts';
 import { groupOf } from './manifest-index.ts';
 import { pairApplications, SIDES, sidesOf, type Pair } from './pair-applications.ts';

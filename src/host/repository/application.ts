@@ -38,6 +38,8 @@ export interface Application {
   readonly destination?: string | undefined;
   /** All files of the revision that it reads, or would read if they existed. */
   readonly inputs: readonly string[];
+  /** Files that matter to it only as far as they change its `settings`. */
+  readonly reads?: readonly string[] | undefined;
   /** What else it depends on, besides its declaration and its inputs. */
   readonly settings?: (() => Promise<unknown>) | undefined;
   /** The folders that it manages. What is in them and is no input is switched off. */
@@ -49,6 +51,8 @@ export interface Application {
   /** `render` gives a `Release`. */
   readonly isRelease?: boolean | undefined;
   readonly render: () => Promise<Output | Release>;
+  /** Leaves out the charts and the bases that must be downloaded. */
+  readonly renderOwnPart?: (() => Promise<Output>) | undefined;
 }
 
 export interface Reference {
@@ -88,6 +92,8 @@ export interface FileSource {
   matches(file: string, revision: Revision): boolean;
   /** What its applications read, as far as that is known without running a program. */
   inputs(file: string, revision: Revision): readonly string[];
+  /** Its applications may read any file, so it comes before the others. */
+  readonly leadsAnywhere?: boolean;
   /** Each may be for a cluster of its own, such as one for each environment. */
   variants(file: string, revision: Revision): Variant[] | Promise<Variant[]>;
 }
@@ -95,7 +101,7 @@ export interface FileSource {
 export interface Variant {
   readonly name?: string | undefined;
   readonly applications: readonly Application[];
-  /** It is left out if it cannot be rendered in any revision, because nothing says that it is used. */
+  /** Nothing says that it is used, so it is left out if it cannot be rendered in any revision. */
   readonly isGuess?: boolean | undefined;
 }
 

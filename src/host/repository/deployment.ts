@@ -1,58 +1,15 @@
-// The applications of one revision as a forest: a root is applied by hand, and the objects of an
-// application declare its children. Only applications that may lead to others are rendered for it.
+// Grows the forest of a revision. Only applications that may lead to others are rendered for it.
 import { availableParallelism } from 'node:os';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { inputError } from '../application/application-source.ts';
 import { withNamespaces } from '../application/render-source.ts';
-import {
-  declared,
-  isRelease,
-  unreadable,
-  type Application,
-  type Output,
-  type Release,
-} from './application.ts';
+import { declared, unreadable, type Application } from './application.ts';
 import { cached, jsonText, once } from './fields.ts';
+import { ancestorsOf, hasFailed, objectsOf, type Deployment, type Node } from './node.ts';
 import type { Revision } from './revision.ts';
 import { scopeOf } from './scope.ts';
 import { declaresByTemplates, isDeclaration, sourceOf, sourcesIn } from './sources/declarations.ts';
-
-export interface Root {
-  readonly file: string;
-  /** Of a file that stands for several installations. */
-  readonly variant?: string | undefined;
-  readonly isGuess?: boolean | undefined;
-  /** Its file declares its applications, which are otherwise plain ones. */
-  readonly isDeclared: boolean;
-  /** All below it, by their `key`. */
-  readonly nodes: Map<string, Node>;
-}
-
-export interface Node {
-  readonly application: Application;
-  /** Unique in its root. */
-  readonly key: string;
-  readonly root: Root;
-  readonly parent: Node | undefined;
-  /** The cluster that gets its objects, as seen from the root. */
-  readonly destination: string;
-  /** Its parent cannot be rendered, so its declaration was taken from the file as it is. */
-  readonly isAssumed: boolean;
-  /** It may declare applications that name folders, so it is rendered in each run. */
-  readonly isBranch: boolean;
-  readonly render: () => Promise<Output | Release | OrdinalError>;
-  /** Set once `render` has ended. */
-  result?: Output | Release | OrdinalError;
-  isExpanded?: boolean;
-}
-
-export interface Deployment {
-  readonly revision: Revision;
-  readonly roots: Root[];
-  /** The applications that read a file. */
-  readonly readers: Map<string, Node[]>;
-}
 
 /** Real trees are three or four deep. */
 const DEPTH_MAX = 16;
@@ -77,16 +34,6 @@ export function asFailure(error: unknown, { workspace }: Revision): OrdinalError
   return inputError(`its manifests cannot be read: ${String(error)}`);
 }
 
-export const nodesOf = ({ roots }: Deployment) => roots.flatMap(({ nodes }) => [...nodes.values()]);
-
-export const ancestorsOf = ({ parent }: Pick<Node, 'parent'>): Node[] =>
-  parent ? [parent, ...ancestorsOf(parent)] : [];
-
-export const hasFailed = ({ result }: Node) => result instanceof OrdinalError;
-
-export const objectsOf = ({ result }: Node): readonly KubernetesObject[] =>
-  !result || result instanceof OrdinalError || isRelease(result) ? [] : result.objects;
-
 type Position = Pick<Node, 'root' | 'parent'> & { readonly isAssumed?: boolean };
 
 export function addNode(application: Application, position: Position, deployment: Deployment) {
@@ -109,7 +56,7 @@ export function addNode(application: Application, position: Position, deployment
   const isBranch = mayBeBranch(application, deployment.revision);
   const node: Node = { application, key, root, parent, destination, isAssumed, isBranch, render };
   root.nodes.set(key, node);
-  for (const file of application.inputs) {
+  for (const file of [...application.inputs, ...(application.reads ?? [])]) {
     cached(deployment.readers, deployment.revision.tree.realPath(file) ?? file, () => []).push(
       node,
     );

@@ -2,7 +2,8 @@
 import { posix } from 'node:path';
 import { nameOf, namespaceOf } from '../../api/meta/object.ts';
 import { errorMessage } from '../../base/errors.ts';
-import { expand, hasFailed, objectsOf, type Deployment, type Node } from './deployment.ts';
+import { expand } from './deployment.ts';
+import { hasFailed, objectsOf, type Deployment, type Node } from './node.ts';
 import { at, digestOf, jsonText, textAt } from './fields.ts';
 import { isWithin } from './git/file-tree.ts';
 import {

@@ -2,24 +2,18 @@
 // folder of an application, but that nothing reads, is switched off and is no root.
 import { posix } from 'node:path';
 import { unreadable, type Application, type FileSource } from './application.ts';
-import {
-  addNode,
-  applicationsOf,
-  asFailure,
-  declarationsIn,
-  expand,
-  type Deployment,
-  type Root,
-} from './deployment.ts';
+import { addNode, applicationsOf, asFailure, declarationsIn, expand } from './deployment.ts';
+import type { Deployment, Root } from './node.ts';
 import { once } from './fields.ts';
 import { objectsIn } from './manifest-index.ts';
 import type { Revision } from './revision.ts';
 import { declaresByTemplates, sourcesIn } from './sources/declarations.ts';
+import { helmfile } from './sources/helmfile.ts';
 import { plainChart } from './sources/plain-chart.ts';
 import { plainFolder } from './sources/plain-folder.ts';
 import { plainKustomization } from './sources/plain-kustomization.ts';
 
-const FILE_SOURCES: readonly FileSource[] = [plainChart, plainKustomization];
+const FILE_SOURCES: readonly FileSource[] = [helmfile, plainChart, plainKustomization];
 
 /** A file that is a root unless another one leads to it. */
 interface Candidate {
@@ -27,6 +21,7 @@ interface Candidate {
   readonly isDeclared: boolean;
   /** The files to which it leads, as far as they are known without rendering. */
   readonly inputs: readonly string[];
+  readonly leadsAnywhere?: boolean | undefined;
   readonly open: () => Promise<[Root, readonly Application[]][]>;
 }
 
@@ -64,7 +59,13 @@ function fileCandidate(file: string, source: FileSource, revision: Revision): Ca
       { file, variant: name, isGuess, isDeclared: false, nodes: new Map() },
       applications,
     ]);
-  return { file, isDeclared: false, inputs: source.inputs(file, revision), open };
+  return {
+    file,
+    isDeclared: false,
+    inputs: source.inputs(file, revision),
+    leadsAnywhere: source.leadsAnywhere,
+    open,
+  };
 }
 
 async function declaredCandidate(file: string, deployment: Deployment): Promise<Candidate> {
@@ -110,7 +111,9 @@ function byReach(candidates: ReadonlyMap<string, Candidate>, revision: Revision)
     ]),
   );
   const generating = new Set(
-    [...edges.keys()].filter((one) => declaresByTemplates(one.inputs, revision)),
+    [...edges.keys()].filter(
+      (one) => one.leadsAnywhere ?? declaresByTemplates(one.inputs, revision),
+    ),
   );
   const ranked = [...edges.keys()].map((candidate) => {
     const reached = new Set([candidate]);
@@ -149,7 +152,7 @@ function coverageOf(candidates: ReadonlyMap<string, Candidate>, deployment: Depl
       deployment,
     );
     const folder = posix.dirname(candidate.file);
-    if (!isWeak && folder !== '.') plain.add(folder);
+    if (!isWeak && !candidate.leadsAnywhere && folder !== '.') plain.add(folder);
     for (const { application, isExpanded } of opened.flatMap(([root]) => [
       ...root.nodes.values(),
     ])) {

@@ -32,7 +32,7 @@ export function matchesGlob(path: string, pattern: string, { crossesFolders = fa
   return compiled?.matches(path) === true;
 }
 
-/** `rules` has the form of a .gitignore, and `path` starts at its folder. The last match decides. */
+/** `rules` are those of a .gitignore, and `path` starts at its folder. The last match decides. */
 export function isIgnored(path: string, rules: string): boolean | undefined {
   const decisive = rules
     .split('\n')

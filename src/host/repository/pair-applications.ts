@@ -1,7 +1,7 @@
-// Pairs the applications of two revisions. Roots that have applications of the same name must be for
-// different clusters, and are named after their folders.
+// Pairs the applications of two revisions. Roots that have applications of the same name must be
+// for different clusters, and are named after their folders.
 import { posix } from 'node:path';
-import type { Deployment, Node, Root } from './deployment.ts';
+import type { Deployment, Node, Root } from './node.ts';
 import { cached } from './fields.ts';
 
 export interface Deployments {

@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import { nameOf } from '../../api/meta/object.ts';
 import type { Place, SourceFile } from '../../lint/plan/repository/rendered-application.ts';
-import type { Node } from './deployment.ts';
+import type { Node } from './node.ts';
 import { isWithin } from './git/file-tree.ts';
 import type { Revision } from './revision.ts';
 
@@ -14,7 +14,7 @@ const documentsOf = (text: string) => text.split(/^(?=---(?:\s|$))/m);
 export function placeOf(node: Node, revision: Revision): Place {
   const { application, parent, root } = node;
   const written = application.generator ?? application.declaration;
-  if (!written) return { file: root.file, line: 1 };
+  if (!written) return { file: application.reads?.[0] ?? root.file, line: 1 };
   const { index } = revision;
   const files = parent?.application.inputs ?? [root.file];
   const isOfKind = (text: string) =>
@@ -45,7 +45,7 @@ export function pathsOf(node: Node, revision: Revision): string[] {
   const beside = ofParent.filter(
     (one) => isDedicated || (node.application.isRelease && isWithin(one, posix.dirname(file))),
   );
-  const all = [file, ...node.application.inputs, ...beside];
+  const all = [file, ...(node.application.reads ?? []), ...node.application.inputs, ...beside];
   return [...new Set(all.map((one) => revision.tree.realPath(one) ?? one))];
 }
 

@@ -12,7 +12,7 @@ import type { Revision } from './revision.ts';
 export type Rendered = Pick<
   RenderedApplication,
   'objects' | 'repeated' | 'chart' | 'unknown' | 'failure'
->;
+> & { readonly gap?: string | undefined };
 
 type Result = Output | Release | OrdinalError | undefined;
 type Renders = Awaited<ReturnType<typeof renderCharts>>['renders'];
@@ -22,6 +22,9 @@ const REASON_LENGTH_MAX = 600;
 
 export async function renderPair(pair: Pair, revision: Revision) {
   const [previous, current] = await Promise.all([pair.previous?.render(), pair.current?.render()]);
+  const error = [current, previous].find((one) => one instanceof OrdinalError);
+  const parts = error && (await ownParts(pair, failed(error, revision).failure));
+  if (parts) return parts;
   const [old, next] = [releaseIn(previous), releaseIn(current)];
   const isUpgrade =
     old &&
@@ -35,6 +38,19 @@ export async function renderPair(pair: Pair, revision: Revision) {
   if (upgrade) return upgrade;
   const [before, after] = await Promise.all([alone(previous, revision), alone(current, revision)]);
   return { previous: before, current: after };
+}
+
+/** A chart that cannot be downloaded does not hide the manifests beside it. */
+async function ownParts(pair: Pair, gap: string | undefined) {
+  const part = async (node: Pair['current']): Promise<Rendered | undefined> => {
+    const output = await node?.application.renderOwnPart?.().catch(() => undefined);
+    return output && { objects: output.objects, gap };
+  };
+  const [previous, current] = await Promise.all([part(pair.previous), part(pair.current)]);
+  const isComplete = !previous === !pair.previous && !current === !pair.current;
+  const hasObjects = [previous, current].some((one) => one?.objects.length);
+  const isBranch = pair.previous?.isBranch === true || pair.current?.isBranch === true;
+  return isComplete && hasObjects && !isBranch ? { previous, current } : undefined;
 }
 
 const releaseIn = (result: Result) =>

@@ -5,8 +5,9 @@ import type {
   RenderedApplication,
   Revisions,
 } from '../../lint/plan/repository/rendered-application.ts';
-import { ancestorsOf, inParallel, nodesOf, type Node } from './deployment.ts';
-import { SIDES, sidesOf, type Deployments, type Pair } from './pair-applications.ts';
+import { inParallel } from './deployment.ts';
+import { ancestorsOf, nodesOf, type Node } from './node.ts';
+import { sidesOf, type Deployments, type Pair } from './pair-applications.ts';
 import { filesOf, placeOf } from './places.ts';
 import { failed, renderPair, type Rendered } from './render-pair.ts';
 import { unknownIn } from './unknown-values.ts';
@@ -19,7 +20,7 @@ export interface Choice {
   readonly context: readonly Pair[];
 }
 
-type Results = Map<Pair, Partial<Record<(typeof SIDES)[number], Rendered | undefined>>>;
+type Results = Map<Pair, Partial<Record<keyof Deployments, Rendered | undefined>>>;
 
 export const displayName = (pair: Pair) => {
   const name = sidesOf(pair).at(-1)?.application.name ?? '';
@@ -51,7 +52,7 @@ export async function renderRevisions(
     if (blocker) result.current = failed(blocker, revision);
   }
   const chosen = new Set(choice.chosen);
-  const list = (side: (typeof SIDES)[number]) =>
+  const list = (side: keyof Deployments) =>
     [...results].flatMap(([pair, result]): RenderedApplication[] => {
       const [node, rendered] = [pair[side] ?? pair.previous, result[side]];
       const own = (pair[side] ? deployments[side] : deployments.previous)?.revision;
@@ -89,8 +90,10 @@ function blockerOf({ application: { generator }, root }: Node, { current }: Depl
     ...(generator ? [`${generator.kind}/${namespaceOf(generator)}/${nameOf(generator)}`] : []),
   ];
   const blocker = nodesOf(current).find(
-    ({ application }) =>
-      keys.includes(application.key) && (application.declaration ?? application.inputs[0]),
+    ({ application, root: own }) =>
+      keys.includes(application.key) &&
+      own.variant === root.variant &&
+      (application.declaration ?? application.inputs[0]),
   );
   return blocker?.result instanceof OrdinalError ? blocker.result : undefined;
 }

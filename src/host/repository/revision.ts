@@ -23,6 +23,8 @@ export interface Revision {
   /** Whether the place is in `tree`. Any branch is, because the change will get there. */
   isHere(place: GitPlace): boolean;
   treeOf(place: GitPlace): Promise<FileTree>;
+  /** Charts and bases that must be downloaded are left out of kustomizations. */
+  readonly omitsRemote?: boolean;
 }
 
 /** `remotes` has the URLs of the clone's remotes. */

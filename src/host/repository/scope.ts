@@ -2,9 +2,8 @@
 // variables. It renders only the applications whose files seem to have them.
 import { posix } from 'node:path';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
-import { OrdinalError } from '../../base/errors.ts';
-import { isRelease, type Reference, type Scope } from './application.ts';
-import type { Deployment, Node, Root } from './deployment.ts';
+import type { Reference, Scope } from './application.ts';
+import { objectsOf, type Deployment, type Node, type Root } from './node.ts';
 import { KUSTOMIZATION_NAMES } from './render/kustomization-file.ts';
 import type { Revision } from './revision.ts';
 import { decrypted } from './unknown-values.ts';
@@ -22,9 +21,6 @@ function findIn(objects: Objects, { kind, namespace, name }: Reference) {
   return index.get(`${kind}/${namespace}/${name}`);
 }
 
-const objectsIn = (result: Node['result']) =>
-  !result || result instanceof OrdinalError || isRelease(result) ? [] : result.objects;
-
 /** How many folders two paths have in common. */
 function nearness(path: string, other: string): number {
   const names = other.split('/');
@@ -39,8 +35,7 @@ export function scopeOf(
   const here = parent?.application.inputs[0] ?? root.file;
   const inAncestors = (reference: Reference, node = parent): KubernetesObject | undefined =>
     node &&
-    (findIn(objectsIn(node.result), reference) ??
-      (node.parent && inAncestors(reference, node.parent)));
+    (findIn(objectsOf(node), reference) ?? (node.parent && inAncestors(reference, node.parent)));
   const rank = (file: string) => nearness(file, root.file) * 100 + nearness(file, here);
   const inFiles = ({ kind, namespace, name }: Reference) => {
     const [[, object] = []] = revision.index
@@ -60,11 +55,11 @@ export function scopeOf(
     ]
       .filter((node) => node.root === root || node.root.isDeclared)
       .sort((left, right) => affinity(right) - affinity(left));
-    for (const { application, render } of providers) {
+    for (const provider of providers) {
+      const { application } = provider;
       if (!application.build) continue;
-      const objects = isBuilt
-        ? await application.build().catch(() => [])
-        : objectsIn(await render());
+      if (!isBuilt) await provider.render();
+      const objects = isBuilt ? await application.build().catch(() => []) : objectsOf(provider);
       const found = findIn(objects, reference);
       if (found) return found;
     }
@@ -72,7 +67,7 @@ export function scopeOf(
   };
   return {
     ...revision,
-    siblings: objectsIn(parent?.result),
+    siblings: parent ? objectsOf(parent) : [],
     known: (reference) => inAncestors(reference) ?? inFiles(reference),
     find,
   };

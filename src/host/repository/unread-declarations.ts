@@ -11,7 +11,7 @@ export interface UnexaminedAcceptance {
 const DECLARATION =
   /^(argoproj\.io\/\w+ Application(Set)?|\w+\.toolkit\.fluxcd\.io\/\w+ (HelmRelease|Kustomization)|fluxcd\.controlplane\.io\/\w+ ResourceSet)$/;
 
-export const declaresApplication = ({ apiVersion, kind }: KubernetesObject) =>
+const declaresApplication = ({ apiVersion, kind }: KubernetesObject) =>
   DECLARATION.test(`${apiVersion} ${kind}`);
 
 export function unreadDeclarations(

@@ -10,7 +10,7 @@ import type { Sources } from '../application/resolve-sources.ts';
 
 const VARIABLE = /^\$\{\w+(?::?[-=]([\w.-]*))?\}$/;
 
-/** A variable gets its default, or else the value of the other version, or its field is left out. */
+/** A variable gets its default or the value of the other version, or its field is left out. */
 export function withoutVariables(sources: Sources, onChange: (object: string) => void): Sources {
   const { current, previous } = sources;
   if (current.kind !== 'manifests' || previous?.kind === 'chart') return sources;

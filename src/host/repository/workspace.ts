@@ -59,3 +59,13 @@ export const notCached = (what: string) =>
 
 export const notAllowed = (what: string) =>
   inputError(`${what}, which runs only with --allow-exec`);
+
+/** Enough to start a program, also through a version manager, and none of the user's secrets. */
+export const programEnvironment = ({ environment }: Workspace) =>
+  Object.fromEntries(
+    Object.entries(environment).filter(([name]) =>
+      /^(PATH|HOME|SYSTEMROOT|(ASDF|MISE|AQUA|XDG)_\w*(DIR|HOME|VERSION|CONFIG|CONFIG_FILE|PATHS))$/i.test(
+        name,
+      ),
+    ),
+  );

@@ -125,7 +125,8 @@ async function filesOf(place: ChartPlace, workspace: Workspace, depth: number) {
 
 /** With the versions of the lock file, as long as that belongs to the same requirements. */
 function missingDependencies(files: ChartFiles, path: string): RemoteChart[] {
-  const mapping = (file: string) => readMapping(`${path}/${file}`, `${files.get(file) ?? ''}`);
+  const mapping = (file: string) =>
+    readMapping(`${path}/${file}`, files.get(file)?.toString() ?? '');
   const listed = (...names: string[]) =>
     names.flatMap((name) => mappingsAt(mapping(name), 'dependencies')).filter(isJsonObject);
   const present = [...files.keys()]

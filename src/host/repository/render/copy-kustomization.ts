@@ -11,6 +11,7 @@ import { notAllowed } from '../workspace.ts';
 import { downloadFile } from './download.ts';
 import { inflateChart } from './inflate-chart.ts';
 import {
+  chartHomeOf,
   isInline,
   mapPaths,
   mapReferences,
@@ -54,6 +55,9 @@ export async function copyKustomization(kustomization: Kustomization, step: Step
     throw inputError(`the kustomization in ${folder} includes itself`);
   }
   const inner = { ...step, parents: [...parents, kustomization] };
+  const own = step.revision.omitsRemote
+    ? withoutRemote(kustomization, step.revision)
+    : kustomization.content;
   const pending: (() => Promise<unknown>)[] = [];
   const add = (origin: string, fill: (path: string) => Promise<unknown>) => {
     if (copy.origins.size > FILES_MAX)
@@ -71,18 +75,14 @@ export async function copyKustomization(kustomization: Kustomization, step: Step
       : add(remoteOf(reference) ? reference : pathFrom(folder, reference), (path) =>
           copyReference(reference, kustomization, { ...inner, prefix: path }),
         );
-  const {
-    helmCharts: _,
-    helmGlobals: __,
-    ...content
-  } = mapReferences(kustomization.content, replace);
+  const { helmCharts: _, helmGlobals: __, ...content } = mapReferences(own, replace);
   for (const field of PLUGIN_FIELDS.filter((one) => one in content)) {
     const found = await configurationsOf(textsAt(content, field), kustomization, inner);
     const usable = found.flatMap((one) => usablePlugin(one, { kustomization, replace, step }));
     content[field] = usable.map((one) => addText(`the ${field} of ${folder}`, () => jsonText(one)));
   }
   const namespace = inner.parents.map((one) => textAt(one.content, 'namespace')).find(Boolean);
-  const charts = mappingsAt(kustomization.content, 'helmCharts').map((entry) =>
+  const charts = mappingsAt(own, 'helmCharts').map((entry) =>
     addText(`the chart ${textAt(entry, 'name')}`, () =>
       inflateChart(entry, { ...kustomization, namespace }, step.revision.workspace),
     ),
@@ -92,6 +92,21 @@ export async function copyKustomization(kustomization: Kustomization, step: Step
   const resources = [...textsAt(content, 'resources'), ...charts];
   copy.files.set(`${prefix}kustomization.yaml`, jsonText({ ...content, resources }));
   for (const fill of pending) await fill();
+}
+
+function withoutRemote(kustomization: Kustomization, revision: Revision): JsonObject {
+  const { tree, content } = kustomization;
+  const isOwn = (reference: string) => {
+    const remote = remoteOf(reference);
+    return remote === undefined || (typeof remote !== 'string' && revision.isHere(remote));
+  };
+  return {
+    ...content,
+    resources: textsAt(content, 'resources').filter(isOwn),
+    helmCharts: mappingsAt(content, 'helmCharts').filter((one) =>
+      tree.isFolder(chartHomeOf(kustomization, one)),
+    ),
+  };
 }
 
 async function locate(reference: string, from: Kustomization, revision: Revision) {

@@ -29,7 +29,8 @@ async function follow(first: URL, connections: Connections, signal: AbortSignal)
     const { statusCode, headers, body } = await (await connections.to(url)).request(request);
     if (statusCode === 200) return await contentOf(body);
     await body.dump();
-    if (typeof headers['location'] !== 'string') throw new Error(`the server answered ${statusCode}`);
+    if (typeof headers['location'] !== 'string')
+      throw new Error(`the server answered ${statusCode}`);
     url = new URL(headers['location'], url);
   }
   throw new Error('the server redirects without end');

@@ -11,14 +11,22 @@ const FUNCTIONS = `
 {{- define "normalize" }}{{ regexReplaceAll "[^a-z0-9.-]" (lower .) "-" | trunc 253 | trimAll "-." }}{{ end }}
 {{- define "slugify" }}{{ regexReplaceAll "[^a-z0-9]+" (lower .) "-" | trunc 63 | trimAll "-" }}{{ end }}`;
 
-/** Changes the code in the actions of a template, but not the texts in quotes. */
+const LITERAL = /"(?:\\.|[^"\\])*"|`[^`]*`|'(?:\\.|[^'\\])*'|\/\*(?:(?!\*\/).)*\*\//s.source;
+/** A literal or a comment may have `}}` in it. */
+const ACTION = new RegExp(`\\{\\{(?:${LITERAL}|[^"\`'/]|\\/(?!\\*))*?\\}\\}`, 'gs');
+
+export const mapActions = (template: string, change: (action: string) => string) =>
+  template.replaceAll(ACTION, change);
+
+/** Changes the code in an action, but not its literals and comments. */
 export const mapCode = (action: string, change: (code: string) => string) =>
-  action.replaceAll(/"(?:\\.|[^"\\])*"|`[^`]*`|[^"`]+/gs, (part) =>
-    /^["`]/.test(part) ? part : change(part),
-  );
+  action
+    .split(new RegExp(`(${LITERAL})`, 's'))
+    .map((part, index) => (index % 2 === 0 ? change(part) : part))
+    .join('');
 
 const withFunctions = (template: string) =>
-  template.replaceAll(/\{\{.*?\}\}/gs, (action) =>
+  mapActions(template, (action) =>
     mapCode(action, (code) => code.replaceAll(/(?<![\w.$])(normalize|slugify)\b/g, 'include "$1"')),
   );
 

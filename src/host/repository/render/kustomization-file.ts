@@ -120,7 +120,7 @@ export function chartHomeOf({ folder, content }: Kustomization, chart: JsonObjec
   return pathFrom(home, repo && version ? `${name}-${version}/${name}` : name);
 }
 
-export const valuesFilesOf = (chart: JsonObject) => [
+const valuesFilesOf = (chart: JsonObject) => [
   ...[textAt(chart, 'valuesFile') ?? []].flat(),
   ...textsAt(chart, 'additionalValuesFiles'),
 ];
@@ -170,7 +170,7 @@ export function kustomizationInputs(kustomization: Kustomization, revision: Revi
   return [...inputs];
 }
 
-/** Adds to the lists of a kustomization, and replaces its other fields, as `kustomize edit` does. */
+/** Adds to the lists of a kustomization and replaces its other fields, like `kustomize edit`. */
 export function edited(kustomization: Kustomization, edits: Record<string, Json | undefined>) {
   const content = { ...kustomization.content };
   for (const [field, value] of Object.entries(edits)) {

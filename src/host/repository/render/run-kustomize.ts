@@ -10,7 +10,7 @@ import { fileTree } from '../git/file-tree.ts';
 import { objectsIn } from '../manifest-index.ts';
 import type { Revision } from '../revision.ts';
 import { decrypted } from '../unknown-values.ts';
-import { shared, writeFolder, type Workspace } from '../workspace.ts';
+import { programEnvironment, shared, writeFolder, type Workspace } from '../workspace.ts';
 import { copyKustomization, type KustomizationCopy } from './copy-kustomization.ts';
 import type { Kustomization } from './kustomization-file.ts';
 
@@ -73,11 +73,8 @@ async function run(copy: KustomizationCopy, name: string, workspace: Workspace):
   const cwd = writeFolder(copy.files, workspace);
   for (const program of copy.programs) chmodSync(join(cwd, program), 0o700);
   // Older versions take the value of a variable in an env file from the environment.
-  const needed = Object.entries(workspace.environment).filter(
-    ([variable]) =>
-      copy.hasPlugins || /^(PATH|HOME|SYSTEMROOT|(ASDF|MISE|AQUA|XDG)_\w+)$/i.test(variable),
-  );
-  const environment = { ...Object.fromEntries(needed), KUBECONFIG: devNull };
+  const variables = copy.hasPlugins ? workspace.environment : programEnvironment(workspace);
+  const environment = { ...variables, KUBECONFIG: devNull };
   const deadline = AbortSignal.timeout(KUSTOMIZE_MINUTES_MAX * 60_000);
   // The current folder stays, because version managers choose the program by it.
   const options = { environment, signal: AbortSignal.any([workspace.signal, deadline]) };

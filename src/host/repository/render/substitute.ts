@@ -12,7 +12,7 @@ const EXPRESSION = /\$\$|\$\{(#?)(\w+)((?:[^{}]|\{(?:[^{}]|\{[^{}]*\})*\})*)\}/g
 /** Longer values are certificates and the like, from which nobody trims a pattern. */
 const TRIMMED_LENGTH_MAX = 1000;
 
-export function substituteText(text: string, variables: Variables): string {
+function substituteText(text: string, variables: Variables): string {
   return text.replaceAll(EXPRESSION, (all, length: string, name: string, rest: string) => {
     if (all === '$$') return '$';
     const [, operator = '', operand = ''] =

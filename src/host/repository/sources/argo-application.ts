@@ -36,9 +36,9 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): 
     .filter((one) => textAt(one, 'path') ?? textAt(one, 'chart') ?? several.length === 0)
     .map((fields): ArgoSource => ({ fields, all, application: declaration, namespace, scope }));
   const planned = sources.map(planOf);
-  const renderOnce = async () => {
+  const renderOnce = async (chosen = sources) => {
     const outputs = [];
-    for (const source of sources) outputs.push(await renderSource(source));
+    for (const source of chosen) outputs.push(await renderSource(source));
     const objects = withNamespaces(
       outputs.flatMap((one) => one.objects),
       namespace,
@@ -56,6 +56,12 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): 
     folders: planned.flatMap(({ folder }) => folder ?? []),
     mayDeclare: planned.some(({ mayDeclare }) => mayDeclare),
     build: async () => (await renderOnce()).objects,
+    async renderOwnPart() {
+      const own = sources.filter((one) => !isPackaged(one) && scope.isHere(placeOf(one.fields)));
+      return await renderOnce(
+        own.map((one) => ({ ...one, scope: { ...scope, omitsRemote: true } })),
+      );
+    },
     async render() {
       const { objects, hasCharts } = await renderOnce();
       const mayGenerate = hasCharts && objects.some(({ kind }) => kind === 'Secret');

@@ -1,4 +1,4 @@
-// A source of Argo CD that is a chart. Argo CD only runs `helm template`, so `lookup` finds nothing.
+// A source of Argo CD that is a chart. It runs `helm template`, so `lookup` finds nothing.
 import { nameOf, namespaceOf } from '../../../api/meta/object.ts';
 import { inputError } from '../../application/application-source.ts';
 import { saveValues } from '../../application/values-files.ts';

@@ -43,9 +43,16 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
   };
   const inputs = source.isHere ? inputsOf(path, read, scope) : [];
   const substitution = once(() => substitutionOf(declaration, scope));
-  const build = once(async () => {
-    const { objects } = await buildKustomization(read(await source.tree()), scope);
+  const build = async (omitsRemote = false) => {
+    const { objects } = await buildKustomization(read(await source.tree()), {
+      ...scope,
+      omitsRemote,
+    });
     return withNamespaces(objects, 'default');
+  };
+  const complete = once(build);
+  const finished = async (built: readonly KubernetesObject[]) => ({
+    objects: withCommonMetadata((await substitution()).apply(built), spec),
   });
   return {
     ...declared(declaration, 'flux'),
@@ -53,11 +60,9 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
     inputs,
     folders: source.isHere ? [path] : [],
     settings: async () => [source.identity, (await substitution()).usedBy(inputs)],
-    build,
-    async render() {
-      const objects = (await substitution()).apply(await build());
-      return { objects: withCommonMetadata(objects, spec) };
-    },
+    build: complete,
+    render: async () => await finished(await complete()),
+    renderOwnPart: async () => await finished(await build(true)),
   };
 }
 

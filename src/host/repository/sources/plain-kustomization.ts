@@ -17,11 +17,11 @@ export const plainKustomization: FileSource = {
   inputs: (file, revision) => folderInputs(posix.dirname(file), revision),
   variants(file, revision) {
     const folder = posix.dirname(file);
-    const build = async () => {
-      const { objects } = await buildKustomization(
-        readKustomization(revision.tree, folder),
-        revision,
-      );
+    const build = async (omitsRemote = false) => {
+      const { objects } = await buildKustomization(readKustomization(revision.tree, folder), {
+        ...revision,
+        omitsRemote,
+      });
       return withNamespaces(objects, 'default');
     };
     const application = {
@@ -31,6 +31,7 @@ export const plainKustomization: FileSource = {
       inputs: folderInputs(folder, revision),
       build,
       render: async () => ({ objects: await build() }),
+      renderOwnPart: async () => ({ objects: await build(true) }),
     };
     return [{ applications: [application] }];
   },
