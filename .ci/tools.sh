@@ -69,6 +69,7 @@ install_for_tests() {
     debian docker-registry:docker-registry skopeo:skopeo umoci:umoci zstd:zstd age:age nginx:nginx-light \
       fish:fish zsh:zsh chromium:chromium lua5.1:lua5.1 /usr/lib/python3/dist-packages/kubernetes:python3-kubernetes &&
     conda_program kustomize kustomize &&
+    conda_program helmfile helmfile &&
     install_helm3 &&
     install_promtool &&
     node_version "$NEWEST_NODE"

@@ -136,6 +136,7 @@ try {
   runProgram('check.mjs');
   runProgram('check-writes.mjs');
   runProgram('lint.mjs');
+  runProgram('lint-repository.mjs');
   runProgram('many-pods.mjs');
   runProgram('library.mjs');
   runProgram('sets.mjs', { words: against });
