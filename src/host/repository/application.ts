@@ -6,15 +6,13 @@ import type {
   UnknownValue,
 } from '../../lint/plan/repository/rendered-application.ts';
 import type { ChartSource } from '../application/application-source.ts';
-import type { Revision } from './revision.ts';
+import type { RenderMode, Revision } from './revision.ts';
 
 type Objects = readonly KubernetesObject[];
 
 export interface Output {
   /** With their namespaces. */
   readonly objects: Objects;
-  /** A second render, which shows the values that are generated. */
-  readonly repeated?: Objects | undefined;
   /** Values without a placeholder. Those with one are found by it. */
   readonly unknown?: readonly UnknownValue[] | undefined;
 }
@@ -51,8 +49,8 @@ export interface Application {
   /** `render` gives a `Release`. */
   readonly isRelease?: boolean | undefined;
   readonly render: () => Promise<Output | Release>;
-  /** Leaves out the charts and the bases that must be downloaded. */
-  readonly renderOwnPart?: (() => Promise<Output>) | undefined;
+  /** Of an application whose folder may have charts or remote bases. */
+  readonly renderAgain?: ((mode: RenderMode) => Promise<Output>) | undefined;
 }
 
 export interface Reference {

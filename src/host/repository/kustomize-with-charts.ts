@@ -20,7 +20,7 @@ export async function kustomizeWithCharts(given: string, tools: ToolsWithFolder)
   const [revision] = revisionsOf([tree], [], { ...tools, root, results: new Map() });
   if (!revision) return [];
   const kustomization = readKustomization(tree, relative(root, folder).replaceAll(sep, '/') || '.');
-  return [...(await buildKustomization(kustomization, revision)).objects];
+  return [...(await buildKustomization(kustomization, revision))];
 }
 
 /** It lists no entries, because it may be the whole disk. */

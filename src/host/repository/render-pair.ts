@@ -20,10 +20,10 @@ type Renders = Awaited<ReturnType<typeof renderCharts>>['renders'];
 /** The first lines name the cause. Helm may go on with the whole template. */
 const REASON_LENGTH_MAX = 600;
 
-export async function renderPair(pair: Pair, revision: Revision) {
+export async function renderPair(pair: Pair, revision: Revision, { isJudged = true }) {
   const [previous, current] = await Promise.all([pair.previous?.render(), pair.current?.render()]);
   const error = [current, previous].find((one) => one instanceof OrdinalError);
-  const parts = error && (await ownParts(pair, failed(error, revision).failure));
+  const parts = isJudged && error && (await ownParts(pair, failed(error, revision).failure));
   if (parts) return parts;
   const [old, next] = [releaseIn(previous), releaseIn(current)];
   const isUpgrade =
@@ -37,13 +37,15 @@ export async function renderPair(pair: Pair, revision: Revision) {
     : undefined;
   if (upgrade) return upgrade;
   const [before, after] = await Promise.all([alone(previous, revision), alone(current, revision)]);
-  return { previous: before, current: after };
+  const hasSecret = isJudged && after?.objects.some(({ kind }) => kind === 'Secret');
+  const again = hasSecret ? await pair.current?.application.renderAgain?.({ isRepeat: true }) : undefined;
+  return { previous: before, current: after && again ? { ...after, repeated: again.objects } : after };
 }
 
 /** A chart that cannot be downloaded does not hide the manifests beside it. */
 async function ownParts(pair: Pair, gap: string | undefined) {
   const part = async (node: Pair['current']): Promise<Rendered | undefined> => {
-    const output = await node?.application.renderOwnPart?.().catch(() => undefined);
+    const output = await node?.application.renderAgain?.({ omitsRemote: true }).catch(() => undefined);
     return output && { objects: output.objects, gap };
   };
   const [previous, current] = await Promise.all([part(pair.previous), part(pair.current)]);

@@ -42,8 +42,9 @@ export async function renderRevisions(
       ...parents.flatMap((one) => pairOf.get(one) ?? []),
     ]),
   ];
+  const chosen = new Set(choice.chosen);
   const results: Results = new Map(
-    await inParallel(all, async (pair) => [pair, await renderPair(pair, revision)] as const),
+    await inParallel(all, async (pair) => [pair, await renderPair(pair, revision, { isJudged: chosen.has(pair) })] as const),
   );
   for (const [pair, result] of results) {
     const isGuess = sidesOf(pair).every(({ root }) => root.isGuess);
@@ -51,7 +52,6 @@ export async function renderRevisions(
     const blocker = !pair.current && pair.previous && blockerOf(pair.previous, deployments);
     if (blocker) result.current = failed(blocker, revision);
   }
-  const chosen = new Set(choice.chosen);
   const list = (side: keyof Deployments) =>
     [...results].flatMap(([pair, result]): RenderedApplication[] => {
       const [node, rendered] = [pair[side] ?? pair.previous, result[side]];

@@ -16,15 +16,20 @@ export interface GitPlace {
   readonly path: string;
 }
 
-export interface Revision {
+export interface RenderMode {
+  /** Charts and bases that must be downloaded are left out. */
+  readonly omitsRemote?: boolean;
+  /** Charts are rendered anew, which shows the values that they generate. */
+  readonly isRepeat?: boolean;
+}
+
+export interface Revision extends RenderMode {
   readonly tree: FileTree;
   readonly index: ManifestIndex;
   readonly workspace: Workspace;
   /** Whether the place is in `tree`. Any branch is, because the change will get there. */
   isHere(place: GitPlace): boolean;
   treeOf(place: GitPlace): Promise<FileTree>;
-  /** Charts and bases that must be downloaded are left out of kustomizations. */
-  readonly omitsRemote?: boolean;
 }
 
 /** `remotes` has the URLs of the clone's remotes. */

@@ -7,7 +7,7 @@ import {
   type ToolsWithFolder,
 } from '../application/application-source.ts';
 import { cacheDirectory } from '../directory/cache-directory.ts';
-import { cached } from './fields.ts';
+import { cached, digestOf } from './fields.ts';
 
 export interface Permissions {
   /** No request leaves the machine, and only what is cached can be rendered. */
@@ -27,6 +27,9 @@ export type Files = ReadonlyMap<string, Buffer | string>;
 
 export const shared = <T>({ results }: Workspace, key: string, compute: () => T) =>
   cached(results, key, compute) as T;
+
+export const digestOfFiles = (files: Files) =>
+  digestOf([...files].map(([path, content]) => path + digestOf(content)).join());
 
 /** Programs get a folder with copies of what they need, and never see the repository. */
 export function writeFolder(files: Files, workspace: Workspace): string {

@@ -9,7 +9,7 @@ import { readYamlMapping } from '../../application/user-file.ts';
 import { valuesFile } from '../../application/values-files.ts';
 import { jsonText, mappingsAt, textAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
-import { shared, writeFolder, type Workspace } from '../workspace.ts';
+import { digestOfFiles, shared, writeFolder, type Workspace } from '../workspace.ts';
 import { downloadChart, type RemoteChart } from './download.ts';
 
 export type ChartPlace = RemoteChart | { readonly tree: FileTree; readonly path: string };
@@ -72,7 +72,9 @@ export async function assembleChart(
       .filter(([path, content]) => !isSchema(path) || (checksValues && isClosed(content)))
       .map(([path, content]) => [`${folder}/${path}`, content] as const);
     const hasSchemas = [...files.keys()].some(isSchema);
-    return { folder: join(writeFolder(new Map(kept), workspace), folder), name, hasSchemas, text };
+    const copy = new Map(kept);
+ const parent = shared(workspace, `folder ${digestOfFiles(copy)}`, () => writeFolder(copy, workspace));
+ return { folder: join(parent, folder), name, hasSchemas, text };
   };
   if ('tree' in place) return await assemble();
   return await shared(workspace, `chart ${jsonText(place)} ${checksValues}`, assemble);

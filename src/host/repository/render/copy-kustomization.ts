@@ -27,7 +27,6 @@ export interface KustomizationCopy {
   readonly origins: Map<string, string>;
   /** The files that are programs of plugins. */
   readonly programs: Set<string>;
-  hasCharts: boolean;
   hasPlugins: boolean;
 }
 
@@ -84,10 +83,9 @@ export async function copyKustomization(kustomization: Kustomization, step: Step
   const namespace = inner.parents.map((one) => textAt(one.content, 'namespace')).find(Boolean);
   const charts = mappingsAt(own, 'helmCharts').map((entry) =>
     addText(`the chart ${textAt(entry, 'name')}`, () =>
-      inflateChart(entry, { ...kustomization, namespace }, step.revision.workspace),
+      inflateChart(entry, { ...kustomization, namespace }, step.revision),
     ),
   );
-  copy.hasCharts ||= charts.length > 0;
   // kustomize refuses a kustomization without any field.
   const resources = [...textsAt(content, 'resources'), ...charts];
   copy.files.set(`${prefix}kustomization.yaml`, jsonText({ ...content, resources }));

@@ -2,9 +2,10 @@
 import { inputError, type ChartSource } from '../../application/application-source.ts';
 import { templateChart } from '../../application/render-source.ts';
 import { saveValues } from '../../application/values-files.ts';
-import { jsonText } from '../fields.ts';
+import { digestOf, jsonText } from '../fields.ts';
+import type { Revision } from '../revision.ts';
 import { withoutCiphertext } from '../unknown-values.ts';
-import type { Workspace } from '../workspace.ts';
+import { shared, type Workspace } from '../workspace.ts';
 import { readMapping, type AssembledChart } from './assemble-chart.ts';
 
 export interface ReleaseSettings extends Partial<
@@ -33,7 +34,7 @@ export function chartSourceOf(
     set: [],
     ...settings,
     chart: chart.folder,
-    values: settings.values.map((text) => saveValues(text, workspace.folder)),
+    values: settings.values.map((text) => valuesPath(text, workspace)),
     kubeVersion: settings.kubeVersion ?? workspace.kubeVersion,
     apiVersions: [...USUAL_APIS, ...(settings.apiVersions ?? []), ...(workspace.apiVersions ?? [])],
   };
@@ -48,8 +49,13 @@ export const plainValues = (text: string, file: string, workspace: Workspace) =>
 export function helmTemplate(
   source: ChartSource,
   { hasCrds = true, hasHooks = true },
-  workspace: Workspace,
+  { workspace, isRepeat = false }: Revision,
 ): Promise<string> {
   const flags = [...(hasCrds ? ['--include-crds'] : []), ...(hasHooks ? [] : ['--no-hooks'])];
-  return templateChart(source, flags, workspace);
+  // The same content has the same path, so this covers the chart and its values.
+  const key = `template ${jsonText([source, flags, isRepeat])}`;
+  return shared(workspace, key, () => templateChart(source, flags, workspace));
 }
+
+export const valuesPath = (text: string, workspace: Workspace) =>
+  shared(workspace, `values ${digestOf(text)}`, () => saveValues(text, workspace.folder));

@@ -3,7 +3,7 @@
 import type { JsonObject } from '../../../api/meta/object.ts';
 import { at, jsonText, mappingAt, merged, textAt, textsAt } from '../fields.ts';
 import { pathFrom } from '../git/file-tree.ts';
-import type { Workspace } from '../workspace.ts';
+import type { Revision } from '../revision.ts';
 import { assembleChart, readMapping } from './assemble-chart.ts';
 import { downloadFile } from './download.ts';
 import { chartSourceOf, helmTemplate } from './helm-release.ts';
@@ -12,8 +12,9 @@ import { chartHomeOf, type Kustomization } from './kustomization-file.ts';
 export async function inflateChart(
   entry: JsonObject,
   kustomization: Kustomization & { readonly namespace: string | undefined },
-  workspace: Workspace,
+  revision: Revision,
 ): Promise<string> {
+  const { workspace } = revision;
   const { tree, folder } = kustomization;
   const [name = '', repository, version] = ['name', 'repo', 'version'].map((f) => textAt(entry, f));
   const path = chartHomeOf(kustomization, entry);
@@ -49,7 +50,6 @@ export async function inflateChart(
   const hasCrds = at(entry, 'includeCRDs') === true;
   return await helmTemplate(
     source,
-    { hasCrds, hasHooks: at(entry, 'skipHooks') !== true },
-    workspace,
+    { hasCrds, hasHooks: at(entry, 'skipHooks') !== true }, revision,
   );
 }

@@ -5,20 +5,14 @@ import { join } from 'node:path';
 import type { JsonObject, KubernetesObject } from '../../../api/meta/object.ts';
 import { inputError } from '../../application/application-source.ts';
 import { runTool } from '../../process/run-tool.ts';
-import { digestOf, jsonText } from '../fields.ts';
+import { jsonText } from '../fields.ts';
 import { fileTree } from '../git/file-tree.ts';
 import { objectsIn } from '../manifest-index.ts';
 import type { Revision } from '../revision.ts';
 import { decrypted } from '../unknown-values.ts';
-import { programEnvironment, shared, writeFolder, type Workspace } from '../workspace.ts';
+import { digestOfFiles, programEnvironment, shared, writeFolder, type Workspace } from '../workspace.ts';
 import { copyKustomization, type KustomizationCopy } from './copy-kustomization.ts';
 import type { Kustomization } from './kustomization-file.ts';
-
-export interface Built {
-  readonly objects: readonly KubernetesObject[];
-  /** Then another build may generate other values. */
-  readonly hasCharts: boolean;
-}
 
 /** A thousand objects take a few seconds. */
 const KUSTOMIZE_MINUTES_MAX = 5;
@@ -26,13 +20,12 @@ const KUSTOMIZE_MINUTES_MAX = 5;
 export async function buildKustomization(
   kustomization: Kustomization,
   revision: Revision,
-): Promise<Built> {
+): Promise<readonly KubernetesObject[]> {
   const { workspace } = revision;
-  const { text, key, hasCharts } = await buildText(kustomization, revision, []);
-  const objects = shared(workspace, `objects ${key}`, () =>
+  const { text, key } = await buildText(kustomization, revision, []);
+  return shared(workspace, `objects ${key}`, () =>
     objectsIn(text, kustomization.folder).map((one) => decrypted(one, workspace)),
   );
-  return { objects, hasCharts };
 }
 
 /** Applies the fields of a kustomization to objects that are in no file. */
@@ -44,7 +37,7 @@ export async function transformed(
   const text = Buffer.from(objects.map(jsonText).join('\n---\n'));
   const tree = fileTree(new Map([['objects', { id: '', type: 'file' }]]), () => text);
   const kustomization = { tree, folder: '.', content: { ...content, resources: ['objects'] } };
-  return (await buildKustomization(kustomization, revision)).objects;
+  return await buildKustomization(kustomization, revision);
 }
 
 async function buildText(
@@ -56,17 +49,16 @@ async function buildText(
     files: new Map(),
     origins: new Map(),
     programs: new Set(),
-    hasCharts: false,
     hasPlugins: false,
   };
   const build = async (inner: Kustomization, outer: readonly Kustomization[]): Promise<string> =>
     (await buildText(inner, revision, outer)).text;
   await copyKustomization(kustomization, { copy, revision, build, prefix: '', parents });
-  const key = digestOf([...copy.files].map(([path, content]) => path + digestOf(content)).join());
+  const key = digestOfFiles(copy.files);
   const text = await shared(revision.workspace, `kustomize ${key}`, () =>
     run(copy, kustomization.folder, revision.workspace),
   );
-  return { text, key, hasCharts: copy.hasCharts };
+  return { text, key };
 }
 
 async function run(copy: KustomizationCopy, name: string, workspace: Workspace): Promise<string> {

@@ -8,6 +8,7 @@ import { at, mappingAt, mappingsAt, merged, textAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { readMapping } from '../render/assemble-chart.ts';
 import { kustomizationFileIn } from '../render/kustomization-file.ts';
+import type { RenderMode } from '../revision.ts';
 import { argoDirectory } from './argo-directory.ts';
 import { argoHelm } from './argo-helm.ts';
 import { argoKustomize } from './argo-kustomize.ts';
@@ -36,18 +37,16 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): 
     .filter((one) => textAt(one, 'path') ?? textAt(one, 'chart') ?? several.length === 0)
     .map((fields): ArgoSource => ({ fields, all, application: declaration, namespace, scope }));
   const planned = sources.map(planOf);
-  const renderOnce = async (chosen = sources) => {
+  const renderAgain = async (mode: RenderMode = {}) => {
+    const isOwn = (one: ArgoSource) => !isPackaged(one) && scope.isHere(placeOf(one.fields));
     const outputs = [];
-    for (const source of chosen) outputs.push(await renderSource(source));
-    const objects = withNamespaces(
-      outputs.flatMap((one) => one.objects),
-      namespace,
-    );
+    for (const source of mode.omitsRemote ? sources.filter(isOwn) : sources) {
+      outputs.push(await renderSource({ ...source, scope: { ...scope, ...mode } }));
+    }
+    const objects = withNamespaces(outputs.flat(), namespace);
     // Of objects with the same name, the last counts.
-    const distinct = new Map(
-      objects.map((one, index) => [nameOf(one) ? identityOf(one) : index, one]),
-    );
-    return { objects: [...distinct.values()], hasCharts: outputs.some((one) => one.hasCharts) };
+    const distinct = new Map(objects.map((one, index) => [nameOf(one) ? identityOf(one) : index, one]));
+    return { objects: [...distinct.values()] };
   };
   return {
     ...declared(declaration, 'argocd'),
@@ -55,18 +54,9 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): 
     inputs: planned.flatMap(({ inputs }) => inputs),
     folders: planned.flatMap(({ folder }) => folder ?? []),
     mayDeclare: planned.some(({ mayDeclare }) => mayDeclare),
-    build: async () => (await renderOnce()).objects,
-    async renderOwnPart() {
-      const own = sources.filter((one) => !isPackaged(one) && scope.isHere(placeOf(one.fields)));
-      return await renderOnce(
-        own.map((one) => ({ ...one, scope: { ...scope, omitsRemote: true } })),
-      );
-    },
-    async render() {
-      const { objects, hasCharts } = await renderOnce();
-      const mayGenerate = hasCharts && objects.some(({ kind }) => kind === 'Secret');
-      return { objects, repeated: mayGenerate ? (await renderOnce()).objects : undefined };
-    },
+    build: async () => (await renderAgain()).objects,
+    render: () => renderAgain(),
+    renderAgain,
   };
 }
 

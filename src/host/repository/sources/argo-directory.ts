@@ -19,10 +19,7 @@ export const argoDirectory: SourceTool = {
       return isSkipped ? [] : objectsIn(text, file);
     });
     const { workspace } = source.scope;
-    return Promise.resolve({
-      objects: objects.map((one) => decrypted(one, workspace)),
-      hasCharts: false,
-    });
+    return Promise.resolve(objects.map((one) => decrypted(one, workspace)));
   },
 };
 

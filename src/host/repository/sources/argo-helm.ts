@@ -1,7 +1,6 @@
 // A source of Argo CD that is a chart. It runs `helm template`, so `lookup` finds nothing.
 import { nameOf, namespaceOf } from '../../../api/meta/object.ts';
 import { inputError } from '../../application/application-source.ts';
-import { saveValues } from '../../application/values-files.ts';
 import { at, jsonText, mappingsAt, textAt, textsAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { matchesGlob } from '../globs.ts';
@@ -13,7 +12,7 @@ import {
   type ChartPlace,
 } from '../render/assemble-chart.ts';
 import { downloadFile } from '../render/download.ts';
-import { chartSourceOf, helmTemplate, plainValues } from '../render/helm-release.ts';
+import { chartSourceOf, helmTemplate, plainValues, valuesPath } from '../render/helm-release.ts';
 import { rootedPath, type GitPlace } from '../revision.ts';
 import { hasPlaceholder } from '../unknown-values.ts';
 import { placeOf, type ArgoSource, type SourceTool } from './argo-source.ts';
@@ -44,7 +43,7 @@ export const argoHelm: SourceTool<FileTree | undefined> = {
     const inline = at(fields, 'helm', 'valuesObject') ?? at(fields, 'helm', 'values') ?? '';
     const setFile = mappingsAt(fields, 'helm', 'fileParameters').map(async (one) => {
       const [text = ''] = await read(textAt(one, 'path') ?? '');
-      return `${settingName(one)}=${saveValues(text, workspace.folder)}`;
+      return `${settingName(one)}=${valuesPath(text, workspace)}`;
     });
     const settings = {
       release: textAt(fields, 'helm', 'releaseName') ?? nameOf(application).slice(0, 53),
@@ -63,10 +62,9 @@ export const argoHelm: SourceTool<FileTree | undefined> = {
     const hasCrds = at(fields, 'helm', 'skipCrds') !== true;
     const text = await helmTemplate(
       chartSourceOf(chart, settings, workspace),
-      { hasCrds },
-      workspace,
+      { hasCrds }, scope,
     );
-    return { objects: objectsIn(text, `the output of the chart ${chart.name}`), hasCharts: true };
+    return objectsIn(text, `the output of the chart ${chart.name}`);
   },
 };
 

@@ -3,7 +3,6 @@ import type { JsonObject, KubernetesObject } from '../../../api/meta/object.ts';
 import type { Scope } from '../application.ts';
 import { textAt } from '../fields.ts';
 import type { FileTree } from '../git/file-tree.ts';
-import type { Built } from '../render/run-kustomize.ts';
 import { rootedPath, type GitPlace } from '../revision.ts';
 
 export interface ArgoSource {
@@ -25,7 +24,7 @@ interface SourcePlan {
 export interface SourceTool<Tree = FileTree> {
   /** As in `Application`. */
   plan(source: ArgoSource, tree: Tree): SourcePlan;
-  render(source: ArgoSource, tree: Tree): Promise<Built>;
+  render(source: ArgoSource, tree: Tree): Promise<readonly KubernetesObject[]>;
 }
 
 export const placeOf = (fields: JsonObject): GitPlace => ({

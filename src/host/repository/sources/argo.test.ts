@@ -21,7 +21,7 @@ test('a folder that is renamed under a git generator loses its PVC, and one that
   edit({ 'apps/a': null, 'apps/b/db/pvc.yaml': pvc('data'), 'apps/a/docs/pvc.yaml': pvc('data') });
   expect((await lint()).errors).toEqual(['pvc-deleted wiki/data']);
   // What cannot be read is not taken for removed.
-  for (const broken of [setOf([{ scmProvider: {} }], 'a', 'b'), `${JSON.stringify(set)}]`]) {
+  for (const broken of [setOf([{ scmProvider: {} }], 'a', 'b'), JSON.stringify(set).slice(0, -1)]) {
     edit({ 'set.yaml': broken });
     expect(await lint()).toMatchObject({ errors: [], reasons: expect.arrayContaining([expect.stringMatching(/scmProvider|yaml:/)]) });
   }

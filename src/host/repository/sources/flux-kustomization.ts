@@ -14,7 +14,7 @@ import {
   type Kustomization,
 } from '../render/kustomization-file.ts';
 import { buildKustomization } from '../render/run-kustomize.ts';
-import { rootedPath } from '../revision.ts';
+import { rootedPath, type RenderMode } from '../revision.ts';
 import { kustomizeFields, withCommonMetadata } from './flux-patches.ts';
 import { referenceOf, sourcePlace } from './flux-source.ts';
 import { substitutionOf } from './flux-variables.ts';
@@ -43,11 +43,8 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
   };
   const inputs = source.isHere ? inputsOf(path, read, scope) : [];
   const substitution = once(() => substitutionOf(declaration, scope));
-  const build = async (omitsRemote = false) => {
-    const { objects } = await buildKustomization(read(await source.tree()), {
-      ...scope,
-      omitsRemote,
-    });
+  const build = async (mode: RenderMode = {}) => {
+    const objects = await buildKustomization(read(await source.tree()), { ...scope, ...mode });
     return withNamespaces(objects, 'default');
   };
   const complete = once(build);
@@ -62,7 +59,7 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
     settings: async () => [source.identity, (await substitution()).usedBy(inputs)],
     build: complete,
     render: async () => await finished(await complete()),
-    renderOwnPart: async () => await finished(await build(true)),
+    renderAgain: async (mode) => await finished(await build(mode)),
   };
 }
 

@@ -54,7 +54,7 @@ function applicationOf(
       };
       const source = chartSourceOf(chart, settings, workspace);
       if (!mayDeclare) return { source, chartName: chart.name };
-      const text = await helmTemplate(source, {}, workspace);
+      const text = await helmTemplate(source, {}, revision);
       return { objects: withNamespaces(objectsIn(text, folder), settings.namespace) };
     },
   };

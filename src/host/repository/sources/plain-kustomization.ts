@@ -8,6 +8,7 @@ import {
   readKustomization,
 } from '../render/kustomization-file.ts';
 import { buildKustomization } from '../render/run-kustomize.ts';
+import type { RenderMode } from '../revision.ts';
 
 export const plainKustomization: FileSource = {
   matches: (file, { index }) =>
@@ -17,12 +18,9 @@ export const plainKustomization: FileSource = {
   inputs: (file, revision) => folderInputs(posix.dirname(file), revision),
   variants(file, revision) {
     const folder = posix.dirname(file);
-    const build = async (omitsRemote = false) => {
-      const { objects } = await buildKustomization(readKustomization(revision.tree, folder), {
-        ...revision,
-        omitsRemote,
-      });
-      return withNamespaces(objects, 'default');
+    const build = async (mode: RenderMode = {}) => {
+      const kustomization = readKustomization(revision.tree, folder);
+      return withNamespaces(await buildKustomization(kustomization, { ...revision, ...mode }), 'default');
     };
     const application = {
       key: `kustomization ${folder}`,
@@ -31,7 +29,7 @@ export const plainKustomization: FileSource = {
       inputs: folderInputs(folder, revision),
       build,
       render: async () => ({ objects: await build() }),
-      renderOwnPart: async () => ({ objects: await build(true) }),
+      renderAgain: async (mode: RenderMode) => ({ objects: await build(mode) }),
     };
     return [{ applications: [application] }];
   },
