@@ -32,13 +32,25 @@ const object = (apiVersion, kind, name, spec) => ({ apiVersion, kind, metadata: 
 /** An Application with a chart and with values from the repository, below an app-of-apps. */
 function argo(url) {
   const application = (name, spec) =>
-    object('argoproj.io/v1alpha1', 'Application', name, { destination: { namespace: name }, ...spec });
+    object('argoproj.io/v1alpha1', 'Application', name, {
+      destination: { namespace: name },
+      ...spec,
+    });
   const one = (name, tag) => {
     const helm = { valueFiles: [`$own/values/${name}.yaml`] };
-    const sources = [{ repoURL: url, chart: 'db', targetRevision: '1.0.0', helm }, { repoURL: OWN_URL, ref: 'own' }];
-    return [[`apps/${name}.yaml`, application(name, { sources })], [`values/${name}.yaml`, { tag }]];
+    const sources = [
+      { repoURL: url, chart: 'db', targetRevision: '1.0.0', helm },
+      { repoURL: OWN_URL, ref: 'own' },
+    ];
+    return [
+      [`apps/${name}.yaml`, application(name, { sources })],
+      [`values/${name}.yaml`, { tag }],
+    ];
   };
-  return { one, common: [['root.yaml', application('root', { source: { repoURL: OWN_URL, path: 'apps' } })]] };
+  return {
+    one,
+    common: [['root.yaml', application('root', { source: { repoURL: OWN_URL, path: 'apps' } })]],
+  };
 }
 
 /** A Kustomization with a HelmRelease, below a Kustomization that patches them all. */
@@ -49,15 +61,32 @@ function flux(url) {
   const repository = { kind: 'HelmRepository', name: 'charts', namespace: 'flux-system' };
   const chart = { spec: { chart: 'db', version: '1.0.0', sourceRef: repository } };
   const one = (name, tag) => [
-    [`apps/${name}/ks.yaml`, kustomization(name, { path: `apps/${name}/app`, targetNamespace: name })],
+    [
+      `apps/${name}/ks.yaml`,
+      kustomization(name, { path: `apps/${name}/app`, targetNamespace: name }),
+    ],
     [`apps/${name}/app/kustomization.yaml`, { resources: ['release.yaml'] }],
-    [`apps/${name}/app/release.yaml`, object('helm.toolkit.fluxcd.io/v2', 'HelmRelease', name, { chart, values: { tag } })],
+    [
+      `apps/${name}/app/release.yaml`,
+      object('helm.toolkit.fluxcd.io/v2', 'HelmRelease', name, { chart, values: { tag } }),
+    ],
   ];
-  const patches = [{ target: { kind: 'Kustomization' }, patch: '[{op: add, path: /spec/prune, value: true}]' }];
+  const patches = [
+    { target: { kind: 'Kustomization' }, patch: '[{op: add, path: /spec/prune, value: true}]' },
+  ];
   const common = [
-    ['cluster/apps.yaml', kustomization('apps', { path: 'apps', targetNamespace: 'flux-system', patches })],
-    ['apps/charts.yaml', object('source.toolkit.fluxcd.io/v1', 'HelmRepository', 'charts', { url })],
-    ['apps/kustomization.yaml', { resources: ['charts.yaml', ...NAMES.map((name) => `${name}/ks.yaml`)] }],
+    [
+      'cluster/apps.yaml',
+      kustomization('apps', { path: 'apps', targetNamespace: 'flux-system', patches }),
+    ],
+    [
+      'apps/charts.yaml',
+      object('source.toolkit.fluxcd.io/v1', 'HelmRepository', 'charts', { url }),
+    ],
+    [
+      'apps/kustomization.yaml',
+      { resources: ['charts.yaml', ...NAMES.map((name) => `${name}/ks.yaml`)] },
+    ],
   ];
   return { one, common };
 }
@@ -67,9 +96,15 @@ async function serveChart() {
   const containers = [{ name: 'main', image: 'app:{{ .Values.tag }}', volumeMounts }];
   const set = setOf('db', { containers }, { replicas: 1, storage: '1Gi' });
   const definition = { apiVersion: 'v2', name: 'db', version: '1.0.0' };
-  write(folder, [['db/Chart.yaml', definition], ['db/templates/set.yaml', JSON.stringify(set)]]);
+  write(folder, [
+    ['db/Chart.yaml', definition],
+    ['db/templates/set.yaml', JSON.stringify(set)],
+  ]);
   await run(folder, 'helm', 'package', 'db');
-  const index = JSON.stringify({ apiVersion: 'v1', entries: { db: [{ ...definition, urls: ['db'] }] } });
+  const index = JSON.stringify({
+    apiVersion: 'v1',
+    entries: { db: [{ ...definition, urls: ['db'] }] },
+  });
   const server = createServer(({ url }, response) =>
     response.end(url === '/db' ? readFileSync(join(folder, 'db-1.0.0.tgz')) : index),
   );
@@ -91,11 +126,22 @@ async function measure(tool, { one, common }) {
   write(cwd, [...common, ...NAMES.flatMap((name) => one(name, '1.0'))]);
   await run(cwd, 'git', 'init', '--initial-branch=main');
   await run(cwd, 'git', 'add', '--all');
-  await run(cwd, 'git', '-c', 'user.name=a', '-c', 'user.email=a@example.com', 'commit', '-qm', 'a');
+  await run(
+    cwd,
+    'git',
+    '-c',
+    'user.name=a',
+    '-c',
+    'user.email=a@example.com',
+    'commit',
+    '-qm',
+    'a',
+  );
   write(cwd, one('app-250', '1.1').slice(-1));
   const lint = async (...flags) => {
     const result = await run(cwd, process.execPath, ...flags, command, 'lint');
-    if (!/examined (\d) of \1 changed.* 1 workload/.test(result.stdout)) throw new Error(result.stdout);
+    if (!/examined (\d) of \1 changed.* 1 workload/.test(result.stdout))
+      throw new Error(result.stdout);
     return result;
   };
   const render = async () => {
@@ -111,7 +157,10 @@ async function measure(tool, { one, common }) {
   const ratio = median(rounds.map(({ ms, renders }) => ms / renders)).toFixed(1);
   const time = `${median(rounds.map(({ ms }) => ms)).toFixed(0)} ms = ${ratio} × its two renders (target: 10)`;
   const memory = `${peakMb.toFixed(0)} MB (target: 300)`;
-  row(`lint, one of ${NAMES.length} applications of ${tool}`, `${time}, ${memory}; ${firstMs.toFixed(0)} ms with an empty cache`);
+  row(
+    `lint, one of ${NAMES.length} applications of ${tool}`,
+    `${time}, ${memory}; ${firstMs.toFixed(0)} ms with an empty cache`,
+  );
 }
 
 let server;

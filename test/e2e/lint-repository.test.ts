@@ -1,16 +1,28 @@
 // The exit codes of `ordinal lint` in a repository, and manifests that declare applications.
 import { expect, test } from 'vitest';
-import { chartAt, helmRelease, pvc, repositoryWorkshop } from '../../src/host/repository/repositories.fixture.ts';
+import {
+  chartAt,
+  helmRelease,
+  pvc,
+  repositoryWorkshop,
+} from '../../src/host/repository/repositories.fixture.ts';
 import { ordinal } from './server.ts';
 
 test('an application that was not examined fails, unless the options file accepts that', async (context) => {
   const { cwd, edit } = repositoryWorkshop(context, { 'db/pvc.yaml': pvc('db') }, []);
-  const lint = (...args: string[]) => ordinal(['lint', ...args], { cwd, env: { GITHUB_BASE_REF: '' } });
+  const lint = (...args: string[]) =>
+    ordinal(['lint', ...args], { cwd, env: { GITHUB_BASE_REF: '' } });
   edit({ 'release.yaml': helmRelease('wiki') });
   const { code, stdout } = await lint('-o', 'json');
   const unread = { name: 'shop/wiki', deployer: 'flux', examined: false };
-  expect([code, JSON.parse(stdout).applications]).toEqual([2, [{ ...unread, reason: 'chart does not exist' }]]);
-  expect(await lint('-f', 'release.yaml')).toMatchObject({ code: 2, stdout: expect.stringContaining('this HelmRelease') });
+  expect([code, JSON.parse(stdout).applications]).toEqual([
+    2,
+    [{ ...unread, reason: 'chart does not exist' }],
+  ]);
+  expect(await lint('-f', 'release.yaml')).toMatchObject({
+    code: 2,
+    stdout: expect.stringContaining('this HelmRelease'),
+  });
   const accept = [{ rule: 'not-examined', application: 'shop/wiki', reason: 'it keeps no data' }];
   edit({ 'ordinal-check.yaml': { accept } });
   expect(await lint()).toMatchObject({ code: 0 });
@@ -26,9 +38,14 @@ test('-k inflates charts, -f points to -k, and a variable does not stop the rule
     [`${folder}/kustomization.yaml`]: { helmCharts: [{ name: 'db', valuesInline: { size } }] },
     [`${folder}/pvc.yaml`]: [pvc('a', '${SIZE:=1Gi}', { storageClassName }), pvc('b', '${SIZE}')],
   });
-  const { cwd } = repositoryWorkshop(context, { ...version('old', '5Gi', 'a'), ...version('new', '1Gi', 'b') });
+  const { cwd } = repositoryWorkshop(context, {
+    ...version('old', '5Gi', 'a'),
+    ...version('new', '1Gi', 'b'),
+  });
   const lint = (...args: string[]) => ordinal(['lint', ...args], { cwd });
   expect((await lint('-k', 'new', '--previous', 'old')).stdout).toContain('Found 1 error');
-  expect((await lint('-f', 'new/pvc.yaml', '--previous', 'old/pvc.yaml')).stdout).toContain('Found 1 error');
+  expect((await lint('-f', 'new/pvc.yaml', '--previous', 'old/pvc.yaml')).stdout).toContain(
+    'Found 1 error',
+  );
   expect(await lint('-f', 'new')).toMatchObject({ code: 2, stderr: expect.stringContaining('-k') });
 });

@@ -3,13 +3,23 @@ import { readFileSync, statSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { sourcesOfApplication } from './application-sources.ts';
-import { chartAt, chartServer, fluxFolder, helmRelease, pvc, repositoryWorkshop } from './repositories.fixture.ts';
+import {
+  chartAt,
+  chartServer,
+  fluxFolder,
+  helmRelease,
+  pvc,
+  repositoryWorkshop,
+} from './repositories.fixture.ts';
 
 const FOLDERS = { 'db/pvc.yaml': pvc('db'), 'wiki/pvc.yaml': pvc('wiki') };
 
 test('the working tree is compared with the merge base, and git is left as it was', async (context) => {
   const { git, commit, edit, lint, cwd } = repositoryWorkshop(context, FOLDERS, []);
-  expect(await lint()).toMatchObject({ examined: ['db', 'wiki'], revisions: { previous: undefined } });
+  expect(await lint()).toMatchObject({
+    examined: ['db', 'wiki'],
+    revisions: { previous: undefined },
+  });
   git('branch', 'topic');
   commit({ 'wiki/pvc.yaml': pvc('wiki', '9Gi') });
   git('switch', '--quiet', 'topic');
@@ -17,12 +27,22 @@ test('the working tree is compared with the merge base, and git is left as it wa
   edit({ 'new/pvc.yaml': pvc('new') });
   // `git status` would now refresh the index.
   utimesSync(join(cwd, 'wiki/pvc.yaml'), 1, 1);
-  const index = () => [readFileSync(join(cwd, '.git/index')), statSync(join(cwd, '.git/index')).ino];
+  const index = () => [
+    readFileSync(join(cwd, '.git/index')),
+    statSync(join(cwd, '.git/index')).ino,
+  ];
   const before = index();
-  expect(await lint()).toMatchObject({ errors: ['upgrade-rejected default/db'], examined: ['db', 'new'] });
+  expect(await lint()).toMatchObject({
+    errors: ['upgrade-rejected default/db'],
+    examined: ['db', 'new'],
+  });
   expect(index()).toEqual(before);
-  expect((await lint({ since: 'main', paths: ['wiki'] })).errors).toEqual(['upgrade-rejected default/wiki']);
-  await expect(lint({ since: 'main', paths: ['typo'] })).rejects.toThrow('no application has a file in typo');
+  expect((await lint({ since: 'main', paths: ['wiki'] })).errors).toEqual([
+    'upgrade-rejected default/wiki',
+  ]);
+  await expect(lint({ since: 'main', paths: ['typo'] })).rejects.toThrow(
+    'no application has a file in typo',
+  );
   await expect(lint({ since: '--all' })).rejects.toThrow('is no commit');
   git('branch', '--move', 'main', 'other');
   await expect(lint()).rejects.toThrow('cannot find the default branch');
@@ -35,7 +55,9 @@ test('a chart is downloaded once with the login that Helm has, and --offline mak
   const kustomization = (size: string) => ({
     'db/kustomization.yaml': {
       resources: ['pvc.yaml'],
-      helmCharts: [{ name: 'db', repo: url, version: '1.0.0', releaseName: 'db', valuesInline: { size } }],
+      helmCharts: [
+        { name: 'db', repo: url, version: '1.0.0', releaseName: 'db', valuesInline: { size } },
+      ],
     },
   });
   commit({ ...kustomization('5Gi'), 'db/pvc.yaml': pvc('own') });
@@ -47,7 +69,9 @@ test('a chart is downloaded once with the login that Helm has, and --offline mak
   });
   expect(requests).toEqual([]);
   const repositories = [{ name: 'mine', url, username: 'a', password: 'b' }];
-  Object.assign(tools.environment, { HELM_REPOSITORY_CONFIG: write('repositories.yaml', JSON.stringify({ repositories })) });
+  Object.assign(tools.environment, {
+    HELM_REPOSITORY_CONFIG: write('repositories.yaml', JSON.stringify({ repositories })),
+  });
   for (const offline of [false, false, true]) {
     expect((await lint({ offline })).errors).toContain('upgrade-rejected default/db');
     expect(requests).toEqual(['/index.yaml', '/db.tgz']);

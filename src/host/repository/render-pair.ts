@@ -38,14 +38,21 @@ export async function renderPair(pair: Pair, revision: Revision, { isJudged = tr
   if (upgrade) return upgrade;
   const [before, after] = await Promise.all([alone(previous, revision), alone(current, revision)]);
   const hasSecret = isJudged && after?.objects.some(({ kind }) => kind === 'Secret');
-  const again = hasSecret ? await pair.current?.application.renderAgain?.({ isRepeat: true }) : undefined;
-  return { previous: before, current: after && again ? { ...after, repeated: again.objects } : after };
+  const again = hasSecret
+    ? await pair.current?.application.renderAgain?.({ isRepeat: true })
+    : undefined;
+  return {
+    previous: before,
+    current: after && again ? { ...after, repeated: again.objects } : after,
+  };
 }
 
 /** A chart that cannot be downloaded does not hide the manifests beside it. */
 async function ownParts(pair: Pair, gap: string | undefined) {
   const part = async (node: Pair['current']): Promise<Rendered | undefined> => {
-    const output = await node?.application.renderAgain?.({ omitsRemote: true }).catch(() => undefined);
+    const output = await node?.application
+      .renderAgain?.({ omitsRemote: true })
+      .catch(() => undefined);
     return output && { objects: output.objects, gap };
   };
   const [previous, current] = await Promise.all([part(pair.previous), part(pair.current)]);

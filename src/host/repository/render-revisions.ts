@@ -44,7 +44,11 @@ export async function renderRevisions(
   ];
   const chosen = new Set(choice.chosen);
   const results: Results = new Map(
-    await inParallel(all, async (pair) => [pair, await renderPair(pair, revision, { isJudged: chosen.has(pair) })] as const),
+    await inParallel(
+      all,
+      async (pair) =>
+        [pair, await renderPair(pair, revision, { isJudged: chosen.has(pair) })] as const,
+    ),
   );
   for (const [pair, result] of results) {
     const isGuess = sidesOf(pair).every(({ root }) => root.isGuess);

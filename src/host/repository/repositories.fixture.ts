@@ -17,7 +17,12 @@ export type Contents = Record<string, string | object | null>;
 export const OWN_URL = 'https://git.example.com/shop/cluster.git';
 
 const textOf = (content: string | object) =>
-  typeof content === 'string' ? content : [content].flat().map((one) => JSON.stringify(one)).join('\n---\n');
+  typeof content === 'string'
+    ? content
+    : [content]
+        .flat()
+        .map((one) => JSON.stringify(one))
+        .join('\n---\n');
 
 export function repositoryWorkshop(context: TestContext, files: Contents, needs = ['kustomize']) {
   skipWithout(context, ['git', ...needs]);
@@ -45,9 +50,13 @@ export function repositoryWorkshop(context: TestContext, files: Contents, needs 
   mkdirSync(cwd);
   git('init', '--quiet', '--initial-branch=main');
   commit(files);
-  const read = (options: Partial<RepositoryOptions> = {}) => readRepository({ cwd, ...options }, workshop.tools);
+  const read = (options: Partial<RepositoryOptions> = {}) =>
+    readRepository({ cwd, ...options }, workshop.tools);
   const lint = async (options: Partial<RepositoryOptions> & { paths?: string[] } = {}) => {
-    const { revisions, unread } = await renderRepository(await read(options), { paths: options.paths ?? [], cwd });
+    const { revisions, unread } = await renderRepository(await read(options), {
+      paths: options.paths ?? [],
+      cwd,
+    });
     const { findings, applications = [] } = lintApplications(revisions);
     const found = (wanted: string) =>
       findings
@@ -56,7 +65,10 @@ export function repositoryWorkshop(context: TestContext, files: Contents, needs 
     return {
       errors: found('error'),
       warnings: found('warning'),
-      examined: applications.filter((one) => one.examined).map(({ name }) => name).sort(),
+      examined: applications
+        .filter((one) => one.examined)
+        .map(({ name }) => name)
+        .sort(),
       reasons: applications.flatMap(({ reason }) => reason ?? []),
       unread,
       revisions,
@@ -98,7 +110,9 @@ export const helmRelease = (name: string, spec: object = {}) => ({
   kind: 'HelmRelease',
   metadata: { name, namespace: 'shop' },
   spec: {
-    chart: { spec: { chart: './chart', sourceRef: { kind: 'GitRepository', name: 'flux-system' } } },
+    chart: {
+      spec: { chart: './chart', sourceRef: { kind: 'GitRepository', name: 'flux-system' } },
+    },
     ...spec,
   },
 });

@@ -2,14 +2,26 @@
 import { existsSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { argo, chartAt, OWN_URL, pvc, repositoryWorkshop, type Contents } from './repositories.fixture.ts';
+import {
+  argo,
+  chartAt,
+  OWN_URL,
+  pvc,
+  repositoryWorkshop,
+  type Contents,
+} from './repositories.fixture.ts';
 
 test('no reference and no link leads out of the repository', async (context) => {
   const { edit, lint, write, root, cwd } = repositoryWorkshop(context, {});
   const file = write('outside/pvc.yaml', JSON.stringify(pvc('outside')));
   write('outside/kustomization.yaml', 'resources: [pvc.yaml]');
   write('outside/Chart.yaml', '{apiVersion: v2, name: outside, version: 1.0.0}');
-  const plugin = JSON.stringify({ apiVersion: 'builtin', kind: 'ConfigMapGenerator', metadata: { name: 'a' }, Files: [file] });
+  const plugin = JSON.stringify({
+    apiVersion: 'builtin',
+    kind: 'ConfigMapGenerator',
+    metadata: { name: 'a' },
+    Files: [file],
+  });
   const kustomizations = [
     { resources: [file] },
     { resources: ['../../outside'] },
@@ -22,11 +34,15 @@ test('no reference and no link leads out of the repository', async (context) => 
   ];
   const dependencies = [{ name: 'outside', version: '1.0.0', repository: 'file://../../outside' }];
   edit({
-    ...Object.fromEntries(kustomizations.map((one, index) => [`k${index}/kustomization.yaml`, one])),
+    ...Object.fromEntries(
+      kustomizations.map((one, index) => [`k${index}/kustomization.yaml`, one]),
+    ),
     ...chartAt('dependent', { dependencies }),
     ...chartAt('linked'),
     ...chartAt('chart'),
-    'values.yaml': argo('values', { source: { repoURL: OWN_URL, path: 'chart', helm: { valueFiles: ['../../outside/pvc.yaml'] } } }),
+    'values.yaml': argo('values', {
+      source: { repoURL: OWN_URL, path: 'chart', helm: { valueFiles: ['../../outside/pvc.yaml'] } },
+    }),
     'url.yaml': argo('url', { source: { repoURL: root, path: 'outside' } }),
   });
   symlinkSync('../outside', join(cwd, 'link'));
@@ -35,7 +51,8 @@ test('no reference and no link leads out of the repository', async (context) => 
   const { examined, reasons } = await lint();
   expect(examined).toEqual([]);
   expect(reasons).toHaveLength(kustomizations.length + 4);
-  for (const reason of reasons) expect(reason).toMatch(/outside the repository|no URL of a git server/);
+  for (const reason of reasons)
+    expect(reason).toMatch(/outside the repository|no URL of a git server/);
 });
 
 test('a plugin of kustomize runs only with --allow-exec', async (context) => {
@@ -43,7 +60,11 @@ test('a plugin of kustomize runs only with --allow-exec', async (context) => {
   const annotations = { 'config.kubernetes.io/function': 'exec: {path: ./run.sh}' };
   edit({
     'db/kustomization.yaml': { generators: ['plugin.yaml'] },
-    'db/plugin.yaml': { apiVersion: 'example.com/v1', kind: 'Disk', metadata: { name: 'a', annotations } },
+    'db/plugin.yaml': {
+      apiVersion: 'example.com/v1',
+      kind: 'Disk',
+      metadata: { name: 'a', annotations },
+    },
     'db/run.sh': `#!/bin/sh\ncat >${root}/ran; echo '${JSON.stringify(pvc('db'))}'`,
   });
   expect((await lint()).reasons).toEqual([expect.stringContaining('only with --allow-exec')]);
@@ -63,13 +84,23 @@ test('a helmfile runs no hook and no command, and reads nothing outside', async 
     vals: `note: {{ print "ref" "+file://${outside}" }}`,
   };
   const release = (name: string, values: string) => ({ name, chart: './chart', values: [values] });
-  const files: Contents = Object.fromEntries(Object.entries(templates).map(([name, text]) => [`${name}.gotmpl`, text]));
+  const files: Contents = Object.fromEntries(
+    Object.entries(templates).map(([name, text]) => [`${name}.gotmpl`, text]),
+  );
   const hooks = [{ events: ['prepare'], command: 'touch', args: [ran] }];
-  const releases = [...Object.keys(templates).map((name) => release(name, `${name}.gotmpl`)), release('path', outside)];
-  edit({ ...files, 'helmfile.yaml': `hooks: ${JSON.stringify(hooks)}\nreleases: ${JSON.stringify(releases)}` });
+  const releases = [
+    ...Object.keys(templates).map((name) => release(name, `${name}.gotmpl`)),
+    release('path', outside),
+  ];
+  edit({
+    ...files,
+    'helmfile.yaml': `hooks: ${JSON.stringify(hooks)}\nreleases: ${JSON.stringify(releases)}`,
+  });
   const { examined, reasons } = await lint();
   expect(examined).toEqual(['default/vals']);
-  expect(reasons.map((one) => /--allow-exec|outside the repository/.test(one))).toEqual(Array(5).fill(true));
+  expect(reasons.map((one) => /--allow-exec|outside the repository/.test(one))).toEqual(
+    Array(5).fill(true),
+  );
   expect(existsSync(ran)).toBe(false);
   await lint({ allowExec: true });
   expect(existsSync(ran)).toBe(true);

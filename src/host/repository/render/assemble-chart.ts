@@ -73,8 +73,10 @@ export async function assembleChart(
       .map(([path, content]) => [`${folder}/${path}`, content] as const);
     const hasSchemas = [...files.keys()].some(isSchema);
     const copy = new Map(kept);
- const parent = shared(workspace, `folder ${digestOfFiles(copy)}`, () => writeFolder(copy, workspace));
- return { folder: join(parent, folder), name, hasSchemas, text };
+    const parent = shared(workspace, `folder ${digestOfFiles(copy)}`, () =>
+      writeFolder(copy, workspace),
+    );
+    return { folder: join(parent, folder), name, hasSchemas, text };
   };
   if ('tree' in place) return await assemble();
   return await shared(workspace, `chart ${jsonText(place)} ${checksValues}`, assemble);

@@ -50,6 +50,7 @@ export async function inflateChart(
   const hasCrds = at(entry, 'includeCRDs') === true;
   return await helmTemplate(
     source,
-    { hasCrds, hasHooks: at(entry, 'skipHooks') !== true }, revision,
+    { hasCrds, hasHooks: at(entry, 'skipHooks') !== true },
+    revision,
   );
 }

@@ -10,7 +10,13 @@ import { fileTree } from '../git/file-tree.ts';
 import { objectsIn } from '../manifest-index.ts';
 import type { Revision } from '../revision.ts';
 import { decrypted } from '../unknown-values.ts';
-import { digestOfFiles, programEnvironment, shared, writeFolder, type Workspace } from '../workspace.ts';
+import {
+  digestOfFiles,
+  programEnvironment,
+  shared,
+  writeFolder,
+  type Workspace,
+} from '../workspace.ts';
 import { copyKustomization, type KustomizationCopy } from './copy-kustomization.ts';
 import type { Kustomization } from './kustomization-file.ts';
 

@@ -1,7 +1,11 @@
 import { expect, test } from 'vitest';
 import { substituteValue } from './substitute.ts';
 
-const VALUES = new Map([['APP', 'my-app-db'], ['PORT', '80'], ['EMPTY', '']]);
+const VALUES = new Map([
+  ['APP', 'my-app-db'],
+  ['PORT', '80'],
+  ['EMPTY', ''],
+]);
 
 test.each([
   ['${APP}.${NONE}x', 'my-app-db.x'],

@@ -45,7 +45,9 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): 
     }
     const objects = withNamespaces(outputs.flat(), namespace);
     // Of objects with the same name, the last counts.
-    const distinct = new Map(objects.map((one, index) => [nameOf(one) ? identityOf(one) : index, one]));
+    const distinct = new Map(
+      objects.map((one, index) => [nameOf(one) ? identityOf(one) : index, one]),
+    );
     return { objects: [...distinct.values()] };
   };
   return {

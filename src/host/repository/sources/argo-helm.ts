@@ -60,10 +60,7 @@ export const argoHelm: SourceTool<FileTree | undefined> = {
     const chart =
       checksValues && unchecked.hasSchemas ? await assembleChart(place, workspace) : unchecked;
     const hasCrds = at(fields, 'helm', 'skipCrds') !== true;
-    const text = await helmTemplate(
-      chartSourceOf(chart, settings, workspace),
-      { hasCrds }, scope,
-    );
+    const text = await helmTemplate(chartSourceOf(chart, settings, workspace), { hasCrds }, scope);
     return objectsIn(text, `the output of the chart ${chart.name}`);
   },
 };

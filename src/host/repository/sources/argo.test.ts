@@ -1,5 +1,12 @@
 import { expect, test } from 'vitest';
-import { argo, chartAt, chartServer, OWN_URL, pvc, repositoryWorkshop } from '../repositories.fixture.ts';
+import {
+  argo,
+  chartAt,
+  chartServer,
+  OWN_URL,
+  pvc,
+  repositoryWorkshop,
+} from '../repositories.fixture.ts';
 
 const own = (path: string, more: object = {}) => ({ source: { repoURL: OWN_URL, path, ...more } });
 
@@ -16,14 +23,21 @@ const setOf = (generators: object[], name: string, path: string, more: object = 
 test('a folder that is renamed under a git generator loses its PVC, and one that moves does not', async (context) => {
   const git = { repoURL: OWN_URL, directories: [{ path: 'apps/*/*' }] };
   const set = setOf([{ git }], '{{path.basename}}', '{{ path }}');
-  const files = { 'set.yaml': set, 'apps/a/db/pvc.yaml': pvc('data'), 'apps/a/wiki/pvc.yaml': pvc('data') };
+  const files = {
+    'set.yaml': set,
+    'apps/a/db/pvc.yaml': pvc('data'),
+    'apps/a/wiki/pvc.yaml': pvc('data'),
+  };
   const { edit, lint } = repositoryWorkshop(context, files, []);
   edit({ 'apps/a': null, 'apps/b/db/pvc.yaml': pvc('data'), 'apps/a/docs/pvc.yaml': pvc('data') });
   expect((await lint()).errors).toEqual(['pvc-deleted wiki/data']);
   // What cannot be read is not taken for removed.
   for (const broken of [setOf([{ scmProvider: {} }], 'a', 'b'), JSON.stringify(set).slice(0, -1)]) {
     edit({ 'set.yaml': broken });
-    expect(await lint()).toMatchObject({ errors: [], reasons: expect.arrayContaining([expect.stringMatching(/scmProvider|yaml:/)]) });
+    expect(await lint()).toMatchObject({
+      errors: [],
+      reasons: expect.arrayContaining([expect.stringMatching(/scmProvider|yaml:/)]),
+    });
   }
 });
 
@@ -34,21 +48,36 @@ test('Go templates combine a list with the files of a git generator', async (con
   ];
   const templatePatch = 'spec: {source: {helm: {valuesObject: {size: {{ .size }} }}}}';
   const name = '{{ .path.basename }}-{{ .stage | normalize }}';
-  const { edit, lint } = repositoryWorkshop(context, {
+  const { edit, lint } = repositoryWorkshop(
+    context,
+    {
       ...chartAt('chart'),
-      'set.yaml': setOf([{ matrix: { generators } }], name, 'chart', { goTemplate: true, templatePatch }),
+      'set.yaml': setOf([{ matrix: { generators } }], name, 'chart', {
+        goTemplate: true,
+        templatePatch,
+      }),
       'apps/db/prod.json': { size: '9Gi' },
       'apps/db/test.json': { size: '9Gi' },
-    }, []);
+    },
+    [],
+  );
   edit({ 'apps/db/prod.json': { size: '1Gi' } });
-  expect(await lint()).toMatchObject({ errors: ['upgrade-rejected db-prod/db-prod'], examined: ['argocd/db-prod'] });
+  expect(await lint()).toMatchObject({
+    errors: ['upgrade-rejected db-prod/db-prod'],
+    examined: ['argocd/db-prod'],
+  });
 });
 
 test('a chart of Applications leads to a remote chart with values from a second source', async (context) => {
   const workshop = repositoryWorkshop(context, {}, []);
   const { url } = await chartServer(workshop, context);
   const sources = [
-    { repoURL: url, chart: 'db', targetRevision: '1.0.0', helm: { valueFiles: ['$own/{{ .Values.stage }}.yaml'] } },
+    {
+      repoURL: url,
+      chart: 'db',
+      targetRevision: '1.0.0',
+      helm: { valueFiles: ['$own/{{ .Values.stage }}.yaml'] },
+    },
     { repoURL: OWN_URL, ref: 'own' },
   ];
   const { spec } = argo('db', { sources });
@@ -61,12 +90,17 @@ test('a chart of Applications leads to a remote chart with values from a second 
     'test.yaml': 'size: 9Gi',
   });
   workshop.edit({ 'prod.yaml': 'size: 1Gi' });
-  expect(await workshop.lint()).toMatchObject({ errors: ['upgrade-rejected shop/db'], examined: ['argocd/db (prod)'] });
+  expect(await workshop.lint()).toMatchObject({
+    errors: ['upgrade-rejected shop/db'],
+    examined: ['argocd/db (prod)'],
+  });
 });
 
 test('an Application edits its kustomization, which may have a remote file', async (context) => {
   const workshop = repositoryWorkshop(context, {});
-  const { url } = await chartServer(workshop, context, { files: { '/pvc.yaml': JSON.stringify(pvc('data')) } });
+  const { url } = await chartServer(workshop, context, {
+    files: { '/pvc.yaml': JSON.stringify(pvc('data')) },
+  });
   workshop.commit({
     'root.yaml': argo('root', own('apps')),
     'apps/db.yaml': argo('db', own('db')),
@@ -81,7 +115,9 @@ test('an Application edits its kustomization, which may have a remote file', asy
 });
 
 test('an Application that is pinned to a tag changes only with that tag', async (context) => {
-  const pinned = (targetRevision: string) => ({ 'db.yaml': argo('db', own('db', { targetRevision })) });
+  const pinned = (targetRevision: string) => ({
+    'db.yaml': argo('db', own('db', { targetRevision })),
+  });
   const { git, commit, edit, lint } = repositoryWorkshop(context, { 'db/pvc.yaml': pvc('db') }, []);
   git('tag', 'v1.0.0');
   commit({ ...pinned('v1.0.0'), 'db/pvc.yaml': pvc('db', '1Gi') });

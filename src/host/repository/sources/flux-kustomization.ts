@@ -16,7 +16,7 @@ import {
 import { buildKustomization } from '../render/run-kustomize.ts';
 import { rootedPath, type RenderMode } from '../revision.ts';
 import { kustomizeFields, withCommonMetadata } from './flux-patches.ts';
-import { referenceOf, sourcePlace } from './flux-source.ts';
+import { originOf, referenceOf, sourcePlace } from './flux-source.ts';
 import { substitutionOf } from './flux-variables.ts';
 
 export const fluxKustomization: DeclaredSource = {
@@ -34,8 +34,8 @@ const ALWAYS_IGNORED = `.github/ .circleci/ .travis.yml .gitlab-ci.yml appveyor.
 
 function applicationOf(declaration: KubernetesObject, scope: Scope): Application {
   const spec = mappingAt(declaration, 'spec');
-  const path = rootedPath(textAt(spec, 'path'));
-  const reference = referenceOf(spec['sourceRef'], declaration);
+  const given = referenceOf(spec['sourceRef'], declaration);
+  const { reference, path } = originOf(given, rootedPath(textAt(spec, 'path')), scope);
   const source = sourcePlace(reference, path, scope);
   const read = (tree: FileTree) => {
     const ignore = textAt(scope.known(reference), 'spec', 'ignore');

@@ -1,10 +1,11 @@
 // Flux's references to sources: which repository and which revision they mean.
+import { posix } from 'node:path';
 import { namespaceOf, type KubernetesObject } from '../../../api/meta/object.ts';
 import { inputError } from '../../application/application-source.ts';
 import type { Reference, Scope } from '../application.ts';
-import { textAt } from '../fields.ts';
-import type { FileTree } from '../git/file-tree.ts';
-import type { GitPlace } from '../revision.ts';
+import { mappingsAt, textAt } from '../fields.ts';
+import { isWithin, type FileTree } from '../git/file-tree.ts';
+import { rootedPath, type GitPlace } from '../revision.ts';
 
 export const referenceOf = (field: unknown, from: KubernetesObject): Reference => ({
   kind: textAt(field, 'kind') ?? '',
@@ -14,6 +15,29 @@ export const referenceOf = (field: unknown, from: KubernetesObject): Reference =
 
 export const notFound = ({ kind, namespace, name }: Reference) =>
   inputError(`the ${kind} ${namespace}/${name} is not in the repository`);
+
+/**
+ * An ArtifactGenerator copies folders of other sources into an ExternalArtifact. This follows a path
+ * back to its source.
+ */
+export function originOf(reference: Reference, path: string, { index }: Scope) {
+  const generators = reference.kind === 'ExternalArtifact' ? index.objectsOfKind('ArtifactGenerator') : [];
+  const origins = generators.flatMap(([, generator]) =>
+    mappingsAt(generator, 'spec', 'artifacts')
+      .filter(({ name }) => name === reference.name)
+      .flatMap((artifact) => mappingsAt(artifact, 'copy'))
+      .flatMap((copy) => {
+        const [, alias, from] = /^@([^/]+)\/([^*]*)\*\*$/.exec(textAt(copy, 'from') ?? '') ?? [];
+        const to = rootedPath(textAt(copy, 'to')?.replace(/^@artifact/, '') || '.');
+        const source = mappingsAt(generator, 'spec', 'sources').find((one) => one['alias'] === alias);
+        if (from === undefined || !source || !isWithin(path, to)) return [];
+        const namespace = textAt(source, 'namespace') ?? reference.namespace;
+        const inner = rootedPath(`${from}${posix.relative(`/${to}`, `/${path}`)}`);
+        return { reference: { ...referenceOf(source, generator), namespace }, path: inner };
+      }),
+  );
+  return origins.at(-1) ?? { reference, path };
+}
 
 export interface SourcePlace {
   /** The files are in the revision that is examined. */

@@ -1,5 +1,12 @@
 import { expect, test } from 'vitest';
-import { chartAt, chartServer, fluxFolder, helmRelease, pvc, repositoryWorkshop } from '../repositories.fixture.ts';
+import {
+  chartAt,
+  chartServer,
+  fluxFolder,
+  helmRelease,
+  pvc,
+  repositoryWorkshop,
+} from '../repositories.fixture.ts';
 
 const settings = (data: object, kind = 'ConfigMap', namespace = 'flux-system') => ({
   apiVersion: 'v1',
@@ -9,7 +16,11 @@ const settings = (data: object, kind = 'ConfigMap', namespace = 'flux-system') =
 });
 const from = (kind: string) => ({ substituteFrom: [{ kind, name: 'settings' }] });
 const withDisk = (name: string) =>
-  fluxFolder(name, './empty', { targetNamespace: 'shop', components: ['../disk'], postBuild: { substitute: { APP: name } } });
+  fluxFolder(name, './empty', {
+    targetNamespace: 'shop',
+    components: ['../disk'],
+    postBuild: { substitute: { APP: name } },
+  });
 
 const TREE = {
   'cluster/apps.yaml': fluxFolder('apps', './apps', {
@@ -26,7 +37,11 @@ const TREE = {
   'apps/wiki.yaml': fluxFolder('wiki', './wiki'),
   'wiki/pvc.yaml': pvc('wiki'),
   'empty/README.md': '',
-  'disk/kustomization.yaml': { apiVersion: 'kustomize.config.k8s.io/v1alpha1', kind: 'Component', resources: ['pvc.yaml'] },
+  'disk/kustomization.yaml': {
+    apiVersion: 'kustomize.config.k8s.io/v1alpha1',
+    kind: 'Component',
+    resources: ['pvc.yaml'],
+  },
   'disk/pvc.yaml': pvc('${APP}', '${SIZE:=1Gi}'),
 };
 
@@ -53,14 +68,25 @@ test('an application that is switched off or archived is removed, although its f
 test('each cluster has its own variables, and its folder may be renamed', async (context) => {
   const cluster = (name: string, size: string) => ({
     [`${name}/sync.yaml`]: fluxFolder('flux-system', name),
-    [`${name}/db.yaml`]: [settings({ SIZE: size }), fluxFolder('db', 'db', { postBuild: from('ConfigMap') })],
+    [`${name}/db.yaml`]: [
+      settings({ SIZE: size }),
+      fluxFolder('db', 'db', { postBuild: from('ConfigMap') }),
+    ],
   });
-  const files = { ...cluster('prod', '9Gi'), ...cluster('test', '5Gi'), 'db/pvc.yaml': pvc('db', '${SIZE}') };
+  const files = {
+    ...cluster('prod', '9Gi'),
+    ...cluster('test', '5Gi'),
+    'db/pvc.yaml': pvc('db', '${SIZE}'),
+  };
   const { edit, lint } = repositoryWorkshop(context, files);
   edit({ ...cluster('prod', '5Gi'), test: null, ...cluster('staging', '5Gi') });
   expect(await lint()).toMatchObject({
     errors: ['upgrade-rejected default/db'],
-    examined: ['flux-system/db (prod)', 'flux-system/flux-system (prod)', 'flux-system/flux-system (staging)'],
+    examined: [
+      'flux-system/db (prod)',
+      'flux-system/flux-system (prod)',
+      'flux-system/flux-system (staging)',
+    ],
   });
 });
 
@@ -92,14 +118,21 @@ test('a HelmRelease is affected by its chart, its values and its source in other
     metadata: { name: 'charts', namespace: 'shop' },
     spec: { url: address },
   });
-  const values = (size: string) => settings({ 'values.yaml': `size: ${size}` }, 'ConfigMap', 'shop');
+  const values = (size: string) =>
+    settings({ 'values.yaml': `size: ${size}` }, 'ConfigMap', 'shop');
   commit({
     ...chartAt('chart'),
     'cluster/all.yaml': ['common', 'local', 'remote'].map((name) => fluxFolder(name, name)),
     'common/all.yaml': [repository(url), values('9Gi')],
     'local/release.yaml': helmRelease('local'),
     'remote/release.yaml': helmRelease('remote', {
-      chart: { spec: { chart: 'db', version: '1.x', sourceRef: { kind: 'HelmRepository', name: 'charts' } } },
+      chart: {
+        spec: {
+          chart: 'db',
+          version: '1.x',
+          sourceRef: { kind: 'HelmRepository', name: 'charts' },
+        },
+      },
       valuesFrom: [{ kind: 'ConfigMap', name: 'settings' }],
     }),
   });
@@ -117,7 +150,10 @@ test('a post-renderer and a ResourceSet change what is deployed', async (context
     apiVersion: 'fluxcd.controlplane.io/v1',
     kind: 'ResourceSet',
     metadata: { name: 'disks', namespace: 'shop' },
-    spec: { inputs, resources: [pvc('<< inputs.name | slugify >>', '<< get inputs "size" | default "1Gi" >>')] },
+    spec: {
+      inputs,
+      resources: [pvc('<< inputs.name | slugify >>', '<< get inputs "size" | default "1Gi" >>')],
+    },
   });
   const { edit, lint } = repositoryWorkshop(context, {
     ...chartAt('chart'),
@@ -129,5 +165,8 @@ test('a post-renderer and a ResourceSet change what is deployed', async (context
     'release.yaml': helmRelease('db', { postRenderers: [{ kustomize: { patches } }] }),
     'set.yaml': set([{ name: 'My Disk' }]),
   });
-  expect((await lint()).errors.sort()).toEqual(['upgrade-rejected shop/db', 'upgrade-rejected shop/my-disk']);
+  expect((await lint()).errors.sort()).toEqual([
+    'upgrade-rejected shop/db',
+    'upgrade-rejected shop/my-disk',
+  ]);
 });

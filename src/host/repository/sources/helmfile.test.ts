@@ -24,7 +24,8 @@ releases:
     set: [{name: list, values: [a, b]}, {name: stage, value: {{ .Environment.Name }} }]
   - {name: unused, chart: ../chart, condition: unused.enabled}
 `,
-  'deploy/environments.yaml': 'environments: {prod: {values: [all.yaml, prod.yaml]}, test: {values: [all.yaml]}}',
+  'deploy/environments.yaml':
+    'environments: {prod: {values: [all.yaml, prod.yaml]}, test: {values: [all.yaml]}}',
   'deploy/all.yaml': '{size: 5Gi, count: 1000000, unused: {enabled: false}}',
   'deploy/prod.yaml': 'size: 9Gi',
   'deploy/db.yaml.gotmpl': `
@@ -45,11 +46,21 @@ test('the releases of the changed environment are those that helmfile renders', 
   const { examined, errors, revisions } = await lint();
   expect(examined).toEqual(['shop/db (prod)', 'shop/wiki (prod)']);
   expect(errors).toHaveLength(2);
-  const text = execFileSync('helmfile', ['--file=deploy/helmfile.yaml.gotmpl', '--environment=prod', '--quiet', 'template', '--skip-deps'], {
-    cwd,
-    env: { ...tools.environment, HELMFILE_UPGRADE_NOTICE_DISABLED: 'true' },
-    encoding: 'utf8',
-  });
+  const text = execFileSync(
+    'helmfile',
+    [
+      '--file=deploy/helmfile.yaml.gotmpl',
+      '--environment=prod',
+      '--quiet',
+      'template',
+      '--skip-deps',
+    ],
+    {
+      cwd,
+      env: { ...tools.environment, HELMFILE_UPGRADE_NOTICE_DISABLED: 'true' },
+      encoding: 'utf8',
+    },
+  );
   const expected = withNamespaces(objectsIn(text, 'helmfile'), 'shop');
   expect(new Set(revisions.current.flatMap(({ objects }) => objects))).toEqual(new Set(expected));
 });

@@ -20,7 +20,10 @@ export const plainKustomization: FileSource = {
     const folder = posix.dirname(file);
     const build = async (mode: RenderMode = {}) => {
       const kustomization = readKustomization(revision.tree, folder);
-      return withNamespaces(await buildKustomization(kustomization, { ...revision, ...mode }), 'default');
+      return withNamespaces(
+        await buildKustomization(kustomization, { ...revision, ...mode }),
+        'default',
+      );
     };
     const application = {
       key: `kustomization ${folder}`,
