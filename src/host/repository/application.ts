@@ -40,6 +40,8 @@ export interface Application {
   readonly reads?: readonly string[] | undefined;
   /** What else it depends on, besides its declaration and its inputs. */
   readonly settings?: (() => Promise<unknown>) | undefined;
+  /** The branches of this repository that it follows. The working tree stands for them. */
+  readonly branches?: readonly string[] | undefined;
   /** The folders that it manages. What is in them and is no input is switched off. */
   readonly folders?: readonly string[] | undefined;
   /** Its objects may declare applications, although none of its inputs shows that. */

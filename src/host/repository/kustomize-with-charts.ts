@@ -17,7 +17,11 @@ export async function kustomizeWithCharts(given: string, tools: ToolsWithFolder)
   );
   const root = top ?? parse(folder).root;
   const tree = diskTree(root);
-  const [revision] = revisionsOf([tree], [], { ...tools, root, results: new Map() });
+  const [revision] = revisionsOf(
+    [tree],
+    { remotes: [], tags: [] },
+    { ...tools, root, results: new Map() },
+  );
   if (!revision) return [];
   const kustomization = readKustomization(tree, relative(root, folder).replaceAll(sep, '/') || '.');
   return [...(await buildKustomization(kustomization, revision))];

@@ -3,6 +3,7 @@ import { posix } from 'node:path';
 import { nameOf } from '../../api/meta/object.ts';
 import type { Place, SourceFile } from '../../lint/plan/repository/rendered-application.ts';
 import type { Node } from './node.ts';
+import { mappingAt, mappingsAt, textAt } from './fields.ts';
 import { isWithin } from './git/file-tree.ts';
 import type { Revision } from './revision.ts';
 
@@ -49,7 +50,24 @@ export function pathsOf(node: Node, revision: Revision): string[] {
   return [...new Set(all.map((one) => revision.tree.realPath(one) ?? one))];
 }
 
+/** The files of the objects from which a declaration takes its values, variables or chart. */
+function referredPaths({ application: { declaration } }: Node, { index }: Revision): string[] {
+  const spec = mappingAt(declaration, 'spec');
+  const references = [
+    ...mappingsAt(spec, 'valuesFrom'),
+    ...mappingsAt(spec, 'postBuild', 'substituteFrom'),
+    ...mappingsAt(spec, 'inputsFrom').map((one) => ({ kind: 'ResourceSetInputProvider', ...one })),
+    mappingAt(spec, 'chartRef'),
+  ];
+  return references.flatMap((reference) =>
+    index
+      .objectsOfKind(textAt(reference, 'kind') ?? '')
+      .filter(([, one]) => nameOf(one) === (textAt(reference, 'name') ?? nameOf(one)))
+      .map(([file]) => file),
+  );
+}
+
 export const filesOf = (node: Node, revision: Revision): SourceFile[] =>
-  pathsOf(node, revision)
+  [...new Set([...pathsOf(node, revision), ...referredPaths(node, revision)])]
     .filter((path) => /\.(ya?ml|json|tpl|gotmpl|env)$/.test(path) && revision.tree.isFile(path))
     .map((path) => ({ path, text: revision.index.textOf(path) }));

@@ -44,10 +44,11 @@ export async function readRepository(
   const tools = { ...given, environment };
   const root = await repositoryRoot(cwd, tools);
   const git = { ...tools, cwd: root };
-  const [base, tree, remotes] = await Promise.all([
+  const [base, tree, remotes, tags] = await Promise.all([
     findBase(since, git),
     workingTree(git),
     askGit(['config', '--get-regexp', '^remote\\..*\\.url$'], git),
+    askGit(['tag', '--list'], git),
   ]);
   const old = base && (await commitTree(base.commit, git, tree));
   const changedFiles = old ? changedPaths(old, tree) : [];
@@ -64,7 +65,9 @@ export async function readRepository(
   const urls = remotes?.split('\n').map((line) => line.slice(line.indexOf(' ') + 1)) ?? [];
   const trees = old && changedFiles.length > 0 ? [tree, old] : [tree];
   const [current, previous] = await Promise.all(
-    revisionsOf(trees, urls, workspace).map(findDeployment),
+    revisionsOf(trees, { remotes: urls, tags: tags?.split('\n') ?? [] }, workspace).map(
+      findDeployment,
+    ),
   );
   if (!current || current.roots.length + (previous?.roots.length ?? 0) === 0) {
     throw inputError(

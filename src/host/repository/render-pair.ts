@@ -11,8 +11,8 @@ import type { Revision } from './revision.ts';
 
 export type Rendered = Pick<
   RenderedApplication,
-  'objects' | 'repeated' | 'chart' | 'unknown' | 'failure'
-> & { readonly gap?: string | undefined };
+  'objects' | 'repeated' | 'chart' | 'unknown' | 'failure' | 'gap'
+>;
 
 type Result = Output | Release | OrdinalError | undefined;
 type Renders = Awaited<ReturnType<typeof renderCharts>>['renders'];
@@ -43,8 +43,15 @@ export async function renderPair(pair: Pair, revision: Revision, { isJudged = tr
     : undefined;
   return {
     previous: before,
-    current: after && again ? { ...after, repeated: again.objects } : after,
+    current: after && { ...after, ...(again && { repeated: again.objects }), gap: branchGap(pair) },
   };
+}
+
+function branchGap({ previous, current }: Pair): string | undefined {
+  const [before = [], after = []] = [previous, current].map((node) => node?.application.branches);
+  const other = before.length > 0 ? after.find((branch) => !before.includes(branch)) : undefined;
+  if (other === undefined) return undefined;
+  return `it now follows ${other ? `the branch ${other}` : 'the default branch'}, and the branches were not compared`;
 }
 
 /** A chart that cannot be downloaded does not hide the manifests beside it. */

@@ -32,10 +32,15 @@ export interface Revision extends RenderMode {
   treeOf(place: GitPlace): Promise<FileTree>;
 }
 
-/** `remotes` has the URLs of the clone's remotes. */
+interface Clone {
+  /** The URLs of its remotes. */
+  readonly remotes: readonly string[];
+  readonly tags: readonly string[];
+}
+
 export function revisionsOf(
   trees: readonly FileTree[],
-  remotes: readonly string[],
+  { remotes, tags }: Clone,
   workspace: Workspace,
 ): Revision[] {
   const indexes = trees.map((tree) => [tree, manifestIndex(tree, workspace)] as const);
@@ -49,7 +54,8 @@ export function revisionsOf(
   );
   const isOwn = ({ url, path }: GitPlace) =>
     url === undefined || ownNames.has(repositoryName(url)) || exists(path);
-  const isHere = (place: GitPlace) => isOwn(place) && !isPinned(place.revision ?? '');
+  const isHere = (place: GitPlace) =>
+    isOwn(place) && !isPinned(place.revision ?? '') && !tags.includes(place.revision ?? '');
   const otherTree = async (place: GitPlace) => {
     const { url = remotes[0] ?? '', revision = 'HEAD' } = place;
     const git = { ...workspace, cwd: workspace.root };
@@ -72,6 +78,10 @@ export function revisionsOf(
           ),
   }));
 }
+
+/** Empty for the usual names of the default branch. */
+export const branchOf = ({ revision = '' }: GitPlace) =>
+  revision.replace(/^refs\/heads\//, '').replace(/^(HEAD|main|master)$/, '');
 
 /** A path in a manifest of Argo CD or Flux, which starts at the root even with a slash. */
 export const rootedPath = (path = '.') => pathFrom('.', path.replace(/^\/+/, '') || '.');

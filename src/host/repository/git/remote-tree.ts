@@ -16,7 +16,7 @@ const OF_ONE_REPOSITORY = /^GIT_(DIR|WORK_TREE|INDEX_FILE|COMMON_DIR|OBJECT_DIRE
 
 /** A commit or a version, as opposed to a branch. */
 export const isPinned = (revision: string) =>
-  /^[\da-f]{7,64}$|^refs\/tags\/|(^|[-/])v?\d+\.\d+\.\d+/.test(revision);
+  /^[\da-f]{7,64}$|^refs\/tags\/|^v\d+(\.\d+)?$|(^|[-/])v?\d+\.\d+\.\d+/.test(revision);
 
 /** The same for all ways to write the URL of a repository. */
 export const repositoryName = (url: string) =>

@@ -8,7 +8,7 @@ import { at, mappingAt, mappingsAt, merged, textAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { readMapping } from '../render/assemble-chart.ts';
 import { kustomizationFileIn } from '../render/kustomization-file.ts';
-import type { RenderMode } from '../revision.ts';
+import { branchOf, type RenderMode } from '../revision.ts';
 import { argoDirectory } from './argo-directory.ts';
 import { argoHelm } from './argo-helm.ts';
 import { argoKustomize } from './argo-kustomize.ts';
@@ -54,6 +54,10 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): 
     ...declared(declaration, 'argocd'),
     destination: OWN_CLUSTER.test(cluster ?? '') ? undefined : cluster,
     inputs: planned.flatMap(({ inputs }) => inputs),
+    branches: all
+      .map(placeOf)
+      .filter((place) => scope.isHere(place))
+      .map(branchOf),
     folders: planned.flatMap(({ folder }) => folder ?? []),
     mayDeclare: planned.some(({ mayDeclare }) => mayDeclare),
     build: async () => (await renderAgain()).objects,

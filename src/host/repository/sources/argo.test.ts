@@ -114,14 +114,17 @@ test('an Application edits its kustomization, which may have a remote file', asy
   expect((await workshop.lint()).reasons).toEqual([expect.stringContaining('the plugin vault')]);
 });
 
-test('an Application that is pinned to a tag changes only with that tag', async (context) => {
+test('an Application that is pinned to a tag changes with that tag, and another branch is named', async (context) => {
   const pinned = (targetRevision: string) => ({
     'db.yaml': argo('db', own('db', { targetRevision })),
   });
   const { git, commit, edit, lint } = repositoryWorkshop(context, { 'db/pvc.yaml': pvc('db') }, []);
   git('tag', 'v1.0.0');
   commit({ ...pinned('v1.0.0'), 'db/pvc.yaml': pvc('db', '1Gi') });
-  git('tag', 'v2.0.0');
-  edit(pinned('v2.0.0'));
+  git('tag', 'stable');
+  edit(pinned('stable'));
   expect((await lint()).errors).toEqual(['upgrade-rejected shop/db']);
+  commit(pinned('main'));
+  edit(pinned('topic'));
+  expect((await lint()).reasons).toEqual([expect.stringContaining('the branch topic')]);
 });

@@ -55,6 +55,7 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
     ...declared(declaration, 'flux'),
     destination: textAt(spec, 'kubeConfig', 'secretRef', 'name'),
     inputs,
+    branches: source.branches,
     folders: source.isHere ? [path] : [],
     settings: async () => [source.identity, (await substitution()).usedBy(inputs)],
     build: complete,

@@ -5,7 +5,7 @@ import { inputError } from '../../application/application-source.ts';
 import type { Reference, Scope } from '../application.ts';
 import { mappingsAt, textAt } from '../fields.ts';
 import { isWithin, type FileTree } from '../git/file-tree.ts';
-import { rootedPath, type GitPlace } from '../revision.ts';
+import { branchOf, rootedPath, type GitPlace } from '../revision.ts';
 
 export const referenceOf = (field: unknown, from: KubernetesObject): Reference => ({
   kind: textAt(field, 'kind') ?? '',
@@ -21,7 +21,8 @@ export const notFound = ({ kind, namespace, name }: Reference) =>
  * back to its source.
  */
 export function originOf(reference: Reference, path: string, { index }: Scope) {
-  const generators = reference.kind === 'ExternalArtifact' ? index.objectsOfKind('ArtifactGenerator') : [];
+  const generators =
+    reference.kind === 'ExternalArtifact' ? index.objectsOfKind('ArtifactGenerator') : [];
   const origins = generators.flatMap(([, generator]) =>
     mappingsAt(generator, 'spec', 'artifacts')
       .filter(({ name }) => name === reference.name)
@@ -29,7 +30,9 @@ export function originOf(reference: Reference, path: string, { index }: Scope) {
       .flatMap((copy) => {
         const [, alias, from] = /^@([^/]+)\/([^*]*)\*\*$/.exec(textAt(copy, 'from') ?? '') ?? [];
         const to = rootedPath(textAt(copy, 'to')?.replace(/^@artifact/, '') || '.');
-        const source = mappingsAt(generator, 'spec', 'sources').find((one) => one['alias'] === alias);
+        const source = mappingsAt(generator, 'spec', 'sources').find(
+          (one) => one['alias'] === alias,
+        );
         if (from === undefined || !source || !isWithin(path, to)) return [];
         const namespace = textAt(source, 'namespace') ?? reference.namespace;
         const inner = rootedPath(`${from}${posix.relative(`/${to}`, `/${path}`)}`);
@@ -44,6 +47,7 @@ export interface SourcePlace {
   readonly isHere: boolean;
   /** Changes if other files are meant. */
   readonly identity: unknown;
+  readonly branches?: readonly string[];
   tree(): Promise<FileTree>;
 }
 
@@ -78,5 +82,6 @@ export function sourcePlace(reference: Reference, path: string, scope: Scope): S
     ref('commit', 'name') ?? (tag === undefined ? ref('branch') : `refs/tags/${tag}`);
   const place: GitPlace = isGit ? { url: isInstalled ? undefined : url, revision, path } : { path };
   const isHere = scope.isHere(place);
-  return { isHere, identity: isHere || place, tree: () => scope.treeOf(place) };
+  const branches = isHere ? [branchOf(place)] : [];
+  return { isHere, branches, identity: isHere ? branches : place, tree: () => scope.treeOf(place) };
 }
