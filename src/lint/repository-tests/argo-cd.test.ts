@@ -85,6 +85,12 @@ test('an Application is deleted only if its parent prunes it', () => {
   expect(removing(argo('root', [settings]), { ...child, declaration })).toEqual([]);
 });
 
+test('a renamed parent deletes an unchanged Application of another cluster', () => {
+  const child = { ...withFinalizer(argo('db', [data])), cluster: 'edge', isContext: true };
+  const named = (name: string) => family(withFinalizer(argo(name, [])), child);
+  expect(verdicts(named('root'), named('apps'))).toEqual(DELETED);
+});
+
 test('Force and Replace delete a PVC in each sync, and Force alone if an update is rejected', () => {
   const change = (options: string, spec = {}) =>
     verdicts(

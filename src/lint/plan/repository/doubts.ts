@@ -87,7 +87,6 @@ const remediated: Doubt = ({ finding, fields, pair, change }) =>
   finding.rule === 'upgrade-rejected' &&
   fields.length > 0 &&
   remediatesByUninstalling(pair.next?.declaration) &&
-  fieldOf(pair.next?.declaration, 'spec.upgrade.remediation.retries') &&
   change.effect.outcomeOf(finding.object)?.action === 'replace'
     ? 'Flux then uninstalls the release, and installs it again.'
     : undefined;

@@ -38,7 +38,9 @@ export function judgeApplications(revisions: Revisions, { rulesOf, accepted }: O
   const pairs = pairsOf(revisions);
   const removals = new Removals(pairs);
   const hasBase = revisions.previous !== undefined;
-  const groups = groupsOf(pairs).map((group) => {
+  // A parent in one cluster can delete an unchanged application of another.
+  const isAffected = (pair: Pair) => isJudged(pair) || removals.of(pair).length > 0;
+  const groups = groupsOf(pairs).filter((group) => group.some(isAffected)).map((group) => {
     const deployer = repositoryDeployer(group, removals);
     const change = changeOf(rendersOf(group, hasBase), rulesOf, deployer);
     const ownerOf = ownerFinder(group);

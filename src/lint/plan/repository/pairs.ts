@@ -101,10 +101,7 @@ export function groupsOf(pairs: readonly Pair[]): Pair[][] {
     group.pairs.push(pair);
     for (const [key, object] of own) group.objects.set(key, object);
   }
-  return [...byCluster.values()]
-    .flat()
-    .map((group) => group.pairs)
-    .filter((group) => group.some(isJudged));
+  return [...byCluster.values()].flat().map((group) => group.pairs);
 }
 
 const isStateful = (object: KubernetesObject) =>

@@ -15,7 +15,7 @@ export function removalText(removal: Removal): string {
   switch (reason.is) {
     case 'pruned':
       return heir
-        ? `${moves}It leaves ${title}, so ${tool} deletes it`
+        ? `${moves}If ${title} prunes first, ${tool} deletes it`
         : `This ${noun} leaves ${title}${lateSetting(removal)}, so ${tool} deletes it`;
     case 'ended':
       return `${moves ?? ''}${capitalized(endingText(removal))}. This ${noun} belongs to ${reason.through?.reason.is === 'ended' ? 'the latter' : 'it'}, so ${tool} deletes it`;
