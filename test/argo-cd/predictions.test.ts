@@ -62,6 +62,8 @@ describe.runIf(COUNT > 0)('the real Argo CD', () => {
       .map((one) => fieldOf(one, 'status.operationState'))
       .map((state) => `${String(fieldOf(state, 'phase'))}: ${String(fieldOf(state, 'message'))}`);
     const context = `${JSON.stringify(features)} ${syncs.join('; ')}`;
+    const base = before?.find((one) => nameOf(one) === `${namespace}-db`);
+    expect(fieldOf(base, 'status.operationState.phase'), context).toBe('Succeeded');
     expect(own.length, context).toBeGreaterThanOrEqual(5);
 
     const predicted = changes.flatMap((change) =>

@@ -152,8 +152,13 @@ function revisionOf(
   ];
 }
 
+/** Argo CD refuses to force a server-side apply, so it cannot even install such a base. */
+const canBeInstalled = ({ syncOptions, claims, set }: Features) =>
+  !syncOptions.includes('ServerSideApply=true') ||
+  ![...claims, set].some((one) => Object.values(one).includes('Force=true'));
+
 export function commits(count: number, repoURL: string): Commit[] {
-  return fc.sample(features, { numRuns: count, unbiased: true }).map((given, index) => {
+  return fc.sample(features.filter(canBeInstalled), { numRuns: count, unbiased: true }).map((given, index) => {
     const namespace = `case-${index + 1}`;
     const [old, next] = [objectsOf(namespace, given, false), objectsOf(namespace, given, true)];
     const other = [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'other', namespace } }];
