@@ -158,29 +158,33 @@ const canBeInstalled = ({ syncOptions, claims, set }: Features) =>
   ![...claims, set].some((one) => Object.values(one).includes('Force=true'));
 
 export function commits(count: number, repoURL: string): Commit[] {
-  return fc.sample(features.filter(canBeInstalled), { numRuns: count, unbiased: true }).map((given, index) => {
-    const namespace = `case-${index + 1}`;
-    const [old, next] = [objectsOf(namespace, given, false), objectsOf(namespace, given, true)];
-    const other = [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'other', namespace } }];
-    const [rest, moved] = [next.toSpliced(1, 1), next.slice(1, 2)];
-    const steps: Record<string, Record<string, KubernetesObject[]>[]> = {
-      prune: [{ db: next.slice(0, 1), other }],
-      remove: [{ other }],
-      rename: [{ other }, { store: next, other }],
-      move: [
-        { db: rest, other },
-        { db: rest, other: [...other, ...moved] },
-      ],
-    };
-    const [halfway = { db: next, other }, current = halfway] = steps[given.change] ?? [];
-    const revision = (contents: typeof current) =>
-      revisionOf({ namespace, repoURL, given }, contents);
-    return {
-      namespace,
-      features: given,
-      previous: revision({ db: old, other }),
-      halfway: revision(halfway),
-      current: revision(current),
-    };
-  });
+  return fc
+    .sample(features.filter(canBeInstalled), { numRuns: count, unbiased: true })
+    .map((given, index) => {
+      const namespace = `case-${index + 1}`;
+      const [old, next] = [objectsOf(namespace, given, false), objectsOf(namespace, given, true)];
+      const other = [
+        { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'other', namespace } },
+      ];
+      const [rest, moved] = [next.toSpliced(1, 1), next.slice(1, 2)];
+      const steps: Record<string, Record<string, KubernetesObject[]>[]> = {
+        prune: [{ db: next.slice(0, 1), other }],
+        remove: [{ other }],
+        rename: [{ other }, { store: next, other }],
+        move: [
+          { db: rest, other },
+          { db: rest, other: [...other, ...moved] },
+        ],
+      };
+      const [halfway = { db: next, other }, current = halfway] = steps[given.change] ?? [];
+      const revision = (contents: typeof current) =>
+        revisionOf({ namespace, repoURL, given }, contents);
+      return {
+        namespace,
+        features: given,
+        previous: revision({ db: old, other }),
+        halfway: revision(halfway),
+        current: revision(current),
+      };
+    });
 }

@@ -40,25 +40,27 @@ export function judgeApplications(revisions: Revisions, { rulesOf, accepted }: O
   const hasBase = revisions.previous !== undefined;
   // A parent in one cluster can delete an unchanged application of another.
   const isAffected = (pair: Pair) => isJudged(pair) || removals.of(pair).length > 0;
-  const groups = groupsOf(pairs).filter((group) => group.some(isAffected)).map((group) => {
-    const deployer = repositoryDeployer(group, removals);
-    const change = changeOf(rendersOf(group, hasBase), rulesOf, deployer);
-    const ownerOf = ownerFinder(group);
-    const rules = { 'pvc-deleted-on-uninstall': deletedWithApplication(ownerOf) };
-    const surroundings = { change, ownerOf, removed: deployer.removed };
-    const cases = withoutSecrets(findProblems(change, accepted, rules), change).flatMap(
-      (finding) => caseOf(finding, surroundings) ?? [],
-    );
-    const unrendered = group.filter(isJudged).flatMap((pair): Case[] => {
-      const { release, namespace, refusal } = pair.next?.chart ?? {};
-      const problems = unrenderedUpgrade({ current: [], release, namespace, refusal });
-      const findings = problems.map((one) => ({ rule: 'upgrade-rejected' as const, ...one }));
-      const rest = { change, pair, deletion: undefined, removal: undefined, fields: [] };
-      return withoutSecrets(findings, change).map((finding) => ({ finding, ...rest }));
+  const groups = groupsOf(pairs)
+    .filter((group) => group.some(isAffected))
+    .map((group) => {
+      const deployer = repositoryDeployer(group, removals);
+      const change = changeOf(rendersOf(group, hasBase), rulesOf, deployer);
+      const ownerOf = ownerFinder(group);
+      const rules = { 'pvc-deleted-on-uninstall': deletedWithApplication(ownerOf) };
+      const surroundings = { change, ownerOf, removed: deployer.removed };
+      const cases = withoutSecrets(findProblems(change, accepted, rules), change).flatMap(
+        (finding) => caseOf(finding, surroundings) ?? [],
+      );
+      const unrendered = group.filter(isJudged).flatMap((pair): Case[] => {
+        const { release, namespace, refusal } = pair.next?.chart ?? {};
+        const problems = unrenderedUpgrade({ current: [], release, namespace, refusal });
+        const findings = problems.map((one) => ({ rule: 'upgrade-rejected' as const, ...one }));
+        const rest = { change, pair, deletion: undefined, removal: undefined, fields: [] };
+        return withoutSecrets(findings, change).map((finding) => ({ finding, ...rest }));
+      });
+      const findings = [...cases, ...unrendered].map((one) => findingOf(one, accepted));
+      return { change, findings, examined: examinedIn(group.filter(isJudged), hasBase) };
     });
-    const findings = [...cases, ...unrendered].map((one) => findingOf(one, accepted));
-    return { change, findings, examined: examinedIn(group.filter(isJudged), hasBase) };
-  });
   const rank = ({ severity }: Finding) => Number(severity !== 'error');
   return {
     pairs,
