@@ -3,7 +3,6 @@ import { availableParallelism } from 'node:os';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { inputError } from '../application/application-source.ts';
-import { withNamespaces } from '../application/render-source.ts';
 import { declared, unreadable, type Application } from './application.ts';
 import { cached, jsonText, once } from './fields.ts';
 import { ancestorsOf, hasFailed, objectsOf, type Deployment, type Node } from './node.ts';
@@ -84,7 +83,10 @@ export async function applicationsOf(
 export const declarationsIn = (file: string, revision: Revision) =>
   (sourcesIn(file, revision).length === 0 ? [] : revision.index.objectsIn(file))
     .filter(isDeclaration)
-    .flatMap((one) => withNamespaces([one], sourceOf(one)?.namespace ?? ''));
+    .map((one) => {
+      const namespace = namespaceOf(one) || (sourceOf(one)?.namespace ?? '');
+      return { ...one, metadata: { ...one.metadata, namespace } };
+    });
 
 const mayBeBranch = (application: Application, revision: Revision) =>
   !application.isRelease &&

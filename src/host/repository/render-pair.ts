@@ -6,7 +6,8 @@ import type { RenderedApplication } from '../../lint/plan/repository/rendered-ap
 import { renderCharts } from '../application/lint-sources.ts';
 import { isRelease, type Output, type Release } from './application.ts';
 import { asFailure } from './deployment.ts';
-import type { Pair } from './pair-applications.ts';
+import { hasFailed } from './node.ts';
+import { sidesOf, type Pair } from './pair-applications.ts';
 import type { Revision } from './revision.ts';
 
 export type Rendered = Pick<
@@ -65,8 +66,10 @@ async function ownParts(pair: Pair, gap: string | undefined) {
   const [previous, current] = await Promise.all([part(pair.previous), part(pair.current)]);
   const isComplete = !previous === !pair.previous && !current === !pair.current;
   const hasObjects = [previous, current].some((one) => one?.objects.length);
-  const isBranch = pair.previous?.isBranch === true || pair.current?.isBranch === true;
-  return isComplete && hasObjects && !isBranch ? { previous, current } : undefined;
+  // If only one version of a branch fails, its children are known for only one.
+  const isUneven =
+    sidesOf(pair).some(({ isBranch }) => isBranch) && !sidesOf(pair).every(hasFailed);
+  return isComplete && hasObjects && !isUneven ? { previous, current } : undefined;
 }
 
 const releaseIn = (result: Result) =>

@@ -41,7 +41,9 @@ export const isWithin = (path: string, folder: string) =>
 
 /** An absolute path stays absolute, and is then found in no tree. */
 export const pathFrom = (folder: string, path: string) =>
-  (posix.isAbsolute(path) ? path : posix.join(folder, path)).replace(/(?<=.)\/+$/, '');
+  folder !== '.' && /^\w[\w.-]*$/.test(path)
+    ? `${folder}/${path}`
+    : (posix.isAbsolute(path) ? path : posix.join(folder, path)).replace(/(?<=.)\/+$/, '');
 
 type Reader = (path: string, entry: TreeEntry) => Buffer;
 

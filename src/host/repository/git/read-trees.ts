@@ -11,6 +11,8 @@ import { gitEnvironment, runGit, type Git } from './run-git.ts';
 const FILE_MIB_MAX = 32;
 /** One run of git also reads the neighbours of a file, up to this size. */
 const BATCH_BYTES_MAX = 8 * 2 ** 20;
+/** Small files, such as kustomizations, are needed many times. */
+const KEPT_BYTES_MAX = 16 * 2 ** 10;
 const TYPES: Readonly<Record<string, TreeEntry['type']>> = { 120000: 'link', 160000: 'submodule' };
 
 const recordsOf = (output: string) => output.split('\0').filter(Boolean);
@@ -39,7 +41,12 @@ export async function workingTree(git: Git): Promise<FileTree> {
       entries.set(path, { id, type: 'submodule' });
     } else entries.delete(path);
   }
-  return fileTree(entries, (path, entry) => readFromDisk(path, entry, git));
+  const contents = new Map<string, Buffer>();
+  return fileTree(entries, (path, entry) => {
+    const content = contents.get(path) ?? readFromDisk(path, entry, git);
+    if (content.length <= KEPT_BYTES_MAX) contents.set(path, content);
+    return content;
+  });
 }
 
 function readFromDisk(path: string, { id, type }: TreeEntry, git: Git): Buffer {

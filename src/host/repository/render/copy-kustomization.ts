@@ -43,6 +43,7 @@ interface Step {
 /** Kustomizations that include each other several times can multiply without end. */
 const FILES_MAX = 20_000;
 const DEPTH_MAX = 40;
+const JOINED_MIN = 50;
 
 export async function copyKustomization(kustomization: Kustomization, step: Step): Promise<void> {
   const { copy, prefix, parents } = step;
@@ -74,7 +75,11 @@ export async function copyKustomization(kustomization: Kustomization, step: Step
       : add(remoteOf(reference) ? reference : pathFrom(folder, reference), (path) =>
           copyReference(reference, kustomization, { ...inner, prefix: path }),
         );
-  const { helmCharts: _, helmGlobals: __, ...content } = mapReferences(own, replace);
+  const {
+    helmCharts: _,
+    helmGlobals: __,
+    ...content
+  } = mapReferences(joined(own, kustomization), replace);
   for (const field of PLUGIN_FIELDS.filter((one) => one in content)) {
     const found = await configurationsOf(textsAt(content, field), kustomization, inner);
     const usable = found.flatMap((one) => usablePlugin(one, { kustomization, replace, step }));
@@ -90,6 +95,16 @@ export async function copyKustomization(kustomization: Kustomization, step: Step
   const resources = [...textsAt(content, 'resources'), ...charts];
   copy.files.set(`${prefix}kustomization.yaml`, jsonText({ ...content, resources }));
   for (const fill of pending) await fill();
+}
+
+/** One file is much quicker than hundreds, but an error cannot name the original. */
+function joined(content: JsonObject, { tree, folder }: Kustomization): JsonObject {
+  const resources = textsAt(content, 'resources');
+  const isFile = (reference: string) => tree.isFile(pathFrom(folder, reference));
+  const files = resources.filter(isFile);
+  if (files.length < JOINED_MIN) return content;
+  const text = files.map((file) => tree.text(pathFrom(folder, file))).join('\n---\n');
+  return { ...content, resources: [`---\n${text}`, ...resources.filter((one) => !isFile(one))] };
 }
 
 function withoutRemote(kustomization: Kustomization, revision: Revision): JsonObject {
@@ -109,7 +124,9 @@ function withoutRemote(kustomization: Kustomization, revision: Revision): JsonOb
 
 async function locate(reference: string, from: Kustomization, revision: Revision) {
   const remote = remoteOf(reference);
-  if (typeof remote === 'string') return await downloadFile(remote, revision.workspace);
+  if (typeof remote === 'string') {
+    return revision.omitsRemote ? Buffer.alloc(0) : await downloadFile(remote, revision.workspace);
+  }
   const tree: FileTree = remote ? await revision.treeOf(remote) : from.tree;
   const path = remote?.path ?? pathFrom(from.folder, reference);
   return tree.isFolder(path) ? readKustomization(tree, path) : tree.read(path);

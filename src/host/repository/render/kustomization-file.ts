@@ -39,16 +39,25 @@ const FIELDS = new Map(
 export const kustomizationFileIn = (tree: FileTree, folder: string) =>
   KUSTOMIZATION_NAMES.map((name) => pathFrom(folder, name)).find((file) => tree.isFile(file));
 
+const CONTENTS = new WeakMap<Buffer, JsonObject>();
+
 export function readKustomization(tree: FileTree, folder: string): Kustomization {
   if (!tree.isFolder(folder)) throw tree.missing(folder);
   const file = kustomizationFileIn(tree, folder);
   if (file === undefined) throw inputError(`${folder} has no kustomization.yaml`);
+  const bytes = tree.read(file);
+  const content = CONTENTS.get(bytes) ?? contentOf(file, tree);
+  CONTENTS.set(bytes, content);
+  return { tree, folder: tree.realPath(folder) ?? folder, content };
+}
+
+function contentOf(file: string, tree: FileTree): JsonObject {
   const entries = Object.entries(readMapping(file, tree.text(file))).map(([name, value]) => {
     const field = FIELDS.get(folded(name));
     if (field === undefined) throw inputError(`${file} has the unknown field "${name}"`);
     return [field, value] as const;
   });
-  return { tree, folder: tree.realPath(folder) ?? folder, content: Object.fromEntries(entries) };
+  return Object.fromEntries(entries);
 }
 
 export const isInline = (entry: string) => /\n|^\s*\{/.test(entry);
