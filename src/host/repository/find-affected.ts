@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import { nameOf, namespaceOf } from '../../api/meta/object.ts';
 import { errorMessage } from '../../base/errors.ts';
 import { expand } from './deployment.ts';
-import { hasFailed, objectsOf, type Deployment, type Node } from './node.ts';
+import { hasFailed, objectsOf, type Deployment, type Node, type Root } from './node.ts';
 import { at, digestOf, jsonText, textAt } from './fields.ts';
 import { isWithin } from './git/file-tree.ts';
 import {
@@ -84,23 +84,25 @@ async function fingerprintOf({ application, parent }: Node, { revision }: Deploy
  * Otherwise it would seem to keep the objects of an application that is switched off or archived.
  */
 function dropLeftovers(previous: Deployment, current: Deployment, changed: readonly string[]) {
-  const isUsed = (file: string, { readers }: Deployment, byDeclared = false) =>
-    (readers.get(file) ?? []).some(
-      (node) =>
-        node.application.declaration !== undefined || (!byDeclared && node.root.file !== file),
-    ) && !(readers.get(file) ?? []).some(({ root }) => root.file === file);
+  const readersOf = (file: string, { readers }: Deployment) => readers.get(file) ?? [];
+  const isUsed = ({ file, nodes }: Root, other: Deployment) =>
+    !other.roots.some((root) => root.file === file) &&
+    readersOf(file, other).some(({ key }) => !nodes.has(key));
   const textOf = (file: string, { revision }: Deployment) => revision.index.textOf(file);
   const moved = new Set(
     changed
-      .filter((file) => !current.revision.tree.entries.has(file) && isUsed(file, previous, true))
+      .filter((file) => !current.revision.tree.entries.has(file))
+      .filter((file) =>
+        readersOf(file, previous).some(({ application }) => application.declaration),
+      )
+      .filter((file) => !previous.roots.some((root) => root.file === file))
       .map((file) => textOf(file, previous)),
   );
-  const wasUsed = (file: string) =>
-    isUsed(file, previous) ||
-    (!previous.revision.tree.entries.has(file) && moved.has(textOf(file, current)));
+  const isArchived = ({ file }: Root) =>
+    !previous.revision.tree.entries.has(file) && moved.has(textOf(file, current));
   const kept = [
-    previous.roots.filter(({ file, isDeclared }) => isDeclared || !isUsed(file, current)),
-    current.roots.filter(({ file }) => !wasUsed(file)),
+    previous.roots.filter((root) => root.isDeclared || !isUsed(root, current)),
+    current.roots.filter((root) => !isUsed(root, previous) && !isArchived(root)),
   ];
   for (const [index, { roots }] of [previous, current].entries()) {
     roots.splice(0, roots.length, ...(kept[index] ?? []));

@@ -89,6 +89,17 @@ test('a plain chart has an installation for each of its values files', async (co
   });
 });
 
+test('manifests beside a declaration are an application, whichever file comes first', async (context) => {
+  const files = {
+    ...chartAt('chart'),
+    'db/a.yaml': pvc('a'),
+    'db/b.yaml': [helmRelease('db'), pvc('b')],
+  };
+  const { edit, lint } = repositoryWorkshop(context, files, []);
+  edit({ 'db/a.yaml': null, 'db/b.yaml': [helmRelease('db'), pvc('a'), pvc('b', '1Gi')] });
+  expect(await lint()).toMatchObject({ errors: ['upgrade-rejected default/b'], examined: ['db'] });
+});
+
 test('check gets a release as a chart, or as manifests with the objects beside it', async (context) => {
   const { edit, read } = repositoryWorkshop(context, {
     ...chartAt('chart'),

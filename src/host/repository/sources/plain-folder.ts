@@ -6,6 +6,7 @@ import { objectsIn } from '../manifest-index.ts';
 import { kustomizationFileIn } from '../render/kustomization-file.ts';
 import type { Revision } from '../revision.ts';
 import { decrypted } from '../unknown-values.ts';
+import { isDeclaration } from './declarations.ts';
 
 /** One of them shows that a folder has an application that may keep data. */
 const KINDS = ['PersistentVolumeClaim', 'StatefulSet', 'OrdinalSet', 'Deployment', 'Cluster'];
@@ -21,13 +22,17 @@ export const plainFolder: FileSource = {
   matches: (file, revision) =>
     !/(^|\/)templates\//.test(file) &&
     revision.index.kindsIn(file).some((kind) => KINDS.includes(kind)) &&
+    (hasApplication(file, revision) || revision.index.objectsIn(file).length === 0) &&
     kustomizationFileIn(revision.tree, posix.dirname(file)) === undefined,
   inputs,
   variants(file, revision) {
     const { tree, workspace } = revision;
     const [folder, files] = [posix.dirname(file), inputs(file, revision)];
     const render = () => {
-      const objects = files.flatMap((one) => objectsIn(tree.text(one), one));
+      // Each declaration is a root by itself.
+      const objects = files
+        .flatMap((one) => objectsIn(tree.text(one), one))
+        .filter((one) => !isDeclaration(one));
       return {
         objects: withNamespaces(
           objects.map((one) => decrypted(one, workspace)),
