@@ -17,8 +17,8 @@ export const notFound = ({ kind, namespace, name }: Reference) =>
   inputError(`the ${kind} ${namespace}/${name} is not in the repository`);
 
 /**
- * An ArtifactGenerator copies folders of other sources into an ExternalArtifact. This follows a path
- * back to its source.
+ * An ArtifactGenerator copies folders of other sources into an ExternalArtifact. This follows a
+ * path back to its source.
  */
 export function originOf(reference: Reference, path: string, { index }: Scope) {
   const generators =
