@@ -58,7 +58,7 @@ export interface LintReport {
   readonly compared?: true;
 }
 
-export const hasErrors = ({ findings }: LintReport) =>
+const hasErrors = ({ findings }: LintReport) =>
   findings.some(({ severity }) => severity === 'error');
 
 export const unexaminedOf = ({ applications = [] }: LintReport) =>
