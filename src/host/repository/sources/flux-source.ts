@@ -20,7 +20,7 @@ export const notFound = ({ kind, namespace, name }: Reference) =>
  * An ArtifactGenerator copies folders of other sources into an ExternalArtifact. This follows a
  * path back to its source.
  */
-export function originOf(reference: Reference, path: string, { index }: Scope) {
+export function originOf(reference: Reference, path: string, { index, tree }: Scope) {
   const generators =
     reference.kind === 'ExternalArtifact' ? index.objectsOfKind('ArtifactGenerator') : [];
   const origins = generators.flatMap(([, generator]) =>
@@ -28,7 +28,8 @@ export function originOf(reference: Reference, path: string, { index }: Scope) {
       .filter(({ name }) => name === reference.name)
       .flatMap((artifact) => mappingsAt(artifact, 'copy'))
       .flatMap((copy) => {
-        const [, alias, from] = /^@([^/]+)\/([^*]*)\*\*$/.exec(textAt(copy, 'from') ?? '') ?? [];
+        const [, alias, from] =
+          /^@([^/]+)\/((?:[^*]*\/)?)(?:\*\*)?$/.exec(textAt(copy, 'from') ?? '') ?? [];
         const to = rootedPath(textAt(copy, 'to')?.replace(/^@artifact/, '') || '.');
         const source = mappingsAt(generator, 'spec', 'sources').find(
           (one) => one['alias'] === alias,
@@ -39,7 +40,14 @@ export function originOf(reference: Reference, path: string, { index }: Scope) {
         return { reference: { ...referenceOf(source, generator), namespace }, path: inner };
       }),
   );
-  return origins.at(-1) ?? { reference, path };
+  const origin = origins.at(-1) ?? { reference, path };
+  if (origin.reference.kind === 'GitRepository' || tree.isFolder(origin.path)) return origin;
+  // An artifact is often built from one folder of the repository.
+  const [inner, ...others] = tree
+    .list('.')
+    .map((top) => `${top}/${origin.path}`)
+    .filter((one) => tree.isFolder(one));
+  return inner === undefined || others.length > 0 ? origin : { ...origin, path: inner };
 }
 
 export interface SourcePlace {

@@ -145,6 +145,26 @@ test('a HelmRelease is affected by its chart, its values and its source in other
   expect((await lint()).reasons).toEqual([expect.stringContaining('needs a Helm plugin')]);
 });
 
+test('a folder is followed through an ArtifactGenerator and an artifact of a subfolder', async (context) => {
+  const generator = {
+    apiVersion: 'source.extensions.fluxcd.io/v1beta1',
+    kind: 'ArtifactGenerator',
+    metadata: { name: 'all' },
+    spec: {
+      sources: [{ alias: 'own', kind: 'OCIRepository', name: 'flux-system' }],
+      artifacts: [{ name: 'db', copy: [{ from: '@own/apps/db/', to: '@artifact/app/' }] }],
+    },
+  };
+  const db = fluxFolder('db', 'app', { sourceRef: { kind: 'ExternalArtifact', name: 'db' } });
+  const files = { 'all.yaml': [generator, db], 'k8s/apps/db/pvc.yaml': pvc('db') };
+  const { edit, lint } = repositoryWorkshop(context, files);
+  edit({ 'k8s/apps/db/pvc.yaml': pvc('db', '1Gi') });
+  expect(await lint()).toMatchObject({
+    errors: ['upgrade-rejected default/db'],
+    examined: ['flux-system/db'],
+  });
+});
+
 test('a post-renderer and a ResourceSet change what is deployed', async (context) => {
   const set = (inputs: object[]) => ({
     apiVersion: 'fluxcd.controlplane.io/v1',
