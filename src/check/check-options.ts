@@ -1,6 +1,7 @@
 // The options of one run of `ordinal check`.
 import type { Installer, Preparation } from './cluster/installers.ts';
 import type { Limits } from './plan/history.ts';
+import type { EvidenceGap } from './plan/unverified.ts';
 import type { WorkloadChoice } from './plan/workloads/find-databases.ts';
 
 export interface CheckOptions {
@@ -38,6 +39,10 @@ export interface CheckOptions {
   readonly makeFolder: () => string;
   /** Receives what the check is doing at the moment. */
   readonly onProgress?: ((text: string) => void) | undefined;
+  /** Receives, every few seconds, what a long wait is waiting for. */
+  readonly onWait?: ((text: string) => void) | undefined;
+  /** Receives, before the first fault, the stores of which nothing can be verified. */
+  readonly onGaps?: ((gaps: readonly EvidenceGap[]) => Promise<void>) | undefined;
   /** Receives what a search has got done so far. */
   readonly onMilestone?: ((text: string) => void) | undefined;
 }

@@ -5,6 +5,7 @@ import { dirname, isAbsolute, join } from 'node:path';
 import type { Command, Option } from 'commander';
 import { isJsonObject, type Json } from '../api/meta/object.ts';
 import { errorMessage, type OrdinalError } from '../base/errors.ts';
+import { ACCEPTABLE, type Accepted } from '../check/plan/history.ts';
 import { inputError } from '../host/application/application-source.ts';
 import { OPTIONS_FILE } from '../host/application/resolve-sources.ts';
 import { readYamlMapping } from '../host/application/user-file.ts';
@@ -15,6 +16,8 @@ export interface OptionsFile {
   readonly file: string;
   /** The findings about manifests that the user knows and accepts. */
   readonly accepted: readonly Acceptance[];
+  /** The same for what only `check` finds. */
+  readonly acceptedInCheck: readonly Accepted[];
 }
 
 const FILE_MIB_MAX = 1;
@@ -69,7 +72,8 @@ const ALTERNATIVES = [
 export function applyOptionsFile(command: Command, other?: Command): OptionsFile | undefined {
   const content = readOptionsFile(command.getOptionValue('config') as string | undefined);
   if (!content) return undefined;
-  const { file, accepted, options } = content;
+  const { options, ...entries } = content;
+  const { file } = entries;
   const isOnCommandLine = (name: string) => command.getOptionValueSource(name) === 'cli';
   for (const [key, value] of Object.entries(options)) {
     const option = optionNamed(key, command);
@@ -87,7 +91,7 @@ export function applyOptionsFile(command: Command, other?: Command): OptionsFile
       throw invalid(file, `${key} ${problem}`);
     }
   }
-  return { file, accepted };
+  return entries;
 }
 
 export const readAcceptances = (given?: string) => readOptionsFile(given)?.accepted ?? [];
@@ -101,8 +105,13 @@ function readOptionsFile(given: string | undefined) {
     mibMax: FILE_MIB_MAX,
     code: 'ORD_CHECK_INPUT',
   });
-  return { file, options, accepted: [accept ?? []].flat().map((one) => acceptanceOf(one, file)) };
+  const all = [accept ?? []].flat().map((one) => acceptanceOf(one, file));
+  const accepted = all.filter((one): one is Acceptance => !isOfCheck(one));
+  return { file, options, accepted, acceptedInCheck: all.filter(isOfCheck) };
 }
+
+const isOfCheck = (one: Acceptance | Accepted): one is Accepted =>
+  ACCEPTABLE.some((rule) => rule === one.rule);
 
 function optionNamed(key: string, { options }: Command): Option | undefined {
   return options.find(
@@ -110,7 +119,7 @@ function optionNamed(key: string, { options }: Command): Option | undefined {
   );
 }
 
-function acceptanceOf(entry: Json, file: string): Acceptance {
+function acceptanceOf(entry: Json, file: string): Acceptance | Accepted {
   const refuse = (problem: string) =>
     inputError(
       `${file}: an entry of accept ${problem}`,
@@ -120,11 +129,13 @@ function acceptanceOf(entry: Json, file: string): Acceptance {
   const { rule: named, object, reason, ...rest } = entry;
   const [unknown] = Object.keys(rest);
   if (unknown !== undefined) throw refuse(`has the unknown key "${unknown}"`);
-  const rule = RULE_NAMES.find((name) => name === named);
-  if (!rule) throw refuse(`needs one of the rules ${RULE_NAMES.join(', ')}`);
+  const rules = [...RULE_NAMES, ...ACCEPTABLE];
+  const rule = rules.find((name) => name === named);
+  if (!rule) throw refuse(`needs one of the rules ${rules.join(', ')}`);
   if (typeof reason !== 'string' || reason.trim() === '') throw refuse('needs a reason');
-  if (object === undefined) return { rule, reason };
-  if (typeof object === 'string' && /^[^/]+\/[^/]+$/.test(object)) return { rule, object, reason };
+  const acceptance = { rule, reason } as Acceptance | Accepted;
+  if (object === undefined) return acceptance;
+  if (typeof object === 'string' && /^[^/]+\/[^/]+$/.test(object)) return { ...acceptance, object };
   throw refuse('has an object that is not of the form KIND/NAME');
 }
 

@@ -2,7 +2,7 @@
 // turn them off on purpose. Part of the composition root.
 import { gitVersion } from '../api/emulated-version.ts';
 import type { PersistentVolume, Pod } from '../api/generated/types.ts';
-import { breakagesOf } from '../api/ordinal/breakage.ts';
+import { breakagesOf, NOT_RUNNING } from '../api/ordinal/breakage.ts';
 import { uidOf } from '../api/meta/object.ts';
 import type { RuleContext } from '../api/kind-rules.ts';
 import { ignoring, isNotFound } from '../api/meta/status-error.ts';
@@ -162,7 +162,7 @@ export class Machine implements Runnable {
   /** Throws Error if none of its containers is running. */
   async kill(pod: Pod): Promise<void> {
     if ((await this.#killContainers(uidOf(pod))) > 0) return;
-    throw new Error('none of its containers is running');
+    throw new Error(NOT_RUNNING);
   }
 
   /**

@@ -10,6 +10,7 @@ import {
   breakagesOf,
   breakageState,
   MENDING,
+  NOT_RUNNING,
   type Breakage,
   type BreakageState,
 } from '../api/ordinal/breakage.ts';
@@ -29,6 +30,18 @@ const POLL_MS = 50;
 
 export interface Target extends NamedObject {
   readonly namespace?: string;
+}
+
+/** `unsupported`: this cluster cannot inject the fault, whatever the state of the target is. */
+type Obstacle = 'unsupported' | 'not-running' | 'removed';
+
+export class FaultRefused extends OrdinalError {
+  readonly obstacle: Obstacle;
+
+  constructor(obstacle: Obstacle, message: string) {
+    super('ORD_BREAK', message);
+    this.obstacle = obstacle;
+  }
 }
 
 /** What `words` name: `pod/web-1`, `node ordinal-1`. Throws OrdinalError `ORD_OBJECT`. */
@@ -62,7 +75,9 @@ async function breakTarget(client: Client, target: Target, breakage: Breakage): 
   if (breakage === 'kill' ? state === undefined : state?.phase === 'broken') return;
   await write(client, target, { [breakageAnnotation(breakage)]: null });
   const why = state?.refusal ?? 'the fault was removed in the meantime';
-  throw new OrdinalError('ORD_BREAK', `cannot inject the fault into ${textOf(target)}: ${why}`);
+  const refused = why === NOT_RUNNING ? 'not-running' : 'unsupported';
+  const obstacle = state?.refusal === undefined ? 'removed' : refused;
+  throw new FaultRefused(obstacle, `cannot inject the fault into ${textOf(target)}: ${why}`);
 }
 
 /** Returns whether anything was broken. */
@@ -116,13 +131,13 @@ async function assertRunsHere(client: Client, target: Target): Promise<void> {
   const isPod = target.resource.kind === 'Pod';
   if (isPod && status?.phase !== 'Running') {
     const message = `${textOf(target)} is not running: its phase is ${status?.phase ?? 'Pending'}`;
-    throw new OrdinalError('ORD_BREAK', message);
+    throw new FaultRefused('not-running', message);
   }
   const name = isPod ? (spec?.nodeName ?? '') : target.name;
   const node = await client.resource(nodes).get({ name });
   if (OUR_VERSION.test(node.status?.nodeInfo?.kubeletVersion ?? '')) return;
-  throw new OrdinalError(
-    'ORD_BREAK',
+  throw new FaultRefused(
+    'unsupported',
     `cannot inject a fault into node/${name}: it is not a node of an embedded cluster`,
   );
 }

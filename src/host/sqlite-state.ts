@@ -1,4 +1,5 @@
-// Checks a copy of a SQLite database, and lists its tables.
+// Checks a copy of a SQLite database, and lists its tables with digests of their rows.
+import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Database } from 'node-sqlite3-wasm';
@@ -8,7 +9,14 @@ interface SqliteReport {
   readonly error?: string;
   /** Whether each table has rows. */
   readonly tables: Record<string, boolean>;
+  /** For each table that has rows: their number, and a digest of each of the first ones. */
+  readonly rows?: Record<string, { readonly count: number; readonly digests: string[] }>;
 }
+
+/** The digests are saved with each history. */
+const DIGESTS_MAX = 1000;
+/** Applications touch such columns whenever they start. */
+const TIME_COLUMN = /(^|_)(at|on|ts)$|[a-z]At$|[tT]ime|[dD]ate|[mM]odified|[eE]xpir|^(last|next)/;
 
 /** `parts` are the main file and its journals in base64, by suffix. They are put below `folder`. */
 export async function sqliteState(
@@ -51,7 +59,30 @@ function reportOf(database: Database): SqliteReport {
   const names = texts(
     "SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage > 0 AND name NOT LIKE 'sqlite_%'",
   );
-  const hasRows = (name: string) =>
-    database.get(`SELECT 1 FROM "${name.replaceAll('"', '""')}" LIMIT 1`) !== null;
-  return { tables: Object.fromEntries(names.map((name) => [name, hasRows(name)])) };
+  const rows = names.map((name) => [name, rowsOf(database, name)] as const);
+  return {
+    tables: Object.fromEntries(rows.map(([name, { count }]) => [name, count > 0])),
+    rows: Object.fromEntries(rows.filter(([, { count }]) => count > 0)),
+  };
+}
+
+function rowsOf(database: Database, name: string) {
+  const table = `"${name.replaceAll('"', '""')}"`;
+  const count = Number(database.get(`SELECT count(*) AS count FROM ${table}`)?.['count']);
+  try {
+    const rows = database.all(`SELECT * FROM ${table} LIMIT ${DIGESTS_MAX}`);
+    return { count, digests: rows.map(digestOf) };
+  } catch {
+    // A generated column may need a function of the application.
+    return { count, digests: [] };
+  }
+}
+
+function digestOf(row: object): string {
+  const hash = createHash('sha256');
+  for (const [column, value] of Object.entries(row)) {
+    if (TIME_COLUMN.test(column)) continue;
+    hash.update(value instanceof Uint8Array ? value : String(value)).update('\0');
+  }
+  return hash.digest('base64url').slice(0, 8);
 }

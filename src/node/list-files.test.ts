@@ -30,6 +30,15 @@ describe.skipIf(process.platform !== 'linux')('the files of a directory', () => 
     });
   });
 
+  test('a limit on the files is reported when it is reached', async () => {
+    const top = join(root, 'many');
+    mkdirSync(top);
+    for (const name of ['.hidden', 'a', 'b']) writeFileSync(join(top, name), '');
+    const list = (filesMax: number) => listFiles(top, { at: '/', hidden: new Set(), filesMax });
+    expect(await list(3)).toMatchObject({ truncated: false, files: { length: 3 } });
+    expect(await list(2)).toMatchObject({ truncated: true, files: { length: 2 } });
+  });
+
   test('a tree that is too deep is truncated', async () => {
     const deepest = join(root, 'deep', 'd/'.repeat(50));
     mkdirSync(deepest, { recursive: true });

@@ -1,17 +1,24 @@
-// Flushes a file of a volume, and copies it if it is a SQLite database. Like the listing, it never
-// follows a link.
-import { constants } from 'node:fs';
+// Lists and flushes the files of a volume, and copies its SQLite databases. Like the listing, it
+// never follows a link.
+import { execFile } from 'node:child_process';
+import { closeSync, constants, openSync, readSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
-import type { Inspector } from './list-files.ts';
+import { promisify } from 'node:util';
+import { listFiles, type Inspector, type Listing } from './list-files.ts';
 
+/** The answer then has about 150 MB, and must fit into one string. */
+const STORED_FILES_MAX = 1_000_000;
+const FLUSH_MS_MAX = 120_000;
+const FLAGS = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
+/** A database consists of whole pages of at least this size. */
+const SQLITE_PAGE_BYTES_MIN = 512;
 const SQLITE_HEADER = Buffer.from('SQLite format 3\0');
 /** For all databases of one pod. They travel in one answer. */
 const COPIED_BYTES_MAX = 64 * 2 ** 20;
 const COPY_TRIES = 10;
 
 async function withFile<T>(file: string, use: (handle: FileHandle) => Promise<T>) {
-  const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
-  const handle = await open(file, flags).catch(() => undefined);
+  const handle = await open(file, FLAGS).catch(() => undefined);
   try {
     return handle && (await handle.stat()).isFile() ? await use(handle) : undefined;
   } finally {
@@ -19,26 +26,59 @@ async function withFile<T>(file: string, use: (handle: FileHandle) => Promise<T>
   }
 }
 
-export function storedFileInspector(): Inspector {
+export type VolumeLister = (
+  source: string,
+  place: { readonly at: string; readonly hidden: ReadonlySet<string> },
+) => Promise<Listing>;
+
+/** For the volumes of one pod. A mount that several containers have is listed once. */
+export function storedFileLister(): VolumeLister {
+  const inspect = sqliteCopier();
+  const listings = new Map<string, Listing>();
+  return async (source, { at, hidden }) => {
+    const key = [source, at, ...[...hidden].filter((path) => path.startsWith(at))].join('\0');
+    const known = listings.get(key);
+    if (known) return known;
+    const listing = await listFiles(source, { at, hidden, inspect, filesMax: STORED_FILES_MAX });
+    await flush(source);
+    listings.set(key, listing);
+    return listing;
+  };
+}
+
+/** One `syncfs` costs little more than the `fsync` of one file. Node.js has no call for it. */
+async function flush(source: string): Promise<void> {
+  await promisify(execFile)('sync', ['-f', source], { timeout: FLUSH_MS_MAX });
+}
+
+function isSqlite(file: string): boolean {
+  const header = Buffer.alloc(SQLITE_HEADER.length);
+  const descriptor = openSync(file, FLAGS);
+  try {
+    readSync(descriptor, header, { position: 0 });
+  } finally {
+    closeSync(descriptor);
+  }
+  return header.equals(SQLITE_HEADER);
+}
+
+function sqliteCopier(): Inspector {
   let bytesLeft = COPIED_BYTES_MAX;
-  return async (file) => {
-    const isSqlite = await withFile(file, async (handle) => {
-      // A read-only volume has nothing to flush.
-      await handle.sync().catch(() => {});
-      const { buffer } = await handle.read({
-        buffer: Buffer.alloc(SQLITE_HEADER.length),
-        position: 0,
-      });
-      return buffer.equals(SQLITE_HEADER);
-    });
-    const parts = isSqlite ? await copyDatabase(file, bytesLeft) : undefined;
+  const copy = async (file: string) => {
+    const parts = await copyDatabase(file, bytesLeft);
     if (!parts) return {};
     for (const [, bytes] of parts) bytesLeft -= bytes.length;
-    return {
-      sqlite: Object.fromEntries(
-        parts.map(([suffix, bytes]) => [suffix, bytes.toString('base64')]),
-      ),
-    };
+    const encoded = parts.map(([suffix, bytes]) => [suffix, bytes.toString('base64')] as const);
+    return { sqlite: Object.fromEntries(encoded) };
+  };
+  return (file, size) => {
+    try {
+      const hasPages = size > 0 && size % SQLITE_PAGE_BYTES_MIN === 0;
+      return hasPages && isSqlite(file) ? copy(file) : undefined;
+    } catch {
+      // A file that cannot be read is listed all the same.
+      return undefined;
+    }
   };
 }
 

@@ -3,11 +3,11 @@ import { claimNameOf } from '../api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../api/generated/types.ts';
 import { uidOf } from '../api/meta/object.ts';
 import type { ContainerFiles, WrittenFile, WrittenFiles } from '../api/ordinal/written-files.ts';
-import { listFiles, type Inspector } from './list-files.ts';
+import { listFiles } from './list-files.ts';
 import { allContainers } from './plan/pod-snapshot.ts';
 import type { ContainerRuntime } from './runtime/runtime.ts';
 import { readPlaces, type Place } from './runtime/writable-places.ts';
-import { storedFileInspector } from './stored-files.ts';
+import { storedFileLister, type VolumeLister } from './stored-files.ts';
 import { isInside } from './volume/sub-path.ts';
 
 /** Undefined if the runtime cannot tell. */
@@ -22,10 +22,10 @@ export async function writtenFiles(
     .filter(({ state }) => state === 'running')
     .map(({ id, name }) => ({ name, places: readPlaces(runtime.ownFiles(id)) }));
   const containers: ContainerFiles[] = [];
-  const inspect = isStored ? storedFileInspector() : undefined;
+  const listClaim = isStored ? storedFileLister() : listFiles;
   for (const { name, places } of running) {
     if (!places) return undefined;
-    containers.push(await filesOf(pod, name, { places, inspect }));
+    containers.push(await filesOf(pod, name, { places, listClaim }));
   }
   return { containers };
 }
@@ -33,24 +33,23 @@ export async function writtenFiles(
 async function filesOf(
   pod: Pod,
   name: string,
-  { places, inspect }: { places: readonly Place[]; inspect: Inspector | undefined },
+  { places, listClaim }: { places: readonly Place[]; listClaim: VolumeLister },
 ): Promise<ContainerFiles> {
   const files: WrittenFile[] = [];
-  let truncated = false;
+  let [truncated, claimsTruncated] = [false, false];
   for (const [index, place] of places.entries()) {
     const { at, source } = place;
     const storage = storageOf(pod, name, place);
     const later = places.slice(index + 1).map((other) => other.at);
     if (source === undefined || !storage || later.some((top) => isInside(top, at))) continue;
-    const listing = await listFiles(source, {
-      at,
-      hidden: new Set(later),
-      inspect: storage.storage === 'claim' ? inspect : undefined,
-    });
-    files.push(...listing.files.map((file) => ({ ...file, ...storage })));
+    const isClaim = storage.storage === 'claim';
+    const listing = await (isClaim ? listClaim : listFiles)(source, { at, hidden: new Set(later) });
+    for (const file of listing.files) files.push({ ...file, ...storage });
     truncated ||= listing.truncated;
+    claimsTruncated ||= isClaim && listing.truncated;
   }
-  return { name, truncated, files: files.toSorted((a, b) => (a.path < b.path ? -1 : 1)) };
+  files.sort((a, b) => (a.path < b.path ? -1 : 1));
+  return { name, truncated, ...(claimsTruncated && { claimsTruncated }), files };
 }
 
 /** Undefined for volumes of other types, such as host paths. */

@@ -55,7 +55,9 @@ describeWithPods('ordinal check', () => {
   test('reports what is wrong and passes the rest, with options from a file', async () => {
     const faulty = project('faulty', 'date >/data/rows');
     const options = '\uFEFFfilename: .\r\nonly: [restart, crash]\r\njunit: out.xml\r\n';
-    writeFileSync(join(faulty.cwd, 'ordinal-check.yaml'), options);
+    // Plain processes have no files of their own to list.
+    const accept = 'accept: [{ rule: nothing-verified, reason: no sandbox }]\r\n';
+    writeFileSync(join(faulty.cwd, 'ordinal-check.yaml'), options + accept);
     const { code, stdout, stderr } = await ordinal(['check', '--output', 'json'], faulty);
     expect(code, stderr).toBe(1);
     expect((JSON.parse(stdout) as CheckReport).scenarios).toMatchObject([
@@ -76,13 +78,15 @@ describeWithPods('ordinal check', () => {
     expect(code).toBe(1);
   });
 
-  test('says that the programs of this machine ran in place of an image', async () => {
+  test('says that the programs of this machine ran, and that they stored nothing', async () => {
     const named = project('named', 'trap exit TERM');
     const file = join(named.cwd, 'db.json');
     writeFileSync(file, readFileSync(file, 'utf8').replace('"host"', '"db:1"'));
     const words = ['check', '-f', '.', '--only', 'restart', '--images', 'host'];
     const { code, stdout, stderr } = await ordinal(words, named);
-    expect(code, stderr).toBe(0);
+    expect(code, stderr).toBe(2);
+    expect(stderr).toMatch(/statefulset\/db cannot be verified.*\n(.*\n)*restart: unverified/);
+    expect(stdout).toContain('Next step: Supply writes');
     expect(stdout).toContain('the programs of this machine ran in place of the images');
   });
 
@@ -101,7 +105,7 @@ describeWithPods('ordinal check', () => {
     // Plain processes have no files of their own to list.
     const isListed = !stdout.includes('cannot list the files');
     expect(stdout, stderr).toContain(isListed ? 'table users is missing' : 'NO DATA was verified');
-    expect(code).toBe(isListed ? 1 : 0);
+    expect(code).toBe(isListed ? 1 : 2);
   });
 
   test('fails if writes succeed only for a moment after the fault', async () => {
@@ -129,12 +133,13 @@ describeWithPods('ordinal check', () => {
     const waiting = { seconds: 100, show: () => running.output() };
     await until(
       'the first scenario has ended',
-      () => running.output().includes('restart:'),
+      () => /restart: \w+ \(/.test(running.output()),
       waiting,
     );
     running.child.kill('SIGINT');
     await running.ended;
     expect(running.child.exitCode, running.output()).toBe(130);
+    expect(running.output()).toMatch(/^SCENARIO +RESULT.*it was interrupted/ms);
     expect(readFileSync(junit, 'utf8')).toMatch(/tests="13" failures="0" errors="[1-9]\d?"/);
     expect(leftovers()).toEqual([]);
   });

@@ -1,7 +1,7 @@
 // What a node of the embedded cluster answers at
 // `/api/v1/nodes/NODE/proxy/writtenFiles/NAMESPACE/POD`: the regular files in the places to which
-// the running containers of a pod can write. With `?stored=true`, the files on PVCs are flushed to
-// their disks, and SQLite databases among them come with their contents.
+// the running containers of a pod can write. With `?stored=true`, up to a million files of each PVC
+// are listed and flushed to their disks, and SQLite databases among them come with their contents.
 
 export interface WrittenFile {
   /** As the container sees it. */
@@ -24,6 +24,8 @@ export interface ContainerFiles {
   readonly name: string;
   /** One of its places has more files than are listed. */
   readonly truncated: boolean;
+  /** That place is a PVC. */
+  readonly claimsTruncated?: boolean;
   readonly files: readonly WrittenFile[];
 }
 

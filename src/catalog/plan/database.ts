@@ -18,6 +18,10 @@ export interface Database {
   readonly members?: Members;
   /** Why it may outlast its grace period, and what helps. */
   readonly shutdown?: string;
+  /** Matches what it logs at a start after it was not shut down. */
+  readonly crashRecovery?: RegExp;
+  /** Matches the log of a member that has copied the files of a running peer, and recovers them. */
+  readonly copiedFiles?: RegExp;
   /** How `ordinal check` writes to it. */
   readonly protocol?: Protocol;
   readonly logSigns?: readonly LogSign[];

@@ -1,6 +1,5 @@
 // Provides each run with a cluster in which the application is ready and its workloads write: a
 // copy of the checkpoint where that works, and a new installation otherwise.
-import { nodes } from '../../api/resources.ts';
 import { steadyMs, systemClock } from '../../base/clock.ts';
 import { errorMessage, OrdinalError } from '../../base/errors.ts';
 import { poll } from '../../client/until-seen.ts';
@@ -8,7 +7,8 @@ import type { CheckOptions } from '../check-options.ts';
 import type { CheckedCluster, ClusterSource } from '../checked-cluster.ts';
 import { Application } from '../observe/application.ts';
 import { diagnose } from '../observe/diagnose.ts';
-import { learnPorts, silentMembers } from '../observe/ports.ts';
+import { runsPlainProcesses } from '../observe/node-runtime.ts';
+import { areServersListening, learnPorts, silentMembers } from '../observe/ports.ts';
 import { untilReady, usualWaits, type ReadyWait } from '../observe/until-ready.ts';
 import { whatIsNotReady, type ApplicationState } from '../plan/application-state.ts';
 import { imagesOf, isProbed, targetsOf } from '../plan/layout.ts';
@@ -25,9 +25,10 @@ const RECOVERY_MS = 60_000;
 const COPY_START_MS = 10_000;
 const FIRST_WRITE_MS = 30_000;
 const SETTLE_MS = 1000;
-/** A container runs before its server listens. A command that did not reach it may be repeated. */
-const TOO_EARLY = /connection refused|container not found/i;
+/** A container runs before its server listens. A command that came too early is repeated. */
 const LISTENING_MS_MAX = 60_000;
+/** The same, for a server whose ports are not known. */
+const UNKNOWN_PORTS_MS = 10_000;
 /** The statuses in a checkpoint say that the pods are ready until their nodes report otherwise. */
 const COPY_SETTLE_MS = 600;
 
@@ -149,11 +150,20 @@ export class Preparer {
       NAMESPACE: first?.namespace ?? '',
       STATE_DIR: application.installation.stateFolder,
     };
-    const { last: failure } = await poll(
-      () => runShell(postInstall, toolsFor(application.cluster, this.#options), variables),
-      (problem) => !TOO_EARLY.test(problem ?? ''),
+    const startMs = steadyMs(systemClock);
+    const attempt = async () => {
+      const wasListening =
+        (await areServersListening(application)) ??
+        steadyMs(systemClock) - startMs > UNKNOWN_PORTS_MS;
+      const tools = toolsFor(application.cluster, this.#options);
+      return { wasListening, failure: await runShell(postInstall, tools, variables) };
+    };
+    const { last } = await poll(
+      attempt,
+      ({ wasListening, failure }) => wasListening || failure === undefined,
       { timeoutMs: LISTENING_MS_MAX, intervalMs: SETTLE_MS, signal: this.#options.signal },
     );
+    const { failure } = last;
     if (failure === undefined) return;
     const message = [`--post-install failed: ${failure}`, ...(await evidenceOf(application))];
     throw new OrdinalError('ORD_CHECK_INSTALL', message.join('\n'));
@@ -241,8 +251,7 @@ function notRunning(state: ApplicationState): string[] {
 /** Plain processes have no images, and would run whatever this machine has under the same name. */
 async function refuseHostPrograms(application: Application, options: CheckOptions): Promise<void> {
   if (options.allowsHostPrograms || application.cluster.namespace !== undefined) return;
-  const [node] = (await application.client.resource(nodes).list()).items;
-  if (!node?.status?.nodeInfo?.containerRuntimeVersion?.startsWith('process://')) return;
+  if (!(await runsPlainProcesses(application.client))) return;
   const image = (await application.read()).groups.flatMap(imagesOf).find((name) => name !== 'host');
   if (image === undefined) return;
   throw new OrdinalError(

@@ -6,6 +6,7 @@ import { secretsInSecrets } from '../../catalog/plan/hide-secrets.ts';
 import { poll } from '../../client/until-seen.ts';
 import type { CheckOptions } from '../check-options.ts';
 import type { Application } from '../observe/application.ts';
+import type { Ids } from '../plan/id-ranges.ts';
 import { groupLayouts, type Layout } from '../plan/layout.ts';
 import type { MemberRead } from '../plan/traffic.ts';
 import { acknowledgedOf, compareReads } from '../plan/write-outcome.ts';
@@ -21,7 +22,7 @@ export interface Traffic {
   readonly workloads: readonly Workload[];
   readonly layout: Layout;
   /** What the members of each database had before the first fault. */
-  readonly firstReads: ReadonlyMap<Workload, readonly MemberRead[]>;
+  readonly firstReads: ReadonlyMap<Workload, { members: readonly MemberRead[]; awaited: Ids }>;
   /** The databases whose members did not agree even then. */
   readonly lagging: ReadonlySet<Workload>;
 }
@@ -81,7 +82,9 @@ export async function startTraffic(
     return {
       workloads,
       layout,
-      firstReads: new Map(synced.map(({ workload, reads }) => [workload, reads])),
+      firstReads: new Map(
+        synced.map(({ workload, reads, awaited }) => [workload, { members: reads, awaited }]),
+      ),
       lagging: new Set(synced.filter(({ isLagging }) => isLagging).map(({ workload }) => workload)),
     };
   } catch (error) {
@@ -107,5 +110,5 @@ async function firstSync(workload: Workload, { signal }: CheckOptions, limitMs: 
       action: '--workload files checks it without writes',
     });
   }
-  return { workload, reads, isLagging: timedOut };
+  return { workload, reads, awaited: acknowledged, isLagging: timedOut };
 }

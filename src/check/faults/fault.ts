@@ -2,8 +2,7 @@
 import type { Pod } from '../../api/generated/types.ts';
 import type { Breakage } from '../../api/ordinal/breakage.ts';
 import { pods } from '../../api/resources.ts';
-import { OrdinalError } from '../../base/errors.ts';
-import { breakTargets, type Target } from '../../faults/inject-faults.ts';
+import { breakTargets, FaultRefused, type Target } from '../../faults/inject-faults.ts';
 import type { Injection } from '../plan/schedules/schedule.ts';
 import type { Member, PodGroup } from '../plan/subject.ts';
 import { objectName, Skipped, type Run } from '../run/run.ts';
@@ -41,10 +40,7 @@ export async function breakAll(
   breakage: Breakage,
 ): Promise<void> {
   await breakTargets(client, targets, [breakage]).catch((error: unknown) => {
-    const isLimit =
-      error instanceof OrdinalError &&
-      error.message.startsWith('cannot inject') &&
-      !/none of its containers|in the meantime/.test(error.message);
+    const isLimit = error instanceof FaultRefused && error.obstacle === 'unsupported';
     // Its advice is for users of `ordinal break`.
     throw isLimit
       ? new Skipped(`${error.message.replace(/; use --.*/, '')} (see \`ordinal doctor\`)`)

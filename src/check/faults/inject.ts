@@ -1,6 +1,7 @@
 // Finds the members that a step is aimed at, and injects its fault.
 import { allMembers } from '../plan/application-state.ts';
 import { isReplicated, targetsOf } from '../plan/layout.ts';
+import { lastRolesOf } from '../plan/run-state.ts';
 import type { FaultName, Injection, Schedule, Target } from '../plan/schedules/schedule.ts';
 import { stepText } from '../plan/schedules/schedule.ts';
 import type { Member, Subject } from '../plan/subject.ts';
@@ -81,8 +82,13 @@ export async function inject(run: Run, step: Injection): Promise<Lasting | undef
     nodes: [...new Set(nodes)].sort(),
     names: members.map(({ name }) => name).join(', '),
     begin(text, after, hit = members) {
-      run.after = after;
-      run.record({ kind: 'step', text, fault: step.fault, members: hit.map(({ name }) => name) });
+      run.record({
+        kind: 'step',
+        text,
+        after,
+        fault: step.fault,
+        members: hit.map(({ name }) => name),
+      });
     },
   });
 }
@@ -118,7 +124,7 @@ function membersFor(run: Run, subject: Subject, target: Target): readonly Member
     ? allMembers(subject).filter(({ name }) => database.members.includes(name))
     : all;
   if (target.role === 'all') return own;
-  const roles = run.roles.get(database?.name ?? '') ?? {};
+  const roles = lastRolesOf(run, database?.name ?? '');
   const hits = ({ name }: Member) =>
     run.events.filter((event) => event.kind === 'step' && event.members?.includes(name)).length;
   const isLeader = ({ name }: Member) => Number(roles[name] === 'leader');

@@ -8,12 +8,10 @@ import { backup } from '../../backup/create/backup.ts';
 import { restore } from '../../backup/restore/restore.ts';
 import { errorMessage } from '../../base/errors.ts';
 import { APPLICATION_KINDS } from '../observe/application.ts';
+import { runsPlainProcesses } from '../observe/node-runtime.ts';
 import { GRACE_MS_MAX } from '../observe/until-ready.ts';
 import { objectName, Skipped, type Run } from '../run/run.ts';
 import type { Fault } from './fault.ts';
-
-/** Without the sandbox, a helper pod cannot read a volume. */
-const MACHINE_LIMIT = /sandbox|plain process|ordinal doctor/;
 
 export const backUpAndRestore: Fault = async (run, { begin }) => {
   const { cluster } = run.application;
@@ -22,11 +20,12 @@ export const backUpAndRestore: Fault = async (run, { begin }) => {
   const place = join(cluster.folder, 'backup');
   const warnings: string[] = [];
   const work = { signal, environment, warn: (message: string) => void warnings.push(message) };
+  // Without the sandbox, a helper pod cannot read a volume.
+  const isMachineLimit = await runsPlainProcesses(run.client);
   const incomplete = (problem: string) =>
-    MACHINE_LIMIT.test(problem) ? new Skipped(problem) : new Error(problem);
+    isMachineLimit ? new Skipped(problem) : new Error(problem);
 
-  // Later writes would rightly be missing from the backup.
-  run.isPaused = true;
+  run.record({ kind: 'writes-stopped', cause: 'later writes would be missing from the backup' });
   await Promise.all(run.setting.workloads.map((workload) => workload.stop()));
   begin('back up the cluster', 'the restore');
   const { leftOut } = await backup(open, { ...work, to: place }).catch((error: unknown) => {

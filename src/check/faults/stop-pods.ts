@@ -1,9 +1,10 @@
 // The faults `restart` and `stop-all` delete pods, and record how they have stopped.
-import { nameOf, uidOf } from '../../api/meta/object.ts';
+import { nameOf } from '../../api/meta/object.ts';
 import { ignoring, isNotFound } from '../../api/meta/status-error.ts';
 import { resourceQuotas } from '../../api/other-resources.ts';
 import { nodes } from '../../api/resources.ts';
 import { systemClock } from '../../base/clock.ts';
+import { logOf } from '../observe/diagnose.ts';
 import { GRACE_MS_MAX } from '../observe/until-ready.ts';
 import { CLIENT_LABELS, type Member } from '../plan/subject.ts';
 import type { Run } from '../run/run.ts';
@@ -13,6 +14,8 @@ import type { Fault } from './fault.ts';
 const KILLED = 137;
 /** How a stateless pod stops does not endanger data. */
 const STATELESS_GRACE_SECONDS = 2;
+/** The log of a pod that does not stop is read this long before the pod is killed. */
+const LAST_LOOK_MS = 1000;
 
 export const restart: Fault = async (run, { members, names, begin }) => {
   begin(`delete pod ${names}`, `pod ${names} was deleted`);
@@ -29,7 +32,10 @@ export async function stopMember(run: Run, { pod, group }: Member): Promise<void
   const startMs = systemClock.now();
   const isGone = async () => (await run.reread(pod)) === undefined;
   await run.deletePod(pod, isStateless ? Math.min(own, STATELESS_GRACE_SECONDS) : undefined);
-  const hasEnded = await run.until(isGone, graceMs + 5000);
+  const obstacle = () => `pod ${nameOf(pod)} has not stopped, and has a grace period of ${own}s`;
+  const isPrompt = await run.until(isGone, graceMs - LAST_LOOK_MS, obstacle);
+  const lines = isPrompt ? [] : await logOf(run.application, pod);
+  const hasEnded = isPrompt || (await run.until(isGone, LAST_LOOK_MS + 5000));
   const wasLate = !hasEnded || systemClock.now() - startMs >= graceMs;
   if (!hasEnded) {
     await run.deletePod(pod, 1);
@@ -37,15 +43,14 @@ export async function stopMember(run: Run, { pod, group }: Member): Promise<void
   }
   // A grace period of 0 asks for SIGKILL.
   if (!wasLate || own === 0 || isStateless) return;
-  const killed = (run.lastSeen.get(uidOf(pod))?.status?.containerStatuses ?? [])
+  const killed = (run.lastSeen(pod)?.status?.containerStatuses ?? [])
     .filter(({ state }) => state?.terminated?.exitCode === KILLED)
     .map(({ name }) => name);
-  run.record({ kind: 'stopped', pod: nameOf(pod), group, graceSeconds: graceMs / 1000, killed });
-  const isDeaf = pod.spec?.containers.every(
+  const isDeaf = (pod.spec?.containers ?? []).every(
     ({ name, lifecycle }) => killed.includes(name) && !lifecycle?.preStop,
   );
-  // `restart` must see it for itself, and may be running beside this scenario.
-  if (isDeaf && run.setting.name === 'restart') run.setting.deafGroups.add(group);
+  const graceSeconds = graceMs / 1000;
+  run.record({ kind: 'stopped', pod: nameOf(pod), group, graceSeconds, killed, isDeaf, lines });
 }
 
 /** As the replacement of a node pool does, it keeps all members away until the last has stopped. */

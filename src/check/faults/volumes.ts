@@ -7,6 +7,7 @@ import { replaceVolumes } from '../../faults/replace-volume.ts';
 import { listStoredFiles } from '../observe/member-files.ts';
 import { allMembers } from '../plan/application-state.ts';
 import { filesToDamage } from '../plan/file-changes.ts';
+import { lastSnapshotsOf } from '../plan/run-state.ts';
 import { CLIENT_LABELS, claimsOf, type Member } from '../plan/subject.ts';
 import { Skipped, type Run } from '../run/run.ts';
 import { breakAll, NotApplicable, podTarget, type Fault } from './fault.ts';
@@ -45,7 +46,7 @@ export const emptyDisk: Fault = async (run, { members, names, begin }) => {
 export const snapshot: Fault = async (run, { members, names }) => {
   const api = run.client.resource(volumeSnapshots);
   run.step(`take a snapshot of ${names}`);
-  run.snapshots.clear();
+  const byClaim: Record<string, string> = {};
   for (const { pod } of withVolumes(members, names)) {
     for (const claim of claimsOf(pod)) {
       const namespace = namespaceOf(pod);
@@ -65,20 +66,22 @@ export const snapshot: Fault = async (run, { members, names }) => {
           `the snapshot of PVC ${claim} failed: ${(await read()).status?.error?.message ?? 'it did not become ready'}`,
         );
       }
-      run.snapshots.set(claim, nameOf(created));
+      byClaim[claim] = nameOf(created);
     }
   }
+  run.record({ kind: 'snapshots', byClaim });
   return undefined;
 };
 
 /** It hits the members of the last `snapshot`, whatever their roles are by now. */
 export const oldDisk: Fault = async (run, { begin }) => {
-  const hasSnapshot = ({ pod }: Member) => claimsOf(pod).some((claim) => run.snapshots.has(claim));
+  const snapshots = lastSnapshotsOf(run);
+  const hasSnapshot = ({ pod }: Member) => claimsOf(pod).some((claim) => snapshots.has(claim));
   const members = allMembers(await run.application.read()).filter(hasSnapshot);
   if (members.length === 0) throw new NotApplicable('no snapshot was taken');
   const names = members.map(({ name }) => name).join(', ');
   begin(`return ${names} to its snapshot`, `${names} had returned with an old volume`, members);
-  await Promise.all(members.map((member) => replace(run, member, run.snapshots)));
+  await Promise.all(members.map((member) => replace(run, member, snapshots)));
   return undefined;
 };
 
@@ -110,7 +113,7 @@ export const damage =
     // A server repairs recent data from its journal, so the damage is put where the file is older.
     const withinBytes = earlier?.files?.find(({ path }) => path === file.path)?.size || undefined;
     await damageFile(run.client, { ...place, how, withinBytes, labels: CLIENT_LABELS });
-    run.damaged = member.name;
+    run.record({ kind: 'damaged', member: member.name });
     await kill(run, [member]);
     return undefined;
   };

@@ -3,13 +3,27 @@ import type { PersistentVolumeClaim, Pod } from '../../api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf } from '../../api/meta/object.ts';
 import type { WrittenFiles } from '../../api/ordinal/written-files.ts';
 import { persistentVolumeClaims } from '../../api/resources.ts';
+import { sleep, systemClock } from '../../base/clock.ts';
 import { parseTime } from '../../base/pure/time.ts';
 import { sqliteState } from '../../host/sqlite-state.ts';
 import { allMembers } from '../plan/application-state.ts';
 import { namesPath } from '../plan/data-files.ts';
 import type { ClaimMount, MemberFiles } from '../plan/history.ts';
+import { withStillTables } from '../plan/sqlite-rows.ts';
 import type { Member } from '../plan/subject.ts';
 import type { Application } from './application.ts';
+
+/** A table that changes within this time is one that the application works on. */
+const STILL_MS = 1000;
+
+/** The files before the first fault. Of SQLite tables, only those that stand still have rows. */
+export async function listFilesAtRest(application: Application, signal: AbortSignal) {
+  const first = await listStoredFiles(application);
+  if (first.members.every(({ sqlite }) => sqlite.length === 0)) return first;
+  await sleep(systemClock, STILL_MS, signal);
+  const second = await listStoredFiles(application);
+  return { ...second, members: second.members.map((one) => withStillTables(one, first.members)) };
+}
 
 /** It flushes the files on PVCs, so that a power failure may not take them. */
 export async function listStoredFiles(application: Application) {
@@ -57,7 +71,7 @@ async function filesOf(
     ),
     mounts,
     files: containers && files.map((file) => ({ ...file, sqlite: undefined })),
-    isTruncated: containers?.some(({ truncated }) => truncated) ?? false,
+    isTruncated: containers?.some(({ claimsTruncated }) => claimsTruncated) ?? false,
     sqlite,
   };
 }

@@ -5,6 +5,7 @@ import { nameOf, namespaceOf } from '../../api/meta/object.ts';
 import { services } from '../../api/resources.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { connectToPod } from '../../client/connect-to-pod.ts';
+import { mainContainerOf } from '../plan/application-state.ts';
 import { isProbed, targetsOf } from '../plan/layout.ts';
 import type { Application } from './application.ts';
 
@@ -19,6 +20,17 @@ async function isListening({ cluster }: Application, pod: Pod, port: number): Pr
   const isOpen = !stream.errored;
   stream.destroy();
   return isOpen;
+}
+
+/** Whether each server has opened one of its ports. Undefined if none of them declares a port. */
+export async function areServersListening(application: Application): Promise<boolean | undefined> {
+  const pods = targetsOf(await application.read()).flatMap(({ members }) => members);
+  const tests = pods.flatMap(({ pod }) => {
+    const { ports = [] } = mainContainerOf(pod) ?? {};
+    const answers = ports.map(({ containerPort }) => isListening(application, pod, containerPort));
+    return ports.length > 0 ? [Promise.all(answers).then((open) => open.includes(true))] : [];
+  });
+  return tests.length > 0 ? (await Promise.all(tests)).every(Boolean) : undefined;
 }
 
 /** Remembers the ports on which all members of a group without a probe listen now. */

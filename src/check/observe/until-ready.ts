@@ -14,10 +14,12 @@ import {
   isServing,
   isStuck,
   missingImages,
+  podWaits,
   whatIsNotReady,
   type ApplicationState,
 } from '../plan/application-state.ts';
 import type { Application } from './application.ts';
+import { waitReporter } from './wait-reporter.ts';
 
 const POLL_MS = 100;
 const POLL_MS_MAX = 500;
@@ -29,6 +31,7 @@ const STUCK_MS_MAX = 20_000;
 const PULL_RETRY_MS = 15_000;
 /** The limit of a wait in which members keep being replaced, or an image is being pulled. */
 const WAIT_MS_MAX = 1_800_000;
+const PODS_REPORTED = 3;
 
 export interface ReadyWait {
   /** The limit, counted from the last time that another pod became ready. */
@@ -41,6 +44,8 @@ export interface ReadyWait {
   readonly waitsOf?: (state: ApplicationState) => string[];
   /** `--after-restart` does not run in this wait. */
   readonly isBeforeSetup?: boolean;
+  /** The run that waits. */
+  readonly scenario?: string;
 }
 
 /** Each poll lists several kinds, so a wait in which nothing changes polls less often. */
@@ -83,6 +88,7 @@ export async function untilReady(
   let [progressMs, activeMs, steadySinceMs, changedMs] = [startMs, startMs, startMs, startMs];
   let [lastWaits, fingerprint] = ['', ''];
   const isOwnCluster = application.cluster.namespace !== undefined;
+  const report = waitReporter(options, wait.scenario);
   for (;;) {
     options.signal.throwIfAborted();
     const state = await application.read();
@@ -96,6 +102,8 @@ export async function untilReady(
     if (current !== fingerprint) [steadySinceMs, fingerprint] = [nowMs, current];
     if (waits.length === 0 && nowMs - steadySinceMs >= wait.settleMs) return [];
 
+    if (waits.length > 0)
+      report(() => [...waits, ...podWaits(state).slice(0, PODS_REPORTED)].join('; '));
     const seenBefore = seenReady.size;
     for (const pod of state.pods.filter(isServing)) seenReady.add(uidOf(pod));
     const isMoving = seenReady.size > seenBefore || state.pods.some(isStopping);

@@ -106,6 +106,28 @@ const statusesOf = ({ status }: Pod) => [
   ...(status?.containerStatuses ?? []),
 ];
 
+/** What each pod that is not ready is doing. */
+export function podWaits({ pods }: ApplicationState): string[] {
+  return pods
+    .filter((pod) => !isServing(pod) && !isTerminal(pod))
+    .map((pod) => `pod ${nameOf(pod)} ${podWait(pod)}`);
+}
+
+function podWait(pod: Pod): string {
+  if (isTerminating(pod)) return 'is terminating';
+  if (!pod.spec?.nodeName) {
+    const { message } = findCondition(pod.status?.conditions, 'PodScheduled') ?? {};
+    return `is not scheduled${message ? `: ${message}` : ''}`;
+  }
+  const status = statusesOf(pod).find(({ ready }) => !ready);
+  if (!status) return 'is not ready';
+  const isInit = pod.status?.initContainerStatuses?.includes(status) === true;
+  const { waiting, terminated } = status.state ?? {};
+  const running = isInit ? 'still running' : 'running but not ready';
+  const state = waiting?.reason ?? (terminated ? `exit code ${terminated.exitCode}` : running);
+  return `waits for its ${isInit ? 'init ' : ''}container ${status.name} (${state})`;
+}
+
 /** A sentence for each image that a pod cannot get. */
 export function missingImages(pods: readonly Pod[]): string[] {
   const lines = pods.flatMap((pod) =>

@@ -18,11 +18,15 @@ export function reportOf(
 ): CheckReport {
   const { histories, notes, exploration, seconds } = record;
   const layouts = histories.map(({ layout }) => layout);
+  const runs = histories.map((history) => ({
+    history,
+    result: judge(history, rerunCommand(history.name)),
+  }));
   return {
     sets: [...new Set(layouts.flatMap(({ groups }) => groups.map(({ object }) => object)))],
-    stores: checkedStores(histories),
+    stores: checkedStores(runs),
     hasWorkload: layouts.some(({ databases }) => databases.length > 0),
-    scenarios: histories.map((history) => judge(history, rerunCommand(history.name))),
+    scenarios: runs.map(({ result }) => result),
     exploration,
     notes,
     seconds,

@@ -1,6 +1,7 @@
 // Decides which of the files that a pod has written are data that is not on a PVC. It knows nothing
 // of the application, so it reports a file only on good evidence.
 import type { WrittenFile } from '../../api/ordinal/written-files.ts';
+import type { ClaimMount, MemberFiles } from './history.ts';
 
 /** Files that only a database writes. */
 const DATABASE_FILE =
@@ -41,18 +42,33 @@ export function namesPath(settings: readonly string[], paths: readonly string[])
 
 /** Files that a program removes when it stops, or writes again when it starts. */
 const TRANSIENT =
-  /\.(pid|lock|sock|tmp|swp|old|bak|opts)$|-(wal|shm|journal)$|\/(pid|lock|ready|started|healthy)$/i;
+  /\.(pid|lock|sock|tmp|swp|old|bak|opts)$|-(wal|shm|journal)$|\/\.?(pid|lock|ready|started|healthy)$/i;
+/** A few empty files are markers, which come and go. More of them are data. */
+const MARKERS_MAX = 10;
 
-/** The files on PVCs that must outlast a fault. */
+/** Returns how to find the mount that has a file. */
+export function mountFinder(mounts: readonly ClaimMount[]) {
+  const deepestFirst = mounts.toSorted((left, right) => right.path.length - left.path.length);
+  return (file: string) => deepestFirst.find(({ path }) => `${file}/`.startsWith(`${path}/`));
+}
+
+/** The files on PVCs that must outlast a fault. Where a PVC is mounted says nothing about them. */
 export function storedFiles(
-  files: readonly WrittenFile[],
-  notData: readonly string[],
+  { files = [], mounts }: Pick<MemberFiles, 'files' | 'mounts'>,
+  notData: readonly string[] = [],
 ): WrittenFile[] {
-  const ignored = [DISPOSABLE, TRANSIENT, HIDDEN_FILE, ...notData.map(patternOf)];
-  return files.filter(
-    ({ storage, size, path }) =>
-      storage === 'claim' && size > 0 && !ignored.some((pattern) => pattern.test(path)),
-  );
+  const [excluded, mountOf] = [notData.map(patternOf), mountFinder(mounts)];
+  const isStored = ({ storage, path }: WrittenFile) => {
+    const mount = storage === 'claim' ? mountOf(path) : undefined;
+    if (!mount || TRANSIENT.test(path) || excluded.some((one) => one.test(path))) return false;
+    // A chart that divides a PVC names the part for its logs or temporary files.
+    const isDivided = mounts.some((other) => other !== mount && other.claim === mount.claim);
+    const inner = `${isDivided ? mount.subPath : ''}${path.slice(mount.path.length)}`;
+    return !DISPOSABLE.test(inner);
+  };
+  const stored = files.filter(isStored);
+  const filled = stored.filter(({ size }) => size > 0);
+  return stored.length - filled.length > MARKERS_MAX ? stored : filled;
 }
 
 export function dataOutsideClaims(pod: PodFiles): WrittenFile[] {

@@ -1,6 +1,6 @@
 // Pairs the files of each member before the faults with those that it has afterwards.
 import type { WrittenFile } from '../../api/ordinal/written-files.ts';
-import { storedFiles } from './data-files.ts';
+import { mountFinder, storedFiles } from './data-files.ts';
 import { faultsOf, filesAt, type ClaimMount, type History, type MemberFiles } from './history.ts';
 import { writeOutcomes } from './write-outcome.ts';
 
@@ -24,9 +24,9 @@ export interface FileChange {
 }
 
 function placed(files: readonly WrittenFile[], { mounts }: MemberFiles): StoredFile[] {
-  const deepestFirst = mounts.toSorted((left, right) => right.path.length - left.path.length);
+  const mountOf = mountFinder(mounts);
   return files.flatMap((file) => {
-    const mount = deepestFirst.find(({ path }) => `${file.path}/`.startsWith(`${path}/`));
+    const mount = mountOf(file.path);
     if (!mount || file.storage !== 'claim') return [];
     const parts = [mount.claim, mount.subPath, file.path.slice(mount.path.length + 1)];
     return { ...file, mount, key: parts.filter(Boolean).join('/') };
@@ -36,7 +36,20 @@ function placed(files: readonly WrittenFile[], { mounts }: MemberFiles): StoredF
 /** These faults take the member's files away on purpose. */
 const DESTRUCTIVE = new Set(['empty-disk', 'old-disk', 'truncate', 'flip-bit']);
 
-export function fileChanges(history: History): FileChange[] {
+/** Several rules ask, and a member may have a million files. */
+const known = new WeakMap<History, readonly FileChange[]>();
+
+export function fileChanges(history: History): readonly FileChange[] {
+  const changes = known.get(history) ?? pairFiles(history);
+  known.set(history, changes);
+  return changes;
+}
+
+/** With the files that the history only counts. */
+export const storedCountOf = ({ before, stored }: FileChange): number =>
+  stored.length + (before.unchanged?.count ?? 0);
+
+function pairFiles(history: History): FileChange[] {
   const [first, last] = [filesAt(history, 'before'), filesAt(history, 'after')];
   if (!first || !last || !history.comparesFiles) return [];
   const damaged = faultsOf(history).flatMap(({ fault = '', members = [] }) =>
@@ -58,7 +71,7 @@ export function fileChanges(history: History): FileChange[] {
       return {
         before,
         after,
-        stored: placed(storedFiles(before.files ?? [], history.limits.notData ?? []), before),
+        stored: placed(storedFiles(before, history.limits.notData), before),
         present: after.flatMap((member) => placed(member.files ?? [], member)),
         wasRead: final !== undefined && final.readable.length > 0,
         isVerified: final !== undefined && final.readable.length > 0 && final.lost.length === 0,
@@ -75,7 +88,7 @@ export function filesToDamage(earlier: MemberFiles | undefined, now: MemberFiles
   const growth = ({ path, size }: WrittenFile) => size - (known.get(path)?.size ?? 0);
   const isWritten = ({ path, modifiedMs }: WrittenFile) =>
     Number(modifiedMs !== known.get(path)?.modifiedMs);
-  const bySize = placed(storedFiles(now.files ?? [], []), now).sort(
+  const bySize = placed(storedFiles(now), now).sort(
     (left, right) => isWritten(right) - isWritten(left) || right.size - left.size,
   );
   const [growing] = bySize.filter(isWritten).sort((left, right) => growth(right) - growth(left));

@@ -1,19 +1,36 @@
 // The record of one run of one schedule. It is plain JSON, and the verdict is computed from it
 // alone. Times are milliseconds since the start of the run, so earlier ones are negative.
 import type { WrittenFile } from '../../api/ordinal/written-files.ts';
+import type { Ids } from './id-ranges.ts';
 import type { Layout } from './layout.ts';
 import type { FailureReason, MemberState, RunName } from './report.ts';
 import type { FaultName, Schedule } from './schedules/schedule.ts';
 import type { MemberRead, Role, WriteRun } from './traffic.ts';
 
-export const HISTORY_FORMAT = 1;
+export const HISTORY_FORMAT = 2;
+/** Format 1 lists every file, and lacks some events and fields. */
+export const HISTORY_FORMATS = [1, HISTORY_FORMAT] as const;
+
+/** What an entry of `accept` in the options file can name, besides the rules of `lint`. */
+export const ACCEPTABLE = ['nothing-verified', 'separate-servers'] as const;
+
+export interface Accepted {
+  readonly rule: (typeof ACCEPTABLE)[number];
+  /** `KIND/NAME`. Absent: any store. */
+  readonly object?: string;
+  readonly reason: string;
+}
 
 /** What the user has asked the rules to accept. */
 export interface Limits {
   readonly maxDowntimeMs?: number | undefined;
   readonly maxLossMs?: number | undefined;
   readonly notData?: readonly string[] | undefined;
+  readonly accepted?: readonly Accepted[] | undefined;
 }
+
+export const acceptanceOf = ({ accepted = [] }: Limits, rule: Accepted['rule'], store: string) =>
+  accepted.find((one) => one.rule === rule && (one.object?.toLowerCase() ?? store) === store);
 
 export interface ClaimMount {
   readonly path: string;
@@ -23,12 +40,20 @@ export interface ClaimMount {
   readonly volume: string;
 }
 
+export interface TableRows {
+  readonly count: number;
+  /** One for each of the first rows. */
+  readonly digests: readonly string[];
+}
+
 export interface SqliteState {
   readonly path: string;
   /** What the integrity check has found. Absent: the database is sound. */
   readonly error?: string;
   /** Whether each table has rows. */
   readonly tables: Readonly<Record<string, boolean>>;
+  /** By table. Before the faults, only the tables that stand still are here. */
+  readonly rows?: Readonly<Record<string, TableRows>>;
 }
 
 export interface MemberFiles {
@@ -41,26 +66,53 @@ export interface MemberFiles {
   readonly mounts: readonly ClaimMount[];
   /** Absent: the cluster cannot list files. */
   readonly files?: readonly WrittenFile[] | undefined;
+  /** A PVC has more files than could be listed. */
   readonly isTruncated?: boolean;
+  /** The stored files that are left out of `files`, because they are the same at the end. */
+  readonly unchanged?: { readonly count: number; readonly bytes: number };
   readonly sqlite: readonly SqliteState[];
 }
 
 interface Events {
-  /** Something that the check has done. With `fault`, it is the beginning of that fault. */
-  step: { text: string; fault?: FaultName; members?: readonly string[] };
+  /**
+   * Something that the check has done. With `fault`, it is the beginning of that fault, and `after`
+   * names it in a clause that can follow "after".
+   */
+  step: { text: string; fault?: FaultName; members?: readonly string[]; after?: string };
   member: { name: string; state: MemberState };
   roles: { database: string; roles: Readonly<Record<string, Role>> };
-  /**
-   * A pod that was deleted is gone. `killed` are the containers that outlasted its grace period.
-   */
-  stopped: { pod: string; group: string; graceSeconds: number; killed: readonly string[] };
+  /** A pod that was deleted has outlasted its grace period, and is gone. */
+  stopped: {
+    pod: string;
+    group: string;
+    graceSeconds: number;
+    /** The containers that got SIGKILL. */
+    killed: readonly string[];
+    /** None of its containers reacts to SIGTERM. */
+    isDeaf?: boolean;
+    /** The end of its log, shortly before it was killed. */
+    lines?: readonly string[];
+  };
+  /** The successor of a deleted pod is ready. The `lines` of its log show a crash recovery. */
+  started: { member: string; group: string; wasLeader: boolean; lines: readonly string[] };
+  /** The PVCs of which snapshots were taken, with the names of those. */
+  snapshots: { byClaim: Readonly<Record<string, string>> };
+  /** A file of the member was damaged, so it may refuse to start. */
+  damaged: { member: string };
+  /** The workloads do not write until the data is compared. */
+  'writes-stopped': { cause: string };
+  /** No write has succeeded within the whole time of a recovery. */
+  'writes-overdue': { database: string };
   /** A wait for readiness has ended. `waits` is what was still not ready. */
   recovery: { after: string; waitedMs: number; waits: readonly string[] };
   /** A new client has tried to write after the last fault. It began at `fromMs`. */
   'write-check': { database: string; fromMs: number; outcome: 'ok' | 'none' | 'brief' };
   writes: { database: string; runs: readonly WriteRun[] };
-  /** The `final` reads were made after the last write, and repeated while members caught up. */
-  reads: { database: string; members: readonly MemberRead[]; isFinal: boolean };
+  /**
+   * The final reads were made after the last write, and repeated while members caught up. Those
+   * before the first fault were repeated while a member lacked one of the `awaited` IDs.
+   */
+  reads: { database: string; members: readonly MemberRead[]; isFinal: boolean; awaited?: Ids };
   /** `claims` are the PVCs that exist. */
   files: { moment: 'before' | 'after'; members: readonly MemberFiles[]; claims: readonly string[] };
   /** The cluster has refused an operation that must be possible. */
@@ -71,7 +123,7 @@ interface Events {
   diagnosis: { why: string; logs: readonly { member: string; lines: readonly string[] }[] };
   note: { text: string };
   /** The run has ended early. `isError`: the cause is no known limit of the machine. */
-  skip: { cause: string; isError: boolean };
+  skip: { cause: string; isError: boolean; isInterrupted?: boolean };
 }
 
 export type EventKind = keyof Events;
@@ -80,7 +132,7 @@ export type HistoryEvent = { [K in EventKind]: EventOf<K> }[EventKind];
 export type NewEvent = { [K in EventKind]: { kind: K } & Events[K] }[EventKind];
 
 export interface History {
-  readonly format: typeof HISTORY_FORMAT;
+  readonly format: (typeof HISTORY_FORMATS)[number];
   readonly name: RunName;
   readonly schedule: Schedule;
   /** The application was installed in its previous version. */
@@ -93,14 +145,17 @@ export interface History {
   readonly events: readonly HistoryEvent[];
 }
 
-export function eventsOf<K extends EventKind>({ events }: History, kind: K): EventOf<K>[] {
+/** A history, or a run that is still recording one. */
+export type Recorded = Pick<History, 'events'>;
+
+export function eventsOf<K extends EventKind>({ events }: Recorded, kind: K): EventOf<K>[] {
   return events.filter((event) => event.kind === kind) as unknown as EventOf<K>[];
 }
 
-export const faultsOf = (history: History): EventOf<'step'>[] =>
+export const faultsOf = (history: Recorded): EventOf<'step'>[] =>
   eventsOf(history, 'step').filter(({ fault }) => fault !== undefined);
 
-export const excusedIn = ({ events }: Pick<History, 'events'>): string[] =>
+export const excusedIn = ({ events }: Recorded): string[] =>
   events.flatMap((event) => (event.kind === 'excused' ? event.member : []));
 
 export const filesAt = (history: History, moment: 'before' | 'after') =>

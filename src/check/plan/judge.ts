@@ -1,22 +1,20 @@
 // Computes the result of a run from its history.
 import { advise } from './advice/advise.ts';
+import { evidenceOf, outcomeOf, weakestOf } from './evidence.ts';
 import { eventsOf, type History } from './history.ts';
 import { countOf, without } from './id-ranges.ts';
 import {
   toSeconds,
   type Failure,
   type Finding,
+  type Outcome,
   type ScenarioResult,
   type Timeline,
 } from './report.ts';
-import { findFailures } from './rules/find-failures.ts';
-import { lossText } from './rules/lost-writes.ts';
-import { ofDatabase } from './rules/rule.ts';
+import { applyRules } from './rules/find-failures.ts';
 import {
   acknowledgedOf,
-  isAcceptedLoss,
   longestGap,
-  lossOf,
   runsWith,
   writeOutcomes,
   type WriteOutcome,
@@ -34,8 +32,10 @@ const WITH_LOG = new Set([
 ]);
 
 export function judge(history: History, rerun: string): ScenarioResult {
-  const findings = findFailures(history);
-  const logged = findings.find(({ reason }) => WITH_LOG.has(reason));
+  const { findings, compared, notes } = applyRules(history);
+  const logged = findings.find(
+    ({ reason, isOlderThanFaults }) => WITH_LOG.has(reason) && !isOlderThanFaults,
+  );
   const failures = findings.map((finding) => failureOf(history, finding, finding === logged));
   const skip = failures.length > 0 ? undefined : eventsOf(history, 'skip')[0];
   const outcomes = skip ? [] : writeOutcomes(history);
@@ -45,11 +45,19 @@ export function judge(history: History, rerun: string): ScenarioResult {
     .map((one) => longestGap(history, one))
     .map((gap) => gap.toMs - gap.fromMs);
   const isRead = outcomes.every(({ final }) => final && final.readable.length > 0);
+  const stores = skip ? [] : evidenceOf(history, compared);
+  const isCompleted = failures.length === 0 && !skip;
+  const outcome: Outcome = isCompleted
+    ? outcomeOf(stores)
+    : { result: skip ? 'skipped' : 'failed', stores };
   return {
     name: history.name,
-    result: failures.length > 0 ? 'failed' : skip ? 'skipped' : 'passed',
+    ...outcome,
+    verified: weakestOf(stores),
+    compared: skip ? [] : compared,
     ...(skip && { skipReason: skip.cause }),
     ...(skip?.isError && { isError: true }),
+    ...(skip?.isInterrupted && { isInterrupted: true }),
     lostWrites: isRead ? sum(({ final }) => countOf(final?.lost ?? [])) : null,
     acknowledgedWrites: sum(({ runs }) => countOf(acknowledgedOf(runs))),
     longestDowntimeSeconds: gapsMs.length > 0 ? toSeconds(Math.max(...gapsMs)) : null,
@@ -58,7 +66,8 @@ export function judge(history: History, rerun: string): ScenarioResult {
     notes: [
       ...new Set([
         ...eventsOf(history, 'note').map(({ text }) => text),
-        ...notesOf(history, outcomes),
+        ...(skip ? [] : notes),
+        ...notesOf(history),
       ]),
     ],
     rerun,
@@ -75,16 +84,9 @@ function failureOf(history: History, finding: Finding, withLog: boolean): Failur
   return { ...finding, evidence, why: isAboutPods ? why : '', fix: advise(finding, history) };
 }
 
-function notesOf(history: History, outcomes: readonly WriteOutcome[]): string[] {
-  const accepted = outcomes.flatMap((outcome) => {
-    const loss = lossOf(history, outcome);
-    if (!loss || !isAcceptedLoss(history, loss)) return [];
-    const total = countOf(acknowledgedOf(outcome.runs));
-    return `${lossText(loss, total, ofDatabase(history, outcome.database))} --max-loss accepts that.`;
-  });
+function notesOf(history: History): string[] {
   const passwords = history.isFromPrevious ? eventsOf(history, 'passwords') : [];
   return [
-    ...accepted,
     ...passwords.map(({ changed }) => `The upgrade changed a password: ${changed.join('; ')}.`),
     ...eventsOf(history, 'excused').map(
       ({ member }) =>

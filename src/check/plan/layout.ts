@@ -1,6 +1,7 @@
 // The shape of a running application, as far as schedules and rules need it. Unlike a Subject, it
 // has no manifests and no Secrets, so it can be saved with a history.
 import type { Pod } from '../../api/generated/types.ts';
+import { databaseOf } from '../../catalog/plan/catalog.ts';
 import { mainContainerOf } from './application-state.ts';
 import { isSet, type PodGroup, type Subject } from './subject.ts';
 import type { Database } from './workloads/find-databases.ts';
@@ -8,6 +9,8 @@ import type { Database } from './workloads/find-databases.ts';
 export interface GroupLayout {
   readonly object: string;
   readonly isStore: boolean;
+  /** It has no PVC, but an emptyDir that is named as a volume for data. */
+  readonly hasDataOnEmptyDir?: boolean;
   /** Faults are aimed at it. The other groups are stateless, and are only restarted. */
   readonly isTarget: boolean;
   readonly members: readonly { readonly name: string; readonly node: string }[];
@@ -46,6 +49,31 @@ export function targetsOf({ groups }: Subject, databases: readonly Database[] = 
   return stateful.length > 0 ? stateful : running;
 }
 
+const DATA_VOLUME = /(data(dir)?|storage|persistence)(-(volume|vol|dir))?$/;
+const OTHER_VOLUME = /(^|-)(te?mp|cache|logs?|conf\w*|shared|run|scratch)(-|$)|metadata/;
+
+/** That is what charts render when their persistence is off. */
+function hasDataOnEmptyDir({ isStore, podSpec }: PodGroup): boolean {
+  if (isStore || podSpec.containers.some((one) => databaseOf(one)?.mayBeCache)) return false;
+  return (podSpec.volumes ?? []).some(
+    ({ name, emptyDir }) =>
+      emptyDir &&
+      emptyDir.medium !== 'Memory' &&
+      DATA_VOLUME.test(name) &&
+      !OTHER_VOLUME.test(name),
+  );
+}
+
+/** The groups whose data must be verified. If nothing suggests data, these are all targets. */
+export function storesOf({ groups, databases, refused }: Layout): GroupLayout[] {
+  const all = [...databases, ...refused.map(({ database }) => database)];
+  const served = new Set(all.flatMap((database) => database.groups));
+  const stores = groups.filter(
+    (one) => one.isStore || one.hasDataOnEmptyDir || served.has(one.object),
+  );
+  return stores.length > 0 ? stores : groups.filter(({ isTarget }) => isTarget);
+}
+
 export function isProbed(pod: Pick<Pod, 'metadata' | 'spec'>): boolean {
   const { readinessProbe, startupProbe } = mainContainerOf(pod) ?? {};
   return (readinessProbe ?? startupProbe) !== undefined;
@@ -66,6 +94,7 @@ export function groupLayouts(subject: Subject, databases: readonly Database[]): 
     .map((group) => ({
       object: group.object,
       isStore: group.isStore,
+      hasDataOnEmptyDir: hasDataOnEmptyDir(group),
       isTarget: targets.includes(group),
       members: group.members.map(({ name, pod }) => ({ name, node: pod.spec?.nodeName ?? '' })),
       images: imagesOf(group),

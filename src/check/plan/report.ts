@@ -52,7 +52,9 @@ export type FailureReason =
   | 'vanished-writes'
   | 'data-left-behind'
   | 'files-lost'
-  | 'database-damaged';
+  | 'database-damaged'
+  | 'separate-servers'
+  | 'unclean-shutdown';
 
 export interface Finding {
   readonly reason: FailureReason;
@@ -60,6 +62,8 @@ export interface Finding {
   readonly evidence: readonly string[];
   /** The database that it is about. */
   readonly database?: string;
+  /** No fault has caused it. */
+  readonly isOlderThanFaults?: true;
 }
 
 export interface Failure extends Finding {
@@ -96,12 +100,66 @@ export interface Timeline {
   }[];
 }
 
-export interface ScenarioResult {
+/** Something that a rule has looked at. Only `writes` and `files` are evidence for a store. */
+export interface Compared {
+  readonly what:
+    | 'writes'
+    | 'files'
+    | 'bytes'
+    | 'sqlite-databases'
+    | 'sqlite-rows'
+    | 'mounts'
+    | 'files-outside-pvcs'
+    | 'first-reads'
+    | 'final-reads'
+    | 'earlier-reads'
+    | 'replicas'
+    | 'new-clients'
+    | 'write-gaps'
+    | 'recoveries'
+    | 'stops'
+    | 'start-logs'
+    | 'operations'
+    | 'installations';
+  readonly count: number;
+  /** Such as `statefulset/db`. Absent: it is about the whole application. */
+  readonly store?: string;
+}
+
+/** From the weakest to the strongest. */
+export const EVIDENCE = ['nothing', 'files', 'writes'] as const;
+export type Verified = (typeof EVIDENCE)[number];
+
+/** A store may pass if its data was compared, or if the user has accepted that it was not. */
+export type PassingEvidence = { readonly store: string } & (
+  | { readonly verified: 'writes' | 'files' }
+  | { readonly verified: 'nothing'; readonly accepted: string }
+);
+
+export type StoreEvidence =
+  | PassingEvidence
+  | { readonly store: string; readonly verified: 'nothing'; readonly accepted?: undefined };
+
+/** `unverified`: nothing has failed, but the data of a store was not compared. */
+export type Outcome =
+  | { readonly result: 'passed'; readonly stores: readonly [PassingEvidence, ...PassingEvidence[]] }
+  | {
+      readonly result: 'failed' | 'skipped' | 'unverified';
+      readonly stores: readonly StoreEvidence[];
+    };
+
+export type ScenarioResult = Outcome & ScenarioFacts;
+
+interface ScenarioFacts {
   readonly name: RunName;
-  readonly result: 'passed' | 'failed' | 'skipped';
+  /** The weakest evidence among its stores. */
+  readonly verified: Verified;
+  readonly compared: readonly Compared[];
   readonly skipReason?: string;
   /** It was skipped because of an error, and not because of a known limit of the machine. */
   readonly isError?: true;
+  /** That error is Ctrl-C or SIGTERM. */
+  readonly isInterrupted?: true;
   /** These three are null where they were not measured. */
   readonly lostWrites: number | null;
   readonly acknowledgedWrites: number | null;
@@ -125,9 +183,14 @@ export interface StoreSummary {
 }
 
 export interface CheckedStore extends StoreSummary {
-  readonly verified: 'writes' | 'files' | 'nothing';
+  /** The weakest evidence among the scenarios that were completed. */
+  readonly verified: Verified;
   /** What was compared, or why nothing was. */
   readonly detail: string;
+  /** Why the user accepts that nothing was verified. */
+  readonly accepted?: string;
+  /** What would let the check verify its data. */
+  readonly nextStep?: string;
   /** The members that no scenario could read, so that nothing is known of their data. */
   readonly unreadMembers?: readonly string[];
 }
@@ -159,12 +222,13 @@ export interface CheckReport {
   readonly seconds: number;
 }
 
-/** 1 if a scenario failed, and 2 if the check is incomplete or no scenario could run. */
+/** 1 if a scenario failed, and 2 if the check is incomplete, or has not verified a store. */
 export function exitCodeOf({ scenarios, stores }: CheckReport): 0 | 1 | 2 {
   if (scenarios.some(({ result }) => result === 'failed')) return 1;
   const hasRun = scenarios.some(({ result }) => result === 'passed');
   const isIncomplete =
-    scenarios.some(({ isError }) => isError) || stores.some(({ unreadMembers }) => unreadMembers);
+    scenarios.some(({ isError, result }) => isError || result === 'unverified') ||
+    stores.some(({ unreadMembers }) => unreadMembers);
   return hasRun && !isIncomplete ? 0 : 2;
 }
 

@@ -1,9 +1,11 @@
 // Says for each store what the check will verify, and afterwards what it has verified.
-import { fileChanges } from './file-changes.ts';
-import { filesAt, type History } from './history.ts';
-import { imagesOf, type GroupLayout } from './layout.ts';
-import type { CheckedStore, StoreSummary } from './report.ts';
+import { formatBytes } from '../../api/meta/byte-size.ts';
+import { countIn, isPassing, weakestOf } from './evidence.ts';
+import type { History } from './history.ts';
+import { imagesOf, storesOf, type GroupLayout } from './layout.ts';
+import { EVIDENCE, type CheckedStore, type ScenarioResult, type StoreSummary } from './report.ts';
 import type { Subject } from './subject.ts';
+import { gapOf, refusalFor } from './unverified.ts';
 import {
   customResourceStores,
   findDatabases,
@@ -34,12 +36,24 @@ export function plannedStores(subject: Subject, choice: WorkloadChoice): StoreSu
 
 const counted = (count: number, noun: string) => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
-export function checkedStores(histories: readonly History[]): CheckedStore[] {
-  const current = histories.filter(({ isFromPrevious }) => !isFromPrevious);
-  const { layout } = [...current, ...histories].find((one) => one.layout.groups.length > 0) ?? {};
-  return (layout?.groups ?? [])
-    .filter(({ isTarget }) => isTarget)
-    .map((group) => storeOf(group, histories));
+export interface JudgedRun {
+  readonly history: History;
+  readonly result: ScenarioResult;
+}
+
+export function checkedStores(runs: readonly JudgedRun[]): CheckedStore[] {
+  const begun = runs.filter(({ history }) => history.layout.groups.length > 0);
+  const main = begun.find(({ history }) => !history.isFromPrevious) ?? begun[0];
+  // A store that only the previous version has is shown if it is why `upgrade` has not passed.
+  const lacking = begun.flatMap(({ history, result }) =>
+    storesOf(history.layout).filter(({ object }) =>
+      result.stores.some((one) => one.store === object && !isPassing(one)),
+    ),
+  );
+  const groups = [...(main ? storesOf(main.history.layout) : []), ...lacking];
+  return groups
+    .filter((group, index) => groups.findIndex(({ object }) => object === group.object) === index)
+    .map((group) => storeOf(group, begun));
 }
 
 /** Returns the error for each member. */
@@ -51,63 +65,72 @@ function neverRead(finals: readonly Comparison[]): Map<string, string> {
   );
 }
 
-function storeOf(
-  { object, images, isStore, members: own }: GroupLayout,
-  histories: readonly History[],
-): CheckedStore {
-  const read = histories.flatMap((history) => {
-    const databases = history.layout.databases.filter(({ groups }) => groups.includes(object));
-    const outcomes = writeOutcomes(history).filter(({ database }) =>
-      databases.some(({ name }) => name === database),
-    );
-    const finals = outcomes.flatMap(({ final }) => (final?.readable.length ? final : []));
-    return finals.length > 0 && databases[0] ? { database: databases[0], finals } : [];
+function storeOf(group: GroupLayout, all: readonly JudgedRun[]): CheckedStore {
+  const { object, images } = group;
+  const runs = all.flatMap((run) => {
+    const evidence = run.result.stores.find(({ store }) => store === object);
+    return evidence ? { ...run, ...evidence } : [];
   });
-  const [first] = read;
-  if (first) {
-    const { workload, credentials, endpoint } = first.database;
-    const members = first.finals.flatMap(({ readable }) => readable.map(({ member }) => member));
-    const unread = neverRead(read.flatMap(({ finals }) => finals));
-    const detail = [
-      workload === 'commands'
-        ? 'written and read with your commands'
-        : `written to ${endpoint}, and read from ${members.join(', ')}`,
-      ...[...unread].map(([member, error]) => `${member} could not be read: ${error}`),
-    ].join('; ');
-    // If a member could be read before the fault, `read-fails` reports it instead.
-    const readAtFirst = new Set(read.flatMap(({ database }) => database.members));
-    const unreadMembers = own
-      .map(({ name }) => name)
-      .filter((name) => isStore && unread.has(name) && !readAtFirst.has(name));
-    const gap = unreadMembers.length > 0 && { unreadMembers };
-    return { object, images, workload, credentials, verified: 'writes', detail, ...gap };
+  // A failure may have ended a run before its comparison, so those count only if there is no other.
+  const completed = runs.filter(({ result }) => result.result !== 'failed');
+  const strongest = EVIDENCE.findLast((kind) => runs.some((one) => one.verified === kind));
+  const verified = completed.length > 0 ? weakestOf(completed) : (strongest ?? 'nothing');
+  const alike = [...completed, ...runs].filter((one) => one.verified === verified);
+  const [first] = alike;
+  if (verified === 'writes') return { object, images, verified, ...writesOf(group, alike) };
+  const workload = all.some(({ history }) => history.comparesFiles) ? 'files' : 'none';
+  if (!first) {
+    const detail = 'no scenario got as far as the comparison';
+    return { object, images, workload, verified, detail };
   }
-  const changes = histories.flatMap(fileChanges).filter(({ before }) => before.group === object);
-  const files = Math.max(0, ...changes.map(({ stored }) => stored.length));
-  const sqlite = Math.max(
-    0,
-    ...changes.map(({ before }) => before.sqlite.filter(({ error }) => error === undefined).length),
-  );
-  const refusal = histories
-    .flatMap(({ layout }) => layout.refused)
-    .find(({ database }) => database.groups.includes(object));
-  const fallback = refusal
-    ? `; no writes, because the ${refusal.database.workload} workload could not run: ${refusal.cause}`
-    : '';
-  const workload = histories.some(({ comparesFiles }) => comparesFiles) ? 'files' : 'none';
-  if (files > 0) {
-    const databases =
-      sqlite > 0 ? `, and the integrity and tables of ${counted(sqlite, 'SQLite database')}` : '';
-    const detail = `the presence of ${counted(files, 'file')}${databases}${fallback}`;
-    return { object, images, workload, verified: 'files', detail };
+  const names = completed.filter((one) => one.verified === verified).map((one) => one.result.name);
+  const scope = names.length < completed.length ? ` (in ${names.join(', ')})` : '';
+  const refusal = refusalFor(first.history, object);
+  if (first.verified !== 'nothing') {
+    const detail = `${filesText(object, alike)}${scope}${refusal ? `; no writes, because ${refusal}` : ''}`;
+    return { object, images, workload, verified, detail };
   }
-  const listings = histories.flatMap((history) => filesAt(history, 'before')?.members ?? []);
-  const causes = [
-    !isStore && 'it has no PVC',
-    workload === 'none' && '--workload none turns the comparisons off',
-    changes.length === 0 && 'no scenario got as far as the comparison',
-    listings.every((one) => !one.files) && 'this cluster cannot list the files of a pod',
-  ];
-  const cause = causes.find((one) => one !== false) ?? 'it has stored no files on its PVCs';
-  return { object, images, workload, verified: 'nothing', detail: `${cause}${fallback}` };
+  const { cause, nextStep } = gapOf(first.history, object);
+  const { accepted } = first;
+  const remedy = accepted === undefined ? nextStep && { nextStep } : { accepted };
+  return { object, images, workload, verified, detail: `${cause}${scope}`, ...remedy };
+}
+
+function filesText(store: string, runs: readonly JudgedRun[]): string {
+  const most = (what: Parameters<typeof countIn>[2]) =>
+    Math.max(...runs.map(({ result }) => countIn(result.compared, store, what)));
+  const [databases, rows] = [most('sqlite-databases'), most('sqlite-rows')];
+  const contents =
+    rows > 0 ? `integrity, tables and ${counted(rows, 'row')}` : 'integrity and tables';
+  const sqlite =
+    databases > 0 ? `, and the ${contents} of ${counted(databases, 'SQLite database')}` : '';
+  return `the presence of ${counted(most('files'), 'file')} (${formatBytes(most('bytes'))})${sqlite}`;
+}
+
+function writesOf({ object, isStore, members: own }: GroupLayout, runs: readonly JudgedRun[]) {
+  const read = runs.map(({ history }) => {
+    const databases = history.layout.databases.filter(({ groups }) => groups.includes(object));
+    const finals = writeOutcomes(history)
+      .filter(({ database }) => databases.some(({ name }) => name === database))
+      .flatMap(({ final }) => (final?.readable.length ? final : []));
+    return { databases, finals };
+  });
+  const { databases = [], finals = [] } = read[0] ?? {};
+  const { workload = '', credentials = '', endpoint } = databases[0] ?? {};
+  const members = finals.flatMap(({ readable }) => readable.map(({ member }) => member)).join(', ');
+  const unread = neverRead(read.flatMap((one) => one.finals));
+  const how =
+    databases.length > 1
+      ? `${members} are separate servers, and each was written to and read on its own`
+      : `written to ${endpoint}, and read from ${members}`;
+  const detail = [
+    workload === 'commands' ? 'written and read with your commands' : how,
+    ...[...unread].map(([member, error]) => `${member} could not be read: ${error}`),
+  ].join('; ');
+  // If a member could be read before the fault, `read-fails` reports it instead.
+  const readAtFirst = read.flatMap((one) => one.databases).flatMap((one) => one.members);
+  const unreadMembers = own
+    .map(({ name }) => name)
+    .filter((name) => isStore && unread.has(name) && !readAtFirst.includes(name));
+  return { workload, credentials, detail, ...(unreadMembers.length > 0 && { unreadMembers }) };
 }

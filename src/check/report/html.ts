@@ -1,7 +1,7 @@
 // The report of `ordinal check` as one page that needs no other file and runs no script.
 import { RUNS, type CheckReport, type Failure, type ScenarioResult } from '../plan/report.ts';
 import { escapeMarkup as text } from './escape-markup.ts';
-import { conclusionOf, explorationLines, storeLines, summaryRows } from './text.ts';
+import { conclusionOf, explorationLines, nextStepLines, storeLine, summaryRows } from './text.ts';
 import { timelineSvg } from './timeline-svg.ts';
 
 const STYLE = `
@@ -20,6 +20,9 @@ pre { white-space: pre-wrap; overflow-wrap: anywhere }
 .passed { color: var(--good) }
 .failed { color: var(--bad); font-weight: 600 }
 .skipped { opacity: .7 }
+.writes { color: var(--good) }
+.files, .passed.only-files { color: #218bff }
+.nothing, .unverified, .passed.only-nothing { color: #bc4c00; font-weight: 600 }
 .failure { border-left: 3px solid var(--bad); padding-left: 1em; margin: 1em 0 }
 .failure p { margin: .4em 0 }
 .steps, .legend { font-size: .85em; margin: .2em 0 }
@@ -50,8 +53,8 @@ const LEGEND = {
 
 export function htmlReport(report: CheckReport): string {
   const [headings = [], ...rows] = summaryRows(report);
-  const row = ([name = '', result = '', ...rest]: string[]) =>
-    `<tr><td><a href="#${name}">${name}</a><td class="${result}">${result}${rest.map((cell) => `<td>${text(cell)}`).join('')}`;
+  const row = ([name = '', result = '', verified = '', ...rest]: string[]) =>
+    `<tr><td><a href="#${name}">${name}</a><td class="${result} only-${verified}">${result}<td class="${verified}">${verified}${rest.map((cell) => `<td>${text(cell)}`).join('')}`;
   const legend = Object.entries(LEGEND).map(
     ([kind, name]) => `<svg><rect class="${kind}" width="10" height="10"/></svg>${name}`,
   );
@@ -65,9 +68,10 @@ export function htmlReport(report: CheckReport): string {
 <p>${text(conclusionOf(report))}</p>
 <table><tr>${headings.map((heading) => `<th>${heading}`).join('')}
 ${rows.map(row).join('\n')}</table>
-<ul>${storeLines(report)
-    .map((line) => `<li>${text(line)}`)
-    .join('\n')}</ul>
+<ul>${report.stores.map((one) => `<li class="${one.verified}">${text(storeLine(one))}`).join('\n')}</ul>
+${nextStepLines(report)
+  .map((line) => `<p><b>${text(line)}</b></p>`)
+  .join('\n')}
 ${report.exploration ? `<pre>${text(explorationLines(report.exploration).join('\n'))}</pre>` : ''}
 ${report.notes.map(noteHtml).join('\n')}
 <p class="legend">Timelines: ${legend.join(' ')}</p>
@@ -79,13 +83,13 @@ ${failedFirst.map(scenarioHtml).join('\n')}
 const noteHtml = (note: string) => `<p>Note: ${text(note)}</p>`;
 
 function scenarioHtml(scenario: ScenarioResult): string {
-  const { name, result, timeline, failures, skipReason } = scenario;
+  const { name, result, verified, timeline, failures, skipReason } = scenario;
   const steps = timeline.steps.map(
     (step, at) => `<span><b>${at + 1}</b> ${text(step.text)}</span>`,
   );
   const hasTimeline = skipReason === undefined && timeline.durationMs > 0;
   return [
-    `<h2 id="${name}">${name} <span class="${result}">${result}</span> <small>${RUNS[name]}</small></h2>`,
+    `<h2 id="${name}">${name} <span class="${result} only-${verified}">${result}</span> <small>${RUNS[name]}</small></h2>`,
     skipReason === undefined ? '' : `<p>${text(skipReason)}</p>`,
     hasTimeline ? `${timelineSvg(timeline)}<p class="steps">${steps.join(' ')}</p>` : '',
     ...failures.map(failureHtml),

@@ -1,15 +1,17 @@
 // The report of `ordinal check` as JUnit XML, which CI systems display.
 import type { CheckReport, ScenarioResult } from '../plan/report.ts';
 import { escapeMarkup } from './escape-markup.ts';
-import { failureText } from './text.ts';
+import { failureText, nextStepLines, storeLine } from './text.ts';
 
-export function junitReport({ scenarios, seconds }: CheckReport): string {
+export function junitReport(report: CheckReport): string {
+  const { scenarios, stores, seconds } = report;
+  const summary = escapeMarkup([...stores.map(storeLine), ...nextStepLines(report)].join('\n'));
   const count = (isCounted: (scenario: ScenarioResult) => unknown) =>
     scenarios.filter(isCounted).length;
   const totals = [
     `tests="${scenarios.length}"`,
     `failures="${count(({ result }) => result === 'failed')}"`,
-    `errors="${count(({ isError }) => isError)}"`,
+    `errors="${count(({ isError, result }) => isError || result === 'unverified')}"`,
     `skipped="${count(({ result, isError }) => result === 'skipped' && !isError)}"`,
     `time="${seconds}"`,
   ].join(' ');
@@ -19,14 +21,26 @@ export function junitReport({ scenarios, seconds }: CheckReport): string {
     `  <testsuite name="ordinal check" ${totals}>`,
     ...scenarios.map(
       (one) =>
-        `    <testcase classname="ordinal check" name="${one.name}" time="${one.seconds}">${outcomeOf(one)}</testcase>`,
+        `    <testcase classname="ordinal check" name="${one.name}" time="${one.seconds}">${propertiesOf(one)}${outcomeOf(one, summary)}</testcase>`,
     ),
+    `    <system-out>${summary}</system-out>`,
     '  </testsuite>',
     '</testsuites>\n',
   ].join('\n');
 }
 
-function outcomeOf({ failures, skipReason, isError, rerun }: ScenarioResult): string {
+function propertiesOf({ stores }: ScenarioResult): string {
+  const properties = stores.map(
+    ({ store, verified }) =>
+      `<property name="verified ${escapeMarkup(store)}" value="${verified}"/>`,
+  );
+  return properties.length > 0 ? `<properties>${properties.join('')}</properties>` : '';
+}
+
+function outcomeOf(scenario: ScenarioResult, summary: string): string {
+  const { result, failures, skipReason, isError, rerun } = scenario;
+  if (result === 'unverified')
+    return `<error type="unverified" message="The data of a store was not verified.">${summary}</error>`;
   const [first] = failures;
   if (first) {
     const text = escapeMarkup([...failures.map((one) => failureText(one)), rerun].join('\n\n'));

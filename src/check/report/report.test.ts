@@ -2,12 +2,15 @@ import { expect, test } from 'vitest';
 import { exitCodeOf, type CheckReport, type ScenarioResult } from '../plan/report.ts';
 import { htmlReport } from './html.ts';
 import { junitReport } from './junit.ts';
-import { detailsText } from './text.ts';
+import { conclusionOf, detailsText } from './text.ts';
 
 const odd = '<b x="&">\u001b[2J';
 const passed: ScenarioResult = {
   name: 'crash',
   result: 'passed',
+  stores: [{ store: odd, verified: 'files' }],
+  verified: 'files',
+  compared: [],
   lostWrites: 0,
   acknowledgedWrites: 1,
   longestDowntimeSeconds: 1,
@@ -61,4 +64,18 @@ test('a check with an error, or in which nothing ran, is not a success', () => {
   expect(exitCodeOf(reportOf(passed, broken))).toBe(2);
   expect(exitCodeOf(reportOf(skipped, skipped))).toBe(2);
   expect(exitCodeOf(reportOf(failed, broken))).toBe(1);
+});
+
+test('no report shows a scenario without evidence as a pass', () => {
+  const stores = [{ store: 'deployment/web', verified: 'nothing' }] as const;
+  const report = reportOf({ ...passed, result: 'unverified', verified: 'nothing', stores });
+  expect(conclusionOf(report)).toContain('0 passed, 1 unverified');
+  expect(htmlReport(report)).toContain('unverified<td class="nothing">nothing');
+  expect(junitReport(report)).toMatch(/errors="1".*value="nothing".*<error type="unverified"/s);
+  expect(exitCodeOf(report)).toBe(2);
+});
+
+test('an interruption is not called an error', () => {
+  const conclusion = conclusionOf(reportOf(passed, { ...broken, isInterrupted: true }));
+  expect(conclusion).toContain('incomplete, because it was interrupted.');
 });

@@ -1,7 +1,14 @@
 // The report of `ordinal check` as text.
 import { terminalLine } from '../../base/terminal-text.ts';
 import { counted } from '../../explain/plan/reason.ts';
-import type { CheckReport, Exploration, Failure, ScenarioResult } from '../plan/report.ts';
+import { isPassing } from '../plan/evidence.ts';
+import type {
+  CheckedStore,
+  CheckReport,
+  Exploration,
+  Failure,
+  ScenarioResult,
+} from '../plan/report.ts';
 import { stepText } from '../plan/schedules/schedule.ts';
 
 const indented = (text: string, indent: string) =>
@@ -16,23 +23,38 @@ export function summaryRows({ scenarios, hasWorkload }: CheckReport): string[][]
       longestDowntimeSeconds === null ? '-' : `${longestDowntimeSeconds}s`,
     ];
     const reasons = [...new Set(scenario.failures.map(({ reason }) => reason))].join(', ');
-    const remark = terminalLine(scenario.skipReason?.replaceAll('\n', '; ') ?? reasons);
-    return [name, result, ...(hasWorkload ? measures : []), `${scenario.seconds}s`, remark];
+    const lacking = scenario.stores.filter((one) => !isPassing(one)).map(({ store }) => store);
+    const gap = result === 'unverified' ? `no data of ${lacking.join(', ')} was compared` : reasons;
+    const remark = terminalLine(scenario.skipReason?.replaceAll('\n', '; ') ?? gap);
+    const verified = result === 'skipped' ? '-' : scenario.verified;
+    return [
+      name,
+      result,
+      verified,
+      ...(hasWorkload ? measures : []),
+      `${scenario.seconds}s`,
+      remark,
+    ];
   };
   const measures = hasWorkload ? ['LOST WRITES', 'DOWNTIME'] : [];
-  return [['SCENARIO', 'RESULT', ...measures, 'TIME', 'REASON'], ...scenarios.map(row)];
+  return [['SCENARIO', 'RESULT', 'VERIFIED', ...measures, 'TIME', 'REASON'], ...scenarios.map(row)];
 }
 
-/** What was verified for each store, and what was not. */
-export function storeLines({ stores }: CheckReport): string[] {
-  return stores.map(({ object, images, verified, workload, detail }) => {
-    const what = {
-      writes: `${workload} writes were verified:`,
-      files: 'only files were verified:',
-      nothing: 'NO DATA was verified, because',
-    };
-    return terminalLine(`${object} (${images.join(', ')}): ${what[verified]} ${detail}.`);
-  });
+/** What was verified for a store, or why nothing was. */
+export function storeLine(store: CheckedStore): string {
+  const { object, images, verified, workload, detail, accepted } = store;
+  const what = {
+    writes: `${workload} writes were verified:`,
+    files: 'only files were verified:',
+    nothing: 'NO DATA was verified, because',
+  };
+  const excuse = accepted === undefined || workload === 'none' ? '' : ` Accepted: ${accepted}`;
+  return terminalLine(`${object} (${images.join(', ')}): ${what[verified]} ${detail}.${excuse}`);
+}
+
+export function nextStepLines({ stores }: CheckReport): string[] {
+  const steps = new Set(stores.flatMap(({ nextStep }) => nextStep ?? []));
+  return [...steps].map((step) => terminalLine(`Next step: ${step}`));
 }
 
 export function explorationLines({ seed, schedules, errors, failure }: Exploration): string[] {
@@ -52,13 +74,21 @@ export function explorationLines({ seed, schedules, errors, failure }: Explorati
   ];
 }
 
+const HOW_TO_ACCEPT =
+  'To accept a store without verified data, pass --workload none, or accept the rule nothing-verified in ordinal-check.yaml.';
+
 export function conclusionOf({ scenarios, sets, stores, seconds }: CheckReport): string {
   const count = (result: string) =>
     `${scenarios.filter((one) => one.result === result).length} ${result}`;
-  const counts = ['passed', 'failed', 'skipped'].map(count).join(', ');
-  const errors = scenarios.filter(({ isError }) => isError).map(({ name }) => name);
+  const hasUnverified = scenarios.some(({ result }) => result === 'unverified');
+  const results = ['passed', ...(hasUnverified ? ['unverified'] : []), 'failed', 'skipped'];
+  const counts = results.map(count).join(', ');
+  const errors = scenarios
+    .filter((one) => one.isError && !one.isInterrupted)
+    .map(({ name }) => name);
   const unread = stores.flatMap(({ unreadMembers = [] }) => unreadMembers);
   const gaps = [
+    ...(scenarios.some(({ isInterrupted }) => isInterrupted) ? ['it was interrupted'] : []),
     ...(errors.length > 0 ? [`an error ended ${errors.join(', ')}`] : []),
     ...(unread.length > 0 ? [`${unread.join(', ')} could never be read`] : []),
   ];
@@ -67,6 +97,7 @@ export function conclusionOf({ scenarios, sets, stores, seconds }: CheckReport):
     `Checked ${sets.join(', ') || 'nothing'} in ${Math.round(seconds)}s: ${counts}.`,
     ...(gaps.length > 0 ? [`The check is incomplete, because ${gaps.join(', and ')}.`] : []),
     ...(isBlind ? ['No data was verified.'] : []),
+    ...(hasUnverified ? [HOW_TO_ACCEPT] : []),
   ].join(' ');
 }
 
@@ -82,9 +113,14 @@ export function failureText({ message, evidence, why, fix }: Failure, before?: F
 
 /** The failures and the notes. */
 export function detailsText({ scenarios, notes }: CheckReport): string {
+  // What was wrong before any fault fails every scenario, and is explained once.
+  const firstLike = ({ message }: Failure) =>
+    scenarios.flatMap(({ failures }) => failures).find((one) => one.message === message);
   const failed = scenarios
     .filter(({ failures }) => failures.length > 0)
-    .map(({ name, failures, rerun }) => {
+    .flatMap(({ name, failures: all, rerun }) => {
+      const failures = all.filter((one) => !one.isOlderThanFaults || firstLike(one) === one);
+      if (failures.length === 0) return [];
       const parts = failures.map(
         (failure, index) => `FAILED ${name}: ${failureText(failure, failures[index - 1])}`,
       );

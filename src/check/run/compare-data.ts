@@ -1,7 +1,9 @@
 // The end of a run: a new client writes, and then every member is read.
 import { steadyMs, systemClock } from '../../base/clock.ts';
+import { waitReporter } from '../observe/wait-reporter.ts';
 import { excusedIn } from '../plan/history.ts';
 import { countOf } from '../plan/id-ranges.ts';
+import { areWritesOverdue, areWritesStopped } from '../plan/run-state.ts';
 import type { MemberRead } from '../plan/traffic.ts';
 import { acknowledgedOf, compareReads } from '../plan/write-outcome.ts';
 import type { Workload } from '../workload/workload.ts';
@@ -34,10 +36,10 @@ export async function compareData(run: Run, workload: Workload): Promise<void> {
 async function checkWrites(run: Run, workload: Workload) {
   const { timeoutMs } = run.setting;
   // Only the writes of the new client count.
-  if (!run.isPaused) await workload.pause();
+  if (!areWritesStopped(run)) await workload.pause();
   const fromMs = systemClock.now();
   await workload.reconnect();
-  const firstMs = run.hasWaitedForWrites ? Math.min(timeoutMs, SHORT_PATIENCE_MS) : timeoutMs;
+  const firstMs = areWritesOverdue(run) ? Math.min(timeoutMs, SHORT_PATIENCE_MS) : timeoutMs;
   if (!(await run.untilWritten(workload, fromMs, firstMs))) return 'none';
   const isLasting = await run.untilWritten(
     workload,
@@ -54,6 +56,7 @@ async function readUntilSettled(run: Run, workload: Workload): Promise<MemberRea
   const known = layout.databases.find(({ name }) => name === workload.database.name)?.members ?? [];
   const excused = excusedIn(run);
   let [mostRead, progressMs] = [-1, 0];
+  const report = waitReporter(options, run.setting.name);
   for (;;) {
     const reads = await workload.read();
     const { readable, unreadable, lost, differing } = compareReads(
@@ -76,6 +79,7 @@ async function readUntilSettled(run: Run, workload: Workload): Promise<MemberRea
       isCertain && options.limits.maxLossMs === undefined ? FAILED_PATIENCE_MS : Infinity;
     const patienceMs = Math.min(isBehind && !lagging.has(workload) ? long : brief, timeoutMs);
     if (nowMs - progressMs > patienceMs) return reads;
+    report(() => `not all members of ${workload.database.name} have all writes yet`);
     await run.pause(Math.max(REREAD_MS, (nowMs - progressMs) / 8));
   }
 }

@@ -1,6 +1,7 @@
 // Records which member leads, for the timeline and for the faults that aim at a role.
 import { sleep, steadyMs, systemClock } from '../../base/clock.ts';
 import { isReplicated } from '../plan/layout.ts';
+import { lastRolesOf } from '../plan/run-state.ts';
 import type { Workload } from '../workload/workload.ts';
 import type { Run } from './run.ts';
 
@@ -13,8 +14,7 @@ export async function readRoles(run: Run, workload: Workload): Promise<void> {
   if (!run.setting.layout.databases.some((one) => one.name === database && isReplicated(one)))
     return;
   const roles = await workload.roles().catch(() => undefined);
-  if (!roles || JSON.stringify(roles) === JSON.stringify(run.roles.get(database))) return;
-  run.roles.set(database, roles);
+  if (!roles || JSON.stringify(roles) === JSON.stringify(lastRolesOf(run, database))) return;
   run.record({ kind: 'roles', database, roles });
 }
 

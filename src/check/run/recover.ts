@@ -4,6 +4,7 @@ import { silentMembers } from '../observe/ports.ts';
 import { untilReady, usualWaits, type ReadyWait } from '../observe/until-ready.ts';
 import { allMembers, isServing, type ApplicationState } from '../plan/application-state.ts';
 import { excusedIn } from '../plan/history.ts';
+import { areWritesStopped, damagedMemberOf, lastFaultOf } from '../plan/run-state.ts';
 import { Stopped, type Run } from './run.ts';
 
 const STEP_SETTLE_MS = 400;
@@ -26,11 +27,16 @@ function waitsOf(run: Run, state: ApplicationState): string[] {
 
 /** Ends the run unless the application becomes ready. */
 export async function untilRecovered(run: Run, settleMs = STEP_SETTLE_MS): Promise<void> {
-  const { application, damaged } = run;
-  const { options, timeoutMs } = run.setting;
+  const { application } = run;
+  const { options, timeoutMs, name: scenario } = run.setting;
   const startMs = steadyMs(systemClock);
-  const wait: ReadyWait = { timeoutMs, settleMs, waitsOf: (state) => waitsOf(run, state) };
-  run.damaged = undefined;
+  const wait: ReadyWait = {
+    timeoutMs,
+    settleMs,
+    scenario,
+    waitsOf: (state) => waitsOf(run, state),
+  };
+  const damaged = damagedMemberOf(run);
   if (damaged !== undefined) {
     // It may run for a moment before it reads the file.
     const brief = { ...wait, timeoutMs: Math.min(timeoutMs, DAMAGED_MS_MAX), settleMs: 3000 };
@@ -40,24 +46,25 @@ export async function untilRecovered(run: Run, settleMs = STEP_SETTLE_MS): Promi
   const waits = await untilReady(application, wait, options);
   run.record({
     kind: 'recovery',
-    after: run.after,
+    after: lastFaultOf(run),
     waitedMs: steadyMs(systemClock) - startMs,
     waits,
   });
   if (waits.length > 0) throw new Stopped();
   const isListening = async () =>
     (await silentMembers(application)).every((name) => excusedIn(run).includes(name));
-  if (await run.until(isListening)) return;
+  if (await run.until(isListening, timeoutMs, () => 'a member has not opened its ports again'))
+    return;
   const silent = (await silentMembers(application)).join(', ');
   // The remaining faults cannot be injected, so the run must not pass.
-  throw new Error(`${silent} did not open all its ports again after ${run.after}`);
+  throw new Error(`${silent} did not open all its ports again after ${lastFaultOf(run)}`);
 }
 
 /** Also waits for writes, so that the next fault never overlaps with this one. */
 export async function recover(run: Run): Promise<void> {
   await untilRecovered(run);
   if (excusedIn(run).length > 0) throw new FaultsEnded();
-  if (run.isPaused) return;
+  if (areWritesStopped(run)) return;
   const { workloads, timeoutMs } = run.setting;
   const written = await Promise.all(
     workloads.map(async (workload) => {
@@ -65,9 +72,10 @@ export async function recover(run: Run): Promise<void> {
       if (await run.untilWritten(workload, fromMs, Math.min(RECONNECT_MS, timeoutMs))) return true;
       // The Service or the password may have changed, and an application would be restarted then.
       await workload.reconnect();
-      return await run.untilWritten(workload, fromMs);
+      if (await run.untilWritten(workload, fromMs)) return true;
+      run.record({ kind: 'writes-overdue', database: workload.database.name });
+      return false;
     }),
   );
-  run.hasWaitedForWrites = !written.every(Boolean);
-  if (run.hasWaitedForWrites) throw new FaultsEnded();
+  if (!written.every(Boolean)) throw new FaultsEnded();
 }

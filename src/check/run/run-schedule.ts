@@ -1,20 +1,29 @@
 // Carries out a schedule on a prepared cluster, and returns its history. It judges nothing.
 import { systemClock } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';
-import { redact, redactNamed } from '../../catalog/plan/hide-secrets.ts';
 import { NotApplicable, type Lasting } from '../faults/fault.ts';
 import { inject } from '../faults/inject.ts';
 import { diagnose } from '../observe/diagnose.ts';
-import { listStoredFiles } from '../observe/member-files.ts';
+import { listFilesAtRest, listStoredFiles } from '../observe/member-files.ts';
 import { watchPods } from '../observe/watch-pods.ts';
-import { HISTORY_FORMAT, redactHistory, relativeTo, type History } from '../plan/history.ts';
+import { foldUnchangedFiles } from '../plan/fold-files.ts';
+import {
+  HISTORY_FORMAT,
+  redactHistory,
+  relativeTo,
+  type History,
+  type HistoryEvent,
+} from '../plan/history.ts';
 import { findFailures } from '../plan/rules/find-failures.ts';
+import { areWritesStopped } from '../plan/run-state.ts';
 import { stepText, type Injection, type Step } from '../plan/schedules/schedule.ts';
+import { foreseenGaps, type EvidenceGap } from '../plan/unverified.ts';
 import type { Workload } from '../workload/workload.ts';
 import { compareData } from './compare-data.ts';
 import { followRoles, readRoles } from './follow-roles.ts';
+import { readStartLogs } from './read-start-logs.ts';
 import { FaultsEnded, recover, untilRecovered } from './recover.ts';
-import { Run, Skipped, Stopped, type RunSetting } from './run.ts';
+import { hiding, Run, Skipped, Stopped, type RunSetting } from './run.ts';
 
 /** How long the application must stay ready at the end. */
 const SETTLE_MS = 1000;
@@ -25,17 +34,21 @@ const FAILOVER_MS_MAX = 20_000;
 /** A write that was in flight when the member went away says nothing about a failover. */
 const IN_FLIGHT_MS = 1000;
 
-export const hiding = (secrets: ReadonlySet<string>) => (text: string) =>
-  redactNamed(redact(text, secrets));
-
-export async function runSchedule(setting: RunSetting): Promise<History> {
+/** `onGaps` gets, before the first fault, the stores of which nothing can be verified. */
+export async function runSchedule(
+  setting: RunSetting,
+  onGaps: (gaps: readonly EvidenceGap[]) => Promise<void>,
+): Promise<History> {
   const { application, workloads, options } = setting;
   const run = new Run(setting);
   const ended = new AbortController();
-  for (const [{ database }, members] of setting.firstReads) {
-    run.record({ kind: 'reads', database: database.name, members, isFinal: false });
+  for (const [{ database }, reads] of setting.firstReads) {
+    run.record({ kind: 'reads', database: database.name, ...reads, isFinal: false });
   }
-  run.record({ kind: 'files', moment: 'before', ...(await listStoredFiles(application)) });
+  options.onProgress?.(`${setting.name}: list the files`);
+  const files = await listFilesAtRest(application, options.signal);
+  run.record({ kind: 'files', moment: 'before', ...files });
+  await onGaps(foreseenGaps(historyOf(run, systemClock.now())));
   await Promise.all(workloads.map((workload) => readRoles(run, workload)));
   const startMs = systemClock.now();
   const watch = await watchPods(application, (pod, isGone) => run.seePod(pod, isGone));
@@ -57,28 +70,37 @@ export async function runSchedule(setting: RunSetting): Promise<History> {
   }
   for (const { database, writes } of workloads)
     run.record({ kind: 'writes', database: database.name, runs: [...writes] });
-  const durationMs = systemClock.now() - startMs;
-  const historyOf = (): History => ({
+  const history = foldUnchangedFiles(historyOf(run, startMs));
+  const events = [...history.events, ...(await diagnosisOf(run, history))];
+  return redactHistory({ ...history, events }, hiding(options.secrets));
+}
+
+function historyOf({ setting, events }: Run, startMs: number): History {
+  const { name, schedule, layout, installer, options } = setting;
+  return {
     format: HISTORY_FORMAT,
-    name: setting.name,
-    schedule: setting.schedule,
-    isFromPrevious: setting.installer === options.previous,
+    name,
+    schedule,
+    isFromPrevious: installer === options.previous,
     comparesFiles: options.workload.workload !== 'none',
-    layout: setting.layout,
+    layout,
     limits: options.limits,
-    durationMs,
-    events: run.events.map((event) => relativeTo(startMs, event)),
-  });
-  const findings = findFailures(historyOf());
-  if (findings.length > 0) {
-    const text = findings.flatMap(({ message, evidence }) => [message, ...evidence]).join(' ');
-    const members = setting.layout.groups
-      .filter(({ isTarget }) => isTarget)
-      .flatMap((group) => group.members.map(({ name }) => name));
-    const suspects = [...members.filter((name) => text.includes(name)), ...members];
-    run.record({ kind: 'diagnosis', ...(await diagnose(application, suspects)) });
-  }
-  return redactHistory(historyOf(), hiding(options.secrets));
+    durationMs: systemClock.now() - startMs,
+    events: events.map((event) => relativeTo(startMs, event)),
+  };
+}
+
+/** What explains a failure can only be collected while the cluster runs. */
+async function diagnosisOf({ application }: Run, history: History): Promise<HistoryEvent[]> {
+  const findings = findFailures(history);
+  if (findings.length === 0) return [];
+  const text = findings.flatMap(({ message, evidence }) => [message, ...evidence]).join(' ');
+  const members = history.layout.groups
+    .filter(({ isTarget }) => isTarget)
+    .flatMap((group) => group.members.map(({ name }) => name));
+  const suspects = [...members.filter((name) => text.includes(name)), ...members];
+  const diagnosis = await diagnose(application, suspects);
+  return [{ kind: 'diagnosis', atMs: history.durationMs, ...diagnosis }];
 }
 
 async function finish(run: Run): Promise<void> {
@@ -139,7 +161,8 @@ class Execution {
     if (step.do === 'heal') return await this.#heal();
     if (step.do === 'recover') {
       if (!this.#isRecovered) await recover(run);
-      if (!this.#isRecovered && !run.isPaused)
+      if (!this.#isRecovered && run.setting.name === 'restart') await readStartLogs(run);
+      if (!this.#isRecovered && !areWritesStopped(run))
         await Promise.all(run.setting.workloads.map((one) => this.#read(one)));
       this.#isRecovered = true;
       return;

@@ -4,17 +4,18 @@ import { nameOf, namespaceOf, uidOf } from '../../api/meta/object.ts';
 import { ignoring, isConflict, isNotFound } from '../../api/meta/status-error.ts';
 import { pods } from '../../api/resources.ts';
 import { sleep, steadyMs, systemClock } from '../../base/clock.ts';
+import { redact, redactNamed } from '../../catalog/plan/hide-secrets.ts';
 import type { Client } from '../../client/client.ts';
 import type { CheckOptions } from '../check-options.ts';
 import type { Prepared } from '../cluster/prepare-cluster.ts';
 import type { Application } from '../observe/application.ts';
 import { pauseAfter } from '../observe/until-ready.ts';
+import { waitReporter } from '../observe/wait-reporter.ts';
 import { isServing } from '../plan/application-state.ts';
 import type { HistoryEvent, NewEvent } from '../plan/history.ts';
 import type { Finding, MemberState, RunName } from '../plan/report.ts';
 import type { Schedule } from '../plan/schedules/schedule.ts';
 import { groupOf, isMember } from '../plan/subject.ts';
-import type { Role } from '../plan/traffic.ts';
 import type { Workload } from '../workload/workload.ts';
 
 /** Ends a run that has recorded something after which it cannot continue. */
@@ -32,6 +33,9 @@ export interface RunSetting extends Prepared {
   readonly deafGroups: Set<string>;
 }
 
+export const hiding = (secrets: ReadonlySet<string>) => (text: string) =>
+  redactNamed(redact(text, secrets));
+
 export const objectName = (object: Pick<Pod, 'metadata'>) => ({
   namespace: namespaceOf(object),
   name: nameOf(object),
@@ -42,21 +46,9 @@ export class Run {
   readonly application: Application;
   readonly client: Client;
   /** Their times are those of the clock until the history is made of them. */
-  readonly events: HistoryEvent[] = [];
+  readonly #events: HistoryEvent[] = [];
   /** The last version of each member's pod by UID, also after its deletion. */
-  readonly lastSeen = new Map<string, Pod>();
-  /** The last known roles, by database. */
-  readonly roles = new Map<string, Readonly<Record<string, Role>>>();
-  /** The snapshot of each PVC of which one was taken. */
-  readonly snapshots = new Map<string, string>();
-  /** The last fault, as a clause that can follow "after". */
-  after = 'the last fault';
-  /** The member whose file was damaged last. It may refuse to start. */
-  damaged: string | undefined;
-  /** The workloads do not write until the data is compared. */
-  isPaused = false;
-  /** The writes have not succeeded within the whole time of a recovery. */
-  hasWaitedForWrites = false;
+  readonly #lastSeen = new Map<string, Pod>();
   /** The pods that exist, by UID. */
   readonly #present = new Map<string, Pod>();
   readonly #states = new Map<string, MemberState>();
@@ -67,8 +59,20 @@ export class Run {
     this.client = setting.application.client;
   }
 
+  /** `plan/run-state.ts` derives from them what faults need to know of each other. */
+  get events(): readonly HistoryEvent[] {
+    return this.#events;
+  }
+
+  lastSeen(pod: Pod): Pod | undefined {
+    return this.#lastSeen.get(uidOf(pod));
+  }
+
   record(event: NewEvent): void {
-    this.events.push({ ...event, atMs: systemClock.now() });
+    this.#events.push({ ...event, atMs: systemClock.now() });
+    // `restart` must see it for itself, and may be running beside this scenario.
+    if (event.kind === 'stopped' && event.isDeaf && this.setting.name === 'restart')
+      this.setting.deafGroups.add(event.group);
     if (event.kind === 'step')
       this.setting.options.onProgress?.(`${this.setting.name}: ${event.text}`);
   }
@@ -89,8 +93,8 @@ export class Run {
 
   seePod(pod: Pod, isGone: boolean): void {
     const uid = uidOf(pod);
-    if (!this.lastSeen.has(uid) && !isMember(pod)) return;
-    this.lastSeen.set(uid, pod);
+    if (!this.#lastSeen.has(uid) && !isMember(pod)) return;
+    this.#lastSeen.set(uid, pod);
     if (isGone) this.#present.delete(uid);
     else this.#present.set(uid, pod);
     const peers = [...this.#present.values()].filter((one) => groupOf(one) === groupOf(pod));
@@ -113,15 +117,18 @@ export class Run {
     this.record({ kind: 'member', name, state });
   }
 
-  /** Returns whether the condition became true in time. */
+  /** Returns whether the condition became true in time. `obstacle` is shown in a long wait. */
   async until(
     look: () => Promise<boolean> | boolean,
     timeoutMs = this.setting.timeoutMs,
+    obstacle?: () => string,
   ): Promise<boolean> {
+    const report = waitReporter(this.setting.options, this.setting.name);
     const startMs = steadyMs(systemClock);
     while (!(await look())) {
       const waitedMs = steadyMs(systemClock) - startMs;
       if (waitedMs > timeoutMs) return false;
+      if (obstacle) report(obstacle);
       await this.pause(pauseAfter(waitedMs));
     }
     return true;
@@ -144,7 +151,9 @@ export class Run {
       );
       return last !== undefined && last.startMs >= fromMs;
     };
-    return this.until(isWritten, timeoutMs);
+    const obstacle = () =>
+      `no write to ${workload.database.name} succeeds (${hiding(this.setting.options.secrets)(workload.writes.at(-1)?.error ?? 'no answer')})`;
+    return this.until(isWritten, timeoutMs, obstacle);
   }
 
   async pause(ms: number): Promise<void> {

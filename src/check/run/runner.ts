@@ -10,7 +10,9 @@ import type { Layout } from '../plan/layout.ts';
 import type { RunName } from '../plan/report.ts';
 import { findFailures } from '../plan/rules/find-failures.ts';
 import type { Schedule } from '../plan/schedules/schedule.ts';
-import { hiding, runSchedule } from './run-schedule.ts';
+import type { EvidenceGap } from '../plan/unverified.ts';
+import { runSchedule } from './run-schedule.ts';
+import { hiding } from './run.ts';
 
 export interface Task {
   readonly name: RunName;
@@ -27,6 +29,8 @@ export class Runner {
   layout: Layout | undefined;
   readonly #preparer: Preparer;
   readonly #deafGroups = new Set<string>();
+  /** The stores of which the user was told that they cannot be verified. */
+  readonly #announced = new Set<string>();
   #isConfined = false;
   #kept: string | undefined;
   /** Resolves when the first cluster is prepared, and with it the checkpoint. */
@@ -104,19 +108,28 @@ export class Runner {
       const schedule = this.#planOf(task, prepared.layout);
       if ('skip' in schedule) return skippedHistory(name, { cause: schedule.skip, isError: false });
       const timeoutMs = this.#preparer.recoveryMs;
-      return await runSchedule({
-        ...prepared,
-        name,
-        schedule,
-        options: this.options,
-        timeoutMs,
-        deafGroups: this.#deafGroups,
-      });
+      return await runSchedule(
+        {
+          ...prepared,
+          name,
+          schedule,
+          options: this.options,
+          timeoutMs,
+          deafGroups: this.#deafGroups,
+        },
+        (gaps) => this.#announce(gaps),
+      );
     } finally {
       // A cluster that is kept should not be written to any more.
       if (this.options.keep) await Promise.allSettled(prepared.workloads.map((one) => one.stop()));
       for (const workload of prepared.workloads) workload.close();
     }
+  }
+
+  async #announce(gaps: readonly EvidenceGap[]): Promise<void> {
+    const fresh = gaps.filter(({ store }) => !this.#announced.has(store));
+    for (const { store } of fresh) this.#announced.add(store);
+    if (fresh.length > 0) await this.options.onGaps?.(fresh);
   }
 
   async #keep(slot: Slot): Promise<void> {

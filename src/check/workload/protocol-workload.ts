@@ -30,6 +30,8 @@ export interface LoggedIn {
   readonly access: Access & { readonly login: Credentials['logins'][number] };
   /** The part of the usual rate at which it writes. */
   readonly share: number;
+  /** Its position among the independent servers of a group. */
+  readonly index: number;
 }
 
 export class ProtocolWorkload implements Workload {
@@ -37,6 +39,8 @@ export class ProtocolWorkload implements Workload {
   readonly writes: WriteRun[] = [];
   readonly #setting: AgentSetting;
   readonly #share: number;
+  /** Independent servers get different IDs, which shows whether they exchange their data. */
+  readonly #idOffset: number;
   /** The agents that run, and whether each is on a node that is cut off. */
   readonly #agents = new Map<AgentClient, boolean>();
   #agent: AgentClient;
@@ -46,10 +50,12 @@ export class ProtocolWorkload implements Workload {
   #service: ServicePortName | undefined;
   #lastRange = 0;
 
-  constructor(setting: AgentSetting, { site, agent, credentials, access, share }: LoggedIn) {
+  constructor(setting: AgentSetting, loggedIn: LoggedIn) {
+    const { site, agent, credentials, access, share, index } = loggedIn;
     this.database = { ...site.database, credentials: access.login.source };
     this.#setting = setting;
     this.#share = share;
+    this.#idOffset = Math.floor(index * share * IDS_PER_CLIENT);
     this.#site = site;
     this.#credentials = credentials;
     this.#access = access;
@@ -178,7 +184,7 @@ export class ProtocolWorkload implements Workload {
   }
 
   async #write(agent: AgentClient, route: Route): Promise<void> {
-    const firstId = ++this.#lastRange * IDS_PER_CLIENT + 1;
+    const firstId = ++this.#lastRange * IDS_PER_CLIENT + this.#idOffset + 1;
     await agent.call('write', { route, access: this.#access, firstId, share: this.#share });
   }
 

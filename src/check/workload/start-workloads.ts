@@ -10,7 +10,12 @@ import {
   type Database,
 } from '../plan/workloads/find-databases.ts';
 import { refusalOf } from '../plan/workloads/refusal.ts';
-import { membersOf, podAddresses, routeByAddress } from '../plan/workloads/routes.ts';
+import {
+  balancingService,
+  membersOf,
+  podAddresses,
+  routeByAddress,
+} from '../plan/workloads/routes.ts';
 import { independentSites, siteIn, type Site } from '../plan/workloads/site.ts';
 import type { AgentClient } from './agent-client.ts';
 import { CommandWorkload } from './command-workload.ts';
@@ -103,9 +108,10 @@ async function startProtocol(
   }
   const access = { login, tls: credentials.transports[answer.transport] ?? null };
   const roles = await agent.call('roles', { members: podAddresses(membersOf(site)), access });
-  const sites = independentSites(site, roles);
+  const database = { ...site.database, sharedService: balancingService(site) };
+  const sites = independentSites({ ...site, database }, roles);
   const startOne = async (own: Site, index: number) => {
-    const loggedIn = { site: own, credentials, access, share: 1 / sites.length };
+    const loggedIn = { site: own, credentials, access, share: 1 / sites.length, index };
     const workload = new ProtocolWorkload(setting, {
       ...loggedIn,
       agent: index === 0 ? agent : await start(),

@@ -11,14 +11,14 @@ import { canBeHidden, secretsInSecrets } from '../../catalog/plan/hide-secrets.t
 import type { CheckOptions } from '../../check/check-options.ts';
 import { installerOf, renderingInstaller } from '../../check/cluster/installers.ts';
 import { reportOf, type CheckRecord } from '../../check/plan/check-report.ts';
-import { skippedHistory, type History } from '../../check/plan/history.ts';
+import { skippedHistory, type History, type Limits } from '../../check/plan/history.ts';
 import { judge } from '../../check/plan/judge.ts';
 import { exitCodeOf, toSeconds, type RunName } from '../../check/plan/report.ts';
 import { plannedStores } from '../../check/plan/stores.ts';
 import { subjectOf } from '../../check/plan/subject.ts';
 import type { Explored } from '../../check/run/explore.ts';
 import { runCheck, type CheckWork } from '../../check/run-check.ts';
-import { hiding } from '../../check/run/run-schedule.ts';
+import { hiding } from '../../check/run/run.ts';
 import type { ToolsWithFolder } from '../../host/application/application-source.ts';
 import { lintSources } from '../../host/application/lint-sources.ts';
 import { renderSource } from '../../host/application/render-source.ts';
@@ -42,7 +42,7 @@ import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { repeatedWords, type CheckFlags } from './check-flags.ts';
 import { clusterCounter, clusterSourceOf } from './clusters.ts';
 import { printReport, printStores } from './print-report.ts';
-import { showMilestone, showProgress, showResult } from './progress.ts';
+import { showGaps, showMilestone, showProgress, showResult, showWait } from './progress.ts';
 import { assertWritable, setupOf, workloadOf, workOf } from './read-input.ts';
 import { readRecord, saveRecord, saveSchedule } from './saved-files.ts';
 
@@ -51,6 +51,7 @@ interface Invocation {
   readonly flags: CheckFlags;
   readonly tools: ToolsWithFolder;
   readonly accepted: readonly Acceptance[];
+  readonly limits: Limits;
   readonly secrets: Set<string>;
 }
 
@@ -62,16 +63,19 @@ export async function check(command: Command): Promise<number> {
   let folder: ReturnType<typeof tiedFolder> | undefined;
   try {
     refuseArguments(command.args);
-    const { file, accepted = [] } = applyOptionsFile(command) ?? {};
+    const { file, accepted = [], acceptedInCheck = [] } = applyOptionsFile(command) ?? {};
     if (file !== undefined) warn(`using the options in ${file}`);
     const flags = command.opts<CheckFlags>();
     for (const path of [flags.junit, flags.html, flags.saveHistory])
       if (path !== undefined) assertWritable(path);
-    if (flags.fromHistory !== undefined) return judgeAgain(flags.fromHistory, flags);
+    const limits = limitsOf(flags, acceptedInCheck);
+    if (flags.fromHistory !== undefined) return judgeAgain(flags.fromHistory, flags, limits);
     folder = tiedFolder();
     const tools = { signal, environment: process.env, folder: folder.path };
     const secrets = new Set(flags.password === undefined ? [] : [flags.password]);
-    return await run({ command, flags, tools, accepted, secrets }).finally(() => showProgress(''));
+    return await run({ command, flags, tools, accepted, limits, secrets }).finally(() =>
+      showProgress(''),
+    );
   } catch (error) {
     const lines = errorText(signal.aborted ? signal.reason : error).split('\n');
     process.stderr.write(lines.map(terminalLine).join('\n'));
@@ -82,13 +86,14 @@ export async function check(command: Command): Promise<number> {
 }
 
 /** The limits of this command line replace those with which the history was recorded. */
-function judgeAgain(path: string, flags: CheckFlags): number {
+function judgeAgain(path: string, flags: CheckFlags, limits: Limits): number {
   const record = readRecord(path);
   const given = Object.fromEntries(
-    Object.entries(limitsOf(flags)).filter(([, value]) => value !== undefined),
+    Object.entries(limits).filter(([, value]) => value !== undefined),
   );
   const histories = record.histories.map((one) => ({
     ...one,
+    comparesFiles: one.comparesFiles && flags.workload !== 'none',
     limits: { ...one.limits, ...given },
   }));
   const report = reportOf(
@@ -99,10 +104,14 @@ function judgeAgain(path: string, flags: CheckFlags): number {
   return exitCodeOf(report);
 }
 
-const limitsOf = ({ maxDowntime, maxLoss, notData }: CheckFlags) => ({
+const limitsOf = (
+  { maxDowntime, maxLoss, notData }: CheckFlags,
+  accepted: Limits['accepted'],
+): Limits => ({
   maxDowntimeMs: maxDowntime,
   maxLossMs: maxLoss,
   notData,
+  accepted: accepted?.length ? accepted : undefined,
 });
 
 async function run(invocation: Invocation): Promise<number> {
@@ -146,9 +155,9 @@ async function run(invocation: Invocation): Promise<number> {
     // CI must not show the report of an earlier run, and a timeout must not hide a failure.
     if (found) finished.push(found.history);
     const cause = errorMessage(tools.signal.aborted ? tools.signal.reason : error);
+    const skip = { cause, isError: true, isInterrupted: tools.signal.aborted };
     const histories = namesOf(work).map(
-      (name) =>
-        finished.find((one) => one.name === name) ?? skippedHistory(name, { cause, isError: true }),
+      (name) => finished.find((one) => one.name === name) ?? skippedHistory(name, skip),
     );
     finish({ histories, notes: [], exploration: found?.exploration }, false);
     throw error;
@@ -160,7 +169,7 @@ const namesOf = (work: CheckWork): readonly RunName[] =>
   'scenarios' in work ? work.scenarios : ['replay' in work ? 'replay' : 'explore'];
 
 async function optionsOf(
-  { flags, tools, secrets }: Invocation,
+  { flags, tools, limits, secrets }: Invocation,
   { current, previous }: Sources,
 ): Promise<Omit<CheckOptions, 'workload'>> {
   return {
@@ -171,7 +180,7 @@ async function optionsOf(
     setup: flags.setup === undefined ? undefined : await setupOf(flags.setup, flags, tools),
     postInstall: flags.postInstall,
     afterRestart: flags.afterRestart,
-    limits: limitsOf(flags),
+    limits,
     timeoutMs: flags.timeout,
     outageMs: flags.outage,
     allowsHostPrograms: flags.images === 'host',
@@ -181,6 +190,8 @@ async function optionsOf(
     makeFolder: () => mkdtempSync(join(tools.folder, 'state-')),
     onProgress: showProgress,
     onMilestone: showMilestone,
+    onWait: showWait,
+    onGaps: async (gaps) => showGaps(gaps),
   };
 }
 

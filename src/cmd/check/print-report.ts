@@ -1,5 +1,6 @@
 // Prints the report of `ordinal check`, and writes its files.
 import { writeFileSync } from 'node:fs';
+import { styleText } from 'node:util';
 import { terminalLine } from '../../base/terminal-text.ts';
 import type { CheckReport, StoreSummary } from '../../check/plan/report.ts';
 import { htmlReport } from '../../check/report/html.ts';
@@ -8,7 +9,8 @@ import {
   conclusionOf,
   detailsText,
   explorationLines,
-  storeLines,
+  nextStepLines,
+  storeLine,
   summaryRows,
 } from '../../check/report/text.ts';
 import type { WrittenFinding } from '../../lint/report/report.ts';
@@ -25,9 +27,31 @@ export function printReport(
   // The timelines are long, so they are only in the page.
   const scenarios = report.scenarios.map((scenario) => ({ ...scenario, timeline: undefined }));
   if (output === 'json') printJson({ ...report, scenarios, findings });
-  else process.stdout.write(isComplete ? textOf(report) : partialTextOf(report));
+  else
+    process.stdout.write(isComplete || hasTable(report) ? textOf(report) : partialTextOf(report));
   if (junit !== undefined) writeFileSync(junit, junitReport(report));
   if (html !== undefined) writeFileSync(html, htmlReport(report));
+}
+
+/** After an error before the first scenario, a table would only repeat that error. */
+const hasTable = ({ scenarios }: CheckReport) =>
+  scenarios.some(({ isError, isInterrupted }) => isInterrupted || !isError);
+
+const COLOURS = { writes: 'green', files: 'blue', nothing: 'yellow' } as const;
+
+function paint(colour: Parameters<typeof styleText>[0], text: string): string {
+  return process.stdout.isTTY && process.stdout.hasColors() ? styleText(colour, text) : text;
+}
+
+/** Each row has the colour of its evidence, unless it has failed or was skipped. */
+function tableOf(report: CheckReport): string {
+  const [headings, ...rows] = textTable(summaryRows(report)).split('\n');
+  const painted = rows.map((row, index) => {
+    const { result = 'skipped', verified = 'nothing' } = report.scenarios[index] ?? {};
+    if (result === 'skipped') return row;
+    return result === 'failed' ? paint('red', row) : paint(COLOURS[verified], row);
+  });
+  return [headings, ...painted].join('\n');
 }
 
 function partialTextOf(report: CheckReport): string {
@@ -38,10 +62,11 @@ function partialTextOf(report: CheckReport): string {
 function textOf(report: CheckReport): string {
   const lines = [
     ...(report.exploration ? explorationLines(report.exploration) : []),
-    ...storeLines(report),
+    ...report.stores.map((store) => paint(COLOURS[store.verified], storeLine(store))),
     conclusionOf(report),
+    ...nextStepLines(report),
   ];
-  return `\n${detailsText(report)}${textTable(summaryRows(report))}\n${lines.join('\n')}\n`;
+  return `\n${detailsText(report)}${tableOf(report)}\n${lines.join('\n')}\n`;
 }
 
 export function printStores(stores: readonly StoreSummary[], { output }: CheckFlags): void {
@@ -51,7 +76,8 @@ export function printStores(stores: readonly StoreSummary[], { output }: CheckFl
       terminalLine,
     ),
   );
-  const none = 'No pod mounts a PVC, so the application keeps no data through a restart.\n';
+  const none =
+    'No pod mounts a PVC, so the application keeps no data through a restart. A check that verifies no data exits with 2.\n';
   process.stdout.write(
     rows.length > 0 ? textTable([['STORE', 'WORKLOAD', 'CREDENTIALS', 'IMAGES'], ...rows]) : none,
   );

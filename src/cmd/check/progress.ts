@@ -1,10 +1,11 @@
 // Shows on standard error what `ordinal check` is doing.
 import { terminalLine } from '../../base/terminal-text.ts';
 import type { ScenarioResult } from '../../check/plan/report.ts';
+import type { EvidenceGap } from '../../check/plan/unverified.ts';
 
 const CLEAR_LINE = '\r\u001b[K';
 /** A log gets a line only for a step that takes so long that it could be taken for a hang. */
-const SLOW_STEP_MS = 30_000;
+const SLOW_STEP_MS = 20_000;
 
 let reminder: NodeJS.Timeout | undefined;
 let hasBegun = false;
@@ -13,13 +14,27 @@ let hasBegun = false;
 export function showProgress(text: string): void {
   const { stderr } = process;
   const line = terminalLine(text);
-  clearTimeout(reminder);
+  clearInterval(reminder);
   // A line that wraps could not be cleared.
   if (stderr.isTTY) stderr.write(CLEAR_LINE + line.slice(0, (stderr.columns || 80) - 1));
   else if (line && !hasBegun) stderr.write(`${line}\n`);
   else if (line)
-    reminder = setTimeout(() => stderr.write(`${line} (still waiting)\n`), SLOW_STEP_MS);
+    reminder = setInterval(() => stderr.write(`${line} (still running)\n`), SLOW_STEP_MS);
   hasBegun ||= line !== '';
+}
+
+/** The check calls it only now and then, so a log gets each line. */
+export function showWait(text: string): void {
+  if (process.stderr.isTTY) return showProgress(text);
+  reminder?.refresh();
+  process.stderr.write(`${terminalLine(text)}\n`);
+}
+
+export function showGaps(gaps: readonly EvidenceGap[]): void {
+  for (const { store, cause, nextStep = '' } of gaps)
+    showMilestone(
+      `The data of ${store} cannot be verified, because ${cause}, so the check cannot pass. ${nextStep}`,
+    );
 }
 
 /** With the cause of a failure, so that it is known even if the check is interrupted later. */

@@ -3,7 +3,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { isJsonObject } from '../../api/meta/object.ts';
 import { errorMessage } from '../../base/errors.ts';
 import { reportOf, type CheckRecord } from '../../check/plan/check-report.ts';
-import { HISTORY_FORMAT } from '../../check/plan/history.ts';
+import { HISTORY_FORMATS } from '../../check/plan/history.ts';
 import { RUNS } from '../../check/plan/report.ts';
 import { scheduleProblem, type Schedule } from '../../check/plan/schedules/schedule.ts';
 import { inputError } from '../../host/application/application-source.ts';
@@ -41,7 +41,7 @@ export function readRecord(path: string): CheckRecord {
     const record = JSON.parse(text) as CheckRecord;
     const isKnown = (one: unknown) =>
       isJsonObject(one) &&
-      one['format'] === HISTORY_FORMAT &&
+      HISTORY_FORMATS.some((format) => format === one['format']) &&
       typeof one['name'] === 'string' &&
       Object.hasOwn(RUNS, one['name']);
     if (
@@ -49,7 +49,7 @@ export function readRecord(path: string): CheckRecord {
       !record.histories.every(isKnown) ||
       !Array.isArray(record.notes)
     ) {
-      throw new Error(`it needs histories of format ${HISTORY_FORMAT}`);
+      throw new Error(`it needs histories of format ${HISTORY_FORMATS.join(' or ')}`);
     }
     // The rules read every part of it, so they find whatever is missing.
     reportOf(record, () => '');

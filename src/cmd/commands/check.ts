@@ -196,7 +196,7 @@ export function checkCommand(): Command {
     )
     .addHelpText(
       'after',
-      '\nExits with 1 if a scenario failed, and with 2 if the check could not be made.',
+      '\nExits with 1 if a scenario failed, and with 2 if the check could not be made or has not verified the data of a store.',
     );
   return command
     .allowExcessArguments()

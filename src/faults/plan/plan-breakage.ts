@@ -1,6 +1,7 @@
 // Decides from an object's annotation alone whether to inject or heal a fault.
 import {
   breakageState,
+  NOT_RUNNING,
   refusal,
   type Breakage,
   type Breakable,
@@ -43,5 +44,5 @@ export function annotationAfter(
   if (failure !== undefined) return refusal(failure);
   if (isBroken) return state.phase === 'asked' ? formatMicroTime(sinceMs) : undefined;
   // The frozen containers have been restarted.
-  return state.phase === 'asked' ? refusal('none of its containers is running') : null;
+  return state.phase === 'asked' ? refusal(NOT_RUNNING) : null;
 }

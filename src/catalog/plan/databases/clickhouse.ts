@@ -9,6 +9,7 @@ export const CLICKHOUSE: Database = {
   members: {
     advice: 'Move the data of a shard away first, and drop each replica with SYSTEM DROP REPLICA.',
   },
+  crashRecovery: /Status file .* already exists - unclean restart/,
   otherKinds: /^ClickHouse(Keeper)?Installation\./,
   forgetsPassword: true,
 };

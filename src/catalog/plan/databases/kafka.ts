@@ -98,6 +98,8 @@ export const KAFKA = {
   },
   shutdown:
     'A broker hands its partitions over before it stops, and waits for a controller to confirm that.',
+  crashRecovery:
+    /(Recovering [1-9]\d* logs from|Attempting recovery for all logs in) .* no clean shutdown file/,
   protocol: {
     name: 'kafka',
     ports: [9092, 9093],

@@ -59,6 +59,7 @@ export const MONGODB: Database = {
     advice: 'Remove each member with rs.remove() on the primary before its pod is deleted.',
   },
   shutdown: 'A member of a replica set waits up to 15 seconds for its clients before it stops.',
+  crashRecovery: /Detected unclean shutdown/,
   protocol: {
     name: 'mongodb',
     ports: [27_017, 27_018, 27_019],

@@ -58,6 +58,9 @@ export const MYSQL = {
   },
   shutdown:
     'InnoDB writes its changed pages to disk before it stops, which takes long with a large buffer pool.',
+  // MariaDB logs the same.
+  crashRecovery: /InnoDB.*(Starting crash recovery|Database was not shut ?down normally)/,
+  copiedFiles: /\bSST (received|complete)|xtrabackup|mariabackup/i,
   protocol: {
     name: 'mysql',
     ports: [3306],

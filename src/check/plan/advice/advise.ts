@@ -14,6 +14,10 @@ const ADVICE: Partial<Record<FailureReason, Advice>> = {
   'read-fails': startAdvice,
   'lost-writes': lossAdvice,
   'sigterm-ignored': shutdownAdvice,
+  'unclean-shutdown': () =>
+    'The container ends before the server has shut down. Start the server with `exec` in the entry point script, or forward SIGTERM to it and wait until it has ended.',
+  'separate-servers': () =>
+    'More replicas do not make a cluster. Switch the replication or clustering of the application on, or run a single replica.',
   'data-outside-pvc': () =>
     'Mount a PVC at the directory in which the application keeps its data. If the image declares a VOLUME there, mount the PVC at exactly that path. If these files are not data, pass them to --not-data.',
   'data-left-behind': () =>

@@ -34,7 +34,7 @@ const membersOf = (history: History, { groups }: DatabaseLayout) =>
   (filesAt(history, 'before')?.members ?? []).filter(({ group }) => groups.includes(group));
 
 function misplacedData(history: History, database: DatabaseLayout): string | undefined {
-  const [left] = dataLeftBehind(history);
+  const [left] = dataLeftBehind(history).findings;
   if (left) return `${left.message} The writes were lost for that reason.`;
   const members = membersOf(history, database);
   const [file] = members.flatMap((member) => outsideFiles(history, member));
@@ -117,9 +117,7 @@ function lastWrites(history: History, database: DatabaseLayout, { window, runs, 
 
 function startedEmpty(history: History, database: DatabaseLayout, { allBefore }: Loss) {
   if (allBefore?.fault.fault !== 'restore') return undefined;
-  const hadFiles = membersOf(history, database).some(
-    ({ files = [] }) => storedFiles(files, []).length > 0,
-  );
+  const hadFiles = membersOf(history, database).some((member) => storedFiles(member).length > 0);
   const [container] = history.layout.groups
     .filter(({ object }) => database.groups.includes(object))
     .flatMap(({ initContainers }) => initContainers);

@@ -13,11 +13,19 @@ const isWithin = (inner: string, outer: string) =>
 export const dataLeftBehind: Rule = (history) => {
   const byGroup = new Map<string, Finding>();
   // A database that has all its writes has moved them, wherever its files are.
-  for (const change of fileChanges(history).filter(({ isVerified }) => !isVerified)) {
+  const changes = fileChanges(history).filter(({ isVerified }) => !isVerified);
+  for (const change of changes) {
     const finding = leftBehind(history, change);
     if (finding && !byGroup.has(change.before.group)) byGroup.set(change.before.group, finding);
   }
-  return [...byGroup.values()];
+  return {
+    findings: [...byGroup.values()],
+    compared: changes.map(({ before }) => ({
+      what: 'mounts',
+      store: before.group,
+      count: before.mounts.length,
+    })),
+  };
 };
 
 export function leftBehind(history: History, change: FileChange): Finding | undefined {
@@ -67,10 +75,8 @@ function abandonedMount(
       evidence: [...instead, ...files],
     };
   }
-  const hasMoved = own.some(
-    ({ createdMs }) =>
-      createdMs !== undefined && change.present.some((one) => one.createdMs === createdMs),
-  );
+  const births = new Set(change.present.map(({ createdMs }) => createdMs));
+  const hasMoved = own.some(({ createdMs }) => createdMs !== undefined && births.has(createdMs));
   const [other] = same;
   if (!other || hasMoved || same.some((one) => isWithin(subPath, one.subPath))) return undefined;
   if (history.name === 'restore') return undefined;

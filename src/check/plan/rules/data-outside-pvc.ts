@@ -4,7 +4,7 @@ import type { WrittenFile } from '../../../api/ordinal/written-files.ts';
 import { dataOutsideClaims } from '../data-files.ts';
 import { filesAt, type History, type MemberFiles } from '../history.ts';
 import type { Finding } from '../report.ts';
-import { firstFew, type Rule } from './rule.ts';
+import { firstFew, NOT_APPLIED, type Rule } from './rule.ts';
 
 const STORAGE_NAMES = {
   container: "the container's own file system",
@@ -26,12 +26,14 @@ export function outsideFiles({ layout, limits }: History, member: MemberFiles): 
 }
 
 export const dataOutsidePvc: Rule = (history) => {
-  if (history.name !== 'restart') return [];
+  if (history.name !== 'restart') return NOT_APPLIED;
   const byGroup = new Map<string, Finding>();
-  for (const member of filesAt(history, 'before')?.members ?? []) {
+  const { members = [] } = filesAt(history, 'before') ?? {};
+  for (const member of members) {
     const outside = outsideFiles(history, member);
     if (outside.length === 0 || byGroup.has(member.group)) continue;
-    const stored = member.files?.filter(({ storage }) => storage === 'claim').length;
+    const listed = member.files?.filter(({ storage }) => storage === 'claim').length ?? 0;
+    const stored = listed + (member.unchanged?.count ?? 0);
     const paths = [...new Set(member.mounts.map(({ path }) => path))].join(', ');
     const lines = outside.map(
       ({ path, size, storage }) => `${path} (${formatBytes(size)}) is on ${STORAGE_NAMES[storage]}`,
@@ -47,5 +49,12 @@ export const dataOutsidePvc: Rule = (history) => {
       ],
     });
   }
-  return [...byGroup.values()];
+  return {
+    findings: [...byGroup.values()],
+    compared: members.map(({ group, files = [] }) => ({
+      what: 'files-outside-pvcs',
+      store: group,
+      count: files.filter(({ storage }) => storage !== 'claim').length,
+    })),
+  };
 };

@@ -1,21 +1,61 @@
-// A SQLite database that was sound must stay so, and must keep its tables.
-import { fileChanges } from '../file-changes.ts';
+// A SQLite database that was sound must stay so, and must keep its tables and their rows.
+import { fileChanges, type FileChange } from '../file-changes.ts';
 import type { History, SqliteState } from '../history.ts';
-import { firstFew, type Rule } from './rule.ts';
+import { tableChanges, type TableChange } from '../sqlite-rows.ts';
+import { firstFew, joined, NOT_APPLIED, type Rule, type Verdict } from './rule.ts';
 
 export const databaseDamaged: Rule = (history) =>
-  fileChanges(history).flatMap(({ before, after, stored, present }) =>
-    before.sqlite.flatMap((old) => {
-      const key = stored.find(({ path }) => path === old.path)?.key;
-      const path = present.find((file) => file.key === key)?.path;
-      const now = after.flatMap(({ sqlite }) => sqlite).find((one) => one.path === path);
-      // A database that is gone is a lost file.
-      const damage = now && old.error === undefined ? damageOf(history, old, now) : undefined;
-      if (!damage) return [];
-      const message = `The SQLite database ${path} of ${before.member} ${damage.problem}.`;
-      return { reason: 'database-damaged', message, evidence: damage.evidence };
-    }),
+  joined(
+    fileChanges(history).flatMap((change) =>
+      change.before.sqlite.map((old) => verdictOn(history, change, old)),
+    ),
   );
+
+function verdictOn(history: History, change: FileChange, old: SqliteState): Verdict {
+  const { before, after, stored, present } = change;
+  const key = stored.find(({ path }) => path === old.path)?.key;
+  const path = present.find((file) => file.key === key)?.path;
+  const now = after.flatMap(({ sqlite }) => sqlite).find((one) => one.path === path);
+  // A database that is gone is a lost file.
+  if (!now || old.error !== undefined) return NOT_APPLIED;
+  // A migration may rewrite any row.
+  const tables = history.isFromPrevious ? [] : tableChanges(old, now);
+  const damage = damageOf(history, old, now) ?? lostRows(tables);
+  const name = `The SQLite database ${path} of ${before.member}`;
+  const changed = tables.filter(({ gone }) => gone > 0).map(rowsText);
+  const rows = tables.reduce((sum, { count }) => sum + count, 0);
+  return {
+    findings: damage
+      ? [
+          {
+            reason: 'database-damaged',
+            message: `${name} ${damage.problem}.`,
+            evidence: damage.evidence,
+          },
+        ]
+      : [],
+    compared: [
+      { what: 'sqlite-databases', store: before.group, count: 1 },
+      { what: 'sqlite-rows', store: before.group, count: rows },
+    ],
+    notes:
+      damage || changed.length === 0
+        ? []
+        : [
+            `${name} has changed, probably because the application started: ${firstFew(changed, 'tables').join('; ')}.`,
+          ],
+  };
+}
+
+const rowsText = ({ table, count, gone }: TableChange) =>
+  `${gone} of the ${count} rows of table ${table} are missing or different`;
+
+function lostRows(tables: readonly TableChange[]) {
+  const lines = tables.filter(({ isLoss }) => isLoss).map(rowsText);
+  if (lines.length === 0) return undefined;
+  const problem = 'has lost rows of tables that the running application did not change';
+  return { problem, evidence: firstFew(lines, 'tables') };
+}
 
 function damageOf({ isFromPrevious }: History, old: SqliteState, now: SqliteState) {
   if (now.error !== undefined)

@@ -1,8 +1,8 @@
 // The files that a member had stored must still be there. Programs rotate, merge and replace their
 // files, so one that is gone counts only if nothing has taken its place.
-import { fileChanges, type FileChange } from '../file-changes.ts';
+import { fileChanges, storedCountOf, type FileChange } from '../file-changes.ts';
 import { eventsOf, type History } from '../history.ts';
-import type { Finding } from '../report.ts';
+import type { Compared, Finding } from '../report.ts';
 import { leftBehind } from './data-left-behind.ts';
 import { firstFew, type Rule } from './rule.ts';
 
@@ -20,27 +20,32 @@ const seriesOf = (key: string) =>
 
 export const filesLost: Rule = (history) => {
   const byGroup = new Map<string, Finding>();
+  const compared: Compared[] = [];
   for (const change of fileChanges(history)) {
+    const { before, after, stored } = change;
     const isListed =
-      change.after.length > 0 && change.after.every((one) => one.files && !one.isTruncated);
+      after.length > 0 && [before, ...after].every((one) => one.files && !one.isTruncated);
     // A database that has all its writes may do with its files what it likes.
     if (!isListed || change.isVerified || leftBehind(history, change)) continue;
+    const bytes = stored.reduce((sum, { size }) => sum + size, before.unchanged?.bytes ?? 0);
+    compared.push(
+      { what: 'files', store: before.group, count: storedCountOf(change) },
+      { what: 'bytes', store: before.group, count: bytes },
+    );
     // A replica that copies its leader replaces its files, and lost writes are reported as such.
     const mayReplace = change.wasRead || wasFollower(history, change.before.member);
     const finding =
       missingFiles(history, change) ?? (mayReplace ? undefined : replacedFiles(history, change));
     if (finding && !byGroup.has(change.before.group)) byGroup.set(change.before.group, finding);
   }
-  return [...byGroup.values()];
+  return { findings: [...byGroup.values()], compared };
 };
 
 const wasFollower = (history: History, member: string) =>
   eventsOf(history, 'roles').some(({ roles }) => roles[member] === 'follower');
 
-function missingFiles(
-  history: History,
-  { before, stored, present }: FileChange,
-): Finding | undefined {
+function missingFiles(history: History, change: FileChange): Finding | undefined {
+  const { before, stored, present } = change;
   const byKey = new Map(present.map((file) => [file.key, file]));
   const earlier = new Set(stored.map(({ key }) => key));
   const isSuccessor = ({ key, modifiedMs }: (typeof present)[number]) =>
@@ -53,18 +58,19 @@ function missingFiles(
   );
   const lines = stored.flatMap(({ key, path, createdMs, size }) => {
     const now = byKey.get(key);
-    if (now) return now.size === 0 && !JOURNAL.test(key) ? [`${path} is empty`] : [];
+    if (now) return now.size === 0 && size > 0 && !JOURNAL.test(key) ? [`${path} is empty`] : [];
     const wasRenamed = createdMs !== undefined && moved.has(`${createdMs}:${size}`);
     return wasRenamed || series.has(seriesOf(key)) ? [] : [`${path} is missing`];
   });
   // A new version may remove files that it no longer needs, and a database has its own evidence.
   const hasWorkload = history.layout.databases.some(({ groups }) => groups.includes(before.group));
-  const tolerated = history.isFromPrevious || hasWorkload ? stored.length / 2 : 0;
+  const total = storedCountOf(change);
+  const tolerated = history.isFromPrevious || hasWorkload ? total / 2 : 0;
   if (lines.length <= tolerated) return undefined;
-  const amount = lines.length === stored.length ? 'all' : `${lines.length} of the`;
+  const amount = lines.length === total ? 'all' : `${lines.length} of the`;
   return {
     reason: 'files-lost',
-    message: `${before.member} has lost ${amount} ${stored.length} files that it had stored.`,
+    message: `${before.member} has lost ${amount} ${total} files that it had stored.`,
     evidence: firstFew(lines, 'files'),
   };
 }
@@ -75,9 +81,14 @@ function replacedFiles(
 ): Finding | undefined {
   // A restore creates every file again.
   if (name === 'restore' || stored.length < REPLACED_FILES_MIN) return undefined;
-  const newestMs = Math.max(...stored.map(({ createdMs = Infinity }) => createdMs));
-  if (present.some(({ createdMs = -Infinity, size }) => size > 0 && createdMs <= newestMs))
-    return undefined;
+  const newestMs = stored.reduce(
+    (newest, { createdMs = Infinity }) => Math.max(newest, createdMs),
+    -Infinity,
+  );
+  const hasContent = stored.some(({ size }) => size > 0);
+  const isOld = ({ createdMs = -Infinity, size }: (typeof present)[number]) =>
+    (size > 0 || !hasContent) && createdMs <= newestMs;
+  if (present.some(isOld)) return undefined;
   return {
     reason: 'files-lost',
     message: `${before.member} has deleted all ${stored.length} files that it had stored, and has created new ones.`,

@@ -12,14 +12,19 @@ import { notReady } from './not-ready.ts';
 import { passwordRegenerated } from './password-regenerated.ts';
 import { readFails } from './read-fails.ts';
 import { refusals } from './refusals.ts';
+import { joined } from './rule.ts';
+import { separateServers } from './separate-servers.ts';
 import { sigtermIgnored } from './sigterm-ignored.ts';
+import { uncleanShutdown } from './unclean-shutdown.ts';
 import { vanishedWrites } from './vanished-writes.ts';
 import { writesFail } from './writes-fail.ts';
 
 /** Causes come before their effects. */
 const RULES = [
+  separateServers,
   dataOutsidePvc,
   sigtermIgnored,
+  uncleanShutdown,
   refusals,
   passwordRegenerated,
   dataLeftBehind,
@@ -34,4 +39,6 @@ const RULES = [
   downtime,
 ];
 
-export const findFailures = (history: History): Finding[] => RULES.flatMap((rule) => rule(history));
+export const applyRules = (history: History) => joined(RULES.map((rule) => rule(history)));
+
+export const findFailures = (history: History): readonly Finding[] => applyRules(history).findings;

@@ -7,12 +7,21 @@ import {
   isAcceptedLoss,
   lossOf,
   writeOutcomes,
+  type Comparison,
   type Loss,
 } from '../write-outcome.ts';
-import { momentOf, ofDatabase, type Rule } from './rule.ts';
+import {
+  comparedIn,
+  joined,
+  momentOf,
+  NOT_APPLIED,
+  ofDatabase,
+  type Rule,
+  type Verdict,
+} from './rule.ts';
 
 /** The loss as people think of it. `owner` is the result of `ofDatabase`. */
-export function lossText({ count, allBefore, window }: Loss, total: number, owner: string): string {
+function lossText({ count, allBefore, window }: Loss, total: number, owner: string): string {
   if (allBefore) {
     const later =
       count > allBefore.count ? `, and so were ${count - allBefore.count} later ones` : '';
@@ -35,28 +44,40 @@ export function readEarlier(history: History, database: string): Ids {
 }
 
 export const lostWrites: Rule = (history) =>
-  writeOutcomes(history).flatMap((outcome) => {
-    const { database, runs, final } = outcome;
-    const loss = lossOf(history, outcome);
-    if (!loss || !final || isAcceptedLoss(history, loss)) return [];
-    const lastMs = loss.runs.reduce((last, { endMs }) => Math.max(last, endMs), -Infinity);
-    const behindCut = countOf(loss.runs.filter((run) => run.isFromCutNode).map(({ ids }) => ids));
-    const seen = countOf(commonTo(final.lost, readEarlier(history, database)));
-    const answered = [...new Set(loss.runs.flatMap(({ member }) => member ?? []))];
-    const leaders = final.readable.filter(({ role }) => role === 'leader').map((one) => one.member);
-    const holders = final.readable.filter(({ ids }) => commonTo(final.lost, ids).length > 0);
-    return {
-      reason: 'lost-writes',
-      database,
-      message: lossText(loss, countOf(acknowledgedOf(runs)), ofDatabase(history, database)),
-      evidence: [
-        `missing IDs: ${rangesText(final.lost)}`,
-        `the last of them was acknowledged ${momentOf(history, lastMs)}`,
-        answered.length > 0 && `they were acknowledged by ${answered.join(', ')}`,
-        behindCut > 0 && `${behindCut} came from a client on the node that was cut off`,
-        seen > 0 && `${seen} of them had already been read back`,
-        leaders.length > 1 && `${leaders.join(' and ')} are leaders at the same time`,
-        holders.length > 0 && `some are still on ${holders.map(({ member }) => member).join(', ')}`,
-      ].filter((line) => line !== false),
-    };
-  });
+  joined(
+    writeOutcomes(history).map((outcome): Verdict => {
+      const { database, runs, final } = outcome;
+      if (!final?.readable.length) return NOT_APPLIED;
+      const count = countOf(acknowledgedOf(runs));
+      const compared = comparedIn(history, database, { what: 'writes', count });
+      const loss = lossOf(history, outcome);
+      if (!loss) return { findings: [], compared };
+      const message = lossText(loss, count, ofDatabase(history, database));
+      if (isAcceptedLoss(history, loss))
+        return { findings: [], compared, notes: [`${message} --max-loss accepts that.`] };
+      const evidence = evidenceOf(history, database, { loss, final });
+      return { findings: [{ reason: 'lost-writes', database, message, evidence }], compared };
+    }),
+  );
+
+function evidenceOf(
+  history: History,
+  database: string,
+  { loss, final }: { loss: Loss; final: Comparison },
+): string[] {
+  const lastMs = loss.runs.reduce((last, { endMs }) => Math.max(last, endMs), -Infinity);
+  const behindCut = countOf(loss.runs.filter((run) => run.isFromCutNode).map(({ ids }) => ids));
+  const seen = countOf(commonTo(final.lost, readEarlier(history, database)));
+  const answered = [...new Set(loss.runs.flatMap(({ member }) => member ?? []))];
+  const leaders = final.readable.filter(({ role }) => role === 'leader').map((one) => one.member);
+  const holders = final.readable.filter(({ ids }) => commonTo(final.lost, ids).length > 0);
+  return [
+    `missing IDs: ${rangesText(final.lost)}`,
+    `the last of them was acknowledged ${momentOf(history, lastMs)}`,
+    answered.length > 0 && `they were acknowledged by ${answered.join(', ')}`,
+    behindCut > 0 && `${behindCut} came from a client on the node that was cut off`,
+    seen > 0 && `${seen} of them had already been read back`,
+    leaders.length > 1 && `${leaders.join(' and ')} are leaders at the same time`,
+    holders.length > 0 && `some are still on ${holders.map(({ member }) => member).join(', ')}`,
+  ].filter((line) => line !== false);
+}

@@ -1,28 +1,65 @@
 // When the writing has stopped, all members must end up with the same data.
+import { eventsOf, type History } from '../history.ts';
 import { countOf, rangesText, without } from '../id-ranges.ts';
-import { writeOutcomes } from '../write-outcome.ts';
-import { ofDatabase, type Rule } from './rule.ts';
+import { writeOutcomes, type Comparison } from '../write-outcome.ts';
+import { comparedIn, joined, NOT_APPLIED, ofDatabase, type Rule, type Verdict } from './rule.ts';
+import { separateServers } from './separate-servers.ts';
 
-export const membersDisagree: Rule = (history) =>
-  writeOutcomes(history).flatMap(({ database, final }) => {
-    if (!final || final.differing.length === 0) return [];
-    const total = countOf(final.stored);
-    const evidence = final.differing.flatMap(({ member, lacks, extra }) => {
-      const amount = without(final.stored, lacks).length === 0 ? 'all' : `${countOf(lacks)} of`;
-      return [
-        ...(lacks.length > 0
-          ? [`${member} lacks ${amount} ${total} writes: ${rangesText(lacks)}`]
-          : []),
-        ...(extra.length > 0
-          ? [`${member} has ${countOf(extra)} writes that the leader lacks: ${rangesText(extra)}`]
-          : []),
-      ];
-    });
-    const names = final.differing.map(({ member }) => member).join(', ');
-    return {
-      reason: 'members-disagree',
-      database,
-      message: `The members${ofDatabase(history, database)} have different data, and ${names} did not catch up.`,
-      evidence,
-    };
+export const membersDisagree: Rule = (history) => {
+  const separate = separateServers(history).findings.map(({ database }) => database);
+  return joined(
+    writeOutcomes(history).map(({ database, final }) =>
+      final && !separate.includes(database) ? verdictOn(history, database, final) : NOT_APPLIED,
+    ),
+  );
+};
+
+function verdictOn(history: History, database: string, final: Comparison): Verdict {
+  const count = final.readable.length > 1 ? final.readable.length : 0;
+  const compared = comparedIn(history, database, { what: 'replicas', count });
+  const members = `The members${ofDatabase(history, database)}`;
+  const early = behindAtFirst(history, database);
+  const earlyLines = early.map(
+    ({ member, lacking, total }) =>
+      `before any fault, ${member} lacked ${lacking} of the first ${total} writes`,
+  );
+  const differing = final.differing.map(({ member }) => member);
+  if (differing.length === 0) {
+    const note = `${members} had different data at first, and agreed only later: ${earlyLines.join('; ')}.`;
+    return { findings: [], compared, notes: early.length > 0 ? [note] : [] };
+  }
+  const [names, evidence] = [differing.join(', '), differencesIn(final)];
+  const finding = early.some(({ member }) => differing.includes(member))
+    ? {
+        message: `${members} had different data before any fault, and ${names} did not catch up.`,
+        evidence: [...earlyLines, ...evidence],
+        isOlderThanFaults: true as const,
+      }
+    : { message: `${members} have different data, and ${names} did not catch up.`, evidence };
+  return { findings: [{ reason: 'members-disagree', database, ...finding }], compared };
+}
+
+/** The members that did not get the first writes, however long the check waited. */
+function behindAtFirst(history: History, database: string) {
+  const { members = [], awaited = [] } =
+    eventsOf(history, 'reads').find((one) => one.database === database && one.awaited) ?? {};
+  const behind = members.flatMap((read) => {
+    const lacking = 'ids' in read ? countOf(without(awaited, read.ids)) : 0;
+    return lacking > 0 ? { member: read.member, lacking, total: countOf(awaited) } : [];
   });
+  return members.length > 1 ? behind : [];
+}
+
+function differencesIn({ differing, stored }: Comparison): string[] {
+  return differing.flatMap(({ member, lacks, extra }) => {
+    const amount = without(stored, lacks).length === 0 ? 'all' : `${countOf(lacks)} of`;
+    return [
+      ...(lacks.length > 0
+        ? [`${member} lacks ${amount} ${countOf(stored)} writes: ${rangesText(lacks)}`]
+        : []),
+      ...(extra.length > 0
+        ? [`${member} has ${countOf(extra)} writes that the leader lacks: ${rangesText(extra)}`]
+        : []),
+    ];
+  });
+}

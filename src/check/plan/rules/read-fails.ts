@@ -1,21 +1,26 @@
 // A member that could be read before the first fault must be readable at the end.
 import { writeOutcomes } from '../write-outcome.ts';
-import { ofDatabase, type Rule } from './rule.ts';
+import { comparedIn, joined, NOT_APPLIED, ofDatabase, type Rule, type Verdict } from './rule.ts';
 
 export const readFails: Rule = (history) =>
-  writeOutcomes(history).flatMap(({ database, final }) => {
-    if (!final) return [];
-    const { members = [], workload } =
-      history.layout.databases.find(({ name }) => name === database) ?? {};
-    const isAll = final.readable.length === 0;
-    const failed = final.unreadable.filter(({ member }) => isAll || members.includes(member));
-    if (failed.length === 0 && !isAll) return [];
-    const names = failed.map(({ member }) => member).join(', ') || 'the data';
-    const problem = workload === 'commands' ? 'the read command fails' : `${names} cannot be read`;
-    return {
-      reason: 'read-fails',
-      database,
-      message: `The members${ofDatabase(history, database)} accept writes again, but ${problem}.`,
-      evidence: failed.map(({ member, error }) => `${member}: ${error}`),
-    };
-  });
+  joined(
+    writeOutcomes(history).map(({ database, final }): Verdict => {
+      if (!final) return NOT_APPLIED;
+      const count = final.readable.length + final.unreadable.length;
+      const compared = comparedIn(history, database, { what: 'final-reads', count });
+      const { members = [], workload } =
+        history.layout.databases.find(({ name }) => name === database) ?? {};
+      const isAll = final.readable.length === 0;
+      const failed = final.unreadable.filter(({ member }) => isAll || members.includes(member));
+      if (failed.length === 0 && !isAll) return { findings: [], compared };
+      const names = failed.map(({ member }) => member).join(', ') || 'the data';
+      const problem =
+        workload === 'commands' ? 'the read command fails' : `${names} cannot be read`;
+      const finding = {
+        database,
+        message: `The members${ofDatabase(history, database)} accept writes again, but ${problem}.`,
+        evidence: failed.map(({ member, error }) => `${member}: ${error}`),
+      };
+      return { findings: [{ reason: 'read-fails', ...finding }], compared };
+    }),
+  );

@@ -1,10 +1,17 @@
 // Upgrades, evictions, expansions and restores must be accepted.
 import { eventsOf } from '../history.ts';
-import type { Rule } from './rule.ts';
+import { countOfFaults, type Rule } from './rule.ts';
 
-export const refusals: Rule = (history) =>
-  eventsOf(history, 'refusal').map(({ reason, message, evidence }) => ({
+export const refusals: Rule = (history) => ({
+  findings: eventsOf(history, 'refusal').map(({ reason, message, evidence }) => ({
     reason,
     message,
     evidence,
-  }));
+  })),
+  compared: [
+    {
+      what: 'operations',
+      count: countOfFaults(history, 'upgrade', 'reinstall', 'drain', 'disk-full', 'restore'),
+    },
+  ],
+});

@@ -1,8 +1,40 @@
 // A rule is a pure function of a history. These are the words that rules share.
-import { eventsOf, type History } from '../history.ts';
-import { toSeconds, type Finding } from '../report.ts';
+import { eventsOf, faultsOf, type History } from '../history.ts';
+import { toSeconds, type Compared, type Finding } from '../report.ts';
+import type { FaultName } from '../schedules/schedule.ts';
 
-export type Rule = (history: History) => Finding[];
+export interface Verdict {
+  readonly findings: readonly Finding[];
+  /** What the rule has looked at, whatever it has found. A pass rests on nothing else. */
+  readonly compared: readonly Compared[];
+  /** What the user should know although it is no failure. */
+  readonly notes?: readonly string[];
+}
+
+export type Rule = (history: History) => Verdict;
+
+export const NOT_APPLIED: Verdict = { findings: [], compared: [] };
+
+export function joined(verdicts: readonly Verdict[]): Required<Verdict> {
+  return {
+    findings: verdicts.flatMap(({ findings }) => findings),
+    compared: verdicts.flatMap(({ compared }) => compared).filter(({ count }) => count > 0),
+    notes: verdicts.flatMap(({ notes = [] }) => notes),
+  };
+}
+
+/** The same entry for each group of a database. */
+export function comparedIn(
+  { layout }: History,
+  database: string,
+  entry: Omit<Compared, 'store'>,
+): Compared[] {
+  const { groups = [] } = layout.databases.find(({ name }) => name === database) ?? {};
+  return groups.map((store) => ({ ...entry, store }));
+}
+
+export const countOfFaults = (history: History, ...names: FaultName[]): number =>
+  faultsOf(history).filter(({ fault }) => fault && names.includes(fault)).length;
 
 /** A time, by the nearest step. */
 export function momentOf(history: History, timeMs: number): string {

@@ -1,16 +1,19 @@
 // A member must stop within its grace period. Only `restart` judges that, so that one fault of the
 // application does not fail every scenario.
 import { eventsOf } from '../history.ts';
-import type { Rule } from './rule.ts';
+import { countOfFaults, NOT_APPLIED, type Rule } from './rule.ts';
 
 export const sigtermIgnored: Rule = (history) => {
-  if (history.name !== 'restart') return [];
+  if (history.name !== 'restart') return NOT_APPLIED;
   const late = eventsOf(history, 'stopped').filter(({ killed }) => killed.length > 0);
-  return late
-    .filter((one) => late.find(({ group }) => group === one.group) === one)
-    .map(({ pod, graceSeconds, killed }) => ({
-      reason: 'sigterm-ignored',
-      message: `Pod ${pod} did not stop on SIGTERM, and was killed after ${graceSeconds}s.`,
-      evidence: killed.map((name) => `container ${name} ended with exit code 137 (SIGKILL)`),
-    }));
+  return {
+    findings: late
+      .filter((one) => late.find(({ group }) => group === one.group) === one)
+      .map(({ pod, graceSeconds, killed }) => ({
+        reason: 'sigterm-ignored',
+        message: `Pod ${pod} did not stop on SIGTERM, and was killed after ${graceSeconds}s.`,
+        evidence: killed.map((name) => `container ${name} ended with exit code 137 (SIGKILL)`),
+      })),
+    compared: [{ what: 'stops', count: countOfFaults(history, 'restart') }],
+  };
 };

@@ -23,6 +23,8 @@ export interface Database {
   readonly credentials: string;
   /** Where the members of a group are independent servers, each is a database of its own. */
   readonly member?: string;
+  /** A Service that spreads its clients over several of the members, independent or not. */
+  readonly sharedService?: string | undefined;
 }
 
 /** A database, with what its clients need to know. */

@@ -99,6 +99,18 @@ export function chooseService(
   return best?.port ?? managedService(site) ?? proxyService(site);
 }
 
+/** The name of a Service with a cluster IP that leads to several members. */
+export function balancingService(site: Site): string | undefined {
+  const reachedBy = (service: Service) =>
+    site.servers.flatMap(({ group, port }) =>
+      portTo(service, group, port).length > 0
+        ? group.members.filter((member) => isSelected(service, member))
+        : [],
+    );
+  const found = servicesAt(site).find((one) => !isHeadless(one) && reachedBy(one).length > 1);
+  return found && nameOf(found);
+}
+
 const isForReaders = (service: Service) =>
   /-(r|ro|read\w*|replicas?|any|metrics|headless|hl)$/.test(nameOf(service));
 

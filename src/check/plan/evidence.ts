@@ -1,0 +1,42 @@
+// Derives from what the rules have compared how much is known about the data of each store.
+import { acceptanceOf, type History } from './history.ts';
+import { storesOf } from './layout.ts';
+import { EVIDENCE, type Compared, type Outcome, type Verified } from './report.ts';
+import type { PassingEvidence, StoreEvidence } from './report.ts';
+
+export const countIn = (compared: readonly Compared[], store: string, what: Compared['what']) =>
+  compared.reduce(
+    (sum, one) => sum + (one.store === store && one.what === what ? one.count : 0),
+    0,
+  );
+
+/** Why the user accepts that the data of the store is not verified, if that is so. */
+export function excuseFor({ comparesFiles, limits }: History, store: string): string | undefined {
+  if (!comparesFiles) return '--workload none';
+  return acceptanceOf(limits, 'nothing-verified', store)?.reason;
+}
+
+export function evidenceOf(history: History, compared: readonly Compared[]): StoreEvidence[] {
+  return storesOf(history.layout).map(({ object: store }): StoreEvidence => {
+    const kinds = ['writes', 'files'] as const;
+    const verified = kinds.find((what) => countIn(compared, store, what) > 0);
+    if (verified) return { store, verified };
+    const accepted = excuseFor(history, store);
+    if (accepted === undefined) return { store, verified: 'nothing' };
+    return { store, verified: 'nothing', accepted };
+  });
+}
+
+export const isPassing = (one: StoreEvidence): one is PassingEvidence =>
+  one.verified !== 'nothing' || one.accepted !== undefined;
+
+/** The outcome of a run that was completed without a failure. */
+export function outcomeOf(stores: readonly StoreEvidence[]): Outcome {
+  const [first, ...others] = stores.filter(isPassing);
+  return first && stores.every(isPassing)
+    ? { result: 'passed', stores: [first, ...others] }
+    : { result: 'unverified', stores };
+}
+
+export const weakestOf = (all: readonly { readonly verified: Verified }[]): Verified =>
+  EVIDENCE.find((kind) => all.some(({ verified }) => verified === kind)) ?? 'nothing';

@@ -1,0 +1,40 @@
+// A database that was stopped gracefully must not need a crash recovery. Only `restart` reads the
+// logs for that, so that one fault of the application does not fail every scenario.
+import { eventsOf, type EventOf } from '../history.ts';
+import { firstFew, joined, type Rule, type Verdict } from './rule.ts';
+
+export const uncleanShutdown: Rule = (history) => {
+  // `sigterm-ignored` has the cause for these.
+  const killed = eventsOf(history, 'stopped').flatMap((one) =>
+    one.killed.length > 0 ? one.group : [],
+  );
+  const starts = eventsOf(history, 'started').filter(({ group }) => !killed.includes(group));
+  const groups = [...new Set(starts.map(({ group }) => group))];
+  return joined(
+    groups.map((store) =>
+      verdictOn(
+        store,
+        starts.filter(({ group }) => group === store),
+      ),
+    ),
+  );
+};
+
+function verdictOn(store: string, starts: readonly EventOf<'started'>[]): Verdict {
+  const compared = [{ what: 'start-logs', store, count: starts.length }] as const;
+  const recovered = starts.filter(({ lines }) => lines.length > 0);
+  if (recovered.length === 0) return { findings: [], compared };
+  const names = recovered.map(({ member }) => member).join(', ');
+  const message = `${names} did a crash recovery after a graceful stop, so the server was killed instead of being shut down.`;
+  // Replicas log no recovery in some databases, so the leader alone is enough.
+  const isRegular =
+    recovered.length === starts.length || recovered.some(({ wasLeader }) => wasLeader);
+  if (!isRegular) return { findings: [], compared, notes: [message] };
+  const log = recovered.flatMap(({ member, lines }) =>
+    lines.map((line) => `log of ${member}: ${line}`),
+  );
+  return {
+    findings: [{ reason: 'unclean-shutdown', message, evidence: firstFew(log, 'lines') }],
+    compared,
+  };
+}

@@ -1,0 +1,55 @@
+// Compares the rows of SQLite tables. Applications change some tables when they start, so only a
+// change that looks like a loss is one.
+import type { MemberFiles, SqliteState, TableRows } from './history.ts';
+
+/** The rows of these expire, or are consumed. */
+const PASSING_TABLE =
+  /(^|[^a-z])(session|lock|cache|queue|job|task|token|te?mp|log|lease|event|heartbeat|nonce)s?($|[^a-z])/;
+/** A start may well rewrite this many rows of a small table, such as a counter and a process ID. */
+const REWRITTEN_ROWS_MAX = 2;
+
+const isPassing = (table: string) =>
+  PASSING_TABLE.test(table.replaceAll(/(?<=[a-z])(?=[A-Z])/g, '_').toLowerCase());
+
+const isSame = (left: TableRows, right: TableRows | undefined) =>
+  left.count === right?.count && left.digests.join() === right.digests.join();
+
+/** Leaves out the rows of the tables that have changed since an `earlier` listing. */
+export function withStillTables(now: MemberFiles, earlier: readonly MemberFiles[]): MemberFiles {
+  const databases = earlier.find(({ member }) => member === now.member)?.sqlite ?? [];
+  const sqlite = now.sqlite.map((database) => {
+    const { rows: old = {} } = databases.find(({ path }) => path === database.path) ?? {};
+    const still = Object.entries(database.rows ?? {}).filter(
+      ([table, rows]) => Object.hasOwn(old, table) && isSame(rows, old[table]),
+    );
+    return { ...database, rows: Object.fromEntries(still) };
+  });
+  return { ...now, sqlite };
+}
+
+export interface TableChange {
+  readonly table: string;
+  readonly count: number;
+  /** How many of its rows are gone, or have other values. */
+  readonly gone: number;
+  readonly isLoss: boolean;
+}
+
+/** One entry for each table that was compared. */
+export function tableChanges(old: SqliteState, now: SqliteState): TableChange[] {
+  const later = new Map(Object.entries(now.rows ?? {}));
+  return Object.entries(old.rows ?? {})
+    .filter(([table]) => now.rows && Object.hasOwn(now.tables, table) && !isPassing(table))
+    .map(([table, before]) => {
+      const after = later.get(table) ?? { count: 0, digests: [] };
+      const [known, present] = [new Set(before.digests), new Set(after.digests)];
+      const differing = before.digests.filter((digest) => !present.has(digest)).length;
+      const fewer = before.count - after.count;
+      // Where only the first rows have digests, later ones move up and look new.
+      const moved = before.count > before.digests.length ? Math.max(fewer, 0) : 0;
+      const hasNewRows = after.digests.filter((digest) => !known.has(digest)).length > moved;
+      const isMost = differing > REWRITTEN_ROWS_MAX && 2 * differing > before.digests.length;
+      const isLoss = isMost || (fewer > 0 && !hasNewRows);
+      return { table, count: before.count, gone: Math.max(differing, fewer), isLoss };
+    });
+}

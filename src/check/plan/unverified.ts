@@ -1,0 +1,64 @@
+// Why the data of a store is not verified, and the one step that would change that.
+import { storedFiles } from './data-files.ts';
+import { excuseFor } from './evidence.ts';
+import { filesAt, type History } from './history.ts';
+import { storesOf } from './layout.ts';
+
+export interface EvidenceGap {
+  readonly store: string;
+  /** A clause that can follow "because". */
+  readonly cause: string;
+  readonly nextStep?: string;
+}
+
+const SUPPLY_WRITES = 'Supply writes with --write and --read.';
+
+/** Why the workload that was detected for the store could not run. */
+export function refusalFor({ layout }: History, store: string): string | undefined {
+  const refusal = layout.refused.find(({ database }) => database.groups.includes(store));
+  return refusal && `the ${refusal.database.workload} workload could not run: ${refusal.cause}`;
+}
+
+/** What the state before the first fault already shows. */
+function earlyGapOf(history: History, store: string): EvidenceGap | undefined {
+  const { layout, limits, comparesFiles } = history;
+  if (!comparesFiles) return { store, cause: '--workload none turns the comparisons off' };
+  if (layout.databases.some(({ groups }) => groups.includes(store))) return undefined;
+  if (!layout.groups.some(({ object, isStore }) => object === store && isStore)) {
+    const nextStep = `Switch persistence on, so that ${store} keeps its data on a PVC.`;
+    return { store, cause: 'it has no PVC', nextStep };
+  }
+  const members = (filesAt(history, 'before')?.members ?? []).filter(
+    ({ group }) => group === store,
+  );
+  const paths = new Set(members.flatMap(({ mounts }) => mounts.map(({ path }) => path)));
+  const cause = [
+    members.every(({ files }) => !files) && 'this cluster cannot list the files of a pod',
+    members.every(({ isTruncated }) => isTruncated) && 'not all of its files could be listed',
+    members.every((member) => storedFiles(member, limits.notData).length === 0) &&
+      `it has stored no files on its PVCs at ${[...paths].join(', ')}, apart from any logs, caches and temporary files`,
+  ].find((one) => one !== false);
+  if (cause === undefined) return undefined;
+  const refusal = refusalFor(history, store);
+  if (refusal === undefined) return { store, cause, nextStep: SUPPLY_WRITES };
+  return { store, cause, nextStep: `Let the check write to it: ${refusal}.` };
+}
+
+/** The stores of which nothing will be verified, unless the user has accepted that. */
+export const foreseenGaps = (history: History): EvidenceGap[] =>
+  storesOf(history.layout)
+    .filter(({ object }) => excuseFor(history, object) === undefined)
+    .flatMap(({ object }) => earlyGapOf(history, object) ?? []);
+
+/** For a store of which the run has verified nothing. */
+export function gapOf(history: History, store: string): EvidenceGap {
+  const early = earlyGapOf(history, store);
+  if (early) return early;
+  if (!filesAt(history, 'after'))
+    return { store, cause: 'no scenario got as far as the comparison' };
+  return {
+    store,
+    cause: 'its data could not be compared after the faults',
+    nextStep: SUPPLY_WRITES,
+  };
+}

@@ -1,0 +1,52 @@
+import { expect, test } from 'vitest';
+import type { History, SqliteState } from '../plan/history.ts';
+import { judge } from '../plan/judge.ts';
+import { withStillTables } from '../plan/sqlite-rows.ts';
+import { historyOf, listings } from './histories.fixture.ts';
+
+/** Each letter is a row. */
+const state = (rows: string, table = 'users'): SqliteState => ({
+  path: '/data/app.db',
+  tables: { other: true, [table]: rows !== '' },
+  rows: rows === '' ? {} : { [table]: { count: rows.length, digests: rows.split('') } },
+});
+const verdict = (old: SqliteState, now: SqliteState, more: Partial<History> = {}) =>
+  judge(historyOf(listings({ sqlite: [old] }, { sqlite: [now] }), more), '');
+
+test.each([
+  [{ tables: {} }, 'has lost 2 of its 2 tables'],
+  [{ error: 'malformed' }, 'fails its integrity check'],
+])('a database with %j is damaged', (change, problem) => {
+  expect(verdict(state('ab'), { ...state('ab'), ...change }).failures).toMatchObject([
+    { reason: 'database-damaged', message: expect.stringContaining(problem) },
+  ]);
+});
+
+test.each([
+  ['abcde', 'abcde', 'passed', 0],
+  ['abcde', 'abcdef', 'passed', 0],
+  ['abcde', 'abcdx', 'passed', 1],
+  ['a', 'x', 'passed', 1],
+  ['abcde', 'abcd', 'failed', 0],
+  ['abcde', '', 'failed', 0],
+  ['abcde', 'x', 'failed', 0],
+  ['abcde', 'vwxyz', 'failed', 0],
+])('a table with the rows "%s" and then "%s" has %s, with %i notes', (old, now, result, count) => {
+  const { result: found, notes } = verdict(state(old), state(now));
+  expect([found, notes.length]).toEqual([result, count]);
+});
+
+test('sessions may expire, and a migration may delete rows', () => {
+  expect(verdict(state('abc', 'UserSessions'), state('a', 'UserSessions')).result).toBe('passed');
+  expect(verdict(state('abc'), state('a'), { isFromPrevious: true }).result).toBe('passed');
+});
+
+test('a table that the running application changes is not compared', () => {
+  const listing = (rows: string) => ({ member: 'db-0', sqlite: [state(rows)] }) as never;
+  const resultAfter = (earlier: string) =>
+    withStillTables(listing('abc'), [listing(earlier)]).sqlite.map(
+      (one) => verdict(one, state('a')).result,
+    );
+  expect(resultAfter('abcd')).toEqual(['passed']);
+  expect(resultAfter('abc')).toEqual(['failed']);
+});

@@ -1,0 +1,88 @@
+import { expect, test } from 'vitest';
+import { reportOf } from '../plan/check-report.ts';
+import type { History } from '../plan/history.ts';
+import { judge } from '../plan/judge.ts';
+import { exitCodeOf } from '../plan/report.ts';
+import { foreseenGaps } from '../plan/unverified.ts';
+import { group, historyOf, layoutOf, leader, listings, outage } from './histories.fixture.ts';
+
+const report = (...histories: History[]) =>
+  reportOf({ histories, notes: [], seconds: 1 }, () => '');
+const idle = listings({ files: [] });
+const web = { ...group, object: 'deployment/web', isStore: false, isTarget: false };
+
+test('a pass names what was compared', () => {
+  expect(outage([leader([1, 401])])).toMatchObject({
+    result: 'passed',
+    verified: 'writes',
+    compared: expect.arrayContaining([{ what: 'writes', count: 400, store: group.object }]),
+  });
+  const files = report(historyOf(listings({})));
+  expect(files.stores).toMatchObject([
+    { verified: 'files', detail: 'the presence of 2 files (20 B)' },
+  ]);
+  expect(exitCodeOf(files)).toBe(0);
+});
+
+test.each<[string, History]>([
+  ['has stored no files', historyOf(idle)],
+  [
+    'has no PVC',
+    historyOf(listings({ files: [], mounts: [] }), layoutOf([{ ...web, isTarget: true }])),
+  ],
+  ['cannot list', historyOf(listings({ files: undefined }))],
+  ['not all of its files', historyOf(listings({ isTruncated: true }))],
+  ['has no PVC', historyOf(listings({}), layoutOf([group, { ...web, hasDataOnEmptyDir: true }]))],
+])('a store is not verified if it %s, which is known before the first fault', (cause, history) => {
+  const found = report(history);
+  expect(found.scenarios).toMatchObject([{ result: 'unverified', verified: 'nothing' }]);
+  expect(found.stores.at(-1)).toMatchObject({
+    verified: 'nothing',
+    detail: expect.stringContaining(cause),
+    nextStep: expect.any(String),
+  });
+  expect(found.stores).toHaveLength(history.layout.groups.length);
+  expect(exitCodeOf(found)).toBe(2);
+  const begun = { ...history, events: history.events.slice(0, 1) };
+  expect(foreseenGaps(begun)).toMatchObject([{ cause: expect.stringContaining(cause) }]);
+});
+
+test('a stateless group beside a store needs no evidence', () => {
+  expect(exitCodeOf(report(historyOf(listings({}), layoutOf([group, web]))))).toBe(0);
+});
+
+test('a run without any group cannot pass', () => {
+  expect(judge(historyOf([], layoutOf([])), '').result).toBe('unverified');
+});
+
+test('one scenario without evidence is not made up for by another', () => {
+  const found = report(historyOf(listings({})), historyOf(idle, { name: 'crash' }));
+  expect(found.stores).toMatchObject([
+    { verified: 'nothing', detail: expect.stringContaining('(in crash)') },
+  ]);
+  expect(exitCodeOf(found)).toBe(2);
+});
+
+test.each<[Partial<History>, number]>([
+  [{ comparesFiles: false }, 0],
+  [{ limits: { accepted: [{ rule: 'nothing-verified', reason: 'a cache' }] } }, 0],
+  [
+    {
+      limits: {
+        accepted: [{ rule: 'nothing-verified', object: 'StatefulSet/db', reason: 'a cache' }],
+      },
+    },
+    0,
+  ],
+  [
+    {
+      limits: {
+        accepted: [{ rule: 'nothing-verified', object: 'statefulset/other', reason: 'a cache' }],
+      },
+    },
+    2,
+  ],
+])('with %j, a store without data exits with %i', (more, code) => {
+  const found = report(historyOf(idle, more));
+  expect([exitCodeOf(found), found.stores[0]?.verified]).toEqual([code, 'nothing']);
+});

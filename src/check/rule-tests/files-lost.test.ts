@@ -1,0 +1,72 @@
+import { expect, test } from 'vitest';
+import { foldUnchangedFiles } from '../plan/fold-files.ts';
+import type { MemberFiles } from '../plan/history.ts';
+import { judge } from '../plan/judge.ts';
+import { file, historyOf, listings, mount, reasonsOf } from './histories.fixture.ts';
+
+const after = (first: Partial<MemberFiles>, change: Partial<MemberFiles>) =>
+  reasonsOf(historyOf(listings(first, change)));
+
+test.each([
+  ['nothing has changed', [file('/data/app.db'), file('/data/segments/0001')], []],
+  ['a segment was rotated', [file('/data/app.db'), file('/data/segments/0002', 50)], []],
+  ['a file is gone', [file('/data/segments/0001')], ['files-lost']],
+])('when %s, the files are judged', (_what, files, reasons) => {
+  expect(after({}, { files })).toEqual(reasons);
+});
+
+test.each([
+  ['/var/cache/app', 'auth.db', ['files-lost']],
+  ['/tmp', 'rows', ['files-lost']],
+  ['/var/log/store', 'rows', ['files-lost']],
+  ['/data', '.users.json', ['files-lost']],
+  ['/data', 'cache/thumbnail', []],
+  ['/data', '.lock', []],
+])('with the PVC at %s, the loss of %s gives %j', (path, name, reasons) => {
+  const kept = file(`${path}/kept`);
+  const first = { mounts: [{ ...mount, path }], files: [kept, file(`${path}/${name}`)] };
+  expect(after(first, { files: [kept] })).toEqual(reasons);
+});
+
+test('the part of a divided PVC that is named tmp may be emptied', () => {
+  const mounts = [
+    { ...mount, subPath: 'data' },
+    { ...mount, path: '/work', subPath: 'tmp' },
+  ];
+  const kept = file('/data/kept');
+  expect(after({ mounts, files: [kept, file('/work/upload')] }, { files: [kept] })).toEqual([]);
+});
+
+test.each([
+  [2, []],
+  [20, ['files-lost']],
+])('the loss of %i empty files gives %j', (length, reasons) => {
+  const kept = file('/data/kept');
+  const empty = Array.from({ length }, (_, n) => ({ ...file(`/data/marks/${n}`), size: 0 }));
+  expect(after({ files: [kept, ...empty] }, { files: [kept] })).toEqual(reasons);
+});
+
+test('a history that only counts most files gives the same verdict', () => {
+  const files = Array.from({ length: 3000 }, (_, n) => file(`/data/thumbnails/${n}`));
+  const whole = historyOf(listings({ files: [...files, file('/data/zoo.jpg')] }, { files }));
+  const folded = foldUnchangedFiles(whole);
+  expect(JSON.stringify(folded).length).toBeLessThan(0.7 * JSON.stringify(whole).length);
+  expect(judge(folded, '')).toEqual(judge(whole, ''));
+  expect(judge(folded, '').failures).toMatchObject([
+    { message: 'db-0 has lost 1 of the 3001 files that it had stored.' },
+  ]);
+});
+
+test.each([
+  ['leader', ['files-lost']],
+  ['follower', []],
+] as const)('a %s that was not read and has replaced all its files gives %j', (role, reasons) => {
+  const filesOf = (createdMs: number) => ({
+    files: ['a', 'b', 'c', 'd'].map((name) => file(`/data/${name}`, createdMs)),
+  });
+  const history = historyOf([
+    { kind: 'roles', atMs: 0, database: 'db', roles: { 'db-0': role } },
+    ...listings(filesOf(-900), filesOf(50)),
+  ]);
+  expect(reasonsOf(history)).toEqual(reasons);
+});

@@ -1,0 +1,86 @@
+import { expect, test } from 'vitest';
+import type { HistoryEvent } from '../plan/history.ts';
+import { judge } from '../plan/judge.ts';
+import type { IdRange, WriteRun } from '../plan/traffic.ts';
+import { historyOf, leader, outage } from './histories.fixture.ts';
+
+test('a write without an acknowledgement may be missing', () => {
+  expect(outage([leader([1, 300], [302, 401])])).toMatchObject({
+    result: 'passed',
+    lostWrites: 0,
+    acknowledgedWrites: 400,
+  });
+});
+
+test('the last writes before a power failure are reported as a time, which --max-loss can accept', () => {
+  const reads = [leader([1, 220], [302, 401])];
+  const { lostWrites, failures } = outage(reads);
+  expect(lostWrites).toBe(80);
+  expect(failures).toMatchObject([
+    {
+      reason: 'lost-writes',
+      message: expect.stringContaining('the last 0.8s before'),
+      fix: expect.stringContaining('appendfsync always'),
+    },
+  ]);
+  expect(outage(reads, { limits: { maxLossMs: 1000 } })).toMatchObject({
+    result: 'passed',
+    lostWrites: 80,
+  });
+  expect(outage(reads, { limits: { maxLossMs: 300 } }).result).toBe('failed');
+});
+
+test.each<[IdRange[], string]>([
+  [[[302, 401]], 'All 300 writes'],
+  [
+    [
+      [1, 250],
+      [260, 401],
+    ],
+    '9 of 400 acknowledged writes were lost.',
+  ],
+])('--max-loss does not accept that only %j is left', (ids, message) => {
+  const { failures } = outage([leader(...ids)], { limits: { maxLossMs: 60_000 } });
+  expect(failures[0]?.message).toContain(message);
+});
+
+test('the loss of everything is not called a trade-off', () => {
+  expect(outage([leader([302, 401])]).failures[0]?.fix).toMatch(/appendfsync always\.$/);
+});
+
+test('a loss that spans two overlapping faults is measured as a whole', () => {
+  const runs = [0, 1, 2, 3, 4, 5].map((second): WriteRun => {
+    const ids: IdRange = [100 * second + 1, 100 * second + 100];
+    return { ids, startMs: 1000 * second, endMs: 1000 * second + 990, outcome: 'acknowledged' };
+  });
+  const events: HistoryEvent[] = [
+    { kind: 'step', atMs: 1000, text: 'cut off db-1', fault: 'partition', members: ['db-1'] },
+    { kind: 'step', atMs: 3900, text: 'cut the power', fault: 'power-loss', members: ['db-0'] },
+    { kind: 'writes', atMs: 6000, database: 'db', runs },
+    {
+      kind: 'reads',
+      atMs: 6000,
+      database: 'db',
+      members: [leader([1, 100], [401, 600])],
+      isFinal: true,
+    },
+  ];
+  const { failures } = judge(historyOf(events, { limits: { maxLossMs: 1000 } }), '');
+  expect(failures[0]?.message).toContain('the last 2.9s before the step "cut the power"');
+});
+
+test.each([
+  ['truncate', 'aof-load-truncated no'],
+  ['flip-bit', 'db-0 has started on a damaged file'],
+  ['old-disk', 'db-0 has returned with old data'],
+] as const)('--max-loss does not accept what %s has destroyed', (fault, advice) => {
+  const runs: WriteRun[] = [{ ids: [1, 300], startMs: 0, endMs: 2990, outcome: 'acknowledged' }];
+  const events: HistoryEvent[] = [
+    { kind: 'step', atMs: 3000, text: 'damage db-0', fault, members: ['db-0'] },
+    { kind: 'writes', atMs: 5000, database: 'db', runs },
+    { kind: 'reads', atMs: 5000, database: 'db', members: [leader([1, 100])], isFinal: true },
+  ];
+  expect(judge(historyOf(events, { limits: { maxLossMs: 10_000 } }), '').failures).toMatchObject([
+    { message: '200 of 300 acknowledged writes were lost.', fix: expect.stringContaining(advice) },
+  ]);
+});

@@ -1,0 +1,22 @@
+import { expect, test } from 'vitest';
+import type { HistoryEvent } from '../plan/history.ts';
+import { judge } from '../plan/judge.ts';
+import { historyOf } from './histories.fixture.ts';
+
+test('a changed password is not explained by a pod that is still starting', () => {
+  const events: HistoryEvent[] = [
+    { kind: 'passwords', atMs: 100, changed: ['secret/db'] },
+    { kind: 'diagnosis', atMs: 200, why: 'wait for the node', logs: [] },
+  ];
+  expect(judge(historyOf(events), '').failures).toMatchObject([
+    { reason: 'password-regenerated', why: '' },
+  ]);
+});
+
+test('a new version may change a password', () => {
+  const events: HistoryEvent[] = [{ kind: 'passwords', atMs: 100, changed: ['secret/db'] }];
+  expect(judge(historyOf(events, { isFromPrevious: true }), '')).toMatchObject({
+    failures: [],
+    notes: ['The upgrade changed a password: secret/db.'],
+  });
+});

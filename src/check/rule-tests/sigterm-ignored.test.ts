@@ -1,0 +1,22 @@
+import { expect, test } from 'vitest';
+import type { HistoryEvent } from '../plan/history.ts';
+import { judge } from '../plan/judge.ts';
+import { group, historyOf } from './histories.fixture.ts';
+
+test('the advice for a server that is killed says how its database shuts down', () => {
+  const fixFor = (image: string) => {
+    const stopped = {
+      kind: 'stopped',
+      atMs: 0,
+      pod: 'db-0',
+      group: group.object,
+      graceSeconds: 30,
+      killed: ['db'],
+    };
+    const layout = { groups: [{ ...group, images: [image] }], databases: [], refused: [] };
+    return judge(historyOf([stopped as HistoryEvent], { name: 'restart', layout }), '').failures[0]
+      ?.fix;
+  };
+  expect(fixFor('postgres:17')).toMatch(/^After SIGTERM, PostgreSQL waits/);
+  expect(fixFor('app:1')).toMatch(/^Process 1/);
+});

@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest';
+import { judge } from '../plan/judge.ts';
+import type { MemberRead, WriteRun } from '../plan/traffic.ts';
+import { historyOf, leader } from './histories.fixture.ts';
+
+test('a write without an acknowledgement must stay once a member has returned it', () => {
+  const runs: WriteRun[] = [
+    { ids: [1, 9], startMs: 0, endMs: 90, outcome: 'acknowledged' },
+    { ids: [10, 12], startMs: 90, endMs: 99, outcome: 'unknown' },
+  ];
+  const earlier: MemberRead[] = [leader([1, 9]), { member: 'db-1', ids: [[1, 12]] }];
+  const history = historyOf([
+    { kind: 'reads', atMs: 100, database: 'db', members: earlier, isFinal: false },
+    { kind: 'reads', atMs: 200, database: 'db', members: [leader([1, 9])], isFinal: true },
+    { kind: 'writes', atMs: 200, database: 'db', runs },
+  ]);
+  expect(judge(history, '').failures).toMatchObject([
+    {
+      reason: 'vanished-writes',
+      evidence: expect.arrayContaining(['missing IDs: 10-12', 'they were read from db-1']),
+    },
+  ]);
+});
