@@ -106,5 +106,6 @@ install_linters() {
 }
 
 install_servers() {
-  install_for_pods && install_galera && install_java && test/drivers/install.sh "$tools/servers"
+  install_for_pods && install_galera && install_java && debian /usr/sbin/clickhouse-server:clickhouse-server &&
+    test/drivers/install.sh "$tools/servers"
 }

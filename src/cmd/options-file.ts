@@ -18,6 +18,8 @@ export interface OptionsFile {
   readonly accepted: readonly Acceptance[];
   /** The same for what only `check` finds. */
   readonly acceptedInCheck: readonly Accepted[];
+  /** The workloads over HTTP of `check`, which reads them itself. */
+  readonly http: Json;
 }
 
 const FILE_MIB_MAX = 1;
@@ -99,7 +101,11 @@ export const readAcceptances = (given?: string) => readOptionsFile(given)?.accep
 function readOptionsFile(given: string | undefined) {
   const file = given ?? (existsSync(OPTIONS_FILE) ? OPTIONS_FILE : undefined);
   if (file === undefined) return undefined;
-  const { accept = null, ...options } = readYamlMapping({
+  const {
+    accept = null,
+    http = null,
+    ...options
+  } = readYamlMapping({
     path: file,
     name: file,
     mibMax: FILE_MIB_MAX,
@@ -107,7 +113,7 @@ function readOptionsFile(given: string | undefined) {
   });
   const all = [accept ?? []].flat().map((one) => acceptanceOf(one, file));
   const accepted = all.filter((one): one is Acceptance => !isOfCheck(one));
-  return { file, options, accepted, acceptedInCheck: all.filter(isOfCheck) };
+  return { file, options, http, accepted, acceptedInCheck: all.filter(isOfCheck) };
 }
 
 const isOfCheck = (one: Acceptance | Accepted): one is Accepted =>
@@ -162,6 +168,6 @@ function parse(option: Option, value: Json, folder: string): unknown {
 }
 
 function invalid(file: string, problem: string): OrdinalError {
-  const action = 'its keys are `accept` and the options in `ordinal check --help`';
+  const action = 'its keys are `accept`, `http` and the options in `ordinal check --help`';
   return inputError(`${file}: ${problem}`, action);
 }

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 import { vi } from 'vitest';
-import type { WorkloadName } from '../../src/catalog/plan/workload-names.ts';
+import { driverOf, type WorkloadName } from '../../src/catalog/plan/workload-names.ts';
 import { AGENT_PORT, type AgentCalls } from '../../src/check/plan/workloads/agent-messages.ts';
 import type { AnswerLine, AnswerOf } from '../../src/check/plan/workloads/agent-messages.ts';
 import type { RequestOf } from '../../src/check/plan/workloads/agent-messages.ts';
@@ -14,8 +14,8 @@ import { at } from '../source-files.ts';
 export type Agent = Awaited<ReturnType<typeof startAgent>>;
 
 export async function startAgent(workload: WorkloadName, host: string) {
-  const program = at(`dist/check-agents/${workload}.cjs.gz`);
-  const child = spawn(process.execPath, ['-e', UNPACK, program, workload, host], {
+  const program = at(`dist/check-agents/${driverOf(workload)}.cjs.gz`);
+  const child = spawn(process.execPath, ['-e', UNPACK, program, driverOf(workload), host], {
     stdio: ['ignore', 'inherit', 'inherit'],
   });
   const exited = once(child, 'exit');

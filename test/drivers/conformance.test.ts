@@ -1,20 +1,22 @@
 // Tests each driver of `ordinal check` against real servers. The tests of a server build on each
 // other, because a server can take a minute to start.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { WORKLOAD_NAMES } from '../../src/catalog/plan/workload-names.ts';
+import { driverOf, WORKLOAD_NAMES } from '../../src/catalog/plan/workload-names.ts';
 import { acknowledgedIn, Database } from './database.ts';
 import { missingOf } from './lab.ts';
 import { BROKERS } from './servers/brokers.ts';
 import { DATABASES } from './servers/databases.ts';
+import { HTTP_SERVERS } from './servers/http-servers.ts';
 import { OBJECT_STORES } from './servers/object-stores.ts';
 import { REDIS } from './servers/redis.ts';
 import type { Server } from './servers/server.ts';
 
-const SERVERS = [...REDIS, ...DATABASES, ...OBJECT_STORES, ...BROKERS];
+const SERVERS = [...REDIS, ...DATABASES, ...OBJECT_STORES, ...BROKERS, ...HTTP_SERVERS];
 
-test('each workload has a server with TLS', () => {
-  const tested = SERVERS.filter(({ tls }) => tls).map(({ workload }) => workload);
-  expect(tested.toSorted()).toEqual(WORKLOAD_NAMES.toSorted());
+test('each workload has a server, and each driver has one with TLS', () => {
+  expect(new Set(SERVERS.map(({ workload }) => workload))).toEqual(new Set(WORKLOAD_NAMES));
+  const secure = SERVERS.filter(({ tls }) => tls).map(({ workload }) => driverOf(workload));
+  expect(new Set(secure)).toEqual(new Set(WORKLOAD_NAMES.map(driverOf)));
 });
 
 for (const server of SERVERS) {
@@ -65,6 +67,7 @@ function conformance(server: Server): void {
 
   test('an outage is no wrong password, and lost writes are seen as lost', async () => {
     const present = acknowledgedIn(database.runs);
+    if (server.savesLater) await database.restart();
     const revert = database.lab.snapshot();
     const absent = acknowledgedIn(await database.write());
     await database.lab.kill();

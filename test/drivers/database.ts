@@ -36,6 +36,7 @@ export class Database {
     this.access = {
       login: { ...server.user, password: PASSWORD },
       tls: tls ? (tls === 'mutual' ? this.lab.certificate : {}) : null,
+      http: server.requests ?? PROTOCOLS[workload].http,
     };
     this.route = {
       members: hosts.map((host, index) => ({ member: `db-${index}`, host, port })),
@@ -55,6 +56,12 @@ export class Database {
   start(): void {
     const { lab } = this;
     this.#members = this.route.members.map((_, one) => lab.start(this.#server.member(lab, one)));
+  }
+
+  async restart(): Promise<void> {
+    await this.lab.kill(this.#members, 'SIGTERM');
+    this.start();
+    await this.untilRoles();
   }
 
   async untilRoles(): Promise<void> {
@@ -82,7 +89,9 @@ export class Database {
   }
 
   async logIn(logins: readonly Login[], transports: readonly (Tls | null)[] = [this.access.tls]) {
-    return await (await this.#agent).call('logIn', { route: this.route, logins, transports });
+    return await (
+      await this.#agent
+    ).call('logIn', { route: this.route, logins, transports, http: this.access.http });
   }
 
   /** Writes until `isEnough`, and returns the new writes. */

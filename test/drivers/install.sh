@@ -1,7 +1,7 @@
 #!/bin/bash
 # Installs the servers for `npm run test:drivers` in a folder: install.sh DIR. Then set DRIVER_SERVERS=DIR.
 # It needs micromamba, Maven, a JDK 17 and Debian's apt-get. What the folder has already is kept.
-# These come from Debian, and must be installed: openssl redis-server postgresql mariadb-server.
+# These come from Debian, and must be installed: openssl redis-server postgresql mariadb-server clickhouse-server curl.
 set -euo pipefail
 [ $# -eq 1 ] || { sed -n '2,/^set/s/^# \?//p' "$0" >&2; exit 2; }
 mkdir -p "$1" && cd "$1"
@@ -23,6 +23,15 @@ from_maven() { # FOLDER GROUP:ARTIFACT:VERSION...
   mvn --quiet --batch-mode --file "$folder" dependency:copy-dependencies -DoutputDirectory=libs
 }
 
+# The package is only unpacked, because installing it would start a server.
+from_debian() { # FOLDER PROGRAM PACKAGE
+  [ ! -d "$1" ] || return 0
+  apt-get download --quiet "$3"
+  mkdir -p "$1/bin"
+  dpkg-deb --fsys-tarfile "$3"_*.deb | tar -x -C "$1/bin" --strip-components=3 "$2"
+  rm "$3"_*.deb
+}
+
 from_conda etcd etcd
 from_conda minio minio-server
 from_conda mongodb mongodb
@@ -39,10 +48,12 @@ if [ ! -d "$security" ]; then
   sed -i 's/^opensearch.version=.*/opensearch.version=2.19.1/' "$security/plugin-descriptor.properties"
 fi
 
-# The package is only unpacked, because installing it would start a server.
-if [ ! -d nats ]; then
-  apt-get download --quiet nats-server
-  mkdir -p nats/bin
-  dpkg-deb --fsys-tarfile nats-server_*.deb | tar -x -C nats/bin --strip-components=3 ./usr/sbin/nats-server
-  rm nats-server_*.deb
-fi
+from_conda couchdb couchdb
+from_conda meilisearch meilisearch
+from_conda vault vault
+from_conda rclone rclone
+
+from_debian nats ./usr/sbin/nats-server nats-server
+from_debian registry ./usr/bin/docker-registry docker-registry
+from_debian influxdb ./usr/bin/influxd influxdb
+from_debian victoria-metrics ./usr/bin/victoria-metrics victoria-metrics

@@ -16,11 +16,13 @@ export const installed = (path: string): string =>
   join(process.env['DRIVER_SERVERS'] ?? '/nonexistent', path);
 
 const POSTGRES = '/usr/lib/postgresql';
+const FOLDERS =
+  'etcd minio mongodb nats rabbitmq registry influxdb victoria-metrics vault meilisearch rclone';
 const PATH = [
   ...(process.env['PATH'] ?? '').split(delimiter),
   '/usr/sbin',
   ...(existsSync(POSTGRES) ? readdirSync(POSTGRES) : []).map((one) => join(POSTGRES, one, 'bin')),
-  ...['etcd', 'minio', 'mongodb', 'nats', 'rabbitmq'].map((name) => installed(`${name}/bin`)),
+  ...FOLDERS.split(' ').map((name) => installed(`${name}/bin`)),
 ];
 
 /** Each is the name of a program, or an absolute path. */
@@ -92,9 +94,9 @@ export class Lab {
     return () => this.#signal('SIGCONT', children);
   }
 
-  async kill(children = [...this.#running]): Promise<void> {
+  async kill(children = [...this.#running], signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
     const closed = children.map((child) => once(child, 'close'));
-    this.#signal('SIGKILL', children);
+    this.#signal(signal, children);
     await Promise.all(closed);
   }
 

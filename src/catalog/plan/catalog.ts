@@ -38,6 +38,10 @@ import { VAULT } from './databases/vault.ts';
 import { ZOOKEEPER } from './databases/zookeeper.ts';
 import type { Database, Protocol } from './database.ts';
 import { CLIENT_IMAGE, COMPANION, parseImage, PROXY } from './image.ts';
+import { ANY_HTTP_SERVER } from './servers/http.ts';
+import { REGISTRY } from './servers/registry.ts';
+import { VICTORIAMETRICS } from './servers/victoriametrics.ts';
+import { WEBDAV } from './servers/webdav.ts';
 import type { WorkloadName } from './workload-names.ts';
 
 export const CATALOG: readonly Database[] = [
@@ -80,15 +84,20 @@ export const CATALOG: readonly Database[] = [
   TELEPORT,
 ];
 
+/** Of these, only the protocol is known, so `lint` and `why` do not take them for databases. */
+const SERVERS: readonly Database[] = [REGISTRY, VICTORIAMETRICS, WEBDAV, ANY_HTTP_SERVER];
+
 interface HasImage {
   readonly image?: string | undefined;
 }
 
 /** The database or the application that an image runs. */
-export function entryOf({ image }: HasImage): Database | undefined {
+export const entryOf = (container: HasImage): Database | undefined => findIn(CATALOG, container);
+
+function findIn(entries: readonly Database[], { image }: HasImage): Database | undefined {
   const { owner, name } = parseImage(image);
   const isOtherProgram = [COMPANION, PROXY, CLIENT_IMAGE].some((pattern) => pattern.test(name));
-  return CATALOG.find(
+  return entries.find(
     (entry) =>
       entry.repository?.test(`${owner}/${name}`) || (!isOtherProgram && entry.image?.test(name)),
   );
@@ -98,6 +107,17 @@ export function entryOf({ image }: HasImage): Database | undefined {
 export function databaseOf(container: HasImage): Database | undefined {
   const entry = entryOf(container);
   return entry?.application ? undefined : entry;
+}
+
+/** The server that an image runs, without a protocol that this image of it does not speak. */
+export function serverOf(container: HasImage): { protocol: Protocol | undefined } | undefined {
+  const entry = databaseOf(container) ?? findIn(SERVERS, container);
+  const { name, tag } = parseImage(container.image);
+  return (
+    entry && {
+      protocol: entry.protocol?.notIn?.test(`${name}:${tag}`) ? undefined : entry.protocol,
+    }
+  );
 }
 
 /** The database that a workload of `ordinal check` was made for. Others may speak its protocol. */
@@ -113,8 +133,17 @@ export const DATABASE_OF_WORKLOAD: Readonly<Record<WorkloadName, Database>> = {
   rabbitmq: RABBITMQ,
   nats: NATS,
   zookeeper: ZOOKEEPER,
+  registry: REGISTRY,
+  influxdb: INFLUXDB,
+  victoriametrics: VICTORIAMETRICS,
+  clickhouse: CLICKHOUSE,
+  couchdb: COUCHDB,
+  vault: VAULT,
+  meilisearch: MEILISEARCH,
+  webdav: WEBDAV,
+  http: ANY_HTTP_SERVER,
 };
 
 export const PROTOCOLS = Object.fromEntries(
-  CATALOG.flatMap(({ protocol }) => (protocol ? [[protocol.name, protocol]] : [])),
+  [...CATALOG, ...SERVERS].flatMap(({ protocol }) => (protocol ? [[protocol.name, protocol]] : [])),
 ) as Readonly<Record<WorkloadName, Protocol>>;

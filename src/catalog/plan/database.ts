@@ -1,4 +1,5 @@
 // What the catalog can know about a database. An entry is data, without logic.
+import type { HttpWorkload } from './http-workload.ts';
 import type { Operator } from './operator.ts';
 import type { WorkloadName } from './workload-names.ts';
 
@@ -112,19 +113,28 @@ export interface Protocol {
   readonly hasCommonPort?: true;
   readonly portName: RegExp;
   /** Matches a command that starts a server. */
-  readonly command: RegExp;
+  readonly command?: RegExp;
+  /** Matches `NAME:TAG` of the images of its database that do not speak it. */
+  readonly notIn?: RegExp;
   /** Matches the path at which only such a server mounts its volume. */
   readonly dataPath?: RegExp;
   /** Matches the name of a variable or an option that sets the port for clients. */
   readonly portSetting?: RegExp;
   /** The users to try with a password that names none. The empty name means no user. */
   readonly users: readonly string[];
+  /** Matches the name of a setting that has the password without being named like one. */
+  readonly passwordSetting?: RegExp;
+  /** No server accepts writes without a password. */
+  readonly needsPassword?: true;
   /** The login of a server that was not configured. */
   readonly defaultLogin?: { readonly user: string; readonly password?: string };
   /** Every member accepts writes and passes them on to the leader. */
   readonly forwardsWrites?: true;
   /** The settings with which a server syncs each write before it acknowledges it. */
   readonly syncSettings?: string;
+  /** The members of a cluster replicate only some tables, and not that of the check. */
+  readonly hasLocalTables?: true;
+  readonly http?: HttpWorkload;
 }
 
 /** A message in the log of a server that does not start or serve. */

@@ -80,7 +80,7 @@ async function logIn(driver: Driver, request: LoginRequest): Promise<LoginAnswer
     for (const [position, login] of request.logins.entries()) {
       let opened;
       try {
-        const access = { login, tls, connectMsMax: driver.firstLoginMsMax };
+        const access = { login, tls, http: request.http, connectMsMax: driver.firstLoginMsMax };
         opened = await openForWriting(driver, request.route, access);
         const { session } = opened;
         const writeOnce = async () => {

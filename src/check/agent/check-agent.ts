@@ -1,8 +1,8 @@
-// The program in the client pods of `ordinal check`. Its last arguments are the name of a workload
+// The program in the client pods of `ordinal check`. Its last arguments are the name of a driver
 // and the IP address of its pod. It keeps writing while nobody is connected to it.
 import { createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
-import type { WorkloadName } from '../../catalog/plan/workload-names.ts';
+import type { DriverName } from '../../catalog/plan/workload-names.ts';
 import { AGENT_PORT, type AnswerLine, type RequestLine } from '../plan/workloads/agent-messages.ts';
 import { agentCalls, type Calls } from './agent-calls.ts';
 import { loadDriver } from './load-driver.ts';
@@ -22,8 +22,8 @@ function serve(calls: Calls, socket: Socket): void {
     .on('error', () => socket.destroy());
 }
 
-async function main([workload, podIp = '']: readonly string[]): Promise<void> {
-  const calls = agentCalls(await loadDriver(workload as WorkloadName));
+async function main([driver, podIp = '']: readonly string[]): Promise<void> {
+  const calls = agentCalls(await loadDriver(driver as DriverName));
   // Pods that run as plain processes share one network, in which each has a loopback address.
   const host = podIp.startsWith('127.') ? podIp : '127.0.0.1';
   createServer((socket) => serve(calls, socket)).listen(AGENT_PORT, host, () => {

@@ -14,6 +14,7 @@ export interface HttpRequest {
 
 export interface HttpAnswer {
   readonly status: number;
+  readonly headers: http.IncomingHttpHeaders;
   readonly body: string;
 }
 
@@ -30,7 +31,11 @@ export function httpClient(target: Target) {
       const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
         protocol.request(url, options, resolve).on('error', reject).end(body);
       });
-      return { status: response.statusCode ?? 0, body: await text(response) };
+      return {
+        status: response.statusCode ?? 0,
+        headers: response.headers,
+        body: await text(response),
+      };
     },
   };
 }

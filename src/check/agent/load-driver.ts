@@ -1,8 +1,8 @@
 // Loads the driver of a protocol. The build makes one agent for each, without the other drivers.
-import type { WorkloadName } from '../../catalog/plan/workload-names.ts';
+import type { DriverName } from '../../catalog/plan/workload-names.ts';
 import type { Driver } from './driver.ts';
 
-const DRIVERS: Readonly<Record<WorkloadName, () => Promise<{ driver: Driver }>>> = {
+const DRIVERS: Readonly<Record<DriverName, () => Promise<{ driver: Driver }>>> = {
   postgres: () => import('./drivers/postgres.ts'),
   mysql: () => import('./drivers/mysql.ts'),
   redis: () => import('./drivers/redis.ts'),
@@ -14,7 +14,8 @@ const DRIVERS: Readonly<Record<WorkloadName, () => Promise<{ driver: Driver }>>>
   rabbitmq: () => import('./drivers/rabbitmq.ts'),
   nats: () => import('./drivers/nats.ts'),
   zookeeper: () => import('./drivers/zookeeper.ts'),
+  http: () => import('./drivers/http.ts'),
 };
 
-export const loadDriver = async (name: WorkloadName): Promise<Driver> =>
+export const loadDriver = async (name: DriverName): Promise<Driver> =>
   (await DRIVERS[name]()).driver;

@@ -53,9 +53,10 @@ export async function startTraffic(
     // One password may be meant for only one of several databases.
     const isPasswordUseless =
       (choice.password ?? choice.passwordSecret) !== undefined && workloads.length === 0;
-    if (refused[0] && (isNamed || isPasswordUseless)) {
-      throw new OrdinalError('ORD_CHECK_WORKLOAD', `before any fault, ${refused[0].reason}`);
-    }
+    const wanted = refused.find(
+      ({ database }) => isNamed || isPasswordUseless || database.workload === 'http',
+    );
+    if (wanted) throw new OrdinalError('ORD_CHECK_WORKLOAD', `before any fault, ${wanted.reason}`);
     if (limits.maxDowntimeMs !== undefined && workloads.length === 0) {
       const cause = refused[0]?.reason ?? 'no database was detected';
       const action = 'choose one with --workload, or give --write and --read';
@@ -109,6 +110,12 @@ async function firstSync(workload: Workload, { signal }: CheckOptions, limitMs: 
     throw new OrdinalError('ORD_CHECK_WORKLOAD', message, {
       action: '--workload files checks it without writes',
     });
+  }
+  // A request that lists nothing useful would make every write look lost.
+  if (workload.database.workload === 'http' && readable.every(({ ids }) => ids.length === 0)) {
+    const message = `before any fault, http.read did not list the acknowledged ID ${acknowledged[0]?.[0]}`;
+    const action = 'correct `read` or `ids` of `http` in the options file';
+    throw new OrdinalError('ORD_CHECK_WORKLOAD', message, { action });
   }
   return { workload, reads, awaited: acknowledged, isLagging: timedOut };
 }

@@ -1,17 +1,23 @@
 // Says for each store what the check will verify, and afterwards what it has verified.
 import { formatBytes } from '../../api/meta/byte-size.ts';
+import { PROTOCOLS } from '../../catalog/plan/catalog.ts';
 import { countIn, isPassing, weakestOf } from './evidence.ts';
 import type { History } from './history.ts';
 import { imagesOf, storesOf, type GroupLayout } from './layout.ts';
 import { EVIDENCE, type CheckedStore, type ScenarioResult, type StoreSummary } from './report.ts';
 import type { Subject } from './subject.ts';
 import { gapOf, refusalFor } from './unverified.ts';
+import { NO_PASSWORD } from './workloads/credentials.ts';
 import {
   customResourceStores,
   findDatabases,
+  type Database,
   type WorkloadChoice,
 } from './workloads/find-databases.ts';
 import { writeOutcomes, type Comparison } from './write-outcome.ts';
+
+const canLogIn = ({ workload, credentials }: Database) =>
+  workload === 'commands' || !PROTOCOLS[workload].needsPassword || credentials !== NO_PASSWORD;
 
 /** From manifests, for `--dry-run`. */
 export function plannedStores(subject: Subject, choice: WorkloadChoice): StoreSummary[] {
@@ -23,7 +29,7 @@ export function plannedStores(subject: Subject, choice: WorkloadChoice): StoreSu
       const database = databases.find((one) => one.groups.includes(group.object));
       return {
         object: group.object,
-        workload: database?.workload ?? plain,
+        workload: database && canLogIn(database) ? database.workload : plain,
         images: imagesOf(group),
         ...(database && { credentials: database.credentials }),
       };

@@ -11,7 +11,8 @@ export interface EvidenceGap {
   readonly nextStep?: string;
 }
 
-const SUPPLY_WRITES = 'Supply writes with --write and --read.';
+const SUPPLY_WRITES =
+  'Supply writes with an `http` entry in ordinal-check.yaml, or with --write and --read.';
 
 /** Why the workload that was detected for the store could not run. */
 export function refusalFor({ layout }: History, store: string): string | undefined {

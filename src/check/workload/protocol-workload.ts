@@ -1,5 +1,6 @@
 // The workload of a database whose protocol the agent speaks.
 import { sleep, systemClock } from '../../base/clock.ts';
+import { commonTo, unionOf } from '../plan/id-ranges.ts';
 import type { MemberRead, Role, WriteRun } from '../plan/traffic.ts';
 import type { Access, Route } from '../plan/workloads/agent-messages.ts';
 import { findCredentials, loginsLike, type Credentials } from '../plan/workloads/credentials.ts';
@@ -22,6 +23,8 @@ const COLLECT_MS = 100;
 const REROUTE_MS = 500;
 /** Each client has its own range of IDs, which lasts for two days. */
 const IDS_PER_CLIENT = 100_000_000;
+/** Such a number in the answer to a user's request is more likely a time than an ID. */
+const FOREIGN_NUMBER_MIN = 1_000_000_000;
 
 export interface LoggedIn {
   readonly site: Site;
@@ -80,7 +83,8 @@ export class ProtocolWorkload implements Workload {
     // The IDs of an earlier workload in the same data would hide the loss of new ones.
     const reads = await this.#agent.call('read', this.#asking);
     const lastIds = reads.map((read) => ('ids' in read ? (read.ids.at(-1)?.[1] ?? 0) : 0));
-    this.#lastRange = Math.floor(Math.max(0, ...lastIds) / IDS_PER_CLIENT);
+    const plausible = lastIds.filter((id) => !this.#readsAnyNumber || id < FOREIGN_NUMBER_MIN);
+    this.#lastRange = Math.floor(Math.max(0, ...plausible) / IDS_PER_CLIENT);
     await this.#chooseService();
     await this.#write(this.#agent, this.#route);
     void this.#follow(this.#agent);
@@ -122,7 +126,7 @@ export class ProtocolWorkload implements Workload {
     const reads = await this.#agent.call('read', this.#asking);
     const unplaced = membersOf(this.#site).filter(({ pod }) => !pod.status?.podIP);
     return [
-      ...reads,
+      ...reads.map((read) => this.#withoutForeignNumbers(read)),
       ...unplaced.map(({ name }) => ({ member: name, error: 'its pod has no IP address' })),
     ];
   }
@@ -141,6 +145,15 @@ export class ProtocolWorkload implements Workload {
 
   close(): void {
     for (const agent of this.#agents.keys()) agent.close();
+  }
+
+  get #readsAnyNumber(): boolean {
+    return this.database.workload === 'http';
+  }
+
+  #withoutForeignNumbers(read: MemberRead): MemberRead {
+    if (!this.#readsAnyNumber || !('ids' in read)) return read;
+    return { ...read, ids: commonTo(read.ids, unionOf(this.writes.map(({ ids }) => ids))) };
   }
 
   get #asking() {
@@ -168,17 +181,19 @@ export class ProtocolWorkload implements Workload {
     const credentials = findCredentials(subject, servers, this.#setting.choice);
     if (JSON.stringify(credentials) === JSON.stringify(this.#credentials)) return;
     const logins = loginsLike(this.#access.login, credentials);
-    const { transports } = credentials;
+    const { transports, http } = credentials;
     const answer = await this.#agent.call('logIn', {
       route: routeByAddress(this.#site),
       logins,
       transports,
+      http,
     });
     const sameKind = transports.findIndex((tls) => !tls === !this.#access.tls);
     const { login, transport } = 'error' in answer ? { login: 0, transport: sameKind } : answer;
     this.#access = {
       login: logins[login] ?? this.#access.login,
       tls: transports[transport] ?? null,
+      http,
     };
     if (!('error' in answer)) this.#credentials = credentials;
   }

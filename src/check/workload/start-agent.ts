@@ -2,6 +2,7 @@
 // possible.
 import type { HostAlias } from '../../api/generated/types.ts';
 import { nodes } from '../../api/resources.ts';
+import { driverOf } from '../../catalog/plan/workload-names.ts';
 import { readCheckAgent } from '../../host/program-path.ts';
 import { DEFAULT_HELPER_IMAGE } from '../../volume-copy/plan/helper-pod.ts';
 import { AGENT_FILE, agentPod } from '../plan/workloads/client-pods.ts';
@@ -38,11 +39,12 @@ export async function startAgent(
   place: { readonly node: string | undefined; readonly hostAliases?: readonly HostAlias[] },
 ): Promise<AgentClient> {
   const { image } = setting;
+  const driver = driverOf(workload);
   const pod = await startClientPod(setting, {
     ...place,
     namespace: group.namespace,
-    files: { [AGENT_FILE]: readCheckAgent(workload).toString('base64') },
-    build: (where) => agentPod(where, { image, group, workload }),
+    files: { [AGENT_FILE]: readCheckAgent(driver).toString('base64') },
+    build: (where) => agentPod(where, { image, group, workload: driver }),
     action:
       image === 'host' ? 'see `ordinal doctor`' : `make the image ${image} available to the nodes`,
   });

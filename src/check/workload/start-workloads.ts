@@ -1,12 +1,14 @@
 // Starts a workload for each database of an application, and waits for its first write.
 import { steadyMs, systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
+import { PROTOCOLS } from '../../catalog/plan/catalog.ts';
 import { poll } from '../../client/until-seen.ts';
 import type { LoginAnswer } from '../plan/workloads/agent-messages.ts';
 import { findCredentials } from '../plan/workloads/credentials.ts';
 import {
   findDatabases,
   findServedDatabases,
+  httpProblemOf,
   type Database,
 } from '../plan/workloads/find-databases.ts';
 import { refusalOf } from '../plan/workloads/refusal.ts';
@@ -57,6 +59,8 @@ async function startEach(setting: WorkloadSetting, opened: Opened): Promise<Prom
     return findDatabases(subject, choice).map((database) =>
       startCommands(setting, database, opened),
     );
+  const problem = httpProblemOf(subject, choice);
+  if (problem !== undefined) throw new OrdinalError('ORD_CHECK_WORKLOAD', problem);
   const agentSetting = await agentSettingOf(setting);
   return findServedDatabases(subject, choice).map((served) =>
     startProtocol(agentSetting, { ...served, subject }, opened),
@@ -104,11 +108,22 @@ async function startProtocol(
   if ('error' in answer || !login) {
     await agent.delete();
     const failure = 'error' in answer ? answer : { error: 'there is no login' };
-    return [{ database: site.database, reason: refusalOf(failure, { ...setting, credentials }) }];
+    return [
+      {
+        database: site.database,
+        reason: refusalOf(failure, { ...setting, credentials, entry: site.servers[0].entry }),
+      },
+    ];
   }
-  const access = { login, tls: credentials.transports[answer.transport] ?? null };
+  const access = {
+    login,
+    tls: credentials.transports[answer.transport] ?? null,
+    http: credentials.http,
+  };
   const roles = await agent.call('roles', { members: podAddresses(membersOf(site)), access });
-  const database = { ...site.database, sharedService: balancingService(site) };
+  const { hasLocalTables } = PROTOCOLS[site.servers[0].workload];
+  const sharedService = hasLocalTables ? undefined : balancingService(site);
+  const database = { ...site.database, sharedService };
   const sites = independentSites({ ...site, database }, roles);
   const startOne = async (own: Site, index: number) => {
     const loggedIn = { site: own, credentials, access, share: 1 / sites.length, index };

@@ -16,6 +16,7 @@ import { judge } from '../../check/plan/judge.ts';
 import { exitCodeOf, toSeconds, type RunName } from '../../check/plan/report.ts';
 import { plannedStores } from '../../check/plan/stores.ts';
 import { subjectOf } from '../../check/plan/subject.ts';
+import type { HttpEntry } from '../../check/plan/workloads/http-entries.ts';
 import type { Explored } from '../../check/run/explore.ts';
 import { runCheck, type CheckWork } from '../../check/run-check.ts';
 import { hiding } from '../../check/run/run.ts';
@@ -43,7 +44,7 @@ import { repeatedWords, type CheckFlags } from './check-flags.ts';
 import { clusterCounter, clusterSourceOf } from './clusters.ts';
 import { printReport, printStores } from './print-report.ts';
 import { showGaps, showMilestone, showProgress, showResult, showWait } from './progress.ts';
-import { assertWritable, setupOf, workloadOf, workOf } from './read-input.ts';
+import { assertWritable, httpOf, setupOf, workloadOf, workOf } from './read-input.ts';
 import { readRecord, saveRecord, saveSchedule } from './saved-files.ts';
 
 interface Invocation {
@@ -52,6 +53,7 @@ interface Invocation {
   readonly tools: ToolsWithFolder;
   readonly accepted: readonly Acceptance[];
   readonly limits: Limits;
+  readonly http: readonly HttpEntry[];
   readonly secrets: Set<string>;
 }
 
@@ -63,7 +65,8 @@ export async function check(command: Command): Promise<number> {
   let folder: ReturnType<typeof tiedFolder> | undefined;
   try {
     refuseArguments(command.args);
-    const { file, accepted = [], acceptedInCheck = [] } = applyOptionsFile(command) ?? {};
+    const optionsFile = applyOptionsFile(command);
+    const { file, accepted = [], acceptedInCheck = [] } = optionsFile ?? {};
     if (file !== undefined) warn(`using the options in ${file}`);
     const flags = command.opts<CheckFlags>();
     for (const path of [flags.junit, flags.html, flags.saveHistory])
@@ -72,8 +75,10 @@ export async function check(command: Command): Promise<number> {
     if (flags.fromHistory !== undefined) return judgeAgain(flags.fromHistory, flags, limits);
     folder = tiedFolder();
     const tools = { signal, environment: process.env, folder: folder.path };
-    const secrets = new Set(flags.password === undefined ? [] : [flags.password]);
-    return await run({ command, flags, tools, accepted, limits, secrets }).finally(() =>
+    const http = httpOf(optionsFile);
+    const passwords = [flags.password, ...http.map(({ credentials }) => credentials.password)];
+    const secrets = new Set(passwords.filter((one) => one !== undefined));
+    return await run({ command, flags, tools, accepted, limits, http, secrets }).finally(() =>
       showProgress(''),
     );
   } catch (error) {
@@ -116,7 +121,7 @@ const limitsOf = (
 
 async function run(invocation: Invocation): Promise<number> {
   const { flags, tools, secrets } = invocation;
-  const [work, workload] = [workOf(flags), workloadOf(flags)];
+  const [work, workload] = [workOf(flags), workloadOf(flags, invocation.http)];
   if (!flags.dryRun) showProgress('reading the application');
   const sources = await resolveSources(flags, { ...tools, allowsNoPods: flags.dryRun === true });
   if (flags.dryRun) {

@@ -2,7 +2,7 @@
 // before a cluster starts.
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { systemErrorCode } from '../../base/errors.ts';
+import { errorMessage, systemErrorCode } from '../../base/errors.ts';
 import { systemRandom } from '../../base/random.ts';
 import {
   commandPreparation,
@@ -11,10 +11,12 @@ import {
 } from '../../check/cluster/installers.ts';
 import { DEFAULT_SCENARIOS, SCENARIO_NAMES } from '../../check/plan/report.ts';
 import type { WorkloadChoice } from '../../check/plan/workloads/find-databases.ts';
+import { httpEntriesOf, type HttpEntry } from '../../check/plan/workloads/http-entries.ts';
 import type { CheckWork } from '../../check/run-check.ts';
 import { inputError, type Tools } from '../../host/application/application-source.ts';
 import { buildKustomization } from '../../host/application/resolve-sources.ts';
 import { readManifests } from '../../host/cluster/read-manifests.ts';
+import type { OptionsFile } from '../options-file.ts';
 import type { CheckFlags } from './check-flags.ts';
 import { readSchedule } from './saved-files.ts';
 
@@ -39,9 +41,19 @@ export function workOf({ only, skip, explore, seed, replay, context }: CheckFlag
   return { scenarios };
 }
 
-export function workloadOf(flags: CheckFlags): WorkloadChoice {
+export function httpOf(options: OptionsFile | undefined): HttpEntry[] {
+  try {
+    return httpEntriesOf(options?.http ?? null);
+  } catch (error) {
+    throw inputError(`${options?.file}: ${errorMessage(error)}`);
+  }
+}
+
+export function workloadOf(flags: CheckFlags, http: readonly HttpEntry[]): WorkloadChoice {
   const { workload, write, read, clientImage, user, password, passwordSecret } = flags;
   if (workload && (write ?? read)) throw inputError('use either --workload, or --write and --read');
+  if (workload === 'http' && http.length === 0)
+    throw inputError('--workload http needs an entry `http` in the options file');
   if (!write !== !read) throw inputError('--write and --read must be given together');
   if (password && passwordSecret) throw inputError('use either --password or --password-secret');
   const limit = flags.maxDowntime ?? flags.maxLoss;
@@ -51,7 +63,7 @@ export function workloadOf(flags: CheckFlags): WorkloadChoice {
     );
   }
   const commands = write && read ? { write, read } : undefined;
-  return { workload, commands, clientImage, user, password, passwordSecret };
+  return { workload, commands, http, clientImage, user, password, passwordSecret };
 }
 
 export async function setupOf(

@@ -17,6 +17,7 @@ function prepareKafka(lab: Lab, count: number, protocol: string): void {
       node.id=${index}
       log.dirs=data/${index}
       log.cleaner.enable=false
+      compression.type=${count > 1 ? 'lz4' : 'zstd'}
       log.index.size.max.bytes=100000
       controller.quorum.voters=${hosts.map((one, id) => `${id}@${one}:9093`).join(',')}
       controller.listener.names=CONTROLLER

@@ -23,6 +23,18 @@ export const REDIS: readonly Server[] = [
   },
   {
     ...base,
+    title: 'with a replica, and a user without INFO',
+    user: { user: 'app' },
+    roles: ['follower', 'leader'],
+    member: (lab, index) =>
+      redisServer(
+        lab,
+        index,
+        `--user app on '>${PASSWORD}' '~*' +@all -@dangerous ${index === 1 ? `--replicaof ${lab.host(0)} 6379` : ''}`,
+      ),
+  },
+  {
+    ...base,
     title: 'with Sentinel',
     user: { user: '' },
     roles: ['follower', 'follower', 'leader'],

@@ -1,4 +1,5 @@
 // Describes a real database against which a driver is tested.
+import type { HttpWorkload } from '../../../src/catalog/plan/http-workload.ts';
 import type { WorkloadName } from '../../../src/catalog/plan/workload-names.ts';
 import type { Login, ServerRole } from '../../../src/check/plan/workloads/agent-messages.ts';
 import type { Lab, Script } from '../lab.ts';
@@ -9,6 +10,8 @@ export const PASSWORD = 'Pa55-w@rd/of+the-lab';
 export interface Server {
   readonly title: string;
   readonly workload: WorkloadName;
+  /** For the workload `http`. */
+  readonly requests?: HttpWorkload;
   /** Programs and absolute paths. */
   readonly needs: readonly string[];
   readonly port: number;
@@ -26,6 +29,8 @@ export interface Server {
   readonly failsOver?: true;
   /** Its leader applies a write before the others have it, and may roll it back later. */
   readonly rollsBack?: true;
+  /** It acknowledges writes that are only in memory, and saves them when it gets SIGTERM. */
+  readonly savesLater?: true;
   /** Runs before the first start. */
   prepare?(lab: Lab): void;
   /** Starts a member. */

@@ -10,6 +10,30 @@ export const CLICKHOUSE: Database = {
     advice: 'Move the data of a shard away first, and drop each replica with SYSTEM DROP REPLICA.',
   },
   crashRecovery: /Status file .* already exists - unclean restart/,
+  protocol: {
+    name: 'clickhouse',
+    ports: [8123],
+    hasCommonPort: true,
+    portName: /^http$/,
+    command: /(^|[\s/])clickhouse[- ]server(\s|$)/,
+    notIn: /keeper/,
+    users: ['default'],
+    syncSettings: 'fsync_after_insert and fsync_part_directory to 1 for MergeTree tables',
+    hasLocalTables: true,
+    http: {
+      prepare: [
+        {
+          request: 'POST /',
+          body: 'CREATE TABLE IF NOT EXISTS ordinal_check (id UInt64) ENGINE = MergeTree ORDER BY id',
+        },
+      ],
+      write: { request: 'POST /', body: 'INSERT INTO ordinal_check VALUES ($ID)' },
+      read: { request: 'POST /', body: 'SELECT id FROM ordinal_check FORMAT TabSeparated' },
+      ids: '^\\d+$',
+      denied: '^Code: (192|193|194|516)\\b',
+      isStandalone: true,
+    },
+  },
   otherKinds: /^ClickHouse(Keeper)?Installation\./,
   forgetsPassword: true,
 };

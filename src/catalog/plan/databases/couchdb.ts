@@ -10,5 +10,21 @@ export const COUCHDB: Database = {
     isSharded: true,
     advice: 'Move the shards away, and remove each node from the cluster first.',
   },
+  protocol: {
+    name: 'couchdb',
+    ports: [5984],
+    hasCommonPort: true,
+    portName: /^couchdb$/,
+    command: /(^|exec )(\S*\/)?couchdb(\s|$)/m,
+    users: ['admin'],
+    forwardsWrites: true,
+    http: {
+      prepare: [{ request: 'PUT /ordinal-check', status: [201, 202, 412] }],
+      // 202 means that fewer members than the quorum have the document.
+      write: { request: 'PUT /ordinal-check/$ID', body: '{}', status: [201] },
+      read: { request: 'GET /ordinal-check/_all_docs' },
+      ids: '"id":"(\\d+)"',
+    },
+  },
   forgetsPassword: true,
 };

@@ -6,4 +6,21 @@ export const INFLUXDB: Database = {
   name: 'InfluxDB',
   image: /^influxdb$/,
   versions: { digits: 1, opens: 'none', latest: '2', advice: DUMP },
+  protocol: {
+    name: 'influxdb',
+    ports: [8086],
+    hasCommonPort: true,
+    portName: /^(api|http|influxdb)$/,
+    // Later versions have organizations and tokens.
+    notIn: /:(?!v?1\.)/,
+    users: ['admin'],
+    http: {
+      prepare: [{ request: 'POST /query?q=CREATE+DATABASE+ordinal_check' }],
+      // The ID is the time of its point, so no point replaces another.
+      write: { request: 'POST /write?db=ordinal_check', body: 'ids id="id-$ID" $ID' },
+      read: { request: 'GET /query?db=ordinal_check&epoch=ns&q=SELECT+id+FROM+ids' },
+      ids: '"id-(\\d+)"',
+      isStandalone: true,
+    },
+  },
 };

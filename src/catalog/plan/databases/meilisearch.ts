@@ -6,6 +6,25 @@ export const MEILISEARCH: Database = {
   name: 'Meilisearch',
   image: /^meilisearch$/,
   versions: { digits: 2, opens: 'none', converter: /dumpless.upgrade/i, advice: DUMP },
+  protocol: {
+    name: 'meilisearch',
+    ports: [7700],
+    hasCommonPort: true,
+    portName: /^(http|meilisearch)$/,
+    command: /(^|exec )(\S*\/)?meilisearch(\s|$)/m,
+    users: [''],
+    passwordSetting: /^(MEILI_MASTER_KEY|master-key)$/,
+    http: {
+      headers: { Authorization: 'Bearer $PASSWORD' },
+      // The answer says that the task is in the queue, which is on disk.
+      write: {
+        request: 'POST /indexes/ordinal-check/documents?primaryKey=id',
+        body: '[{"id":$ID}]',
+      },
+      read: { request: 'GET /indexes/ordinal-check/documents?limit=10000000' },
+      ids: '"id":(\\d+)',
+    },
+  },
   logSigns: [
     { sign: /database version .* is incompatible with your current engine/, cause: 'version' },
   ],

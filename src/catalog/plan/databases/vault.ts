@@ -9,5 +9,30 @@ export const VAULT: Database = {
     advice:
       'Remove one peer at a time with `vault operator raft remove-peer`, before its pod is deleted.',
   },
+  protocol: {
+    name: 'vault',
+    ports: [8200],
+    hasCommonPort: true,
+    portName: /^https?$/,
+    command: /(^|[\s/])(vault|bao) server(\s|$)/,
+    users: [''],
+    passwordSetting: /^(VAULT|BAO)_DEV_ROOT_TOKEN_ID$/,
+    needsPassword: true,
+    forwardsWrites: true,
+    http: {
+      headers: { 'X-Vault-Token': '$PASSWORD' },
+      // 400 means that the path is in use already.
+      prepare: [
+        {
+          request: 'POST /v1/sys/mounts/ordinal-check',
+          body: '{"type":"kv"}',
+          status: [200, 204, 400],
+        },
+      ],
+      write: { request: 'PUT /v1/ordinal-check/id-$ID', body: '{"id":"$ID"}' },
+      read: { request: 'GET /v1/ordinal-check/?list=true' },
+      ids: '"id-(\\d+)"',
+    },
+  },
   forgetsPassword: true,
 };

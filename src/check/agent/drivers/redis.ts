@@ -65,6 +65,24 @@ function redirecting(target: Target, first: Redis) {
   };
 }
 
+/** INFO counts as dangerous, so a user may lack it. Every user may send HELLO. */
+async function factsOf(client: Redis) {
+  const info = await client.info().catch((error: Error) => {
+    if (!/^(NOPERM|ERR unknown command)/.test(error.message)) throw error;
+  });
+  if (info !== undefined) {
+    const isCluster = /^cluster_enabled:1/m.test(info);
+    const hasOnlyCopy = isCluster && /^role:master\s+connected_slaves:0\b/m.test(info);
+    return { isCluster, role: /^role:(\S+)/m.exec(info)?.[1], hasOnlyCopy };
+  }
+  const fields = (await client.call('HELLO', '2')) as unknown[];
+  const valueOf = (name: string) => String(fields[fields.indexOf(name) + 1]);
+  const isCluster = valueOf('mode') === 'cluster';
+  // A range of slots has its two ends, its primary, and then its replicas.
+  const ranges = isCluster ? await client.cluster('SLOTS') : [];
+  return { isCluster, role: valueOf('role'), hasOnlyCopy: ranges.some(({ length }) => length < 4) };
+}
+
 export const driver: Driver = {
   writesPerSecond: 600,
   concurrency: 64,
@@ -74,15 +92,14 @@ export const driver: Driver = {
   },
   async connect(target) {
     const client = await connect(target);
-    const info = await client.info();
-    const isCluster = /^cluster_enabled:1/m.test(info);
+    const { isCluster, role, hasOnlyCopy } = await factsOf(client);
     const send = redirecting(target, client);
     const keyOf = (id: number) => (isCluster ? `${DATA_NAME}:${id % CLUSTER_KEYS}` : DATA_NAME);
     return {
-      hasOnlyCopy: isCluster && /^role:master\s+connected_slaves:0\b/m.test(info),
+      hasOnlyCopy,
       async role() {
-        if (/^role:(slave|replica)/m.test(info)) return 'follower';
-        return isCluster || /^role:active-replica/m.test(info) ? 'peer' : 'leader';
+        if (role === 'slave' || role === 'replica') return 'follower';
+        return isCluster || role === 'active-replica' ? 'peer' : 'leader';
       },
       async write(id) {
         await send(keyOf(id), (one) => one.sadd(keyOf(id), id));

@@ -1,5 +1,6 @@
 // What `ordinal check` and the agent in a client pod say to each other: one JSON object on each
 // line.
+import type { HttpWorkload } from '../../../catalog/plan/http-workload.ts';
 import type { MemberRead, Role, WriteRun } from '../traffic.ts';
 
 /** The agent listens on the loopback address of its pod, and is reached by port forwarding. */
@@ -30,6 +31,8 @@ export interface Tls {
 export interface Access {
   readonly login: Login;
   readonly tls: Tls | null;
+  /** What the driver `http` sends. */
+  readonly http?: HttpWorkload | undefined;
 }
 
 /** Where writes go: to the Service if there is one, and otherwise to the member that leads. */
@@ -49,7 +52,7 @@ export interface Asking {
   readonly access: Access;
 }
 
-export interface LoginRequest {
+export interface LoginRequest extends Pick<Access, 'http'> {
   readonly route: Route;
   readonly logins: readonly Login[];
   readonly transports: readonly (Tls | null)[];

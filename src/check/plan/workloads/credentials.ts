@@ -1,6 +1,7 @@
 // Lists the logins and the TLS settings that a database may accept, the most likely first.
 import { nameOf, namespaceOf } from '../../../api/meta/object.ts';
 import { PROTOCOLS } from '../../../catalog/plan/catalog.ts';
+import type { HttpWorkload } from '../../../catalog/plan/http-workload.ts';
 import { mayBeLogin } from '../../../catalog/plan/secret-names.ts';
 import type { Subject } from '../subject.ts';
 import type { Login, Tls } from './agent-messages.ts';
@@ -21,6 +22,8 @@ export interface Credentials {
   readonly transports: readonly (Tls | null)[];
   /** Where the most likely password comes from, in words. */
   readonly source: string;
+  /** The requests, if the workload is one over HTTP. */
+  readonly http?: HttpWorkload | undefined;
 }
 
 /** Each wrong login costs a round trip, and some servers delay their answer. */
@@ -40,8 +43,12 @@ const TLS_SWITCH = /(^|[-_.])(tls|ssl)([-_.]|$|mode)|cert[-_]?file$/i;
 export function findCredentials(
   subject: Subject,
   servers: readonly [Server, ...Server[]],
-  given: GivenCredentials,
+  forAll: GivenCredentials,
 ): Credentials {
+  const [{ entry, workload }] = servers;
+  const { passwordSetting, http } = PROTOCOLS[workload];
+  const isOwn = Object.values(entry?.credentials ?? {}).some((one) => one !== undefined);
+  const given = entry && isOwn ? entry.credentials : forAll;
   const own = servers.flatMap(({ group, container }) => {
     const { containers, initContainers } = group.podSpec;
     const others = [...containers, ...(initContainers ?? [])].filter((one) => one !== container);
@@ -50,13 +57,15 @@ export function findCredentials(
   const nearby = nearbySecrets(subject, servers[0]);
   const settings = [...own, ...nearby];
   const explicit = givenPassword(subject, servers[0], given);
-  const passwords = explicit ? [explicit] : [...passwordsIn(own), ...passwordsIn(nearby)];
+  const named = own.filter(({ name }) => passwordSetting?.test(name));
+  const passwords = explicit ? [explicit] : [...named, ...passwordsIn(own), ...passwordsIn(nearby)];
   const context = { server: servers[0], settings, given };
   const logins = explicit ? loginsWith(passwords, context) : guessedLogins(passwords, context);
   return {
     logins: logins.flatMap((login) => withDatabases(login, context)),
     transports: transportsIn(own, nearby),
     source: (explicit ?? memberKey(context) ?? passwords[0])?.source ?? NO_PASSWORD,
+    http: entry?.requests ?? http,
   };
 }
 

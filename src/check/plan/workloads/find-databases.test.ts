@@ -4,6 +4,7 @@ import type { KubernetesObject } from '../../../api/meta/object.ts';
 import { plannedStores } from '../stores.ts';
 import { subjectOf } from '../subject.ts';
 import { findServedDatabases, type WorkloadChoice } from './find-databases.ts';
+import { httpEntriesOf } from './http-entries.ts';
 import { customResource, store } from './manifests.fixture.ts';
 
 const workloadsOf = (objects: KubernetesObject[], choice: WorkloadChoice = {}) =>
@@ -26,6 +27,18 @@ test.each<[string, Partial<Container>]>([
   ['rabbitmq', { image: 'rabbitmq:4-management' }],
   ['nats', { image: 'nats:2-alpine' }],
   ['zookeeper', { image: 'zookeeper:3.9' }],
+  ['registry', { name: 'docker-registry', image: 'registry:3', ...port(5000) }],
+  ['influxdb', { image: 'influxdb:1.8.10-alpine' }],
+  ['victoriametrics', { image: 'victoriametrics/victoria-metrics:v1.120.0', ...port(8428) }],
+  ['clickhouse', { image: 'clickhouse/clickhouse-server:25', ...port(8123) }],
+  ['couchdb', { image: 'couchdb:3.5' }],
+  ['vault', { image: 'hashicorp/vault', env: [{ name: 'VAULT_DEV_ROOT_TOKEN_ID', value: 'x' }] }],
+  ['meilisearch', { image: 'getmeili/meilisearch:v1.15' }],
+  ['webdav', { image: 'rclone/rclone', args: ['serve', 'webdav', '/data'] }],
+  ['files', { image: 'hashicorp/vault' }],
+  ['files', { image: 'influxdb:2.7', ...port(8086) }],
+  ['files', { image: 'clickhouse/clickhouse-keeper:25', ...port(2181) }],
+  ['files', { image: 'confluentinc/cp-schema-registry:8', ...port(5000) }],
   ['files', { image: 'sonarqube:10', ...port(9000) }],
   ['files', { image: 'clickhouse/clickhouse-server:25', ...port(5432) }],
   ['files', { image: 'opensearchproject/opensearch-dashboards:3' }],
@@ -45,6 +58,15 @@ test('a primary and its replicas are one database, and another server is not par
   const sets = ['a-replicas', 'a-primary', 'b'].map((name) => store(name, [{ image: 'redis' }]));
   const groups = findServedDatabases(subjectOf(sets), {}).map(({ database }) => database.groups);
   expect(groups).toEqual([['statefulset/a-primary', 'statefulset/a-replicas'], ['statefulset/b']]);
+});
+
+test('an entry of http takes the store without a workload, or the one that it names', () => {
+  const objects = [store('db', [{ image: 'redis' }]), store('app', [{ image: 'own' }])];
+  const choice = (more: object) => ({
+    http: httpEntriesOf({ write: 'PUT /$ID', read: 'GET /', ...more }),
+  });
+  expect(workloadsOf(objects, choice({}))).toEqual(['redis', 'http']);
+  expect(workloadsOf(objects, choice({ store: 'StatefulSet/db' }))).toEqual(['http', 'files']);
 });
 
 test('--workload overrides the detection', () => {

@@ -1,7 +1,9 @@
 // Finds the databases of an application, in its manifests or in the objects of a cluster.
+import type { Container } from '../../../api/generated/types.ts';
 import type { WorkloadName } from '../../../catalog/plan/workload-names.ts';
 import type { PodGroup, Subject } from '../subject.ts';
 import { findCredentials, type GivenCredentials } from './credentials.ts';
+import type { HttpEntry } from './http-entries.ts';
 import { areRelated } from './related-groups.ts';
 import { findServer, sentinelPortOf, serverIn, type Server } from './servers.ts';
 
@@ -10,6 +12,7 @@ export { customResourceStores } from './custom-resource-stores.ts';
 export interface WorkloadChoice extends GivenCredentials {
   readonly workload?: WorkloadName | 'files' | 'none' | undefined;
   readonly commands?: { readonly write: string; readonly read: string } | undefined;
+  readonly http?: readonly HttpEntry[] | undefined;
   readonly clientImage?: string | undefined;
 }
 
@@ -60,9 +63,15 @@ export function findServedDatabases(subject: Subject, choice: WorkloadChoice): S
   const { workload } = choice;
   if (workload === 'files' || workload === 'none') return [];
   const hasStores = subject.groups.some(({ isStore }) => isStore);
-  const parts = joinRelated(subject, findServers(subject, workload)).filter(
-    (servers) => workload || !hasStores || servers.some(({ group }) => group.isStore),
-  );
+  const known = workload === 'http' ? [] : findServers(subject, workload);
+  const given = (choice.http ?? []).flatMap((entry) => serverFor(subject, entry, known) ?? []);
+  const others = known.filter(({ group }) => !given.some((one) => one.group === group));
+  const parts = [
+    ...given.map((server): [Server] => [server]),
+    ...joinRelated(subject, others).filter(
+      (servers) => workload || !hasStores || servers.some(({ group }) => group.isStore),
+    ),
+  ];
   const names = parts.map(([{ group }]) => group.name);
   return parts.map((servers) => {
     const [{ group, workload: protocol }] = servers;
@@ -107,6 +116,38 @@ function findServers(subject: Subject, workload: WorkloadName | undefined): Serv
   const group = firstStore(subject);
   const container = group && mainContainerOf(group);
   return container ? [serverIn(subject, group, { container, workload })] : [];
+}
+
+/** The server of an entry of `http`. `known` are those that have a workload already. */
+function serverFor(
+  subject: Subject,
+  entry: HttpEntry,
+  known: readonly Server[],
+): Server | undefined {
+  const groups = runningGroups(subject);
+  const free = groups.filter((group) => !known.some((server) => server.group === group));
+  const hasPort = ({ ports = [] }: Container) =>
+    ports.some((one) => one.containerPort === entry.port);
+  const listening = groups.filter(({ podSpec }) => podSpec.containers.some(hasPort));
+  const group =
+    entry.store === undefined
+      ? [listening, free, groups]
+          .map((some) => firstStore({ ...subject, groups: some }))
+          .find(Boolean)
+      : groups.find(({ object }) => object === entry.store);
+  const container = group && (group.podSpec.containers.find(hasPort) ?? mainContainerOf(group));
+  if (!container) return undefined;
+  const server = serverIn(subject, group, { container, workload: 'http' });
+  return { ...server, port: entry.port ?? server.port, entry };
+}
+
+/** Why an entry of `http` has no server, if that is so. */
+export function httpProblemOf(subject: Subject, { http = [] }: WorkloadChoice): string | undefined {
+  const names = runningGroups(subject).map(({ object }) => object);
+  const { store } = http.find((one) => one.store !== undefined && !names.includes(one.store)) ?? {};
+  return (
+    store && `http.store names ${store}, but the application has ${names.join(', ') || 'no pods'}`
+  );
 }
 
 /** Each list is one database. It begins with a store, and with the primary if a name tells. */

@@ -1,17 +1,23 @@
 // Explains why a database accepted no login, and names the option that helps.
 import type { Obstacle } from './agent-messages.ts';
 import { NO_PASSWORD, type Credentials, type GivenCredentials } from './credentials.ts';
+import type { HttpEntry } from './http-entries.ts';
 
 interface Circumstances {
   readonly credentials: Credentials;
   readonly choice: GivenCredentials;
   readonly hasServices: boolean;
+  readonly entry?: HttpEntry | undefined;
 }
 
 export function refusalOf(
   { error, obstacle }: { readonly error: string; readonly obstacle?: Obstacle | undefined },
-  { credentials, choice, hasServices }: Circumstances,
+  { credentials, choice, hasServices, entry }: Circumstances,
 ): string {
+  if (entry) {
+    const keys = obstacle === 'login' ? 'user, password and password-secret' : 'port and requests';
+    return `no write succeeded (${error}); correct the ${keys} of \`http\` in the options file`;
+  }
   if (obstacle === 'unsupported')
     return `${error}; pass --write and --read to check it with your own client`;
   if (obstacle === undefined && !hasServices)

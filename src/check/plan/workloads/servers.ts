@@ -2,11 +2,12 @@
 import type { Container, Service, ServicePort } from '../../../api/generated/types.ts';
 import { matches, selectorFromMap } from '../../../api/meta/labels.ts';
 import { namespaceOf } from '../../../api/meta/object.ts';
-import { databaseOf, PROTOCOLS } from '../../../catalog/plan/catalog.ts';
+import { PROTOCOLS, serverOf } from '../../../catalog/plan/catalog.ts';
 import { SENTINEL_PORT } from '../../../catalog/plan/databases/redis.ts';
 import { COMPANION, imageNameOf, LOOKALIKE, PROXY } from '../../../catalog/plan/image.ts';
 import { WORKLOAD_NAMES, type WorkloadName } from '../../../catalog/plan/workload-names.ts';
 import type { PodGroup, Subject } from '../subject.ts';
+import type { HttpEntry } from './http-entries.ts';
 import { settingsOf } from './settings.ts';
 
 export interface Server {
@@ -14,6 +15,8 @@ export interface Server {
   readonly workload: WorkloadName;
   readonly container: Container;
   readonly port: number;
+  /** For the workload `http`. */
+  readonly entry?: HttpEntry;
 }
 
 export function servicesIn(subject: Subject, namespace: string): Service[] {
@@ -79,17 +82,22 @@ function evidenceFor({ container, ports, workload }: Candidate, isNamed: boolean
   const words = wordsOf(container);
   const hasPort = ports.some(({ containerPort }) => containerPort === protocol.ports[0]);
   const hasPortName = ports.some(({ name }) => protocol.portName.test(name ?? ''));
-  const database = databaseOf(container);
+  const database = serverOf(container);
   const hasImage = database?.protocol?.name === workload;
   const isLookalike = database ? !database.protocol : LOOKALIKE.test(image);
-  if (COMPANION.test(image) || PROXY.test(image) || (isLookalike && !isNamed)) return 0;
+  // A registry is named like the companion of a database.
+  const isOtherProgram =
+    !(hasImage && protocol.http) && (COMPANION.test(image) || PROXY.test(image));
+  if (isOtherProgram || (isLookalike && !isNamed)) return 0;
+  // The image of such a server also runs its agents and tools, which declare other ports.
+  if (protocol.http && ports.length > 0 && !hasPort && !hasPortName && !isNamed) return 0;
   if (sentinelPortOf(container) !== undefined && !hasPort) return 0;
-  const hasCommand = [...words, words.join(' ')].some((word) => protocol.command.test(word));
+  const hasCommand = [...words, words.join(' ')].some((word) => protocol.command?.test(word));
   const isTool =
     COMPANION.test(container.name) ||
     PROXY.test(container.name) ||
     (ports.length === 0 && /\b(sleep|tail|psql|pg_dump|mysqldump|\w+-cli)\b/.test(words.join(' ')));
-  if (isTool && !hasCommand && !(hasPort && hasImage)) return 0;
+  if (isTool && !hasCommand && !(hasImage && (hasPort || (protocol.http && hasPortName)))) return 0;
   const hasDataPath = container.volumeMounts?.some((one) => protocol.dataPath?.test(one.mountPath));
   const signs = [
     hasCommand && 4,

@@ -1,0 +1,30 @@
+// A workload over HTTP, as data. The catalog and the options file of `ordinal check` have these.
+
+/** `$ID`, `$USER` and `$PASSWORD` are replaced in the path, the body and the headers. */
+export interface HttpStep {
+  /** A method and a path, such as `PUT /items/$ID`. */
+  readonly request: string;
+  readonly body?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  /** The status codes that mean success. Default: 200 to 299. */
+  readonly status?: readonly number[];
+}
+
+export interface HttpWorkload {
+  /** They create the table or folder, and are repeated after each failed write. */
+  readonly prepare?: readonly HttpStep[];
+  /** Its success is the acknowledgement. */
+  readonly write: HttpStep;
+  /** It makes recent writes visible before each read. Its status is ignored. */
+  readonly refresh?: HttpStep;
+  /** The status 404 means that there are no IDs. A `Link` to a next page is followed. */
+  readonly read: HttpStep;
+  /** A regular expression that finds the IDs in the answer, in its first group if it has one. */
+  readonly ids?: string;
+  /** For every request. Unless something mentions `$PASSWORD`, basic authentication is used. */
+  readonly headers?: Readonly<Record<string, string>>;
+  /** Matches an answer that rejects the login with a status other than 401 or 403. */
+  readonly denied?: string;
+  /** Each server has data of its own, and never that of another. */
+  readonly isStandalone?: true;
+}

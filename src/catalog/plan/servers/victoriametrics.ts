@@ -1,0 +1,23 @@
+// The single-node version of VictoriaMetrics.
+import type { Database } from '../database.ts';
+
+export const VICTORIAMETRICS: Database = {
+  name: 'VictoriaMetrics',
+  image: /^victoria-?metrics(-single)?$/,
+  protocol: {
+    name: 'victoriametrics',
+    ports: [8428],
+    hasCommonPort: true,
+    portName: /^http$/,
+    command: /(^|exec )(\S*\/)?victoria-metrics(-prod)?(\s|$)/m,
+    users: [],
+    http: {
+      // With a series for each ID, deduplication removes none.
+      write: { request: 'POST /api/v1/import/prometheus', body: 'ordinal_check{id="$ID"} 1\n' },
+      refresh: { request: 'GET /internal/force_flush' },
+      read: { request: 'GET /api/v1/export?match[]=ordinal_check' },
+      ids: '"id":"(\\d+)"',
+      isStandalone: true,
+    },
+  },
+};

@@ -1,0 +1,35 @@
+import { expect, test } from 'vitest';
+import { httpEntriesOf } from './http-entries.ts';
+
+const entry = { write: 'PUT /items/$ID', read: 'GET /items' };
+
+test('a request is a line or a mapping, whose body may be written as YAML', () => {
+  const write = { request: 'post  /items', body: { name: 'item $ID' }, status: 201 };
+  expect(httpEntriesOf({ ...entry, write, port: '8080', password: 1234 })).toMatchObject([
+    {
+      port: 8080,
+      credentials: { password: '1234' },
+      requests: {
+        write: { request: 'POST /items', body: '{"name":"item $ID"}', status: [201] },
+        read: { request: 'GET /items' },
+      },
+    },
+  ]);
+});
+
+test.each<[object, string]>([
+  [{ read: null }, 'http.read is missing'],
+  [{ write: 'PUT /items' }, 'http.write must contain $ID'],
+  [{ read: 'GET http://example.com/' }, 'a path without a host'],
+  [{ read: 'GET //example.com/' }, 'a path without a host'],
+  [{ ids: '(' }, 'http.ids must be a regular expression'],
+  [{ port: 70_000 }, 'http.port must be a number'],
+  [{ headers: { Token: 'a\nb' } }, 'invalid header "Token"'],
+  [{ wirte: '' }, 'unknown key "wirte"'],
+])('%j is refused', (change, message) => {
+  expect(() => httpEntriesOf({ ...entry, ...change })).toThrow(message);
+});
+
+test('several entries must name their stores', () => {
+  expect(() => httpEntriesOf([entry, entry])).toThrow('each needs a store');
+});
