@@ -85,7 +85,9 @@ describeWithPods('ordinal check', () => {
     const words = ['check', '-f', '.', '--only', 'restart', '--images', 'host'];
     const { code, stdout, stderr } = await ordinal(words, named);
     expect(code, stderr).toBe(2);
-    expect(stderr).toMatch(/statefulset\/db cannot be verified.*\n(.*\n)*restart: unverified/);
+    expect(stderr).toMatch(
+      /no data of statefulset\/db can be verified.*\n(.*\n)*restart: unverified/,
+    );
     expect(stdout).toContain('Next step: Supply writes');
     expect(stdout).toContain('the programs of this machine ran in place of the images');
   });

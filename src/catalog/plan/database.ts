@@ -19,6 +19,8 @@ export interface Database {
   readonly members?: Members;
   /** Why it may outlast its grace period, and what helps. */
   readonly shutdown?: string;
+  /** Matches what it logs when it waits for its clients after SIGTERM. SIGINT ends that wait. */
+  readonly awaitsClients?: RegExp;
   /** Matches what it logs at a start after it was not shut down. */
   readonly crashRecovery?: RegExp;
   /** Matches the log of a member that has copied the files of a running peer, and recovers them. */

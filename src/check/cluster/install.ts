@@ -9,11 +9,13 @@ import type { CheckedCluster } from '../checked-cluster.ts';
 import type { Application } from '../observe/application.ts';
 import { logOf } from '../observe/diagnose.ts';
 import { imageGuard } from '../observe/until-ready.ts';
+import { waitReporter } from '../observe/wait-reporter.ts';
 import { watchPods } from '../observe/watch-pods.ts';
 import { restartsOf } from '../plan/application-state.ts';
 import {
   blockedHook,
   hookName,
+  installationWaits,
   isHook,
   isPendingHook,
   pendingHookWarnings,
@@ -93,7 +95,9 @@ export async function install(
   });
   const [ended, guardImages] = [new AbortController(), imageGuard()];
   const tools = { ...options, signal: AbortSignal.any([options.signal, ended.signal]) };
+  const report = waitReporter(options);
   const guard = () => {
+    report(() => installationWaits([...pods.values()]));
     try {
       guardImages([...pods.values()]);
     } catch (error) {

@@ -8,7 +8,7 @@ import { secretsInSecrets } from '../../catalog/plan/hide-secrets.ts';
 import { pathOf } from '../cluster/apply-objects.ts';
 import { install } from '../cluster/install.ts';
 import { GRACE_MS_MAX } from '../observe/until-ready.ts';
-import { allMembers, restartsByTemplate } from '../plan/application-state.ts';
+import { allMembers, mainContainerOf, restartsByTemplate } from '../plan/application-state.ts';
 import { changedPasswords } from '../plan/passwords.ts';
 import type { PodGroup } from '../plan/subject.ts';
 import { recover } from '../run/recover.ts';
@@ -16,7 +16,7 @@ import { Stopped, type Run } from '../run/run.ts';
 import type { Fault } from './fault.ts';
 import { stopMember } from './stop-pods.ts';
 
-export const upgrade: Fault = async (run, { members, begin }) => {
+export const upgrade: Fault = async (run, { members, groups, begin }) => {
   const { installer, options } = run.setting;
   const isFromPrevious = installer === options.previous;
   const before = await run.application.list(secrets);
@@ -38,6 +38,7 @@ export const upgrade: Fault = async (run, { members, begin }) => {
   }
   // The new version may have other groups.
   if (isFromPrevious) run.application.expected.clear();
+  if (isFromPrevious) await compareUsers(run, groups);
   const hasChanged = await comparePasswords(run, before, members);
   if (hasChanged && !isFromPrevious) throw new Stopped();
   return undefined;
@@ -62,6 +63,19 @@ export const reinstall: Fault = async (run, { members, begin }) => {
   if (await comparePasswords(run, before, members)) throw new Stopped();
   return undefined;
 };
+
+function userOf({ podSpec }: PodGroup): number | undefined {
+  const { securityContext } = mainContainerOf({ metadata: {}, spec: podSpec }) ?? {};
+  return securityContext?.runAsUser ?? podSpec.securityContext?.runAsUser;
+}
+
+async function compareUsers(run: Run, before: readonly PodGroup[]): Promise<void> {
+  for (const next of (await run.application.read()).groups) {
+    const old = before.find(({ object }) => object === next.object);
+    if (old && userOf(old) !== userOf(next))
+      run.record({ kind: 'user', group: next.object, from: userOf(old), to: userOf(next) });
+  }
+}
 
 /** Returns whether a password of the members has changed. */
 async function comparePasswords(run: Run, before: readonly Secret[], members: PodGroup['members']) {

@@ -31,7 +31,6 @@ const STUCK_MS_MAX = 20_000;
 const PULL_RETRY_MS = 15_000;
 /** The limit of a wait in which members keep being replaced, or an image is being pulled. */
 const WAIT_MS_MAX = 1_800_000;
-const PODS_REPORTED = 3;
 
 export interface ReadyWait {
   /** The limit, counted from the last time that another pod became ready. */
@@ -102,8 +101,7 @@ export async function untilReady(
     if (current !== fingerprint) [steadySinceMs, fingerprint] = [nowMs, current];
     if (waits.length === 0 && nowMs - steadySinceMs >= wait.settleMs) return [];
 
-    if (waits.length > 0)
-      report(() => [...waits, ...podWaits(state).slice(0, PODS_REPORTED)].join('; '));
+    if (waits.length > 0) report(() => [...waits, ...podWaits(state.pods)].join('; '));
     const seenBefore = seenReady.size;
     for (const pod of state.pods.filter(isServing)) seenReady.add(uidOf(pod));
     const isMoving = seenReady.size > seenBefore || state.pods.some(isStopping);

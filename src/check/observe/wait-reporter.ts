@@ -14,6 +14,6 @@ export function waitReporter({ onWait }: CheckOptions, scenario?: string) {
     if (waitedMs < dueMs) return;
     dueMs = waitedMs + REPORT_MS;
     const prefix = scenario === undefined ? '' : `${scenario}: `;
-    onWait?.(`${prefix}waiting for ${Math.round(waitedMs / 1000)}s: ${awaited()}`);
+    onWait?.(`${prefix}still waiting after ${Math.round(waitedMs / 1000)}s: ${awaited()}`);
   };
 }

@@ -106,10 +106,13 @@ const statusesOf = ({ status }: Pod) => [
   ...(status?.containerStatuses ?? []),
 ];
 
-/** What each pod that is not ready is doing. */
-export function podWaits({ pods }: ApplicationState): string[] {
+const PODS_REPORTED = 3;
+
+/** What the first pods that are not ready are doing. */
+export function podWaits(pods: readonly Pod[]): string[] {
   return pods
     .filter((pod) => !isServing(pod) && !isTerminal(pod))
+    .slice(0, PODS_REPORTED)
     .map((pod) => `pod ${nameOf(pod)} ${podWait(pod)}`);
 }
 

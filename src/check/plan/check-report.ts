@@ -1,7 +1,13 @@
 // Computes the report of a check from what it has recorded.
+import {
+  keyOfChange,
+  withSettings,
+  type ChartSettings,
+  type WantedChange,
+} from '../../catalog/plan/wanted-change.ts';
 import type { History } from './history.ts';
 import { judge } from './judge.ts';
-import type { CheckReport, Exploration, RunName } from './report.ts';
+import type { Advised, CheckReport, Exploration, RunName } from './report.ts';
 import { checkedStores } from './stores.ts';
 
 /** What `--save-history` writes. */
@@ -10,6 +16,7 @@ export interface CheckRecord {
   readonly notes: readonly string[];
   readonly exploration?: Exploration | undefined;
   readonly seconds: number;
+  readonly settings?: ChartSettings;
 }
 
 export function reportOf(
@@ -31,4 +38,30 @@ export function reportOf(
     notes,
     seconds,
   };
+}
+
+export const wantedChangesOf = ({ stores, scenarios }: CheckReport): WantedChange[] =>
+  [...stores, ...scenarios.flatMap(({ failures }) => failures)].flatMap(
+    ({ wanted }) => wanted ?? [],
+  );
+
+/** Adds the values of the chart to the advice. `word` quotes them for the user's shell. */
+export function withChartSettings(
+  report: CheckReport,
+  settings: ChartSettings,
+  word: (text: string) => string,
+): CheckReport {
+  const setOf = ({ wanted }: Advised) => wanted && settings[keyOfChange(wanted)];
+  const stores = report.stores.map((store) => {
+    const set = setOf(store);
+    return set ? { ...store, set, nextStep: withSettings(store.nextStep ?? '', set, word) } : store;
+  });
+  const scenarios = report.scenarios.map((scenario) => {
+    const failures = scenario.failures.map((failure) => {
+      const set = setOf(failure);
+      return set ? { ...failure, set, fix: withSettings(failure.fix, set, word) } : failure;
+    });
+    return { ...scenario, failures };
+  });
+  return { ...report, stores, scenarios };
 }

@@ -1,6 +1,6 @@
 // Derives from what the rules have compared how much is known about the data of each store.
 import { acceptanceOf, type History } from './history.ts';
-import { storesOf } from './layout.ts';
+import { hasAnyPvc, storesOf } from './layout.ts';
 import { EVIDENCE, type Compared, type Outcome, type Verified } from './report.ts';
 import type { PassingEvidence, StoreEvidence } from './report.ts';
 
@@ -20,7 +20,8 @@ export function evidenceOf(history: History, compared: readonly Compared[]): Sto
   return storesOf(history.layout).map(({ object: store }): StoreEvidence => {
     const kinds = ['writes', 'files'] as const;
     const verified = kinds.find((what) => countIn(compared, store, what) > 0);
-    if (verified) return { store, verified };
+    // An emptyDir outlasts a crash, so without any PVC, writes that have survived prove nothing.
+    if (verified && hasAnyPvc(history.layout)) return { store, verified };
     const accepted = excuseFor(history, store);
     if (accepted === undefined) return { store, verified: 'nothing' };
     return { store, verified: 'nothing', accepted };

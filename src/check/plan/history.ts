@@ -117,6 +117,8 @@ interface Events {
   files: { moment: 'before' | 'after'; members: readonly MemberFiles[]; claims: readonly string[] };
   /** The cluster has refused an operation that must be possible. */
   refusal: { reason: FailureReason; message: string; evidence: readonly string[] };
+  /** An upgrade has changed the user of a group's server. Without `from`, the image chose it. */
+  user: { group: string; from?: number | undefined; to?: number | undefined };
   passwords: { changed: readonly string[] };
   /** A member with a damaged volume has not started, and is left out from now on. */
   excused: { member: string };

@@ -2,7 +2,7 @@
 import type { Event, Pod } from '../../api/generated/types.ts';
 import { hookEventsOf } from '../../api/helm-hooks.ts';
 import { controllerOf, nameOf, uidOf } from '../../api/meta/object.ts';
-import { volumeHolderOf } from './application-state.ts';
+import { isServing, podWaits, volumeHolderOf } from './application-state.ts';
 
 export const isHook = (pod: Pod): boolean =>
   controllerOf(pod)?.kind === 'Job' || hookEventsOf(pod).length > 0;
@@ -10,6 +10,13 @@ export const isHook = (pod: Pod): boolean =>
 export const isPendingHook = (pod: Pod): boolean => isHook(pod) && pod.status?.phase === 'Pending';
 
 export const hookName = (pod: Pod): string => controllerOf(pod)?.name ?? nameOf(pod);
+
+/** What an installation that has not returned may be waiting for. */
+export function installationWaits(pods: readonly Pod[]): string {
+  const hooks = pods.filter((pod) => isHook(pod) && isServing(pod));
+  const running = hooks.map((pod) => `the hook ${hookName(pod)} is still running`);
+  return [...running, ...podWaits(pods)].join('; ') || 'the installation has not returned';
+}
 
 const warningsOf = (pod: Pod, events: readonly Event[]) =>
   events

@@ -81,7 +81,7 @@ function failureOf(history: History, finding: Finding, withLog: boolean): Failur
   const evidence = [...finding.evidence, ...(withLog ? log : [])];
   // This finding can end a run while its pods are still starting, which is no part of the cause.
   const isAboutPods = finding.reason !== 'password-regenerated';
-  return { ...finding, evidence, why: isAboutPods ? why : '', fix: advise(finding, history) };
+  return { ...finding, evidence, why: isAboutPods ? why : '', ...advise(finding, history) };
 }
 
 function notesOf(history: History): string[] {

@@ -64,6 +64,8 @@ function hasDataOnEmptyDir({ isStore, podSpec }: PodGroup): boolean {
   );
 }
 
+export const hasAnyPvc = ({ groups }: Layout): boolean => groups.some(({ isStore }) => isStore);
+
 /** The groups whose data must be verified. If nothing suggests data, these are all targets. */
 export function storesOf({ groups, databases, refused }: Layout): GroupLayout[] {
   const all = [...databases, ...refused.map(({ database }) => database)];

@@ -1,4 +1,5 @@
 // The result of `ordinal check`. It is printed as JSON, so its keys and values are stable.
+import type { WantedChange } from '../../catalog/plan/wanted-change.ts';
 import type { Schedule } from './schedules/schedule.ts';
 
 /** In the order in which they run. */
@@ -62,11 +63,21 @@ export interface Finding {
   readonly evidence: readonly string[];
   /** The database that it is about. */
   readonly database?: string;
+  /** The object that it is about, such as `statefulset/db`, where no database tells. */
+  readonly object?: string;
   /** No fault has caused it. */
   readonly isOlderThanFaults?: true;
 }
 
-export interface Failure extends Finding {
+/** What advice has for a chart. */
+export interface Advised {
+  /** The change of the manifests that the advice recommends. */
+  readonly wanted?: WantedChange | undefined;
+  /** The arguments of `--set` that make this change, as rendering has confirmed. */
+  readonly set?: readonly string[];
+}
+
+export interface Failure extends Finding, Advised {
   /** What `ordinal why` printed when the failure was found. */
   readonly why: string;
   /** Empty if the evidence points to no cause. */
@@ -182,7 +193,7 @@ export interface StoreSummary {
   readonly credentials?: string;
 }
 
-export interface CheckedStore extends StoreSummary {
+export interface CheckedStore extends StoreSummary, Advised {
   /** The weakest evidence among the scenarios that were completed. */
   readonly verified: Verified;
   /** What was compared, or why nothing was. */

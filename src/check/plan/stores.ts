@@ -96,9 +96,9 @@ function storeOf(group: GroupLayout, all: readonly JudgedRun[]): CheckedStore {
     const detail = `${filesText(object, alike)}${scope}${refusal ? `; no writes, because ${refusal}` : ''}`;
     return { object, images, workload, verified, detail };
   }
-  const { cause, nextStep } = gapOf(first.history, object);
+  const { cause, nextStep, wanted } = gapOf(first.history, object);
   const { accepted } = first;
-  const remedy = accepted === undefined ? nextStep && { nextStep } : { accepted };
+  const remedy = accepted === undefined ? nextStep && { nextStep, wanted } : { accepted };
   return { object, images, workload, verified, detail: `${cause}${scope}`, ...remedy };
 }
 

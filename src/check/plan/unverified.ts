@@ -1,14 +1,16 @@
 // Why the data of a store is not verified, and the one step that would change that.
+import type { WantedChange } from '../../catalog/plan/wanted-change.ts';
 import { storedFiles } from './data-files.ts';
 import { excuseFor } from './evidence.ts';
 import { filesAt, type History } from './history.ts';
-import { storesOf } from './layout.ts';
+import { hasAnyPvc, storesOf } from './layout.ts';
 
 export interface EvidenceGap {
   readonly store: string;
   /** A clause that can follow "because". */
   readonly cause: string;
   readonly nextStep?: string;
+  readonly wanted?: WantedChange;
 }
 
 const SUPPLY_WRITES =
@@ -24,10 +26,16 @@ export function refusalFor({ layout }: History, store: string): string | undefin
 function earlyGapOf(history: History, store: string): EvidenceGap | undefined {
   const { layout, limits, comparesFiles } = history;
   if (!comparesFiles) return { store, cause: '--workload none turns the comparisons off' };
-  if (layout.databases.some(({ groups }) => groups.includes(store))) return undefined;
+  const isWritten = layout.databases.some(({ groups }) => groups.includes(store));
+  if (isWritten && hasAnyPvc(layout)) return undefined;
   if (!layout.groups.some(({ object, isStore }) => object === store && isStore)) {
     const nextStep = `Switch persistence on, so that ${store} keeps its data on a PVC.`;
-    return { store, cause: 'it has no PVC', nextStep };
+    return {
+      store,
+      cause: 'it has no PVC',
+      nextStep,
+      wanted: { change: 'persistence', object: store },
+    };
   }
   const members = (filesAt(history, 'before')?.members ?? []).filter(
     ({ group }) => group === store,

@@ -4,7 +4,15 @@ import type { History } from '../plan/history.ts';
 import { judge } from '../plan/judge.ts';
 import { exitCodeOf } from '../plan/report.ts';
 import { foreseenGaps } from '../plan/unverified.ts';
-import { group, historyOf, layoutOf, leader, listings, outage } from './histories.fixture.ts';
+import {
+  database,
+  group,
+  historyOf,
+  layoutOf,
+  leader,
+  listings,
+  outage,
+} from './histories.fixture.ts';
 
 const report = (...histories: History[]) =>
   reportOf({ histories, notes: [], seconds: 1 }, () => '');
@@ -49,6 +57,11 @@ test.each<[string, History]>([
 
 test('a stateless group beside a store needs no evidence', () => {
   expect(exitCodeOf(report(historyOf(listings({}), layoutOf([group, web]))))).toBe(0);
+});
+
+test('writes that have survived are no evidence if the application has no PVC at all', () => {
+  const layout = layoutOf([{ ...group, isStore: false }], [database]);
+  expect(outage([leader([1, 401])], layout)).toMatchObject({ result: 'unverified', lostWrites: 0 });
 });
 
 test('a run without any group cannot pass', () => {

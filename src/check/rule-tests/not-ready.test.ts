@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { redactHistory } from '../plan/history.ts';
+import { redactHistory, type HistoryEvent } from '../plan/history.ts';
 import { judge } from '../plan/judge.ts';
-import { crashLoop } from './histories.fixture.ts';
+import { crashLoop, group, historyOf, layoutOf } from './histories.fixture.ts';
 
 test('a probe is blamed only if it has killed the container', () => {
   const fixFor = (line: string) => judge(crashLoop(line), '').failures[0]?.fix;
@@ -22,4 +22,43 @@ test('passwords in logs are hidden', () => {
     text.replaceAll('sesame', '***'),
   );
   expect(judge(history, '').failures[0]?.evidence).toContain('log of db-0: bad login ***');
+});
+
+function afterUpgrade(events: HistoryEvent[], line: string, image = 'etcd:3.5') {
+  const members = ['db-0', 'db-1', 'db-2'].map((name) => ({ name, node: '' }));
+  const waits = [`${group.object} has 0 of 1 members ready`];
+  const history = historyOf(
+    [
+      { kind: 'step', atMs: 0, text: 'upgrade', fault: 'upgrade' },
+      ...events,
+      { kind: 'recovery', atMs: 9, after: 'the upgrade', waitedMs: 9, waits },
+      { kind: 'diagnosis', atMs: 9, why: '', logs: [{ member: 'db-0', lines: [line] }] },
+    ],
+    { isFromPrevious: true, ...layoutOf([{ ...group, members, images: [image] }]) },
+  );
+  return judge(history, '').failures[0];
+}
+
+test('a scale-down is blamed if it has cost a database its majority', () => {
+  const gone = ['db-2', 'db-1'].map((name): HistoryEvent => ({
+    kind: 'member',
+    atMs: 1,
+    name,
+    state: 'absent',
+  }));
+  expect(afterUpgrade(gone, '')).toMatchObject({
+    fix: expect.stringMatching(/from 3 members to 1.*quorum/),
+    wanted: { change: 'replicas', value: 3, object: group.object },
+  });
+  expect(afterUpgrade(gone.slice(1), '')?.fix).toBe('');
+  expect(afterUpgrade(gone, '', 'redis:8')?.fix).toBe('');
+});
+
+test('another user is blamed if the log shows that it cannot open the files', () => {
+  const changed: HistoryEvent = { kind: 'user', atMs: 1, group: group.object, from: 999, to: 1001 };
+  expect(afterUpgrade([changed], 'open /data/rows: permission denied')).toMatchObject({
+    fix: expect.stringMatching(/as user 1001, but its files belong to user 999/),
+    wanted: { change: 'user', value: 999 },
+  });
+  expect(afterUpgrade([changed], 'goodbye')?.fix).toBe('');
 });

@@ -20,3 +20,21 @@ test('the advice for a server that is killed says how its database shuts down', 
   expect(fixFor('postgres:17')).toMatch(/^After SIGTERM, PostgreSQL waits/);
   expect(fixFor('app:1')).toMatch(/^Process 1/);
 });
+
+test.each([
+  ['LOG:  received smart shutdown request', /preStop hook/, 'interrupt-hook'],
+  ['waiting for 3 open connections', /time limit/, undefined],
+])('a server that logs "%s" is not told to use exec', (line, advice, change) => {
+  const late = {
+    pod: 'db-0',
+    group: group.object,
+    graceSeconds: 30,
+    killed: ['db'],
+    lines: [line],
+  };
+  const history = historyOf([{ kind: 'stopped', atMs: 0, ...late }], { name: 'restart' });
+  const [failure] = judge(history, '').failures;
+  expect(failure?.fix).toMatch(advice);
+  expect(failure?.fix).not.toContain('`exec`');
+  expect(failure?.wanted?.change).toBe(change);
+});

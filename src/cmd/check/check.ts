@@ -10,7 +10,12 @@ import { terminalLine } from '../../base/terminal-text.ts';
 import { canBeHidden, secretsInSecrets } from '../../catalog/plan/hide-secrets.ts';
 import type { CheckOptions } from '../../check/check-options.ts';
 import { installerOf, renderingInstaller } from '../../check/cluster/installers.ts';
-import { reportOf, type CheckRecord } from '../../check/plan/check-report.ts';
+import {
+  reportOf,
+  wantedChangesOf,
+  withChartSettings,
+  type CheckRecord,
+} from '../../check/plan/check-report.ts';
 import { skippedHistory, type History, type Limits } from '../../check/plan/history.ts';
 import { judge } from '../../check/plan/judge.ts';
 import { exitCodeOf, toSeconds, type RunName } from '../../check/plan/report.ts';
@@ -33,17 +38,18 @@ import {
 import { secretTextsOf } from '../../host/application/secret-texts.ts';
 import { writeFindings } from '../../host/application/write-findings.ts';
 import { tiedFolder } from '../../host/lifecycle/tied-folder.ts';
-import { ordinalCommand } from '../../host/shell/printed-commands.ts';
+import { ordinalCommand, word } from '../../host/shell/printed-commands.ts';
 import type { Acceptance } from '../../lint/plan/finding.ts';
 import type { WrittenFinding } from '../../lint/report/report.ts';
 import { lintText } from '../../lint/report/text.ts';
 import { errorText } from '../command-line.ts';
 import { applyOptionsFile } from '../options-file.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
+import { settingsFor, showGaps } from './chart-advice.ts';
 import { repeatedWords, type CheckFlags } from './check-flags.ts';
 import { clusterCounter, clusterSourceOf } from './clusters.ts';
 import { printReport, printStores } from './print-report.ts';
-import { showGaps, showMilestone, showProgress, showResult, showWait } from './progress.ts';
+import { showMilestone, showProgress, showResult, showWait } from './progress.ts';
 import { assertWritable, httpOf, setupOf, workloadOf, workOf } from './read-input.ts';
 import { readRecord, saveRecord, saveSchedule } from './saved-files.ts';
 
@@ -105,7 +111,8 @@ function judgeAgain(path: string, flags: CheckFlags, limits: Limits): number {
     { ...record, histories },
     (name) => `ordinal check … --only ${name} --keep`,
   );
-  printReport(report, flags, { findings: [], isComplete: true });
+  const advised = withChartSettings(report, record.settings ?? {}, word);
+  printReport(advised, flags, { findings: [], isComplete: true });
   return exitCodeOf(report);
 }
 
@@ -142,12 +149,13 @@ async function run(invocation: Invocation): Promise<number> {
   const findings = await printFindings(invocation, sources);
   const startMs = performance.now();
   const finished: History[] = [];
-  const finish = (outcome: Omit<CheckRecord, 'seconds'>, isComplete: boolean) => {
+  const finish = async (outcome: Omit<CheckRecord, 'seconds'>, isComplete: boolean) => {
     const record = { ...outcome, seconds: toSeconds(performance.now() - startMs) };
     const report = reportOf(record, rerunOf(invocation, record));
+    const settings = await settingsFor(sources.current, wantedChangesOf(report), tools);
     showProgress('');
-    printReport(report, flags, { findings, isComplete });
-    if (flags.saveHistory !== undefined) saveRecord(flags.saveHistory, record);
+    printReport(withChartSettings(report, settings, word), flags, { findings, isComplete });
+    if (flags.saveHistory !== undefined) saveRecord(flags.saveHistory, { ...record, settings });
     return exitCodeOf(report);
   };
   const onHistory = (history: History) => {
@@ -156,7 +164,7 @@ async function run(invocation: Invocation): Promise<number> {
   };
   let found: Explored | undefined;
   const checking = runCheck(source, options, onHistory, (failure) => (found = failure));
-  const outcome = await checking.catch((error: unknown) => {
+  const outcome = await checking.catch(async (error: unknown) => {
     // CI must not show the report of an earlier run, and a timeout must not hide a failure.
     if (found) finished.push(found.history);
     const cause = errorMessage(tools.signal.aborted ? tools.signal.reason : error);
@@ -164,10 +172,10 @@ async function run(invocation: Invocation): Promise<number> {
     const histories = namesOf(work).map(
       (name) => finished.find((one) => one.name === name) ?? skippedHistory(name, skip),
     );
-    finish({ histories, notes: [], exploration: found?.exploration }, false);
+    await finish({ histories, notes: [], exploration: found?.exploration }, false);
     throw error;
   });
-  return finish(outcome, true);
+  return await finish(outcome, true);
 }
 
 const namesOf = (work: CheckWork): readonly RunName[] =>
@@ -196,7 +204,7 @@ async function optionsOf(
     onProgress: showProgress,
     onMilestone: showMilestone,
     onWait: showWait,
-    onGaps: async (gaps) => showGaps(gaps),
+    onGaps: (gaps) => showGaps(gaps, current, tools),
   };
 }
 

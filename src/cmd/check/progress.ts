@@ -1,7 +1,6 @@
 // Shows on standard error what `ordinal check` is doing.
 import { terminalLine } from '../../base/terminal-text.ts';
 import type { ScenarioResult } from '../../check/plan/report.ts';
-import type { EvidenceGap } from '../../check/plan/unverified.ts';
 
 const CLEAR_LINE = '\r\u001b[K';
 /** A log gets a line only for a step that takes so long that it could be taken for a hang. */
@@ -28,13 +27,6 @@ export function showWait(text: string): void {
   if (process.stderr.isTTY) return showProgress(text);
   reminder?.refresh();
   process.stderr.write(`${terminalLine(text)}\n`);
-}
-
-export function showGaps(gaps: readonly EvidenceGap[]): void {
-  for (const { store, cause, nextStep = '' } of gaps)
-    showMilestone(
-      `The data of ${store} cannot be verified, because ${cause}, so the check cannot pass. ${nextStep}`,
-    );
 }
 
 /** With the cause of a failure, so that it is known even if the check is interrupted later. */

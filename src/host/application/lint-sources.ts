@@ -5,6 +5,7 @@ import { OrdinalError } from '../../base/errors.ts';
 import type { Judgement } from '../../lint/lint-objects.ts';
 import type { Acceptance, Finding } from '../../lint/plan/finding.ts';
 import type { Renders } from '../../lint/plan/renders.ts';
+import { adviseValues } from './advise-values.ts';
 import type { ChartSource, ToolsWithFolder } from './application-source.ts';
 import { readChartFiles } from './chart-files.ts';
 import { readerOf } from './cluster-reader.ts';
@@ -134,6 +135,7 @@ export async function lintChart(renders: Renders, { source, tools, accepted }: C
   const judgement = lintObjects(renders, accepted);
   const needsPin = ({ rule, severity, accepted: reason }: Finding) =>
     rule === 'secret-regenerated' && severity === 'error' && reason === undefined;
-  if (!judgement.findings.some(needsPin)) return judgement;
-  return lintObjects({ ...renders, valuePaths: await valuePathsOf(source, tools) }, accepted);
+  if (!judgement.findings.some(needsPin)) return await adviseValues(judgement, source, tools);
+  const valuePaths = await valuePathsOf(source, tools);
+  return await adviseValues(lintObjects({ ...renders, valuePaths }, accepted), source, tools);
 }

@@ -145,6 +145,7 @@ export const POSTGRESQL: Database = {
   members: { advice: 'Make sure that the primary is one of the members that stay.' },
   shutdown:
     'After SIGTERM, PostgreSQL waits until all clients have disconnected. Add a preStop hook that runs `pg_ctl stop -m fast`, or sends SIGINT to the server.',
+  awaitsClients: /received smart shutdown request|the database system is shutting down/,
   crashRecovery: /database system was not properly shut down; automatic recovery in progress/,
   protocol: {
     name: 'postgres',

@@ -3,7 +3,7 @@ import type { Database } from '../database.ts';
 
 export const VICTORIAMETRICS: Database = {
   name: 'VictoriaMetrics',
-  image: /^victoria-?metrics(-single)?$/,
+  repository: /\/victoria-?metrics(-single)?$/,
   protocol: {
     name: 'victoriametrics',
     ports: [8428],

@@ -1,14 +1,14 @@
 // The advice for a failure. Without evidence of a cause, there is none.
-import { databaseOf } from '../../../catalog/plan/catalog.ts';
-import { eventsOf, type History } from '../history.ts';
-import type { FailureReason, Finding } from '../report.ts';
+import { CATALOG } from '../../../catalog/plan/catalog.ts';
+import { eventsOf, filesAt, type History } from '../history.ts';
+import type { Failure, FailureReason, Finding } from '../report.ts';
+import { outsideFiles } from '../rules/data-outside-pvc.ts';
+import { advising, databaseIn, groupOfFinding, type Advice, type Adviser } from './advice.ts';
 import { lossAdvice } from './loss-advice.ts';
 import { startAdvice } from './start-advice.ts';
 
-type Advice = (finding: Finding, history: History) => string | undefined;
-
 /** For most reasons, the finding itself is the cause. */
-const ADVICE: Partial<Record<FailureReason, Advice>> = {
+const ADVICE: Partial<Record<FailureReason, Adviser>> = {
   'not-ready': startAdvice,
   'writes-fail': startAdvice,
   'read-fails': startAdvice,
@@ -16,10 +16,13 @@ const ADVICE: Partial<Record<FailureReason, Advice>> = {
   'sigterm-ignored': shutdownAdvice,
   'unclean-shutdown': () =>
     'The container ends before the server has shut down. Start the server with `exec` in the entry point script, or forward SIGTERM to it and wait until it has ended.',
-  'separate-servers': () =>
-    'More replicas do not make a cluster. Switch the replication or clustering of the application on, or run a single replica.',
-  'data-outside-pvc': () =>
-    'Mount a PVC at the directory in which the application keeps its data. If the image declares a VOLUME there, mount the PVC at exactly that path. If these files are not data, pass them to --not-data.',
+  'separate-servers': (finding, history) =>
+    advising(
+      'More replicas do not make a cluster. Switch the replication or clustering of the application on, or else run a single replica.',
+      { change: 'replicas', value: 1 },
+      groupOfFinding(finding, history),
+    ),
+  'data-outside-pvc': placementAdvice,
   'data-left-behind': () =>
     'The old data is intact. Keep the old names of the set and its claims, the subPath and the data directory, or move the data before the upgrade.',
   'upgrade-rejected': ({ evidence }) =>
@@ -28,10 +31,7 @@ const ADVICE: Partial<Record<FailureReason, Advice>> = {
       : undefined,
   'password-regenerated': () =>
     'Running clients keep the old password, and so does a database that stores it. Take the password from a Secret that the chart does not generate, or set it in the values.',
-  'eviction-blocked': ({ evidence }) =>
-    evidence.some((line) => line.startsWith('PodDisruptionBudget'))
-      ? 'Let the PodDisruptionBudget allow one disruption, for example with maxUnavailable: 1. A single replica should have no PodDisruptionBudget.'
-      : undefined,
+  'eviction-blocked': evictionAdvice,
   'cannot-expand': () => 'Use a StorageClass with allowVolumeExpansion: true.',
   'members-disagree': ({ evidence }) =>
     evidence.some((line) => line.includes(' lacks all '))
@@ -46,15 +46,50 @@ const ADVICE: Partial<Record<FailureReason, Advice>> = {
   },
 };
 
-function shutdownAdvice({ message }: Finding, history: History): string {
-  const { group } =
-    eventsOf(history, 'stopped').find(({ pod }) => message.includes(` ${pod} `)) ?? {};
-  const { images = [] } = history.layout.groups.find(({ object }) => object === group) ?? {};
+function placementAdvice(finding: Finding, history: History): Advice {
+  const members = filesAt(history, 'before')?.members ?? [];
+  const [file] = members
+    .filter(({ group }) => group === finding.object)
+    .flatMap((one) => outsideFiles(history, one));
+  return advising(
+    'Mount a PVC at the directory in which the application keeps its data. If the image declares a VOLUME there, mount the PVC at exactly that path. If these files are not data, pass them to --not-data.',
+    { change: 'persistence', path: file?.path },
+    groupOfFinding(finding, history),
+  );
+}
+
+function evictionAdvice({ evidence }: Finding): Advice | undefined {
+  const [name] = evidence.flatMap((line) => /^PodDisruptionBudget (\S+)/.exec(line)?.[1] ?? []);
+  if (name === undefined) return undefined;
+  return {
+    fix: 'Let the PodDisruptionBudget allow one disruption, for example with maxUnavailable: 1. A single replica should have no PodDisruptionBudget.',
+    wanted: { change: 'one-eviction', object: `poddisruptionbudget/${name}` },
+  };
+}
+
+const DRAINING = /(waiting for|draining) .*(connections|clients)/i;
+
+function shutdownAdvice(finding: Finding, history: History): Advice {
+  const group = groupOfFinding(finding, history);
+  const { lines = [] } =
+    eventsOf(history, 'stopped').find(
+      (one) => one.group === finding.object && one.killed.length > 0,
+    ) ?? {};
+  const log = lines.join('\n');
+  const arrived =
+    'The log shows that SIGTERM has reached the server, so a longer grace period does not help while a client stays connected.';
+  const waiting = CATALOG.find(({ awaitsClients }) => awaitsClients?.test(log));
+  if (waiting)
+    return advising(`${arrived} ${waiting.shutdown}`, { change: 'interrupt-hook' }, group);
+  if (DRAINING.test(log))
+    return `${arrived} Give its shutdown a time limit below the grace period, or close the connections in a preStop hook.`;
   return [
-    ...images.flatMap((image) => databaseOf({ image })?.shutdown ?? []).slice(0, 1),
+    ...[databaseIn(group, history)?.shutdown ?? []].flat(),
     'Process 1 of a container ignores signals that it does not handle. Start the server with `exec` in the entry point script, or forward SIGTERM to it. If it is only slow, raise terminationGracePeriodSeconds.',
   ].join(' ');
 }
 
-export const advise = (finding: Finding, history: History): string =>
-  ADVICE[finding.reason]?.(finding, history) ?? '';
+export function advise(finding: Finding, history: History): Pick<Failure, 'fix' | 'wanted'> {
+  const advice = ADVICE[finding.reason]?.(finding, history) ?? '';
+  return typeof advice === 'string' ? { fix: advice } : advice;
+}

@@ -8,13 +8,14 @@ import { dataLeftBehind } from '../rules/data-left-behind.ts';
 import { outsideFiles } from '../rules/data-outside-pvc.ts';
 import type { FaultName } from '../schedules/schedule.ts';
 import { lossOf, writeOutcomes, type Loss, type WriteOutcome } from '../write-outcome.ts';
+import { advising, type Advice } from './advice.ts';
 
 const entryFor = ({ workload }: DatabaseLayout) =>
   workload === 'commands' ? undefined : DATABASE_OF_WORKLOAD[workload];
 
 const TRADE_OFF = 'If the loss is a trade-off that you have chosen, accept it with --max-loss.';
 
-export function lossAdvice(finding: Finding, history: History): string | undefined {
+export function lossAdvice(finding: Finding, history: History): Advice | undefined {
   const database = history.layout.databases.find(({ name }) => name === finding.database);
   const outcome = writeOutcomes(history).find((one) => one.database === finding.database);
   const loss = outcome && lossOf(history, outcome);
@@ -33,15 +34,23 @@ export function lossAdvice(finding: Finding, history: History): string | undefin
 const membersOf = (history: History, { groups }: DatabaseLayout) =>
   (filesAt(history, 'before')?.members ?? []).filter(({ group }) => groups.includes(group));
 
-function misplacedData(history: History, database: DatabaseLayout): string | undefined {
+function misplacedData(history: History, database: DatabaseLayout): Advice | undefined {
   const [left] = dataLeftBehind(history).findings;
   if (left) return `${left.message} The writes were lost for that reason.`;
   const members = membersOf(history, database);
   const [file] = members.flatMap((member) => outsideFiles(history, member));
-  if (file)
-    return `The server keeps ${file.path} outside its PVCs. Mount a PVC at its data directory.`;
+  const group = history.layout.groups.find(({ object }) => object === database.groups[0]);
+  if (file) {
+    const fix = `The server keeps ${file.path} outside its PVCs. Mount a PVC at its data directory.`;
+    return advising(fix, { change: 'persistence', path: file.path }, group);
+  }
   const hasNoClaims = members.length > 0 && members.every(({ mounts }) => mounts.length === 0);
-  return hasNoClaims ? 'The members have no PVC. Turn persistence on.' : undefined;
+  if (!hasNoClaims) return undefined;
+  return advising(
+    'The members have no PVC. Turn persistence on.',
+    { change: 'persistence' },
+    group,
+  );
 }
 
 function replicationFault({ final }: WriteOutcome, { runs, allBefore }: Loss): string | undefined {

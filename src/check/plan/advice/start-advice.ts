@@ -1,7 +1,9 @@
 // Why a member does not start or serve, as far as its log and `ordinal why` show it.
 import { LOGGED_CAUSES } from '../../../catalog/plan/log-signs.ts';
+import type { Wish } from '../../../catalog/plan/wanted-change.ts';
 import { eventsOf, faultsOf, type History } from '../history.ts';
 import type { Finding } from '../report.ts';
+import { advising, databaseIn, groupOfFinding, type Advice } from './advice.ts';
 
 interface Cause {
   /** It is looked for in the evidence, the logs and the output of `ordinal why`. */
@@ -9,6 +11,7 @@ interface Cause {
   /** The cause is only possible after one of these faults. */
   readonly after?: readonly string[];
   readonly advice: string;
+  readonly wish?: Wish;
 }
 
 const loggedBy = (...causes: string[]) =>
@@ -21,18 +24,22 @@ const CAUSES: readonly Cause[] = [
     after: ['upgrade', 'rolling-restart'],
     advice:
       'The new pod waits for a ReadWriteOnce volume that the old pod still has. Set the strategy of the Deployment to Recreate, or use a StatefulSet.',
+    wish: { change: 'recreate-strategy' },
   },
   {
     sign: /fsGroupChangePolicy|invalid permissions|has group or world access/i,
     advice:
       'The kubelet changes the permissions of the volume at each start, and the server refuses them. Set fsGroupChangePolicy: OnRootMismatch, or correct the mode in the entry point.',
+    wish: { change: 'fs-group-policy' },
   },
-  ...loggedBy('owner', 'mode'),
+  ...loggedBy('owner'),
+  ...loggedBy('mode').map((cause): Cause => ({ ...cause, wish: { change: 'fs-group-policy' } })),
   {
     // A startup probe that has not succeeded yet has not killed anything.
     sign: /liveness probe|killed because its startup probe/i,
     advice:
       'A probe kills the container before it has recovered. Add a startupProbe that allows for the longest recovery, so that the livenessProbe begins only after it.',
+    wish: { change: 'startup-probe' },
   },
   ...loggedBy('version').map((cause) => ({ ...cause, after: ['upgrade'] })),
   {
@@ -53,6 +60,7 @@ const CAUSES: readonly Cause[] = [
     after: ['stop-all', 'reinstall', 'restore'],
     advice:
       'With OrderedReady, member 1 starts only when member 0 is ready. If member 0 waits for its peers, set podManagementPolicy: Parallel, and publishNotReadyAddresses on the headless Service.',
+    wish: { change: 'parallel-start' },
   },
   {
     sign: /\b(lock|pid) ?file|\.(lock|pid)\b.*\b(exists|found|held|stale)|already running/i,
@@ -76,10 +84,41 @@ const CAUSES: readonly Cause[] = [
   ...loggedBy('quorum').map((cause) => ({ ...cause, after: ['upgrade', 'scale-down'] })),
 ];
 
-export function startAdvice(finding: Finding, history: History): string | undefined {
+export function startAdvice(finding: Finding, history: History): Advice | undefined {
   const { why = '', logs = [] } = eventsOf(history, 'diagnosis').at(-1) ?? {};
   const text = [...finding.evidence, ...logs.flatMap(({ lines }) => lines), why].join('\n');
   const faults = faultsOf(history).map(({ fault = '' }) => fault);
   const isPossible = ({ after }: Cause) => !after || after.some((one) => faults.includes(one));
-  return CAUSES.find((cause) => isPossible(cause) && cause.sign.test(text))?.advice;
+  const recorded = anotherUser(history, text) ?? lostQuorum(finding, history);
+  if (recorded) return recorded;
+  const { advice, wish } = CAUSES.find((cause) => isPossible(cause) && cause.sign.test(text)) ?? {};
+  return advice && wish ? advising(advice, wish, groupOfFinding(finding, history)) : advice;
+}
+
+const NO_ACCESS =
+  /permission denied|EACCES|operation not permitted|wrong ownership|AccessDenied|readonly database/i;
+
+function anotherUser(history: History, text: string): Advice | undefined {
+  const [change] = eventsOf(history, 'user');
+  if (!change || !NO_ACCESS.test(text)) return undefined;
+  const { group: object, from, to } = change;
+  const nameOf = (user: number | undefined) =>
+    user === undefined ? "the image's default user" : `user ${user}`;
+  return {
+    fix: `The upgrade runs ${object} as ${nameOf(to)}, but its files belong to ${nameOf(from)}; fsGroup changes only their group. Change their owner with chown in an init container, or else set runAsUser back.`,
+    wanted: from === undefined ? undefined : { change: 'user', value: from, object },
+  };
+}
+
+/** An upgrade has removed at least half of the members of a database that needs a majority. */
+function lostQuorum(finding: Finding, history: History): Advice | undefined {
+  const group = groupOfFinding(finding, history);
+  const { members: voting } = databaseIn(group, history) ?? {};
+  if (!group || !voting?.quorum || !history.isFromPrevious) return undefined;
+  const states = new Map(eventsOf(history, 'member').map(({ name, state }) => [name, state]));
+  const total = group.members.length;
+  const left = group.members.filter(({ name }) => states.get(name) !== 'absent').length;
+  if (left === 0 || 2 * left > total) return undefined;
+  const fix = `The upgrade has scaled ${group.object} down from ${total} members to ${left}. The cluster still counts ${total}, so it has lost its quorum. ${voting.advice} To recover, scale up again.`;
+  return advising(fix, { change: 'replicas', value: total }, group);
 }

@@ -40,6 +40,7 @@ export const dataOutsidePvc: Rule = (history) => {
     );
     byGroup.set(member.group, {
       reason: 'data-outside-pvc',
+      object: member.group,
       message: `Pod ${member.member} of ${member.group} keeps data outside its PVCs, where it is deleted with the pod.`,
       evidence: [
         ...firstFew(lines, 'files'),

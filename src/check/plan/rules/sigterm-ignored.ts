@@ -9,8 +9,9 @@ export const sigtermIgnored: Rule = (history) => {
   return {
     findings: late
       .filter((one) => late.find(({ group }) => group === one.group) === one)
-      .map(({ pod, graceSeconds, killed }) => ({
+      .map(({ pod, group, graceSeconds, killed }) => ({
         reason: 'sigterm-ignored',
+        object: group,
         message: `Pod ${pod} did not stop on SIGTERM, and was killed after ${graceSeconds}s.`,
         evidence: killed.map((name) => `container ${name} ended with exit code 137 (SIGKILL)`),
       })),

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Container } from '../../../api/generated/types.ts';
 import { subjectOf } from '../subject.ts';
-import { findCredentials, type GivenCredentials } from './credentials.ts';
+import { findCredentials } from './credentials.ts';
+import type { GivenCredentials } from './settings.ts';
 import { findServedDatabases } from './find-databases.ts';
 import { secret, store } from './manifests.fixture.ts';
 

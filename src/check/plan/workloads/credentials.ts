@@ -7,14 +7,13 @@ import type { Subject } from '../subject.ts';
 import type { Login, Tls } from './agent-messages.ts';
 import { stemOf } from './related-groups.ts';
 import type { Server } from './servers.ts';
-import { entriesOf, settingsInFile, settingsOf, type Setting } from './settings.ts';
-
-export interface GivenCredentials {
-  readonly user?: string | undefined;
-  readonly password?: string | undefined;
-  /** `NAME/KEY`. */
-  readonly passwordSecret?: string | undefined;
-}
+import {
+  entriesOf,
+  settingsInFile,
+  settingsOf,
+  type GivenCredentials,
+  type Setting,
+} from './settings.ts';
 
 export interface Credentials {
   readonly logins: readonly (Login & { readonly source: string })[];

@@ -2,10 +2,11 @@
 import type { Container } from '../../../api/generated/types.ts';
 import type { WorkloadName } from '../../../catalog/plan/workload-names.ts';
 import type { PodGroup, Subject } from '../subject.ts';
-import { findCredentials, type GivenCredentials } from './credentials.ts';
+import { findCredentials } from './credentials.ts';
 import type { HttpEntry } from './http-entries.ts';
 import { areRelated } from './related-groups.ts';
 import { findServer, sentinelPortOf, serverIn, type Server } from './servers.ts';
+import type { GivenCredentials } from './settings.ts';
 
 export { customResourceStores } from './custom-resource-stores.ts';
 

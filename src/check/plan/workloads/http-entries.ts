@@ -1,7 +1,7 @@
 // Reads the entries of `http` in the options file. Each is a workload for one store.
 import { isJsonObject, type Json, type JsonObject } from '../../../api/meta/object.ts';
 import type { HttpStep, HttpWorkload } from '../../../catalog/plan/http-workload.ts';
-import type { GivenCredentials } from './credentials.ts';
+import type { GivenCredentials } from './settings.ts';
 
 export interface HttpEntry {
   /** `KIND/NAME`. Absent: the first store that has no other workload. */

@@ -1,7 +1,8 @@
 // Explains why a database accepted no login, and names the option that helps.
 import type { Obstacle } from './agent-messages.ts';
-import { NO_PASSWORD, type Credentials, type GivenCredentials } from './credentials.ts';
+import { NO_PASSWORD, type Credentials } from './credentials.ts';
 import type { HttpEntry } from './http-entries.ts';
+import type { GivenCredentials } from './settings.ts';
 
 interface Circumstances {
   readonly credentials: Credentials;

@@ -84,8 +84,9 @@ function evidenceFor({ container, ports, workload }: Candidate, isNamed: boolean
   const hasPortName = ports.some(({ name }) => protocol.portName.test(name ?? ''));
   const database = serverOf(container);
   const hasImage = database?.protocol?.name === workload;
-  const isLookalike = database ? !database.protocol : LOOKALIKE.test(image);
-  // A registry is named like the companion of a database.
+  const speaksOther = !database?.protocol || (database.protocol.http !== undefined && !hasImage);
+  const isLookalike = database ? speaksOther : LOOKALIKE.test(image);
+  // Some servers over HTTP are named like the companion of a database.
   const isOtherProgram =
     !(hasImage && protocol.http) && (COMPANION.test(image) || PROXY.test(image));
   if (isOtherProgram || (isLookalike && !isNamed)) return 0;

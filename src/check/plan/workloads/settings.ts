@@ -16,6 +16,14 @@ export interface Setting {
   readonly path?: string;
 }
 
+/** What the user has said about the login. */
+export interface GivenCredentials {
+  readonly user?: string | undefined;
+  readonly password?: string | undefined;
+  /** `NAME/KEY`. */
+  readonly passwordSecret?: string | undefined;
+}
+
 interface Reference {
   readonly kind: 'Secret' | 'ConfigMap';
   readonly name: string | undefined;

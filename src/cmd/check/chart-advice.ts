@@ -1,0 +1,41 @@
+// Looks for the values of the chart that follow the advice of `ordinal check`.
+import {
+  keyOfChange,
+  withSettings,
+  type ChartSettings,
+  type WantedChange,
+} from '../../catalog/plan/wanted-change.ts';
+import type { EvidenceGap } from '../../check/plan/unverified.ts';
+import type { ApplicationSource, Tools } from '../../host/application/application-source.ts';
+import { findSettings } from '../../host/application/find-settings.ts';
+import { word } from '../../host/shell/printed-commands.ts';
+import { showMilestone, showProgress } from './progress.ts';
+
+/** It never throws, because the report must be printed also after Ctrl-C. */
+export async function settingsFor(
+  source: ApplicationSource,
+  changes: readonly WantedChange[],
+  tools: Tools,
+): Promise<ChartSettings> {
+  if (source.kind !== 'chart' || changes.length === 0 || tools.signal.aborted) return {};
+  showProgress('looking for values of the chart that help');
+  return await findSettings(source, changes, tools).catch(() => ({}));
+}
+
+export async function showGaps(
+  gaps: readonly EvidenceGap[],
+  source: ApplicationSource,
+  tools: Tools,
+): Promise<void> {
+  const settings = await settingsFor(
+    source,
+    gaps.flatMap(({ wanted }) => wanted ?? []),
+    tools,
+  );
+  for (const { store, cause, nextStep = '', wanted } of gaps) {
+    const step = withSettings(nextStep, wanted && settings[keyOfChange(wanted)], word);
+    showMilestone(
+      `The check cannot pass: no data of ${store} can be verified, because ${cause}. ${step}`,
+    );
+  }
+}
