@@ -126,7 +126,7 @@ export interface Protocol {
   readonly users: readonly string[];
   /** Matches the name of a setting that has the password without being named like one. */
   readonly passwordSetting?: RegExp;
-  /** No server accepts writes without a password. */
+  /** No server accepts writes without a password, and only `passwordSetting` can have it. */
   readonly needsPassword?: true;
   /** The login of a server that was not configured. */
   readonly defaultLogin?: { readonly user: string; readonly password?: string };
@@ -134,6 +134,8 @@ export interface Protocol {
   readonly forwardsWrites?: true;
   /** The settings with which a server syncs each write before it acknowledges it. */
   readonly syncSettings?: string;
+  /** Advice for a server that has no such settings. */
+  readonly neverSyncs?: string;
   /** The members of a cluster replicate only some tables, and not that of the check. */
   readonly hasLocalTables?: true;
   readonly http?: HttpWorkload;

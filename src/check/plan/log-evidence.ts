@@ -6,8 +6,8 @@ const ERROR_LINES = 4;
 const ERROR = /\b(error|fatal|panic|exception)\b| [EC] \| /i;
 /** A level in a log of JSON objects. MongoDB has single letters. */
 const ERROR_LEVEL = /^(error|fatal|panic|E|F)$/i;
-/** MongoDB logs each connection, also those of the check. */
-const CONNECTION = /"s":"I", +"c":"(NETWORK|ACCESS|CONNPOOL|-)"/;
+/** MongoDB logs each connection, also those of the check, and so do some servers over HTTP. */
+const CONNECTION = /"s":"I", +"c":"(NETWORK|ACCESS|CONNPOOL|-)"|\/ordinal-check-probe/;
 
 interface Line {
   readonly text: string;

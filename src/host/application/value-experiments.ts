@@ -87,7 +87,9 @@ function persistence(object: string, file: string | undefined): Experiment {
       if (!topic.test(path) || isOther.test(path.split('.').slice(-3).join('.'))) return [];
       if (!isText(initial)) return [];
       if (/(enabled?|create|persistence|persistent|pvc)$/i.test(path)) return [[`${path}=true`]];
-      return /size$/i.test(path) && !initial ? [[`${path}=${SIZE}`]] : [];
+      if (!/size$/i.test(path) || initial) return [];
+      const size = `${path}=${SIZE}`;
+      return [[size], [`${path.replace(/[^.]*$/, 'enabled')}=true`, size]];
     },
     isMade(rendered, unchanged) {
       const known = claimMountsIn(unchanged, object).map(({ path }) => path);

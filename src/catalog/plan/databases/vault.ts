@@ -16,7 +16,7 @@ export const VAULT: Database = {
     portName: /^https?$/,
     command: /(^|[\s/])(vault|bao) server(\s|$)/,
     users: [''],
-    passwordSetting: /^(VAULT|BAO)_DEV_ROOT_TOKEN_ID$/,
+    passwordSetting: /root[-_]?token|^(VAULT|BAO)_TOKEN$/i,
     needsPassword: true,
     forwardsWrites: true,
     http: {

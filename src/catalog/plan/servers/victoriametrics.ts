@@ -11,6 +11,8 @@ export const VICTORIAMETRICS: Database = {
     portName: /^http$/,
     command: /(^|exec )(\S*\/)?victoria-metrics(-prod)?(\s|$)/m,
     users: [],
+    neverSyncs:
+      'VictoriaMetrics keeps the samples of the last seconds in memory by design. Accept that with --max-loss 15s.',
     http: {
       // With a series for each ID, deduplication removes none.
       write: { request: 'POST /api/v1/import/prometheus', body: 'ordinal_check{id="$ID"} 1\n' },

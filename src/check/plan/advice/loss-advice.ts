@@ -23,6 +23,7 @@ export function lossAdvice(finding: Finding, history: History): Advice | undefin
   return (
     misplacedData(history, database) ??
     replicationFault(outcome, loss) ??
+    bufferedByDesign(database, loss) ??
     unsavedData(history, database, outcome) ??
     followedOldDisk(history) ??
     followedDamagedFile(history, database) ??
@@ -62,6 +63,11 @@ function replicationFault({ final }: WriteOutcome, { runs, allBefore }: Loss): s
   }
   if (allBefore?.fault.fault !== 'empty-disk') return undefined;
   return 'A member with an empty volume has become the leader, and the others have copied its empty state. Let a member without data start only as a follower, after a failover.';
+}
+
+function bufferedByDesign(database: DatabaseLayout, { window }: Loss): string | undefined {
+  const isSudden = window?.fault.fault === 'crash' || window?.fault.fault === 'power-loss';
+  return isSudden ? entryFor(database)?.protocol?.neverSyncs : undefined;
 }
 
 /** A write reaches a file within this time if the server keeps a journal. */

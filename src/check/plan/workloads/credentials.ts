@@ -45,7 +45,7 @@ export function findCredentials(
   forAll: GivenCredentials,
 ): Credentials {
   const [{ entry, workload }] = servers;
-  const { passwordSetting, http } = PROTOCOLS[workload];
+  const { passwordSetting, needsPassword, http } = PROTOCOLS[workload];
   const isOwn = Object.values(entry?.credentials ?? {}).some((one) => one !== undefined);
   const given = entry && isOwn ? entry.credentials : forAll;
   const own = servers.flatMap(({ group, container }) => {
@@ -56,8 +56,9 @@ export function findCredentials(
   const nearby = nearbySecrets(subject, servers[0]);
   const settings = [...own, ...nearby];
   const explicit = givenPassword(subject, servers[0], given);
-  const named = own.filter(({ name }) => passwordSetting?.test(name));
-  const passwords = explicit ? [explicit] : [...named, ...passwordsIn(own), ...passwordsIn(nearby)];
+  const named = (needsPassword ? settings : own).filter(({ name }) => passwordSetting?.test(name));
+  const guessed = needsPassword ? [] : [...passwordsIn(own), ...passwordsIn(nearby)];
+  const passwords = explicit ? [explicit] : [...named, ...guessed];
   const context = { server: servers[0], settings, given };
   const logins = explicit ? loginsWith(passwords, context) : guessedLogins(passwords, context);
   return {
