@@ -47,8 +47,10 @@ export async function listFiles(
     if (hidden.has(path)) return;
     if (++entries % ENTRIES_PER_TURN === 0) await nextTurn();
     const stats = lstatSync(file);
-    if (stats.isFile())
-      listing.files.push({ ...factsOf(path, stats), ...(await inspect?.(file, stats.size)) });
+    if (stats.isFile()) {
+      const [facts, more] = [factsOf(path, stats), inspect?.(file, stats.size)];
+      listing.files.push(more ? { ...facts, ...(await more) } : facts);
+    }
     if (!stats.isDirectory()) return;
     const descriptor = openSync(file, constants.O_DIRECTORY | constants.O_NOFOLLOW);
     try {

@@ -70,7 +70,7 @@ async function filesOf(
       mounts.map(({ path }) => path),
     ),
     mounts,
-    files: containers && files.map((file) => ({ ...file, sqlite: undefined })),
+    files: containers && files.map((file) => (file.sqlite ? { ...file, sqlite: undefined } : file)),
     isTruncated: containers?.some(({ claimsTruncated }) => claimsTruncated) ?? false,
     sqlite,
   };

@@ -4,6 +4,7 @@ import { storedFiles } from './data-files.ts';
 import { excuseFor } from './evidence.ts';
 import { filesAt, type History } from './history.ts';
 import { hasAnyPvc, storesOf } from './layout.ts';
+import { outsideFiles } from './rules/data-outside-pvc.ts';
 
 export interface EvidenceGap {
   readonly store: string;
@@ -48,6 +49,8 @@ function earlyGapOf(history: History, store: string): EvidenceGap | undefined {
       `it has stored no files on its PVCs at ${[...paths].join(', ')}, apart from any logs, caches and temporary files`,
   ].find((one) => one !== false);
   if (cause === undefined) return undefined;
+  const [outside] = members.flatMap((member) => outsideFiles(history, member));
+  if (outside) return { store, cause, nextStep: `Mount the PVC where it keeps ${outside.path}.` };
   const refusal = refusalFor(history, store);
   if (refusal === undefined) return { store, cause, nextStep: SUPPLY_WRITES };
   return { store, cause, nextStep: `Let the check write to it: ${refusal}.` };

@@ -114,6 +114,7 @@ async function finish(run: Run): Promise<void> {
   const results = await Promise.allSettled(workloads.map((workload) => compareData(run, workload)));
   for (const result of results) if (result.status === 'rejected') throw result.reason;
   await untilRecovered(run, settleMs).catch(unlessEnded);
+  run.setting.options.onProgress?.(`${run.setting.name}: list the files again`);
   run.record({ kind: 'files', moment: 'after', ...(await listStoredFiles(run.application)) });
 }
 
