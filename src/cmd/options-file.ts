@@ -3,26 +3,21 @@
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 import type { Command, Option } from 'commander';
-import { isJsonObject, type Json } from '../api/meta/object.ts';
+import type { Json } from '../api/meta/object.ts';
 import { errorMessage, type OrdinalError } from '../base/errors.ts';
 import { inputError } from '../host/application/application-source.ts';
 import { OPTIONS_FILE } from '../host/application/resolve-sources.ts';
 import { readYamlMapping } from '../host/application/user-file.ts';
 import { isUrl } from '../host/application/values-files.ts';
-import type { UnexaminedAcceptance } from '../host/repository/unread-declarations.ts';
-import { RULE_NAMES, type Acceptance } from '../lint/plan/finding.ts';
+import { acceptancesOf, type Acceptances } from './acceptances.ts';
 
-export interface OptionsFile {
+export interface OptionsFile extends Acceptances {
   readonly file: string;
-  /** The findings about manifests that the user knows and accepts. */
-  readonly accepted: readonly Acceptance[];
-  /** The applications that need not be examined. */
-  readonly acceptedUnexamined: readonly UnexaminedAcceptance[];
+  /** The workloads over HTTP of `check`, which reads them itself. */
+  readonly http: Json;
 }
 
 const FILE_MIB_MAX = 1;
-/** In `accept`, it stands for an application that cannot be rendered. */
-const NOT_EXAMINED = 'not-examined';
 
 const PATHS = new Set([
   'filename',
@@ -74,8 +69,8 @@ const ALTERNATIVES = [
 export function applyOptionsFile(command: Command, other?: Command): OptionsFile | undefined {
   const content = readOptionsFile(command.getOptionValue('config') as string | undefined);
   if (!content) return undefined;
-  const { options, ...rest } = content;
-  const { file } = rest;
+  const { options, ...entries } = content;
+  const { file } = entries;
   const isOnCommandLine = (name: string) => command.getOptionValueSource(name) === 'cli';
   for (const [key, value] of Object.entries(options)) {
     const option = optionNamed(key, command);
@@ -95,7 +90,7 @@ export function applyOptionsFile(command: Command, other?: Command): OptionsFile
       throw invalid(file, `${key} ${problem}`);
     }
   }
-  return rest;
+  return entries;
 }
 
 export const readAcceptances = (given?: string) => readOptionsFile(given)?.accepted ?? [];
@@ -103,53 +98,23 @@ export const readAcceptances = (given?: string) => readOptionsFile(given)?.accep
 function readOptionsFile(given: string | undefined) {
   const file = given ?? (existsSync(OPTIONS_FILE) ? OPTIONS_FILE : undefined);
   if (file === undefined) return undefined;
-  const { accept = null, ...options } = readYamlMapping({
+  const {
+    accept = null,
+    http = null,
+    ...options
+  } = readYamlMapping({
     path: file,
     name: file,
     mibMax: FILE_MIB_MAX,
     code: 'ORD_CHECK_INPUT',
   });
-  const entries = [accept ?? []].flat().map((one) => acceptanceOf(one, file));
-  const accepted = entries.filter((one) => 'rule' in one);
-  return {
-    file,
-    options,
-    accepted,
-    acceptedUnexamined: entries.flatMap((one) => ('rule' in one ? [] : [one])),
-  };
+  return { file, options, http, ...acceptancesOf(accept, file) };
 }
 
 function optionNamed(key: string, { options }: Command): Option | undefined {
   return options.find(
     (one) => one.name() !== 'config' && [one.name(), one.attributeName()].includes(key),
   );
-}
-
-function acceptanceOf(entry: Json, file: string): Acceptance | UnexaminedAcceptance {
-  const refuse = (problem: string) =>
-    inputError(
-      `${file}: an entry of accept ${problem}`,
-      'write `- { rule: RULE, object: KIND/NAME, reason: TEXT }`; object is optional, and so is `application: NAME`',
-    );
-  if (!isJsonObject(entry)) throw refuse('is not a mapping');
-  const { rule: named, object, application, reason, ...rest } = entry;
-  const [unknown] = Object.keys(rest);
-  if (unknown !== undefined) throw refuse(`has the unknown key "${unknown}"`);
-  const rules = [...RULE_NAMES, NOT_EXAMINED] as const;
-  const rule = rules.find((name) => name === named);
-  if (!rule) throw refuse(`needs one of the rules ${rules.join(', ')}`);
-  if (typeof reason !== 'string' || reason.trim() === '') throw refuse('needs a reason');
-  if (application !== undefined && typeof application !== 'string') {
-    throw refuse('has an application that is not a text');
-  }
-  if (rule === NOT_EXAMINED) {
-    if (application !== undefined && object === undefined) return { application, reason };
-    throw refuse(`for ${NOT_EXAMINED} needs an application, and no object`);
-  }
-  const common = { rule, reason, ...(application !== undefined && { application }) };
-  if (object === undefined) return common;
-  if (typeof object === 'string' && /^[^/]+\/[^/]+$/.test(object)) return { ...common, object };
-  throw refuse('has an object that is not of the form KIND/NAME');
 }
 
 function parse(option: Option, value: Json, folder: string): unknown {
@@ -175,6 +140,6 @@ function parse(option: Option, value: Json, folder: string): unknown {
 }
 
 function invalid(file: string, problem: string): OrdinalError {
-  const action = 'its keys are `accept` and the options in `ordinal check --help`';
+  const action = 'its keys are `accept`, `http` and the options in `ordinal check --help`';
   return inputError(`${file}: ${problem}`, action);
 }

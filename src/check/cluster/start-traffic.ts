@@ -6,6 +6,7 @@ import { secretsInSecrets } from '../../catalog/plan/hide-secrets.ts';
 import { poll } from '../../client/until-seen.ts';
 import type { CheckOptions } from '../check-options.ts';
 import type { Application } from '../observe/application.ts';
+import type { Ids } from '../plan/id-ranges.ts';
 import { groupLayouts, type Layout } from '../plan/layout.ts';
 import type { MemberRead } from '../plan/traffic.ts';
 import { acknowledgedOf, compareReads } from '../plan/write-outcome.ts';
@@ -21,7 +22,7 @@ export interface Traffic {
   readonly workloads: readonly Workload[];
   readonly layout: Layout;
   /** What the members of each database had before the first fault. */
-  readonly firstReads: ReadonlyMap<Workload, readonly MemberRead[]>;
+  readonly firstReads: ReadonlyMap<Workload, { members: readonly MemberRead[]; awaited: Ids }>;
   /** The databases whose members did not agree even then. */
   readonly lagging: ReadonlySet<Workload>;
 }
@@ -52,9 +53,10 @@ export async function startTraffic(
     // One password may be meant for only one of several databases.
     const isPasswordUseless =
       (choice.password ?? choice.passwordSecret) !== undefined && workloads.length === 0;
-    if (refused[0] && (isNamed || isPasswordUseless)) {
-      throw new OrdinalError('ORD_CHECK_WORKLOAD', `before any fault, ${refused[0].reason}`);
-    }
+    const wanted = refused.find(
+      ({ database }) => isNamed || isPasswordUseless || database.workload === 'http',
+    );
+    if (wanted) throw new OrdinalError('ORD_CHECK_WORKLOAD', `before any fault, ${wanted.reason}`);
     if (limits.maxDowntimeMs !== undefined && workloads.length === 0) {
       const cause = refused[0]?.reason ?? 'no database was detected';
       const action = 'choose one with --workload, or give --write and --read';
@@ -81,7 +83,9 @@ export async function startTraffic(
     return {
       workloads,
       layout,
-      firstReads: new Map(synced.map(({ workload, reads }) => [workload, reads])),
+      firstReads: new Map(
+        synced.map(({ workload, reads, awaited }) => [workload, { members: reads, awaited }]),
+      ),
       lagging: new Set(synced.filter(({ isLagging }) => isLagging).map(({ workload }) => workload)),
     };
   } catch (error) {
@@ -107,5 +111,11 @@ async function firstSync(workload: Workload, { signal }: CheckOptions, limitMs: 
       action: '--workload files checks it without writes',
     });
   }
-  return { workload, reads, isLagging: timedOut };
+  // A request that lists nothing useful would make every write look lost.
+  if (workload.database.workload === 'http' && readable.every(({ ids }) => ids.length === 0)) {
+    const message = `before any fault, http.read did not list the acknowledged ID ${acknowledged[0]?.[0]}`;
+    const action = 'correct `read` or `ids` of `http` in the options file';
+    throw new OrdinalError('ORD_CHECK_WORKLOAD', message, { action });
+  }
+  return { workload, reads, awaited: acknowledged, isLagging: timedOut };
 }

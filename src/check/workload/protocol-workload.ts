@@ -1,5 +1,6 @@
 // The workload of a database whose protocol the agent speaks.
 import { sleep, systemClock } from '../../base/clock.ts';
+import { commonTo, unionOf } from '../plan/id-ranges.ts';
 import type { MemberRead, Role, WriteRun } from '../plan/traffic.ts';
 import type { Access, Route } from '../plan/workloads/agent-messages.ts';
 import { findCredentials, loginsLike, type Credentials } from '../plan/workloads/credentials.ts';
@@ -22,6 +23,8 @@ const COLLECT_MS = 100;
 const REROUTE_MS = 500;
 /** Each client has its own range of IDs, which lasts for two days. */
 const IDS_PER_CLIENT = 100_000_000;
+/** Such a number in the answer to a user's request is more likely a time than an ID. */
+const FOREIGN_NUMBER_MIN = 1_000_000_000;
 
 export interface LoggedIn {
   readonly site: Site;
@@ -30,6 +33,8 @@ export interface LoggedIn {
   readonly access: Access & { readonly login: Credentials['logins'][number] };
   /** The part of the usual rate at which it writes. */
   readonly share: number;
+  /** Its position among the independent servers of a group. */
+  readonly index: number;
 }
 
 export class ProtocolWorkload implements Workload {
@@ -37,6 +42,8 @@ export class ProtocolWorkload implements Workload {
   readonly writes: WriteRun[] = [];
   readonly #setting: AgentSetting;
   readonly #share: number;
+  /** Independent servers get different IDs, which shows whether they exchange their data. */
+  readonly #idOffset: number;
   /** The agents that run, and whether each is on a node that is cut off. */
   readonly #agents = new Map<AgentClient, boolean>();
   #agent: AgentClient;
@@ -46,10 +53,12 @@ export class ProtocolWorkload implements Workload {
   #service: ServicePortName | undefined;
   #lastRange = 0;
 
-  constructor(setting: AgentSetting, { site, agent, credentials, access, share }: LoggedIn) {
+  constructor(setting: AgentSetting, loggedIn: LoggedIn) {
+    const { site, agent, credentials, access, share, index } = loggedIn;
     this.database = { ...site.database, credentials: access.login.source };
     this.#setting = setting;
     this.#share = share;
+    this.#idOffset = Math.floor(index * share * IDS_PER_CLIENT);
     this.#site = site;
     this.#credentials = credentials;
     this.#access = access;
@@ -74,7 +83,8 @@ export class ProtocolWorkload implements Workload {
     // The IDs of an earlier workload in the same data would hide the loss of new ones.
     const reads = await this.#agent.call('read', this.#asking);
     const lastIds = reads.map((read) => ('ids' in read ? (read.ids.at(-1)?.[1] ?? 0) : 0));
-    this.#lastRange = Math.floor(Math.max(0, ...lastIds) / IDS_PER_CLIENT);
+    const plausible = lastIds.filter((id) => !this.#readsAnyNumber || id < FOREIGN_NUMBER_MIN);
+    this.#lastRange = Math.floor(Math.max(0, ...plausible) / IDS_PER_CLIENT);
     await this.#chooseService();
     await this.#write(this.#agent, this.#route);
     void this.#follow(this.#agent);
@@ -116,7 +126,7 @@ export class ProtocolWorkload implements Workload {
     const reads = await this.#agent.call('read', this.#asking);
     const unplaced = membersOf(this.#site).filter(({ pod }) => !pod.status?.podIP);
     return [
-      ...reads,
+      ...reads.map((read) => this.#withoutForeignNumbers(read)),
       ...unplaced.map(({ name }) => ({ member: name, error: 'its pod has no IP address' })),
     ];
   }
@@ -135,6 +145,15 @@ export class ProtocolWorkload implements Workload {
 
   close(): void {
     for (const agent of this.#agents.keys()) agent.close();
+  }
+
+  get #readsAnyNumber(): boolean {
+    return this.database.workload === 'http';
+  }
+
+  #withoutForeignNumbers(read: MemberRead): MemberRead {
+    if (!this.#readsAnyNumber || !('ids' in read)) return read;
+    return { ...read, ids: commonTo(read.ids, unionOf(this.writes.map(({ ids }) => ids))) };
   }
 
   get #asking() {
@@ -162,23 +181,25 @@ export class ProtocolWorkload implements Workload {
     const credentials = findCredentials(subject, servers, this.#setting.choice);
     if (JSON.stringify(credentials) === JSON.stringify(this.#credentials)) return;
     const logins = loginsLike(this.#access.login, credentials);
-    const { transports } = credentials;
+    const { transports, http } = credentials;
     const answer = await this.#agent.call('logIn', {
       route: routeByAddress(this.#site),
       logins,
       transports,
+      http,
     });
     const sameKind = transports.findIndex((tls) => !tls === !this.#access.tls);
     const { login, transport } = 'error' in answer ? { login: 0, transport: sameKind } : answer;
     this.#access = {
       login: logins[login] ?? this.#access.login,
       tls: transports[transport] ?? null,
+      http,
     };
     if (!('error' in answer)) this.#credentials = credentials;
   }
 
   async #write(agent: AgentClient, route: Route): Promise<void> {
-    const firstId = ++this.#lastRange * IDS_PER_CLIENT + 1;
+    const firstId = ++this.#lastRange * IDS_PER_CLIENT + this.#idOffset + 1;
     await agent.call('write', { route, access: this.#access, firstId, share: this.#share });
   }
 

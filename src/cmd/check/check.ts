@@ -10,15 +10,21 @@ import { terminalLine } from '../../base/terminal-text.ts';
 import { canBeHidden, secretsInSecrets } from '../../catalog/plan/hide-secrets.ts';
 import type { CheckOptions } from '../../check/check-options.ts';
 import { installerOf, renderingInstaller } from '../../check/cluster/installers.ts';
-import { reportOf, type CheckRecord } from '../../check/plan/check-report.ts';
-import { skippedHistory, type History } from '../../check/plan/history.ts';
+import {
+  reportOf,
+  wantedChangesOf,
+  withChartSettings,
+  type CheckRecord,
+} from '../../check/plan/check-report.ts';
+import { skippedHistory, type History, type Limits } from '../../check/plan/history.ts';
 import { judge } from '../../check/plan/judge.ts';
 import { exitCodeOf, toSeconds, type RunName } from '../../check/plan/report.ts';
 import { plannedStores } from '../../check/plan/stores.ts';
 import { subjectOf } from '../../check/plan/subject.ts';
+import type { HttpEntry } from '../../check/plan/workloads/http-entries.ts';
 import type { Explored } from '../../check/run/explore.ts';
 import { runCheck, type CheckWork } from '../../check/run-check.ts';
-import { hiding } from '../../check/run/run-schedule.ts';
+import { hiding } from '../../check/run/run.ts';
 import type { ToolsWithFolder } from '../../host/application/application-source.ts';
 import { lintSources } from '../../host/application/lint-sources.ts';
 import { renderSource } from '../../host/application/render-source.ts';
@@ -33,19 +39,20 @@ import { secretTextsOf } from '../../host/application/secret-texts.ts';
 import { writeFindings } from '../../host/application/write-findings.ts';
 import { tiedFolder } from '../../host/lifecycle/tied-folder.ts';
 import { unreadDeclarations } from '../../host/repository/unread-declarations.ts';
-import { ordinalCommand } from '../../host/shell/printed-commands.ts';
+import { ordinalCommand, word } from '../../host/shell/printed-commands.ts';
 import type { Acceptance } from '../../lint/plan/finding.ts';
 import type { LintReport } from '../../lint/report/report.ts';
 import { lintText } from '../../lint/report/text.ts';
 import { errorText } from '../command-line.ts';
 import { applyOptionsFile } from '../options-file.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
+import { settingsFor, showGaps } from './chart-advice.ts';
 import { repeatedWords, type CheckFlags } from './check-flags.ts';
 import { clusterCounter, clusterSourceOf } from './clusters.ts';
 import { printReport, printStores } from './print-report.ts';
-import { showMilestone, showProgress, showResult } from './progress.ts';
+import { showMilestone, showProgress, showResult, showWait } from './progress.ts';
 import { readApplication } from './read-application.ts';
-import { assertWritable, setupOf, workloadOf, workOf } from './read-input.ts';
+import { assertWritable, httpOf, setupOf, workloadOf, workOf } from './read-input.ts';
 import { readRecord, saveRecord, saveSchedule } from './saved-files.ts';
 
 interface Invocation {
@@ -53,6 +60,8 @@ interface Invocation {
   readonly flags: CheckFlags;
   readonly tools: ToolsWithFolder;
   readonly accepted: readonly Acceptance[];
+  readonly limits: Limits;
+  readonly http: readonly HttpEntry[];
   readonly secrets: Set<string>;
 }
 
@@ -64,16 +73,22 @@ export async function check(command: Command): Promise<number> {
   let folder: ReturnType<typeof tiedFolder> | undefined;
   try {
     refuseArguments(command.args);
-    const { file, accepted = [] } = applyOptionsFile(command) ?? {};
+    const optionsFile = applyOptionsFile(command);
+    const { file, accepted = [], acceptedInCheck = [] } = optionsFile ?? {};
     if (file !== undefined) warn(`using the options in ${file}`);
     const flags = command.opts<CheckFlags>();
     for (const path of [flags.junit, flags.html, flags.saveHistory])
       if (path !== undefined) assertWritable(path);
-    if (flags.fromHistory !== undefined) return judgeAgain(flags.fromHistory, flags);
+    const limits = limitsOf(flags, acceptedInCheck);
+    if (flags.fromHistory !== undefined) return judgeAgain(flags.fromHistory, flags, limits);
     folder = tiedFolder();
     const tools = { signal, environment: process.env, folder: folder.path };
-    const secrets = new Set(flags.password === undefined ? [] : [flags.password]);
-    return await run({ command, flags, tools, accepted, secrets }).finally(() => showProgress(''));
+    const http = httpOf(optionsFile);
+    const passwords = [flags.password, ...http.map(({ credentials }) => credentials.password)];
+    const secrets = new Set(passwords.filter((one) => one !== undefined));
+    return await run({ command, flags, tools, accepted, limits, http, secrets }).finally(() =>
+      showProgress(''),
+    );
   } catch (error) {
     const lines = errorText(signal.aborted ? signal.reason : error).split('\n');
     process.stderr.write(lines.map(terminalLine).join('\n'));
@@ -84,32 +99,38 @@ export async function check(command: Command): Promise<number> {
 }
 
 /** The limits of this command line replace those with which the history was recorded. */
-function judgeAgain(path: string, flags: CheckFlags): number {
+function judgeAgain(path: string, flags: CheckFlags, limits: Limits): number {
   const record = readRecord(path);
   const given = Object.fromEntries(
-    Object.entries(limitsOf(flags)).filter(([, value]) => value !== undefined),
+    Object.entries(limits).filter(([, value]) => value !== undefined),
   );
   const histories = record.histories.map((one) => ({
     ...one,
+    comparesFiles: one.comparesFiles && flags.workload !== 'none',
     limits: { ...one.limits, ...given },
   }));
   const report = reportOf(
     { ...record, histories },
     (name) => `ordinal check … --only ${name} --keep`,
   );
-  printReport(report, flags, { findings: [], isComplete: true });
+  const advised = withChartSettings(report, record.settings ?? {}, word);
+  printReport(advised, flags, { findings: [], isComplete: true });
   return exitCodeOf(report);
 }
 
-const limitsOf = ({ maxDowntime, maxLoss, notData }: CheckFlags) => ({
+const limitsOf = (
+  { maxDowntime, maxLoss, notData }: CheckFlags,
+  accepted: Limits['accepted'],
+): Limits => ({
   maxDowntimeMs: maxDowntime,
   maxLossMs: maxLoss,
   notData,
+  accepted: accepted?.length ? accepted : undefined,
 });
 
 async function run(invocation: Invocation): Promise<number> {
   const { flags, tools, secrets } = invocation;
-  const [work, workload] = [workOf(flags), workloadOf(flags)];
+  const [work, workload] = [workOf(flags), workloadOf(flags, invocation.http)];
   if (!flags.dryRun) showProgress('reading the application');
   const sources = await readApplication(invocation.command, tools);
   if (flags.dryRun) {
@@ -130,12 +151,17 @@ async function run(invocation: Invocation): Promise<number> {
   const { findings, applications } = await printFindings(invocation, sources);
   const startMs = performance.now();
   const finished: History[] = [];
-  const finish = (outcome: Omit<CheckRecord, 'seconds'>, isComplete: boolean) => {
+  const finish = async (outcome: Omit<CheckRecord, 'seconds'>, isComplete: boolean) => {
     const record = { ...outcome, seconds: toSeconds(performance.now() - startMs) };
     const report = reportOf(record, rerunOf(invocation, record));
+    const settings = await settingsFor(sources.current, wantedChangesOf(report), tools);
     showProgress('');
-    printReport(report, flags, { findings, applications, isComplete });
-    if (flags.saveHistory !== undefined) saveRecord(flags.saveHistory, record);
+    printReport(withChartSettings(report, settings, word), flags, {
+      findings,
+      applications,
+      isComplete,
+    });
+    if (flags.saveHistory !== undefined) saveRecord(flags.saveHistory, { ...record, settings });
     return exitCodeOf(report);
   };
   const onHistory = (history: History) => {
@@ -144,25 +170,25 @@ async function run(invocation: Invocation): Promise<number> {
   };
   let found: Explored | undefined;
   const checking = runCheck(source, options, onHistory, (failure) => (found = failure));
-  const outcome = await checking.catch((error: unknown) => {
+  const outcome = await checking.catch(async (error: unknown) => {
     // CI must not show the report of an earlier run, and a timeout must not hide a failure.
     if (found) finished.push(found.history);
     const cause = errorMessage(tools.signal.aborted ? tools.signal.reason : error);
+    const skip = { cause, isError: true, isInterrupted: tools.signal.aborted };
     const histories = namesOf(work).map(
-      (name) =>
-        finished.find((one) => one.name === name) ?? skippedHistory(name, { cause, isError: true }),
+      (name) => finished.find((one) => one.name === name) ?? skippedHistory(name, skip),
     );
-    finish({ histories, notes: [], exploration: found?.exploration }, false);
+    await finish({ histories, notes: [], exploration: found?.exploration }, false);
     throw error;
   });
-  return finish(outcome, true);
+  return await finish(outcome, true);
 }
 
 const namesOf = (work: CheckWork): readonly RunName[] =>
   'scenarios' in work ? work.scenarios : ['replay' in work ? 'replay' : 'explore'];
 
 async function optionsOf(
-  { flags, tools, secrets }: Invocation,
+  { flags, tools, limits, secrets }: Invocation,
   { current, previous }: Sources,
 ): Promise<Omit<CheckOptions, 'workload'>> {
   return {
@@ -173,7 +199,7 @@ async function optionsOf(
     setup: flags.setup === undefined ? undefined : await setupOf(flags.setup, flags, tools),
     postInstall: flags.postInstall,
     afterRestart: flags.afterRestart,
-    limits: limitsOf(flags),
+    limits,
     timeoutMs: flags.timeout,
     outageMs: flags.outage,
     allowsHostPrograms: flags.images === 'host',
@@ -183,6 +209,8 @@ async function optionsOf(
     makeFolder: () => mkdtempSync(join(tools.folder, 'state-')),
     onProgress: showProgress,
     onMilestone: showMilestone,
+    onWait: showWait,
+    onGaps: (gaps) => showGaps(gaps, current, tools),
   };
 }
 

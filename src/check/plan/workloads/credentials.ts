@@ -1,19 +1,19 @@
 // Lists the logins and the TLS settings that a database may accept, the most likely first.
 import { nameOf, namespaceOf } from '../../../api/meta/object.ts';
 import { PROTOCOLS } from '../../../catalog/plan/catalog.ts';
+import type { HttpWorkload } from '../../../catalog/plan/http-workload.ts';
 import { mayBeLogin } from '../../../catalog/plan/secret-names.ts';
 import type { Subject } from '../subject.ts';
 import type { Login, Tls } from './agent-messages.ts';
 import { stemOf } from './related-groups.ts';
 import type { Server } from './servers.ts';
-import { entriesOf, settingsInFile, settingsOf, type Setting } from './settings.ts';
-
-export interface GivenCredentials {
-  readonly user?: string | undefined;
-  readonly password?: string | undefined;
-  /** `NAME/KEY`. */
-  readonly passwordSecret?: string | undefined;
-}
+import {
+  entriesOf,
+  settingsInFile,
+  settingsOf,
+  type GivenCredentials,
+  type Setting,
+} from './settings.ts';
 
 export interface Credentials {
   readonly logins: readonly (Login & { readonly source: string })[];
@@ -21,6 +21,8 @@ export interface Credentials {
   readonly transports: readonly (Tls | null)[];
   /** Where the most likely password comes from, in words. */
   readonly source: string;
+  /** The requests, if the workload is one over HTTP. */
+  readonly http?: HttpWorkload | undefined;
 }
 
 /** Each wrong login costs a round trip, and some servers delay their answer. */
@@ -40,8 +42,12 @@ const TLS_SWITCH = /(^|[-_.])(tls|ssl)([-_.]|$|mode)|cert[-_]?file$/i;
 export function findCredentials(
   subject: Subject,
   servers: readonly [Server, ...Server[]],
-  given: GivenCredentials,
+  forAll: GivenCredentials,
 ): Credentials {
+  const [{ entry, workload }] = servers;
+  const { passwordSetting, needsPassword, http } = PROTOCOLS[workload];
+  const isOwn = Object.values(entry?.credentials ?? {}).some((one) => one !== undefined);
+  const given = entry && isOwn ? entry.credentials : forAll;
   const own = servers.flatMap(({ group, container }) => {
     const { containers, initContainers } = group.podSpec;
     const others = [...containers, ...(initContainers ?? [])].filter((one) => one !== container);
@@ -50,13 +56,16 @@ export function findCredentials(
   const nearby = nearbySecrets(subject, servers[0]);
   const settings = [...own, ...nearby];
   const explicit = givenPassword(subject, servers[0], given);
-  const passwords = explicit ? [explicit] : [...passwordsIn(own), ...passwordsIn(nearby)];
+  const named = (needsPassword ? settings : own).filter(({ name }) => passwordSetting?.test(name));
+  const guessed = needsPassword ? [] : [...passwordsIn(own), ...passwordsIn(nearby)];
+  const passwords = explicit ? [explicit] : [...named, ...guessed];
   const context = { server: servers[0], settings, given };
   const logins = explicit ? loginsWith(passwords, context) : guessedLogins(passwords, context);
   return {
     logins: logins.flatMap((login) => withDatabases(login, context)),
     transports: transportsIn(own, nearby),
     source: (explicit ?? memberKey(context) ?? passwords[0])?.source ?? NO_PASSWORD,
+    http: entry?.requests ?? http,
   };
 }
 
