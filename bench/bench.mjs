@@ -137,6 +137,7 @@ try {
   runProgram('check-writes.mjs');
   runProgram('lint.mjs');
   runProgram('lint-repository.mjs');
+  runProgram('audit.mjs');
   runProgram('many-pods.mjs');
   runProgram('library.mjs');
   runProgram('sets.mjs', { words: against });

@@ -1,5 +1,7 @@
 // Reads the list `accept` of the options file: what the user knows, and accepts with a reason.
 import { isJsonObject, type Json } from '../api/meta/object.ts';
+import { OWN_RULE_NAMES } from '../audit/plan/finding.ts';
+import type { AuditAcceptance } from '../audit/plan/judge-cluster.ts';
 import { ACCEPTABLE, type Accepted } from '../check/plan/history.ts';
 import { inputError } from '../host/application/application-source.ts';
 import type { UnexaminedAcceptance } from '../host/repository/unread-declarations.ts';
@@ -10,51 +12,69 @@ export interface Acceptances {
   readonly accepted: readonly Acceptance[];
   /** What only `check` finds. */
   readonly acceptedInCheck: readonly Accepted[];
+  /** Findings about a cluster. */
+  readonly acceptedInAudit: readonly AuditAcceptance[];
   /** The applications that need not be examined. */
   readonly acceptedUnexamined: readonly UnexaminedAcceptance[];
+  /** The reasons, by the resources that `audit` need not read. */
+  readonly acceptedUnread: ReadonlyMap<string, string>;
 }
 
-type Entry = Acceptance | Accepted | UnexaminedAcceptance;
-
-/** This rule stands for an application that cannot be rendered. */
+/** This rule stands for an application that cannot be rendered, or a resource that cannot be read. */
 const NOT_EXAMINED = 'not-examined';
-const RULES = [...RULE_NAMES, ...ACCEPTABLE, NOT_EXAMINED] as const;
+const RULES = [...RULE_NAMES, ...ACCEPTABLE, ...OWN_RULE_NAMES, NOT_EXAMINED] as const;
+const TARGETS = ['object', 'namespace', 'application', 'resource'] as const;
+
+type Entry = Partial<Record<(typeof TARGETS)[number], string>> & {
+  readonly rule: (typeof RULES)[number];
+  readonly reason: string;
+};
 
 export function acceptancesOf(accept: Json, file: string): Acceptances {
   const entries = [accept ?? []].flat().map((one) => entryOf(one, file));
+  const about = <Rule extends Entry['rule']>(rules: readonly Rule[]) =>
+    entries.filter((one): one is Entry & { rule: Rule } => rules.includes(one.rule as Rule));
+  const gaps = about([NOT_EXAMINED]);
   return {
-    accepted: entries.filter((one): one is Acceptance => 'rule' in one && !isOfCheck(one)),
-    acceptedInCheck: entries.filter(isOfCheck),
-    acceptedUnexamined: entries.flatMap((one) => ('rule' in one ? [] : [one])),
+    accepted: about(RULE_NAMES),
+    acceptedInCheck: about(ACCEPTABLE),
+    acceptedInAudit: about([...RULE_NAMES, ...OWN_RULE_NAMES]).filter(
+      ({ application }) => application === undefined,
+    ),
+    acceptedUnexamined: gaps.flatMap(({ application, reason }) =>
+      application === undefined ? [] : { application, reason },
+    ),
+    acceptedUnread: new Map(
+      gaps.flatMap(({ resource, reason }) => (resource === undefined ? [] : [[resource, reason]])),
+    ),
   };
 }
-
-const isOfCheck = (one: Entry): one is Accepted =>
-  'rule' in one && ACCEPTABLE.some((rule) => rule === one.rule);
 
 function entryOf(entry: Json, file: string): Entry {
   const refuse = (problem: string) =>
     inputError(
       `${file}: an entry of accept ${problem}`,
-      'write `- { rule: RULE, object: KIND/NAME, reason: TEXT }`; object is optional, and so is `application: NAME`',
+      'write `- { rule: RULE, object: KIND/NAME, reason: TEXT }`; object is optional, and so are `namespace: NAME` and `application: NAME`',
     );
   if (!isJsonObject(entry)) throw refuse('is not a mapping');
-  const { rule: named, object, application, reason, ...rest } = entry;
-  const [unknown] = Object.keys(rest);
+  const { rule: named, reason, ...targets } = entry;
+  const unknown = Object.keys(targets).find((key) => !TARGETS.some((one) => one === key));
   if (unknown !== undefined) throw refuse(`has the unknown key "${unknown}"`);
   const rule = RULES.find((name) => name === named);
   if (!rule) throw refuse(`needs one of the rules ${RULES.join(', ')}`);
   if (typeof reason !== 'string' || reason.trim() === '') throw refuse('needs a reason');
-  if (application !== undefined && typeof application !== 'string') {
-    throw refuse('has an application that is not a text');
+  const { object, ...names } = targets;
+  if (object !== undefined && !(typeof object === 'string' && /^[^/]+\/[^/]+$/.test(object))) {
+    throw refuse('has an object that is not of the form KIND/NAME');
   }
-  if (rule === NOT_EXAMINED) {
-    if (application !== undefined && object === undefined) return { application, reason };
-    throw refuse(`for ${NOT_EXAMINED} needs an application, and no object`);
+  const [mistyped] = Object.entries(names).find(([, value]) => typeof value !== 'string') ?? [];
+  if (mistyped !== undefined) throw refuse(`needs a text for ${mistyped}`);
+  const keys = Object.keys(targets).join();
+  if (rule === NOT_EXAMINED && keys !== 'application' && keys !== 'resource') {
+    throw refuse(`for ${NOT_EXAMINED} needs an application or a resource, and nothing else`);
   }
-  const common = { rule, reason, ...(application !== undefined && { application }) } as
-    Acceptance | Accepted;
-  if (object === undefined) return common;
-  if (typeof object === 'string' && /^[^/]+\/[^/]+$/.test(object)) return { ...common, object };
-  throw refuse('has an object that is not of the form KIND/NAME');
+  if (rule !== NOT_EXAMINED && 'resource' in targets) {
+    throw refuse(`has a resource, which is only for ${NOT_EXAMINED}`);
+  }
+  return { rule, reason, ...targets };
 }

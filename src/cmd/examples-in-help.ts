@@ -40,6 +40,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   container: ['ordinal container build'],
   'container build': ['ordinal container build --in podman --tag ordinal-cluster:dev'],
   'container serve': ['ordinal container serve --hand-out nobody'],
+  audit: ['ordinal audit', 'ordinal audit -n shop --max-age 2h --output json'],
   why: ['ordinal why', 'ordinal why sts/web', 'ordinal why pod/web-0 --to svc/db:5432'],
   watch: ['ordinal watch sts/web'],
   plan: ['ordinal plan -f web.yaml', 'ordinal plan --release db --chart ./chart'],

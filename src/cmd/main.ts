@@ -4,6 +4,7 @@ import type { Command } from 'commander';
 import type { ProgramHost } from '../host/run-program.ts';
 import { runCommandLine } from './command-line.ts';
 import { adoptCommand } from './commands/adopt.ts';
+import { auditCommand } from './commands/audit.ts';
 import { backupCommand } from './commands/backup.ts';
 import { breakCommand } from './commands/break.ts';
 import { checkCommand } from './commands/check.ts';
@@ -64,6 +65,7 @@ export function visibleCommands(host?: ProgramHost): Command[] {
       doctorCommand,
     ],
     'Inspect and troubleshoot any cluster:': [
+      auditCommand,
       whyCommand,
       watchCommand,
       planCommand,

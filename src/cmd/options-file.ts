@@ -95,7 +95,7 @@ export function applyOptionsFile(command: Command, other?: Command): OptionsFile
 
 export const readAcceptances = (given?: string) => readOptionsFile(given)?.accepted ?? [];
 
-function readOptionsFile(given: string | undefined) {
+export function readOptionsFile(given: string | undefined) {
   const file = given ?? (existsSync(OPTIONS_FILE) ? OPTIONS_FILE : undefined);
   if (file === undefined) return undefined;
   const {

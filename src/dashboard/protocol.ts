@@ -375,6 +375,21 @@ interface Topic<Params, Data, Input = never> {
 
 type Nothing = Record<string, never>;
 
+/** The result of an audit. */
+export interface RiskView {
+  /** The first row is the head. */
+  readonly table: readonly (readonly string[])[];
+  readonly groups: readonly {
+    readonly rule: string;
+    readonly severity: 'error' | 'warning';
+    readonly objects: string;
+    readonly message: string;
+    readonly steps: readonly { readonly how: string; readonly commands: readonly string[] }[];
+  }[];
+  readonly notes: readonly string[];
+  readonly summary: string;
+}
+
 export interface Topics {
   readonly cluster: Topic<Nothing, ClusterView>;
   readonly rows: Topic<Nothing, RowsPatch>;
@@ -385,6 +400,8 @@ export interface Topics {
   readonly events: Topic<Ref, readonly EventView[]>;
   readonly happenings: Topic<Ref, readonly HappeningView[]>;
   readonly volumes: Topic<Filter, Listed<VolumeRow>>;
+  /** Another round repeats it. */
+  readonly audit: Topic<{ readonly namespace: string; readonly round: number }, RiskView>;
   readonly snapshots: Topic<Filter, Listed<SnapshotRow>>;
   readonly services: Topic<Filter, Listed<ServiceRow>>;
   readonly nodes: Topic<Filter, Listed<NodeRow>>;

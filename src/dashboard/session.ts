@@ -7,6 +7,7 @@ import type { WriteStep } from '../explain/written.ts';
 import type { Programs } from './actions/job.ts';
 import { ClusterState } from './cluster/cluster-state.ts';
 import { actionTopics } from './topics/action-topics.ts';
+import { auditTopic } from './topics/audit-topic.ts';
 import { lessonTopics, type LessonOnPage } from './topics/lesson-topics.ts';
 import { streamTopics } from './topics/stream-topics.ts';
 import type { Handlers } from './topics/topic.ts';
@@ -46,6 +47,7 @@ export async function startSession(
   const handlers = {
     ...viewTopics(state, { write, context, contexts, hasLesson: lesson !== undefined }),
     ...actionTopics({ state, cluster, isOneNamespace, programs, write, signal }),
+    ...auditTopic({ cluster, clock, write, isOneNamespace }),
     ...streamTopics(state, connection),
     ...lessonTopics(lesson),
   };

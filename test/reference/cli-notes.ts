@@ -29,6 +29,7 @@ export const NOTES: Readonly<Record<string, string>> = {
   'image controller': 'See [Build the image](controller.md#build-the-image).',
   container: see('Running the cluster as a service', 'containers.md#as-a-service'),
   doctor: 'See [Supported machines](machines.md).',
+  audit: see('the guide', 'audit.md'),
   why:
     `The object can be \`TYPE/NAME\`, a name or a type. ` +
     `It exits with 0 even if it finds problems. ${see('the guide', 'why.md')}`,

@@ -1,5 +1,6 @@
 // All scenarios, and the ways to choose among them.
 import { argoCdScenario } from './argo-cd.ts';
+import { auditScenario } from './audit.ts';
 import { backupScenarios } from './backups.ts';
 import { chartUpgradeScenarios } from './chart-upgrades.ts';
 import type { Cluster } from './cluster.ts';
@@ -38,6 +39,7 @@ export const scenarios: readonly Scenario[] = [
   ...databaseRecoveryScenarios,
   argoCdScenario,
   retainedCopiesScenario,
+  auditScenario,
 ];
 
 export interface Selection {

@@ -4,6 +4,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import type { ClusterView } from '../protocol.ts';
 import { isConnected, useTopic } from './connection.ts';
 import { KEYS, onKey, showsHelp } from './keys.ts';
+import { AuditPage } from './overview/audit-page.tsx';
 import { NodesPage } from './overview/nodes-page.tsx';
 import { OverviewPage } from './overview/overview-page.tsx';
 import { ServicesPage } from './overview/services-page.tsx';
@@ -24,6 +25,7 @@ const PAGES = {
   learn: 'Lesson',
   '': 'Sets',
   volumes: 'Volumes',
+  audit: 'Audit',
   services: 'Services',
   nodes: 'Nodes',
   plan: 'Plan',
@@ -61,6 +63,7 @@ function Page() {
   const [kind = '', namespace = '', name, tab] = place.value;
   if (kind === 'learn') return <LearnPage />;
   if (kind === 'volumes') return <VolumesPage />;
+  if (kind === 'audit') return <AuditPage />;
   if (kind === 'services') return <ServicesPage />;
   if (kind === 'nodes') return <NodesPage />;
   if (kind === 'plan') return <PlanPage key={place.value.join('/')} />;

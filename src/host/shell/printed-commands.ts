@@ -97,7 +97,7 @@ export function ordinalCommand(...args: readonly string[]): string {
 }
 
 const VERBS =
-  'adopt|backup|break|container|controller|df|doctor|down|example|heal|image|install|integration|' +
+  'adopt|audit|backup|break|container|controller|df|doctor|down|example|heal|image|install|integration|' +
   'kubeconfig|learn|link|logs|ls|mend|move|plan|reassign|reset|restore|rollout|run|save|status|ui|uninstall|up|watch|why';
 
 /** A sentence that tells people to type `ordinal …`, with what they have to type here. */

@@ -1,9 +1,15 @@
 // Matches the `accept` entries of the options file with findings.
-import { nameOf, type KubernetesObject } from '../../api/meta/object.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
 import type { Acceptance, Finding } from './finding.ts';
+
+/** Followed by the name of a rule. The value of the annotation is the reason. */
+export const ACCEPT_ANNOTATION = 'lint.ordinal.dev/accept-';
+
+export type Target = Pick<Acceptance, 'object' | 'namespace'>;
 
 const SHORT_KINDS: Readonly<Record<string, string>> = {
   PersistentVolumeClaim: 'pvc',
+  PersistentVolume: 'pv',
   PodDisruptionBudget: 'pdb',
   StatefulSet: 'sts',
   OrdinalSet: 'oset',
@@ -20,7 +26,8 @@ export function misdirected(accepted: readonly Acceptance[], findings: readonly 
   });
 }
 
-export function isAbout({ object: named }: Acceptance, object: KubernetesObject): boolean {
+export function isAbout({ object: named, namespace }: Target, object: KubernetesObject): boolean {
+  if (namespace !== undefined && namespace !== namespaceOf(object)) return false;
   const kinds = [object.kind.toLowerCase(), SHORT_KINDS[object.kind]];
   const [kind = '', name] = named?.split('/') ?? [];
   return named === undefined || (name === nameOf(object) && kinds.includes(kind.toLowerCase()));

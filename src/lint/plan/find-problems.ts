@@ -1,5 +1,5 @@
 // Applies all rules, and marks the findings that the user has accepted.
-import { isAbout } from './acceptance.ts';
+import { ACCEPT_ANNOTATION, isAbout } from './acceptance.ts';
 import { changeOf, withoutUpgrade, type Change, type Rule } from './change.ts';
 import {
   RULE_NAMES,
@@ -63,9 +63,6 @@ const IMPLEMENTATIONS: Record<RuleName, Rule> = {
   'pvc-deleted-on-uninstall': pvcDeletedOnUninstall,
   'version-in-immutable-field': versionInImmutableField,
 };
-
-/** Followed by the name of a rule. The value of the annotation is the reason. */
-const ACCEPT_ANNOTATION = 'lint.ordinal.dev/accept-';
 
 /** These find what a chart does in each upgrade, when it is upgraded to itself. */
 const OF_EACH_UPGRADE = new Set<RuleName>([

@@ -86,6 +86,8 @@ export interface Acceptance {
   readonly rule: RuleName;
   /** `KIND/NAME`. Absent: any object. */
   readonly object?: string;
+  /** Absent: any namespace. */
+  readonly namespace?: string;
   /** The name of an application of a repository. Absent: any application. */
   readonly application?: string;
   readonly reason: string;

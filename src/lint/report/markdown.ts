@@ -50,13 +50,13 @@ function findingParagraphs(finding: WrittenFinding): string[] {
   ];
 }
 
-const stepParagraphs = (step: WrittenStep) => [
+export const stepParagraphs = (step: WrittenStep) => [
   escaped(stepText(step)),
   ...(step.commands.length === 0 ? [] : [codeBlock(step.commands)]),
 ];
 
 /** Names come from the chart, and must not become markup, links or mentions. */
-function escaped(text: string): string {
+export function escaped(text: string): string {
   return text
     .replaceAll(/\s+/g, ' ')
     .split(/(`helm [a-z ]+`)/)

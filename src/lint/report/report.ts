@@ -12,8 +12,8 @@ export interface WrittenStep {
   readonly line?: number;
 }
 
-export interface WrittenFinding {
-  readonly rule: RuleName;
+export interface WrittenFinding<Rule extends string = RuleName> {
+  readonly rule: Rule;
   readonly severity: 'error' | 'warning';
   /** `statefulset/db`. */
   readonly object: string;
@@ -96,7 +96,7 @@ export interface View {
 export const shownFindings = ({ findings }: LintReport, { folds }: View) =>
   findings.filter(({ unchanged }) => !(folds && unchanged));
 
-const counted = (count: number, noun: string) =>
+export const counted = (count: number, noun: string) =>
   `${count === 0 ? 'no' : count} ${noun}${count === 1 ? '' : 's'}`;
 
 /** One line: what was found, and what was examined. */

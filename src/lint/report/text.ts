@@ -15,16 +15,18 @@ import {
   type WrittenStep,
 } from './report.ts';
 
+export const stepLines = (step: WrittenStep) => [
+  `  → ${stepText(step)}`,
+  ...step.commands.map((command) => `      ${command}`),
+];
+
 function findingLines(finding: WrittenFinding): string[] {
   const { severity, object, rule, message, steps } = finding;
   const origin = originText(finding);
   return [
     `${severity}: ${object} [${rule}]${origin && ` in ${origin}`}`,
     `  ${message}`,
-    ...steps.flatMap((step) => [
-      `  → ${stepText(step)}`,
-      ...step.commands.map((command) => `      ${command}`),
-    ]),
+    ...steps.flatMap(stepLines),
   ];
 }
 

@@ -1,0 +1,79 @@
+// Small clusters for the tests of the audit.
+import { judgeCluster } from './plan/judge-cluster.ts';
+import { writeReport } from './report/write-report.ts';
+
+const HOUR_MS = 3_600_000;
+const NOW_MS = Date.parse('2026-06-10T12:00:00Z');
+export const hoursAgo = (hours: number) => new Date(NOW_MS - hours * HOUR_MS).toISOString();
+
+/** `type` is as in `velero.io/v1 Backup`. */
+export function object(type: string, name: string, { metadata = {}, ...rest }: any = {}) {
+  const [apiVersion, kind] = type.split(' ');
+  const basics = { name, namespace: 'shop', uid: `uid-${name}`, creationTimestamp: hoursAgo(1000) };
+  return { apiVersion, kind, metadata: { ...basics, ...metadata }, ...rest };
+}
+
+export const claim = (name: string, metadata = {}) =>
+  object('v1 PersistentVolumeClaim', name, {
+    metadata,
+    spec: { volumeName: `pv-${name}`, storageClassName: 'disk' },
+    status: { phase: 'Bound', capacity: { storage: '1Gi' } },
+  });
+
+export const persistent = (name: string, spec = {}, phase = 'Bound') =>
+  object('v1 PersistentVolume', `pv-${name}`, {
+    metadata: { namespace: undefined },
+    spec: {
+      capacity: { storage: '1Gi' },
+      persistentVolumeReclaimPolicy: 'Delete',
+      claimRef: { namespace: 'shop', name },
+      ...spec,
+    },
+    status: { phase },
+  });
+
+const containers = [{ name: 'main', image: 'app', readinessProbe: { tcpSocket: { port: 1 } } }];
+
+export const set = (spec = {}, metadata = {}) =>
+  object('apps/v1 StatefulSet', 'db', {
+    metadata,
+    spec: {
+      replicas: 1,
+      template: { metadata: { labels: { app: 'db' } }, spec: { containers } },
+      volumeClaimTemplates: [{ metadata: { name: 'data' } }],
+      ...spec,
+    },
+  });
+
+export const member = (ordinal: number, nodeName = `node-${ordinal}`) =>
+  object('v1 Pod', `db-${ordinal}`, {
+    metadata: {
+      ownerReferences: [{ kind: 'StatefulSet', name: 'db', uid: 'uid-db', controller: true }],
+    },
+    spec: {
+      nodeName,
+      containers,
+      volumes: [{ name: 'data', persistentVolumeClaim: { claimName: `data-db-${ordinal}` } }],
+    },
+  });
+
+export const DATABASE = [set(), member(0), claim('data-db-0'), persistent('data-db-0')];
+
+export function audit(objects: any[], { usage = {}, unread = [], accepted = [] }: any = {}) {
+  const lists = new Map<string, any[]>([['cronjobs.batch', []]]);
+  for (const one of objects) {
+    const plural = `${one.kind.toLowerCase()}s`.replace(/sss$/, 'sses');
+    const resource = [plural, ...one.apiVersion.split('/').slice(0, -1)].join('.');
+    lists.set(resource, [...(lists.get(resource) ?? []), one]);
+  }
+  const gaps = unread.map((resource: string) => ({ resource, reason: 'refused' }));
+  const inventory = { objects: lists, usage: new Map<string, any>(Object.entries(usage)), gaps };
+  const judgement = judgeCluster(inventory, { nowMs: NOW_MS, maxAgeMs: 26 * HOUR_MS, accepted });
+  return writeReport(judgement, {
+    acceptedGaps: new Map(),
+    write: ({ how, commands }) => ({
+      how,
+      commands: commands.map(({ program, args }) => [program, ...args].join(' ')),
+    }),
+  });
+}

@@ -1,0 +1,61 @@
+// Asks all backup tools about a volume.
+import { lacksAny, timeOf, type Inventory } from '../inventory.ts';
+import type { Volume } from '../volume.ts';
+import { cloudNativePg } from './cloudnative-pg.ts';
+import { k8up } from './k8up.ts';
+import { longhorn } from './longhorn.ts';
+import { ordinalSchedules } from './ordinal.ts';
+import { velero } from './velero.ts';
+import { volsync } from './volsync.ts';
+
+export const BACKUP_SOURCES = [ordinalSchedules, velero, volsync, k8up, longhorn, cloudNativePg];
+
+export interface Backups {
+  readonly last: { readonly by: string; readonly atMs: number } | undefined;
+  /** Whole sentences about what looks like a backup, but is none. */
+  readonly doubts: readonly string[];
+  /** The volume holds backups. */
+  readonly isTarget: boolean;
+}
+
+export interface Search {
+  readonly searched: readonly string[];
+  readonly notInstalled: readonly string[];
+  readonly unreadable: readonly string[];
+}
+
+export function searchOf(inventory: Inventory): Search {
+  const states = BACKUP_SOURCES.map(({ name, resources }) => {
+    if (lacksAny(inventory, resources)) return { name, state: 'unreadable' };
+    const isServed = resources.some((one) => inventory.objects.has(one));
+    return { name, state: isServed ? 'searched' : 'notInstalled' };
+  });
+  const names = (wanted: keyof Search) =>
+    states.filter(({ state }) => state === wanted).map(({ name }) => name);
+  return {
+    searched: names('searched'),
+    notInstalled: names('notInstalled'),
+    unreadable: names('unreadable'),
+  };
+}
+
+export function backupFinder(inventory: Inventory): (volume: Volume) => Backups {
+  const indexes = BACKUP_SOURCES.map((one) => ({ by: one.name, find: one.index(inventory) }));
+  return (volume) => {
+    let [last, isTarget]: [Backups['last'], boolean] = [undefined, false];
+    const doubts = new Set<string>();
+    for (const { by, find } of indexes) {
+      for (const trace of find(volume)) {
+        if ('isTarget' in trace) isTarget = true;
+        else if ('doubt' in trace) doubts.add(trace.doubt);
+        else if (trace.atMs < (trace.dataSinceMs ?? createdMs(volume))) {
+          doubts.add(`A backup by ${by} is older than this volume.`);
+        } else if (!last || trace.atMs > last.atMs) last = { by, atMs: trace.atMs };
+      }
+    }
+    return { last, doubts: [...doubts], isTarget };
+  };
+}
+
+/** A volume that an administrator has prepared is older than its data, so the PVC counts. */
+const createdMs = ({ claim }: Volume) => timeOf(claim.metadata.creationTimestamp) ?? 0;

@@ -1,0 +1,24 @@
+// K8up has a Snapshot for each snapshot in its restic repository. It mounts a PVC at /data/NAME.
+import { nameOf, namespaceOf } from '../../../api/meta/object.ts';
+import { fieldOf, textsAt } from '../../../lint/plan/effect/fields.ts';
+import { objectsOf, timeOf } from '../inventory.ts';
+import { copyAt, Traces, type BackupSource } from './source.ts';
+
+const SNAPSHOTS = 'snapshots.k8up.io';
+
+export const k8up: BackupSource = {
+  name: 'K8up',
+  resources: [SNAPSHOTS],
+  index(inventory) {
+    const traces = new Traces();
+    for (const snapshot of objectsOf(inventory, SNAPSHOTS)) {
+      for (const path of textsAt(snapshot, 'spec.paths')) {
+        // The folder can be configured. The output of a backup command is a file at the root.
+        const name = /^\/.+\/([^/]+)$/.exec(path)?.[1];
+        if (name === undefined) continue;
+        traces.add(namespaceOf(snapshot), name, copyAt(timeOf(fieldOf(snapshot, 'spec.date'))));
+      }
+    }
+    return ({ claim }) => traces.of(namespaceOf(claim), nameOf(claim));
+  },
+};

@@ -1,0 +1,68 @@
+// Applies all rules to what was read, and marks the findings that the user has accepted.
+import { keyOf } from '../../api/meta/object.ts';
+import { ACCEPT_ANNOTATION, isAbout, type Target } from '../../lint/plan/acceptance.ts';
+import { backupFinder, searchOf } from './backups/find-backups.ts';
+import { deletersOf } from './deleters.ts';
+import { AUDIT_RULES, type AuditFinding, type Facts } from './finding.ts';
+import type { Inventory } from './inventory.ts';
+import { backups } from './rules/backups.ts';
+import { deletedOnUninstall, terminatingClaims } from './rules/deletions.ts';
+import { nearlyFull } from './rules/nearly-full.ts';
+import { membersOnOneNode } from './rules/one-node.ts';
+import { standingRules } from './rules/standing.ts';
+import { releasedVolumes, unusedClaims } from './rules/unused.ts';
+import { volumesOf } from './volume.ts';
+
+export interface AuditAcceptance extends Target {
+  readonly rule: string;
+  readonly reason: string;
+}
+
+export interface Criteria extends Pick<Facts, 'nowMs' | 'maxAgeMs'> {
+  readonly accepted: readonly AuditAcceptance[];
+}
+
+export interface Judgement {
+  readonly facts: Facts;
+  /** The worst first. */
+  readonly findings: readonly AuditFinding[];
+}
+
+const RULES = [
+  terminatingClaims,
+  backups,
+  nearlyFull,
+  membersOnOneNode,
+  releasedVolumes,
+  unusedClaims,
+  standingRules,
+  deletedOnUninstall,
+];
+const ORDER = Object.keys(AUDIT_RULES);
+
+export function judgeCluster(inventory: Inventory, criteria: Criteria): Judgement {
+  const backupsOf = backupFinder(inventory);
+  const volumes = volumesOf(inventory).map((volume) => ({
+    ...volume,
+    backups: backupsOf(volume),
+    deleters: deletersOf(volume),
+  }));
+  const facts = { ...criteria, inventory, volumes, search: searchOf(inventory) };
+  const rank = ({ severity, rule }: AuditFinding) =>
+    (severity === 'error' ? 0 : ORDER.length) + ORDER.indexOf(rule);
+  const findings = RULES.flatMap((rule) => rule(facts))
+    .map((finding) => withAcceptance(finding, criteria.accepted))
+    .sort((a, b) => rank(a) - rank(b) || (keyOf(a.object) < keyOf(b.object) ? -1 : 1));
+  return { facts, findings };
+}
+
+function withAcceptance(finding: AuditFinding, entries: readonly AuditAcceptance[]): AuditFinding {
+  const { rule, object, related = [] } = finding;
+  const accepted = [object, ...related]
+    .flatMap((one) => [
+      one.metadata.annotations?.[`${ACCEPT_ANNOTATION}${rule}`],
+      entries.find((entry) => entry.rule === rule && isAbout(entry, one))?.reason,
+    ])
+    .find((reason) => reason !== undefined && reason.trim() !== '');
+  return accepted === undefined ? finding : { ...finding, accepted };
+}

@@ -1,0 +1,106 @@
+// Reads what the rules need. It sends only GET requests, and never asks for a Secret.
+import type { Pod } from '../api/generated/types.ts';
+import type { KubernetesObject } from '../api/meta/object.ts';
+import { ignoring, isForbidden } from '../api/meta/status-error.ts';
+import type { ResourceDefinition } from '../api/resource-definition.ts';
+import { builtinResources, namespaces, persistentVolumeClaims } from '../api/resources.ts';
+import { cronJobs, daemonSets } from '../api/other-resources.ts';
+import { errorMessage } from '../base/errors.ts';
+import type { Client } from '../client/client.ts';
+import { listAll } from '../client/list-all.ts';
+import { discoverKinds } from '../client/served-kinds.ts';
+import { BACKUP_SOURCES } from './plan/backups/find-backups.ts';
+import { WORKLOAD_RESOURCES, type Gap, type Inventory } from './plan/inventory.ts';
+import { gapOf, readUsage, type Reading } from './read-usage.ts';
+
+export interface Scope {
+  /** Absent: all. */
+  readonly namespace?: string | undefined;
+  /** It is examined in place of all namespaces if the user may not list those. */
+  readonly ownNamespace: string;
+}
+
+const CLAIMS = 'persistentvolumeclaims';
+const WANTED = new Set([
+  'persistentvolumes',
+  'storageclasses.storage.k8s.io',
+  'pods',
+  'configmaps',
+  'poddisruptionbudgets.policy',
+  ...WORKLOAD_RESOURCES,
+  ...BACKUP_SOURCES.flatMap(({ resources }) => resources),
+]);
+const CENTRAL = new Set(BACKUP_SOURCES.flatMap((one) => (one.isCentral ? one.resources : [])));
+const BUILT_IN = [...builtinResources, cronJobs, daemonSets];
+
+const fullName = ({ resource, group }: ResourceDefinition) =>
+  group === '' ? resource : `${resource}.${group}`;
+
+const groupOf = (resource: string) => resource.slice(resource.indexOf('.') + 1);
+
+/** Throws StatusError if the namespace does not exist, or if its PVCs cannot be listed. */
+export async function readInventory(scope: Scope, reading: Reading): Promise<Inventory> {
+  const { client, signal } = reading;
+  const gaps: Gap[] = [];
+  const list = async (kind: ResourceDefinition, namespace: string | undefined) => {
+    const selection = kind.namespaced && namespace !== undefined ? { namespace } : {};
+    return (await listAll(client.resource(kind), selection, { signal })).items;
+  };
+  const namespace = await namespaceToExamine(scope, reading);
+  if (namespace !== scope.namespace) {
+    const reason = `you may not list the PVCs of all namespaces, so only ${namespace} was examined`;
+    gaps.push({ resource: 'namespaces', reason });
+  }
+  const objects = new Map<string, KubernetesObject[]>();
+  const read = async (kind: ResourceDefinition) => {
+    const name = fullName(kind);
+    try {
+      objects.set(name, await list(kind, CENTRAL.has(name) ? undefined : namespace));
+    } catch (error) {
+      signal.throwIfAborted();
+      gaps.push(gapOf(name, error));
+    }
+  };
+  const builtIn = new Map(BUILT_IN.map((kind) => [fullName(kind), kind]));
+  const custom = [...WANTED].filter((name) => !builtIn.has(name));
+  const [claims] = await Promise.all([
+    list(persistentVolumeClaims, namespace),
+    ...[...builtIn].filter(([name]) => WANTED.has(name)).map(([, kind]) => read(kind)),
+    servedKinds(client, custom, gaps).then((kinds) => Promise.all(kinds.map(read))),
+  ]);
+  objects.set(CLAIMS, claims);
+  const { usage, gap } = await readUsage((objects.get('pods') ?? []) as Pod[], reading);
+  const all = [...gaps, ...(gap ? [gap] : [])];
+  return {
+    objects,
+    usage,
+    namespace,
+    gaps: all.sort((a, b) => (a.resource < b.resource ? -1 : 1)),
+  };
+}
+
+async function namespaceToExamine({ namespace, ownNamespace }: Scope, { client, signal }: Reading) {
+  if (namespace !== undefined) {
+    // A misspelled name must not look like a namespace without risks.
+    await client
+      .resource(namespaces)
+      .get({ name: namespace }, { signal })
+      .catch(ignoring(isForbidden));
+    return namespace;
+  }
+  const claims = client.resource(persistentVolumeClaims);
+  const page = await claims.list({ limit: 1 }, { signal }).catch(ignoring(isForbidden));
+  return page ? undefined : ownNamespace;
+}
+
+async function servedKinds(client: Client, wanted: readonly string[], gaps: Gap[]) {
+  const groups = new Set(wanted.map(groupOf));
+  const groupIn = (version: string) => version.split('/')[0] ?? '';
+  const { kinds, failures } = await discoverKinds(client, (one) => groups.has(groupIn(one)));
+  const served = kinds.flatMap(([best]) => (best && wanted.includes(fullName(best)) ? best : []));
+  for (const resource of wanted.filter((name) => !served.some((one) => fullName(one) === name))) {
+    const failure = [...failures].find(([version]) => groupIn(version) === groupOf(resource));
+    if (failure) gaps.push({ resource, reason: errorMessage(failure[1]) });
+  }
+  return served;
+}

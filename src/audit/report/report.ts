@@ -1,0 +1,52 @@
+// The result of an audit, as people and programs get it.
+import type { Gap } from '../plan/inventory.ts';
+import type { WrittenFinding } from '../../lint/report/report.ts';
+import type { Search } from '../plan/backups/find-backups.ts';
+import type { AuditRuleName } from '../plan/finding.ts';
+
+export interface VolumeRow {
+  /** `pvc/data`, or `pv/NAME` for a volume without a PVC. */
+  readonly object: string;
+  /** Of its PVC, also if that is deleted. */
+  readonly namespace: string;
+  /** The phase, or `Terminating`. */
+  readonly status: string;
+  readonly usedBy: readonly string[];
+  readonly capacityBytes: number;
+  /** These and the reclaim policy are null if they are unknown. */
+  readonly usedPercent: number | null;
+  readonly inodesPercent: number | null;
+  readonly reclaimPolicy: string | null;
+  readonly backup: 'found' | 'not-found' | 'unknown' | 'not-needed';
+  readonly lastBackup: { readonly by: string; readonly time: string } | null;
+  readonly deletedBy: readonly string[];
+  /** The rules of the open findings about it or its workloads. */
+  readonly findings: readonly AuditRuleName[];
+}
+
+export type Finding = WrittenFinding<AuditRuleName>;
+
+export interface AuditReport {
+  readonly findings: readonly Finding[];
+  readonly accepted: readonly (Finding & { readonly reason: string })[];
+  /** The worst first. */
+  readonly volumes: readonly VolumeRow[];
+  readonly backupTools: Search;
+  /** `accepted` is the user's reason. */
+  readonly notExamined: readonly (Gap & { readonly accepted?: string })[];
+  /** The namespace is absent if all were examined. */
+  readonly examined: {
+    readonly namespace?: string;
+    readonly volumes: number;
+    readonly workloads: number;
+    readonly time: string;
+  };
+}
+
+export const isIncomplete = ({ notExamined }: AuditReport) =>
+  notExamined.some(({ accepted }) => accepted === undefined);
+
+export function exitCodeOf(report: AuditReport): 0 | 1 | 2 {
+  if (report.findings.some(({ severity }) => severity === 'error')) return 1;
+  return isIncomplete(report) ? 2 : 0;
+}

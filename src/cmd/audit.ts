@@ -1,0 +1,69 @@
+// `ordinal audit`: prints which data in a cluster is at risk.
+import { auditCluster } from '../audit/audit-cluster.ts';
+import { auditMarkdown, auditSarif } from '../audit/report/formats.ts';
+import { exitCodeOf } from '../audit/report/report.ts';
+import { viewOf, type AuditView } from '../audit/report/view.ts';
+import { systemClock } from '../base/clock.ts';
+import { terminalLine } from '../base/terminal-text.ts';
+import type { ClusterOptions } from '../client/open-cluster.ts';
+import { openCluster } from '../host/cluster/open-cluster.ts';
+import { stepWriter } from '../host/shell/write-step.ts';
+import { stepLines } from '../lint/report/text.ts';
+import { errorText } from './command-line.ts';
+import { readOptionsFile } from './options-file.ts';
+import { textTable } from './text-table.ts';
+import { untilInterrupted, warn } from './until-interrupted.ts';
+
+export interface AuditFlags extends ClusterOptions {
+  readonly maxAge: number;
+  readonly config?: string;
+  readonly all?: boolean;
+  readonly output: 'text' | 'json' | 'markdown' | 'sarif';
+}
+
+const LIMITS = { rows: 40, soundRows: 15, groupsOfRule: 5, hint: 'See --all.' };
+
+/** Returns the exit code. */
+export async function audit(flags: AuditFlags): Promise<number> {
+  const signal = untilInterrupted();
+  try {
+    const file = readOptionsFile(flags.config);
+    if (file) warn(`using the accepted findings in ${file.file}`);
+    const { client, namespace: ownNamespace } = openCluster(flags);
+    const options = {
+      namespace: flags.namespace,
+      ownNamespace,
+      maxAgeMs: flags.maxAge,
+      accepted: file?.acceptedInAudit ?? [],
+      acceptedGaps: file?.acceptedUnread ?? new Map<string, string>(),
+      write: stepWriter(flags),
+    };
+    const report = await auditCluster(options, { client, clock: systemClock, signal });
+    const view = () => viewOf(report, flags.all ? undefined : LIMITS);
+    const formats = {
+      text: () => auditText(view()),
+      json: () => `${JSON.stringify(report, null, 2)}\n`,
+      markdown: () => auditMarkdown(view()),
+      sarif: () => auditSarif(report),
+    };
+    process.stdout.write(formats[flags.output]());
+    return exitCodeOf(report);
+  } catch (error) {
+    const lines = errorText(signal.aborted ? signal.reason : error).split('\n');
+    process.stderr.write(lines.map(terminalLine).join('\n'));
+    return signal.aborted ? 130 : 2;
+  }
+}
+
+function auditText({ table, groups, notes, summary }: AuditView): string {
+  const paragraphs = [
+    ...groups.map(({ severity, objects, rule, message, steps }) => [
+      `${severity}: ${objects} [${rule}]`,
+      `  ${message}`,
+      ...steps.flatMap(stepLines),
+    ]),
+    [...notes, summary],
+  ].map((lines) => `${lines.map(terminalLine).join('\n')}\n`);
+  const rows = table.map((cells) => cells.map(terminalLine));
+  return [...(rows.length > 0 ? [textTable(rows)] : []), ...paragraphs].join('\n');
+}

@@ -1,0 +1,36 @@
+// Declares the options of `ordinal audit`.
+import { Command, Option } from 'commander';
+import { MAX_AGE_HOURS } from '../../audit/plan/max-age.ts';
+import type { AuditFlags } from '../audit.ts';
+import { durationOption, KUBECONFIG_HELP, nonEmpty } from '../options.ts';
+
+export function auditCommand(): Command {
+  return new Command('audit')
+    .description('show which data in a cluster is at risk, and change nothing')
+    .option('--kubeconfig <file>', KUBECONFIG_HELP)
+    .option('--context <name>', 'kubeconfig context to use (default: the current context)')
+    .option('-n, --namespace <name>', 'examine only this namespace (default: all)', nonEmpty)
+    .addOption(new Option('-A, --all-namespaces').hideHelp().conflicts('namespace'))
+    .addOption(durationOption('--max-age', 'how old the last backup may be', `${MAX_AGE_HOURS}h`))
+    .option(
+      '--config <file>',
+      'a file with accepted findings (default: ordinal-check.yaml, if it exists)',
+      nonEmpty,
+    )
+    .option('--all', 'print all volumes and findings, also the accepted ones')
+    .addOption(
+      new Option('-o, --output <format>', 'output format')
+        .choices(['text', 'json', 'markdown', 'sarif'])
+        .default('text'),
+    )
+    .addHelpText(
+      'after',
+      '\nExits with 1 if it finds an error, and otherwise with 2 if something could not be read.',
+    )
+    .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
+    .action(async (flags: AuditFlags) => {
+      const { audit } = await import('../audit.ts');
+      const exitCode = await audit(flags);
+      process.stdout.write('', () => process.exit(exitCode));
+    });
+}

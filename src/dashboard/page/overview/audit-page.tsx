@@ -1,0 +1,74 @@
+// Which data is at risk: the rows and findings of `ordinal audit`.
+import { useState } from 'preact/hooks';
+import type { RiskView } from '../../protocol.ts';
+import { useTopic } from '../connection.ts';
+import { Failure } from '../parts/marks.tsx';
+import { Steps } from '../parts/reasons.tsx';
+import { chosenNamespace } from '../place.ts';
+
+export function AuditPage() {
+  const [round, setRound] = useState(0);
+  const { data, error, isStale } = useTopic('audit', { namespace: chosenNamespace.value, round });
+  return (
+    <>
+      <h1>{data?.summary ?? 'Audit'}</h1>
+      <Failure error={error} />
+      <p>
+        <button disabled={isStale} onClick={() => setRound(round + 1)}>
+          {isStale ? 'Reading the cluster' : 'Audit again'}
+        </button>
+      </p>
+      {data && data.table.length > 0 && <Table rows={data.table} />}
+      {data?.groups.map((group) => (
+        <Finding key={`${group.rule} ${group.objects}`} group={group} />
+      ))}
+      {data?.notes.map((note) => (
+        <p key={note} class="soft">
+          {note}
+        </p>
+      ))}
+    </>
+  );
+}
+
+function Table({ rows: [head = [], ...rows] }: { rows: RiskView['table'] }) {
+  return (
+    <section class="card">
+      <table>
+        <thead>
+          <tr>
+            {head.map((text) => (
+              <th key={text}>{text.charAt(0) + text.slice(1).toLowerCase()}</th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((cells) => (
+            <tr key={cells.slice(0, 2).join('/')}>
+              {cells.map((text, column) => (
+                <td key={head[column]}>{text}</td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </section>
+  );
+}
+
+function Finding({ group }: { group: RiskView['groups'][number] }) {
+  const { severity, objects, rule, message, steps } = group;
+  const advice = steps.map(({ how, commands }) => ({
+    how,
+    commands: commands.map((text) => ({ text, canRun: false })),
+  }));
+  return (
+    <section class="card">
+      <h2>
+        {severity === 'error' ? 'Error' : 'Warning'}: {objects} <span class="soft">{rule}</span>
+      </h2>
+      <p>{message}</p>
+      <Steps advice={advice} />
+    </section>
+  );
+}

@@ -1,0 +1,118 @@
+// What `ordinal audit` asks of a server, and what it reports to a user with few permissions.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { auditCluster } from '../../src/audit/audit-cluster.ts';
+import type { AuditReport } from '../../src/audit/report/report.ts';
+import { systemClock } from '../../src/base/clock.ts';
+import { createClient } from '../../src/client/create-client.ts';
+import { startControlPlane, type ControlPlane } from '../../src/testing.ts';
+import { Api } from '../scenarios/cluster.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'ordinal-audit-'));
+let plane: ControlPlane;
+let api: Api;
+
+const claims = (names: string[]) =>
+  names.map((name) => ({
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name },
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } },
+  }));
+
+beforeAll(async () => {
+  plane = await startControlPlane();
+  writeFileSync(join(folder, 'admin'), plane.kubeconfig);
+  api = new Api(join(folder, 'admin'));
+  const schema = { openAPIV3Schema: { type: 'object' } };
+  const spec = {
+    group: 'velero.io',
+    scope: 'Namespaced',
+    names: { plural: 'backups', kind: 'Backup' },
+    versions: [{ name: 'v1', served: true, storage: true, schema }],
+  };
+  const metadata = { name: 'backups.velero.io' };
+  const definition = {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata,
+    spec,
+  };
+  await api.apply([definition, ...claims(['one'])]);
+  await api.kubectl(['wait', '--for=condition=Established', 'crd/backups.velero.io']);
+});
+afterAll(async () => {
+  await plane.stop();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+async function requestsOfAudit() {
+  const sent: string[] = [];
+  const { transport } = plane.client;
+  const client = createClient({
+    watch: () => Promise.reject(new Error('it watches')),
+    close: () => transport.close(),
+    request: (request) => (
+      sent.push(`${request.method} ${request.path}`),
+      transport.request(request)
+    ),
+  });
+  const options = {
+    ownNamespace: 'default',
+    maxAgeMs: 1,
+    accepted: [],
+    acceptedGaps: new Map(),
+    write: () => ({ how: '', commands: [] }),
+  };
+  await auditCluster(options, { client, clock: systemClock, signal: new AbortController().signal });
+  return sent.sort();
+}
+
+test('it sends only reads, none for Secrets, and no more for more volumes', async () => {
+  const sent = await requestsOfAudit();
+  expect(sent).toContain('GET /apis/velero.io/v1/backups');
+  expect(sent.filter((line) => !line.startsWith('GET ') || line.includes('secrets'))).toEqual([]);
+  await api.apply(claims(['two', 'three']));
+  expect(await requestsOfAudit()).toEqual(sent);
+});
+
+test('with the view role in one namespace, it names what it may not read', async () => {
+  await api.kubectl(['create', 'serviceaccount', 'reader']);
+  await api.kubectl([
+    'create',
+    'rolebinding',
+    'reader',
+    '--clusterrole=view',
+    '--serviceaccount=default:reader',
+  ]);
+  const token = (await api.kubectl(['create', 'token', 'reader'])).trim();
+  const reader = join(folder, 'kubeconfig');
+  const config = JSON.parse(await api.kubectl(['config', 'view', '--raw', '--flatten', '-o=json']));
+  config.users[0].user = { token };
+  writeFileSync(reader, JSON.stringify(config));
+  const run = (...args: string[]) => new Api(reader).tryOrdinal(['audit', '-o=json', ...args]);
+
+  const { code, stdout } = await run();
+  const { notExamined, volumes, examined } = JSON.parse(stdout) as AuditReport;
+  expect([code, examined.namespace]).toEqual([2, 'default']);
+  expect(volumes).toContainEqual(expect.objectContaining({ object: 'pvc/one' }));
+  const resources = notExamined.map(({ resource }) => resource);
+  expect(resources).toEqual(
+    expect.arrayContaining(['backups.velero.io', 'namespaces', 'persistentvolumes']),
+  );
+
+  const accept = resources.map((resource) => ({
+    rule: 'not-examined',
+    resource,
+    reason: 'a tenant',
+  }));
+  writeFileSync(join(folder, 'options.yaml'), JSON.stringify({ accept }));
+  expect((await run('--config', join(folder, 'options.yaml'))).code).toBe(0);
+});
+
+test('a namespace that does not exist is an error', async () => {
+  const { code, stderr } = await api.tryOrdinal(['audit', '-n', 'misspelled']);
+  expect([code, stderr]).toEqual([2, expect.stringContaining('"misspelled" not found')]);
+});

@@ -1,0 +1,134 @@
+// `ordinal audit` names eight planted risks, and nothing once its advice has been followed.
+import { expect } from 'vitest';
+import type { AuditReport } from '../../src/audit/report/report.ts';
+import { ON_POOL, onNode } from './profiles.ts';
+import type { Scenario } from './scenario.ts';
+import type { TestNamespace } from './test-namespace.ts';
+import { sized, TestSet } from './test-set.ts';
+
+const MEMBERS = [0, 1, 2];
+const FILL = `set -- $(df -k /data | tail -1 | tr -s ' ' | cut -d' ' -f3,4)
+  dd if=/dev/zero of=/data/ballast bs=1024 count=$((($1 + $2) * 97 / 100 - $1)); sync`;
+
+/** It has no pods, because the audit reads only its template. */
+function postgresql(volume: object) {
+  const [labels, volumeMounts] = [
+    { app: 'pg' },
+    [{ name: 'data', mountPath: '/var/lib/postgresql/data' }],
+  ];
+  const containers = [{ name: 'main', image: 'localhost/postgres:17', volumeMounts }];
+  const template = {
+    metadata: { labels },
+    spec: { containers, volumes: [{ name: 'data', ...volume }] },
+  };
+  const spec = { replicas: 0, selector: { matchLabels: labels }, template };
+  return { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'pg' }, spec };
+}
+
+const budget = (maxUnavailable: number) => ({
+  apiVersion: 'policy/v1',
+  kind: 'PodDisruptionBudget',
+  metadata: { name: 'db' },
+  spec: { maxUnavailable, selector: { matchLabels: { app: 'db' } } },
+});
+
+const claim = (name: string) => ({
+  apiVersion: 'v1',
+  kind: 'PersistentVolumeClaim',
+  metadata: { name },
+  spec: { accessModes: ['ReadWriteOnce'], ...sized('128Mi') },
+});
+
+/** Leaves an unused PVC and a Released volume. */
+async function leaveVolumes(namespace: TestNamespace): Promise<void> {
+  await new TestSet(namespace, 'old').start(2, { kind: 'StatefulSet' });
+  await namespace.kubectl('delete', 'statefulset/old', '--cascade=foreground');
+  const retain = '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}';
+  await namespace.kubectl(
+    'patch',
+    `pv/${namespace.claim('data-old-1')?.spec?.volumeName}`,
+    '-p',
+    retain,
+  );
+  await namespace.kubectl('delete', 'pvc/data-old-1');
+}
+
+export const auditScenario: Scenario = {
+  name: 'audit',
+  needsImages: true,
+  images: ['node', 'controller'],
+  profiles: ['hardened'],
+  async run({ cluster, db, namespace }) {
+    const container = { readinessProbe: { exec: { command: ['true'] } } };
+    await Promise.all([
+      db.start(3, { pod: onNode(cluster.nodes[1]), container }),
+      leaveVolumes(namespace),
+    ]);
+    await db.shell(0, FILL);
+    await namespace.apply([postgresql({ emptyDir: {} }), budget(0)]);
+    let last: AuditReport | undefined;
+    const reports = async (rules: readonly string[]) => {
+      const isReported = async () => {
+        const { stdout } = await cluster.api.tryOrdinal(['audit', '-n', namespace.name, '-o=json']);
+        last = JSON.parse(stdout) as AuditReport;
+        return [...new Set(last.findings.map(({ rule }) => rule))].sort().join() === rules.join();
+      };
+      await namespace
+        .until(`the audit finds ${rules.join(', ') || 'nothing'}`, isReported)
+        .catch((cause: unknown) => {
+          throw new Error(JSON.stringify(last?.findings), { cause });
+        });
+      return last!;
+    };
+    const before = await reports([
+      'data-not-on-pvc',
+      'eviction-blocked',
+      'members-on-one-node',
+      'no-backup',
+      'pvc-unused',
+      'volume-nearly-full',
+      'volume-released',
+    ]);
+    expect(before.volumes[0]).toMatchObject({
+      reclaimPolicy: 'Delete',
+      deletedBy: ['deleting the PVC'],
+    });
+
+    const commands = before.findings.flatMap(({ steps }) => steps.at(-1)?.commands ?? []);
+    expect(commands).toHaveLength(3);
+    for (const line of commands)
+      await cluster.api.kubectl(line.replaceAll("'", '').split(' ').slice(1));
+    await namespace.kubectl('delete', 'deployment/pg');
+    await namespace.apply([
+      postgresql({ persistentVolumeClaim: { claimName: 'pg' } }),
+      budget(1),
+      claim('backups'),
+    ]);
+    const apart = {
+      labelSelector: { matchLabels: { app: 'db' } },
+      topologyKey: 'kubernetes.io/hostname',
+    };
+    const affinity = {
+      podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [apart] },
+    };
+    await db.apply({ pod: { tolerations: ON_POOL.tolerations, affinity } });
+    await cluster.restartController?.();
+    await db.settled(MEMBERS);
+    const options = ['--image=localhost/ordinal:test', '--no-verify'];
+    const schedule = await namespace.ordinal(
+      'integration',
+      'backup',
+      'pvc/backups',
+      'oset/db',
+      ...options,
+    );
+    await cluster.api.apply(schedule);
+    try {
+      await reports(['no-backup']);
+      await namespace.kubectl('create', 'job', 'now', '--from=cronjob/db-backup');
+      expect((await reports([])).notExamined).toEqual([]);
+    } finally {
+      await cluster.api.kubectl(['delete', '-f', '-', '--wait=false'], schedule);
+    }
+  },
+};
