@@ -65,9 +65,16 @@ const ALTERNATIVES = [
 /**
  * Sets the options that the command line has not given. Keys that are only options of `other`, a
  * command that reads the same file, are ignored. Returns undefined if there is no file.
+ * `ofRepository` is the file at the root of a repository, which cannot name another input.
  */
-export function applyOptionsFile(command: Command, other?: Command): OptionsFile | undefined {
-  const content = readOptionsFile(command.getOptionValue('config') as string | undefined);
+export function applyOptionsFile(
+  command: Command,
+  other?: Command,
+  ofRepository?: string,
+): OptionsFile | undefined {
+  const content = readOptionsFile(
+    ofRepository ?? (command.getOptionValue('config') as string | undefined),
+  );
   if (!content) return undefined;
   const { options, ...entries } = content;
   const { file } = entries;
@@ -82,6 +89,7 @@ export function applyOptionsFile(command: Command, other?: Command): OptionsFile
     const group = [name, ...ALTERNATIVES.filter((names) => names.includes(name)).flat()];
     // --since asks for the repository, whatever input the file names.
     if (name !== 'app' && group.includes('app')) group.push('since');
+    if (ofRepository !== undefined && group.includes('app')) continue;
     if (value === null || group.some(isOnCommandLine)) continue;
     try {
       command.setOptionValueWithSource(name, parse(option, value, dirname(file)), 'config');

@@ -49,3 +49,18 @@ test('-k inflates charts, -f points to -k, and a variable does not stop the rule
   );
   expect(await lint('-f', 'new')).toMatchObject({ code: 2, stderr: expect.stringContaining('-k') });
 });
+
+test('a subfolder uses the options file at the root, unless it has its own', async (context) => {
+  const accept = [{ rule: 'upgrade-rejected', reason: 'the PVC is created anew' }];
+  const files = {
+    'db/pvc.yaml': pvc('db'),
+    'docs/README.md': '',
+    'ordinal-check.yaml': { accept, chart: 'other' },
+  };
+  const { cwd, edit } = repositoryWorkshop(context, files, []);
+  const lint = () => ordinal(['lint'], { cwd: `${cwd}/docs`, env: { GITHUB_BASE_REF: '' } });
+  edit({ 'db/pvc.yaml': pvc('db', '1Gi') });
+  expect(await lint()).toMatchObject({ code: 0 });
+  edit({ 'docs/ordinal-check.yaml': { offline: true } });
+  expect(await lint()).toMatchObject({ code: 1 });
+});

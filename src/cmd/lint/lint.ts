@@ -1,16 +1,19 @@
 // `ordinal lint`: prints what the rules find in an application, or in those of a repository.
+import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { terminalLine } from '../../base/terminal-text.ts';
 import type { ToolsWithFolder } from '../../host/application/application-source.ts';
 import { placesOf } from '../../host/application/finding-places.ts';
 import { lintSources } from '../../host/application/lint-sources.ts';
 import {
+  OPTIONS_FILE,
   refuseArguments,
   resolveSources,
   type Sources,
 } from '../../host/application/resolve-sources.ts';
 import { writeFindings } from '../../host/application/write-findings.ts';
 import { tiedFolder } from '../../host/lifecycle/tied-folder.ts';
+import { askGit } from '../../host/repository/git/run-git.ts';
 import { unreadDeclarations } from '../../host/repository/unread-declarations.ts';
 import { misdirected } from '../../lint/plan/acceptance.ts';
 import { lintMarkdown } from '../../lint/report/markdown.ts';
@@ -35,7 +38,7 @@ export async function lint(command: Command): Promise<number> {
   let folder: ReturnType<typeof tiedFolder> | undefined;
   try {
     if (command.getOptionValue('since') === undefined) refuseArguments(command.args);
-    const options = applyOptionsFile(command, checkCommand());
+    const options = applyOptionsFile(command, checkCommand(), await fileAtRoot(command, signal));
     if (options) warn(`using the options in ${options.file}`);
     const flags = command.opts<LintFlags>();
     const isRepository = usesRepository(command);
@@ -60,6 +63,17 @@ export async function lint(command: Command): Promise<number> {
   } finally {
     folder?.remove();
   }
+}
+
+/** The options file of the repository, if this runs in a subfolder that has none. */
+async function fileAtRoot(command: Command, signal: AbortSignal): Promise<string | undefined> {
+  const isGiven = ['config', 'filename', 'kustomize', 'chart'].some(
+    (name) => command.getOptionValueSource(name) === 'cli',
+  );
+  if (isGiven || existsSync(OPTIONS_FILE)) return undefined;
+  const git = { signal, environment: process.env, cwd: process.cwd() };
+  const file = `${(await askGit(['rev-parse', '--show-cdup'], git)) ?? ''}${OPTIONS_FILE}`;
+  return existsSync(file) ? file : undefined;
 }
 
 async function ofRepository(invocation: RepositoryInvocation, tools: ToolsWithFolder) {

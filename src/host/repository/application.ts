@@ -3,6 +3,7 @@
 import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
 import type {
   DeployerName,
+  RenderedChart,
   UnknownValue,
 } from '../../lint/plan/repository/rendered-application.ts';
 import type { ChartSource } from '../application/application-source.ts';
@@ -18,7 +19,7 @@ export interface Output {
 }
 
 /** Helm itself installs it, so its upgrade is rendered with the previous version installed. */
-export interface Release {
+export interface Release extends Pick<RenderedChart, 'versioned' | 'valuesSources'> {
   readonly source: ChartSource;
   readonly chartName: string | undefined;
   readonly unknown?: readonly UnknownValue[] | undefined;
@@ -42,6 +43,8 @@ export interface Application {
   readonly settings?: (() => Promise<unknown>) | undefined;
   /** The branches of this repository that it follows. The working tree stands for them. */
   readonly branches?: readonly string[] | undefined;
+  /** The URLs that are taken for this repository, as `repositoryName` gives them. */
+  readonly repositories?: readonly string[] | undefined;
   /** The folders that it manages. What is in them and is no input is switched off. */
   readonly folders?: readonly string[] | undefined;
   /** Its objects may declare applications, although none of its inputs shows that. */

@@ -72,11 +72,11 @@ export async function findAffected(
 const isOpen = ({ isExpanded, application }: Node) => !isExpanded && !application.isRelease;
 
 async function fingerprintOf({ application, parent }: Node, { revision }: Deployment) {
-  const { declaration, generator, inputs } = application;
+  const { declaration, generator, destination, inputs } = application;
   const settings = await application.settings?.().catch(errorMessage);
   const ofGenerator = generator && [generator.metadata, at(generator, 'spec', 'syncPolicy')];
   const files = inputs.map((file) => `${file} ${revision.tree.idOf(file)}`);
-  return digestOf(jsonText([declaration, ofGenerator, parent?.key, settings, files]));
+  return digestOf(jsonText([declaration, ofGenerator, parent?.key, destination, settings, files]));
 }
 
 /**

@@ -42,10 +42,21 @@ export async function renderPair(pair: Pair, revision: Revision, { isJudged = tr
   const again = hasSecret
     ? await pair.current?.application.renderAgain?.({ isRepeat: true })
     : undefined;
+  const gap = repositoryGap(pair, revision) ?? branchGap(pair);
   return {
     previous: before,
-    current: after && { ...after, ...(again && { repeated: again.objects }), gap: branchGap(pair) },
+    current: after && { ...after, ...(again && { repeated: again.objects }), gap },
   };
+}
+
+/** That the same path exists here does not show what another repository has in it. */
+function repositoryGap({ previous, current }: Pair, { remotes }: Revision): string | undefined {
+  const [before = [], after = []] = [previous, current].map(
+    (node) => node?.application.repositories,
+  );
+  const other = after.find((name) => !before.includes(name) && !remotes.includes(name));
+  if (before.length === 0 || other === undefined) return undefined;
+  return `it now follows ${other}, which is no remote of this clone, and the repositories were not compared`;
 }
 
 function branchGap({ previous, current }: Pair): string | undefined {
@@ -97,7 +108,7 @@ async function renderUpgrade(old: Release, next: Release, { workspace }: Revisio
 }
 
 async function rendered(release: Release, renders: Renders): Promise<Rendered> {
-  const { source, chartName, unknown, postRender } = release;
+  const { source, chartName, versioned, valuesSources, unknown, postRender } = release;
   const finish = async (objects: readonly KubernetesObject[] | undefined) =>
     objects && postRender ? await postRender(objects) : objects;
   const [objects = [], repeated, upgraded] = await Promise.all(
@@ -105,7 +116,8 @@ async function rendered(release: Release, renders: Renders): Promise<Rendered> {
   );
   const { crds, refusal, helmVersion } = renders;
   const names = { release: source.release, namespace: source.namespace, chartName };
-  return { objects, repeated, unknown, chart: { ...names, crds, upgraded, refusal, helmVersion } };
+  const chart = { ...names, versioned, valuesSources, crds, upgraded, refusal, helmVersion };
+  return { objects, repeated, unknown, chart };
 }
 
 export function failed({ message }: OrdinalError, { workspace }: Revision): Rendered {

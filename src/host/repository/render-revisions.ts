@@ -74,6 +74,7 @@ export async function renderRevisions(
           name: displayName(pair),
           deployer,
           cluster: cluster.filter(Boolean).join(' ') || undefined,
+          destination: node.destination || undefined,
           declaration,
           generator,
           parent: node.parent && pairOf.get(node.parent)?.id,

@@ -27,6 +27,8 @@ export interface Revision extends RenderMode {
   readonly tree: FileTree;
   readonly index: ManifestIndex;
   readonly workspace: Workspace;
+  /** Of the clone, as `repositoryName` gives them. */
+  readonly remotes: readonly string[];
   /** Whether the place is in `tree`. Any branch is, because the change will get there. */
   isHere(place: GitPlace): boolean;
   treeOf(place: GitPlace): Promise<FileTree>;
@@ -69,6 +71,7 @@ export function revisionsOf(
     tree,
     index,
     workspace,
+    remotes: remotes.map(repositoryName),
     isHere,
     treeOf: async (place) =>
       isHere(place)

@@ -7,7 +7,10 @@ import {
   type JsonObject,
   type KubernetesObject,
 } from '../../api/meta/object.ts';
-import type { UnknownValue } from '../../lint/plan/repository/rendered-application.ts';
+import type {
+  UnknownValue,
+  ValuesSource,
+} from '../../lint/plan/repository/rendered-application.ts';
 import { at, digestOf, jsonText, mappingAt, mapTexts, textAt } from './fields.ts';
 import { shared, type Workspace } from './workspace.ts';
 
@@ -24,6 +27,13 @@ export function placeholderFor(name: string, identity: string, workspace: Worksp
 }
 
 export const hasPlaceholder = (text: string) => text.search(PLACEHOLDER) >= 0;
+
+/** Encrypting a value anew changes its placeholder, but not what is known. */
+export function valuesSourceOf(name: string, values: Json): ValuesSource {
+  const text = jsonText(values);
+  const known = digestOf(text.replaceAll(PLACEHOLDER, ''));
+  return { name, known, placeholders: text.match(PLACEHOLDER) ?? [] };
+}
 
 export function unknownIn(objects: readonly KubernetesObject[], workspace: Workspace) {
   if (namesOf(workspace).size === 0) return [];

@@ -6,6 +6,7 @@ import { withNamespaces } from '../../application/render-source.ts';
 import { declared, type Application, type DeclaredSource, type Scope } from '../application.ts';
 import { at, mappingAt, mappingsAt, merged, textAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
+import { repositoryName } from '../git/remote-tree.ts';
 import { readMapping } from '../render/assemble-chart.ts';
 import { kustomizationFileIn } from '../render/kustomization-file.ts';
 import { branchOf, type RenderMode } from '../revision.ts';
@@ -37,6 +38,7 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): 
     .filter((one) => textAt(one, 'path') ?? textAt(one, 'chart') ?? several.length === 0)
     .map((fields): ArgoSource => ({ fields, all, application: declaration, namespace, scope }));
   const planned = sources.map(planOf);
+  const places = all.map(placeOf).filter((place) => scope.isHere(place));
   const renderAgain = async (mode: RenderMode = {}) => {
     const isOwn = (one: ArgoSource) => !isPackaged(one) && scope.isHere(placeOf(one.fields));
     const outputs = [];
@@ -54,10 +56,8 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): 
     ...declared(declaration, 'argocd'),
     destination: OWN_CLUSTER.test(cluster ?? '') ? undefined : cluster,
     inputs: planned.flatMap(({ inputs }) => inputs),
-    branches: all
-      .map(placeOf)
-      .filter((place) => scope.isHere(place))
-      .map(branchOf),
+    branches: places.map(branchOf),
+    repositories: places.flatMap(({ url }) => url ?? []).map(repositoryName),
     folders: planned.flatMap(({ folder }) => folder ?? []),
     mayDeclare: planned.some(({ mayDeclare }) => mayDeclare),
     build: async () => (await renderAgain()).objects,

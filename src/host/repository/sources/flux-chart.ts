@@ -1,9 +1,16 @@
 // Finds the chart of a HelmRelease, through `chart` or `chartRef`.
 import type { Json, KubernetesObject } from '../../../api/meta/object.ts';
+import type { VersionedChart } from '../../../lint/plan/repository/rendered-application.ts';
 import { inputError } from '../../application/application-source.ts';
 import type { Scope } from '../application.ts';
-import { at, textAt, textsAt } from '../fields.ts';
-import { chartInputs, type AssembledChart, type ChartPlace } from '../render/assemble-chart.ts';
+import { at, digestOf, jsonText, textAt, textsAt } from '../fields.ts';
+import { pathFrom, type FileTree } from '../git/file-tree.ts';
+import {
+  chartInputs,
+  readMapping,
+  type AssembledChart,
+  type ChartPlace,
+} from '../render/assemble-chart.ts';
 import type { RemoteChart } from '../render/download.ts';
 import { rootedPath } from '../revision.ts';
 import { notFound, referenceOf, sourcePlace } from './flux-source.ts';
@@ -13,6 +20,7 @@ interface FluxChart {
   readonly identity: unknown;
   readonly locate: () => Promise<{
     readonly place: ChartPlace;
+    readonly versioned?: VersionedChart | undefined;
     /** The contents of `valuesFiles`. */
     readonly defaults: (chart: AssembledChart) => string[];
   }>;
@@ -74,6 +82,17 @@ function remoteChart(place: RemoteChart, spec?: Json): FluxChart {
   };
 }
 
+function versionedChart(tree: FileTree, path: string, spec: Json | undefined) {
+  const file = pathFrom(path, 'Chart.yaml');
+  if (!tree.isFile(file)) return undefined;
+  const files = [...chartInputs(tree, path), ...valuesFilesOf(spec)];
+  return {
+    file,
+    version: textAt(readMapping(file, tree.text(file)), 'version'),
+    content: digestOf(jsonText(files.map((one) => [one, tree.idOf(one)]))),
+  };
+}
+
 async function chartOfSpec(spec: Json | undefined, owner: KubernetesObject, scope: Scope) {
   const name = textAt(spec, 'chart');
   if (name === undefined) throw inputError('it names no chart');
@@ -93,7 +112,9 @@ async function chartOfSpec(spec: Json | undefined, owner: KubernetesObject, scop
       valuesFilesOf(spec)
         .filter(isNeeded)
         .map((file) => tree.text(file));
-    return { place: { tree, path }, defaults };
+    const needsVersion = source.isHere && textAt(spec, 'reconcileStrategy') !== 'Revision';
+    const versioned = needsVersion ? versionedChart(tree, path, spec) : undefined;
+    return { place: { tree, path }, versioned, defaults };
   };
   return { identity: [source.identity, path, valuesFilesOf(spec)], locate };
 }

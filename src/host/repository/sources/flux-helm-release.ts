@@ -6,7 +6,10 @@ import {
   type JsonObject,
   type KubernetesObject,
 } from '../../../api/meta/object.ts';
-import type { UnknownValue } from '../../../lint/plan/repository/rendered-application.ts';
+import type {
+  UnknownValue,
+  ValuesSource,
+} from '../../../lint/plan/repository/rendered-application.ts';
 import { inputError } from '../../application/application-source.ts';
 import { declared, type Application, type DeclaredSource, type Scope } from '../application.ts';
 import { at, digestOf, jsonText, mappingAt, mappingsAt, merged, once, textAt } from '../fields.ts';
@@ -19,11 +22,12 @@ import {
   hasPlaceholder,
   isEncrypted,
   placeholderFor,
+  valuesSourceOf,
   withoutCiphertext,
 } from '../unknown-values.ts';
 import { chartOf, localInputs } from './flux-chart.ts';
 import { kustomizeFields, withCommonMetadata } from './flux-patches.ts';
-import { referenceOf } from './flux-source.ts';
+import { kubeConfigOf, referenceOf } from './flux-source.ts';
 
 export const fluxHelmRelease: DeclaredSource = {
   group: 'helm.toolkit.fluxcd.io',
@@ -44,14 +48,14 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
   const isPostRendered = mappingsAt(spec, 'postRenderers').length > 0 || 'commonMetadata' in spec;
   return {
     ...declared(declaration, 'flux'),
-    destination: textAt(spec, 'kubeConfig', 'secretRef', 'name'),
+    destination: kubeConfigOf(spec),
     inputs: localInputs(declaration, scope),
     settings: async () => [(await chart()).identity, await given()],
     isRelease: true,
     async render() {
-      const [{ locate }, { values, set, unknown }] = [await chart(), await given()];
+      const [{ locate }, { values, set, unknown, sources }] = [await chart(), await given()];
       const checksValues = unknown.length === 0 && !hasPlaceholder(jsonText([values, set]));
-      const { place, defaults } = await locate();
+      const { place, versioned, defaults } = await locate();
       const assembled = await assembleChart(place, scope.workspace, { checksValues });
       const settings = {
         release: releaseNameOf(declaration),
@@ -62,6 +66,8 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
       return {
         source: chartSourceOf(assembled, settings, scope.workspace),
         chartName: assembled.name,
+        versioned,
+        valuesSources: sources,
         unknown,
         postRender: isPostRendered ? (objects) => postRendered(objects, spec, scope) : undefined,
       };
@@ -85,7 +91,7 @@ async function valuesOf(declaration: KubernetesObject, scope: Scope) {
     new Array<string>(),
     new Array<UnknownValue>(),
   ];
-  const ciphertexts: string[] = [];
+  const sources: ValuesSource[] = [];
   for (const entry of mappingsAt(declaration, 'spec', 'valuesFrom')) {
     const reference = referenceOf(entry, declaration);
     const [key, path] = [textAt(entry, 'valuesKey') ?? 'values.yaml', textAt(entry, 'targetPath')];
@@ -101,16 +107,20 @@ async function valuesOf(declaration: KubernetesObject, scope: Scope) {
       set.push(
         `${path}=${value.replace(/^(["'])(.*)\1$/s, '$2').replaceAll(/[\\,]|^\{/g, '\\$&')}`,
       );
+      sources.push({ ...valuesSourceOf(where, [path, value]), isExternal: !source });
     } else if (text === undefined || /^unknown-\w+$/.test(text)) {
       unknown.push({ name: `the values in ${where}` });
-      ciphertexts.push(text ?? '');
+      sources.push({ name: where, placeholders: [text ?? where], isExternal: !source });
     } else {
       const layer = readMapping(`${key} of ${where}`, text);
-      layers.push(isEncrypted(layer) ? withoutCiphertext(layer, where, scope.workspace) : layer);
+      const plain = isEncrypted(layer) ? withoutCiphertext(layer, where, scope.workspace) : layer;
+      layers.push(plain);
+      sources.push(valuesSourceOf(where, plain));
     }
   }
-  const values = merged(...layers, mappingAt(declaration, 'spec', 'values'));
-  return { values, set, unknown, ciphertexts };
+  const inline = mappingAt(declaration, 'spec', 'values');
+  sources.push(valuesSourceOf('spec.values', inline));
+  return { values: merged(...layers, inline), set, unknown, sources };
 }
 
 /** Helm does not pass hooks to a post-renderer. */

@@ -16,7 +16,7 @@ import {
 import { buildKustomization } from '../render/run-kustomize.ts';
 import { rootedPath, type RenderMode } from '../revision.ts';
 import { kustomizeFields, withCommonMetadata } from './flux-patches.ts';
-import { originOf, referenceOf, sourcePlace } from './flux-source.ts';
+import { kubeConfigOf, originOf, referenceOf, sourcePlace } from './flux-source.ts';
 import { substitutionOf } from './flux-variables.ts';
 
 export const fluxKustomization: DeclaredSource = {
@@ -53,9 +53,10 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
   });
   return {
     ...declared(declaration, 'flux'),
-    destination: textAt(spec, 'kubeConfig', 'secretRef', 'name'),
+    destination: kubeConfigOf(spec),
     inputs,
     branches: source.branches,
+    repositories: source.repositories,
     folders: source.isHere ? [path] : [],
     settings: async () => [source.identity, (await substitution()).usedBy(inputs)],
     build: complete,

@@ -5,6 +5,7 @@ import { inputError } from '../../application/application-source.ts';
 import type { Reference, Scope } from '../application.ts';
 import { mappingsAt, textAt } from '../fields.ts';
 import { isWithin, type FileTree } from '../git/file-tree.ts';
+import { repositoryName } from '../git/remote-tree.ts';
 import { branchOf, rootedPath, type GitPlace } from '../revision.ts';
 
 export const referenceOf = (field: unknown, from: KubernetesObject): Reference => ({
@@ -12,6 +13,11 @@ export const referenceOf = (field: unknown, from: KubernetesObject): Reference =
   name: textAt(field, 'name') ?? '',
   namespace: textAt(field, 'namespace') ?? namespaceOf(from),
 });
+
+/** The Secret or the ConfigMap that leads to another cluster. */
+export const kubeConfigOf = (spec: unknown) =>
+  textAt(spec, 'kubeConfig', 'secretRef', 'name') ??
+  textAt(spec, 'kubeConfig', 'configMapRef', 'name');
 
 export const notFound = ({ kind, namespace, name }: Reference) =>
   inputError(`the ${kind} ${namespace}/${name} is not in the repository`);
@@ -56,6 +62,7 @@ export interface SourcePlace {
   /** Changes if other files are meant. */
   readonly identity: unknown;
   readonly branches?: readonly string[];
+  readonly repositories?: readonly string[];
   tree(): Promise<FileTree>;
 }
 
@@ -91,5 +98,7 @@ export function sourcePlace(reference: Reference, path: string, scope: Scope): S
   const place: GitPlace = isGit ? { url: isInstalled ? undefined : url, revision, path } : { path };
   const isHere = scope.isHere(place);
   const branches = isHere ? [branchOf(place)] : [];
-  return { isHere, branches, identity: isHere ? branches : place, tree: () => scope.treeOf(place) };
+  const repositories = isHere && isGit && url !== undefined ? [repositoryName(url)] : [];
+  const identity = isHere ? [branches, repositories] : place;
+  return { isHere, branches, repositories, identity, tree: () => scope.treeOf(place) };
 }

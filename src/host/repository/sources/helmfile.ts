@@ -168,9 +168,13 @@ function applicationOf(release: JsonObject, surroundings: Surroundings): Applica
   const values = once(() =>
     readValues(entries, { state, reading: { ...reading, files: new Set() }, context, isOptional }),
   );
-  const destination = textAt(release, 'kubeContext');
+  const ownContext = textAt(release, 'kubeContext');
+  const destination =
+    ownContext ??
+    textAt(state.content, 'environments', reading.environment, 'kubeContext') ??
+    textAt(state.content, 'helmDefaults', 'kubeContext');
   return {
-    key: `release ${destination ?? ''} ${namespace}/${name}`,
+    key: `release ${ownContext ?? ''} ${namespace}/${name}`,
     name: `${namespace}/${name}`,
     deployer: 'helmfile',
     destination,

@@ -1,11 +1,9 @@
 // Turns an error into a warning where the repository does not decide it.
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../api/generated/types.ts';
-import { jsonEqual } from '../../../api/meta/json-equal.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../api/meta/object.ts';
 import { imageNameOf } from '../../../catalog/plan/image.ts';
 import { operatedStoreOf } from '../../../catalog/plan/operated-store.ts';
 import { applicationOf, objectsOfKind } from '../application.ts';
-import { fieldOf } from '../effect/fields.ts';
 import { remediatesByUninstalling } from '../effect/flux.ts';
 import type { Finding } from '../finding.ts';
 import { identityOf, isBuiltIn, labelOf, listText } from '../object-names.ts';
@@ -14,6 +12,7 @@ import { manifestsOf, type Case } from './case.ts';
 import { asGenerated } from './generated-secrets.ts';
 import { isIgnoredByArgo } from './ignored-differences.ts';
 import { gapOf } from './pairs.ts';
+import { changesKnownValues } from './changed-values.ts';
 import { lineWithValue } from './places.ts';
 import { standsIn, textOfField, textOfObject } from './unknown-values.ts';
 
@@ -67,8 +66,7 @@ const onValues: Doubt = (found) => {
   const names = unknownOf(found).flatMap(({ name, placeholder }) => (placeholder ? [] : name));
   if (names.length === 0 || (removal && /ended|retargeted/.test(removal.reason.is)))
     return undefined;
-  const [old, next] = [pair.old, pair.next].map((one) => fieldOf(one?.declaration, 'spec.values'));
-  const isOfValues = found.fields.length === 0 && !jsonEqual(old, next);
+  const isOfValues = found.fields.length === 0 && changesKnownValues(pair);
   return isOfValues || lineWithValue(found) ? undefined : dependsOn(names);
 };
 

@@ -17,7 +17,8 @@ export interface Edit {
   readonly place?: Place | undefined;
 }
 
-export function editsOf(found: Case): Edit[] {
+/** `leavesData`: the same object has an open finding of data-left-behind. */
+export function editsOf(found: Case, { leavesData = false } = {}): Edit[] {
   const { finding, deletion, removal, fields } = found;
   const place = causeOf(found);
   if (finding.isUnchanged !== true && removal) return againstRemoval(found, removal);
@@ -27,6 +28,11 @@ export function editsOf(found: Case): Edit[] {
         ? 'Keep the immutable fields as they are, and remove'
         : 'In a commit before this one, remove';
     return [{ how: `${rest} ${deletion.cause.setting}.`, place }];
+  }
+  if (finding.rule === 'upgrade-rejected' && leavesData) {
+    const how =
+      'Resolve data-left-behind for this object first. Do not force this change or delete the object, because only the rejection keeps its pods on their data.';
+    return [{ how, place }];
   }
   if (finding.rule === 'upgrade-rejected' && fields.length > 0) return againstRejection(found);
   const sentences = finding.steps.flatMap(({ how, commands, asEdit }) =>
@@ -44,6 +50,13 @@ export function keepingMarkOf(application: RenderedApplication): string {
     kubectl: `that keeps it from being pruned (${SYNC_OPTIONS}: Prune=false for Argo CD, ${markGroupOf()}/prune: disabled for Flux)`,
   };
   return marks[engineOf(application)];
+}
+
+/** Empty, or a sentence that starts with a space. */
+export function versionAdviceOf({ chart }: RenderedApplication): string {
+  return chart?.versioned
+    ? ` If you edit the chart for that, raise the version in ${chart.versioned.file} in the same commit, or Flux does not deploy the edit.`
+    : '';
 }
 
 function marking(object: KubernetesObject, application: RenderedApplication, mark: string) {
@@ -70,8 +83,9 @@ function againstRemoval(found: Case, removal: Removal): Edit[] {
   const afterwards = isTakenOver
     ? `The ${nounOf(object)} is then taken over as it is.`
     : `The ${nounOf(object)} then stays in the cluster. If it is no longer needed, accept this finding instead.`;
+  const first = `First merge a commit that only gives ${what}, and wait until it is applied.`;
   return [
-    { how: `First merge a commit that only gives ${what}, and wait until it is applied.`, place },
+    { how: `${first}${versionAdviceOf(old)}`, place },
     ...(whole ? [whole] : []),
     { how: `Then merge this change. ${afterwards}`, place: cause },
   ];
@@ -109,7 +123,7 @@ function againstRejection(found: Case): Edit[] {
     ? ' Its existing PVCs stay, with their present size and class.'
     : '';
   const retain = {
-    how: 'Or first merge a commit that sets persistentVolumeClaimRetentionPolicy.whenDeleted to Retain, and wait until it is applied.',
+    how: `Or first merge a commit that sets persistentVolumeClaimRetentionPolicy.whenDeleted to Retain, and wait until it is applied.${versionAdviceOf(application)}`,
     place: documentOf(object, pair.old) ?? declarationPlace(application),
   };
   const [start, preparation] = old?.deletesClaims ? ['Then', [retain]] : ['Or', []];

@@ -6,17 +6,22 @@ import { unrenderedUpgrade } from '../deployer-refusals.ts';
 import { examinedOf, type Examined } from '../examined.ts';
 import { findProblems } from '../find-problems.ts';
 import type { Acceptance, Finding } from '../finding.ts';
+import { identityOf } from '../object-names.ts';
 import type { Renders, RulesOf } from '../renders.ts';
 import { withoutSecrets } from '../without-secrets.ts';
 import { caseOf, isOfDeployer, ownerFinder, type Case } from './case.ts';
+import { unreadValues } from './changed-values.ts';
 import { weighed } from './doubts.ts';
 import { editsOf, type Edit } from './edits.ts';
+import { movedCluster } from './moved-cluster.ts';
 import { deletedWithApplication } from './own-rules.ts';
 import { groupsOf, isJudged, pairsOf, upgradedObjects, type Pair } from './pairs.ts';
-import { causeOf } from './places.ts';
+import { causeOf, declarationPlace } from './places.ts';
+import { pruningSwitchedOn } from './pruning-switched-on.ts';
 import { Removals } from './removals.ts';
 import type { Place, RenderedApplication, Revisions } from './rendered-application.ts';
 import { repositoryDeployer } from './repository-deployer.ts';
+import { undeployedChart } from './undeployed-chart.ts';
 
 export interface RepositoryFinding extends Finding {
   readonly application: RenderedApplication;
@@ -58,7 +63,7 @@ export function judgeApplications(revisions: Revisions, { rulesOf, accepted }: O
         const rest = { change, pair, deletion: undefined, removal: undefined, fields: [] };
         return withoutSecrets(findings, change).map((finding) => ({ finding, ...rest }));
       });
-      const findings = [...cases, ...unrendered].map((one) => findingOf(one, accepted));
+      const findings = findingsOf([...cases, ...unrendered], accepted);
       return { change, findings, examined: examinedIn(group.filter(isJudged), hasBase) };
     });
   const rank = ({ severity }: Finding) => Number(severity !== 'error');
@@ -67,6 +72,7 @@ export function judgeApplications(revisions: Revisions, { rulesOf, accepted }: O
     changes: groups.map(({ change }) => change),
     findings: groups
       .flatMap(({ findings }) => findings)
+      .concat(hasBase ? ofSettings(pairs, accepted) : [])
       .sort((left, right) => rank(left) - rank(right)),
     examined: groups.map(({ examined }) => examined),
   };
@@ -103,20 +109,54 @@ function examinedIn(pairs: readonly Pair[], hasBase: boolean): Examined {
   });
 }
 
-function findingOf(found: Case, accepted: readonly Acceptance[]): RepositoryFinding {
-  const { application } = found.pair;
-  const finding = weighed(found);
+function acceptanceOf(finding: Finding, { application }: Pair, accepted: readonly Acceptance[]) {
   const reason = accepted.find(
     (entry) =>
       entry.rule === finding.rule &&
       isNamed(application, entry.application ?? application.name) &&
       isAbout(entry, finding.object),
   )?.reason;
+  return finding.accepted ?? reason;
+}
+
+function findingsOf(cases: readonly Case[], accepted: readonly Acceptance[]): RepositoryFinding[] {
+  const leavingData = new Set(
+    cases
+      .filter(({ finding }) => finding.rule === 'data-left-behind')
+      .filter(({ finding, pair }) => acceptanceOf(finding, pair, accepted) === undefined)
+      .map(({ finding }) => identityOf(finding.object)),
+  );
+  return cases.map((found) => {
+    const finding = weighed(found);
+    const leavesData = leavingData.has(identityOf(finding.object));
+    return {
+      ...reported(finding, found.pair, accepted),
+      place: causeOf(found),
+      edits: editsOf({ ...found, finding }, { leavesData }),
+    };
+  });
+}
+
+function reported(finding: Finding, pair: Pair, accepted: readonly Acceptance[]) {
+  const reason = acceptanceOf(finding, pair, accepted);
   return {
-    ...(reason !== undefined && { accepted: reason }),
     ...finding,
-    application,
-    place: causeOf(found),
-    edits: editsOf({ ...found, finding }),
+    ...(reason !== undefined && { accepted: reason }),
+    application: pair.application,
   };
+}
+
+/** What follows from the settings of the applications, and does not show in their objects. */
+function ofSettings(pairs: readonly Pair[], accepted: readonly Acceptance[]): RepositoryFinding[] {
+  const judged = pairs.filter(isJudged);
+  const checks = [movedCluster(judged), undeployedChart, unreadValues, pruningSwitchedOn];
+  return judged.flatMap((pair) =>
+    checks
+      .flatMap((check) => check(pair) ?? [])
+      .map(({ how, place = declarationPlace(pair.application), ...rest }) => ({
+        ...reported({ ...rest, steps: [] }, pair, accepted),
+        place,
+        edits: [{ how, place }],
+      })),
+  );
 }

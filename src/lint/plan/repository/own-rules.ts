@@ -5,7 +5,7 @@ import type { Rule } from '../change.ts';
 import { remediatesByUninstalling } from '../effect/flux.ts';
 import type { Problem } from '../finding.ts';
 import type { OwnerOf } from './case.ts';
-import { keepingMarkOf } from './edits.ts';
+import { keepingMarkOf, versionAdviceOf } from './edits.ts';
 import type { RenderedApplication } from './rendered-application.ts';
 import { fateOnDeletion, fateOnUninstall, engineOf, titleOf } from './tools.ts';
 
@@ -45,5 +45,6 @@ function problemOf(
           'this set, and its retention policy then deletes its PVCs',
           'Set persistentVolumeClaimRetentionPolicy.whenDeleted to Retain.',
         ];
-  return { severity: 'warning', object, message: `${event} deletes ${what}.`, steps: [{ how }] };
+  const steps = [{ how: `${how}${versionAdviceOf(application)}` }];
+  return { severity: 'warning', object, message: `${event} deletes ${what}.`, steps };
 }

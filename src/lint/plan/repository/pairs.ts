@@ -40,7 +40,7 @@ export function pairsOf({ previous, current }: Revisions): Pair[] {
     const former = failureOf(old, next);
     const failure =
       failureOf(next, old) ??
-      (former && `In the base revision: ${former}`) ??
+      (former && inBase(former)) ??
       (next ? undefined : hiddenBy(application, olds, news)) ??
       (old ? undefined : hiddenBy(application, news, olds));
     if (isChanged && failure === undefined) return { application, old, next, isChanged };
@@ -51,6 +51,9 @@ export function pairsOf({ previous, current }: Revisions): Pair[] {
     return { application, old: earlier, next: known, isChanged, ...(failure && { failure }) };
   });
 }
+
+const inBase = (failure: string) =>
+  `In the base revision: ${failure.replace(/\.$/, '')}. If this change repairs that, run lint with --since and the last commit in which the application was intact`;
 
 /** An invalid object that the change leaves alone hides nothing about the change. */
 function invalidObject({ objects, chart }: RenderedApplication, other?: RenderedApplication) {

@@ -25,7 +25,7 @@ function cached<Key extends object, Value>(compute: (key: Key) => Value): (key: 
 
 export const filesOf = cached((application: RenderedApplication) => application.files?.() ?? []);
 const documentsOf = cached((one: RenderedApplication) => filesOf(one).flatMap(documentsIn));
-const changesOf = cached(({ old, next }: Pair) =>
+export const changesOf = cached(({ old, next }: Pair) =>
   changedLines(old ? filesOf(old) : [], next ? filesOf(next) : []),
 );
 

@@ -25,6 +25,27 @@ export interface UnknownValue {
   readonly placeholder?: string | undefined;
 }
 
+/** `spec.values` of a HelmRelease, or an entry of its `valuesFrom`. */
+export interface ValuesSource {
+  /** `configmap/db`. */
+  readonly name: string;
+  /** A digest of what can be read. Absent: all of it is encrypted or external. */
+  readonly known?: string | undefined;
+  /** The placeholders of its unknown values. */
+  readonly placeholders: readonly string[];
+  /** The repository does not have it. */
+  readonly isExternal?: boolean | undefined;
+}
+
+/** A chart of the repository that Flux packages anew only when its version changes. */
+export interface VersionedChart {
+  /** The path of Chart.yaml. */
+  readonly file: string;
+  readonly version: string | undefined;
+  /** A digest of its files. */
+  readonly content: string;
+}
+
 /** What Helm needs to know of a release that it installs itself, as it does not for Argo CD. */
 export interface RenderedChart extends Pick<
   Renders,
@@ -34,6 +55,8 @@ export interface RenderedChart extends Pick<
   readonly namespace: string;
   /** The name in Chart.yaml. */
   readonly chartName?: string | undefined;
+  readonly versioned?: VersionedChart | undefined;
+  readonly valuesSources?: readonly ValuesSource[] | undefined;
 }
 
 export interface RenderedApplication {
@@ -47,6 +70,8 @@ export interface RenderedApplication {
   readonly deployer: DeployerName;
   /** Applications share objects only if this is the same. */
   readonly cluster?: string | undefined;
+  /** The URL, name, kubeconfig or context of the cluster that gets its objects, if it names one. */
+  readonly destination?: string | undefined;
   /**
    * The Application, Kustomization or HelmRelease as the cluster gets it, after all patches and
    * substitutions. Pruning, finalizers, force and remediation are read from it.

@@ -119,7 +119,9 @@ function replaced(found: Case, replacement: Disk): Problem {
       steps: [{ how: `Make sure that ${to} has the data.` }],
     };
   }
-  const message = `Its pods will start on the new, empty PVC ${to}. The data is in ${from}${whose}.`;
+  const where = ({ namespace }: Workload) =>
+    old.namespace === next.namespace || namespace === '' ? '' : ` in the namespace ${namespace}`;
+  const message = `Its pods will start on the new, empty PVC ${to}${where(next)}. The data is in ${from}${whose}${where(old)}.`;
   if (old.namespace !== next.namespace || isStillUsed(old, disk, change)) {
     const how = 'Keep the present names, or copy the data with ordinal backup and ordinal restore.';
     return { severity: 'error', object, message, steps: [{ how }] };

@@ -1,0 +1,109 @@
+import { expect, test } from 'vitest';
+import {
+  argo,
+  chartAt,
+  fluxFolder,
+  helmRelease,
+  OWN_URL,
+  pvc,
+  repositoryWorkshop,
+} from './repositories.fixture.ts';
+
+const fromRepository = (spec: object) => ({
+  chart: {
+    spec: { chart: './chart', sourceRef: { kind: 'GitRepository', name: 'flux-system' }, ...spec },
+  },
+});
+
+test('Flux deploys a mark in a chart only with a new version, or with the strategy Revision', async (context) => {
+  const files = { ...chartAt('chart'), 'db.yaml': helmRelease('db') };
+  const { edit, lint } = repositoryWorkshop(context, files, ['helm']);
+  const annotations = { 'helm.sh/resource-policy': 'keep' };
+  const kept = {
+    'chart/templates/pvc.yaml': { ...pvc('db'), metadata: { name: 'db', annotations } },
+  };
+  edit({ 'chart/values.yaml': 'size: 6Gi' });
+  expect(await lint()).toMatchObject({ errors: [], warnings: ['upgrade-rejected shop/db'] });
+  edit(kept);
+  expect((await lint()).errors).toEqual(['upgrade-rejected shop/db']);
+  edit({ ...chartAt('chart', { version: '1.0.1' }), ...kept });
+  expect(await lint()).toMatchObject({ errors: [], warnings: [] });
+  const release = helmRelease('db', fromRepository({ reconcileStrategy: 'Revision' }));
+  edit({ ...chartAt('chart'), ...kept, 'db.yaml': release });
+  expect(await lint()).toMatchObject({ errors: [], warnings: [] });
+});
+
+test('known values decide a finding, and unknown ones that change are named', async (context) => {
+  const metadata = (name: string) => ({ name, namespace: 'shop' });
+  const settings = (text: string, name = 'db') => ({
+    'values.yaml': {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: metadata(name),
+      data: { 'values.yaml': text },
+    },
+  });
+  const secret = (data: string) => ({
+    'secret.yaml': {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: metadata('db'),
+      stringData: { 'values.yaml': `ENC[${data}]` },
+      sops: {},
+    },
+  });
+  const valuesFrom = ['ConfigMap', 'Secret'].map((kind) => ({ kind, name: 'db' }));
+  const base = { ...settings('disk: true'), ...secret('a') };
+  const { edit, lint } = repositoryWorkshop(
+    context,
+    {
+      ...base,
+      ...chartAt('chart'),
+      'chart/templates/pvc.yaml': `{{ if .Values.disk }}\n${JSON.stringify(pvc('data'))}\n{{ end }}`,
+      'db.yaml': helmRelease('db', { valuesFrom }),
+    },
+    ['helm'],
+  );
+  edit(settings('disk: false'));
+  expect(await lint()).toMatchObject({ errors: ['pvc-deleted shop/data'], warnings: [] });
+  edit({ ...base, ...secret('b') });
+  expect(await lint()).toMatchObject({ errors: [], warnings: ['value-ignored shop/db'] });
+  edit({ ...base, ...settings('disk: true', 'other') });
+  expect((await lint()).warnings).toContain('value-ignored shop/db');
+});
+
+test('a release goes to another cluster with its Kustomization', async (context) => {
+  const { edit, lint } = repositoryWorkshop(
+    context,
+    {
+      ...chartAt('chart'),
+      'apps/db.yaml': helmRelease('db'),
+      'cluster/apps.yaml': fluxFolder('apps', './apps'),
+    },
+    ['helm', 'kustomize'],
+  );
+  edit({
+    'cluster/apps.yaml': fluxFolder('apps', './apps', {
+      kubeConfig: { secretRef: { name: 'other' } },
+    }),
+  });
+  expect((await lint()).errors).toEqual(['data-left-behind shop/db']);
+});
+
+test('a switch to a repository that is no remote is not examined', async (context) => {
+  const from = (repoURL: string) => ({
+    'argo/db.yaml': argo('db', { source: { repoURL, path: 'db' } }),
+  });
+  const { edit, git, lint } = repositoryWorkshop(
+    context,
+    { ...from(OWN_URL), 'db/pvc.yaml': pvc('db') },
+    [],
+  );
+  edit(from('git@git.example.com:shop/cluster'));
+  expect((await lint()).reasons).toEqual([]);
+  const other = 'https://git.example.com/other/cluster.git';
+  edit(from(other));
+  expect((await lint()).reasons).toEqual([expect.stringContaining('is no remote')]);
+  git('remote', 'add', 'new', other);
+  expect((await lint()).reasons).toEqual([]);
+});

@@ -1,0 +1,63 @@
+// Finds applications with data that go to another cluster.
+import { labelOf, listText } from '../object-names.ts';
+import type { Pair } from './pairs.ts';
+import { changesOf } from './places.ts';
+import type { RenderedApplication } from './rendered-application.ts';
+import { objectsWithData, type SettingCheck } from './setting-check.ts';
+import { titleOf } from './tools.ts';
+import { standsIn } from './unknown-values.ts';
+
+export function movedCluster(pairs: readonly Pair[]): SettingCheck {
+  // Where the cluster is a part of the `id`, the application seems to be removed and added.
+  const removed = new Map(
+    pairs.flatMap(({ old, next }) => (old && !next ? [[titleOf(old), old] as const] : [])),
+  );
+  return (pair) => {
+    const { next } = pair;
+    const old = next && (pair.old ?? removed.get(titleOf(next)));
+    if (!old || !next || addressOf(old) === addressOf(next)) return undefined;
+    const [left, [object]] = [objectsWithData(old), objectsWithData(next)];
+    if (left.length === 0 || !object) return undefined;
+    const isCertain = !mayBeSame(old, next);
+    const outcome = `the data of ${listText(left.map(labelOf))} stays behind, and the application starts without it`;
+    const line = changesOf({ ...pair, old }).find(({ text }) =>
+      [next, old].some(({ destination }) => destination && text.includes(destination)),
+    );
+    return {
+      rule: 'data-left-behind',
+      severity: isCertain ? 'error' : 'warning',
+      object,
+      message: `The destination of ${titleOf(next)} changes from ${clusterText(old)} to ${clusterText(next)}. ${isCertain ? 'So' : 'Unless both are the same cluster,'} ${outcome}.`,
+      how: 'Keep the destination, or copy the data with ordinal backup and ordinal restore. If the data is already there, accept this finding.',
+      place: line && { file: line.file, line: line.line },
+    };
+  };
+}
+
+const addressOf = ({ destination = '' }: RenderedApplication) =>
+  destination.replace(/(:443)?\/*$/, '');
+
+function clusterText({ deployer, destination }: RenderedApplication): string {
+  if (deployer === 'helmfile')
+    return `the ${destination ? `context ${destination}` : 'current context'}`;
+  if (deployer === 'argocd') return destination ?? "Argo CD's own cluster";
+  return destination ? `the cluster of the kubeconfig ${destination}` : "Flux's own cluster";
+}
+
+function mayBeSame(...both: readonly RenderedApplication[]): boolean {
+  const isUnknown = ({ unknown = [], destination = '' }: RenderedApplication) =>
+    unknown.some((one) => standsIn(one, destination));
+  if (both.some(isUnknown)) return true;
+  const named = both.flatMap(({ destination }) => destination ?? []);
+  switch (both[0]?.deployer) {
+    case 'argocd':
+      // A name in place of a URL.
+      return named.filter((one) => !one.includes('://')).length === 1;
+    case 'flux':
+      // Two Secrets may have credentials for one cluster.
+      return named.length === 2;
+    default:
+      // The current context may be any.
+      return named.length === 1;
+  }
+}

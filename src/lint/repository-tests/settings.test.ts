@@ -1,0 +1,69 @@
+import { expect, test } from 'vitest';
+import {
+  argo,
+  helmRelease,
+  kustomization,
+  newFindings,
+  verdicts,
+} from '../applications.fixture.ts';
+import { lintApplications } from '../lint-applications.ts';
+import { claim, object, set } from '../manifests.fixture.ts';
+
+test.for([
+  ['argocd', undefined, 'https://b', ['error']],
+  ['argocd', 'a', 'b', ['error']],
+  ['argocd', 'https://a', 'a', ['warning']],
+  ['argocd', 'https://a', 'https://a:443/', []],
+  ['flux', undefined, 'b', ['error']],
+  ['flux', 'a', 'b', ['warning']],
+  ['helmfile', 'a', 'b', ['error']],
+  ['helmfile', undefined, 'b', ['warning']],
+] as const)('%s moves an application from %s to %s', ([deployer, from, to, expected]) => {
+  const at = (destination?: string, objects = [set('db')]) => [
+    { ...argo('db', objects), deployer, destination },
+  ];
+  expect(verdicts(at(from), at(to))).toEqual(
+    expected.map((one) => `${one} data-left-behind statefulset/db`),
+  );
+  const stateless = [object('v1 ConfigMap', 'db')];
+  expect(verdicts(at(from, stateless), at(to, stateless))).toEqual([]);
+});
+
+test('only Argo CD deletes what was removed before pruning was switched on', () => {
+  const [manual, pruning] = [[argo('db', [], { syncPolicy: {} })], [argo('db', [])]];
+  expect(verdicts(manual, pruning)).toEqual(['warning pvc-deleted application/db']);
+  expect(verdicts(pruning, manual)).toEqual([]);
+  expect(verdicts([kustomization('db', [], { prune: false })], [kustomization('db', [])])).toEqual(
+    [],
+  );
+});
+
+test('no way around a rejection is offered while the set would lose its data', () => {
+  const pod = { volumes: [{ name: 'data', emptyDir: {} }] };
+  const without = set('db', { spec: { volumeClaimTemplates: [] }, pod });
+  const { fix } =
+    newFindings([argo('db', [set('db')])], [argo('db', [without])]).find(
+      ({ rule }) => rule === 'upgrade-rejected',
+    ) ?? {};
+  expect(fix).toContain('Resolve data-left-behind');
+  expect(fix).not.toContain('Force=true');
+});
+
+test('the advice to mark a PVC names the version that Flux waits for', () => {
+  const versioned = { file: 'chart/Chart.yaml', version: '1.0.0', content: '' };
+  const [finding] = newFindings([helmRelease('db', [claim('data')], {}, { versioned })], []);
+  expect(finding?.fix).toContain('raise the version in chart/Chart.yaml');
+});
+
+test('a change of the namespace names both', () => {
+  const moved = { ...set('db'), metadata: { name: 'db', namespace: 'docs' } };
+  expect(newFindings([argo('db', [set('db')])], [argo('db', [moved])])[0]?.message).toMatch(
+    /data-db-0 in the namespace docs\. The data is in data-db-0 in the namespace shop/,
+  );
+});
+
+test('a broken base comes with the next step', () => {
+  const previous = [{ ...argo('db', []), failure: 'db does not exist' }];
+  const { applications } = lintApplications({ previous, current: [argo('db', [])] });
+  expect(applications?.[0]?.reason).toContain('--since');
+});
