@@ -57,6 +57,6 @@ export const unreadValues: SettingCheck = ({ old, next }) => {
   return {
     ...finding,
     message: `Values of ${titleOf(next)} that lint cannot read have changed, in ${namesOf(changed)}. Their effect was not examined.`,
-    how: 'Check that they change no version, name or storage setting. Keep such values unencrypted in the repository, so that lint can examine them.',
+    how: 'Check that they change no version, name or storage setting. Keep those settings apart from the passwords and unencrypted, so that lint can examine them.',
   };
 };

@@ -1,5 +1,4 @@
 // Finds edits of a chart that Flux does not deploy, because the chart's version stays the same.
-import { posix } from 'node:path';
 import { jsonEqual } from '../../../api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../../api/meta/object.ts';
 import { applicationOf } from '../application.ts';
@@ -44,7 +43,7 @@ export const undeployedChart: SettingCheck = (pair) => {
 const writesMark = (pair: Pair, chartFile: string) =>
   changesOf(pair).some(
     ({ file, text }) =>
-      !posix.relative(posix.dirname(chartFile), file).startsWith('..') &&
+      file.startsWith(chartFile.replace(/Chart\.yaml$/, '')) &&
       /resource-?policy|whenDeleted/i.test(text),
   );
 
