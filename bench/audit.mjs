@@ -58,7 +58,7 @@ function timed(expected, program, ...args) {
   const startMs = performance.now();
   const { stdout, stderr } = spawnSync(program, args, { encoding: 'utf8', maxBuffer: 2 ** 30 });
   if (!stdout.includes(expected))
-    throw new Error(`${program} did not print ${expected}: ${stderr}`);
+    throw new Error(`${program} did not print ${expected}: ${stderr}${stdout.slice(-500)}`);
   return performance.now() - startMs;
 }
 

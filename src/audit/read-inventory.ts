@@ -1,4 +1,5 @@
 // Reads what the rules need. It sends only GET requests, and never asks for a Secret.
+import { setMaxListeners } from 'node:events';
 import type { Pod } from '../api/generated/types.ts';
 import type { KubernetesObject } from '../api/meta/object.ts';
 import { ignoring, isForbidden } from '../api/meta/status-error.ts';
@@ -41,6 +42,8 @@ const groupOf = (resource: string) => resource.slice(resource.indexOf('.') + 1);
 /** Throws StatusError if the namespace does not exist, or if its PVCs cannot be listed. */
 export async function readInventory(scope: Scope, reading: Reading): Promise<Inventory> {
   const { client, signal } = reading;
+  // All requests listen to it at once.
+  setMaxListeners(0, signal);
   const gaps: Gap[] = [];
   const list = async (kind: ResourceDefinition, namespace: string | undefined) => {
     const selection = kind.namespaced && namespace !== undefined ? { namespace } : {};

@@ -50,7 +50,7 @@ afterAll(async () => {
 
 async function requestsOfAudit() {
   const sent: string[] = [];
-  const { transport } = plane.client;
+  const { transport } = api.client;
   const client = createClient({
     watch: () => Promise.reject(new Error('it watches')),
     close: () => transport.close(),
@@ -92,9 +92,10 @@ test('with the view role in one namespace, it names what it may not read', async
   const config = JSON.parse(await api.kubectl(['config', 'view', '--raw', '--flatten', '-o=json']));
   config.users[0].user = { token };
   writeFileSync(reader, JSON.stringify(config));
-  const run = (...args: string[]) => new Api(reader).tryOrdinal(['audit', '-o=json', ...args]);
+  const run = (...args: string[]) => new Api(reader).tryOrdinal(['audit', '--output=json', ...args]);
 
-  const { code, stdout } = await run();
+  const { code, stdout, stderr } = await run();
+  expect(stderr).toBe('');
   const { notExamined, volumes, examined } = JSON.parse(stdout) as AuditReport;
   expect([code, examined.namespace]).toEqual([2, 'default']);
   expect(volumes).toContainEqual(expect.objectContaining({ object: 'pvc/one' }));

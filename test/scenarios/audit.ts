@@ -69,7 +69,7 @@ export const auditScenario: Scenario = {
     let last: AuditReport | undefined;
     const reports = async (rules: readonly string[]) => {
       const isReported = async () => {
-        const { stdout } = await cluster.api.tryOrdinal(['audit', '-n', namespace.name, '-o=json']);
+        const { stdout } = await cluster.api.tryOrdinal(['audit', '-n', namespace.name, '--output=json']);
         last = JSON.parse(stdout) as AuditReport;
         return [...new Set(last.findings.map(({ rule }) => rule))].sort().join() === rules.join();
       };
