@@ -58,7 +58,7 @@ async function ask<T>(
   }
 }
 
-async function read(driver: Driver, asking: Asking, one: MemberAddress): Promise<MemberRead[]> {
+async function read(driver: Driver, asking: Asking, one: MemberAddress): Promise<AnswerOf<'read'>> {
   let known: Pick<MemberRead, 'member' | 'role'> = { member: one.member };
   const readIds = async (session: Session) => {
     const role = await session.role();
@@ -66,7 +66,15 @@ async function read(driver: Driver, asking: Asking, one: MemberAddress): Promise
     known = { ...known, role };
     const ids = new IdSet();
     await session.read((id) => ids.add(id));
-    return [{ ...known, ids: ids.ranges(), ...(session.hasOnlyCopy && { hasOnlyCopy: true }) }];
+    const answer = session.describeRead?.();
+    return [
+      {
+        ...known,
+        ids: ids.ranges(),
+        ...(session.hasOnlyCopy && { hasOnlyCopy: true }),
+        ...(answer !== undefined && { answer: describe(answer) }),
+      },
+    ];
   };
   return await ask(driver, { asking, one }, (session) =>
     within(READ_MS_MAX, readIds(session)),

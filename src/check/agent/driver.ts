@@ -21,6 +21,8 @@ export interface Session {
   write(id: number): Promise<void>;
   /** Reports each stored ID. A missing table, topic or bucket has none. */
   read(add: (id: number) => void): Promise<void>;
+  /** The request of the last read and its answer, where the user may have got them wrong. */
+  describeRead?(): string | undefined;
 }
 
 /** `refused`: the server has answered that it did not store the write. */

@@ -113,9 +113,10 @@ async function firstSync(workload: Workload, { signal }: CheckOptions, limitMs: 
   }
   // A request that lists nothing useful would make every write look lost.
   if (workload.database.workload === 'http' && readable.every(({ ids }) => ids.length === 0)) {
-    const message = `before any fault, http.read did not list the acknowledged ID ${acknowledged[0]?.[0]}`;
-    const action = 'correct `read` or `ids` of `http` in the options file';
-    throw new OrdinalError('ORD_CHECK_WORKLOAD', message, { action });
+    const message = `before any fault, http.read did not list the acknowledged ID ${acknowledged[0]?.[0]} (${workload.lastAnswer})`;
+    const remedy =
+      'in the options file, `read` must list all IDs, and the regular expression `ids` must find them in its answer';
+    throw new OrdinalError('ORD_CHECK_WORKLOAD', `${message}; ${remedy}`);
   }
   return { workload, reads, awaited: acknowledged, isLagging: timedOut };
 }

@@ -7,6 +7,7 @@ import {
 } from '../../catalog/plan/wanted-change.ts';
 import type { History } from './history.ts';
 import { judge } from './judge.ts';
+import { storesOf } from './layout.ts';
 import type { Advised, CheckReport, Exploration, RunName } from './report.ts';
 import { checkedStores } from './stores.ts';
 
@@ -29,8 +30,11 @@ export function reportOf(
     history,
     result: judge(history, rerunCommand(history.name)),
   }));
+  const sets = [...new Set(layouts.flatMap(({ groups }) => groups.map(({ object }) => object)))];
+  const stateful = new Set(layouts.flatMap(storesOf).map(({ object }) => object));
   return {
-    sets: [...new Set(layouts.flatMap(({ groups }) => groups.map(({ object }) => object)))],
+    sets,
+    stateless: sets.filter((object) => !stateful.has(object)),
     stores: checkedStores(runs),
     hasWorkload: layouts.some(({ databases }) => databases.length > 0),
     scenarios: runs.map(({ result }) => result),

@@ -200,7 +200,7 @@ export interface CheckedStore extends StoreSummary, Advised {
   readonly detail: string;
   /** Why the user accepts that nothing was verified. */
   readonly accepted?: string;
-  /** What would let the check verify its data. */
+  /** What would let the check verify its data, or more than its files. */
   readonly nextStep?: string;
   /** The members that no scenario could read, so that nothing is known of their data. */
   readonly unreadMembers?: readonly string[];
@@ -225,6 +225,8 @@ export interface Exploration {
 export interface CheckReport {
   /** The groups of pods that were checked, such as `statefulset/db`. */
   readonly sets: readonly string[];
+  /** Those of `sets` that are no store, so that none of their data was verified. */
+  readonly stateless?: readonly string[];
   readonly stores: readonly CheckedStore[];
   readonly hasWorkload: boolean;
   readonly scenarios: readonly ScenarioResult[];

@@ -6,7 +6,7 @@ import type { History } from './history.ts';
 import { imagesOf, storesOf, type GroupLayout } from './layout.ts';
 import { EVIDENCE, type CheckedStore, type ScenarioResult, type StoreSummary } from './report.ts';
 import type { Subject } from './subject.ts';
-import { gapOf, refusalFor } from './unverified.ts';
+import { gapOf, refusalFor, stepToWrites } from './unverified.ts';
 import { NO_PASSWORD } from './workloads/credentials.ts';
 import {
   customResourceStores,
@@ -94,7 +94,9 @@ function storeOf(group: GroupLayout, all: readonly JudgedRun[]): CheckedStore {
   const refusal = refusalFor(first.history, object);
   if (first.verified !== 'nothing') {
     const detail = `${filesText(object, alike)}${scope}${refusal ? `; no writes, because ${refusal}` : ''}`;
-    return { object, images, workload, verified, detail };
+    const lacksWrites = completed.length > 0 && strongest !== 'writes';
+    const nextStep = `Files do not show that ${object} keeps what clients write. ${stepToWrites(first.history, object)}`;
+    return { object, images, workload, verified, detail, ...(lacksWrites && { nextStep }) };
   }
   const { cause, nextStep, wanted } = gapOf(first.history, object);
   const { accepted } = first;

@@ -23,6 +23,11 @@ export function refusalFor({ layout }: History, store: string): string | undefin
   return refusal && `the ${refusal.database.workload} workload could not run: ${refusal.cause}`;
 }
 
+export function stepToWrites(history: History, store: string): string {
+  const refusal = refusalFor(history, store);
+  return refusal === undefined ? SUPPLY_WRITES : `Let the check write to it: ${refusal}.`;
+}
+
 /** What the state before the first fault already shows. */
 function earlyGapOf(history: History, store: string): EvidenceGap | undefined {
   const { layout, limits, comparesFiles } = history;
@@ -51,9 +56,7 @@ function earlyGapOf(history: History, store: string): EvidenceGap | undefined {
   if (cause === undefined) return undefined;
   const [outside] = members.flatMap((member) => outsideFiles(history, member));
   if (outside) return { store, cause, nextStep: `Mount the PVC where it keeps ${outside.path}.` };
-  const refusal = refusalFor(history, store);
-  if (refusal === undefined) return { store, cause, nextStep: SUPPLY_WRITES };
-  return { store, cause, nextStep: `Let the check write to it: ${refusal}.` };
+  return { store, cause, nextStep: stepToWrites(history, store) };
 }
 
 /** The stores of which nothing will be verified, unless the user has accepted that. */

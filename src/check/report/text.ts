@@ -52,9 +52,31 @@ export function storeLine(store: CheckedStore): string {
   return terminalLine(`${object} (${images.join(', ')}): ${what[verified]} ${detail}.${excuse}`);
 }
 
-export function nextStepLines({ stores }: CheckReport): string[] {
-  const steps = new Set(stores.flatMap(({ nextStep }) => nextStep ?? []));
-  return [...steps].map((step) => terminalLine(`Next step: ${step}`));
+export function nextStepLines(report: CheckReport): string[] {
+  const steps = new Set(report.stores.flatMap(({ nextStep }) => nextStep ?? []));
+  const lines = [...steps].map((step) => `Next step: ${step}`);
+  return [...lines, ...acceptanceLines(report)].map(terminalLine);
+}
+
+function acceptanceLines({ scenarios, stores, hasWorkload }: CheckReport): string[] {
+  const lacking = scenarios
+    .filter(({ result }) => result === 'unverified')
+    .flatMap((scenario) => scenario.stores.filter((one) => !isPassing(one)));
+  const entries = [...new Set(lacking.map(({ store }) => store))].map(
+    (store) => `{ rule: nothing-verified, object: ${store}, reason: Its data may be lost. }`,
+  );
+  if (entries.length === 0) return [];
+  // --workload none applies to every store, so it would also hide a loss that the check can find.
+  const comparesAny =
+    hasWorkload ||
+    [...stores, ...scenarios.flatMap((one) => one.stores)].some(
+      (one) => one.verified !== 'nothing',
+    );
+  const flag = comparesAny ? '' : 'pass --workload none, or ';
+  return [
+    `To accept a store without verified data, ${flag}add this to ordinal-check.yaml:`,
+    `accept: [${entries.join(', ')}]`,
+  ];
 }
 
 export function explorationLines({ seed, schedules, errors, failure }: Exploration): string[] {
@@ -74,10 +96,14 @@ export function explorationLines({ seed, schedules, errors, failure }: Explorati
   ];
 }
 
-const HOW_TO_ACCEPT =
-  'To accept a store without verified data, pass --workload none, or accept the rule nothing-verified in ordinal-check.yaml.';
+export function statelessLines({ stateless = [] }: CheckReport): string[] {
+  const line = `Treated as stateless for lack of a PVC, and not verified: ${stateless.join(', ')}.`;
+  return stateless.length > 0 ? [terminalLine(line)] : [];
+}
 
-export function conclusionOf({ scenarios, sets, stores, seconds }: CheckReport): string {
+export function conclusionOf(report: CheckReport): string {
+  const { scenarios, sets, stateless = [], stores, seconds } = report;
+  const checked = sets.filter((object) => !stateless.includes(object));
   const count = (result: string) =>
     `${scenarios.filter((one) => one.result === result).length} ${result}`;
   const hasUnverified = scenarios.some(({ result }) => result === 'unverified');
@@ -94,10 +120,10 @@ export function conclusionOf({ scenarios, sets, stores, seconds }: CheckReport):
   ];
   const isBlind = stores.length > 0 && stores.every(({ verified }) => verified === 'nothing');
   return [
-    `Checked ${sets.join(', ') || 'nothing'} in ${Math.round(seconds)}s: ${counts}.`,
+    `Checked ${checked.join(', ') || 'nothing'} in ${Math.round(seconds)}s: ${counts}.`,
     ...(gaps.length > 0 ? [`The check is incomplete, because ${gaps.join(', and ')}.`] : []),
     ...(isBlind ? ['No data was verified.'] : []),
-    ...(hasUnverified ? [HOW_TO_ACCEPT] : []),
+    ...statelessLines(report),
   ].join(' ');
 }
 

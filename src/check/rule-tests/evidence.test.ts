@@ -4,6 +4,8 @@ import type { History } from '../plan/history.ts';
 import { judge } from '../plan/judge.ts';
 import { exitCodeOf } from '../plan/report.ts';
 import { foreseenGaps } from '../plan/unverified.ts';
+import { junitReport } from '../report/junit.ts';
+import { conclusionOf, nextStepLines } from '../report/text.ts';
 import {
   database,
   group,
@@ -55,8 +57,30 @@ test.each<[string, History]>([
   expect(foreseenGaps(begun)).toMatchObject([{ cause: expect.stringContaining(cause) }]);
 });
 
-test('a stateless group beside a store needs no evidence', () => {
-  expect(exitCodeOf(report(historyOf(listings({}), layoutOf([group, web]))))).toBe(0);
+test('a pass on files alone says how to supply writes', () => {
+  expect(nextStepLines(report(historyOf(listings({}))))).toEqual([
+    expect.stringMatching(/statefulset\/db.*Supply writes/),
+  ]);
+});
+
+test('--workload none is offered only if it would switch no comparison off', () => {
+  const advice = (history: History) => nextStepLines(report(history)).join('\n');
+  expect(advice(historyOf(idle))).toContain('--workload none');
+  const mixed = historyOf(listings({}), layoutOf([group, { ...web, hasDataOnEmptyDir: true }]));
+  expect(advice(mixed)).toMatch(
+    /^accept: \[{ rule: nothing-verified, object: deployment\/web, [^{]*$/m,
+  );
+  expect(advice(mixed)).not.toContain('--workload none');
+  expect(advice(historyOf(idle, layoutOf([group], [database])))).not.toContain('--workload none');
+});
+
+test('a stateless group beside a store needs no evidence, and is named as not verified', () => {
+  const found = report(historyOf(listings({}), layoutOf([group, web])));
+  expect(exitCodeOf(found)).toBe(0);
+  expect(conclusionOf(found)).toMatch(
+    /^Checked statefulset\/db in .*not verified: deployment\/web/,
+  );
+  expect(junitReport(found)).toContain('not verified: deployment/web');
 });
 
 test('writes that have survived are no evidence if the application has no PVC at all', () => {

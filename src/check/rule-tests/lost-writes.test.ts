@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../plan/history.ts';
 import { judge } from '../plan/judge.ts';
 import type { IdRange, WriteRun } from '../plan/traffic.ts';
-import { historyOf, leader, outage } from './histories.fixture.ts';
+import { database, group, historyOf, layoutOf, leader, outage } from './histories.fixture.ts';
 
 test('a write without an acknowledgement may be missing', () => {
   expect(outage([leader([1, 300], [302, 401])])).toMatchObject({
@@ -83,4 +83,23 @@ test.each([
   expect(judge(historyOf(events, { limits: { maxLossMs: 10_000 } }), '').failures).toMatchObject([
     { message: '200 of 300 acknowledged writes were lost.', fix: expect.stringContaining(advice) },
   ]);
+});
+
+test.each<[IdRange[], string | undefined]>([
+  [[[352, 401]], 'newest 50'],
+  [[[1, 99]], 'oldest 100'],
+  [[[302, 401]], undefined],
+  [[[355, 401]], undefined],
+  [
+    [
+      [1, 200],
+      [302, 401],
+    ],
+    undefined,
+  ],
+])('an http entry that lists %j seems limited to: %s', (ids, limit) => {
+  const layout = layoutOf([group], [{ ...database, workload: 'http' }]);
+  const [failure] = outage([leader(...ids)], layout).failures;
+  expect(failure?.reason).toBe('lost-writes');
+  expect(/limited to the (\w+ \d+)/.exec(failure?.fix ?? '')?.[1]).toBe(limit);
 });

@@ -40,6 +40,7 @@ export interface LoggedIn {
 export class ProtocolWorkload implements Workload {
   readonly database: Database;
   readonly writes: WriteRun[] = [];
+  lastAnswer: string | undefined;
   readonly #setting: AgentSetting;
   readonly #share: number;
   /** Independent servers get different IDs, which shows whether they exchange their data. */
@@ -124,9 +125,11 @@ export class ProtocolWorkload implements Workload {
   async read(): Promise<MemberRead[]> {
     await this.#refresh();
     const reads = await this.#agent.call('read', this.#asking);
+    this.lastAnswer = reads.find(({ answer }) => answer !== undefined)?.answer;
     const unplaced = membersOf(this.#site).filter(({ pod }) => !pod.status?.podIP);
     return [
-      ...reads.map((read) => this.#withoutForeignNumbers(read)),
+      // The application's data does not belong in the history.
+      ...reads.map(({ answer: _answer, ...read }) => this.#withoutForeignNumbers(read)),
       ...unplaced.map(({ name }) => ({ member: name, error: 'its pod has no IP address' })),
     ];
   }

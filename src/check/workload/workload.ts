@@ -18,6 +18,8 @@ export interface WorkloadSetting {
 
 /** The clients of one database. They keep writing from its start until `pause` or `stop`. */
 export interface Workload {
+  /** What a server over HTTP has answered to the last read. */
+  readonly lastAnswer?: string | undefined;
   readonly database: Database;
   /** All writes that have ended so far. */
   readonly writes: readonly WriteRun[];

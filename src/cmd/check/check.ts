@@ -4,10 +4,10 @@ import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import type { Secret } from '../../api/generated/types.ts';
-import { hookEventsOf } from '../../api/helm-hooks.ts';
 import { errorMessage } from '../../base/errors.ts';
 import { terminalLine } from '../../base/terminal-text.ts';
 import { canBeHidden, secretsInSecrets } from '../../catalog/plan/hide-secrets.ts';
+import { secretsInRequests } from '../../catalog/plan/http-secrets.ts';
 import type { CheckOptions } from '../../check/check-options.ts';
 import { installerOf, renderingInstaller } from '../../check/cluster/installers.ts';
 import {
@@ -19,8 +19,6 @@ import {
 import { skippedHistory, type History, type Limits } from '../../check/plan/history.ts';
 import { judge } from '../../check/plan/judge.ts';
 import { exitCodeOf, toSeconds, type RunName } from '../../check/plan/report.ts';
-import { plannedStores } from '../../check/plan/stores.ts';
-import { subjectOf } from '../../check/plan/subject.ts';
 import type { HttpEntry } from '../../check/plan/workloads/http-entries.ts';
 import type { Explored } from '../../check/run/explore.ts';
 import { runCheck, type CheckWork } from '../../check/run-check.ts';
@@ -49,6 +47,7 @@ import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { settingsFor, showGaps } from './chart-advice.ts';
 import { repeatedWords, type CheckFlags } from './check-flags.ts';
 import { clusterCounter, clusterSourceOf } from './clusters.ts';
+import { dryRunStores } from './dry-run.ts';
 import { printReport, printStores } from './print-report.ts';
 import { showMilestone, showProgress, showResult, showWait } from './progress.ts';
 import { readApplication } from './read-application.ts';
@@ -85,7 +84,8 @@ export async function check(command: Command): Promise<number> {
     const tools = { signal, environment: process.env, folder: folder.path };
     const http = httpOf(optionsFile);
     const passwords = [flags.password, ...http.map(({ credentials }) => credentials.password)];
-    const secrets = new Set(passwords.filter((one) => one !== undefined));
+    const tokens = http.flatMap(({ requests }) => secretsInRequests(requests));
+    const secrets = new Set([...passwords.filter((one) => one !== undefined), ...tokens]);
     return await run({ command, flags, tools, accepted, limits, http, secrets }).finally(() =>
       showProgress(''),
     );
@@ -135,10 +135,7 @@ async function run(invocation: Invocation): Promise<number> {
   const sources = await readApplication(invocation.command, tools);
   if (flags.dryRun) {
     const objects = await renderSource(sources.current, tools);
-    const lasting = objects.filter((one) =>
-      hookEventsOf(one).every((on) => on.endsWith('install') || on.endsWith('upgrade')),
-    );
-    printStores(plannedStores(subjectOf(lasting), workload), flags, unreadDeclarations(objects));
+    printStores(dryRunStores(objects, workload, flags), flags, unreadDeclarations(objects));
     return 0;
   }
   for (const source of [sources.current, sources.previous ?? []].flat()) {

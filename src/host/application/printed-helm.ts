@@ -13,6 +13,11 @@ import { isUrl } from './values-files.ts';
 
 export type WritingFlags = ApplicationFlags &
   Pick<ClusterOptions, 'kubeconfig' | 'context'> & {
+    /** The application comes from a repository, which is read with the next three. */
+    readonly app?: string | undefined;
+    readonly since?: string | undefined;
+    readonly offline?: boolean | undefined;
+    readonly allowExec?: boolean | undefined;
     /** The upgrade starts from the values of the installed release. */
     readonly reusesValues?: boolean;
     /** Whether a `--set` must not be printed. */

@@ -109,3 +109,10 @@ test('keeping a renamed custom resource is an alternative to keeping its name', 
     /^Keep the name a\.\nOr keep .* copy its data .*:\nkubectl annotate/,
   );
 });
+
+test('the check of an application in a repository is named with --app', () => {
+  const result = lintObjects({ release: 'db', previous: [set('db')], current: [set('new')] });
+  const text = lintText(writeFindings(result, { app: 'db', since: 'v1', offline: true }));
+  expect(text).toContain('check --app db --since v1 --offline --only upgrade');
+  expect(text).not.toContain('--previous');
+});

@@ -138,6 +138,7 @@ function commandText({ program, args, outputFile }: Command, flags: WritingFlags
 }
 
 function checkStep(scenarios: readonly string[], flags: WritingFlags): WrittenStep {
+  if (flags.app !== undefined) return repositoryCheckStep(scenarios, flags);
   const upgrades = scenarios.includes('upgrade');
   const ofPrevious = upgrades ? previousValuesOf(flags) : undefined;
   const words = [
@@ -164,5 +165,17 @@ function checkStep(scenarios: readonly string[], flags: WritingFlags): WrittenSt
   ].filter((text) => text !== false);
   const missing = lacking.length > 0 ? `, with ${lacking.join(' and ')} added` : '';
   const how = `See what happens on a throw-away cluster${missing}:`;
+  return { how, commands: [ordinalCommand('check', ...words)] };
+}
+
+/** The repository has the values and the previous version. */
+function repositoryCheckStep(scenarios: readonly string[], flags: WritingFlags): WrittenStep {
+  const words = [
+    ...optionWords({ '--app': flags.app, '--since': flags.since }),
+    ...(flags.offline ? ['--offline'] : []),
+    ...(flags.allowExec ? ['--allow-exec'] : []),
+    ...optionWords({ '--only': scenarios.join() }),
+  ];
+  const how = 'See what happens on a throw-away cluster:';
   return { how, commands: [ordinalCommand('check', ...words)] };
 }

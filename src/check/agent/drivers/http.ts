@@ -1,4 +1,6 @@
 // Any server over HTTP: the requests that store and list the IDs come as data.
+import { canBeHidden, redact } from '../../../catalog/plan/hide-secrets.ts';
+import { secretsInRequests } from '../../../catalog/plan/http-secrets.ts';
 import type { HttpStep, HttpWorkload } from '../../../catalog/plan/http-workload.ts';
 import { DATA_NAME, Failure, type Driver, type Target } from '../driver.ts';
 import { httpClient, type HttpAnswer } from '../http-client.ts';
@@ -41,10 +43,20 @@ function requester(target: Target, http: HttpWorkload) {
   };
 }
 
+/** Credentials are hidden here, because a part of one is not recognized once the text is cut. */
+function answerText({ http, login }: Target, step: HttpStep, { status, body }: HttpAnswer): string {
+  const { user, password } = login;
+  const own = password === undefined ? [] : [`${user}:${password}`, password].filter(canBeHidden);
+  const shown = redact(body, [...own, ...(http ? secretsInRequests(http) : [])]);
+  return `${step.request.replace(/\?.*/, '')} got HTTP ${status}: ${shown}`;
+}
+
 /** Throws unless the answer is one that the step counts as success. */
-function expectSuccess({ denied }: HttpWorkload, step: HttpStep, { status, body }: HttpAnswer) {
+function expectSuccess(target: Target, step: HttpStep, answer: HttpAnswer) {
+  const { status, body } = answer;
+  const denied = target.http?.denied;
   if (step.status?.includes(status) ?? (status >= 200 && status < 300)) return;
-  const message = `${step.request.replace(/\?.*/, '')} got HTTP ${status}: ${body}`;
+  const message = answerText(target, step, answer);
   if (DENIED.includes(status) || (denied !== undefined && new RegExp(denied).test(body)))
     throw new Failure('login', message);
   if (UNSUPPORTED.includes(status)) throw new Failure('unsupported', message);
@@ -72,15 +84,17 @@ export const driver: Driver = {
     const probe = await send({ request: `GET /${DATA_NAME}-probe` });
     if (probe.status === BAD_REQUEST && !target.tls && /HTTPS|SSL/.test(probe.body))
       throw new Error('the server requires TLS');
+    let firstPage: HttpAnswer | undefined;
     return {
+      describeRead: () => firstPage && answerText(target, http.read, firstPage),
       role: async () => (http.isStandalone ? 'leader' : 'peer'),
       async prepare() {
-        for (const step of http.prepare ?? []) expectSuccess(http, step, await send(step));
+        for (const step of http.prepare ?? []) expectSuccess(target, step, await send(step));
       },
       async write(id) {
         const answer = await send(http.write, id);
         // Each login writes 0 again.
-        if (id !== 0 || answer.status !== CONFLICT) expectSuccess(http, http.write, answer);
+        if (id !== 0 || answer.status !== CONFLICT) expectSuccess(target, http.write, answer);
       },
       async read(add) {
         if (http.refresh) await send(http.refresh);
@@ -88,8 +102,9 @@ export const driver: Driver = {
         const [, method, first] = /^(\S+) (.*)$/.exec(http.read.request) ?? [];
         for (let path = first; path !== undefined;) {
           const answer = await send({ ...http.read, request: `${method} ${path}` });
+          if (path === first) firstPage = answer;
           if (answer.status === NOT_FOUND && path === first) return;
-          expectSuccess(http, http.read, answer);
+          expectSuccess(target, http.read, answer);
           for (const [whole, id = whole] of answer.body.matchAll(pattern)) add(Number(id));
           path = nextPageOf(answer, path);
         }

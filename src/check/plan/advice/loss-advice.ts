@@ -9,6 +9,7 @@ import { outsideFiles } from '../rules/data-outside-pvc.ts';
 import type { FaultName } from '../schedules/schedule.ts';
 import { lossOf, writeOutcomes, type Loss, type WriteOutcome } from '../write-outcome.ts';
 import { advising, type Advice } from './advice.ts';
+import { limitedList } from './limited-list.ts';
 
 const entryFor = ({ workload }: DatabaseLayout) =>
   workload === 'commands' ? undefined : DATABASE_OF_WORKLOAD[workload];
@@ -22,6 +23,7 @@ export function lossAdvice(finding: Finding, history: History): Advice | undefin
   if (!database || !outcome || !loss) return undefined;
   return (
     misplacedData(history, database) ??
+    limitedList(database, outcome) ??
     replicationFault(outcome, loss) ??
     bufferedByDesign(database, loss) ??
     unsavedData(history, database, outcome) ??

@@ -87,7 +87,8 @@ export interface AgentCalls {
   /** Returns the runs after the first `known`, which the agent then forgets. */
   collect(request: { readonly known: number }): WriteRun[];
   roles(request: Asking): Record<string, ServerRole>;
-  read(request: Asking): MemberRead[];
+  /** `answer` has the request, its status and the start of the body, for a server over HTTP. */
+  read(request: Asking): (MemberRead & { readonly answer?: string })[];
 }
 
 export type RequestOf<Name extends keyof AgentCalls> = Parameters<AgentCalls[Name]>[0];

@@ -16,7 +16,8 @@ export function refusalOf(
   { credentials, choice, hasServices, entry }: Circumstances,
 ): string {
   if (entry) {
-    const keys = obstacle === 'login' ? 'user, password and password-secret' : 'port and requests';
+    const keys =
+      obstacle === 'login' ? 'user, password, password-secret or headers' : 'port and requests';
     return `no write succeeded (${error}); correct the ${keys} of \`http\` in the options file`;
   }
   if (obstacle === 'unsupported')

@@ -1,0 +1,39 @@
+// What `ordinal check --dry-run` would check, from the manifests alone.
+import { hookEventsOf } from '../../api/helm-hooks.ts';
+import type { KubernetesObject } from '../../api/meta/object.ts';
+import { OrdinalError } from '../../base/errors.ts';
+import { terminalLine } from '../../base/terminal-text.ts';
+import type { StoreSummary } from '../../check/plan/report.ts';
+import { plannedStores } from '../../check/plan/stores.ts';
+import { subjectOf } from '../../check/plan/subject.ts';
+import {
+  customResourceStores,
+  httpProblemOf,
+  type WorkloadChoice,
+} from '../../check/plan/workloads/find-databases.ts';
+import { warn } from '../until-interrupted.ts';
+import type { CheckFlags } from './check-flags.ts';
+
+/** Throws the OrdinalError of the real run if an entry of `http` names no group of pods. */
+export function dryRunStores(
+  objects: readonly KubernetesObject[],
+  choice: WorkloadChoice,
+  { setup, context }: Pick<CheckFlags, 'setup' | 'context'>,
+): StoreSummary[] {
+  const lasting = objects.filter((one) =>
+    hookEventsOf(one).every((on) => on.endsWith('install') || on.endsWith('upgrade')),
+  );
+  const subject = subjectOf(lasting);
+  const problem = choice.commands ? undefined : httpProblemOf(subject, choice);
+  if (problem !== undefined) {
+    const hasCustomResources = lasting.some(({ apiVersion }) => isCustomGroup(apiVersion));
+    const mayHaveOperator =
+      customResourceStores(lasting).length > 0 ||
+      (hasCustomResources && (setup ?? context) !== undefined);
+    if (!mayHaveOperator) throw new OrdinalError('ORD_CHECK_WORKLOAD', problem);
+    warn(terminalLine(`${problem}; the check will fail unless an operator creates it`));
+  }
+  return plannedStores(subject, choice);
+}
+
+const isCustomGroup = (apiVersion: string) => /\..*(?<!\.k8s\.io)\//.test(apiVersion);
