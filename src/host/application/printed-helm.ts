@@ -70,7 +70,11 @@ function chartWords(flags: WritingFlags & { chart: string }, details: UpgradeDet
   ];
 }
 
+export const isOfRepository = (flags: WritingFlags): boolean =>
+  flags.app !== undefined && flags.chart === undefined && manifestWords(flags).length === 0;
+
 function applyCommand(flags: WritingFlags): string | undefined {
+  if (isOfRepository(flags)) return undefined;
   if (flags.filename?.some((path) => !isRepeatable(path))) return undefined;
   const place = [...optionWords({ '-n': flags.namespace }), ...clusterWords(flags, '--context')];
   return ['kubectl', 'apply', ...manifestWords(flags), ...place].map(word).join(' ');

@@ -110,9 +110,11 @@ test('keeping a renamed custom resource is an alternative to keeping its name', 
   );
 });
 
-test('the check of an application in a repository is named with --app', () => {
+test('no command for an application in a repository lacks that application', () => {
   const result = lintObjects({ release: 'db', previous: [set('db')], current: [set('new')] });
-  const text = lintText(writeFindings(result, { app: 'db', since: 'v1', offline: true }));
-  expect(text).toContain('check --app db --since v1 --offline --only upgrade');
-  expect(text).not.toContain('--previous');
+  const findings = result.findings.map((one) => ({ ...one, scenarios: ['upgrade' as const] }));
+  const report = writeFindings({ ...result, findings }, { app: 'db', since: 'v1', offline: true });
+  expect(lintText(report)).toContain('check --app db --since v1 --offline --only upgrade');
+  expect(lintText(report)).not.toContain('--previous');
+  expect(report.upgrade).toBeUndefined();
 });

@@ -10,6 +10,7 @@ import type { LintResult } from './lint-sources.ts';
 import {
   clusterWords,
   hasUnprintedValues,
+  isOfRepository,
   manifestWords,
   optionWords,
   rollbackCommand,
@@ -138,7 +139,7 @@ function commandText({ program, args, outputFile }: Command, flags: WritingFlags
 }
 
 function checkStep(scenarios: readonly string[], flags: WritingFlags): WrittenStep {
-  if (flags.app !== undefined) return repositoryCheckStep(scenarios, flags);
+  if (isOfRepository(flags)) return repositoryCheckStep(scenarios, flags);
   const upgrades = scenarios.includes('upgrade');
   const ofPrevious = upgrades ? previousValuesOf(flags) : undefined;
   const words = [
