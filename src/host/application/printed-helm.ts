@@ -13,6 +13,11 @@ import { isUrl } from './values-files.ts';
 
 export type WritingFlags = ApplicationFlags &
   Pick<ClusterOptions, 'kubeconfig' | 'context'> & {
+    /** The application comes from a repository, which is read with the next three. */
+    readonly app?: string | undefined;
+    readonly since?: string | undefined;
+    readonly offline?: boolean | undefined;
+    readonly allowExec?: boolean | undefined;
     /** The upgrade starts from the values of the installed release. */
     readonly reusesValues?: boolean;
     /** Whether a `--set` must not be printed. */
@@ -65,7 +70,11 @@ function chartWords(flags: WritingFlags & { chart: string }, details: UpgradeDet
   ];
 }
 
+export const isOfRepository = (flags: WritingFlags): boolean =>
+  flags.app !== undefined && flags.chart === undefined && manifestWords(flags).length === 0;
+
 function applyCommand(flags: WritingFlags): string | undefined {
+  if (isOfRepository(flags)) return undefined;
   if (flags.filename?.some((path) => !isRepeatable(path))) return undefined;
   const place = [...optionWords({ '-n': flags.namespace }), ...clusterWords(flags, '--context')];
   return ['kubectl', 'apply', ...manifestWords(flags), ...place].map(word).join(' ');

@@ -109,3 +109,12 @@ test('keeping a renamed custom resource is an alternative to keeping its name', 
     /^Keep the name a\.\nOr keep .* copy its data .*:\nkubectl annotate/,
   );
 });
+
+test('no command for an application in a repository lacks that application', () => {
+  const result = lintObjects({ release: 'db', previous: [set('db')], current: [set('new')] });
+  const findings = result.findings.map((one) => ({ ...one, scenarios: ['upgrade' as const] }));
+  const report = writeFindings({ ...result, findings }, { app: 'db', since: 'v1', offline: true });
+  expect(lintText(report)).toContain('check --app db --since v1 --offline --only upgrade');
+  expect(lintText(report)).not.toContain('--previous');
+  expect(report.upgrade).toBeUndefined();
+});

@@ -10,6 +10,7 @@ import type { LintResult } from './lint-sources.ts';
 import {
   clusterWords,
   hasUnprintedValues,
+  isOfRepository,
   manifestWords,
   optionWords,
   rollbackCommand,
@@ -138,6 +139,7 @@ function commandText({ program, args, outputFile }: Command, flags: WritingFlags
 }
 
 function checkStep(scenarios: readonly string[], flags: WritingFlags): WrittenStep {
+  if (isOfRepository(flags)) return repositoryCheckStep(scenarios, flags);
   const upgrades = scenarios.includes('upgrade');
   const ofPrevious = upgrades ? previousValuesOf(flags) : undefined;
   const words = [
@@ -164,5 +166,17 @@ function checkStep(scenarios: readonly string[], flags: WritingFlags): WrittenSt
   ].filter((text) => text !== false);
   const missing = lacking.length > 0 ? `, with ${lacking.join(' and ')} added` : '';
   const how = `See what happens on a throw-away cluster${missing}:`;
+  return { how, commands: [ordinalCommand('check', ...words)] };
+}
+
+/** The repository has the values and the previous version. */
+function repositoryCheckStep(scenarios: readonly string[], flags: WritingFlags): WrittenStep {
+  const words = [
+    ...optionWords({ '--app': flags.app, '--since': flags.since }),
+    ...(flags.offline ? ['--offline'] : []),
+    ...(flags.allowExec ? ['--allow-exec'] : []),
+    ...optionWords({ '--only': scenarios.join() }),
+  ];
+  const how = 'See what happens on a throw-away cluster:';
   return { how, commands: [ordinalCommand('check', ...words)] };
 }
