@@ -86,7 +86,12 @@ export class Runner {
       await this.#keep(slot);
       if (!(error instanceof OrdinalError)) throw error;
       // The text about a kept cluster ends with a command, so the error code gets its own line.
-      throw new OrdinalError(error.code, this.#kept ? `${cause}\n${this.#kept}\n` : cause);
+      const message = this.#kept ? `${cause}\n${this.#kept}\n` : cause;
+      throw new OrdinalError(
+        error.code,
+        message,
+        error.action ? { action: hiding(secrets)(error.action) } : {},
+      );
     } finally {
       await stopCluster(slot);
     }
