@@ -13,7 +13,7 @@ import { withServer } from './played-cluster.mjs';
 import { setOf } from './stateful-set.mjs';
 
 const [SETS, REPLICAS, ROUNDS] = [1000, 5, 3];
-const KINDS = 'pvc,pv,sc,pods,cm,pdb,sts,oset,deploy,ds,cronjobs';
+const KINDS = 'pvc,pv,sc,pods,cm,pdb,sts,deploy,ds,cronjobs';
 const command = fileURLToPath(new URL('../bin/ordinal.js', import.meta.url));
 const namespace = 'default';
 const containers = [
