@@ -74,8 +74,10 @@ test.each([
   ],
   ['objects alone', [veleroBackup()], 'not the data'],
   ['snapshots alone', [veleroBackup({ csiVolumeSnapshotsCompleted: 1 })], 'took snapshots'],
-  ['a failed copy', [veleroBackup(), fileCopy({ phase: 'Failed' })], 'not the data'],
-  ['a copy in a failed backup', [veleroBackup({ phase: 'Failed' }), fileCopy()], ''],
+  ['a failed copy', [veleroBackup(), fileCopy({ phase: 'Failed' })], 'not completed'],
+  ['a copy in a failed backup', [veleroBackup({ phase: 'Failed' }), fileCopy()], 'phase Failed'],
+  ['an expired backup', [veleroBackup({ expiration: hoursAgo(1) }), fileCopy()], 'expired'],
+  ['a date in the future', [longhorn(hoursAgo(-5))], 'a clock is wrong'],
   ['an earlier PVC of that name', [veleroBackup(), fileCopy({}, 'earlier')], 'not the data'],
   ['a mirror', [replication('rsyncTLS', { lastSyncTime: time })], 'mirrors'],
   [

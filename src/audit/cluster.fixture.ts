@@ -1,14 +1,28 @@
 // Small clusters for the tests of the audit.
-import { judgeCluster } from './plan/judge-cluster.ts';
+import type { KubernetesObject } from '../api/meta/object.ts';
+import type { Usage } from './plan/inventory.ts';
+import { judgeCluster, type AuditAcceptance } from './plan/judge-cluster.ts';
 import { writeReport } from './report/write-report.ts';
 
 const HOUR_MS = 3_600_000;
 const NOW_MS = Date.parse('2026-06-10T12:00:00Z');
 export const hoursAgo = (hours: number) => new Date(NOW_MS - hours * HOUR_MS).toISOString();
 
+type Fields = { metadata?: object; spec?: object; status?: object };
+
+interface Options {
+  usage?: Record<string, Usage>;
+  unread?: string[];
+  accepted?: AuditAcceptance[];
+}
+
 /** `type` is as in `velero.io/v1 Backup`. */
-export function object(type: string, name: string, { metadata = {}, ...rest }: any = {}) {
-  const [apiVersion, kind] = type.split(' ');
+export function object(
+  type: string,
+  name: string,
+  { metadata = {}, ...rest }: Fields = {},
+): KubernetesObject {
+  const [apiVersion = '', kind = ''] = type.split(' ');
   const basics = { name, namespace: 'shop', uid: `uid-${name}`, creationTimestamp: hoursAgo(1000) };
   return { apiVersion, kind, metadata: { ...basics, ...metadata }, ...rest };
 }
@@ -59,15 +73,18 @@ export const member = (ordinal: number, nodeName = `node-${ordinal}`) =>
 
 export const DATABASE = [set(), member(0), claim('data-db-0'), persistent('data-db-0')];
 
-export function audit(objects: any[], { usage = {}, unread = [], accepted = [] }: any = {}) {
-  const lists = new Map<string, any[]>([['cronjobs.batch', []]]);
+export function audit(
+  objects: KubernetesObject[],
+  { usage = {}, unread = [], accepted = [] }: Options = {},
+) {
+  const lists = new Map<string, KubernetesObject[]>([['cronjobs.batch', []]]);
   for (const one of objects) {
     const plural = `${one.kind.toLowerCase()}s`.replace(/sss$/, 'sses');
     const resource = [plural, ...one.apiVersion.split('/').slice(0, -1)].join('.');
     lists.set(resource, [...(lists.get(resource) ?? []), one]);
   }
   const gaps = unread.map((resource: string) => ({ resource, reason: 'refused' }));
-  const inventory = { objects: lists, usage: new Map<string, any>(Object.entries(usage)), gaps };
+  const inventory = { objects: lists, usage: new Map(Object.entries(usage)), gaps };
   const judgement = judgeCluster(inventory, { nowMs: NOW_MS, maxAgeMs: 26 * HOUR_MS, accepted });
   return writeReport(judgement, {
     acceptedGaps: new Map(),

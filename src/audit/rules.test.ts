@@ -14,7 +14,7 @@ import { exitCodeOf } from './report/report.ts';
 import { viewOf } from './report/view.ts';
 
 const accepted = [{ rule: 'no-backup', reason: 'a test' }];
-const found = (objects: object[], options = {}) =>
+const found = (objects: Parameters<typeof audit>[0], options = {}) =>
   audit(objects, { accepted, ...options }).findings;
 const RETAIN = { persistentVolumeReclaimPolicy: 'Retain' };
 const OF_HELM = { 'meta.helm.sh/release-name': 'db' };
@@ -127,7 +127,7 @@ test("lint's standing rules apply", () => {
 
 test('a finding is accepted for the set, by an annotation or in its namespace', () => {
   const open = (entry: object) =>
-    audit(DATABASE, { accepted: [{ ...accepted[0], ...entry }] }).findings.length;
+    audit(DATABASE, { accepted: [{ ...accepted[0]!, ...entry }] }).findings.length;
   expect(open({ object: 'sts/db', namespace: 'shop' })).toBe(0);
   expect(open({ object: 'sts/db', namespace: 'other' })).toBe(1);
   const annotations = { 'lint.ordinal.dev/accept-no-backup': 'a cache' };

@@ -20,7 +20,7 @@ export interface Acceptances {
   readonly acceptedUnread: ReadonlyMap<string, string>;
 }
 
-/** This rule stands for an application that cannot be rendered, or a resource that cannot be read. */
+/** It stands for an application that cannot be rendered, or a resource that cannot be read. */
 const NOT_EXAMINED = 'not-examined';
 const RULES = [...RULE_NAMES, ...ACCEPTABLE, ...OWN_RULE_NAMES, NOT_EXAMINED] as const;
 const TARGETS = ['object', 'namespace', 'application', 'resource'] as const;

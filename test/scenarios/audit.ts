@@ -53,6 +53,27 @@ async function leaveVolumes(namespace: TestNamespace): Promise<void> {
   await namespace.kubectl('delete', 'pvc/data-old-1');
 }
 
+/** Waits until the audit finds exactly these rules. */
+async function reports(namespace: TestNamespace, rules: readonly string[]) {
+  let last: AuditReport | undefined;
+  const isReported = async () => {
+    const { stdout } = await namespace.cluster.api.tryOrdinal([
+      'audit',
+      '-n',
+      namespace.name,
+      '--output=json',
+    ]);
+    last = JSON.parse(stdout) as AuditReport;
+    return [...new Set(last.findings.map(({ rule }) => rule))].sort().join() === rules.join();
+  };
+  await namespace
+    .until(`the audit finds ${rules.join(', ') || 'nothing'}`, isReported)
+    .catch((cause: unknown) => {
+      throw new Error(JSON.stringify(last?.findings), { cause });
+    });
+  return last!;
+}
+
 export const auditScenario: Scenario = {
   name: 'audit',
   needsImages: true,
@@ -66,21 +87,7 @@ export const auditScenario: Scenario = {
     ]);
     await db.shell(0, FILL);
     await namespace.apply([postgresql({ emptyDir: {} }), budget(0)]);
-    let last: AuditReport | undefined;
-    const reports = async (rules: readonly string[]) => {
-      const isReported = async () => {
-        const { stdout } = await cluster.api.tryOrdinal(['audit', '-n', namespace.name, '--output=json']);
-        last = JSON.parse(stdout) as AuditReport;
-        return [...new Set(last.findings.map(({ rule }) => rule))].sort().join() === rules.join();
-      };
-      await namespace
-        .until(`the audit finds ${rules.join(', ') || 'nothing'}`, isReported)
-        .catch((cause: unknown) => {
-          throw new Error(JSON.stringify(last?.findings), { cause });
-        });
-      return last!;
-    };
-    const before = await reports([
+    const before = await reports(namespace, [
       'data-not-on-pvc',
       'eviction-blocked',
       'members-on-one-node',
@@ -124,9 +131,9 @@ export const auditScenario: Scenario = {
     );
     await cluster.api.apply(schedule);
     try {
-      await reports(['no-backup']);
+      await reports(namespace, ['no-backup']);
       await namespace.kubectl('create', 'job', 'now', '--from=cronjob/db-backup');
-      expect((await reports([])).notExamined).toEqual([]);
+      expect((await reports(namespace, [])).notExamined).toEqual([]);
     } finally {
       await cluster.api.kubectl(['delete', '-f', '-', '--wait=false'], schedule);
     }

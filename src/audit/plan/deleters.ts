@@ -68,7 +68,7 @@ function deployerActions(object: KubernetesObject): string[] {
   return actions.filter((text) => text !== false);
 }
 
-/** `helm uninstall` reads the annotation from the release, so one that kubectl added has no effect. */
+/** `helm uninstall` reads the annotation from the release, and ignores one that kubectl added. */
 const isKeptByChart = (object: KubernetesObject) =>
   helmKeepsOnUninstall(object) && !isOnlyFromKubectl(object, '"f:helm.sh/resource-policy"');
 

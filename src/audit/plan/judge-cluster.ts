@@ -41,7 +41,7 @@ const RULES = [
 const ORDER = Object.keys(AUDIT_RULES);
 
 export function judgeCluster(inventory: Inventory, criteria: Criteria): Judgement {
-  const backupsOf = backupFinder(inventory);
+  const backupsOf = backupFinder(inventory, criteria.nowMs);
   const volumes = volumesOf(inventory).map((volume) => ({
     ...volume,
     backups: backupsOf(volume),

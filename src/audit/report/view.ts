@@ -49,7 +49,7 @@ export function viewOf(report: AuditReport, limits?: Limits): AuditView {
     ({ findings }, index) =>
       !limits || index < (findings.length > 0 ? limits.rows : limits.soundRows),
   );
-  const ofRules = groupsByRule(report.findings);
+  const ofRules = groupsByRule(report.findings, limits ? listText : (names) => names.join(', '));
   const groups = ofRules.flatMap((all) => all.slice(0, limits?.groupsOfRule));
   const hidden = ofRules.flatMap((all) => all.slice(limits?.groupsOfRule ?? all.length));
   const left = [
@@ -93,7 +93,7 @@ function cellsOf(row: VolumeRow, { examined }: AuditReport): string[] {
 }
 
 /** Findings that say the same become one, with the commands of all. */
-function groupsByRule(findings: readonly Finding[]): FindingGroup[][] {
+function groupsByRule(findings: readonly Finding[], list: typeof listText): FindingGroup[][] {
   const same = new Map<string, Finding[]>();
   for (const one of findings) {
     const texts = one.steps.map(({ how }) => how);
@@ -106,18 +106,18 @@ function groupsByRule(findings: readonly Finding[]): FindingGroup[][] {
       how,
       commands: [...new Set(all.flatMap((one) => one.steps[index]?.commands ?? []))],
     }));
-    const group = { rule, severity, message, objects: objectsText(all), steps: merged };
+    const group = { rule, severity, message, objects: objectsText(all, list), steps: merged };
     append(byRule, `${severity} ${rule}`, group);
   }
   return [...byRule.values()];
 }
 
-function objectsText(findings: readonly Finding[]): string {
+function objectsText(findings: readonly Finding[], list = listText): string {
   const names = findings.map(({ object }) =>
     object.replace(/^persistentvolumeclaim\//, 'pvc/').replace(/^persistentvolume\//, 'pv/'),
   );
   const namespace = findings[0]?.namespace;
-  return `${listText(names)}${namespace === undefined ? '' : ` in ${namespace}`}`;
+  return `${list(names)}${namespace === undefined ? '' : ` in ${namespace}`}`;
 }
 
 function unmeasuredNote({ volumes }: AuditReport): string[] {

@@ -23,7 +23,12 @@ export const cloudNativePg: BackupSource = {
       const [namespace, name] = [namespaceOf(backup), fieldOf(backup, 'spec.cluster.name')];
       const method = fieldOf(backup, 'status.method') ?? fieldOf(backup, 'spec.method');
       if (method === 'volumeSnapshot') traces.add(namespace, name, [{ doubt: ONLY_SNAPSHOTS }]);
-      else add(namespace, name, fieldOf(backup, 'status.stoppedAt'));
+      else
+        add(
+          namespace,
+          name,
+          fieldOf(backup, 'status.startedAt') ?? fieldOf(backup, 'status.stoppedAt'),
+        );
     }
     // The data outlives a deleted Backup object.
     for (const cluster of clusters) {

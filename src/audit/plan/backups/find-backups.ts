@@ -10,6 +10,8 @@ import { volsync } from './volsync.ts';
 
 export const BACKUP_SOURCES = [ordinalSchedules, velero, volsync, k8up, longhorn, cloudNativePg];
 
+const CLOCK_SKEW_MS = 10 * 60_000;
+
 export interface Backups {
   readonly last: { readonly by: string; readonly atMs: number } | undefined;
   /** Whole sentences about what looks like a backup, but is none. */
@@ -39,8 +41,11 @@ export function searchOf(inventory: Inventory): Search {
   };
 }
 
-export function backupFinder(inventory: Inventory): (volume: Volume) => Backups {
-  const indexes = BACKUP_SOURCES.map((one) => ({ by: one.name, find: one.index(inventory) }));
+export function backupFinder(inventory: Inventory, nowMs: number): (volume: Volume) => Backups {
+  const indexes = BACKUP_SOURCES.map((one) => ({
+    by: one.name,
+    find: one.index(inventory, nowMs),
+  }));
   return (volume) => {
     let [last, isTarget]: [Backups['last'], boolean] = [undefined, false];
     const doubts = new Set<string>();
@@ -48,7 +53,9 @@ export function backupFinder(inventory: Inventory): (volume: Volume) => Backups 
       for (const trace of find(volume)) {
         if ('isTarget' in trace) isTarget = true;
         else if ('doubt' in trace) doubts.add(trace.doubt);
-        else if (trace.atMs < (trace.dataSinceMs ?? createdMs(volume))) {
+        else if (trace.atMs > nowMs + CLOCK_SKEW_MS) {
+          doubts.add(`A backup by ${by} is dated in the future, so a clock is wrong.`);
+        } else if (trace.atMs < (trace.dataSinceMs ?? createdMs(volume))) {
           doubts.add(`A backup by ${by} is older than this volume.`);
         } else if (!last || trace.atMs > last.atMs) last = { by, atMs: trace.atMs };
       }

@@ -16,7 +16,7 @@ export interface BackupSource {
   /** Its objects are in the tool's own namespace, and not beside the PVCs. */
   readonly isCentral?: true;
   /** Indexes the tool's objects once. */
-  index(inventory: Inventory): (volume: Volume) => readonly Trace[];
+  index(inventory: Inventory, nowMs: number): (volume: Volume) => readonly Trace[];
 }
 
 export const copyAt = (atMs: number | undefined): Trace[] => (atMs === undefined ? [] : [{ atMs }]);

@@ -12,22 +12,21 @@ export const velero: BackupSource = {
   name: 'Velero',
   resources: [BACKUPS, ...COPIES],
   isCentral: true,
-  index(inventory) {
-    // Nothing can be restored from a Backup in another phase.
-    const backups = objectsOf(inventory, BACKUPS)
-      .filter((one) => /^(Completed|PartiallyFailed)$/.test(String(fieldOf(one, 'status.phase'))))
+  index(inventory, nowMs) {
+    const all = objectsOf(inventory, BACKUPS);
+    const flaws = new Map(all.map((one) => [keyOf(one), flawOf(one, nowMs)]));
+    const backups = all
+      .filter((one) => flaws.get(keyOf(one)) === undefined)
       .toSorted((left, right) => (startOf(right) ?? 0) - (startOf(left) ?? 0));
-    const usable = new Set(backups.map(keyOf));
     const traces = new Traces();
     for (const copy of objectsOf(inventory, ...COPIES)) {
-      if (fieldOf(copy, 'status.phase') !== 'Completed' || !usable.has(backupOf(copy))) continue;
+      if (!flaws.has(backupOf(copy))) continue;
       const { annotations, labels } = copy.metadata;
       const namespace =
         fieldOf(copy, 'spec.sourceNamespace') ?? fieldOf(copy, 'spec.pod.namespace');
       const name = fieldOf(copy, 'spec.sourcePVC') ?? annotations?.['velero.io/pvc-name'];
-      const found = /volume was empty/.test(String(fieldOf(copy, 'status.message')))
-        ? [{ doubt: 'Velero found the volume empty, and stored nothing.' }]
-        : copyAt(startOf(copy));
+      const doubt = flaws.get(backupOf(copy)) ?? flawOfCopy(copy);
+      const found = doubt === undefined ? copyAt(startOf(copy)) : [{ doubt }];
       // A PVC that was created again under the same name has another UID.
       traces.add(namespace, labels?.['velero.io/pvc-uid'] ?? name, found);
     }
@@ -39,6 +38,26 @@ export const velero: BackupSource = {
     };
   },
 };
+
+/** Why nothing can be restored from it, now or after the next garbage collection. */
+function flawOf(backup: KubernetesObject, nowMs: number): string | undefined {
+  const [phase = 'New'] = [fieldOf(backup, 'status.phase')].filter(
+    (one) => typeof one === 'string',
+  );
+  if (!/^(Completed|PartiallyFailed)$/.test(phase)) {
+    return `A backup by Velero that has this volume is in the phase ${phase}.`;
+  }
+  const hasExpired = (timeOf(fieldOf(backup, 'status.expiration')) ?? Infinity) < nowMs;
+  return hasExpired ? 'A backup by Velero that has this volume has expired.' : undefined;
+}
+
+function flawOfCopy(copy: KubernetesObject): string | undefined {
+  if (fieldOf(copy, 'status.phase') !== 'Completed') {
+    return 'Velero has not completed a copy of this volume.';
+  }
+  const isEmpty = /volume was empty/.test(String(fieldOf(copy, 'status.message')));
+  return isEmpty ? 'Velero found the volume empty, and stored nothing.' : undefined;
+}
 
 const startOf = (object: KubernetesObject) =>
   timeOf(fieldOf(object, 'status.startTimestamp') ?? fieldOf(object, 'status.completionTimestamp'));

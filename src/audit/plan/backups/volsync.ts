@@ -15,11 +15,19 @@ export const volsync: BackupSource = {
   index(inventory) {
     const traces = new Traces();
     for (const source of objectsOf(inventory, SOURCES)) {
-      traces.add(namespaceOf(source), fieldOf(source, 'spec.sourcePVC'), [traceOf(source)]);
+      traces.add(namespaceOf(source), fieldOf(source, 'spec.sourcePVC'), [
+        traceOf(source),
+        ...failureOf(source),
+      ]);
     }
     return ({ claim }) => traces.of(namespaceOf(claim), nameOf(claim));
   },
 };
+
+const failureOf = (source: KubernetesObject): Trace[] =>
+  fieldOf(source, 'status.latestMoverStatus.result') === 'Failed'
+    ? [{ doubt: `The last run of ${labelOf(source)} has failed.` }]
+    : [];
 
 function traceOf(source: KubernetesObject): Trace {
   const doubt = (text: string) => ({ doubt: `${labelOf(source)} ${text}.` });

@@ -40,12 +40,14 @@ function findingOf(volume: AuditedVolume, facts: Facts): AuditFinding | undefine
   };
 }
 
-function scheduleAdvice({ claim, workloads }: AuditedVolume): string {
+function scheduleAdvice({ claim, workloads, backups: { doubts } }: AuditedVolume): string {
   const namespace = namespaceOf(claim);
   if (claim.metadata.labels?.['cnpg.io/cluster'] !== undefined) {
     return 'Give its Cluster an object store, and create a ScheduledBackup.';
   }
   const workload = workloads.find(({ kind }) => /^(StatefulSet|OrdinalSet|Deployment)$/.test(kind));
   const subject = workload ? `${labelOf(workload)} -n ${namespace}` : `namespace/${namespace}`;
-  return `Add it to your backup tool, or apply the schedule that \`ordinal integration backup s3://BUCKET/PREFIX ${subject} --image IMAGE\` prints.`;
+  const own =
+    doubts.length > 0 ? 'Make your backup tool copy its data' : 'Add it to your backup tool';
+  return `${own}, or apply the schedule that \`ordinal integration backup s3://BUCKET/PREFIX ${subject} --image IMAGE\` prints.`;
 }

@@ -1,4 +1,4 @@
-// Finds PVCs whose deletion has begun, and those that `helm uninstall` would delete with their data.
+// Finds PVCs whose deletion has begun, and those that `helm uninstall` deletes with their data.
 import { isTerminating, nameOf, namespaceOf } from '../../../api/meta/object.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
 import { listText } from '../../../lint/plan/object-names.ts';
