@@ -347,6 +347,12 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.sees('There are no unused volumes');
   });
 
+  test('the audit names the volumes without a backup', async () => {
+    await at.go('audit');
+    await at.sees(/pvc\/data-db-0 statefulset\/db .*none found.*No backup of the data was found/);
+    await at.isAccessible();
+  });
+
   test("Services say who is behind them; a forwarded port doesn't get the page's cookie", async () => {
     await at.go('services');
     await at.sees(/astray .*selector app=nobody matches no pod.* api .*80 → 8080 api-\w+-\w+/);
