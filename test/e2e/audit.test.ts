@@ -92,7 +92,8 @@ test('with the view role in one namespace, it names what it may not read', async
   const config = JSON.parse(await api.kubectl(['config', 'view', '--raw', '--flatten', '-o=json']));
   config.users[0].user = { token };
   writeFileSync(reader, JSON.stringify(config));
-  const run = (...args: string[]) => new Api(reader).tryOrdinal(['audit', '--output=json', ...args]);
+  const run = (...args: string[]) =>
+    new Api(reader).tryOrdinal(['audit', '--output=json', ...args]);
 
   const { code, stdout, stderr } = await run();
   expect(stderr).toBe('');
