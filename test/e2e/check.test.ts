@@ -1,11 +1,11 @@
 // `ordinal check` as a command. The verdicts on real databases are tested by `npm run test:check`.
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
-import { renameSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import sqlite from 'node-sqlite3-wasm';
 import { afterAll, expect, test } from 'vitest';
 import type { CheckReport } from '../../src/check/plan/report.ts';
-import { follow } from './kubectl.ts';
+import { follow, runCommand } from './kubectl.ts';
 import { describeUnless, describeWithPods, makeDataDirectory, noPods } from './server.ts';
 import { ordinal, ordinalWords } from './server.ts';
 import { until } from './until.ts';
@@ -126,6 +126,21 @@ describeWithPods('ordinal check', () => {
     expect(stderr).toContain('statefulset/db has 0 of 1 members ready');
     expect(code).toBe(2);
     expect(JSON.parse(stdout)).toMatchObject({ scenarios: [{ name: 'crash', result: 'skipped' }] });
+  });
+
+  test('tells a non-root user which scenarios need root, and how to get it', async () => {
+    const { cwd, env, timeoutMs } = project('non-root', 'trap exit TERM');
+    chmodSync(root, 0o755);
+    chmodSync(env.TMPDIR, 0o777);
+    const user = ['setpriv', '--reuid=61234', '--regid=61234', '--clear-groups'];
+    const words = ['check', '-f', '.', '--only', 'power-loss,disk-full', '--workload', 'none'];
+    const argv = [...(process.getuid?.() === 0 ? user : []), ...ordinalWords, ...words];
+    const options = { cwd, env: { ...env, HOME: env.TMPDIR }, timeoutMs };
+    const { stdout, stderr } = await runCommand(argv, options);
+    for (const name of ['power-loss', 'disk-full']) {
+      const row = stdout.split('\n').find((line) => line.startsWith(name));
+      expect(row, stderr).toMatch(/ skipped .* needs root, .*`sudo env "PATH=\$PATH"` before/);
+    }
   });
 
   test('after Ctrl-C, reports the scenarios that have ended and leaves nothing behind', async () => {

@@ -35,7 +35,11 @@ export function throwAwayClusters(options: ThrowAwayOptions): ClusterSource {
     '--image-volumes=anonymous',
     ...options.upOptions,
   ];
-  const up = (...more: string[]) => startCluster([...PORTS, ...TIMERS, ...shared, ...more]);
+  const isRootless = !options.isInContainer && process.geteuid?.() !== 0;
+  const up = async (...more: string[]) => ({
+    ...(await startCluster([...PORTS, ...TIMERS, ...shared, ...more])),
+    isRootless,
+  });
   const start = async () => {
     const cluster = await up();
     await Promise.all([useCloudDisks(cluster.client), prepareNodes(cluster)]);

@@ -6,6 +6,9 @@ import { breakTargets, FaultRefused, type Target } from '../../faults/inject-fau
 import type { Injection } from '../plan/schedules/schedule.ts';
 import type { Member, PodGroup } from '../plan/subject.ts';
 import { objectName, Skipped, type Run } from '../run/run.ts';
+import { lackOfDisks, lackOfSandbox } from './machine-limits.ts';
+
+const SEE_DOCTOR = '(see `ordinal doctor`)';
 
 /** What the target of a step means at the moment of the step. */
 export interface Aim {
@@ -35,16 +38,17 @@ export const podTarget = (pod: Pod): Target => ({ resource: pods, ...objectName(
 
 /** Skips the run if the cluster cannot inject the fault. */
 export async function breakAll(
-  { client }: Run,
+  run: Run,
   targets: readonly Target[],
   breakage: Breakage,
 ): Promise<void> {
-  await breakTargets(client, targets, [breakage]).catch((error: unknown) => {
-    const isLimit = error instanceof FaultRefused && error.obstacle === 'unsupported';
+  await breakTargets(run.client, targets, [breakage]).catch(async (error: unknown) => {
+    if (!(error instanceof FaultRefused && error.obstacle === 'unsupported')) throw error;
     // Its advice is for users of `ordinal break`.
-    throw isLimit
-      ? new Skipped(`${error.message.replace(/; use --.*/, '')} (see \`ordinal doctor\`)`)
-      : error;
+    const cause = error.message.replace(/; use --.*/, '');
+    const problem = cause.includes(SEE_DOCTOR) ? cause : `${cause} ${SEE_DOCTOR}`;
+    if (cause.includes(' is a directory')) throw lackOfDisks(run, problem);
+    throw breakage === 'cut' ? await lackOfSandbox(run, problem) : new Skipped(problem);
   });
 }
 

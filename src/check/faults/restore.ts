@@ -10,8 +10,9 @@ import { errorMessage } from '../../base/errors.ts';
 import { APPLICATION_KINDS } from '../observe/application.ts';
 import { runsPlainProcesses } from '../observe/node-runtime.ts';
 import { GRACE_MS_MAX } from '../observe/until-ready.ts';
-import { objectName, Skipped, type Run } from '../run/run.ts';
+import { objectName, type Run } from '../run/run.ts';
 import type { Fault } from './fault.ts';
+import { lackOfSandbox } from './machine-limits.ts';
 
 export const backUpAndRestore: Fault = async (run, { begin }) => {
   const { cluster } = run.application;
@@ -22,19 +23,21 @@ export const backUpAndRestore: Fault = async (run, { begin }) => {
   const work = { signal, environment, warn: (message: string) => void warnings.push(message) };
   // Without the sandbox, a helper pod cannot read a volume.
   const isMachineLimit = await runsPlainProcesses(run.client);
-  const incomplete = (problem: string) =>
-    isMachineLimit ? new Skipped(problem) : new Error(problem);
+  const incomplete = async (problem: string) =>
+    isMachineLimit ? await lackOfSandbox(run, problem) : new Error(problem);
 
   run.record({ kind: 'writes-stopped', cause: 'later writes would be missing from the backup' });
   await Promise.all(run.setting.workloads.map((workload) => workload.stop()));
   begin('back up the cluster', 'the restore');
-  const { leftOut } = await backup(open, { ...work, to: place }).catch((error: unknown) => {
+  const { leftOut } = await backup(open, { ...work, to: place }).catch(async (error: unknown) => {
     signal.throwIfAborted();
-    throw incomplete(`the backup failed: ${errorMessage(error)}`);
+    throw await incomplete(`the backup failed: ${errorMessage(error)}`);
   });
   const [gap] = leftOut;
   if (gap)
-    throw incomplete(`the backup lacks ${gap.what}: ${gap.reason.replace(/ \(use --.*/, '')}`);
+    throw await incomplete(
+      `the backup lacks ${gap.what}: ${gap.reason.replace(/ \(use --.*/, '')}`,
+    );
   run.step('delete the application and its PVCs');
   await deleteApplication(run);
   run.step('restore the backup');

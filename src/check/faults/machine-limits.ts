@@ -1,0 +1,24 @@
+// Explains a scenario that this machine cannot run. If root could run it, it says how to get root.
+import { runsPlainProcesses } from '../observe/node-runtime.ts';
+import { Skipped, type Run } from '../run/run.ts';
+
+/** sudo has a PATH of its own, which often lacks Node.js, this program and helm. */
+const WITH_SUDO = 'put `sudo env "PATH=$PATH"` before the command';
+
+export function lackOfDisks({ application }: Run, problem: string): Skipped {
+  return new Skipped(
+    application.cluster.isRootless
+      ? `it needs root, to give each volume its own file system; ${WITH_SUDO}`
+      : problem,
+  );
+}
+
+/** For a problem that pods have when they run as plain processes. */
+export async function lackOfSandbox(run: Run, problem: string): Promise<Skipped> {
+  const isForRoot = run.application.cluster.isRootless && (await runsPlainProcesses(run.client));
+  return new Skipped(
+    isForRoot
+      ? `it needs root or user namespaces, to sandbox the pods; ${WITH_SUDO}, or see \`ordinal doctor\``
+      : problem,
+  );
+}
