@@ -44,6 +44,12 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
+test('its copy of our package leaves the dependencies to npm, because it does not contain them', () => {
+  const copy = readFileSync(join(project, 'node_modules/ordinalset/package.json'), 'utf8');
+  expect(JSON.parse(copy)).toMatchObject({ dependencies: manifest.dependencies });
+  expect(JSON.parse(copy)).not.toHaveProperty('bundleDependencies');
+});
+
 test.each([
   [['9lives'], '"9lives" is not a valid name for a kind'],
   [['cache', '--group', 'shop'], 'shop is not a valid API group'],

@@ -49,7 +49,8 @@ export function newOperator(given: string, { group, dir }: NewOperatorOptions): 
 
 /** The project has the very version that made it, whether a registry has that or not. */
 function packed(): Buffer {
-  const { scripts: _, devDependencies: __, ...built } = manifest;
+  // The archive has no node_modules, and npm would not fetch what is declared as bundled.
+  const { scripts: _, devDependencies: __, bundleDependencies: ___, ...built } = manifest;
   const parts = ['bin', 'container', 'dist', 'examples', 'LICENSE', 'NOTICE'];
   const files = parts.flatMap((part) => filesOf(`package/${part}`, join(PACKAGE, part)));
   const own = { name: 'package/package.json', mode: 0o644, content: Buffer.from(json(built)) };
