@@ -24,9 +24,16 @@ conda() {
   [ -d "$tools/$1" ] || micromamba create --yes --quiet --prefix "$tools/$1" --channel conda-forge "${@:2}"
 }
 
-# Puts a program of conda-forge in the PATH: conda_program PROGRAM PACKAGE
+# Whether a program prints a version that matches: has_version PROGRAM PATTERN ARGUMENT...
+has_version() {
+  has "$1" && [[ $(env "$1" "${@:3}" 2>/dev/null) =~ $2 ]]
+}
+
+# Puts a program of conda-forge in the PATH, unless the machine has it: conda_program PROGRAM PACKAGE [PATTERN ARGUMENT...]
+# With a pattern, the machine's program is used only if it prints such a version.
 conda_program() {
-  has "$1" || { conda "$1" "$2" && ln -s "$tools/$1/bin/$1" "$tools/bin"; }
+  if [ $# -gt 2 ]; then has_version "$1" "${@:3}" && return; else has "$1" && return; fi
+  conda "$1" "$2" && ln -s "$tools/$1/bin/$1" "$tools/bin"
 }
 
 # Installs a version of Node.js in $tools/node-VERSION, from its npm package.
@@ -43,8 +50,8 @@ install_for_pods() {
   debian ip:iproute2 nft:nftables unshare:util-linux newuidmap:uidmap script:bsdutils pgrep:procps hostname:hostname \
     mkfs.ext4:e2fsprogs mkfs.xfs:xfsprogs git:git curl:curl jq:jq openssl:openssl socat:socat \
     busybox:busybox-static redis-server:redis-server /usr/lib/postgresql:postgresql patroni:patroni &&
-    conda_program kubectl kubernetes-client=1.34 &&
-    conda_program helm 'kubernetes-helm>=4'
+    conda_program kubectl kubernetes-client=1.34 'Client Version: v1\.3[2-4]\.' version --client &&
+    conda_program helm 'kubernetes-helm=4' '^v4\.' version --short
 }
 
 install_for_containers() {
@@ -103,7 +110,8 @@ install_databases() {
 }
 
 install_linters() {
-  conda_program actionlint actionlint && conda_program shellcheck shellcheck
+  conda_program actionlint actionlint &&
+    conda_program shellcheck shellcheck=0.11 'version: 0\.11\.' --version
 }
 
 install_servers() {

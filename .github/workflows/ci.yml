@@ -44,7 +44,13 @@ jobs:
         with:
           node-version: 20
       - uses: mamba-org/setup-micromamba@v2
+      - name: Allow user namespaces, which the tests of rootless clusters need
+        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      # Tests switch to other users, who cannot enter the runner's home. git wants root to own the copy.
+      - name: Copy the checkout out of the home directory
+        run: sudo cp -r . /opt/ordinal
+      # With the variables of sudo, the clusters of tests would write to the runner's kubeconfig instead of their own.
       - name: Run the stage as root, as pods and loop devices need
         env:
           STAGE: ${{ matrix.stage }}
-        run: sudo env PATH="$PATH" .ci/run ${MODE_OPTION:+"$MODE_OPTION"} "$STAGE"
+        run: sudo env -i PATH="$PATH" HOME=/root LANG=C.UTF-8 /opt/ordinal/.ci/run ${MODE_OPTION:+"$MODE_OPTION"} "$STAGE"
