@@ -3,8 +3,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { build } from 'esbuild';
-import { licences } from './build-page.mjs';
+import { build } from './bundled-packages.mjs';
 
 /** The libraries load these only for features that the drivers do not use. */
 const OPTIONAL = [
@@ -31,14 +30,12 @@ const onlyDriver = (name) => ({
 
 export async function buildCheckAgents(root, folder) {
   mkdirSync(folder);
-  const inputs = [];
   for (const file of readdirSync(join(root, 'src/check/agent/drivers'))) {
     const name = basename(file, '.ts');
-    const { outputFiles, metafile } = await build({
+    const { outputFiles } = await build({
       absWorkingDir: root,
       entryPoints: ['src/check/agent/check-agent.ts'],
       write: false,
-      metafile: true,
       bundle: true,
       platform: 'node',
       target: 'node20',
@@ -52,7 +49,5 @@ export async function buildCheckAgents(root, folder) {
       plugins: [onlyDriver(name)],
     });
     writeFileSync(join(folder, `${name}.cjs.gz`), gzipSync(outputFiles[0].contents));
-    inputs.push(...Object.keys(metafile.inputs));
   }
-  writeFileSync(join(folder, 'LICENSES.txt'), licences(root, inputs));
 }

@@ -7,7 +7,7 @@ import { writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { Script } from 'node:vm';
 import { init, parse } from 'es-module-lexer';
-import { build } from 'esbuild';
+import { build } from './bundled-packages.mjs';
 
 const ENTRY = 'programs.js';
 /** A line of its own, so that the columns of the source map stay right. */

@@ -1,16 +1,17 @@
 // Bundles the command and the library into dist/. One file a program makes a fast start: that is a
-// feature. Declarations come from tsc. Native packages stay outside the bundle.
+// feature. Declarations come from tsc. Only the `dependencies` stay outside the bundles.
 import { spawnSync } from 'node:child_process';
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { build } from 'esbuild';
 import { buildCheckAgents } from './build-check-agents.mjs';
 import { buildPage } from './build-page.mjs';
 import { buildPrograms } from './build-programs.mjs';
+import { build, licences } from './bundled-packages.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
+const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 // CommonJS packages inside an ES module bundle still ask for Node's built-ins with require().
 const requireBanner = {
   js: "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);",
@@ -84,7 +85,7 @@ const common = {
   sourcesContent: false,
   legalComments: 'linked',
   logLevel: 'warning',
-  external: ['undici', 'node-sqlite3-wasm'],
+  external: Object.keys(manifest.dependencies),
   plugins: [tables, onDemand],
 };
 
@@ -177,6 +178,8 @@ await build({
   external: ['pg-native', 'cloudflare:sockets'],
   banner: requireBanner,
 });
+
+writeFileSync(join(root, staging, 'LICENSES.txt'), licences());
 
 if (!process.argv.includes('--no-types')) {
   const types = spawnSync(

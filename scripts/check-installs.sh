@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the last commit in the three ways that the README names, each outside the checkout, and uses the result.
-# It needs git and the npm registry. Arguments choose among: folder git pack.
+# It needs git, the npm registry and `npm ci` in this checkout. Arguments choose among: folder git pack.
 set -euo pipefail
 project=$(cd "$(dirname "$0")/.." && pwd)
 work=$(mktemp -d)
@@ -46,6 +46,17 @@ use() {
   (cd "$prefix/lib" && node --input-type=module --eval "await import('ordinalset'); await import('ordinalset/testing')")
 }
 
+# The project gets its own copy of the package, which must work without this one.
+use_new_operator() {
+  ordinal operator new cache --dir "$prefix-operator"
+  (cd "$prefix-operator" && npm install --no-audit --no-fund --loglevel=error && npm test && node dist/main.js image)
+}
+
+use_libraries() {
+  (cd "$project" && INSTALLED_PACKAGE=$prefix/lib/node_modules/ordinalset \
+    node node_modules/vitest/vitest.mjs run --config test/installs/vitest.config.ts)
+}
+
 [ $# -gt 0 ] || set -- folder git pack
 cd "$work"
 for way in "$@"; do
@@ -53,5 +64,10 @@ for way in "$@"; do
   prefix=$work/prefix-$way
   "install_$way"
   use
+  # An install from a folder is a link to a checkout, with all the tools of its build.
+  [ "$way" != folder ] || continue
+  du -sk "$prefix"
+  use_libraries
+  use_new_operator
 done
 echo "these installs work: $*"

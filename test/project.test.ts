@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { at, importsOf, packageOf, projectFiles, root, sourceFiles } from './source-files.ts';
 
 /** Packages that the shipped program needs; each has its line in the decision record. */
-const runtimeDependencies = [
+const libraries = [
   '@aws-sdk/credential-provider-ini',
   '@aws-sdk/credential-provider-web-identity',
   '@smithy/core',
@@ -25,6 +25,7 @@ const decisionRecord = 'docs/decisions/0007-runtime-dependencies.md';
 
 interface Manifest {
   readonly bin: Record<string, string>;
+  readonly bundleDependencies: readonly string[];
   readonly dependencies: Record<string, string>;
   readonly devDependencies: Record<string, string>;
   readonly scripts: Record<string, string>;
@@ -35,11 +36,22 @@ const files = projectFiles();
 const sources = sourceFiles();
 const documents = files.filter((path) => path.endsWith('.md'));
 
-test('runtime dependencies are those allowed, each with a reason', () => {
-  const names = Object.keys(manifest.dependencies);
-  expect(names.toSorted()).toEqual(runtimeDependencies);
+test('the libraries of the program are those allowed, each with a reason', () => {
+  // The page and the agent of `check` have libraries of their own.
+  const notProgram = /^src\/(dashboard\/page|check\/agent)\//;
+  const imported = sources
+    .filter(({ path, isTest }) => path.startsWith('src/') && !isTest && !notProgram.test(path))
+    .flatMap(importsOf)
+    .filter(({ specifier, typeOnly }) => !typeOnly && !/^(\.|node:)/.test(specifier))
+    .map(({ specifier }) => packageOf(specifier));
+  expect([...new Set(imported)].toSorted()).toEqual(libraries);
   const record = readFileSync(at(decisionRecord), 'utf8');
-  expect(names.filter((name) => !record.includes(`\`${name}\``))).toEqual([]);
+  expect(libraries.filter((name) => !record.includes(`\`${name}\``))).toEqual([]);
+});
+
+test('users install only the libraries that are not in the bundles', () => {
+  expect(Object.keys(manifest.dependencies)).toEqual(['node-sqlite3-wasm', 'undici']);
+  expect(manifest.bundleDependencies).toEqual(Object.keys(manifest.dependencies));
 });
 
 test('versions of dependencies are exact', () => {
@@ -57,15 +69,6 @@ test('every dependency is used, and everything used is a dependency', () => {
     }
   }
   expect([...imported].filter((name) => !own.includes(name))).toEqual([]);
-  const shipped = sources.filter(({ path, isTest }) => path.startsWith('src/') && !isTest);
-  const needed = new Set(
-    shipped.flatMap((file) =>
-      importsOf(file)
-        .filter(({ typeOnly }) => !typeOnly)
-        .map(({ specifier }) => packageOf(specifier)),
-    ),
-  );
-  expect(Object.keys(manifest.dependencies).filter((name) => !needed.has(name))).toEqual([]);
   expect(own.filter((name) => !imported.has(name) && !isTool(name))).toEqual([]);
 });
 

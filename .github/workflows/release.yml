@@ -46,7 +46,8 @@ jobs:
             "$SYFT" scan "oci-archive:$architecture.tar" --output "spdx-json=$architecture.spdx.json"
           done
           # A scanner cannot see the npm packages inside the program's bundles.
-          "$SYFT" scan file:package-lock.json --output spdx-json=npm.spdx.json
+          node scripts/shipped-lockfile.mjs >"$RUNNER_TEMP/package-lock.json"
+          "$SYFT" scan "file:$RUNNER_TEMP/package-lock.json" --output spdx-json=npm.spdx.json
       - name: Build the package and the chart
         run: .ci/release build "$RUNNER_TEMP/release" "$IMAGE"
       - name: Run the image

@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { vi } from 'vitest';
 import { driverOf, type WorkloadName } from '../../src/catalog/plan/workload-names.ts';
@@ -9,13 +10,17 @@ import { AGENT_PORT, type AgentCalls } from '../../src/check/plan/workloads/agen
 import type { AnswerLine, AnswerOf } from '../../src/check/plan/workloads/agent-messages.ts';
 import type { RequestOf } from '../../src/check/plan/workloads/agent-messages.ts';
 import { UNPACK } from '../../src/check/plan/workloads/client-pods.ts';
-import { at } from '../source-files.ts';
+import { root } from '../source-files.ts';
+
+const PACKAGE = process.env['INSTALLED_PACKAGE'] ?? root;
 
 export type Agent = Awaited<ReturnType<typeof startAgent>>;
 
 export async function startAgent(workload: WorkloadName, host: string) {
-  const program = at(`dist/check-agents/${driverOf(workload)}.cjs.gz`);
+  const program = join(PACKAGE, `dist/check-agents/${driverOf(workload)}.cjs.gz`);
   const child = spawn(process.execPath, ['-e', UNPACK, program, driverOf(workload), host], {
+    // A pod has no packages, and `node -e` would find those of the checkout.
+    cwd: '/',
     stdio: ['ignore', 'inherit', 'inherit'],
   });
   const exited = once(child, 'exit');

@@ -3,6 +3,7 @@ import {
   cpSync,
   mkdirSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   rmdirSync,
   rmSync,
@@ -15,6 +16,7 @@ import { runInNewContext } from 'node:vm';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import manifest from '../../package.json' with { type: 'json' };
+import { expectLightInstall } from '../installs/install-size.ts';
 import { at, root } from '../source-files.ts';
 import { runCommand } from './kubectl.ts';
 import { describeUnless, noPods } from './server.ts';
@@ -49,6 +51,28 @@ beforeAll(async () => {
   for (const name of Object.keys(manifest.dependencies)) install(name);
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+test('it is light', () => expectLightInstall(join(modules, 'ordinalset')));
+
+test('it has the licence of each package in its bundles', () => {
+  const dist = join(modules, 'ordinalset/dist');
+  const read = (name: string) => readFileSync(join(dist, name), 'utf8');
+  // Source maps name the files of a bundle, and so do the comments of the two that have no map.
+  const withPaths = readdirSync(dist).filter((name) => /\.map$|^(age|aws)-.*\.cjs$/.test(name));
+  const named = /(?:^\/\/ |"\.\.\/)\S*?node_modules\/((?:@[\w.-]+\/)?[\w.-]+)\/(?!node_modules)/gm;
+  const found = withPaths.flatMap((name) =>
+    Array.from(read(name).matchAll(named), (one) => one[1]),
+  );
+  expect(found).toEqual(expect.arrayContaining(['yaml', 'age-encryption', '@smithy/core']));
+
+  const sections = read('LICENSES.txt').split(/^Package: /m);
+  const isLicensed = (name = '') =>
+    sections.some(
+      (text) => text.startsWith(`${name}@`) && /copyright|apache|public domain/i.test(text),
+    );
+  const ofPageAndAgents = ['preact', '@xterm/xterm', 'pg', 'mysql2', 'mongodb', 'kafka-ts'];
+  expect([...new Set(found), ...ofPageAndAgents].filter((name) => !isLicensed(name))).toEqual([]);
+});
 
 const BROWSER = `
 import { defineResource, isConditionTrue, matchesSelector, parseQuantity, quantityToNumber } from 'ordinalset/api';

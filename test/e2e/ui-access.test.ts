@@ -179,7 +179,7 @@ test('a user who may not list pods gets a message', async () => {
 
 test('all that the first page can load is less than 250 kB, compressed', () => {
   const built = new URL('../../dist/ui/', import.meta.url);
-  const first = readdirSync(built).filter((name) => !/^(editor|shell|figures|LICENSES)/.test(name));
+  const first = readdirSync(built).filter((name) => !/^(editor|shell|figures)/.test(name));
   const sizes = first.map((name) => readFileSync(new URL(name, built)).length);
   expect(first).toContain('main.js.gz');
   expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(250_000);

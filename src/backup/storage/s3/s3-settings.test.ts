@@ -1,59 +1,31 @@
 // Credentials from profiles and web identity, against an STS and an S3 server on loopback.
-import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { s3Client } from './s3-client.ts';
 import { startS3Server, type S3Server } from '../../testing/s3-server.ts';
+import { startStsServer, type StsServer } from '../../testing/sts-server.ts';
 import { s3Settings } from './s3-settings.ts';
 
 const ROLE = 'arn:aws:iam::123456789012:role/backup';
 let home: string;
 let s3: S3Server;
 let base: Record<string, string>;
-let requests: URLSearchParams[];
-let lifetimeMs: number;
-
-const sts = createServer((request, response) => {
-  void text(request).then((body) => {
-    const query = new URLSearchParams(body);
-    requests.push(query);
-    if (query.get('WebIdentityToken') === 'expired') {
-      const error = '<Error><Code>AccessDenied</Code><Message>token expired</Message></Error>';
-      return response.writeHead(403).end(`<ErrorResponse>${error}</ErrorResponse>`);
-    }
-    const action = query.get('Action');
-    return response.end(`<${action}Response><${action}Result><Credentials>
-      <AccessKeyId>me</AccessKeyId><SessionToken>session</SessionToken>
-      <SecretAccessKey>${s3.environment['AWS_SECRET_ACCESS_KEY']}</SecretAccessKey>
-      <Expiration>${new Date(Date.now() + lifetimeMs).toISOString()}</Expiration>
-      </Credentials></${action}Result></${action}Response>`);
-  });
-});
+let sts: StsServer;
 
 beforeEach(async () => {
-  [requests, lifetimeMs] = [[], 3_600_000];
   home = mkdtempSync(join(tmpdir(), 'ordinal-aws-'));
   mkdirSync(join(home, '.aws'));
   s3 = await startS3Server('bucket');
-  await once(sts.listen(0, '127.0.0.1'), 'listening');
-  base = {
-    HOME: home,
-    AWS_EC2_METADATA_DISABLED: 'true',
-    AWS_ENDPOINT_URL_STS: `http://127.0.0.1:${(sts.address() as AddressInfo).port}`,
-    AWS_ENDPOINT_URL_S3: s3.environment['AWS_ENDPOINT_URL'] ?? '',
-  };
+  sts = await startStsServer(s3);
+  base = { HOME: home, ...sts.environment };
   // The SDK also reads the variables of the process.
   for (const [name, value] of Object.entries(base)) vi.stubEnv(name, value);
 });
 afterEach(async () => {
   vi.unstubAllEnvs();
-  sts.closeAllConnections();
-  await once(sts.close(), 'close');
+  await sts.stop();
   await s3.stop();
   rmSync(home, { recursive: true });
 });
@@ -78,9 +50,9 @@ it('a profile provides keys and the region, or a role to assume', async () => {
   const role = `[profile nightly]\nrole_arn = ${ROLE}\nsource_profile = default\n`;
   writeFileSync(join(home, '.aws/config'), `[default]\nregion = eu-north-1\n${role}`);
   expect(await uploadTwice({})).toMatchObject({ region: 'eu-north-1' });
-  expect(requests).toEqual([]);
+  expect(sts.requests).toEqual([]);
   await uploadTwice({ AWS_PROFILE: 'nightly' });
-  expect(requests.map((query) => query.get('Action'))).toEqual(['AssumeRole']);
+  expect(sts.requests.map((query) => query.get('Action'))).toEqual(['AssumeRole']);
 });
 
 it('with keys in the environment, requests are signed for the region of the profile', async () => {
@@ -108,12 +80,12 @@ it("the endpoint for S3 in a profile's services comes before its general one", a
 
 it('a web identity token is exchanged once, and again before the credentials expire', async () => {
   await uploadTwice(webIdentity('jwt'));
-  expect(requests.map((query) => [query.get('RoleArn'), query.get('WebIdentityToken')])).toEqual([
-    [ROLE, 'jwt'],
-  ]);
-  lifetimeMs = 30_000;
+  expect(
+    sts.requests.map((query) => [query.get('RoleArn'), query.get('WebIdentityToken')]),
+  ).toEqual([[ROLE, 'jwt']]);
+  sts.lifetimeMs = 30_000;
   await uploadTwice(webIdentity('jwt'));
-  expect(requests).toHaveLength(3);
+  expect(sts.requests).toHaveLength(3);
 });
 
 it('missing or refused credentials are named', async () => {

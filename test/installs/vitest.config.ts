@@ -1,0 +1,10 @@
+import { defineConfig } from 'vitest/config';
+
+export default defineConfig({
+  json: { namedExports: false },
+  test: {
+    include: ['test/installs/installed-suite.ts'],
+    testTimeout: 120_000,
+    hookTimeout: 120_000,
+  },
+});
