@@ -53,7 +53,7 @@ describe('an encrypted backup in S3 is restored', () => {
   const withSecrets = (code: string) => {
     const program = `
       import { openCluster, secrets } from 'ordinalset';
-      const api = (await openCluster({})).client.resource(secrets);
+      const api = openCluster().client.resource(secrets);
       const key = { namespace: 'default', name: 'db' };
       ${code};
       process.exit();`;
@@ -109,14 +109,14 @@ const OPENINGS: Record<DriverName, { sent: string; greeting?: string }> = {
   },
   redis: { sent: '$3\r\nann\r\n' },
   mongodb: { sent: 'admin.$cmd' },
-  etcd: { sent: 'POST /v3/' },
+  etcd: { sent: 'PRI * HTTP/2.0' },
   s3: { sent: 'AWS4-HMAC-SHA256 Credential=ann/' },
   elasticsearch: { sent: `Basic ${btoa('ann:word')}` },
   kafka: { sent: '\0\x12\0' },
   rabbitmq: { sent: 'AMQP\0\0\x09\x01' },
-  nats: { greeting: 'INFO {"max_payload":1024,"proto":1}\r\n', sent: 'CONNECT {' },
+  nats: { greeting: 'INFO {"version":"2.11.0"}\r\n', sent: 'CONNECT {' },
   zookeeper: { sent: '\0\0\0\x2c\0\0\0\0' },
-  http: { sent: 'PUT /items/' },
+  http: { sent: `Basic ${btoa('ann:word')}` },
 };
 
 test.each([...new Set(WORKLOAD_NAMES.map(driverOf))])(
@@ -126,7 +126,11 @@ test.each([...new Set(WORKLOAD_NAMES.map(driverOf))])(
     let received = '';
     const server = createServer((socket) => {
       socket.on('error', () => {}).write(greeting, 'latin1');
-      socket.setEncoding('latin1').on('data', (text: string) => (received += text));
+      socket.setEncoding('latin1').on('data', (text: string) => {
+        received += text;
+        // The driver asks this before it uses ZooKeeper's library.
+        if (text === 'srvr') socket.end('Mode: standalone\n');
+      });
     });
     await once(server.listen(0, '127.0.0.1'), 'listening');
     onTestFinished(() => void server.close());
@@ -134,7 +138,7 @@ test.each([...new Set(WORKLOAD_NAMES.map(driverOf))])(
     onTestFinished(agent.stop);
     const { port } = server.address() as AddressInfo;
     const members = [{ member: 'db-0', host: '127.0.0.1', port }];
-    // The server never answers, so the call ends with the agent.
+    // The server accepts no login, so the call ends with the agent.
     void agent
       .call('logIn', {
         route: { members, sentinels: [], forwardsWrites: false },
