@@ -49,7 +49,7 @@ jobs:
       # Tests switch to other users, who cannot enter the runner's home. git wants root to own the copy.
       - name: Copy the checkout out of the home directory
         run: sudo cp -r . /opt/ordinal
-      # With the variables of sudo, the clusters of tests would write to the runner's kubeconfig instead of their own.
+      # With the variables of sudo, Ordinal would act for the runner's user, and write to that user's home.
       - name: Run the stage as root, as pods and loop devices need
         env:
           STAGE: ${{ matrix.stage }}
