@@ -36,7 +36,11 @@ function removeTemporaryLink() {
   mkdirSync(link);
 }
 
-if (process.env.npm_command !== 'exec') {
+// npm 10 runs this for `npm pack --ignore-scripts` too, which would replace a build that is in use.
+const { npm_command: command, npm_config_ignore_scripts: ignoresScripts } = process.env;
+const isPackedAsItIs = command === 'pack' && ignoresScripts === 'true';
+
+if (command !== 'exec' && !isPackedAsItIs) {
   if (!hasTools()) npm('ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund');
   npm('run', 'build');
   removeTemporaryLink();

@@ -46,6 +46,8 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       - name: Allow user namespaces, which the tests of rootless clusters need
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      - name: Keep the servers that the stage installs from starting, because tests need their ports
+        run: printf '#!/bin/sh\nexit 101\n' | sudo install -m 755 /dev/stdin /usr/sbin/policy-rc.d
       # Tests switch to other users, who cannot enter the runner's home. git wants root to own the copy.
       - name: Copy the checkout out of the home directory
         run: sudo cp -r . /opt/ordinal
