@@ -1,6 +1,7 @@
 #!/bin/bash
 # Runs real Kubernetes on this machine: etcd, the API server, the controller manager, the scheduler, CoreDNS, and
-# nodes with a kubelet, containerd and kube-proxy. It needs root. Its support for cgroup v2 is not tested.
+# nodes with a kubelet, containerd and kube-proxy. It needs root.
+# With cgroup v2, only one node without a control plane has been tried.
 #
 #   cluster.sh up DIR [--nodes N] [--without-snapshots]   start a cluster (2 nodes) and print its KUBECONFIG
 #   cluster.sh down DIR                   stop the cluster and remove DIR
@@ -68,6 +69,13 @@ create_credentials() { # PORT
   for name in $(nodes); do account "nodes/$name/kubelet.conf" "system:node:$name" system:nodes; done
 }
 
+# A cgroup can pass on only what its parent does, and systemd enables only the controllers that some unit uses.
+delegate_down_to() { # CGROUP
+  [ "$1" = /sys/fs/cgroup ] || delegate_down_to "${1%/*}"
+  echo '+cpu +cpuset +memory +pids' >"$1/cgroup.subtree_control" ||
+    fail "the cgroup $1 cannot delegate the controllers cpu, cpuset, memory and pids"
+}
+
 # Prints the cluster's cgroup in each hierarchy. With v1 it is a child of the caller's. With v2 a cgroup that has
 # processes cannot pass controllers on, so it is a child of the nearest ancestor that does.
 choose_cgroups() { # NAME
@@ -76,8 +84,7 @@ choose_cgroups() { # NAME
     own=/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)
     own=${own%/}
     until grep -qw memory "$own/cgroup.subtree_control" || [ "$own" = /sys/fs/cgroup ]; do own=${own%/*}; done
-    echo '+cpu +cpuset +memory +pids' >"$own/cgroup.subtree_control" ||
-      fail "the cgroup $own cannot delegate the controllers cpu, cpuset, memory and pids"
+    delegate_down_to "$own"
     echo "$own/$1"
     return
   fi
