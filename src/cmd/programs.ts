@@ -18,6 +18,8 @@ async function ordinal(host: ProgramHost): Promise<void> {
       return await runCommandLine([(await import('./commands/up.ts')).upCommand()]);
     case 'lint':
       return await runCommandLine([(await import('./commands/lint.ts')).lintCommand()]);
+    case 'backup':
+      return await runCommandLine([(await import('./commands/backup.ts')).backupCommand()]);
     case 'ui':
       return await runCommandLine([(await import('./commands/ui.ts')).uiCommand()]);
     default:

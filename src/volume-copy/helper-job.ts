@@ -4,6 +4,7 @@ import type { OwnerReference, Pod, PodTemplateSpec } from '../api/generated/type
 import { nameOf } from '../api/meta/object.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
+import { loadWebSocket } from '../client/connection/open-socket.ts';
 import { execInPod, type ExecCommand, type ExecOutcome } from '../client/exec.ts';
 import { isOrdinalCluster } from '../client/is-ordinal-cluster.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
@@ -93,6 +94,7 @@ export async function createHelper(
   const gated = { containers: [], ...spec, schedulingGates: [{ name: CLAIMS_GATE }] };
   const template = { metadata, spec: gated };
   const job = await createLeasedJob(client, { namespace, name, template, labels, owner }, work);
+  void loadWebSocket();
   let pod: Pod | undefined;
   const shellUntil = (signals: readonly AbortSignal[]): Shell => ({
     async exec(script, streams) {

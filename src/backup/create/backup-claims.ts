@@ -65,6 +65,8 @@ export async function backUpClaims(
     else if (claim.metadata.annotations?.[INCOMPLETE]) onFailure([claim], beingRestored(claim));
     else readable.push(claim);
   }
+  // Not later, when a member is stopped.
+  if (withoutSnapshots) output.idleWork?.start();
   for (const claims of byNamespace(readable)) {
     const namespace = { claims, objects, output, onFailure, mayOmit, hooks };
     if (withoutSnapshots) await backUpWithoutSnapshots(cluster, namespace, work);

@@ -59,6 +59,7 @@ export async function backUpFromSnapshots(
   const early = trial
     ? undefined
     : createReader(cluster, { user: users[0]!, job, index: 0 }, work).catch(() => undefined);
+  void Promise.resolve(early).then(() => output.idleWork?.start());
   const temporary: Temporary = { volumes: [], contents: [] };
   const wanted = { plan, owner: job.owner, omitsUnchangedSince, onFailure };
   const taking = withHooks(cluster, { claims, hooks, work: untilFailure }, (onCut) =>

@@ -61,10 +61,10 @@ export async function backup(cluster: OpenCluster, options: BackupOptions): Prom
   for (const warning of restoreHookWarnings(objects)) work.warn(warning);
   const startMs = steadyMs(systemClock);
   const leftOut = [...read.leftOut];
-  const namespace =
-    set &&
-    (await readNamespaceFacts(cluster.client, { namespace: set.namespace, stored: objects }));
   const collect = async (output: PartWriterOptions, mayOmit: boolean): Promise<BackupContent> => {
+    const readFacts = () =>
+      set && readNamespaceFacts(cluster.client, { namespace: set.namespace, stored: objects });
+    const facts = output.idleWork?.add(readFacts) ?? readFacts;
     const withoutSnapshots = options.withoutSnapshots === true;
     const continuesAfterFailure = !set || set.kind === 'Namespace';
     const claims = {
@@ -87,7 +87,7 @@ export async function backup(cluster: OpenCluster, options: BackupOptions): Prom
         !isSetName(set) &&
         !set.custom && { setKind: set.kind, covers: coveredScopes(objects) }),
     };
-    return { objects, leftOut, details, namespace };
+    return { objects, leftOut, details, namespace: await facts() };
   };
   const wanted = { ...options, cluster, set: set && setKeyOf(set) };
   const written = await withFullSnapshotsIfNeeded(({ mayOmit }) =>

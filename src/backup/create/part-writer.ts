@@ -13,6 +13,7 @@ import { PartCutter } from '../format/part-cutter.ts';
 import type { Earlier, EarlierSegment, Fingerprint } from '../format/volume-index.ts';
 import type { IndexedPart, IndexedSegment } from '../format/volume-index.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
+import type { IdleWork } from './idle-work.ts';
 
 /** Each is in memory, with at most 16 MiB. */
 const WRITES_MAX = 4;
@@ -33,6 +34,8 @@ export interface PartWriterOptions {
   readonly written: Written;
   /** Receives the size of each complete volume, by `namespace/name`. */
   readonly measures: Map<string, VolumeMeasure>;
+  /** To be started when the backup begins to wait for the cluster. */
+  readonly idleWork?: IdleWork;
   /** Called when the data of a volume starts to be read. */
   readonly onVolume?: () => void;
 }

@@ -37,6 +37,7 @@ import { describeRelated } from '../retention/read-history.ts';
 import { removeOld } from '../retention/remove-old.ts';
 import type { RetentionPolicy } from '../retention/retention.ts';
 import { isSet } from '../objects/set-objects.ts';
+import { IdleWork } from './idle-work.ts';
 import type { Earlier } from '../format/volume-index.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
 
@@ -83,7 +84,10 @@ export async function writeBackup(
   work.signal.throwIfAborted();
   const draft = await place.create(name, work.warn);
   const written = { bytes: 0, newBytes: 0 };
-  const stopChecking = checkWhileWaiting(earlier);
+  const idleWork = new IdleWork();
+  const describeEarlier = idleWork.add(() => describeRelated(place, scopeOf(name), names));
+  idleWork.add(loadYamlWriter);
+  const stopChecking = checkWhileWaiting(earlier, idleWork);
   const output = {
     draft,
     earlier,
@@ -91,16 +95,15 @@ export async function writeBackup(
     written,
     sums: new Map<string, string>(),
     measures: new Map<string, VolumeMeasure>(),
+    idleWork,
     onVolume: stopChecking,
   };
   let info: BackupInfo;
   let related: DescribedBackup[];
   try {
-    const describing = describeRelated(place, scopeOf(name), names);
-    describing.catch(() => {}); // it runs while the snapshots are taken, and is awaited below
     const content = await wanted.collect(output);
     info = describe(content, { created, set, here, encryption });
-    related = await describing;
+    related = await describeEarlier();
     const history = { ...content, ...output, name, info, earlier: related };
     if (!info.previous) info = await withHistory(place, history);
     for (const { before } of info.breaks ?? []) await draft.spare?.(before);
@@ -158,12 +161,14 @@ function describe(
   };
 }
 
+const loadYamlWriter = () => import('../../archive/yaml-writer.ts');
+
 async function writeObjects(
   { draft, encryption, sums }: PartWriterOptions,
   info: BackupInfo,
   { objects, namespace }: BackupContent,
 ): Promise<void> {
-  const { encodeYaml } = await import('../../archive/yaml-writer.ts');
+  const { encodeYaml } = await loadYamlWriter();
   const write = async (file: string, content: Buffer) => {
     sums.set(file, sha256(withinLimit(file, content)));
     await draft.write(file, content);
@@ -207,7 +212,7 @@ async function findEarlier(
 }
 
 /** Uses the time until the snapshots are mounted to check the parts that may be reused. */
-function checkWhileWaiting(earlier: Earlier | undefined): () => void {
+function checkWhileWaiting(earlier: Earlier | undefined, idleWork: IdleWork): () => void {
   let isStopped = false;
   const check = async ({ place, backup, sums }: Earlier) => {
     for (const [file, digest] of sums) {
@@ -215,6 +220,6 @@ function checkWhileWaiting(earlier: Earlier | undefined): () => void {
       if (file.startsWith('volumes/')) await place.checkAhead?.({ backup, file, digest });
     }
   };
-  if (earlier) void check(earlier);
+  if (earlier) idleWork.add(() => check(earlier));
   return () => void (isStopped = true);
 }

@@ -8,13 +8,16 @@ import { socketOptions } from './socket-options.ts';
 
 const noMask = (mask: Buffer) => void mask.fill(0);
 
+/** For a caller that has time now, and will open a socket later. */
+export const loadWebSocket = () => import('ws');
+
 /** Resolves before the socket is open: listen for `open` and `error` at once. */
 export async function openSocket(
   connection: HttpConnection,
   url: URL | string,
   protocol: string,
 ): Promise<WebSocket> {
-  const { default: WebSocket } = await import('ws');
+  const { default: WebSocket } = await loadWebSocket();
   const { hostname, pathname } = new URL(url);
   const { server, proxyUrl, dial } = connection;
   // Masks protect proxies from forged requests. Inside TLS on this machine they only cost CPU time.

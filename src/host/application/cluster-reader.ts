@@ -40,8 +40,35 @@ export function readerOf(
       .map((one) => withSecretData(complete(one)));
     return name === undefined ? { apiVersion, kind: `${kind}List`, metadata: {}, items } : items[0];
   };
-  return (path) => Promise.resolve().then(() => answer(decodeURIComponent(path)));
+  const groupLists = new Map([
+    ['/api', [{ name: '', versions: [{ groupVersion: 'v1', version: 'v1' }] }]],
+    ['/apis', groupsOf(served)],
+  ]);
+  return async (path, accepts) => {
+    const groups = accepts?.isAggregated && groupLists.get(path);
+    return groups ? aggregated(groups, kinds) : answer(decodeURIComponent(path));
+  };
 }
+
+/** With all resources in one answer, Helm sends two requests for discovery instead of over twenty. */
+const aggregated = (groups: ReturnType<typeof groupsOf>, kinds: readonly ServedKind[]) => ({
+  apiVersion: 'apidiscovery.k8s.io/v2',
+  kind: 'APIGroupDiscoveryList',
+  items: groups.map(({ name: group, versions }) => ({
+    metadata: { name: group },
+    versions: versions.map(({ groupVersion, version }) => ({
+      version,
+      resources: resourcesOf(kinds.filter((one) => one.apiVersion === groupVersion)).map(
+        ({ name, kind, namespaced, verbs }) => ({
+          resource: name,
+          responseKind: { group, version, kind },
+          scope: namespaced ? 'Namespaced' : 'Cluster',
+          verbs,
+        }),
+      ),
+    })),
+  })),
+});
 
 const groupOf = (apiVersion = '') => apiVersion.split('/').at(-2) ?? '';
 

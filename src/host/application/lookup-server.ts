@@ -6,9 +6,17 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { isJsonObject } from '../../api/meta/object.ts';
 
-/** Answers a GET request for a path of the API. Undefined: there is no such object. */
-export type ApiReader = (path: string) => Promise<unknown>;
+/**
+ * Answers a GET request for a path of the API. Undefined: there is no such object. With
+ * `isAggregated`, the client also understands an APIGroupDiscoveryList.
+ */
+export type ApiReader = (path: string, accepts?: { isAggregated: boolean }) => Promise<unknown>;
+
+const AGGREGATED = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
+const typeOf = (body: unknown) =>
+  isJsonObject(body) && body['kind'] === 'APIGroupDiscoveryList' ? AGGREGATED : 'application/json';
 
 const NOT_FOUND = { apiVersion: 'v1', kind: 'Status', status: 'Failure', reason: 'NotFound' };
 
@@ -31,9 +39,11 @@ export async function withLookupServer<T>(
   const server = createServer(({ method, url = '', headers }, response) => {
     userAgent = headers['user-agent'] ?? '';
     const send = (code: number, body: unknown) =>
-      response.writeHead(code, { 'content-type': 'application/json' }).end(JSON.stringify(body));
+      response.writeHead(code, { 'content-type': typeOf(body) }).end(JSON.stringify(body));
     const [path = ''] = url.slice(prefix.length).split('?');
-    const answer = method === 'GET' && url.startsWith(`${prefix}/`) ? read(path) : undefined;
+    const isAggregated = headers.accept?.includes(AGGREGATED) === true;
+    const isAllowed = method === 'GET' && url.startsWith(`${prefix}/`);
+    const answer = isAllowed ? read(path, { isAggregated }) : undefined;
     Promise.resolve(answer).then(
       (body) => (body === undefined ? send(404, { ...NOT_FOUND, code: 404 }) : send(200, body)),
       (error: unknown) => send(500, { ...NOT_FOUND, reason: '', message: String(error) }),

@@ -1,0 +1,23 @@
+import { expect, test, vi } from 'vitest';
+import { IdleWork } from './idle-work.ts';
+
+test('a task runs once, when it is started or when its result is needed', async () => {
+  const work = new IdleWork();
+  const [early, late] = [vi.fn(() => 1), vi.fn(() => 2)];
+  const ofEarly = work.add(early);
+  await Promise.resolve();
+  expect(early).not.toHaveBeenCalled();
+  work.start();
+  work.start();
+  const ofLate = work.add(late);
+  await expect.poll(() => early).toHaveBeenCalled();
+  expect([await ofEarly(), await ofLate(), await ofLate()]).toEqual([1, 2, 2]);
+  expect([early.mock.calls.length, late.mock.calls.length]).toEqual([1, 1]);
+});
+
+test('the failure of a started task reaches whoever needs its result', async () => {
+  const work = new IdleWork();
+  const result = work.add(() => Promise.reject(new Error('the API server is down')));
+  work.start();
+  await expect(result()).rejects.toThrow('the API server is down');
+});
