@@ -6,6 +6,7 @@ import sqlite from 'node-sqlite3-wasm';
 import { afterAll, expect, test } from 'vitest';
 import type { CheckReport } from '../../src/check/plan/report.ts';
 import { follow } from './kubectl.ts';
+import { IDLE } from './manifests.ts';
 import { describeUnless, describeWithPods, makeDataDirectory, noPods } from './server.ts';
 import { ordinal, ordinalWords } from './server.ts';
 import { until } from './until.ts';
@@ -21,7 +22,7 @@ function project(name: string, script: string) {
   const labels = { app: 'db' };
   const volumeMounts = [{ name: 'data', mountPath: '/data' }];
   const readinessProbe = { exec: { command: ['test', '-e', '/tmp/up'] }, periodSeconds: 1 };
-  const command = ['sh', '-c', `${script}; touch /tmp/up; while :; do sleep 0.1; done`];
+  const command = ['sh', '-c', `${script}; touch /tmp/up; ${IDLE}`];
   const containers = [{ name: 'db', image: 'host', command, volumeMounts, readinessProbe }];
   const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '20Mi' } } };
   const spec = {

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { kubectlPath, runCommand } from './kubectl.ts';
-import { pod, shell } from './manifests.ts';
+import { IDLE, pod, shell } from './manifests.ts';
 import { describeUnless, ordinalWords } from './server.ts';
 
 const rootless = process.geteuid?.() === 0 ? [] : ['--user', '--map-root-user'];
@@ -74,9 +74,9 @@ describeUnless(missingKubectl ?? refusal, 'a full disk', () => {
     const ends = pod('ends', shell(`until [ -e ${folder}/end ]; do sleep 0.1; done; exit 3`), {
       restartPolicy: 'Never',
     });
-    const later = pod('later', shell('while :; do sleep 0.1; done'));
+    const later = pod('later', shell(IDLE));
     const scratch = { volumeMounts: [{ name: 'scratch', mountPath: '/scratch' }] };
-    const fill = 'cat /dev/zero >$ORDINAL_ROOT/scratch/big; while :; do sleep 0.1; done';
+    const fill = `cat /dev/zero >$ORDINAL_ROOT/scratch/big; ${IDLE}`;
     const greedy = pod('greedy', shell(fill, scratch), {
       volumes: [{ name: 'scratch', emptyDir: {} }],
     });

@@ -10,7 +10,7 @@ import {
   startRegistryServer,
   type RegistryServer,
 } from '../../src/node/image/registry/testing/registry-server.ts';
-import { pod } from './manifests.ts';
+import { IDLE, pod } from './manifests.ts';
 import { nginx, OFFICIAL_PROGRAMS, postgres, redis } from './official-images.ts';
 import { describeUnless, isRootless, noPods, ordinal, TestServer } from './server.ts';
 import { TestImages, type TestImage } from './test-images.ts';
@@ -27,7 +27,7 @@ trap 'echo got USR1; exit 0' USR1
 echo "args: $*"
 echo "user: $(id -u):$(id -g) $(id -G)"
 echo "place: $PWD $COLOR $HOME"
-while :; do sleep 0.1; done
+${IDLE}
 `;
 
 describeUnless(noPods ?? refusal, 'pods of images', () => {

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { pod, shell, WAIT_FOR_TERM } from './manifests.ts';
+import { IDLE, pod, shell, WAIT_FOR_TERM } from './manifests.ts';
 import { describeWithPods, TestServer } from './server.ts';
 import { until } from './until.ts';
 
@@ -145,7 +145,7 @@ describeWithPods('kubectl and workloads', () => {
   });
 
   test('API-905, API-907: delete --now, --force, --wait=false, -l, --all and --raw', async () => {
-    const stubborn = shell('trap "" TERM; while :; do sleep 0.05; done');
+    const stubborn = shell(`trap "" TERM; ${IDLE}`);
     const names = ['one', 'two', 'three'];
     for (const name of names) await server.apply(pod(name, stubborn));
     await server.kubectl('wait', '--for=condition=Ready', 'pod', ...names, '--timeout=20s');

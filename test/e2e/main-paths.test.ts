@@ -2,7 +2,7 @@
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { shell, WAIT_FOR_TERM } from './manifests.ts';
+import { IDLE, shell, WAIT_FOR_TERM } from './manifests.ts';
 import { describeWithPods, makeDataDirectory, ordinal, TestServer } from './server.ts';
 
 const root = makeDataDirectory();
@@ -44,7 +44,7 @@ describeWithPods('the main paths', () => {
 
   test('check fails a set that has to be killed at each restart', async () => {
     const file = join(root, 'db.json');
-    writeFileSync(file, JSON.stringify(setOf('date >/data/rows; while :; do sleep 0.1; done')));
+    writeFileSync(file, JSON.stringify(setOf(`date >/data/rows; ${IDLE}`)));
     const words = ['check', '-f', file, '--only', 'restart', '--output', 'json'];
     const { code, stdout, stderr } = await ordinal(words, { timeoutMs: 110_000 });
     expect(code, stderr).toBe(1);

@@ -1,9 +1,11 @@
 // The objects that the end-to-end tests apply: what a user would write.
 import type { Container, PodSpec } from '../../src/api/generated/types.ts';
 
+/** Runs for ever at no cost, and still runs a trap at once. */
+export const IDLE = 'while :; do sleep 3600 & wait; done';
+
 /** Says `started`, and on SIGTERM `stopping`, and ends. A shell that is process 1 must trap. */
-export const WAIT_FOR_TERM =
-  'trap "echo stopping; exit 0" TERM; echo started; while :; do sleep 0.05; done';
+export const WAIT_FOR_TERM = `trap "echo stopping; exit 0" TERM; echo started; ${IDLE}`;
 
 /** A container that runs a shell script; `rest` adds or replaces fields. */
 export function shell(script: string, rest: Partial<Container> = {}): Container {
@@ -109,4 +111,4 @@ spec:
 export const WEB_SCRIPT =
   'cd /usr/share/nginx/html; touch started; ' +
   'trap "echo $POD_NAME stopped >>log; exit 0" TERM; echo $POD_NAME started >>log; ' +
-  'echo "$POD_NAME runs"; while :; do sleep 0.05; done';
+  `echo "$POD_NAME runs"; ${IDLE}`;

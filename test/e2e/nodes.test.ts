@@ -3,7 +3,7 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { pod, shell } from './manifests.ts';
+import { IDLE, pod, shell } from './manifests.ts';
 import { describeWithKubectl, describeWithPods, ordinal, TestServer } from './server.ts';
 
 const NODE = {
@@ -64,7 +64,7 @@ describeWithPods('a node that the next server does not start', () => {
   const up = (nodes: number) =>
     ordinal(['up', '--detach', '--data-dir', server.dataDir, '--port=0', `--nodes=${nodes}`]);
   const onNode = (name: string, nodeName: string) =>
-    pod(name, shell('while :; do sleep 0.05; done'), {
+    pod(name, shell(IDLE), {
       nodeName,
       terminationGracePeriodSeconds: 1,
     });

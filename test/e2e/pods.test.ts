@@ -4,7 +4,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { probeSandbox } from '../../src/node/runtime/sandbox/probe-sandbox.ts';
-import { nodeMount, nodeProgram, nodeVolume, pod, shell, WAIT_FOR_TERM } from './manifests.ts';
+import {
+  IDLE,
+  nodeMount,
+  nodeProgram,
+  nodeVolume,
+  pod,
+  shell,
+  WAIT_FOR_TERM,
+} from './manifests.ts';
 import { describeWithPods, isRootless, TestServer } from './server.ts';
 import { until } from './until.ts';
 
@@ -345,7 +353,7 @@ describeWithPods('pods', () => {
     await server.apply(
       pod(
         'polite',
-        shell(`trap "${note('term')}; exit 0" TERM; while :; do sleep 0.05; done`, {
+        shell(`trap "${note('term')}; exit 0" TERM; ${IDLE}`, {
           volumeMounts,
           lifecycle: { preStop: { exec: { command: ['sh', '-c', note('preStop')] } } },
         }),
@@ -353,7 +361,7 @@ describeWithPods('pods', () => {
       ),
     );
     await server.apply(
-      pod('stubborn', shell('trap "" TERM; while :; do sleep 0.05; done'), {
+      pod('stubborn', shell(`trap "" TERM; ${IDLE}`), {
         terminationGracePeriodSeconds: 1,
       }),
     );

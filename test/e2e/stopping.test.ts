@@ -7,7 +7,7 @@ import { basename, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { kubectlPath, runCommand } from './kubectl.ts';
 import { leftovers } from './leftovers.ts';
-import { pod, shell } from './manifests.ts';
+import { IDLE, pod, shell } from './manifests.ts';
 import { describeWithPods, ordinal, ordinalWords } from './server.ts';
 import { inTerminal } from './terminal.ts';
 import { until } from './until.ts';
@@ -37,7 +37,7 @@ function up(...more: string[]) {
 
 /** A pod that does not end by itself. */
 async function runStubborn(graceSeconds: number): Promise<void> {
-  const container = shell('trap "" TERM; while :; do sleep 0.05; done');
+  const container = shell(`trap "" TERM; ${IDLE}`);
   const manifest = pod('stubborn', container, { terminationGracePeriodSeconds: graceSeconds });
   const env = { KUBECONFIG: join(data, 'kubeconfig') };
   const kubectl = (args: string[], stdin = '') =>

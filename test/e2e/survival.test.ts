@@ -7,7 +7,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest
 import type { Container } from '../../src/api/generated/types.ts';
 import { leftovers } from './leftovers.ts';
 import { runCommand } from './kubectl.ts';
-import { pod, shell, WEB_SCRIPT, webSet } from './manifests.ts';
+import { IDLE, pod, shell, WEB_SCRIPT, webSet } from './manifests.ts';
 import {
   describeWithPods,
   isRunning,
@@ -154,8 +154,7 @@ describeWithPods('a detached server', () => {
   /** A pod that notes its end on a host path, where the test sees it. */
   const noting = (more: Partial<Container> = {}) => {
     const volumeMounts = [{ name: 'host', mountPath: '/host' }];
-    const script =
-      'trap "echo term >>/host/log; exit 0" TERM; echo up >>/host/log; while :; do sleep 0.05; done';
+    const script = `trap "echo term >>/host/log; exit 0" TERM; echo up >>/host/log; ${IDLE}`;
     return pod('noting', shell(script, { volumeMounts, ...more }), {
       volumes: [{ name: 'host', hostPath: { path: shared } }],
     });
@@ -218,7 +217,7 @@ describeWithPods('a detached server', () => {
   test('down runs preStop hooks and keeps to the grace period of each pod', async () => {
     const preStop = { exec: { command: ['sh', '-c', 'echo preStop >>/host/log'] } };
     await server.apply(noting({ lifecycle: { preStop } }));
-    const stubborn = shell('trap "" TERM; while :; do sleep 0.05; done');
+    const stubborn = shell(`trap "" TERM; ${IDLE}`);
     await server.apply(pod('stubborn', stubborn, { terminationGracePeriodSeconds: 1 }));
     await server.kubectl('wait', '--for=condition=Ready', 'pod/stubborn', '--timeout=20s');
     await until('the pod runs', () => log() === 'up\n');
