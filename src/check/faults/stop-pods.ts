@@ -3,7 +3,7 @@ import { nameOf } from '../../api/meta/object.ts';
 import { ignoring, isNotFound } from '../../api/meta/status-error.ts';
 import { resourceQuotas } from '../../api/other-resources.ts';
 import { nodes } from '../../api/resources.ts';
-import { systemClock } from '../../base/clock.ts';
+import { steadyMs, systemClock } from '../../base/clock.ts';
 import { logOf } from '../observe/diagnose.ts';
 import { GRACE_MS_MAX } from '../observe/until-ready.ts';
 import { CLIENT_LABELS, type Member } from '../plan/subject.ts';
@@ -29,14 +29,14 @@ export async function stopMember(run: Run, { pod, group }: Member): Promise<void
   );
   const own = pod.spec?.terminationGracePeriodSeconds ?? 30;
   const graceMs = Math.min(1000 * own, GRACE_MS_MAX);
-  const startMs = systemClock.now();
+  const startMs = steadyMs(systemClock);
   const isGone = async () => (await run.reread(pod)) === undefined;
   await run.deletePod(pod, isStateless ? Math.min(own, STATELESS_GRACE_SECONDS) : undefined);
   const obstacle = () => `pod ${nameOf(pod)} has not stopped, and has a grace period of ${own}s`;
   const isPrompt = await run.until(isGone, graceMs - LAST_LOOK_MS, obstacle);
   const lines = isPrompt ? [] : await logOf(run.application, pod);
   const hasEnded = isPrompt || (await run.until(isGone, LAST_LOOK_MS + 5000));
-  const wasLate = !hasEnded || systemClock.now() - startMs >= graceMs;
+  const wasLate = !hasEnded || steadyMs(systemClock) - startMs >= graceMs;
   if (!hasEnded) {
     await run.deletePod(pod, 1);
     await run.confirm(`pod ${nameOf(pod)} still exists`, isGone);
