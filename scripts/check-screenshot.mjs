@@ -14,7 +14,7 @@ const command = ['bin/ordinal.js', 'check', ...words, '--html', report];
 spawnSync(process.execPath, command, { cwd, stdio: 'inherit' });
 const browser = await startBrowser();
 try {
-  const page = await browser.newPage({ viewport: { width: 1000, height: 900 } });
+  const page = await browser.newPage({ viewport: { width: 1000, height: 925 } });
   await page.goto(pathToFileURL(report).href);
   await page.screenshot({ path: join(cwd, 'docs/images/check-report.png') });
 } finally {
