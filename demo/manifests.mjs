@@ -60,7 +60,8 @@ function postgresContainer({ run, dns }) {
     readinessProbe: {
       exec: { command: inPod(`exec ~${nodeCommand} ~/opt/scripts/ready.mjs`) },
       periodSeconds: 1,
-      timeoutSeconds: 3,
+      // On a busy machine, Node.js alone can take seconds to start.
+      timeoutSeconds: 15,
     },
     lifecycle: {
       preStop: {

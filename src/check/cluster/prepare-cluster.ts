@@ -50,7 +50,7 @@ export async function stopCluster(slot: Slot): Promise<void> {
 }
 
 const HOST_PROGRAMS_NOTE =
-  'With --images host, the programs of this machine ran in place of the images that are named below. Their versions and entry points may differ.';
+  'With --images host, the programs of this machine ran in place of the images that this report names. Their versions and entry points may differ.';
 
 export class Preparer {
   readonly notes = new Set<string>();

@@ -1,5 +1,11 @@
 // The report of `ordinal check` as one page that needs no other file and runs no script.
-import { RUNS, type CheckReport, type Failure, type ScenarioResult } from '../plan/report.ts';
+import {
+  RUNS,
+  type CheckedStore,
+  type CheckReport,
+  type Failure,
+  type ScenarioResult,
+} from '../plan/report.ts';
 import { escapeMarkup as text } from './escape-markup.ts';
 import { conclusionOf, explorationLines, nextStepLines, storeLine, summaryRows } from './text.ts';
 import { timelineSvg } from './timeline-svg.ts';
@@ -60,6 +66,9 @@ export function htmlReport(report: CheckReport): string {
   );
   const isFailed = ({ result }: ScenarioResult) => Number(result === 'failed');
   const failedFirst = report.scenarios.toSorted((left, right) => isFailed(right) - isFailed(left));
+  // Beside a failure, a green line would read as if no write was lost.
+  const colourOf = ({ verified }: CheckedStore) =>
+    verified === 'writes' && report.scenarios.some(isFailed) ? '' : verified;
   return `<!doctype html>
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">
 <title>ordinal check: ${text(report.sets.join(', '))}</title>
@@ -68,7 +77,7 @@ export function htmlReport(report: CheckReport): string {
 <p>${text(conclusionOf(report))}</p>
 <table><tr>${headings.map((heading) => `<th>${heading}`).join('')}
 ${rows.map(row).join('\n')}</table>
-<ul>${report.stores.map((one) => `<li class="${one.verified}">${text(storeLine(one))}`).join('\n')}</ul>
+<ul>${report.stores.map((one) => `<li class="${colourOf(one)}">${text(storeLine(one))}`).join('\n')}</ul>
 ${nextStepLines(report)
   .map((line) => `<p><b>${text(line)}</b></p>`)
   .join('\n')}

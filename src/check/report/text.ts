@@ -44,7 +44,7 @@ export function summaryRows({ scenarios, hasWorkload }: CheckReport): string[][]
 export function storeLine(store: CheckedStore): string {
   const { object, images, verified, workload, detail, accepted } = store;
   const what = {
-    writes: `${workload} writes were verified:`,
+    writes: `${workload} writes were checked:`,
     files: 'only files were verified:',
     nothing: 'NO DATA was verified, because',
   };
