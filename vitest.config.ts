@@ -53,6 +53,9 @@ const project = (name: string, include: string[], exclude: string[] = [], isolat
   test: { name, include, exclude, isolate },
 });
 
+/** Node.js runs TypeScript by itself since 22.18, which takes a third less time than Vite does. */
+const needsVite = !process.features.typescript;
+
 export default defineConfig({
   // A type is called JSON, which an export of that name would hide.
   json: { namedExports: false },
@@ -64,6 +67,7 @@ export default defineConfig({
     expect: { poll: { timeout: 20_000 } },
     // Tests with pods mostly wait, so three workers suit two cores.
     maxWorkers: 3,
+    experimental: { viteModuleRunner: needsVite, nodeLoader: false },
     setupFiles: ['test/seed-properties.ts'],
     // Servers of tests leave the images of whoever runs the tests alone.
     env: { XDG_DATA_HOME: join(tmpdir(), 'ordinal-tests') },
