@@ -1,6 +1,6 @@
 // Small clusters for the tests of the audit.
 import type { KubernetesObject } from '../api/meta/object.ts';
-import type { Usage } from './plan/inventory.ts';
+import type { Usage } from '../api/storage/volume-usage.ts';
 import { judgeCluster, type AuditAcceptance } from './plan/judge-cluster.ts';
 import { writeReport } from './report/write-report.ts';
 

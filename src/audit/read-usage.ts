@@ -1,12 +1,13 @@
 // Asks the nodes how full the volumes of their pods are: one request for each node.
 import type { Pod } from '../api/generated/types.ts';
 import { isForbidden } from '../api/meta/status-error.ts';
+import { usageOf, type Usage } from '../api/storage/volume-usage.ts';
 import { sleep, type Clock } from '../base/clock.ts';
 import { errorMessage } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { readNodeSummary, type NodeSummary } from '../client/node-summary.ts';
 import { listText } from '../lint/plan/object-names.ts';
-import type { Gap, Usage } from './plan/inventory.ts';
+import type { Gap } from './plan/inventory.ts';
 import { claimNamesOf, isActive } from './plan/volume.ts';
 
 export interface Reading {
@@ -59,13 +60,8 @@ async function summaryOf(node: string, { client, clock, signal }: Reading): Prom
 }
 
 function addUsage({ pods = [] }: NodeSummary, usage: Map<string, Usage>): void {
-  for (const volume of pods.flatMap((pod) => pod.volume ?? [])) {
-    const { pvcRef, usedBytes, availableBytes, inodes, inodesFree } = volume;
-    if (!pvcRef || usedBytes === undefined || availableBytes === undefined) continue;
-    usage.set(`${pvcRef.namespace}/${pvcRef.name}`, {
-      usedBytes,
-      availableBytes,
-      ...(inodes && inodesFree !== undefined && { inodesUsed: inodes - inodesFree, inodesFree }),
-    });
+  for (const { pvcRef, ...stats } of pods.flatMap((pod) => pod.volume ?? [])) {
+    if (!pvcRef || stats.usedBytes === undefined) continue;
+    usage.set(`${pvcRef.namespace}/${pvcRef.name}`, usageOf(stats));
   }
 }

@@ -1,4 +1,5 @@
 // Reads the usage that a kubelet reports for its pods. This needs the permission nodes/proxy.
+import type { VolumeStats } from '../api/storage/volume-usage.ts';
 import type { Client } from './client.ts';
 
 export interface NodeSummary {
@@ -6,14 +7,9 @@ export interface NodeSummary {
     readonly podRef: { readonly name: string; readonly namespace: string };
     readonly cpu?: { readonly usageNanoCores?: number };
     readonly memory?: { readonly workingSetBytes?: number };
-    readonly volume?: readonly {
+    readonly volume?: readonly (VolumeStats & {
       readonly pvcRef?: { readonly name: string; readonly namespace: string };
-      readonly capacityBytes?: number;
-      readonly usedBytes?: number;
-      readonly availableBytes?: number;
-      readonly inodes?: number;
-      readonly inodesFree?: number;
-    }[];
+    })[];
   }[];
 }
 

@@ -2,8 +2,8 @@
 import type { PersistentVolumeClaim } from '../api/generated/types.ts';
 import { formatBinary } from '../api/meta/byte-size.ts';
 import { nameOf, namespaceOf } from '../api/meta/object.ts';
-import { parseQuantity, quantityToNumber } from '../api/meta/quantity.ts';
 import { nodes, persistentVolumeClaims } from '../api/resources.ts';
+import { capacityOf, percentagesOf, usageOf, type Usage } from '../api/storage/volume-usage.ts';
 import { errorMessage } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { readNodeSummary, type NodeSummary } from '../client/node-summary.ts';
@@ -16,16 +16,11 @@ export interface DfOptions extends ClusterOptions {
   readonly output: 'text' | 'json';
 }
 
-export interface ClaimFill {
+export interface ClaimFill extends Usage {
   readonly namespace: string;
   readonly claim: string;
   /** What was asked for, while no pod has it mounted. */
   readonly capacityBytes: number;
-  readonly usedBytes?: number;
-  readonly availableBytes?: number;
-  /** Absent for a file system that has no fixed number of them. */
-  readonly inodesUsed?: number;
-  readonly inodesFree?: number;
   readonly pods: readonly string[];
 }
 
@@ -68,18 +63,11 @@ export function fillOf(
     const own = mounts.filter(
       ({ pvcRef }) => pvcRef?.name === name && pvcRef.namespace === namespace,
     );
-    const { capacityBytes, usedBytes, availableBytes, inodes, inodesFree } = own[0] ?? {};
-    const asked =
-      claim.status?.capacity?.['storage'] ?? claim.spec?.resources?.requests?.['storage'];
     return {
       namespace,
       claim: name,
-      capacityBytes: capacityBytes ?? quantityToNumber(parseQuantity(asked ?? '0')),
-      ...(usedBytes === undefined ? {} : { usedBytes }),
-      ...(availableBytes === undefined ? {} : { availableBytes }),
-      ...(inodes && inodesFree !== undefined
-        ? { inodesUsed: inodes - inodesFree, inodesFree }
-        : {}),
+      capacityBytes: own[0]?.capacityBytes ?? capacityOf(claim),
+      ...usageOf(own[0] ?? {}),
       pods: own.map(({ pod }) => pod),
     };
   });
@@ -87,6 +75,7 @@ export function fillOf(
 
 function table(fills: readonly ClaimFill[]): string {
   const bytes = (value?: number) => (value === undefined ? '-' : formatBinary(value));
+  const percent = (value?: number) => (value === undefined ? '-' : `${value}%`);
   return textTable([
     ['NAMESPACE', 'CLAIM', 'SIZE', 'USED', 'FREE', 'USE%', 'PODS', 'INODES%'],
     ...fills.map((fill) => [
@@ -95,15 +84,9 @@ function table(fills: readonly ClaimFill[]): string {
       bytes(fill.capacityBytes),
       bytes(fill.usedBytes),
       bytes(fill.availableBytes),
-      percentage(fill.usedBytes, fill.availableBytes),
+      percent(percentagesOf(fill).bytes),
       fill.pods.join(',') || '-',
-      percentage(fill.inodesUsed, fill.inodesFree),
+      percent(percentagesOf(fill).inodes),
     ]),
   ]);
-}
-
-/** Of what programs can use, rounded up: as `df` has it. */
-function percentage(used?: number, free?: number): string {
-  if (used === undefined || free === undefined) return '-';
-  return `${Math.ceil((100 * used) / Math.max(used + free, 1))}%`;
 }

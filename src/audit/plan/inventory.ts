@@ -1,13 +1,6 @@
 // What was read from a cluster, and what could not be read.
 import type { KubernetesObject } from '../../api/meta/object.ts';
-
-export interface Usage {
-  readonly usedBytes: number;
-  readonly availableBytes: number;
-  /** Absent for a file system that has no fixed number of them. */
-  readonly inodesUsed?: number;
-  readonly inodesFree?: number;
-}
+import type { Usage } from '../../api/storage/volume-usage.ts';
 
 export interface Gap {
   /** As in RBAC: `persistentvolumes`, `backups.velero.io` or `nodes/proxy`. */

@@ -12,11 +12,11 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../api/meta/object.ts';
-import { parseQuantity, quantityToNumber } from '../../api/meta/quantity.ts';
+import type { Usage } from '../../api/storage/volume-usage.ts';
 import { append } from '../../lint/plan/application.ts';
 import { labelOf } from '../../lint/plan/object-names.ts';
 import { podsOf } from '../../lint/plan/workload.ts';
-import { objectsOf, WORKLOAD_RESOURCES, type Inventory, type Usage } from './inventory.ts';
+import { objectsOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
 
 export interface Volume {
   readonly claim: PersistentVolumeClaim;
@@ -95,24 +95,6 @@ export const isTemporary = ({ claim }: Volume) =>
 /** `statefulset/db`, or the pods if no known workload has it. */
 export const usersOf = ({ workloads, pods }: Volume) =>
   (workloads.length > 0 ? workloads : pods).map(labelOf);
-
-export const bytesOf = (capacity: Readonly<Record<string, string>> | undefined) =>
-  quantityToNumber(parseQuantity(capacity?.['storage'] ?? '0'));
-
-export const capacityOf = ({ claim }: Volume) =>
-  bytesOf(claim.status?.capacity ?? claim.spec?.resources?.requests);
-
-/** Of what programs can use, rounded up as `df` does. */
-export function percentagesOf({ usage }: Volume): { bytes?: number; inodes?: number } {
-  if (!usage) return {};
-  const percent = (used: number, free: number) =>
-    Math.ceil((100 * used) / Math.max(used + free, 1));
-  const { usedBytes, availableBytes, inodesUsed, inodesFree } = usage;
-  return {
-    bytes: percent(usedBytes, availableBytes),
-    ...(inodesUsed !== undefined && { inodes: percent(inodesUsed, inodesFree ?? 0) }),
-  };
-}
 
 /** The Released and Failed PersistentVolumes whose PVCs were in the examined namespaces. */
 export const releasedIn = (inventory: Inventory) =>

@@ -6,6 +6,7 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../api/meta/object.ts';
+import { bytesOf, capacityOf, percentagesOf } from '../../api/storage/volume-usage.ts';
 import { append } from '../../lint/plan/application.ts';
 import type { Command } from '../../lint/plan/finding.ts';
 import { identityOf, labelOf } from '../../lint/plan/object-names.ts';
@@ -15,7 +16,7 @@ import type { AuditedVolume, AuditFinding, Facts } from '../plan/finding.ts';
 import { objectsOf, WORKLOAD_RESOURCES } from '../plan/inventory.ts';
 import type { Judgement } from '../plan/judge-cluster.ts';
 import { needsBackup } from '../plan/rules/backups.ts';
-import { bytesOf, capacityOf, percentagesOf, releasedIn, usersOf } from '../plan/volume.ts';
+import { releasedIn, usersOf } from '../plan/volume.ts';
 import type { AuditReport, Finding, VolumeRow } from './report.ts';
 
 export interface Writing {
@@ -83,7 +84,7 @@ function rowsOf(facts: Facts, open: readonly AuditFinding[]): VolumeRow[] {
 
 function claimRow(volume: AuditedVolume, { search }: Facts): Omit<VolumeRow, 'findings'> {
   const { claim, persistent, backups, deleters } = volume;
-  const { bytes = null, inodes = null } = percentagesOf(volume);
+  const { bytes = null, inodes = null } = percentagesOf(volume.usage);
   const { last } = backups;
   const missing = search.unreadable.length > 0 ? 'unknown' : 'not-found';
   const withoutBackup = needsBackup(volume) ? missing : 'not-needed';
@@ -92,7 +93,7 @@ function claimRow(volume: AuditedVolume, { search }: Facts): Omit<VolumeRow, 'fi
     namespace: namespaceOf(claim),
     status: isTerminating(claim) ? 'Terminating' : (claim.status?.phase ?? 'Pending'),
     usedBy: usersOf(volume),
-    capacityBytes: capacityOf(volume),
+    capacityBytes: capacityOf(claim),
     usedPercent: bytes,
     inodesPercent: inodes,
     reclaimPolicy: persistent?.spec?.persistentVolumeReclaimPolicy ?? null,

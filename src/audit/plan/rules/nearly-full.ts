@@ -1,18 +1,19 @@
 // Finds volumes that have few free bytes or inodes.
 import type { StorageClass } from '../../../api/generated/types.ts';
 import { nameOf } from '../../../api/meta/object.ts';
+import { bytesOf, capacityOf, percentagesOf } from '../../../api/storage/volume-usage.ts';
 import { kubectlNear } from '../../../lint/plan/commands.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
 import type { AuditRule } from '../finding.ts';
 import { objectsOf, type Inventory } from '../inventory.ts';
-import { bytesOf, capacityOf, percentagesOf, type Volume } from '../volume.ts';
+import type { Volume } from '../volume.ts';
 
 const [WARNING_PERCENT, ERROR_PERCENT] = [85, 95];
 const MIB = 2 ** 20;
 
 export const nearlyFull: AuditRule = ({ volumes, inventory }) =>
   volumes.flatMap((volume) => {
-    const { bytes = 0, inodes = 0 } = percentagesOf(volume);
+    const { bytes = 0, inodes = 0 } = percentagesOf(volume.usage);
     const percent = Math.max(bytes, inodes);
     if (percent < WARNING_PERCENT) return [];
     return {
@@ -34,10 +35,10 @@ function remedy(volume: Volume, inventory: Inventory): Step {
   if (inventory.objects.has(classes) && !ofClaim?.allowVolumeExpansion) {
     return { how: 'It cannot be expanded. Delete files, or restore a backup to a larger volume.' };
   }
-  if (bytesOf(claim.spec?.resources?.requests) > capacityOf(volume)) {
+  if (bytesOf(claim.spec?.resources?.requests) > capacityOf(claim)) {
     return { how: "Its expansion has not finished. The PVC's conditions and events say why." };
   }
-  const mebibytes = Math.ceil((2 * capacityOf(volume)) / MIB);
+  const mebibytes = Math.ceil((2 * capacityOf(claim)) / MIB);
   const storage = mebibytes % 1024 === 0 ? `${mebibytes / 1024}Gi` : `${mebibytes}Mi`;
   const patch = JSON.stringify({ spec: { resources: { requests: { storage } } } });
   const inManifest = volume.set ? '' : ', and write the same size into its manifest';

@@ -2,21 +2,14 @@
 import type { PersistentVolume } from '../../../api/generated/types.ts';
 import { formatBinary } from '../../../api/meta/byte-size.ts';
 import { isTerminating, nameOf } from '../../../api/meta/object.ts';
+import { bytesOf, capacityOf } from '../../../api/storage/volume-usage.ts';
 import { kubectlNear } from '../../../lint/plan/commands.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
 import { labelOf } from '../../../lint/plan/object-names.ts';
 import { reclaimCommand } from '../commands.ts';
 import type { AuditRule } from '../finding.ts';
 import { lacksAny, WORKLOAD_RESOURCES, type Inventory } from '../inventory.ts';
-import {
-  bytesOf,
-  capacityOf,
-  isBound,
-  isTemporary,
-  isUsed,
-  releasedIn,
-  type Volume,
-} from '../volume.ts';
+import { isBound, isTemporary, isUsed, releasedIn, type Volume } from '../volume.ts';
 
 const POSSIBLE_USERS = ['pods', 'cronjobs.batch', ...WORKLOAD_RESOURCES];
 
@@ -33,7 +26,7 @@ export const unusedClaims: AuditRule = ({ volumes, inventory }) =>
       const { claim, set } = volume;
       const owner = claim.metadata.ownerReferences?.find(({ name }) => name !== set?.metadata.name);
       const message = [
-        `No pod, workload or CronJob uses this PVC of ${formatBinary(capacityOf(volume))}.`,
+        `No pod, workload or CronJob uses this PVC of ${formatBinary(capacityOf(claim))}.`,
         set && `A removed member of ${labelOf(set)} had it, and would get it again in a scale-up.`,
         owner &&
           `It belongs to ${owner.kind.toLowerCase()}/${owner.name}, which may need it again.`,
