@@ -94,3 +94,35 @@ export function audit(
     }),
   });
 }
+
+/** The state of a PVC's backup, with the severity and the message of the finding about that. */
+export function verdict(objects: KubernetesObject[], unread: string[] = [], name = 'data-db-0') {
+  const { volumes, findings } = audit(objects, { unread });
+  const { severity, message } =
+    findings.find((one) => one.rule === 'no-backup' && one.object.endsWith(`/${name}`)) ?? {};
+  const { backup } = volumes.find((one) => one.object === `pvc/${name}`) ?? {};
+  return [backup, severity, message].filter(Boolean).join(' ');
+}
+
+/** Each field has a manager of its own, which wrote it that many hours ago. */
+export function edited(one: KubernetesObject, hours: Record<string, number>): KubernetesObject {
+  const managedFields = Object.entries(hours).map(([path, ago]) => ({
+    time: hoursAgo(ago),
+    fieldsV1: path.split('.').reduceRight((inner, name) => ({ [`f:${name}`]: inner }), {}),
+  }));
+  return { ...one, metadata: { ...one.metadata, generation: 2, managedFields } };
+}
+
+export const RBAC = ['clusterrolebindings.rbac.authorization.k8s.io'];
+
+/** Gives the rules to the default account of a namespace, in `scope` or else everywhere. */
+export function grant(namespace: string, rules: object[], scope?: string) {
+  const [group, metadata] = ['rbac.authorization.k8s.io/v1', { namespace: scope }];
+  const kind = scope === undefined ? 'ClusterRole' : 'Role';
+  const subjects = [{ kind: 'ServiceAccount', namespace, name: 'default' }];
+  const roleRef = { kind, name: 'granted' };
+  return [
+    { ...object(`${group} ${kind}`, 'granted', { metadata }), rules },
+    { ...object(`${group} ${kind}Binding`, 'granted', { metadata }), subjects, roleRef },
+  ] as const;
+}

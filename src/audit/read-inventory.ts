@@ -5,7 +5,7 @@ import type { KubernetesObject } from '../api/meta/object.ts';
 import { ignoring, isForbidden } from '../api/meta/status-error.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { builtinResources, namespaces, persistentVolumeClaims } from '../api/resources.ts';
-import { cronJobs, daemonSets } from '../api/other-resources.ts';
+import { cronJobs, daemonSets, jobs } from '../api/other-resources.ts';
 import { errorMessage } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { listAll } from '../client/list-all.ts';
@@ -32,7 +32,7 @@ const WANTED = new Set([
   ...BACKUP_SOURCES.flatMap(({ resources }) => resources),
 ]);
 const CENTRAL = new Set(BACKUP_SOURCES.flatMap((one) => (one.isCentral ? one.resources : [])));
-const BUILT_IN = [...builtinResources, cronJobs, daemonSets];
+const BUILT_IN = [...builtinResources, cronJobs, daemonSets, jobs];
 
 const fullName = ({ resource, group }: ResourceDefinition) =>
   group === '' ? resource : `${resource}.${group}`;
@@ -72,7 +72,12 @@ export async function readInventory(scope: Scope, reading: Reading): Promise<Inv
     servedKinds(client, custom, gaps).then((kinds) => Promise.all(kinds.map(read))),
   ]);
   objects.set(CLAIMS, claims);
-  const { usage, gap } = await readUsage((objects.get('pods') ?? []) as Pod[], reading);
+  const found = { objects, gaps, namespace, usage: new Map() };
+  const further = new Set(BACKUP_SOURCES.flatMap((one) => one.furtherResources?.(found) ?? []));
+  const [{ usage, gap }] = await Promise.all([
+    readUsage((objects.get('pods') ?? []) as Pod[], reading),
+    ...[...builtIn].filter(([name]) => further.has(name)).map(([, kind]) => read(kind)),
+  ]);
   const all = [...gaps, ...(gap ? [gap] : [])];
   return {
     objects,

@@ -38,3 +38,6 @@ export function timeOf(value: unknown): number | undefined {
   const ms = typeof value === 'string' ? Date.parse(value) : Number.NaN;
   return Number.isNaN(ms) ? undefined : ms;
 }
+
+export const createdMsOf = ({ metadata }: KubernetesObject) =>
+  timeOf(metadata.creationTimestamp) ?? 0;

@@ -41,8 +41,9 @@ const RULES = [
 const ORDER = Object.keys(AUDIT_RULES);
 
 export function judgeCluster(inventory: Inventory, criteria: Criteria): Judgement {
-  const backupsOf = backupFinder(inventory, criteria.nowMs);
-  const volumes = volumesOf(inventory).map((volume) => ({
+  const joined = volumesOf(inventory);
+  const backupsOf = backupFinder(inventory, joined, criteria.nowMs);
+  const volumes = joined.map((volume) => ({
     ...volume,
     backups: backupsOf(volume),
     deleters: deletersOf(volume),

@@ -16,7 +16,7 @@ import type { Usage } from '../../api/storage/volume-usage.ts';
 import { append } from '../../lint/plan/application.ts';
 import { labelOf } from '../../lint/plan/object-names.ts';
 import { podsOf } from '../../lint/plan/workload.ts';
-import { objectsOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
+import { createdMsOf, objectsOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
 
 export interface Volume {
   readonly claim: PersistentVolumeClaim;
@@ -82,12 +82,22 @@ function referencesIn(inventory: Inventory) {
   return { workloads, sets };
 }
 
+export const POSSIBLE_USERS = ['pods', 'cronjobs.batch', ...WORKLOAD_RESOURCES];
+
 export const isUsed = ({ pods, workloads }: Volume) => pods.length + workloads.length > 0;
 
 export const isBound = ({ claim }: Volume) => claim.status?.phase === 'Bound';
 
-/** Its owner creates it for one task, such as the cache of a backup, and deletes it again. */
-export const isTemporary = ({ claim }: Volume) =>
+/** A prepared PersistentVolume is older than its data, and a PVC may have waited for its volume. */
+export const dataSinceMsOf = ({ claim, persistent }: Volume) =>
+  Math.max(createdMsOf(claim), persistent ? createdMsOf(persistent) : 0);
+
+/**
+ * Its owner creates it for one task, such as the cache of a backup, and deletes it again. An
+ * application may also run on the PVC that VolSync has restored.
+ */
+export const isTemporary = ({ claim, workloads }: Volume) =>
+  workloads.length === 0 &&
   /^(Pod|Job|ReplicationSource|ReplicationDestination)$/.test(
     (controllerOf(claim) ?? claim.metadata.ownerReferences?.[0])?.kind ?? '',
   );

@@ -86,7 +86,7 @@ function claimRow(volume: AuditedVolume, { search }: Facts): Omit<VolumeRow, 'fi
   const { claim, persistent, backups, deleters } = volume;
   const { bytes = null, inodes = null } = percentagesOf(volume.usage);
   const { last } = backups;
-  const missing = search.unreadable.length > 0 ? 'unknown' : 'not-found';
+  const missing = search.unreadable.length > 0 || backups.proof ? 'unknown' : 'not-found';
   const withoutBackup = needsBackup(volume) ? missing : 'not-needed';
   return {
     object: `pvc/${nameOf(claim)}`,

@@ -2,10 +2,15 @@
 import { keyOf, nameOf, namespaceOf } from '../../../api/meta/object.ts';
 import { fieldOf } from '../../../lint/plan/effect/fields.ts';
 import { objectsOf, timeOf } from '../inventory.ts';
+import { isUnchangedSince } from './edits.ts';
 import { Traces, type BackupSource } from './source.ts';
 
 const [BACKUPS, CLUSTERS] = ['backups.postgresql.cnpg.io', 'clusters.postgresql.cnpg.io'];
 const ONLY_SNAPSHOTS = 'CloudNativePG took volume snapshots, which stay in the storage system.';
+const DETACHED =
+  "This PVC was detached from its CloudNativePG Cluster, so the Cluster's backups lack it.";
+const EDITED =
+  'A Backup of CloudNativePG was changed after it began, and may be of another Cluster.';
 
 export const cloudNativePg: BackupSource = {
   name: 'CloudNativePG',
@@ -22,19 +27,21 @@ export const cloudNativePg: BackupSource = {
       if (fieldOf(backup, 'status.phase') !== 'completed') continue;
       const [namespace, name] = [namespaceOf(backup), fieldOf(backup, 'spec.cluster.name')];
       const method = fieldOf(backup, 'status.method') ?? fieldOf(backup, 'spec.method');
+      const time = fieldOf(backup, 'status.startedAt') ?? fieldOf(backup, 'status.stoppedAt');
       if (method === 'volumeSnapshot') traces.add(namespace, name, [{ doubt: ONLY_SNAPSHOTS }]);
-      else
-        add(
-          namespace,
-          name,
-          fieldOf(backup, 'status.startedAt') ?? fieldOf(backup, 'status.stoppedAt'),
-        );
+      else if (isUnchangedSince(backup, 'spec.cluster', timeOf(time) ?? 0))
+        add(namespace, name, time);
+      else traces.add(namespace, name, [{ doubt: EDITED, proof: 'absent' }]);
     }
     // The data outlives a deleted Backup object.
     for (const cluster of clusters) {
       const time = fieldOf(cluster, 'status.lastSuccessfulBackupByMethod.barmanObjectStore');
       add(namespaceOf(cluster), nameOf(cluster), time);
     }
-    return ({ claim }) => traces.of(namespaceOf(claim), claim.metadata.labels?.['cnpg.io/cluster']);
+    return ({ claim }) => {
+      const { labels, annotations } = claim.metadata;
+      if (annotations?.['cnpg.io/pvcStatus'] === 'detached') return [{ doubt: DETACHED }];
+      return traces.of(namespaceOf(claim), labels?.['cnpg.io/cluster']);
+    };
   },
 };

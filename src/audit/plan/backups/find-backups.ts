@@ -1,10 +1,11 @@
 // Asks all backup tools about a volume.
-import { lacksAny, timeOf, type Inventory } from '../inventory.ts';
-import type { Volume } from '../volume.ts';
+import { lacksAny, type Inventory } from '../inventory.ts';
+import { dataSinceMsOf, type Volume } from '../volume.ts';
 import { cloudNativePg } from './cloudnative-pg.ts';
 import { k8up } from './k8up.ts';
 import { longhorn } from './longhorn.ts';
-import { ordinalSchedules } from './ordinal.ts';
+import { ordinalSchedules } from './ordinal/schedules.ts';
+import type { Doubt } from './source.ts';
 import { velero } from './velero.ts';
 import { volsync } from './volsync.ts';
 
@@ -16,7 +17,9 @@ export interface Backups {
   readonly last: { readonly by: string; readonly atMs: number } | undefined;
   /** Whole sentences about what looks like a backup, but is none. */
   readonly doubts: readonly string[];
-  /** The volume holds backups. */
+  /** Present if one of those may be a backup. */
+  readonly proof: Doubt['proof'];
+  /** The volume holds only backups. */
   readonly isTarget: boolean;
 }
 
@@ -41,28 +44,32 @@ export function searchOf(inventory: Inventory): Search {
   };
 }
 
-export function backupFinder(inventory: Inventory, nowMs: number): (volume: Volume) => Backups {
+export function backupFinder(
+  inventory: Inventory,
+  volumes: readonly Volume[],
+  nowMs: number,
+): (volume: Volume) => Backups {
   const indexes = BACKUP_SOURCES.map((one) => ({
     by: one.name,
-    find: one.index(inventory, nowMs),
+    find: one.index(inventory, { nowMs, volumes }),
   }));
   return (volume) => {
     let [last, isTarget]: [Backups['last'], boolean] = [undefined, false];
-    const doubts = new Set<string>();
+    const [doubts, proofs] = [new Set<string>(), new Set<Doubt['proof']>()];
     for (const { by, find } of indexes) {
       for (const trace of find(volume)) {
         if ('isTarget' in trace) isTarget = true;
-        else if ('doubt' in trace) doubts.add(trace.doubt);
-        else if (trace.atMs > nowMs + CLOCK_SKEW_MS) {
+        else if ('doubt' in trace) {
+          doubts.add(trace.doubt);
+          proofs.add(trace.proof);
+        } else if (trace.atMs > nowMs + CLOCK_SKEW_MS) {
           doubts.add(`A backup by ${by} is dated in the future, so a clock is wrong.`);
-        } else if (trace.atMs < (trace.dataSinceMs ?? createdMs(volume))) {
+        } else if ((trace.startMs ?? trace.atMs) < (trace.dataSinceMs ?? dataSinceMsOf(volume))) {
           doubts.add(`A backup by ${by} is older than this volume.`);
         } else if (!last || trace.atMs > last.atMs) last = { by, atMs: trace.atMs };
       }
     }
-    return { last, doubts: [...doubts], isTarget };
+    const proof = (['unread', 'absent'] as const).find((one) => proofs.has(one));
+    return { last, doubts: [...doubts], proof, isTarget };
   };
 }
-
-/** A volume that an administrator has prepared is older than its data, so the PVC counts. */
-const createdMs = ({ claim }: Volume) => timeOf(claim.metadata.creationTimestamp) ?? 0;

@@ -2,36 +2,53 @@
 import type { Inventory } from '../inventory.ts';
 import type { Volume } from '../volume.ts';
 
-export type Trace =
-  /** A successful copy of the data. */
-  | { readonly atMs: number; readonly dataSinceMs?: number | undefined }
-  /** Something that looks like a backup, and why it is none. It is a whole sentence. */
-  | { readonly doubt: string }
-  /** The volume is where the tool stores its backups. */
-  | { readonly isTarget: true };
+/** A successful copy of the data. */
+export interface Copy {
+  readonly atMs: number;
+  /** When the run began, if that was earlier. A volume that came later is not in the copy. */
+  readonly startMs?: number | undefined;
+  /** For a copy of more than the volume: since when that exists. */
+  readonly dataSinceMs?: number | undefined;
+}
+
+/** Something that looks like a backup, and does not count. */
+export interface Doubt {
+  /** Why not, as a whole sentence. */
+  readonly doubt: string;
+  /** It may be a backup, but the proof is not in the cluster's objects, or could not be read. */
+  readonly proof?: 'absent' | 'unread';
+}
+
+/** `isTarget`: the volume has nothing but the tool's backups. */
+export type Trace = Copy | Doubt | { readonly isTarget: true };
 
 export interface BackupSource {
   readonly name: string;
   readonly resources: readonly string[];
   /** Its objects are in the tool's own namespace, and not beside the PVCs. */
   readonly isCentral?: true;
+  /** The built-in resources that are needed to judge the objects that were found. */
+  furtherResources?(inventory: Inventory): readonly string[];
   /** Indexes the tool's objects once. */
-  index(inventory: Inventory, nowMs: number): (volume: Volume) => readonly Trace[];
+  index(
+    inventory: Inventory,
+    context: { readonly nowMs: number; readonly volumes: readonly Volume[] },
+  ): (volume: Volume) => readonly Trace[];
 }
 
 export const copyAt = (atMs: number | undefined): Trace[] => (atMs === undefined ? [] : [{ atMs }]);
 
-export class Traces {
-  readonly #byKey = new Map<string, Trace[]>();
+export class Traces<T = Trace> {
+  readonly #byKey = new Map<string, T[]>();
 
-  add(namespace: unknown, name: unknown, traces: readonly Trace[]): void {
+  add(namespace: unknown, name: unknown, traces: readonly T[]): void {
     const key = `${String(namespace)}/${String(name)}`;
     const known = this.#byKey.get(key);
     if (known) known.push(...traces);
     else this.#byKey.set(key, [...traces]);
   }
 
-  of(namespace: string, name: string | undefined): readonly Trace[] {
+  of(namespace: string, name: string | undefined): readonly T[] {
     return (name !== undefined && this.#byKey.get(`${namespace}/${name}`)) || [];
   }
 }

@@ -3,20 +3,24 @@
 import { keyOf, nameOf, namespaceOf, type KubernetesObject } from '../../../api/meta/object.ts';
 import { fieldOf, textsAt } from '../../../lint/plan/effect/fields.ts';
 import { objectsOf, timeOf } from '../inventory.ts';
+import { placeChecker, resourcesToLocate } from './central-tool.ts';
 import { copyAt, Traces, type BackupSource } from './source.ts';
 
 const BACKUPS = 'backups.velero.io';
 const COPIES = ['podvolumebackups.velero.io', 'datauploads.velero.io'];
+const TOOL = { name: 'Velero', resource: BACKUPS, usualNamespaces: ['velero', 'openshift-adp'] };
 
 export const velero: BackupSource = {
-  name: 'Velero',
+  name: TOOL.name,
   resources: [BACKUPS, ...COPIES],
   isCentral: true,
-  index(inventory, nowMs) {
+  furtherResources: (inventory) => resourcesToLocate(TOOL, inventory),
+  index(inventory, { nowMs }) {
+    const doubtOfPlace = placeChecker(TOOL, inventory);
     const all = objectsOf(inventory, BACKUPS);
     const flaws = new Map(all.map((one) => [keyOf(one), flawOf(one, nowMs)]));
     const backups = all
-      .filter((one) => flaws.get(keyOf(one)) === undefined)
+      .filter((one) => flaws.get(keyOf(one)) === undefined && !doubtOfPlace(one))
       .toSorted((left, right) => (startOf(right) ?? 0) - (startOf(left) ?? 0));
     const traces = new Traces();
     for (const copy of objectsOf(inventory, ...COPIES)) {
@@ -26,7 +30,8 @@ export const velero: BackupSource = {
         fieldOf(copy, 'spec.sourceNamespace') ?? fieldOf(copy, 'spec.pod.namespace');
       const name = fieldOf(copy, 'spec.sourcePVC') ?? annotations?.['velero.io/pvc-name'];
       const doubt = flaws.get(backupOf(copy)) ?? flawOfCopy(copy);
-      const found = doubt === undefined ? copyAt(startOf(copy)) : [{ doubt }];
+      const flaw = doubt === undefined ? doubtOfPlace(copy) : { doubt };
+      const found = flaw ? [flaw] : copyAt(startOf(copy));
       // A PVC that was created again under the same name has another UID.
       traces.add(namespace, labels?.['velero.io/pvc-uid'] ?? name, found);
     }

@@ -3,11 +3,13 @@ import { nameOf, namespaceOf, type KubernetesObject } from '../../../api/meta/ob
 import { fieldOf } from '../../../lint/plan/effect/fields.ts';
 import { labelOf } from '../../../lint/plan/object-names.ts';
 import { objectsOf, timeOf } from '../inventory.ts';
+import { isUnchangedSince } from './edits.ts';
 import { Traces, type BackupSource, type Trace } from './source.ts';
 
 const SOURCES = 'replicationsources.volsync.backube';
 /** These keep another PVC equal to this one. */
 const MIRRORS = ['rsync', 'rsyncTLS', 'syncthing'];
+const UNIT_MS: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 1000 };
 
 export const volsync: BackupSource = {
   name: 'VolSync',
@@ -40,5 +42,22 @@ function traceOf(source: KubernetesObject): Trace {
   const isEmpty = /Directory is empty/.test(
     String(fieldOf(source, 'status.latestMoverStatus.logs')),
   );
-  return isEmpty ? doubt('found the volume empty, and stored nothing') : { atMs };
+  if (isEmpty) return doubt('found the volume empty, and stored nothing');
+  if (fieldOf(source, 'spec.external')) {
+    return { ...doubt('has an external provider, which may only mirror it'), proof: 'absent' };
+  }
+  const startMs = atMs - wholeSecondsMs(String(fieldOf(source, 'status.lastSyncDuration')));
+  const isOfThisSpec = ['spec.sourcePVC', 'spec.restic.repository']
+    .filter((path) => fieldOf(source, path) !== undefined)
+    .every((path) => isUnchangedSince(source, path, startMs));
+  if (isOfThisSpec) return { atMs, startMs };
+  const text = 'may have been changed since its last success, so only its next one will count';
+  return { ...doubt(text), proof: 'absent' };
 }
+
+/** Of a duration as Go writes it: `1h2m3.5s`. The times of objects have no fractions either. */
+const wholeSecondsMs = (duration: string) =>
+  [...duration.matchAll(/(\d+)(?:\.\d+)?(h|m(?!s)|s)/g)].reduce(
+    (sum, [, amount, unit = '']) => sum + Number(amount) * (UNIT_MS[unit] ?? 0),
+    0,
+  );

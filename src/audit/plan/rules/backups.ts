@@ -15,15 +15,15 @@ export const backups: AuditRule = (facts) =>
     .flatMap((volume) => findingOf(volume, facts) ?? []);
 
 function findingOf(volume: AuditedVolume, facts: Facts): AuditFinding | undefined {
-  const { last, doubts } = volume.backups;
+  const { last, doubts, proof } = volume.backups;
   const { search, nowMs, maxAgeMs } = facts;
   if (last && nowMs - last.atMs <= maxAgeMs) return undefined;
-  const isCertain = search.unreadable.length === 0;
-  const caveat = isCertain
+  const isSearched = search.unreadable.length === 0;
+  const caveat = isSearched
     ? []
     : [`The objects of ${search.unreadable.join(', ')} could not be read.`];
   const common = {
-    severity: isCertain ? 'error' : 'warning',
+    severity: isSearched && proof !== 'unread' ? 'error' : 'warning',
     object: volume.claim,
     related: volume.workloads,
   } as const;
@@ -40,7 +40,9 @@ function findingOf(volume: AuditedVolume, facts: Facts): AuditFinding | undefine
   };
 }
 
-function scheduleAdvice({ claim, workloads, backups: { doubts } }: AuditedVolume): string {
+function scheduleAdvice({ claim, workloads, backups: { doubts, proof } }: AuditedVolume): string {
+  if (proof === 'unread')
+    return 'Run the audit again as a user who may read what was not examined.';
   const namespace = namespaceOf(claim);
   if (claim.metadata.labels?.['cnpg.io/cluster'] !== undefined) {
     return 'Give its Cluster an object store, and create a ScheduledBackup.';

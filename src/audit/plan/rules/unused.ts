@@ -8,10 +8,15 @@ import type { Step } from '../../../lint/plan/finding.ts';
 import { labelOf } from '../../../lint/plan/object-names.ts';
 import { reclaimCommand } from '../commands.ts';
 import type { AuditRule } from '../finding.ts';
-import { lacksAny, WORKLOAD_RESOURCES, type Inventory } from '../inventory.ts';
-import { isBound, isTemporary, isUsed, releasedIn, type Volume } from '../volume.ts';
-
-const POSSIBLE_USERS = ['pods', 'cronjobs.batch', ...WORKLOAD_RESOURCES];
+import { lacksAny, type Inventory } from '../inventory.ts';
+import {
+  isBound,
+  isTemporary,
+  isUsed,
+  POSSIBLE_USERS,
+  releasedIn,
+  type Volume,
+} from '../volume.ts';
 
 export const isUnused = (volume: Volume, inventory: Inventory) =>
   isBound(volume) &&

@@ -1,0 +1,236 @@
+import { describe, expect, test } from 'vitest';
+import {
+  claim,
+  DATABASE,
+  edited,
+  grant,
+  hoursAgo,
+  member,
+  object,
+  persistent,
+  RBAC,
+  set,
+  verdict,
+} from './cluster.fixture.ts';
+
+function template(line: string, { volume, ...container }: Record<string, unknown> = {}) {
+  const volumeMounts = volume ? [{ name: 'v', mountPath: '/b' }] : [];
+  const containers = [
+    { name: 'main', image: 'ordinal', args: line.split(' '), volumeMounts, ...container },
+  ];
+  return { spec: { containers, volumes: volume ? [{ name: 'v', ...volume }] : [] } };
+}
+const schedule = (pod: object, namespace = 'shop') =>
+  object('batch/v1 CronJob', 'nightly', {
+    metadata: { namespace },
+    spec: { jobTemplate: { spec: { template: pod } } },
+    status: { lastScheduleTime: hoursAgo(3), lastSuccessfulTime: hoursAgo(2) },
+  });
+const ownedBy = (kind: string, name: string) => ({
+  ownerReferences: [{ kind, name, uid: `uid-${name}`, controller: true }],
+});
+const job = (pod: object, status: object = { completionTime: hoursAgo(2) }) =>
+  object('batch/v1 Job', 'nightly-1', {
+    metadata: ownedBy('CronJob', 'nightly'),
+    spec: { template: pod },
+    status: { startTime: hoursAgo(3), ...status },
+  });
+const mounting = (claimName: string, more = {}) => ({
+  volume: { persistentVolumeClaim: { claimName, ...more } },
+});
+const deployment = (pod: object, metadata = {}) =>
+  object('apps/v1 Deployment', 'web', { metadata, spec: { template: pod } });
+
+describe.each(['sts/db -n shop', 'sts/db -nshop', 'ns/shop', ''])(
+  '`backup s3://b %s` in another namespace',
+  (subject) => {
+    const objects = [...DATABASE, schedule(template(`backup s3://b ${subject}`.trim()), 'ops')];
+    const rule = {
+      apiGroups: [''],
+      resources: ['pods', 'persistentvolumeclaims'],
+      verbs: ['list', 'create'],
+    };
+    const [role, binding] = grant('ops', [rule]);
+    const boundTo = (kind: string, name: string) => [
+      role,
+      { ...binding, subjects: [{ kind, name }] },
+    ];
+
+    test.each([
+      ['a ClusterRole', [role, binding]],
+      ['a Role beside the volume', grant('ops', [rule], 'shop')],
+      ['a role of its group', boundTo('Group', 'system:serviceaccounts:ops')],
+      ['a role of its user', boundTo('User', 'system:serviceaccount:ops:default')],
+    ])('counts with %s', (_, roles) => {
+      expect(verdict([...objects, ...roles])).toBe('found');
+    });
+
+    test.each([
+      ['no role', []],
+      ['a Role in its own namespace', grant('ops', [rule], 'ops')],
+      ['the role of another account', grant('other', [rule])],
+      ['the role of another group', boundTo('Group', 'system:serviceaccounts:other')],
+      ['a role that only reads', grant('ops', [{ ...rule, verbs: ['list'] }])],
+      ['a role for some names', grant('ops', [{ ...rule, resourceNames: ['x'] }])],
+    ])('does not count with %s', (_, roles) => {
+      expect(verdict([...objects, ...roles])).toMatch(/^not-found error.*no role allows/);
+    });
+
+    test('is unknown if roles cannot be read', () => {
+      expect(verdict(objects, RBAC)).toMatch(/^unknown warning.*unknown whether it may read/);
+    });
+  },
+);
+
+const OF_DB = 'backup s3://b sts/db';
+const OWN_NAMESPACE = { name: 'NS', valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } };
+
+test.each([
+  [OF_DB, { command: ['node', '/app/ordinal.js'] }, /^found/],
+  [`${OF_DB} -n $(NS)`, { env: [OWN_NAMESPACE] }, /^found/],
+  [OF_DB, { command: ['echo', 'ordinal'] }, /^not-found/],
+  [`${OF_DB} --help`, {}, /^not-found/],
+  [`${OF_DB} -nother`, {}, /^not-found/],
+  [OF_DB, { restartPolicy: 'Always' }, /^not-found/],
+  [`${OF_DB} --context prod`, {}, /^unknown error.*another cluster/],
+  [OF_DB, { env: [{ name: 'KUBECONFIG', value: '/k' }] }, /^unknown error.*another cluster/],
+  ['backup /b sts/db', {}, /^not-found.*deleted with its pod/],
+  ['backup /b sts/db', { volume: { emptyDir: {} } }, /^not-found.*deleted with its pod/],
+  ['backup $(TO) sts/db', {}, /^unknown error.*value is unknown/],
+  ['backup /b sts/db', mounting('data-db-0'), /^not-found error.*this same PVC/],
+  ['backup /b sts/db', mounting('gone'), /^not-found.*deleted after/],
+  ['backup ./x sts/db', { workingDir: '/b', volume: { nfs: { server: 'nas' } } }, /^found/],
+])('`%s` with %j', (line, container, expected) => {
+  expect(verdict([...DATABASE, schedule(template(line, container))])).toMatch(expected);
+});
+
+describe('a schedule that writes to a PVC', () => {
+  const nightly = schedule(template('backup /b/x/ sts/db', mounting('backups')));
+  const onNode = (node: string) => {
+    const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: [node] }];
+    return { nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } } };
+  };
+  const [hostPath, nfs] = [{ hostPath: { path: '/x' } }, (server: string) => ({ nfs: { server } })];
+  const withoutVolumes = [set(), member(0), claim('data-db-0'), claim('backups'), nightly];
+  const all = [...withoutVolumes, persistent('data-db-0'), persistent('backups')];
+
+  test.each([
+    ['the same node', onNode('a'), onNode('a'), /^not-found error.*on node a like this volume/],
+    ['another node', onNode('a'), onNode('b'), /^found/],
+    ['network storage', onNode('a'), {}, /^found/],
+    ["the node of the member's hostPath", hostPath, onNode('node-0'), /^not-found/],
+    ['a hostPath of some node', onNode('a'), hostPath, /^unknown error.*may be on the same node/],
+    ['the same file server', nfs('nas'), nfs('nas'), /^not-found.*file server nas/],
+    ['another file server', nfs('nas'), nfs('far'), /^found/],
+  ])('on %s', (_, data, backups, expected) => {
+    const volumes = [persistent('data-db-0', data), persistent('backups', backups)];
+    expect(verdict([...withoutVolumes, ...volumes])).toMatch(expected);
+  });
+
+  test('is unknown without PersistentVolumes, unless the PVCs were created for different nodes', () => {
+    const on = (name: string, node: string) =>
+      claim(name, { annotations: { 'volume.kubernetes.io/selected-node': node } });
+    const writingTo = (node: string) =>
+      verdict([set(), on('data-db-0', 'a'), on('backups', node), nightly], ['persistentvolumes']);
+    expect(writingTo('a')).toMatch(/^unknown warning.*same disks/);
+    expect(writingTo('b')).toBe('found');
+  });
+
+  test('has no backups once that PVC was recreated', () => {
+    const recreated = claim('backups', { creationTimestamp: hoursAgo(1) });
+    expect(verdict([...DATABASE, recreated, nightly])).toMatch(/^not-found.*deleted after/);
+  });
+
+  const pod = (line: string) => object('v1 Pod', 'p', template(line, mounting('backups')));
+  test.each([
+    ['nothing else', [], /^not-needed/],
+    ['the check of its age', [pod('restore /b --list')], /^not-needed/],
+    [
+      'a reader',
+      [deployment(template('serve', mounting('backups', { readOnly: true })))],
+      /^not-needed/,
+    ],
+    [
+      'a Deployment',
+      [deployment(template('serve', mounting('backups')))],
+      /^not-found error.*data of deployment\/web/,
+    ],
+    ['a pod', [pod('serve')], /^not-found error.*data of pod\/p/],
+  ])('which %s mounts', (_, users, expected) => {
+    expect(verdict([...all, ...users], [], 'backups')).toMatch(expected);
+  });
+
+  test('does not exempt it if its other users cannot be read', () => {
+    expect(verdict(all, ['deployments.apps'], 'backups')).toMatch(/^unknown warning/);
+  });
+});
+
+describe('a schedule whose run took from 3 to 2 hours ago', () => {
+  const [db, other] = [template(OF_DB), template('backup s3://b sts/other')];
+  const changed = (pod: object, hours: number) =>
+    edited(schedule(pod), { 'spec.jobTemplate': hours });
+
+  test.each([
+    [
+      'its Job backed up another set',
+      [changed(db, 1), job(other)],
+      /^not-found error.*since it was changed/,
+    ],
+    ['only a failed Job has the new set', [changed(db, 1), job(other), job(db, {})], /^not-found/],
+    ['its Job backed up this set', [changed(db, 1), job(db)], /^found/],
+    ['it has moved on to another set', [changed(other, 1), job(db)], /^found/],
+    ['it was changed before, and has no Job', [changed(db, 4)], /^found/],
+    ['it was changed during it, and has no Job', [changed(db, 2.5)], /^unknown error.*changed/],
+    [
+      'it was only suspended',
+      [edited(schedule(db), { 'spec.jobTemplate': 9, 'spec.suspend': 1 })],
+      /^found/,
+    ],
+  ])('if %s', (_, objects, expected) => {
+    expect(verdict([...DATABASE, ...objects])).toMatch(expected);
+  });
+
+  test.each([[[]], [[job(db)]]])('lacks a PVC that was recreated during it', (jobs) => {
+    const recreated = claim('data-db-0', { creationTimestamp: hoursAgo(2.5) });
+    expect(verdict([set(), recreated, schedule(db), ...jobs])).toMatch(/older than this volume/);
+  });
+
+  const serving = (name: string) => template('serve', mounting(name));
+  const revision = (name: string, hours: number) =>
+    object('apps/v1 ReplicaSet', `web-${hours}`, {
+      metadata: { ...ownedBy('Deployment', 'web'), creationTimestamp: hoursAgo(hours) },
+      spec: { template: serving(name) },
+    });
+  const web = (metadata = {}) => deployment(serving('files'), metadata);
+  const updated = edited(web(), { 'spec.template.spec.volumes': 1 });
+  const ofRelease = (namespace: string) =>
+    web({
+      annotations: {
+        'meta.helm.sh/release-name': 'r',
+        'meta.helm.sh/release-namespace': namespace,
+      },
+    });
+
+  test.each([
+    ['is unchanged', 'deploy/web', [web()], /^found/],
+    [
+      'got another image since',
+      'deploy/web',
+      [updated, revision('files', 9), revision('files', 1)],
+      /^found/,
+    ],
+    [
+      'got this PVC since',
+      'deploy/web',
+      [updated, revision('old', 9), revision('files', 1)],
+      /^unknown error.*had this PVC/,
+    ],
+    ['was recreated since', 'deploy/web', [web({ creationTimestamp: hoursAgo(1) })], /^unknown/],
+    ['is of that release', 'release/r', [ofRelease('shop')], /^found/],
+    ['is of a release elsewhere', 'release/r', [ofRelease('other')], /^not-found/],
+    ["is of an operator's object", 'wiki/w', [web(ownedBy('Wiki', 'w'))], /^not-found/],
+  ])('and a Deployment that %s', (_, subject, objects, expected) => {
+    const nightly = schedule(template(`backup s3://b ${subject}`));
+    expect(verdict([claim('files'), nightly, ...objects], [], 'files')).toMatch(expected);
+  });
+});
