@@ -48,6 +48,21 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
+function auditWith(client: Api['client']) {
+  const options = {
+    ownNamespace: 'default',
+    maxAgeMs: 1,
+    accepted: [],
+    acceptedGaps: new Map(),
+    write: () => ({ how: '', commands: [] }),
+  };
+  return auditCluster(options, {
+    client,
+    clock: systemClock,
+    signal: new AbortController().signal,
+  });
+}
+
 async function requestsOfAudit() {
   const sent: string[] = [];
   const { transport } = api.client;
@@ -59,14 +74,7 @@ async function requestsOfAudit() {
       transport.request(request)
     ),
   });
-  const options = {
-    ownNamespace: 'default',
-    maxAgeMs: 1,
-    accepted: [],
-    acceptedGaps: new Map(),
-    write: () => ({ how: '', commands: [] }),
-  };
-  await auditCluster(options, { client, clock: systemClock, signal: new AbortController().signal });
+  await auditWith(client);
   return sent.sort();
 }
 
@@ -112,6 +120,22 @@ test('with the view role in one namespace, it names what it may not read', async
   }));
   writeFileSync(join(folder, 'options.yaml'), JSON.stringify({ accept }));
   expect((await run('--config', join(folder, 'options.yaml'))).code).toBe(0);
+});
+
+test('a schedule in another namespace counts once its account may read the volumes', async () => {
+  const inOps = (line: string) => api.kubectl(['-n', 'ops', ...line.split(' ')]);
+  await inOps('create namespace ops');
+  await inOps('create cronjob all --image=ordinal --schedule=@yearly -- ordinal backup s3://b');
+  const status = JSON.stringify({ status: { lastSuccessfulTime: new Date().toISOString() } });
+  await inOps(`patch cronjob/all --subresource=status --type=merge -p ${status}`);
+  const backupOfVolume = async () => (await auditWith(api.client)).volumes[0]?.lastBackup?.by;
+  expect(await backupOfVolume()).toBeUndefined();
+  await inOps('create clusterrolebinding all --clusterrole=edit --serviceaccount=ops:default');
+  expect(await backupOfVolume()).toBe("Ordinal's schedules");
+  const sent = await requestsOfAudit();
+  expect(sent).toContain('GET /apis/batch/v1/jobs');
+  await api.apply(claims(['four']));
+  expect(await requestsOfAudit()).toEqual(sent);
 });
 
 test('a namespace that does not exist is an error', async () => {

@@ -41,7 +41,6 @@ const claim = (name: string) => ({
 
 /** Leaves an unused PVC and a Released volume. */
 async function leaveVolumes(namespace: TestNamespace): Promise<void> {
-  await new TestSet(namespace, 'old').start(2, { kind: 'StatefulSet' });
   await namespace.kubectl('delete', 'statefulset/old', '--cascade=foreground');
   const retain = '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}';
   await namespace.kubectl(
@@ -51,6 +50,17 @@ async function leaveVolumes(namespace: TestNamespace): Promise<void> {
     retain,
   );
   await namespace.kubectl('delete', 'pvc/data-old-1');
+}
+
+/** The advised command gives the member its Released volume back, with the data. */
+async function bindAgain(old: TestSet, { findings }: AuditReport): Promise<void> {
+  const released = findings.find(({ rule }) => rule === 'volume-released');
+  const [line = ''] = released?.steps[0]?.commands ?? [];
+  expect(line).toMatch(/^ordinal reassign pv\/\S+ --to data-old-1 /);
+  await old.namespace.cluster.api.ordinal(line.split(' ').slice(1));
+  await old.apply({});
+  await old.running([0, 1]);
+  await old.expectData([0, 1]);
 }
 
 /** Waits until the audit finds exactly these rules. */
@@ -81,9 +91,10 @@ export const auditScenario: Scenario = {
   profiles: ['hardened'],
   async run({ cluster, db, namespace }) {
     const container = { readinessProbe: { exec: { command: ['true'] } } };
+    const old = new TestSet(namespace, 'old');
     await Promise.all([
       db.start(3, { pod: onNode(cluster.nodes[1]), container }),
-      leaveVolumes(namespace),
+      old.start(2, { kind: 'StatefulSet' }).then(() => leaveVolumes(namespace)),
     ]);
     await db.shell(0, FILL);
     await namespace.apply([postgresql({ emptyDir: {} }), budget(0)]);
@@ -100,6 +111,9 @@ export const auditScenario: Scenario = {
       reclaimPolicy: 'Delete',
       deletedBy: ['deleting the PVC'],
     });
+
+    await bindAgain(old, before);
+    await leaveVolumes(namespace);
 
     const commands = before.findings.flatMap(({ steps }) => steps.at(-1)?.commands ?? []);
     expect(commands).toHaveLength(3);
