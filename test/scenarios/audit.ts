@@ -56,8 +56,10 @@ async function leaveVolumes(namespace: TestNamespace): Promise<void> {
 async function bindAgain(old: TestSet, { findings }: AuditReport): Promise<void> {
   const released = findings.find(({ rule }) => rule === 'volume-released');
   const [line = ''] = released?.steps[0]?.commands ?? [];
-  expect(line).toMatch(/^ordinal reassign pv\/\S+ --to data-old-1 /);
-  await old.namespace.cluster.api.ordinal(line.split(' ').slice(1));
+  // It begins with the words by which the program was started.
+  const advised = line.slice(line.lastIndexOf(' reassign ') + 1);
+  expect(advised).toMatch(/^reassign pv\/\S+ --to data-old-1 /);
+  await old.namespace.cluster.api.ordinal(advised.split(' '));
   await old.apply({});
   await old.running([0, 1]);
   await old.expectData([0, 1]);
