@@ -88,6 +88,8 @@ async function reports(namespace: TestNamespace, rules: readonly string[]) {
 
 export const auditScenario: Scenario = {
   name: 'audit',
+  // Its members move to other nodes with their volumes, which local volumes cannot do.
+  needsRealCluster: true,
   needsImages: true,
   images: ['node', 'controller'],
   profiles: ['hardened'],
