@@ -50,7 +50,7 @@ export function readerOf(
   };
 }
 
-/** With all resources in one answer, Helm sends two requests for discovery instead of over twenty. */
+/** With all resources in one answer, Helm's discovery takes two requests instead of twenty. */
 const aggregated = (groups: ReturnType<typeof groupsOf>, kinds: readonly ServedKind[]) => ({
   apiVersion: 'apidiscovery.k8s.io/v2',
   kind: 'APIGroupDiscoveryList',
