@@ -54,7 +54,7 @@ const project = (name: string, include: string[], exclude: string[] = [], isolat
 });
 
 /** Node.js runs TypeScript by itself since 22.18, which takes a third less time than Vite does. */
-const needsVite = !process.features.typescript;
+const needsVite = !('typescript' in process.features && process.features.typescript);
 
 export default defineConfig({
   // A type is called JSON, which an export of that name would hide.

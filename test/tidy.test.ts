@@ -110,7 +110,7 @@ test(`functions have at most ${FUNCTION_LINES_MAX} lines`, () => {
 });
 
 test(`lines have at most ${LINE_LENGTH_MAX} characters`, () => {
-  // Prettier can't break imports and literals.
+  // The formatter can't break imports and literals.
   const unbreakable = (line: string) =>
     /^(import|export) /.test(line) || line.startsWith("} from '") || /['"`/]/.test(codeOf(line));
   const long = linesWhere((line) => line.length > LINE_LENGTH_MAX && !unbreakable(line));
@@ -243,7 +243,7 @@ const CONTROL = /^\s*(\} )?(if|else|for|while|switch|do|try|catch|finally|class|
 const TEST = /^\s*(describe|test|it)(\.[a-zA-Z]+)*[(<]/;
 
 /**
- * Functions with a block, found by indentation: all files are formatted by prettier. Lists of tests
+ * Functions with a block, found by indentation: all files are formatted by oxfmt. Lists of tests
  * are no functions in this sense.
  */
 function functionsOf({ lines }: SourceFile): FunctionSpan[] {

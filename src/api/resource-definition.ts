@@ -3,7 +3,14 @@ import type { CustomKind } from './apiextensions/custom-resource.ts';
 import type { KubernetesObject } from './meta/object.ts';
 
 export type Verb =
-  'create' | 'delete' | 'deletecollection' | 'get' | 'list' | 'patch' | 'update' | 'watch';
+  | 'create'
+  | 'delete'
+  | 'deletecollection'
+  | 'get'
+  | 'list'
+  | 'patch'
+  | 'update'
+  | 'watch';
 
 /** A served resource; `T` is the type of its objects. */
 export interface ResourceDefinition<T extends KubernetesObject = KubernetesObject> {

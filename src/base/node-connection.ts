@@ -66,7 +66,8 @@ export interface ContainerDetails {
   readonly writtenBytes: number;
   /** Where it has a limit of processor time. */
   readonly throttling:
-    Record<'periods' | 'throttledPeriods' | 'throttledSeconds', number> | undefined;
+    | Record<'periods' | 'throttledPeriods' | 'throttledSeconds', number>
+    | undefined;
   /** Of its pod, where that has a network of its own. */
   readonly network: Record<'receive' | 'transmit', TrafficCount> | undefined;
 }

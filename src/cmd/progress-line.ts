@@ -18,7 +18,8 @@ export function progressLine(
 ): Work['onProgress'] {
   if (!terminal.isTTY) return undefined;
   let transfer:
-    { readonly startMs: number; readonly startBytes: number; drawnMs: number } | undefined;
+    | { readonly startMs: number; readonly startBytes: number; drawnMs: number }
+    | undefined;
   return (progress) => {
     if (!progress) {
       if (transfer) terminal.write(CLEAR_LINE);

@@ -424,7 +424,8 @@ export interface Topics {
 }
 
 export type ShellInput =
-  { readonly keys: string } | { readonly columns: number; readonly rows: number };
+  | { readonly keys: string }
+  | { readonly columns: number; readonly rows: number };
 
 export type TopicName = keyof Topics;
 

@@ -17,7 +17,11 @@ import type { World } from './world.ts';
 
 /** What may go wrong with a request. */
 export type RequestFault =
-  'conflict' | 'throttle' | 'server-error' | 'lost-answer' | 'lost-request';
+  | 'conflict'
+  | 'throttle'
+  | 'server-error'
+  | 'lost-answer'
+  | 'lost-request';
 
 export interface LinkOptions {
   readonly world: World;

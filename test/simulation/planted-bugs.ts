@@ -12,7 +12,11 @@ import type { TransportRequest } from '../../src/client/transport.ts';
  * leaves out an event and continues.
  */
 export type PlantedBug =
-  'ignores-freshness' | 'deletes-without-uid' | 'forgets-leader' | 'forgets-syncs' | 'loses-events';
+  | 'ignores-freshness'
+  | 'deletes-without-uid'
+  | 'forgets-leader'
+  | 'forgets-syncs'
+  | 'loses-events';
 
 /** The informers as a controller with the bug sees them. */
 export function factoryOf(factory: InformerFactory, bug: PlantedBug | undefined): InformerFactory {

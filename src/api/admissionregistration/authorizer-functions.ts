@@ -27,7 +27,8 @@ interface Decider {
   decide(
     user: Asking,
     attributes:
-      (Asked & { readonly verb: string }) | { readonly verb: string; readonly path: string },
+      | (Asked & { readonly verb: string })
+      | { readonly verb: string; readonly path: string },
   ): { readonly allowed: boolean; readonly reason: string };
 }
 

@@ -90,7 +90,8 @@ export interface RouteMatch {
   readonly queryParams?: readonly ValueMatch[];
   /** Of HTTP a word, of gRPC these. */
   readonly method?:
-    string | { readonly type?: string; readonly service?: string; readonly method?: string };
+    | string
+    | { readonly type?: string; readonly service?: string; readonly method?: string };
 }
 
 export interface HeaderModifier {

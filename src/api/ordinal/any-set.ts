@@ -31,7 +31,8 @@ export interface AnyRollingUpdate
 export interface AnySetSpec extends Omit<StatefulSetSpec, 'ordinals' | 'updateStrategy'>, OwnSpec {
   ordinals?: AnySetOrdinals | undefined;
   updateStrategy?:
-    { type?: string | undefined; rollingUpdate?: AnyRollingUpdate | undefined } | undefined;
+    | { type?: string | undefined; rollingUpdate?: AnyRollingUpdate | undefined }
+    | undefined;
 }
 
 export interface AnySetCondition extends StatefulSetCondition {

@@ -301,7 +301,8 @@ export function valuesOf<F extends Readonly<Record<string, Field>>>(
 type OwnSpec = ValuesOf<typeof ownSpec> & {
   readonly ordinals?: ValuesOf<typeof ownOrdinals> | undefined;
   readonly updateStrategy?:
-    { readonly rollingUpdate?: ValuesOf<typeof ownRollingUpdate> | undefined } | undefined;
+    | { readonly rollingUpdate?: ValuesOf<typeof ownRollingUpdate> | undefined }
+    | undefined;
 };
 
 /** The paths of the fields by which a spec asks for something that a StatefulSet cannot do. */

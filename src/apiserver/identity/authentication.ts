@@ -24,7 +24,8 @@ export interface Credentials {
   readonly headers: IncomingHttpHeaders;
   /** The TLS connection; undefined on plain ones. */
   readonly socket:
-    (Pick<TLSSocket, 'authorized' | 'getPeerCertificate'> & { [PEER]?: Peer }) | undefined;
+    | (Pick<TLSSocket, 'authorized' | 'getPeerCertificate'> & { [PEER]?: Peer })
+    | undefined;
 }
 
 /** What a client certificate makes of a connection. */
@@ -49,7 +50,8 @@ export type Authenticator = (credentials: Credentials) => Promise<UserInfo>;
 
 /** What a token says; an empty error: it is none of this reviewer's. */
 export type TokenReviewResult =
-  { readonly user: UserInfo; readonly audiences: readonly string[] } | { readonly error: string };
+  | { readonly user: UserInfo; readonly audiences: readonly string[] }
+  | { readonly error: string };
 
 /** Judges a token that is meant for one of `audiences`; absent: for the API server. */
 export type TokenReviewer = (token: string, audiences?: readonly string[]) => TokenReviewResult;

@@ -28,7 +28,9 @@ export const STANDING_RULES = [
 
 export type OwnRuleName = keyof typeof OWN_RULES;
 export type AuditRuleName =
-  OwnRuleName | (typeof STANDING_RULES)[number] | 'pvc-deleted-on-uninstall';
+  | OwnRuleName
+  | (typeof STANDING_RULES)[number]
+  | 'pvc-deleted-on-uninstall';
 
 export const OWN_RULE_NAMES = Object.keys(OWN_RULES) as OwnRuleName[];
 

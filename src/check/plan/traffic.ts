@@ -27,5 +27,6 @@ export type Role = 'leader' | 'follower' | 'peer';
 
 /** The IDs that a client finds when it asks one member. They are sorted and do not overlap. */
 export type MemberRead = { readonly member: string; readonly role?: Role } & (
-  { readonly ids: readonly IdRange[]; readonly hasOnlyCopy?: boolean } | { readonly error: string }
+  | { readonly ids: readonly IdRange[]; readonly hasOnlyCopy?: boolean }
+  | { readonly error: string }
 );

@@ -11,7 +11,8 @@ export interface MadeVolume {
 
 /** What a new volume begins with. */
 export type VolumeOrigin =
-  { readonly snapshotHandle: string } | { readonly volume: PersistentVolume };
+  | { readonly snapshotHandle: string }
+  | { readonly volume: PersistentVolume };
 
 /** A size that no volume of ours gets on this machine, however often it is tried. */
 export class GrowthRefusedError extends Error {

@@ -81,7 +81,14 @@ export interface FoldNode extends NodeBase {
 }
 
 export type CelNode =
-  LiteralNode | IdentNode | SelectNode | CallNode | ListNode | MapNode | StructNode | FoldNode;
+  | LiteralNode
+  | IdentNode
+  | SelectNode
+  | CallNode
+  | ListNode
+  | MapNode
+  | StructNode
+  | FoldNode;
 
 /** The nodes right below one. */
 export function childrenOf(node: CelNode): readonly CelNode[] {

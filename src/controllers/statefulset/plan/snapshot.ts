@@ -73,7 +73,8 @@ export interface Snapshot {
   readonly leader?: AnySetStatus['leader'];
   /** The same while nobody leads, with the time since then. */
   readonly lostLeader?:
-    (NonNullable<AnySetStatus['leader']> & { readonly forMs: number }) | undefined;
+    | (NonNullable<AnySetStatus['leader']> & { readonly forMs: number })
+    | undefined;
   /** The one instant of this sync (SS-305). */
   readonly nowMs: number;
   readonly options: EngineOptions;

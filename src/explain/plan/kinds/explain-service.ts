@@ -74,7 +74,8 @@ const labelText = (labels: Labels) =>
 
 interface Workload extends KubernetesObject {
   readonly spec?:
-    { readonly replicas?: number | undefined; readonly template: PodTemplateSpec } | undefined;
+    | { readonly replicas?: number | undefined; readonly template: PodTemplateSpec }
+    | undefined;
 }
 
 function explainNoPod(service: Service, facts: Facts): Reason {
