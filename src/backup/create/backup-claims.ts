@@ -128,9 +128,12 @@ async function backUpRunning(cluster: OpenCluster, namespace: NamespaceBackup, w
     else if (typeof found === 'string') onFailure([claim], noSnapshot(claim, found));
     else fromSnapshots.push(claim);
   }
-  if (fromSnapshots.length > 0) {
-    await backUpFromSnapshots(cluster, { ...namespace, claims: fromSnapshots }, work);
-  }
+  const cleanup =
+    fromSnapshots.length > 0
+      ? await backUpFromSnapshots(cluster, { ...namespace, claims: fromSnapshots }, work)
+      : undefined;
+  if (direct.length === 0 && cleanup && output.cleanups) output.cleanups.push(cleanup.done);
+  else await cleanup?.done;
   if (direct.length === 0) return;
   const pods = await listPods(cluster.client, namespaceOf(direct[0]!));
   for (const user of claimUsers(direct, { objects, pods })) {

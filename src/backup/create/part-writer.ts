@@ -36,6 +36,8 @@ export interface PartWriterOptions {
   readonly measures: Map<string, VolumeMeasure>;
   /** To be started when the backup begins to wait for the cluster. */
   readonly idleWork?: IdleWork;
+  /** Receives what may run beside the last steps of the backup. The backup waits for it. */
+  readonly cleanups?: Promise<void>[];
   /** Called when the data of a volume starts to be read. */
   readonly onVolume?: () => void;
 }

@@ -88,6 +88,8 @@ interface SnapshotRequest {
   readonly omitsUnchangedSince: number | undefined;
   /** Called with OrdinalError `ORD_SNAPSHOT`. */
   readonly onFailure: OnFailure;
+  /** Called when all have been requested. */
+  readonly onRequested?: () => void;
   /** Called when all have been cut, which may be long before they are ready. */
   readonly onCut?: (() => Promise<void>) | undefined;
 }
@@ -102,6 +104,7 @@ export async function takeSnapshots(
   const created: AnySnapshot[] = [];
   try {
     let taken = await requestAll(client, { ...request, created }, work);
+    request.onRequested?.();
     if (onCut) {
       taken = await awaitAll(client, { taken, onFailure, isCutEnough: true }, work);
       await onCut();

@@ -96,6 +96,7 @@ export async function writeBackup(
     sums: new Map<string, string>(),
     measures: new Map<string, VolumeMeasure>(),
     idleWork,
+    cleanups: [] as Promise<void>[],
     onVolume: stopChecking,
   };
   let info: BackupInfo;
@@ -118,6 +119,7 @@ export async function writeBackup(
     throw error;
   } finally {
     stopChecking();
+    await Promise.all(output.cleanups);
   }
   warnOfBreaks({ name, info, earlier: related }, work);
   await removeOld(place, { name, info, here, policy: wanted }, work);

@@ -84,11 +84,15 @@ now_ms() {
     *) read -r up _ </proc/uptime && echo "\${up%.*}\${up#*.}0";;
   esac
 }
+need_at_most() { [ "$1" = disk ] && needed=$((needed + $(stat -c %s "$3") / 1024)); }
 has_room() {
-  needed=0
-  shares_blocks "$4" || each need "$@"
   free=$(stat -f -c '%a * %S / 1024' "\${4%/*}") || return 1
   free=$(($free))
+  needed=0
+  # This is much quicker than the exact answer, and usually enough.
+  each need_at_most "$@" && [ "$needed" -le $((free / 10 * 9)) ] && return 0
+  needed=0
+  shares_blocks "$4" || each need "$@"
   [ "$needed" -gt $((free / 10 * 9)) ] || return 0
   echo "it takes $((needed / 1024)) MiB, and the machine's disk has only $((free / 1024)) MiB left" >&2
   return 1
@@ -113,6 +117,7 @@ each flush "$@" # most of it while writers go on
 began=$(now_ms)
 each freeze "$@" && each copy "$@" || exit 1
 each thaw "$@"
+trap - EXIT
 ended=$(now_ms)
 each keep "$@" && echo $((ended - began))`;
 
