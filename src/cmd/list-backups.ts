@@ -84,8 +84,12 @@ function printHolds(backups: readonly ListedBackup[], held: ReadonlyMap<string, 
   const names = new Set(backups.map(({ name }) => name));
   for (const [name, hold] of held) {
     if (!names.has(name) && !names.has(hold.after)) continue;
+    const advice =
+      hold.state === 'settled'
+        ? 'The data has been restored or has returned since. If you no longer need this backup, run'
+        : `To get its data back, restore SOURCE/${name} with --in-place; if that data is no longer needed, run`;
     print(
-      `${name} is held, because there is a break before ${hold.after}: ${lossText(hold)}. To get its data back, restore SOURCE/${name} with --in-place; if that data is no longer needed, run ${releaseCommand(name)}\n`,
+      `${name} is held, because there is a break before ${hold.after}: ${lossText(hold)}. ${advice} ${releaseCommand(name)}\n`,
     );
   }
 }

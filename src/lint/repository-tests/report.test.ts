@@ -44,6 +44,23 @@ test('a deletion is prevented by one commit before the change', () => {
   expect(exitCodeOf(report)).toBe(1);
 });
 
+test.for([
+  ['commonAnnotations:\n  a: b\n  KEY: Delete=false\nnamespace: db\n', 'k.yaml:3', true],
+  ['commonAnnotations: { KEY: Delete=false }\n', 'k.yaml:1', true],
+  ['commonAnnotations:\n  # KEY: Delete=false\npatches:\n- KEY\n', 'data.yaml:1', false],
+] as const)('an annotation is added where it takes effect: %j', ([text, place, isCommon]) => {
+  const key = 'argocd.argoproj.io/sync-options';
+  const annotations = { [key]: 'Delete=false' };
+  const marked = { ...data, metadata: { ...data.metadata, annotations } };
+  const common = { 'k.yaml': text.replace('KEY', key) };
+  const report = lintApplications({
+    previous: [withFiles(argo('db', [marked]), { ...common, 'data.yaml': manifest('data', '1') })],
+    current: [withFiles(argo('db', []), common)],
+  });
+  expect(lintText(report)).toContain(`→ ${place}: First merge a commit`);
+  expect(lintText(report).includes('in commonAnnotations')).toBe(isCommon);
+});
+
 test.for(['\n', '\r\n'])('a finding is at the changed line of its own object', (end) => {
   const version = (a: string, b: string) => [
     withFiles(argo('db', [sized('a', a), sized('b', b)]), {

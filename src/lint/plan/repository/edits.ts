@@ -6,7 +6,7 @@ import { markGroupOf } from '../effect/flux.ts';
 import { identityOf, labelOf, listText } from '../object-names.ts';
 import { HAS_DATA } from '../rules/upgrade-rejected.ts';
 import type { Case } from './case.ts';
-import { causeOf, declarationPlace, documentOf, rootOf } from './places.ts';
+import { causeOf, commonAnnotationOf, declarationPlace, documentOf, rootOf } from './places.ts';
 import type { Removal } from './removals.ts';
 import type { Place, RenderedApplication } from './rendered-application.ts';
 import { engineOf, titleOf } from './tools.ts';
@@ -60,6 +60,12 @@ export function versionAdviceOf({ chart }: RenderedApplication): string {
 }
 
 function marking(object: KubernetesObject, application: RenderedApplication, mark: string) {
+  const [key = ''] = mark.split(':');
+  const common = object.metadata.annotations?.[key] && commonAnnotationOf(key, application);
+  if (common) {
+    const how = "in commonAnnotations, which overwrite the object's own and apply to all objects";
+    return { what: `${labelOf(object)} the annotation ${mark} (${how})`, place: common };
+  }
   const place = documentOf(object, application);
   const through = place ? '' : ", through the chart's values or a patch";
   return {

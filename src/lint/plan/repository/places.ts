@@ -59,6 +59,19 @@ export function documentOf(object: KubernetesObject, application: RenderedApplic
   return best && best.score >= 0 ? best.document : undefined;
 }
 
+/** The line that sets an annotation for all objects, and so overwrites the object's own value. */
+export function commonAnnotationOf(key: string, application: RenderedApplication) {
+  return filesOf(application).flatMap(({ path: file, text }): Place[] => {
+    const lines = linesOf(text);
+    const start = lines.findIndex((line) => line.startsWith('commonAnnotations:'));
+    const end = lines.findIndex((line, index) => index > start && /^[^\s#]/.test(line));
+    const at = lines.findIndex(
+      (line, index) => index >= start && line.replace(/(^|\s)#.*/, '').includes(key),
+    );
+    return start >= 0 && at >= 0 && (end < 0 || at < end) ? [{ file, line: at + 1 }] : [];
+  })[0];
+}
+
 export function declarationPlace(application: RenderedApplication): Place | undefined {
   const written = application.generator ?? application.declaration;
   const [first] = filesOf(application);
