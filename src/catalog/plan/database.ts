@@ -36,6 +36,8 @@ export interface Database {
   readonly forgetsPassword?: true;
   /** It is often a cache, whose files need not last. */
   readonly mayBeCache?: true;
+  /** The ways in which it writes its data to files. With all of them off, it stores nothing. */
+  readonly persistence?: { readonly ways: readonly WayToPersist[]; readonly advice: string };
   /** An application that migrates its data when it starts, on a PVC or in another database. */
   readonly application?: 'with-pvc' | 'with-database';
 }
@@ -81,6 +83,8 @@ export interface Files {
   readonly variable?: string;
   /** Matches the name of the option that moves them, on a command line or in a file. */
   readonly option?: RegExp;
+  /** What it cannot do without, and a variable or an option can move out of the data directory. */
+  readonly further?: readonly { readonly content: string; readonly setting: RegExp }[];
   /** Matches the settings of members that keep nothing, such as those that only route requests. */
   readonly noneIf?: RegExp;
   /** The user that owns the files of Docker's official image, and of its Alpine variant. */
@@ -93,6 +97,15 @@ export interface Files {
   readonly onOtherLibc?: string;
   /** The setting with which it refuses a truncated file instead of dropping its end. */
   readonly strictLoading?: string;
+}
+
+export interface WayToPersist {
+  /** Its name in a configuration file, and after `--` on a command line. */
+  readonly option: string;
+  /** Matches what follows the name if that switches it off. */
+  readonly off: RegExp;
+  /** In the official image. */
+  readonly isOffByDefault?: true;
 }
 
 export interface Members {

@@ -81,7 +81,7 @@ export function comparablePathsOf(
 }
 
 /** The command line, which is the last text, overrides the files. These must agree. */
-function valueOfOption(option: RegExp, texts: readonly string[]): string | undefined {
+export function valueOfOption(option: RegExp, texts: readonly string[]): string | undefined {
   const pattern = new RegExp(
     String.raw`(?<![\w.-])(?:--)?(?:${option.source})["']?[ \t]*[=: \t][ \t]*["']?(/[\w./-]*)(?![\w./$-])`,
     'g',

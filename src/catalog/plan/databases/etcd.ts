@@ -7,7 +7,10 @@ export const ETCD: Database = {
   image: /^etcd(-|$)/,
   official: /^(coreos|etcd-development)\//,
   versions: { digits: 2, opens: 'next', advice: STEPWISE },
-  files: { directories: { Bitnami: '/bitnami/etcd/data' } },
+  files: {
+    directories: { Bitnami: '/bitnami/etcd/data' },
+    further: [{ content: 'write-ahead log', setting: /ETCD_WAL_DIR|wal-dir/ }],
+  },
   members: {
     quorum: true,
     advice: 'Remove one member at a time with `etcdctl member remove`, before its pod is deleted.',

@@ -37,6 +37,7 @@ export const MARIADB: Database = {
   files: {
     directories: { ...MYSQL.files.directories, Bitnami: '/bitnami/mariadb/data' },
     option: MYSQL.files.option,
+    further: MYSQL.files.further,
     owner: { user: 999 },
   },
   members: MYSQL.members,

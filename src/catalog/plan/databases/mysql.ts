@@ -44,6 +44,7 @@ export const MYSQL = {
   },
   files: {
     option: /datadir/,
+    further: [{ content: 'redo log', setting: /innodb[-_]log[-_]group[-_]home[-_]dir/ }],
     directories: {
       official: '/var/lib/mysql',
       Percona: '/var/lib/mysql',

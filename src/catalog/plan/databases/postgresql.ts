@@ -132,6 +132,12 @@ export const POSTGRESQL: Database = {
     variable: 'PGDATA',
     // Other programs have a -D too, so it counts only among the arguments of the server.
     option: /data_directory|^(?:\S*(?:postgres|entrypoint\.sh) ){0,2}(?:-[^\n;&|]{0,999} )?-D/,
+    further: [
+      {
+        content: 'write-ahead log',
+        setting: /POSTGRES(?:QL)?_INITDB_(?:WAL|XLOG)_?DIR|waldir|xlogdir/,
+      },
+    ],
     owner: { user: 999, onAlpine: 70 },
     mustOwn: true,
     boundTo: {

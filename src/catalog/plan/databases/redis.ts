@@ -49,6 +49,15 @@ export const REDIS = {
   otherKinds: /^Redis(Cluster|Replication|Failover)?\./,
   forgetsPassword: true,
   mayBeCache: true,
+  persistence: {
+    ways: [
+      // An empty argument leaves nothing before the next option.
+      { option: 'save', off: /^(""|''|--|$)/ },
+      { option: 'appendonly', off: /^["']?no\b/, isOffByDefault: true },
+    ],
+    advice:
+      'Set `appendonly yes`. Run `CONFIG SET appendonly yes` first, or the restart loses the data.',
+  },
 } satisfies Database;
 
 /** What the servers that were derived from Redis have in common with it. */
@@ -59,4 +68,5 @@ export const LIKE_REDIS = {
   logSigns: REDIS.logSigns,
   forgetsPassword: true,
   mayBeCache: true,
+  persistence: REDIS.persistence,
 } as const;

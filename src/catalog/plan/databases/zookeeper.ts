@@ -4,7 +4,10 @@ import type { Database } from '../database.ts';
 export const ZOOKEEPER: Database = {
   name: 'ZooKeeper',
   image: /^(cp-|kubernetes-)?zookeeper(-|$)/,
-  files: { directories: { Bitnami: '/bitnami/zookeeper/data' } },
+  files: {
+    directories: { Bitnami: '/bitnami/zookeeper/data' },
+    further: [{ content: 'transaction log', setting: /ZOO_DATA_LOG_DIR|dataLogDir/ }],
+  },
   members: {
     quorum: true,
     advice:
