@@ -7,7 +7,7 @@ import { writeReport, type Writing } from './report/write-report.ts';
 
 export type AuditOptions = Scope & Omit<Criteria, 'nowMs'> & Writing;
 
-/** Throws StatusError if the namespace does not exist, or if its PVCs cannot be listed. */
+/** Throws if the namespace does not exist, or if its PVCs cannot be listed. */
 export async function auditCluster(options: AuditOptions, reading: Reading): Promise<AuditReport> {
   const inventory = await readInventory(options, reading);
   const judgement = judgeCluster(inventory, { ...options, nowMs: reading.clock.now() });

@@ -6,12 +6,13 @@ import { ignoring, isForbidden } from '../api/meta/status-error.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { builtinResources, namespaces, persistentVolumeClaims } from '../api/resources.ts';
 import { cronJobs, daemonSets, jobs } from '../api/other-resources.ts';
-import { errorMessage } from '../base/errors.ts';
+import { errorMessage, OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { listAll } from '../client/list-all.ts';
 import { discoverKinds } from '../client/served-kinds.ts';
 import { BACKUP_SOURCES } from './plan/backups/find-backups.ts';
 import { WORKLOAD_RESOURCES, type Gap, type Inventory } from './plan/inventory.ts';
+import { SCRATCH_LABEL } from './plan/scratch.ts';
 import { gapOf, readUsage, type Reading } from './read-usage.ts';
 
 export interface Scope {
@@ -39,7 +40,7 @@ const fullName = ({ resource, group }: ResourceDefinition) =>
 
 const groupOf = (resource: string) => resource.slice(resource.indexOf('.') + 1);
 
-/** Throws StatusError if the namespace does not exist, or if its PVCs cannot be listed. */
+/** Throws if the namespace does not exist, or if its PVCs cannot be listed. */
 export async function readInventory(scope: Scope, reading: Reading): Promise<Inventory> {
   const { client, signal } = reading;
   // All requests listen to it at once.
@@ -66,12 +67,16 @@ export async function readInventory(scope: Scope, reading: Reading): Promise<Inv
   };
   const builtIn = new Map(BUILT_IN.map((kind) => [fullName(kind), kind]));
   const custom = [...WANTED].filter((name) => !builtIn.has(name));
-  const [claims] = await Promise.all([
-    list(persistentVolumeClaims, namespace),
+  const [claims, scratch] = await Promise.all([
+    list(persistentVolumeClaims, namespace).catch((error: unknown) => {
+      throw namespace !== scope.namespace && isForbidden(error) ? needsNamespace(error) : error;
+    }),
+    // Without them, the copies in these namespaces are reported like any other data.
+    scratchNamespaces(namespace, reading).catch(() => []),
     ...[...builtIn].filter(([name]) => WANTED.has(name)).map(([, kind]) => read(kind)),
     servedKinds(client, custom, gaps).then((kinds) => Promise.all(kinds.map(read))),
   ]);
-  objects.set(CLAIMS, claims);
+  objects.set(CLAIMS, claims).set('namespaces', scratch);
   const found = { objects, gaps, namespace, usage: new Map() };
   const further = new Set(BACKUP_SOURCES.flatMap((one) => one.furtherResources?.(found) ?? []));
   const [{ usage, gap }] = await Promise.all([
@@ -99,6 +104,20 @@ async function namespaceToExamine({ namespace, ownNamespace }: Scope, { client, 
   const claims = client.resource(persistentVolumeClaims);
   const page = await claims.list({ limit: 1 }, { signal }).catch(ignoring(isForbidden));
   return page ? undefined : ownNamespace;
+}
+
+const needsNamespace = (cause: unknown) =>
+  new OrdinalError('ORD_FORBIDDEN', errorMessage(cause), {
+    action: 'name a namespace that you may read: ordinal audit -n NAMESPACE',
+    cause,
+  });
+
+/** At least those with the label. A role in one namespace allows getting it, but no list. */
+async function scratchNamespaces(name: string | undefined, { client, signal }: Reading) {
+  const api = client.resource(namespaces);
+  return name === undefined
+    ? (await listAll(api, { labelSelector: SCRATCH_LABEL }, { signal })).items
+    : [await api.get({ name }, { signal })];
 }
 
 async function servedKinds(client: Client, wanted: readonly string[], gaps: Gap[]) {

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import {
+  audit,
   claim,
   DATABASE,
   edited,
@@ -233,4 +234,59 @@ describe('a schedule whose run took from 3 to 2 hours ago', () => {
     const nightly = schedule(template(`backup s3://b ${subject}`));
     expect(verdict([claim('files'), nightly, ...objects], [], 'files')).toMatch(expected);
   });
+});
+
+const advice = (objects: Parameters<typeof audit>[0]) =>
+  audit(objects).findings.map(({ severity, rule, object: name, steps }) =>
+    [`${severity} ${rule} ${name}`, ...steps.flatMap(({ commands }) => commands)].join('; '),
+  );
+const toBucket = schedule(template(OF_DB));
+const another = (cronJob: typeof toBucket) => ({
+  ...cronJob,
+  metadata: { ...cronJob.metadata, name: 'other', uid: 'uid-other' },
+});
+
+describe('backups on a PVC beside the data', () => {
+  const RETAIN = { persistentVolumeReclaimPolicy: 'Retain' };
+  const objects = (data = {}, backups = {}) => [
+    set(),
+    claim('data-db-0'),
+    claim('backups'),
+    persistent('data-db-0', data),
+    persistent('backups', backups),
+    schedule(template('backup /b sts/db', mounting('backups'))),
+  ];
+
+  test('count, with a warning that keeps their volume', () => {
+    expect(verdict(objects())).toBe('found');
+    expect(advice(objects())).toEqual([
+      'warning backup-beside-data persistentvolumeclaim/backups; kubectl patch pv/pv-backups -p {"spec":{"persistentVolumeReclaimPolicy":"Retain"}}',
+    ]);
+  });
+
+  test.each([
+    ['their volume is retained', objects({}, RETAIN)],
+    ['the data is retained', objects(RETAIN)],
+    ['a bucket has a backup too', [...objects(), another(toBucket)]],
+  ])('are no risk if %s', (_, all) => {
+    expect(advice(all)).toEqual([]);
+  });
+});
+
+test('a suspended schedule is a warning while its backup is recent, unless another one runs', () => {
+  const spec = { jobTemplate: { spec: { template: template(OF_DB) } }, suspend: true };
+  const objects = [...DATABASE, { ...toBucket, spec }];
+  expect(advice(objects)).toEqual([
+    'warning backup-suspended persistentvolumeclaim/data-db-0; kubectl patch cronjob/nightly -p {"spec":{"suspend":false}} -n shop',
+  ]);
+  expect(advice([...objects, another(toBucket)])).toEqual([]);
+});
+
+test('a schedule that has not run is to be run, if it may read the volume', () => {
+  const unrun = (cronJob: typeof toBucket) => [...DATABASE, { ...cronJob, status: {} }];
+  expect(advice(unrun(toBucket)).join()).toMatch(
+    /^error no-backup .*create job (nightly-\w+) --from=cronjob\/nightly -n shop; kubectl logs job\/\1 /,
+  );
+  const foreign = audit(unrun(schedule(template(`${OF_DB} -n shop`), 'ops')));
+  expect(foreign.findings[0]!.fix).toMatch(/--image IMAGE.*IMAGE is .*ordinal image controller/);
 });

@@ -401,7 +401,7 @@ export const ERRORS_BY_TOPIC = {
     },
     ORD_FORBIDDEN: {
       cause:
-        'The API server refused a request of `backup`, `restore` or `move`: RBAC, a policy or a quota forbids it.',
+        'The API server refused a request of `audit`, `backup`, `restore` or `move`: RBAC, a policy or a quota forbids it.',
       remedy:
         'Grant the permission that the message names, or change the policy or quota. Then run the command again.',
     },

@@ -120,6 +120,10 @@ test('with the view role in one namespace, it names what it may not read', async
   }));
   writeFileSync(join(folder, 'options.yaml'), JSON.stringify({ accept }));
   expect((await run('--config', join(folder, 'options.yaml'))).code).toBe(0);
+
+  config.contexts[0].context.namespace = 'kube-system';
+  writeFileSync(reader, JSON.stringify(config));
+  expect(await run()).toMatchObject({ code: 2, stderr: expect.stringContaining('-n NAMESPACE') });
 });
 
 test('a schedule in another namespace counts once its account may read the volumes', async () => {
@@ -136,6 +140,19 @@ test('a schedule in another namespace counts once its account may read the volum
   expect(sent).toContain('GET /apis/batch/v1/jobs');
   await api.apply(claims(['four']));
   expect(await requestsOfAudit()).toEqual(sent);
+});
+
+test('the findings about a new copy in a scratch namespace are accepted', async () => {
+  const inCopy = (line: string) => api.kubectl(['-n', 'copy', ...line.split(' ')]);
+  await inCopy('create namespace copy');
+  await inCopy('label namespace/copy ordinal.dev/scratch=true');
+  await inCopy('create deployment db --image=postgres:17 --replicas=0');
+  for (const scope of [[], ['-n', 'copy']]) {
+    const { stdout } = await api.tryOrdinal(['audit', '--output=json', ...scope]);
+    expect((JSON.parse(stdout) as AuditReport).accepted).toMatchObject([
+      { namespace: 'copy', rule: 'data-not-on-pvc' },
+    ]);
+  }
 });
 
 test('a namespace that does not exist is an error', async () => {

@@ -65,6 +65,25 @@ async function bindAgain(old: TestSet, { findings }: AuditReport): Promise<void>
   await old.expectData([0, 1]);
 }
 
+/** Runs a command of kubectl as the audit has printed it. */
+const follow = ({ cluster }: TestNamespace, line = '') =>
+  cluster.api.kubectl(line.replaceAll("'", '').split(' ').slice(1));
+
+const firstCommandOf = ({ findings }: AuditReport) => findings[0]?.steps[0]?.commands[0];
+
+/** Runs the new schedule, and keeps the volume of its backups, both as advised. */
+async function backUp(namespace: TestNamespace): Promise<void> {
+  await follow(namespace, firstCommandOf(await reports(namespace, ['no-backup'])));
+  const retain = firstCommandOf(await reports(namespace, ['backup-beside-data']));
+  await follow(namespace, retain);
+  try {
+    expect((await reports(namespace, [])).notExamined).toEqual([]);
+  } finally {
+    // The volume must not outlive the test.
+    await follow(namespace, retain?.replace('Retain', 'Delete'));
+  }
+}
+
 /** Waits until the audit finds exactly these rules. */
 async function reports(namespace: TestNamespace, rules: readonly string[]) {
   let last: AuditReport | undefined;
@@ -121,8 +140,7 @@ export const auditScenario: Scenario = {
 
     const commands = before.findings.flatMap(({ steps }) => steps.at(-1)?.commands ?? []);
     expect(commands).toHaveLength(3);
-    for (const line of commands)
-      await cluster.api.kubectl(line.replaceAll("'", '').split(' ').slice(1));
+    for (const line of commands) await follow(namespace, line);
     await namespace.kubectl('delete', 'deployment/pg');
     await namespace.apply([
       postgresql({ persistentVolumeClaim: { claimName: 'pg' } }),
@@ -149,9 +167,7 @@ export const auditScenario: Scenario = {
     );
     await cluster.api.apply(schedule);
     try {
-      await reports(namespace, ['no-backup']);
-      await namespace.kubectl('create', 'job', 'now', '--from=cronjob/db-backup');
-      expect((await reports(namespace, [])).notExamined).toEqual([]);
+      await backUp(namespace);
     } finally {
       await cluster.api.kubectl(['delete', '-f', '-', '--wait=false'], schedule);
     }

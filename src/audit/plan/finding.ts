@@ -2,6 +2,7 @@
 import type { KubernetesObject } from '../../api/meta/object.ts';
 import { RULES, type Problem } from '../../lint/plan/finding.ts';
 import type { Backups, Search } from './backups/find-backups.ts';
+import type { Store } from './databases.ts';
 import type { Inventory } from './inventory.ts';
 import type { Volume } from './volume.ts';
 
@@ -9,6 +10,9 @@ export const OWN_RULES = {
   'pvc-terminating': 'A deleted PVC exists only as long as a pod holds it.',
   'no-backup': "No successful backup of a volume's data was found.",
   'backup-too-old': 'The last successful backup is older than the limit.',
+  'backup-suspended': 'The schedule that took the recent backups is suspended.',
+  'backup-beside-data': 'Deleting a namespace deletes both the data and its backups.',
+  'persistence-off': 'A database has a PVC, but does not write its data there.',
   'volume-nearly-full': 'A volume has few free bytes or inodes.',
   'members-on-one-node': 'All replicas of a store run on one node.',
   'volume-released': 'A PersistentVolume has data, but no PVC.',
@@ -45,11 +49,16 @@ export const AUDIT_RULES: Readonly<Record<string, string>> = {
 export interface AuditedVolume extends Volume {
   readonly backups: Backups;
   readonly deleters: readonly string[];
+  /** For an ephemeral volume, the workload whose database has files on it. */
+  readonly ephemeralStore: KubernetesObject | undefined;
 }
 
 export interface Facts {
   readonly inventory: Inventory;
   readonly volumes: readonly AuditedVolume[];
+  /** The objects for the rules of `lint`. */
+  readonly manifests: readonly KubernetesObject[];
+  readonly stores: readonly Store[];
   readonly search: Search;
   readonly nowMs: number;
   readonly maxAgeMs: number;

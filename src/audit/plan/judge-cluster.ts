@@ -2,15 +2,19 @@
 import { keyOf } from '../../api/meta/object.ts';
 import { ACCEPT_ANNOTATION, isAbout, type Target } from '../../lint/plan/acceptance.ts';
 import { backupFinder, searchOf } from './backups/find-backups.ts';
+import { ephemeralStoreFinder, manifestsOf, storesIn } from './databases.ts';
 import { deletersOf } from './deleters.ts';
 import { AUDIT_RULES, type AuditFinding, type Facts } from './finding.ts';
 import type { Inventory } from './inventory.ts';
 import { backups } from './rules/backups.ts';
+import { filesOnNodes, persistenceOff } from './rules/databases.ts';
 import { deletedOnUninstall, terminatingClaims } from './rules/deletions.ts';
+import { backupsBesideData, suspendedBackups } from './rules/fragile-backups.ts';
 import { nearlyFull } from './rules/nearly-full.ts';
 import { membersOnOneNode } from './rules/one-node.ts';
 import { standingRules } from './rules/standing.ts';
 import { releasedVolumes, unusedClaims } from './rules/unused.ts';
+import { scratchAcceptor } from './scratch.ts';
 import { volumesOf } from './volume.ts';
 
 export interface AuditAcceptance extends Target {
@@ -31,6 +35,10 @@ export interface Judgement {
 const RULES = [
   terminatingClaims,
   backups,
+  filesOnNodes,
+  suspendedBackups,
+  backupsBesideData,
+  persistenceOff,
   nearlyFull,
   membersOnOneNode,
   releasedVolumes,
@@ -43,27 +51,34 @@ const ORDER = Object.keys(AUDIT_RULES);
 export function judgeCluster(inventory: Inventory, criteria: Criteria): Judgement {
   const joined = volumesOf(inventory);
   const backupsOf = backupFinder(inventory, joined, criteria.nowMs);
+  const manifests = manifestsOf(inventory, joined);
+  const stores = storesIn(manifests);
+  const ephemeralStoreOf = ephemeralStoreFinder(stores);
   const volumes = joined.map((volume) => ({
     ...volume,
     backups: backupsOf(volume),
     deleters: deletersOf(volume),
+    ephemeralStore: ephemeralStoreOf(volume),
   }));
-  const facts = { ...criteria, inventory, volumes, search: searchOf(inventory) };
+  const facts = { ...criteria, inventory, volumes, manifests, stores, search: searchOf(inventory) };
+  const reasonInScratch = scratchAcceptor(facts);
   const rank = ({ severity, rule }: AuditFinding) =>
     (severity === 'error' ? 0 : ORDER.length) + ORDER.indexOf(rule);
   const findings = RULES.flatMap((rule) => rule(facts))
-    .map((finding) => withAcceptance(finding, criteria.accepted))
+    .map((finding): AuditFinding => {
+      const accepted = reasonOfUser(finding, criteria.accepted) ?? reasonInScratch(finding);
+      return accepted === undefined ? finding : { ...finding, accepted };
+    })
     .sort((a, b) => rank(a) - rank(b) || (keyOf(a.object) < keyOf(b.object) ? -1 : 1));
   return { facts, findings };
 }
 
-function withAcceptance(finding: AuditFinding, entries: readonly AuditAcceptance[]): AuditFinding {
+function reasonOfUser(finding: AuditFinding, entries: readonly AuditAcceptance[]) {
   const { rule, object, related = [] } = finding;
-  const accepted = [object, ...related]
+  return [object, ...related]
     .flatMap((one) => [
       one.metadata.annotations?.[`${ACCEPT_ANNOTATION}${rule}`],
       entries.find((entry) => entry.rule === rule && isAbout(entry, one))?.reason,
     ])
     .find((reason) => reason !== undefined && reason.trim() !== '');
-  return accepted === undefined ? finding : { ...finding, accepted };
 }

@@ -4,12 +4,15 @@ import type { WrittenFinding } from '../../lint/report/report.ts';
 import type { Search } from '../plan/backups/find-backups.ts';
 import type { AuditRuleName } from '../plan/finding.ts';
 
+/** The status of a directory of a node. Its capacity is unknown, and given as 0. */
+export const HOST_PATH = 'hostPath';
+
 export interface VolumeRow {
-  /** `pvc/data`, or `pv/NAME` for a volume without a PVC. */
+  /** `pvc/data`, `pv/NAME` for a volume without a PVC, or the path of a hostPath. */
   readonly object: string;
   /** Of its PVC, also if that is deleted. */
   readonly namespace: string;
-  /** The phase, or `Terminating`. */
+  /** The phase, `Terminating` or `hostPath`. */
   readonly status: string;
   readonly usedBy: readonly string[];
   readonly capacityBytes: number;

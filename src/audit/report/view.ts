@@ -4,7 +4,13 @@ import { age } from '../../api/meta/duration.ts';
 import { append } from '../../lint/plan/application.ts';
 import { listText } from '../../lint/plan/object-names.ts';
 import { counted, type WrittenStep } from '../../lint/report/report.ts';
-import { isIncomplete, type AuditReport, type Finding, type VolumeRow } from './report.ts';
+import {
+  HOST_PATH,
+  isIncomplete,
+  type AuditReport,
+  type Finding,
+  type VolumeRow,
+} from './report.ts';
 
 export interface FindingGroup extends Pick<Finding, 'rule' | 'severity' | 'message'> {
   /** `pvc/data-db-0 and pvc/data-db-1 in shop`. */
@@ -73,16 +79,18 @@ export function viewOf(report: AuditReport, limits?: Limits): AuditView {
   return { table, groups, notes, summary: summaryOf(report) };
 }
 
+const hasVolume = ({ status }: VolumeRow) => status !== 'Pending' && status !== HOST_PATH;
+
 function cellsOf(row: VolumeRow, { examined }: AuditReport): string[] {
   const { status, usedPercent, inodesPercent, lastBackup, backup, deletedBy, reclaimPolicy } = row;
   const hasFewInodes = (inodesPercent ?? 0) > Math.max(usedPercent ?? 0, 50);
   const bytes = usedPercent === null ? '-' : `${usedPercent}%`;
-  const isUnknown = reclaimPolicy === null && status !== 'Pending';
+  const isUnknown = reclaimPolicy === null && hasVolume(row);
   return [
     row.namespace,
     status === 'Bound' ? row.object : `${row.object} (${status})`,
     listText(row.usedBy) || '-',
-    formatBinary(row.capacityBytes),
+    status === HOST_PATH ? '-' : formatBinary(row.capacityBytes),
     hasFewInodes ? `${inodesPercent}% of inodes` : bytes,
     backup === 'found'
       ? `${age(lastBackup?.time, Date.parse(examined.time))} ago, ${lastBackup?.by}`
@@ -122,8 +130,7 @@ function objectsText(findings: readonly Finding[], list = listText): string {
 
 function unmeasuredNote({ volumes }: AuditReport): string[] {
   const { length } = volumes.filter(
-    ({ usedBy, usedPercent, status }) =>
-      status !== 'Pending' && usedBy.length > 0 && usedPercent === null,
+    (row) => hasVolume(row) && row.usedBy.length > 0 && row.usedPercent === null,
   );
   return length === 0
     ? []

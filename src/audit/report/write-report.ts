@@ -11,13 +11,14 @@ import { append } from '../../lint/plan/application.ts';
 import type { Command } from '../../lint/plan/finding.ts';
 import { identityOf, labelOf } from '../../lint/plan/object-names.ts';
 import type { WrittenStep } from '../../lint/report/report.ts';
+import { hostDirectoriesOf, type HostDirectory } from '../plan/databases.ts';
 import { nodeLoss } from '../plan/deleters.ts';
 import type { AuditedVolume, AuditFinding, Facts } from '../plan/finding.ts';
 import { objectsOf, WORKLOAD_RESOURCES } from '../plan/inventory.ts';
 import type { Judgement } from '../plan/judge-cluster.ts';
 import { needsBackup } from '../plan/rules/backups.ts';
 import { releasedIn, usersOf } from '../plan/volume.ts';
-import type { AuditReport, Finding, VolumeRow } from './report.ts';
+import { HOST_PATH, type AuditReport, type Finding, type VolumeRow } from './report.ts';
 
 export interface Writing {
   readonly write: (step: { how: string; commands: readonly Command[] }) => WrittenStep;
@@ -76,7 +77,16 @@ function rowsOf(facts: Facts, open: readonly AuditFinding[]): VolumeRow[] {
     return { row: { ...row, findings }, rank: own[0] ?? open.length };
   };
   const all = [
-    ...facts.volumes.map((one) => ranked(claimRow(one, facts), [one.claim, ...one.workloads])),
+    ...facts.volumes.map((one) =>
+      ranked(claimRow(one, facts), [
+        one.claim,
+        ...one.workloads,
+        ...(one.ephemeralStore ? [one.ephemeralStore] : []),
+      ]),
+    ),
+    ...facts.stores
+      .flatMap(hostDirectoriesOf)
+      .map((one) => ranked(hostRow(one), [one.store.workload.object])),
     ...releasedIn(facts.inventory).map((one) => ranked(releasedRow(one), [one])),
   ];
   return all.sort((left, right) => left.rank - right.rank).map(({ row }) => row);
@@ -87,7 +97,7 @@ function claimRow(volume: AuditedVolume, { search }: Facts): Omit<VolumeRow, 'fi
   const { bytes = null, inodes = null } = percentagesOf(volume.usage);
   const { last } = backups;
   const missing = search.unreadable.length > 0 || backups.proof ? 'unknown' : 'not-found';
-  const withoutBackup = needsBackup(volume) ? missing : 'not-needed';
+  const withoutBackup = needsBackup(volume) || volume.ephemeralStore ? missing : 'not-needed';
   return {
     object: `pvc/${nameOf(claim)}`,
     namespace: namespaceOf(claim),
@@ -115,4 +125,18 @@ const releasedRow = (volume: PersistentVolume): Omit<VolumeRow, 'findings'> => (
   backup: 'unknown',
   lastBackup: null,
   deletedBy: nodeLoss(volume),
+});
+
+const hostRow = ({ store, hostPath, node }: HostDirectory): Omit<VolumeRow, 'findings'> => ({
+  object: hostPath,
+  namespace: store.workload.namespace,
+  status: HOST_PATH,
+  usedBy: [labelOf(store.workload.object)],
+  capacityBytes: 0,
+  usedPercent: null,
+  inodesPercent: null,
+  reclaimPolicy: null,
+  backup: 'not-found',
+  lastBackup: null,
+  deletedBy: [`the loss of ${node === undefined ? 'its node' : `node ${node}`}`],
 });

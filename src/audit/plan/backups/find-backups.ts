@@ -5,7 +5,7 @@ import { cloudNativePg } from './cloudnative-pg.ts';
 import { k8up } from './k8up.ts';
 import { longhorn } from './longhorn.ts';
 import { ordinalSchedules } from './ordinal/schedules.ts';
-import type { Doubt } from './source.ts';
+import type { Copy, Doubt } from './source.ts';
 import { velero } from './velero.ts';
 import { volsync } from './volsync.ts';
 
@@ -15,10 +15,13 @@ const CLOCK_SKEW_MS = 10 * 60_000;
 
 export interface Backups {
   readonly last: { readonly by: string; readonly atMs: number } | undefined;
+  /** All that count. */
+  readonly copies: readonly Copy[];
   /** Whole sentences about what looks like a backup, but is none. */
   readonly doubts: readonly string[];
   /** Present if one of those may be a backup. */
   readonly proof: Doubt['proof'];
+  readonly untried: Doubt['untried'];
   /** The volume holds only backups. */
   readonly isTarget: boolean;
 }
@@ -55,6 +58,8 @@ export function backupFinder(
   }));
   return (volume) => {
     let [last, isTarget]: [Backups['last'], boolean] = [undefined, false];
+    let untried: Doubt['untried'];
+    const copies: Copy[] = [];
     const [doubts, proofs] = [new Set<string>(), new Set<Doubt['proof']>()];
     for (const { by, find } of indexes) {
       for (const trace of find(volume)) {
@@ -62,14 +67,18 @@ export function backupFinder(
         else if ('doubt' in trace) {
           doubts.add(trace.doubt);
           proofs.add(trace.proof);
+          untried ??= trace.untried;
         } else if (trace.atMs > nowMs + CLOCK_SKEW_MS) {
           doubts.add(`A backup by ${by} is dated in the future, so a clock is wrong.`);
         } else if ((trace.startMs ?? trace.atMs) < (trace.dataSinceMs ?? dataSinceMsOf(volume))) {
           doubts.add(`A backup by ${by} is older than this volume.`);
-        } else if (!last || trace.atMs > last.atMs) last = { by, atMs: trace.atMs };
+        } else {
+          copies.push(trace);
+          if (!last || trace.atMs > last.atMs) last = { by, atMs: trace.atMs };
+        }
       }
     }
     const proof = (['unread', 'absent'] as const).find((one) => proofs.has(one));
-    return { last, doubts: [...doubts], proof, isTarget };
+    return { last, copies, doubts: [...doubts], proof, untried, isTarget };
   };
 }

@@ -1,4 +1,5 @@
 // What each backup tool tells about a volume.
+import type { CronJob } from '../../../api/generated/types.ts';
 import type { Inventory } from '../inventory.ts';
 import type { Volume } from '../volume.ts';
 
@@ -9,6 +10,9 @@ export interface Copy {
   readonly startMs?: number | undefined;
   /** For a copy of more than the volume: since when that exists. */
   readonly dataSinceMs?: number | undefined;
+  /** The schedule that took it, and the PVC that has it, if those are known. */
+  readonly cronJob?: CronJob;
+  readonly target?: Volume | undefined;
 }
 
 /** Something that looks like a backup, and does not count. */
@@ -17,6 +21,8 @@ export interface Doubt {
   readonly doubt: string;
   /** It may be a backup, but the proof is not in the cluster's objects, or could not be read. */
   readonly proof?: 'absent' | 'unread';
+  /** A schedule that names the volume, and only lacks a successful run. */
+  readonly untried?: CronJob | undefined;
 }
 
 /** `isTarget`: the volume has nothing but the tool's backups. */

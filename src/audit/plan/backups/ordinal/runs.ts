@@ -40,15 +40,22 @@ export function runsOf(cronJob: CronJob, jobs: readonly Job[]): Run[] {
 const doubtsOfNewCall = (cronJob: CronJob, call: BackupCall, past: Run[]): Run['outcome'][] =>
   past.some(({ namespace, subject }) => namespace === call.namespace && subject === call.subject)
     ? []
-    : [{ doubt: `${labelOf(cronJob)} has not succeeded since it was changed to back this up.` }];
+    : [
+        {
+          doubt: `${labelOf(cronJob)} has not succeeded since it was changed to back this up.`,
+          untried: cronJob,
+        },
+      ];
 
 function outcomeInStatus(cronJob: CronJob): Run['outcome'] {
   const atMs = timeOf(cronJob.status?.lastSuccessfulTime);
-  if (atMs === undefined) return { doubt: `${labelOf(cronJob)} has never succeeded.` };
+  if (atMs === undefined)
+    return { doubt: `${labelOf(cronJob)} has never succeeded.`, untried: cronJob };
   const startMs = Math.min(timeOf(cronJob.status?.lastScheduleTime) ?? atMs, atMs);
   if (isUnchangedSince(cronJob, 'spec.jobTemplate', startMs)) return { atMs, startMs };
   return {
     doubt: `${labelOf(cronJob)} may have been changed since its last success, and no Job shows what that run backed up.`,
     proof: 'absent',
+    untried: cronJob,
   };
 }

@@ -35,13 +35,20 @@ export const ordinalSchedules: BackupSource = {
     const byKey = new Map(volumes.map((volume) => [keyOf(volume.claim), volume]));
     const [doubtOfAccess, doubtOfMount] = [accessChecker(inventory), mountChecker(inventory)];
     const traceOf = (run: Run, volume: Volume, { through }: Subject): Trace => {
-      const { outcome } = run;
-      if ('doubt' in outcome) return outcome;
+      const { outcome, cronJob } = run;
+      const ofAccess = doubtOfAccess(run, namespaceOf(volume.claim));
+      // A run does not help if the schedule cannot read the volume.
+      if ('doubt' in outcome) return ofAccess ? { ...outcome, untried: undefined } : outcome;
+      const claim = targetVolumeOf(run)?.persistentVolumeClaim;
+      const target = claim && byKey.get(`${namespaceOf(cronJob)}/${claim.claimName}`);
       return (
-        doubtOfAccess(run, namespaceOf(volume.claim)) ??
+        ofAccess ??
         doubtOfTarget({ ...run, atMs: outcome.atMs }, volume, byKey) ??
-        (through && doubtOfMount(through, volume, outcome.startMs)) ??
-        outcome
+        (through && doubtOfMount(through, volume, outcome.startMs)) ?? {
+          ...outcome,
+          cronJob,
+          target,
+        }
       );
     };
     return (volume) => [

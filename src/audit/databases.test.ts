@@ -1,0 +1,144 @@
+import { describe, expect, test } from 'vitest';
+import { audit, claim, hoursAgo, object, persistent, set } from './cluster.fixture.ts';
+import { exitCodeOf } from './report/report.ts';
+import { viewOf } from './report/view.ts';
+
+const PGDATA = '/var/lib/postgresql/data';
+
+function podOf(image: string, mountPath: string, source: object) {
+  const containers = [{ name: 'main', image, volumeMounts: [{ name: 'v', mountPath }] }];
+  return { containers, volumes: [{ name: 'v', ...source }] };
+}
+const workload = (kind: string, spec: object) =>
+  object(`apps/v1 ${kind}`, 'db', { spec: { template: { spec } } });
+const ownedBy = (kind: string, name: string) => ({
+  ownerReferences: [{ kind, name, controller: true }],
+});
+
+describe.each([
+  ['StatefulSet', ownedBy('StatefulSet', 'db')],
+  ['Deployment', ownedBy('ReplicaSet', 'db-5d8f7')],
+])('an ephemeral volume of a %s', (kind, metadata) => {
+  const auditOf = (image: string, path: string) => {
+    const spec = podOf(image, path, { ephemeral: {} });
+    const pod = object('v1 Pod', 'db-0', { metadata, spec });
+    return audit([workload(kind, spec), pod, claim('db-0-v', ownedBy('Pod', 'db-0'))]);
+  };
+
+  test('does not look safe with the files of a database', () => {
+    expect(auditOf('postgres:17', PGDATA).volumes).toMatchObject([
+      { backup: 'not-found', findings: ['data-not-on-pvc'], deletedBy: ['deleting pod/db-0'] },
+    ]);
+  });
+
+  test.each([
+    ['redis:7', '/data'],
+    ['app:1', '/data'],
+    ['postgres:17', '/tmp'],
+  ])('needs no backup for %s at %s', (image, path) => {
+    expect(auditOf(image, path).volumes).toMatchObject([{ backup: 'not-needed', findings: [] }]);
+  });
+});
+
+describe('a hostPath', () => {
+  const auditOf = (kind: string, image: string, path: string) =>
+    audit([workload(kind, podOf(image, path, { hostPath: { path: '/mnt/db' } }))]);
+
+  test.each([
+    ['Deployment', 'postgres:17', PGDATA],
+    ['DaemonSet', 'postgres:17', PGDATA],
+    ['StatefulSet', 'bitnami/mysql:8.4', '/bitnami/mysql'],
+    ['StatefulSet', 'minio/minio', '/data'],
+  ])('has a row and no backup in a %s of %s', (kind, image, path) => {
+    const report = auditOf(kind, image, path);
+    expect(report.findings).toMatchObject([{ rule: 'no-backup', severity: 'error' }]);
+    expect(viewOf(report).table[1]!.join('|')).toBe(
+      `shop|/mnt/db (hostPath)|${kind.toLowerCase()}/db|-|-|none found|-|the loss of its node`,
+    );
+  });
+
+  test.each([
+    ['DaemonSet', 'fluent/fluent-bit:3', '/data'],
+    ['DaemonSet', 'hashicorp/consul:1.20', '/consul/data'],
+    ['Deployment', 'redis:7', '/data'],
+    ['Deployment', 'bitnami/mysql:8.4', '/etc/localtime'],
+  ])('is no risk in a %s of %s at %s', (kind, image, path) => {
+    expect(auditOf(kind, image, path)).toMatchObject({ findings: [], volumes: [] });
+  });
+});
+
+describe('Redis with a PVC', () => {
+  const OFF = ['--save', '', '--appendonly', 'no'];
+  function isReported(container: object, file = '', spec = {}) {
+    const volumeMounts = [
+      { name: 'data', mountPath: '/data' },
+      { name: 'settings', mountPath: '/etc/redis' },
+    ];
+    const containers = [{ name: 'main', image: 'redis:7', volumeMounts, ...container }];
+    const volumes = [{ name: 'settings', configMap: { name: 'redis' } }];
+    const settings = { ...object('v1 ConfigMap', 'redis'), data: { 'redis.conf': file } };
+    const { findings } = audit([
+      set({ template: { spec: { containers, volumes } }, ...spec }),
+      settings,
+    ]);
+    return findings.some(({ rule }) => rule === 'persistence-off');
+  }
+
+  test.each([
+    [{ args: OFF }, '', true],
+    [{ args: OFF, image: 'valkey/valkey:8' }, '', true],
+    [{ args: ['--appendonly', 'no', '--save', ''] }, '', true],
+    [{ command: ['sh', '-c', "redis-server --save '' --appendonly no"] }, '', true],
+    [{ env: [{ name: 'REDIS_ARGS', value: '--save "" --appendonly no' }] }, '', true],
+    [{ args: ['--save', ''] }, '', true],
+    [{ args: OFF }, 'appendonly yes\nsave 60 1', true],
+    [{ args: ['/etc/redis/redis.conf'] }, 'save 60 1\r\nsave ""\r\n# appendonly yes', true],
+    [{}, '', false],
+    [{ args: ['--appendonly', 'no'] }, '', false],
+    [{ args: ['--save', '$(SAVE)', '--appendonly', 'no'] }, '', false],
+    [{ args: ['--save', '', '--save', '60 1'] }, '', false],
+    [{ args: ['--save', ''] }, 'appendonly yes', false],
+    [{ image: 'bitnami/redis:7' }, 'appendonly yes\nsave ""', false],
+    [{ image: 'bitnami/redis:7' }, 'save ""', false],
+    [{ args: ['--appendonly', 'yes'] }, 'appendonly no\nsave ""', false],
+    [{ args: ['/secret/redis.conf', '--save', ''] }, '', false],
+  ])('with %j and the file %j stores nothing: %s', (container, file, expected) => {
+    expect(isReported(container, file)).toBe(expected);
+  });
+
+  test('is a cache without the PVC', () => {
+    expect(isReported({ args: OFF }, '', { volumeClaimTemplates: [] })).toBe(false);
+  });
+});
+
+describe('a database in a namespace', () => {
+  function auditOf(label: string | undefined, { claimHours = 1, volumeHours = 1 } = {}) {
+    const labels = label === undefined ? {} : { 'ordinal.dev/scratch': label };
+    const volume = persistent('data-db-0');
+    return audit([
+      object('v1 Namespace', 'shop', { metadata: { namespace: undefined, labels } }),
+      set({}, { creationTimestamp: hoursAgo(1) }),
+      claim('data-db-0', { creationTimestamp: hoursAgo(claimHours) }),
+      { ...volume, metadata: { ...volume.metadata, creationTimestamp: hoursAgo(volumeHours) } },
+    ]);
+  }
+
+  test.each(['true', 'temporary'])('with the scratch label %s is accepted, and shown', (label) => {
+    const report = auditOf(label);
+    expect(report).toMatchObject({
+      findings: [],
+      accepted: [{ rule: 'no-backup', reason: expect.stringContaining('ordinal.dev/scratch') }],
+      volumes: [{ object: 'pvc/data-db-0', backup: 'not-found' }],
+    });
+    expect(viewOf(report).summary).toContain('besides 1 accepted');
+  });
+
+  test.each([
+    [undefined, {}],
+    ['false', {}],
+    ['true', { claimHours: 25 }],
+    ['true', { volumeHours: 25 }],
+  ])('with the scratch label %s and the ages %j needs a backup', (label, ages) => {
+    expect(exitCodeOf(auditOf(label, ages))).toBe(1);
+  });
+});

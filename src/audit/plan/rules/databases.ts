@@ -1,0 +1,59 @@
+// Finds databases whose data is in no PVC, although it may look so: on a node, or only in memory.
+import type { WayToPersist } from '../../../catalog/plan/database.ts';
+import { familyOf } from '../../../catalog/plan/families.ts';
+import { textsOf, variablesOf } from '../../../lint/plan/data-paths.ts';
+import { hasPvc } from '../../../lint/plan/database-files.ts';
+import { hostDirectoriesOf, type Store } from '../databases.ts';
+import type { AuditRule } from '../finding.ts';
+
+export const filesOnNodes: AuditRule = ({ stores }) =>
+  stores.flatMap(hostDirectoriesOf).map(({ store, content, hostPath }) => ({
+    rule: 'no-backup',
+    severity: 'error',
+    object: store.workload.object,
+    message: `No backup of the data was found. ${store.database.name} keeps its ${content} in the hostPath ${hostPath}, which is lost with its node. The backups that the audit knows have only PVCs.`,
+    steps: [
+      {
+        how: 'Move the data to a PVC, and back that up. If you back it up in another way, accept this finding.',
+      },
+    ],
+  }));
+
+export const persistenceOff: AuditRule = ({ stores }) =>
+  stores.flatMap((store) => {
+    const { name, persistence } = store.database;
+    if (!persistence || !hasPvc(store) || !storesNothing(store, persistence.ways)) return [];
+    const options = persistence.ways.map(({ option }) => `\`${option}\``).join(' and ');
+    return {
+      rule: 'persistence-off',
+      severity: 'warning',
+      object: store.workload.object,
+      message: `${name} has a PVC, but does not write its data there, because ${options} are off. The data is lost with the pod, and backups of the PVC lack it.`,
+      steps: [{ how: `${persistence.advice} If it is a cache, accept this finding.` }],
+    };
+  });
+
+function storesNothing(store: Store, ways: readonly WayToPersist[]): boolean {
+  const { container, workload, application, database } = store;
+  const own = textsOf(container, workload, application);
+  const texts = [...own, ...variablesOf(container, workload, application).values()];
+  // A configuration file from a Secret or from the image may change a default.
+  const isFileRead = ways.some(({ option }) => valuesIn(own, inFile(option)).length > 0);
+  const hasDefaults =
+    familyOf(container.image, database) === 'official' &&
+    (isFileRead || !/\.conf\b/.test(own.at(-1) ?? ''));
+  return ways.every(({ option, off, isOffByDefault }) => {
+    // An argument overrides the files. It is unknown which of several files are used.
+    const ofArguments = valuesIn(texts, String.raw`(?<![\w-])--${option}["']?(?!\S)`);
+    const values = ofArguments.length > 0 ? ofArguments : valuesIn(own, inFile(option));
+    return values.length > 0 ? values.every((one) => off.test(one)) : isOffByDefault && hasDefaults;
+  });
+}
+
+const inFile = (option: string) => String.raw`^[ \t]*${option}(?=[ \t])`;
+
+/** For each text that has the pattern, the start of what follows its last occurrence. */
+function valuesIn(texts: readonly string[], pattern: string): string[] {
+  const setting = new RegExp(String.raw`${pattern}[ \t]*(?=(.{0,20}))`, 'gm');
+  return texts.flatMap((text) => [...text.matchAll(setting)].at(-1)?.[1] ?? []);
+}
