@@ -21,12 +21,13 @@ const LONG_ALONE = [
   'test/fuzz/fuzz.test.ts',
 ];
 
-/** They start pods, or create namespaces and devices as pods do. */
+/** They start pods, or create namespaces, mounts and devices as pods do. */
 const WITH_PODS = [
+  'src/node/image/store/{crash,random-layers}.test.ts',
   'src/net/*/kernel-*.test.ts',
   'src/node/process-agent.test.ts',
   'src/node/runtime/process/process-runtime.test.ts',
-  'src/node/runtime/sandbox/{sandbox-runtime,sandbox-rootless,cut-off,*-namespace}.test.ts',
+  'src/node/runtime/sandbox/{sandbox-runtime,sandbox-rootless,cut-off,hidden-files,*-namespace}.test.ts',
   'src/node/volume/volume-disks.test.ts',
   'test/examples.test.ts',
 ];

@@ -20,9 +20,10 @@ const WISHES: Partial<Record<RuleName, Wish>> = {
   'mode-rejected': { change: 'fs-group-policy' },
 };
 
-function wantedBy({ rule, object, accepted }: Finding): WantedChange | undefined {
+function wantedBy({ rule, object, accepted, directory }: Finding): WantedChange | undefined {
   const wish = accepted === undefined ? WISHES[rule] : undefined;
-  return wish && { ...wish, object: `${object.kind.toLowerCase()}/${nameOf(object)}` };
+  const where = directory && { path: `${directory}/` };
+  return wish && { ...wish, ...where, object: `${object.kind.toLowerCase()}/${nameOf(object)}` };
 }
 
 export async function adviseValues<T extends { readonly findings: readonly Finding[] }>(

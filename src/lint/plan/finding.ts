@@ -67,6 +67,8 @@ export interface Problem {
   readonly message: string;
   /** The immutable fields that it is about. */
   readonly fields?: readonly FieldChange[];
+  /** The directory that needs a PVC, if another new PVC would not help. */
+  readonly directory?: string | undefined;
   /** To be taken before the upgrade. */
   readonly steps: readonly Step[];
   /** The commands of the steps resolve the problem. */

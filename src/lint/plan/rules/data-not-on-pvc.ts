@@ -26,5 +26,6 @@ const problemsOf = (server: Server) =>
       ? `Switch persistence on, or mount a PVC at ${path}.`
       : `Keep the ${content} on the PVC of the data, or mount another PVC at ${path}. If the database already runs, dump its data before its pod is replaced.`;
     const { object } = server.workload;
-    return [{ severity: 'warning', object, message, steps: [{ how }], scenarios: ['restart'] }];
+    const problem = { object, message, steps: [{ how }], directory: isAll ? undefined : path };
+    return [{ severity: 'warning', ...problem, scenarios: ['restart'] }];
   });
