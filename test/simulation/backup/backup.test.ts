@@ -6,7 +6,7 @@ import { runOwned } from './run-owned.ts';
 
 const hasGnuTar = spawnSync('tar', ['--version']).stdout?.includes('GNU tar');
 
-test.skipIf(!hasGnuTar).each([1, 6, 9, 19])(
+test.skipIf(!hasGnuTar).each([1, 6, 9, 19, 7028])(
   'seed %i: the restored cluster differs only where the backup has reported it',
   async (seed) => {
     expect((await runBackup(seed)).violation).toBeUndefined();

@@ -16,7 +16,7 @@ import { dataSubject, differences, haveSameFiles, inventory, strays, titleOf } f
 import { RandomCluster, type DrawnSet } from './random-cluster.ts';
 import type { Site } from './site.ts';
 import { LEASE_OVER_MS, Stage, Violated, type BackupRun } from './stage.ts';
-import { changeVolume, fillVolume } from './volume-files.ts';
+import { changeVolume, fillVolume, weightOf } from './volume-files.ts';
 
 const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 const SETTLE_MS = 8000;
@@ -44,6 +44,9 @@ class Run {
   /** PVCs that the user has created empty, because the backup lacks their data. */
   readonly #replaced = new Set<string>();
   #earlyStart: string | undefined;
+  /** A volume has lost most of its data between the two backups, so a restore may ask. */
+  #hasShrunk = false;
+  #lastBackup = '';
 
   constructor(stage: TwoSites) {
     this.#stage = stage;
@@ -61,7 +64,11 @@ class Run {
     if (this.#only?.isLeftBehind) return await this.#expectRefusal();
     if (this.#stage.oneIn(6)) {
       await this.#backUp();
-      for (const directory of volumes.values()) changeVolume(directory, random);
+      for (const directory of volumes.values()) {
+        const before = weightOf(directory);
+        changeVolume(directory, random);
+        this.#hasShrunk ||= weightOf(directory) < before / 2;
+      }
     }
     const isDamaged = this.#damageSource(cluster, volumes);
     for (const blow of this.#drawBlows(30)) await this.#backUp(blow);
@@ -154,7 +161,9 @@ class Run {
   /** The output and the backup have the same list, and it is empty unless something was wrong. */
   async #checkReport(printed: readonly string[] = [], isDamaged = false): Promise<void> {
     const { place } = await openPlace(this.#place, {});
-    const { leftOut = [], notes = [] } = (await listBackups(place)).at(-1)?.info ?? {};
+    const last = (await listBackups(place)).at(-1);
+    const { leftOut = [], notes = [] } = last?.info ?? {};
+    this.#lastBackup = last?.name ?? '';
     this.#reports = [...leftOut, ...notes].map(({ what, reason }) => `${what}: ${reason}`);
     const silent = this.#reports.find((report) => !printed.some((line) => line.endsWith(report)));
     if (silent) throw new Violated('reportsArePrinted', silent);
@@ -252,7 +261,11 @@ class Run {
       }
     };
     return this.#command('restore', { site, blow, admit }, ({ cluster, work }, set) =>
-      restore(cluster, { from: this.#place, set, ...work }),
+      restore(cluster, { from: this.#place, set, ...work }).catch((error: OrdinalError) => {
+        if (error.code !== 'ORD_BACKUP_BREAK' || !this.#hasShrunk) throw error;
+        // The user has deleted that data on purpose, and chooses the new side.
+        return restore(cluster, { from: `${this.#place}/${this.#lastBackup}`, set, ...work });
+      }),
     );
   }
 }

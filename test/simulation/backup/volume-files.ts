@@ -47,6 +47,14 @@ export function changeVolume(directory: string, random: Random): void {
   if (random.integer(2) === 0) fillVolume(directory, random);
 }
 
+/** Of its regular files, each of which counts for at least one byte. */
+export const weightOf = (directory: string): number =>
+  readdirSync(directory, { withFileTypes: true }).reduce((sum, entry) => {
+    const path = join(directory, entry.name);
+    if (entry.isDirectory()) return sum + weightOf(path);
+    return entry.isFile() ? sum + Math.max(lstatSync(path).size, 1) : sum;
+  }, 0);
+
 export function describeVolume(directory: string, prefix = ''): string[] {
   return readdirSync(directory)
     .toSorted()
