@@ -51,7 +51,9 @@ async function prepare(context: TestContext, program: string, pair: Pair) {
   const install = async () => {
     const plane = await startControlPlane();
     context.onTestFinished(() => plane.stop());
-    const env = { ...environment, KUBECONFIG: write('kubeconfig', plane.kubeconfig) };
+    const KUBECONFIG = write('kubeconfig', plane.kubeconfig);
+    // No cache of discovery can be made below a file. A stale one lets Helm use a deleted CRD.
+    const env = { ...environment, KUBECONFIG, KUBECACHEDIR: KUBECONFIG };
     const run = async (script: string) => {
       const { code, stderr } = await runCommand(['sh', '-ec', script], { env, cwd: root });
       return { hasFailed: code !== 0, stderr, state: await settledState(plane, context.expect) };

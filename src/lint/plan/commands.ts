@@ -2,7 +2,7 @@
 import { namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
 import type { Change } from './change.ts';
 import type { Command } from './finding.ts';
-import { isBuiltIn, labelOf } from './object-names.ts';
+import { identityOf, isBuiltIn, labelOf } from './object-names.ts';
 import type { Workload } from './workload.ts';
 
 /** Runs in the namespace of the object. */
@@ -14,19 +14,38 @@ export function kubectlNear(object: KubernetesObject, ...args: string[]): Comman
 export const deleteCommand = (object: KubernetesObject, ...flags: string[]) =>
   kubectlNear(object, 'delete', labelOf(object), ...flags, '--ignore-not-found');
 
-export const keepCommand = (object: KubernetesObject, { deployer }: Change) =>
-  markCommand('annotate', object, deployer.keepingAnnotations);
+/** `others` are further annotations to set. */
+export function keepCommands(
+  object: KubernetesObject,
+  { deployer, applied }: Change,
+  others: Readonly<Record<string, string>> = {},
+): Command[] {
+  const { annotations = {} } = applied.objects.get(identityOf(object))?.metadata ?? {};
+  // An annotation of the old manifest belongs to the deployer, whose server-side apply of the new
+  // one removes it. Setting the same value again would not change its owner.
+  const owned = Object.keys(deployer.keepingAnnotations).filter((key) => key in annotations);
+  const removals = owned.map((key) =>
+    kubectlNear(object, 'annotate', fullLabelOf(object), `${key}-`),
+  );
+  return [
+    ...removals,
+    markCommand('annotate', object, { ...deployer.keepingAnnotations, ...others }),
+  ];
+}
+
+/** Several operators have a kind of the same name, such as Cluster. */
+function fullLabelOf(object: KubernetesObject): string {
+  const group = isBuiltIn(object) ? '' : `.${object.apiVersion.split('/')[0]}`;
+  return labelOf(object).replace('/', `${group}/`);
+}
 
 export function markCommand(
   verb: 'annotate' | 'label',
   object: KubernetesObject,
   marks: Readonly<Record<string, string>>,
 ): Command {
-  // Several operators have a kind of the same name, such as Cluster.
-  const group = isBuiltIn(object) ? '' : `.${object.apiVersion.split('/')[0]}`;
   const entries = Object.entries(marks).map((entry) => entry.join('='));
-  const name = labelOf(object).replace('/', `${group}/`);
-  return kubectlNear(object, verb, name, ...entries, '--overwrite');
+  return kubectlNear(object, verb, fullLabelOf(object), ...entries, '--overwrite');
 }
 
 /** Deletes a workload and its pods, but never its PVCs. */

@@ -2,9 +2,10 @@
 import { hookEventsOf } from '../../api/helm-hooks.ts';
 import type { KubernetesObject } from '../../api/meta/object.ts';
 import type { Change } from './change.ts';
-import { keepCommand } from './commands.ts';
+import { keepCommands } from './commands.ts';
 import { SYNC_OPTIONS } from './effect/argo-cd.ts';
 import { deletionPoliciesOf } from './effect/helm.ts';
+import { appliesHooks, RECENT_HELM } from './effect/helm-versions.ts';
 import { destroys, type Outcome } from './effect/outcome.ts';
 import type { Problem } from './finding.ts';
 import { identityOf, labelOf } from './object-names.ts';
@@ -85,9 +86,12 @@ function whyItLeaves(object: KubernetesObject, { after, renders }: Change): stri
     : `The new version does not have this ${noun}`;
 }
 
+const runsInUpgrade = (object: KubernetesObject) =>
+  hookEventsOf(object).some((event) => event.endsWith('-upgrade'));
+
 /** Whether Helm deletes the object when it runs it as a hook of the upgrade. */
 export const isDeletedAsHook = (object: KubernetesObject) =>
-  hookEventsOf(object).some((event) => event.endsWith('-upgrade')) &&
+  runsInUpgrade(object) &&
   deletionPoliciesOf(object).some((one) => /^(before-hook-creation|hook-succeeded)$/.test(one));
 
 /** Advice if the new manifest would overwrite the annotation that keeps it through a rollback. */
@@ -112,9 +116,12 @@ export function prevention(outcome: Outcome, change: Change): Pick<Problem, 'ste
     const fields = cause.rejection ? 'keep the immutable fields as they are, and ' : '';
     return { steps: [{ how: `To keep ${name}, ${fields}remove ${cause.setting}.` }] };
   }
-  const isHook = [object, outcome.object].some((one) =>
-    isDeletedAsHook(change.after.objects.get(identityOf(one)) ?? { ...one, metadata: {} }),
-  );
+  // Helm 3 fails at a hook that exists, so it cannot be kept for a hook to use.
+  const isInTheWay = (hook: KubernetesObject) =>
+    runsInUpgrade(hook) && !appliesHooks(change.renders.helmVersion ?? RECENT_HELM);
+  const isHook = [object, outcome.object]
+    .flatMap((one) => change.after.objects.get(identityOf(one)) ?? [])
+    .some((one) => isDeletedAsHook(one) || isInTheWay(one));
   if (isHook || cause?.is !== 'removed') {
     const how = `No annotation keeps a hook. Change the chart or its values so that ${name} is no hook of an upgrade.`;
     return { steps: [{ how }] };
@@ -125,7 +132,7 @@ export function prevention(outcome: Outcome, change: Change): Pick<Problem, 'ste
     change.applied.objects.has(identityOf(outcome.object)) &&
     !change.after.objects.has(identityOf(outcome.object));
   const kept = isRemovedToo ? [object, outcome.object] : [object];
-  const commands = kept.map((one) => keepCommand(one, change));
+  const commands = kept.flatMap((one) => keepCommands(one, change));
   const mayBeOfArgo = change.renders.release !== undefined && !change.renders.live;
   const note = mayBeOfArgo
     ? ` (if Argo CD deploys the chart, with ${SYNC_OPTIONS}=Prune=false instead)`

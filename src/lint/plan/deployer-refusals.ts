@@ -1,7 +1,7 @@
 // Explains what the deployer itself refuses, before the API server is asked.
 import type { KubernetesObject } from '../../api/meta/object.ts';
 import type { Change } from './change.ts';
-import { markCommand } from './commands.ts';
+import { keepCommands, markCommand } from './commands.ts';
 import { keepingObstacle, nounOf } from './deletions.ts';
 import type { Refusal } from './effect/outcome.ts';
 import type { Problem } from './finding.ts';
@@ -51,7 +51,7 @@ function foreign(object: KubernetesObject, change: Change): Problem {
   if (obstacle)
     return { severity: 'error', object, message: message(origin), steps: [{ how: obstacle }] };
   const commands = [
-    markCommand('annotate', object, { ...deployer.keepingAnnotations, ...annotations }),
+    ...keepCommands(object, change, annotations),
     markCommand('label', object, labels),
   ];
   const how = `Hand the ${noun} to the release, and keep a rollback from deleting it:`;

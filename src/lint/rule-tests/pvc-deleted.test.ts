@@ -42,6 +42,18 @@ test('a PVC that becomes an install hook leaves the release', () => {
   );
 });
 
+test('a PVC that becomes a hook loses its annotation with Helm 4, and is in the way with Helm 3', () => {
+  const kept = annotated(claim('db'), { 'helm.sh/resource-policy': 'keep' });
+  const becoming = (event: string) => [
+    annotated(claim('db'), { 'helm.sh/hook': event, 'helm.sh/hook-delete-policy': 'hook-failed' }),
+  ];
+  expect(found({ previous: [kept], current: becoming('pre-upgrade') })).toMatch(
+    /^error: This PVC becomes a hook.*resource-policy-.*resource-policy=keep/,
+  );
+  const renders = { previous: [claim('db')], current: becoming('post-upgrade') };
+  expect(found({ ...renders, helmVersion: [3, 19] })).toMatch(/^error: [^;]*$/);
+});
+
 test('in manifests, the marks of Argo CD and Flux keep a PVC, and that of Helm only may', () => {
   const removing = (marks: object) => {
     const { metadata } = claim('db');

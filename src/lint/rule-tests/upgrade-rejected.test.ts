@@ -68,6 +68,13 @@ test('a hook that becomes an object of the release is handed over and kept', () 
   expect(found({ previous, current: [claim('db')] })).toMatch(
     /^error: .*as a hook.*resource-policy=keep meta.helm.sh\/release-name=db.*managed-by=Helm/,
   );
+  // Helm would remove the annotation that it has set itself.
+  const kept = [
+    annotated(claim('db'), { 'helm.sh/hook': 'pre-install', 'helm.sh/resource-policy': 'keep' }),
+  ];
+  expect(found({ previous: kept, current: [claim('db')] })).toMatch(
+    /resource-policy-.*resource-policy=keep/,
+  );
   const overwriting = annotated(claim('db'), { 'helm.sh/resource-policy': '' });
   expect(found({ previous, current: [overwriting] })).toMatch(/^error: [^;]*$/);
 });

@@ -1,7 +1,7 @@
 // Helm as a deployer. test/helm compares these predictions with the real Helm 3 and 4.
 import { hookEventsOf } from '../../../api/helm-hooks.ts';
 import { nameOf, type KubernetesObject } from '../../../api/meta/object.ts';
-import { definedKindOf, groupKindOf } from '../object-names.ts';
+import { definedKindOf, groupKindOf, identityOf } from '../object-names.ts';
 import { withMetadata, type ClusterModel } from './cluster-model.ts';
 import type { Deployer, Version } from './deployer.ts';
 import { appliesHooks, rollsBackOverKept, type HelmVersion } from './helm-versions.ts';
@@ -109,7 +109,7 @@ function change(operation: 'upgrade' | 'rollback', run: Run, from: Version): voi
   const { cluster, release, to } = run;
   const [old, next] = [managedOf(from), managedOf(to)];
   const adopts = operation === 'upgrade' || rollsBackOverKept(release.helmVersion);
-  runHooks(`pre-${operation}`, run);
+  runHooks(`pre-${operation}`, run, old);
   if (cluster.hasFailed) return;
   for (const [identity, object] of next) {
     if (!adopts && !old.has(identity) && cluster.find(object)) {
@@ -124,7 +124,7 @@ function change(operation: 'upgrade' | 'rollback', run: Run, from: Version): voi
     const stored = next.has(identity) ? undefined : cluster.find(object);
     if (stored && !helmKeepsOnUpgrade(stored)) cluster.delete(object, { is: 'removed' });
   }
-  runHooks(`post-${operation}`, run);
+  runHooks(`post-${operation}`, run, old);
 }
 
 export function deletionPoliciesOf(hook: KubernetesObject): string[] {
@@ -135,7 +135,11 @@ export function deletionPoliciesOf(hook: KubernetesObject): string[] {
 }
 
 /** Hooks are assumed to succeed. Their deletion ignores the annotation that keeps other objects. */
-function runHooks(event: string, { cluster, release, to }: Run): void {
+function runHooks(
+  event: string,
+  { cluster, release, to }: Run,
+  old?: ReadonlyMap<string, KubernetesObject>,
+): void {
   if (release.skipsHooks) return;
   const weightOf = ({ metadata }: KubernetesObject) =>
     Number(metadata.annotations?.['helm.sh/hook-weight']) || 0;
@@ -149,7 +153,8 @@ function runHooks(event: string, { cluster, release, to }: Run): void {
     deleteBy('before-hook-creation', hook);
     const isInTheWay = !appliesHooks(release.helmVersion) && cluster.find(hook) !== undefined;
     if (isInTheWay) cluster.refuse({ is: 'exists', object: hook });
-    else if (nameOf(hook) !== '') cluster.apply(hook);
+    // Over an object of the release, it removes what only that had, such as a keeping annotation.
+    else if (nameOf(hook) !== '') cluster.apply(hook, old?.get(identityOf(hook)));
     if (cluster.hasFailed) return;
     if (!event.endsWith('-install')) runHookScript(hook, to.application, cluster);
   }

@@ -1,6 +1,6 @@
 // Finds deleted custom resources with storage. Many operators make them the owners of their PVCs.
 import { isDeleted, type Rule } from '../change.ts';
-import { keepCommand } from '../commands.ts';
+import { keepCommands } from '../commands.ts';
 import { isBuiltIn } from '../object-names.ts';
 
 const ASKS_FOR_STORAGE = /"(volumeClaimTemplates?|persistentVolumeClaim|storage|persistence)":[[{]/;
@@ -15,7 +15,7 @@ export const deletedByOperators: Rule = (change) => {
       object,
       message: `The new version does not have this ${object.kind}, which asks for storage. Its operator may delete the PVCs with it.`,
       steps: [
-        { how: 'If its data is still needed, keep it:', commands: [keepCommand(object, change)] },
+        { how: 'If its data is still needed, keep it:', commands: keepCommands(object, change) },
       ],
     }));
 };
