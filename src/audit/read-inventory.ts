@@ -3,6 +3,7 @@ import { setMaxListeners } from 'node:events';
 import type { Pod } from '../api/generated/types.ts';
 import type { KubernetesObject } from '../api/meta/object.ts';
 import { ignoring, isForbidden } from '../api/meta/status-error.ts';
+import { SCRATCH_LABEL } from '../api/ordinal/restore-marks.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { builtinResources, namespaces, persistentVolumeClaims } from '../api/resources.ts';
 import { cronJobs, daemonSets, jobs } from '../api/other-resources.ts';
@@ -12,7 +13,6 @@ import { listAll } from '../client/list-all.ts';
 import { discoverKinds } from '../client/served-kinds.ts';
 import { BACKUP_SOURCES } from './plan/backups/find-backups.ts';
 import { WORKLOAD_RESOURCES, type Gap, type Inventory } from './plan/inventory.ts';
-import { SCRATCH_LABEL } from './plan/scratch.ts';
 import { gapOf, readUsage, type Reading } from './read-usage.ts';
 
 export interface Scope {

@@ -1,5 +1,6 @@
 // What backs up one application on a schedule: an account with its permissions, a CronJob
 // that takes and verifies the backups, and one that fails when the last good backup is too old.
+import { SCRATCH_LABEL } from '../api/ordinal/restore-marks.ts';
 import { OrdinalError } from '../base/errors.ts';
 
 export interface BackupSchedule {
@@ -152,7 +153,7 @@ function permissionsOf(plan: Plan): object[] {
     ...(stops ? [rule('', 'pods/eviction', ['create']), rule('', 'pods', ['watch'])] : []),
   ];
   const labels = {
-    'ordinal.dev/scratch': 'true',
+    [SCRATCH_LABEL]: 'true',
     ...(podSecurity && { 'pod-security.kubernetes.io/enforce': podSecurity }),
   };
   const ofScratch = [

@@ -2,6 +2,9 @@
 // annotations to new objects, so a PVC counts as restored only if the record has its own UID.
 import type { KubernetesObject } from '../meta/object.ts';
 
+/** A label of a namespace. With the value `true`, a user allows a verification to empty it. */
+export const SCRATCH_LABEL = 'ordinal.dev/scratch';
+
 /** On an object that a restore has created and not yet completed: the name of the backup. */
 export const RESTORING = 'ordinal.dev/restoring';
 

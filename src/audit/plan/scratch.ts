@@ -1,9 +1,9 @@
 // Recognizes the temporary copies that `ordinal restore --verify` starts.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
+import { SCRATCH_LABEL } from '../../api/ordinal/restore-marks.ts';
 import type { AuditFinding, Facts } from './finding.ts';
 import { createdMsOf, objectsOf } from './inventory.ts';
 
-export const SCRATCH_LABEL = 'ordinal.dev/scratch';
 /** No verification takes longer, so older data was left behind or is no copy. */
 const COPY_MS_MAX = 24 * 3_600_000;
 

@@ -65,7 +65,7 @@ export async function backUpClaims(
     else if (claim.metadata.annotations?.[INCOMPLETE]) onFailure([claim], beingRestored(claim));
     else readable.push(claim);
   }
-  // Not later, when a member is stopped.
+  // Otherwise this work would lengthen the time for which a member is stopped.
   if (withoutSnapshots) output.idleWork?.start();
   for (const claims of byNamespace(readable)) {
     const namespace = { claims, objects, output, onFailure, mayOmit, hooks };
@@ -132,6 +132,7 @@ async function backUpRunning(cluster: OpenCluster, namespace: NamespaceBackup, w
     fromSnapshots.length > 0
       ? await backUpFromSnapshots(cluster, { ...namespace, claims: fromSnapshots }, work)
       : undefined;
+  // A quota may not allow the next helper pod until the last one is gone.
   if (direct.length === 0 && cleanup && output.cleanups) output.cleanups.push(cleanup.done);
   else await cleanup?.done;
   if (direct.length === 0) return;

@@ -3,6 +3,7 @@
 import { controllerOf, nameOf, uidOf, type KubernetesObject } from '../../api/meta/object.ts';
 import { ignoring, isHidden, StatusError } from '../../api/meta/status-error.ts';
 import { ordinalSets } from '../../api/ordinal/any-set.ts';
+import { SCRATCH_LABEL } from '../../api/ordinal/restore-marks.ts';
 import { cronJobs, daemonSets, horizontalPodAutoscalers } from '../../api/other-resources.ts';
 import { ingresses, limitRanges, resourceQuotas } from '../../api/other-resources.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
@@ -33,7 +34,7 @@ const NOTED_KINDS = [
 ] as readonly ResourceDefinition[];
 
 /** The cluster sets the first. The second would allow a verification to empty the namespace. */
-const UNSTORED_LABELS = ['kubernetes.io/metadata.name', 'ordinal.dev/scratch'];
+const UNSTORED_LABELS = ['kubernetes.io/metadata.name', SCRATCH_LABEL];
 
 export async function readNamespaceFacts(
   client: Client,

@@ -9,6 +9,7 @@ import {
   isNotFound,
 } from '../../api/meta/status-error.ts';
 import { ordinalSets } from '../../api/ordinal/any-set.ts';
+import { SCRATCH_LABEL } from '../../api/ordinal/restore-marks.ts';
 import { jobs, networkPolicies, resourceQuotas } from '../../api/other-resources.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import { configMaps, namespaces, persistentVolumeClaims, pods } from '../../api/resources.ts';
@@ -23,8 +24,6 @@ import { BACKUP_MANAGER, createLeasedJob, MANAGED_BY } from '../../volume-copy/l
 import { timeoutOf, type Work } from '../../volume-copy/work.ts';
 import { titleOf } from '../objects/stored-objects.ts';
 
-/** With the value `true`, a user allows the contents of a namespace to be deleted. */
-const SCRATCH = 'ordinal.dev/scratch';
 const TEMPORARY = 'temporary';
 /** One verification at a time uses a namespace. This Job ends a minute after a killed command. */
 const LOCK = `${BACKUP_MANAGER}-verify`;
@@ -95,21 +94,21 @@ async function openNamespace(client: Client, { name, original }: ScratchRequest)
   const api = client.resource(namespaces);
   const read = (one: string) => api.get({ name: one }).catch(ignoring(isHidden));
   const existing = await read(name);
-  const mark = existing?.metadata.labels?.[SCRATCH] ?? '';
+  const mark = existing?.metadata.labels?.[SCRATCH_LABEL] ?? '';
   if (name === original || (existing && !['true', TEMPORARY].includes(mark))) {
     const message = `namespace ${name} is not a scratch namespace, and --verify would empty it`;
-    const action = `leave out --new-namespace, or use an unused namespace with the label ${SCRATCH}=true`;
+    const action = `leave out --new-namespace, or use an unused namespace with the label ${SCRATCH_LABEL}=true`;
     throw new OrdinalError('ORD_VERIFY', message, { action });
   }
   if (existing) return { isNew: false, isTemporary: mark === TEMPORARY };
   const security = Object.entries((await read(original))?.metadata.labels ?? {}).filter(([key]) =>
     key.startsWith('pod-security.kubernetes.io/'),
   );
-  const own = { [SCRATCH]: TEMPORARY, [MANAGED_BY]: BACKUP_MANAGER };
+  const own = { [SCRATCH_LABEL]: TEMPORARY, [MANAGED_BY]: BACKUP_MANAGER };
   const metadata = { name, labels: { ...Object.fromEntries(security), ...own } };
   await api.create({ apiVersion: 'v1', kind: 'Namespace', metadata }).catch((cause: unknown) => {
     if (!isForbidden(cause)) throw cause;
-    const action = `pass --new-namespace with a namespace that you administer and that has the label ${SCRATCH}=true`;
+    const action = `pass --new-namespace with a namespace that you administer and that has the label ${SCRATCH_LABEL}=true`;
     const message = `cannot create a scratch namespace: ${errorMessage(cause)}`;
     throw new OrdinalError('ORD_VERIFY', message, { action, cause });
   });
@@ -137,7 +136,7 @@ async function takeLock(client: Client, namespace: string, work: Work) {
 
 async function deleteAbandoned(client: Client, except: string): Promise<void> {
   const api = client.resource(namespaces);
-  const selection = { labelSelector: `${SCRATCH}=${TEMPORARY}` };
+  const selection = { labelSelector: `${SCRATCH_LABEL}=${TEMPORARY}` };
   const isOld = ({ metadata }: Namespace) =>
     systemClock.now() - Date.parse(metadata.creationTimestamp ?? '') > ABANDONED_MS;
   const list = await api.list(selection).catch(ignoring(isForbidden));

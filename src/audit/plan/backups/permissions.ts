@@ -1,6 +1,7 @@
 // What RBAC allows a ServiceAccount. Asking the API server would need a request that is no read.
 import type { PolicyRule, Role, RoleBinding } from '../../../api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../api/meta/object.ts';
+import { allowsAction } from '../../../api/rbac/policy-rule.ts';
 import { objectsOf, type Inventory } from '../inventory.ts';
 
 const [CLUSTER_ROLES, CLUSTER_BINDINGS, ROLES, BINDINGS] = [
@@ -62,12 +63,5 @@ function binds(binding: RoleBinding, { namespace, name }: Account): boolean {
 
 function allows(rule: PolicyRule, [verb, fullName]: Permission): boolean {
   const [resource = '', ...group] = fullName.split('.');
-  const has = (list: readonly string[] | undefined, wanted: string) =>
-    (list ?? []).some((one) => one === wanted || one === '*');
-  return (
-    !rule.resourceNames?.length &&
-    has(rule.verbs, verb) &&
-    has(rule.apiGroups, group.join('.')) &&
-    has(rule.resources, resource)
-  );
+  return allowsAction(rule, { verb, group: group.join('.'), resource, subresource: '', name: '' });
 }
