@@ -113,6 +113,14 @@ test("a PVC that is an install hook of Helm is deleted in each of Argo CD's sync
   expect(verdicts([argo('db', objects)], [argo('db', objects)])).toEqual([]);
 });
 
+test('a hook with the policy hook-failed is deleted if another object fails the sync', () => {
+  const marks = { 'helm.sh/hook': 'pre-upgrade', 'helm.sh/hook-delete-policy': 'hook-failed' };
+  const version = (spec: object) => [argo('db', [annotated(data, marks), claim('other', spec)])];
+  const after = (spec: object) => verdicts(version({}), version(spec));
+  expect(after({ accessModes: ['ReadWriteMany'] })).toContain(DELETED[0]);
+  expect(after({ resources: { requests: { storage: '100Gi' } } })).toEqual([]);
+});
+
 test.for([
   [{ jsonPointers: ['/spec/accessModes'] }, 'warning'],
   [{ jqPathExpressions: ['.spec.accessModes'] }, 'warning'],

@@ -134,6 +134,7 @@ export function argoSync(cluster: ClusterModel, sync: Sync): void {
     runHookScript(hook, to, cluster);
   };
   const isSelective = syncOptionsOf(application).includes('ApplyOutOfSyncOnly=true');
+  const earlierRefusals = cluster.refusals.length;
   hooksOf('PreSync').forEach(run);
   for (const [identity, wanted] of to.objects) {
     if (isArgoHook(wanted) || (isSelective && cluster.find(wanted) && !isOutOfSync(wanted)))
@@ -143,6 +144,9 @@ export function argoSync(cluster: ClusterModel, sync: Sync): void {
       argoMethod(one, stored, application),
     );
   }
+  // This policy is about the whole sync, so it also deletes a hook that has succeeded.
+  if (cluster.refusals.length > earlierRefusals)
+    for (const hook of hooksOf('PreSync')) deleteBy('HookFailed', hook);
   [...hooksOf('Sync'), ...hooksOf('PostSync')].forEach(run);
   for (const hook of ['PreSync', 'Sync', 'PostSync'].flatMap(hooksOf))
     deleteBy('HookSucceeded', hook);
